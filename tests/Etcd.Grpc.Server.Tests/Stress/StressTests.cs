@@ -22,6 +22,8 @@ public sealed class StressTests(ITestOutputHelper output)
         ? TimeSpan.FromMinutes(minutes)
         : TimeSpan.FromSeconds(4);
 
+    private long _calls, _canceled;
+
     [Fact]
     public async Task Answers_ToCallsWithAnyDeadline_AreWholeAndTheirOwn()
     {
@@ -33,6 +35,7 @@ public sealed class StressTests(ITestOutputHelper output)
         string?[] problems = await Task.WhenAll(Enumerable.Range(0, Connections * CallersPerConnection)
             .Select(i => Task.Run(() => CallUntilAsync(clients[i % Connections], new Random(seed + i), stop))));
         Array.ForEach(clients, static client => client.Dispose());
+        output.WriteLine($"{_calls} calls, {_canceled} of them canceled by the client");
         Assert.All(problems, problem => Assert.True(problem is null, $"HTTP_STRESS_SEED={seed}: {problem}"));
     }
 
@@ -57,7 +60,7 @@ public sealed class StressTests(ITestOutputHelper output)
 
     private static HttpClient Connect(IPEndPoint server) => new(new SocketsHttpHandler { InitialHttp2StreamWindowSize = 65_535 }) { BaseAddress = new Uri($"http://{server}") };
 
-    private static async Task<string?> CallUntilAsync(HttpClient client, Random random, CancellationTokenSource stop)
+    private async Task<string?> CallUntilAsync(HttpClient client, Random random, CancellationTokenSource stop)
     {
         while (!stop.IsCancellationRequested)
         {
@@ -65,8 +68,14 @@ public sealed class StressTests(ITestOutputHelper output)
             bool hasDeadline = random.Next(2) == 0, mayCancel = hasDeadline && random.Next(2) == 0;
             using var patience = new CancellationTokenSource(mayCancel ? TimeSpan.FromMilliseconds(random.Next(20)) : s_patience);
             string? problem = await CallAsync(client, wanted, hasDeadline ? random.Next(1, 21) : null, patience.Token);
-            if (problem is null || (mayCancel && patience.IsCancellationRequested))
+            Interlocked.Increment(ref _calls);
+            if (problem is null)
                 continue;
+            if (mayCancel && patience.IsCancellationRequested)
+            {
+                Interlocked.Increment(ref _canceled);
+                continue;
+            }
             await stop.CancelAsync();
             return $"{wanted}, {(hasDeadline ? "with" : "without")} a deadline: {problem}";
         }

@@ -19,14 +19,16 @@ public sealed class StressTests(ITestOutputHelper output)
     {
         int seed = int.TryParse(Environment.GetEnvironmentVariable("HTTP_STRESS_SEED"), out int given) ? given : Random.Shared.Next();
         output.WriteLine($"HTTP_STRESS_SEED={seed}");
-        long started = Stopwatch.GetTimestamp();
+        long started = Stopwatch.GetTimestamp(), connections = 0;
         do
         {
             string?[] problems = await Task.WhenAll(Enumerable.Range(seed, Connections).Select(static seed => Task.Run(() => RunAsync(seed))));
             Assert.All(problems, problem => Assert.True(problem is null, $"HTTP_STRESS_SEED={seed}: {problem}"));
             seed += Connections;
+            connections += Connections;
         }
         while (Stopwatch.GetElapsedTime(started) < s_duration);
+        output.WriteLine($"{connections * RequestsPerConnection} requests on {connections} connections");
     }
 
     private static async Task<string?> RunAsync(int seed)

@@ -43,6 +43,7 @@ internal sealed class WatchSession : IAsyncDisposable
         _progressInterval = options.WatchProgressInterval;
         _clock = clock;
         _stream = member.Kv.Watches.OpenStream(_wake.Set, options.WatchFragmentBytes);
+        _stream.Client = new WatchClient(call.Connection.RemoteEndPoint?.ToString() ?? "", User: "", call.GetHeader("user-agent") ?? "");
         _guard = new WatchGuard(member, callers, call, _stream);
     }
 
@@ -162,6 +163,8 @@ internal sealed class WatchSession : IAsyncDisposable
             _stream.Refuse(WatchGuard.ReasonOf(refusal));
             return;
         }
+        if (permit.Owner is { } owner && owner.UserName != _stream.Client.User)
+            _stream.Client = _stream.Client with { User = owner.UserName };
         if (request.ProgressNotify)
             StartProgressTimer();
         _guard.Create(new WatchCreate(key, request.RangeEnd.Memory, request.StartRevision, request.WatchId, FlagsOf(request)), permit);

@@ -122,6 +122,23 @@ public sealed class WatchHub : IDisposable
         }
     }
 
+    /// <summary>Some watches of some clients, the furthest behind first. If there are too many, those that miss events are preferred.</summary>
+    /// <param name="isWanted">Called under the hub's lock.</param>
+    /// <param name="count">All watches of those clients.</param>
+    public IReadOnlyList<WatchReport> Report(Func<WatchClient, bool> isWanted, int most, out int count)
+    {
+        WatchReport[] reports;
+        // Writes wait for this lock, so watchers that are in sync are visited only until there are enough.
+        lock (_lock)
+        {
+            List<WatchStream> streams = _streams.FindAll(stream => isWanted(stream.Client));
+            count = streams.Sum(static stream => stream.Watchers.Count);
+            IEnumerable<Watcher> behind = _behind.Where(watcher => watcher.State == WatcherState.Behind && isWanted(watcher.Stream.Client));
+            reports = [.. behind.Union(streams.SelectMany(static stream => stream.Watchers.Values)).Take(most).Select(watcher => WatchReport.Of(watcher, _revision))];
+        }
+        return [.. reports.OrderByDescending(static report => report.RevisionsBehind)];
+    }
+
     /// <summary>Ends all streams.</summary>
     public void Dispose()
     {

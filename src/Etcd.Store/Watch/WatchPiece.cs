@@ -62,6 +62,9 @@ internal sealed class QueuedPiece
     /// <summary>A response without events, complete.</summary>
     public WatchPiece Control { get; private init; }
 
+    /// <summary>Revision of the first event.</summary>
+    public long FirstRevision { get; private set; }
+
     /// <summary>Revision of the last event.</summary>
     public long Revision { get; private set; }
 
@@ -76,7 +79,7 @@ internal sealed class QueuedPiece
     public void Add(ReadOnlyMemory<byte> encoded, long revision)
     {
         if (EventCount == 0)
-            _first = encoded;
+            (_first, FirstRevision) = (encoded, revision);
         else
             (_more ??= []).Add(encoded);
         EventCount++;

@@ -55,6 +55,13 @@ internal sealed class WatchQueue(Action readable, long maxBytes, long fragmentBy
         }
     }
 
+    /// <summary>Revision of the watcher's first event that waits here; null if none does.</summary>
+    public long? OldestRevisionOf(Watcher watcher)
+    {
+        lock (_lock)
+            return _eventPieces == 0 ? null : _pieces.FirstOrDefault(piece => piece.Watcher == watcher)?.FirstRevision;
+    }
+
     /// <summary>Queues all events of one revision for one watcher, or none.</summary>
     /// <returns>False if it is full.</returns>
     public bool TryAdd(Watcher watcher, long revision, ReadOnlySpan<ReadOnlyMemory<byte>> events)

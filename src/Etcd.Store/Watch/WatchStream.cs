@@ -16,6 +16,9 @@ public sealed class WatchStream : IDisposable
     /// answers to requests are never refused.</summary>
     public int QueuedPieces => Queue.Count;
 
+    /// <summary>For <see cref="WatchHub.Report"/>.</summary>
+    public WatchClient Client { get; set; } = WatchClient.Member;
+
     internal WatchQueue Queue { get; }
 
     /// <summary>By id. Guarded by the hub's lock, like the two below.</summary>

@@ -47,6 +47,23 @@ public class WatchHubTests
     }
 
     [Fact]
+    public void Report_OneClientDoesNotRead_ComesFirstWithWhatItMisses()
+    {
+        using var fixture = new StoreFixture(options: new MvccOptions { WatchQueueBytes = 3000 });
+        WatchHub hub = fixture.Store.Watches;
+        using var idle = new WatchReader(hub);
+        using var slow = new WatchReader(hub);
+        Watch(idle, "b");
+        Watch(slow, "a");
+        for (int i = 0; i < 100; i++)
+            fixture.Put("a", new string('v', 100));
+        Assert.Equal([100, 0], hub.Report(static _ => true, most: 5, out _).Select(static watch => watch.RevisionsBehind));
+        int read = slow.ReadEvents().Count;
+        Assert.Equal((100L - read, 2), (Assert.Single(hub.Report(static _ => true, most: 1, out int count)).RevisionsBehind, count));
+        Assert.Empty(hub.Report(static _ => false, most: 5, out _));
+    }
+
+    [Fact]
     public void SlowWatcher_OvertakenByACompaction_IsTold()
     {
         using var fixture = new StoreFixture(options: new MvccOptions { WatchQueueBytes = 1000 });

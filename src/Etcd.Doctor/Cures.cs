@@ -14,6 +14,9 @@ internal sealed class Cures(IReadOnlyList<string> etcdctl, IReadOnlyList<string>
     /// <summary>A command for whichever member answers.</summary>
     public string Anywhere(params ReadOnlySpan<string> words) => Write(string.Join(',', endpoints), words);
 
+    /// <summary>The same, for commands that must not go to this member while there are others.</summary>
+    public Cures Without(MemberFacts member) => endpoints.Count > 1 ? new Cures(etcdctl, [.. endpoints.Where(endpoint => endpoint != member.Endpoint)]) : this;
+
     /// <summary>A command for one member.</summary>
     public string At(MemberFacts member, params ReadOnlySpan<string> words) => Write(member.Endpoint, words);
 

@@ -28,7 +28,9 @@ public sealed record Diagnosis(string Praise, IReadOnlyList<Finding> Findings)
     /// <param name="etcdctl">The words with which the reader calls <c>etcdctl</c>, with the flags for TLS and log-in; endpoints are added.</param>
     public static Diagnosis Of(ClusterFacts facts, IReadOnlyList<string> etcdctl)
     {
-        string[] endpoints = [.. (facts.Answering.Any() ? facts.Answering : facts.Members.Where(static member => member.HasStarted)).Select(static member => member.Endpoint)];
+        // A learner refuses nearly every command, and a member without a leader cannot carry one out.
+        MemberFacts[] able = [.. facts.Answering.Where(member => !member.IsLearner && (member.LeaderId != 0 || facts.Leader is null))];
+        string[] endpoints = [.. (able.Length > 0 ? able : facts.Members.Where(static member => member.HasStarted)).Select(static member => member.Endpoint)];
         var cures = new Cures(etcdctl, endpoints);
         // Stable: among equals, the order of the checks stays.
         Finding[] findings = [.. s_checks.SelectMany(check => check(facts, cures)).OrderByDescending(static finding => finding.Severity)];

@@ -21,6 +21,9 @@ public sealed record Finding(string Check, Severity Severity, string What)
     /// <summary>When it began, if that is known.</summary>
     public DateTimeOffset? Since { get; init; }
 
+    /// <summary>A healthy cluster shows this for a moment, too. It counts only if a later look finds it again.</summary>
+    public bool MayPass { get; init; }
+
     /// <summary>A command for a POSIX shell that mends it, or that names the cause where no single command can mend it.</summary>
     public required string Cure { get; init; }
 

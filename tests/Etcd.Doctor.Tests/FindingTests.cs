@@ -1,4 +1,5 @@
 using Etcd.Doctor.Facts;
+using Etcd.Doctor.Reading;
 using Etcd.Protocol.Rpc;
 
 namespace Etcd.Doctor.Tests;
@@ -6,6 +7,8 @@ namespace Etcd.Doctor.Tests;
 /// <summary>Each fault alone: what is said, how bad it is, and what mends it.</summary>
 public sealed class FindingTests
 {
+    private const string AtTheOthers = "etcdctl --endpoints=http://10.0.0.1:2379,http://10.0.0.3:2379";
+
     [Fact]
     public void Healthy_NothingIsWrong_SaysWhoLeads()
     {
@@ -31,7 +34,22 @@ public sealed class FindingTests
 
     [Fact]
     public void Members_LearnerHasCaughtUp_IsPromoted() =>
-        Assert.EndsWith(" member promote 2", Clusters.With(member => member with { IsLearner = true }).OnlyFinding().Cure, StringComparison.Ordinal);
+        Assert.Equal($"{AtTheOthers} member promote 2", Clusters.With(member => member with { IsLearner = true }).OnlyFinding().Cure);
+
+    [Fact]
+    public void Members_OneIsCutOff_IsNotHealthy() =>
+        Assert.StartsWith("member m2 does not follow the leader m1", Clusters.With(member => member with { LeaderId = 0 }).OnlyFinding().What, StringComparison.Ordinal);
+
+    [Fact]
+    public void Members_OneClaimsToLeadFarAhead_TheOthersAreNotBlamed() =>
+        Assert.Equal("m2", Clusters.With(member => member with { LeaderId = 2, Term = ulong.MaxValue, CommittedIndex = ulong.MaxValue }).OnlyFinding().Member);
+
+    [Fact]
+    public void Members_MetricsOfAnotherProgram_TellNothing()
+    {
+        MemberFacts member = MemberReader.With(new MemberFacts { Endpoint = "http://10.0.0.1" }, MetricSamples.Parse("up 1\nhuge 1e308\nhuge 1e308\nhuge NaN"));
+        Assert.Equal((0ul, "", 0d), (member.Id, member.Version, member.Metrics.Sum("huge")));
+    }
 
     [Fact]
     public void Members_OneIsFarBehind_SaysByHowMuch() =>
@@ -102,6 +120,13 @@ public sealed class FindingTests
     }
 
     [Fact]
+    public void Quota_OurMember_CountsTheSpaceInUse()
+    {
+        ClusterFacts facts = Clusters.With(static member => member with { QuotaBytes = 45 << 20, Metrics = MetricSamples.Parse("etcd_disk_backend_near_quota 1") });
+        Assert.Contains("88 % of its quota (40 MiB of 45 MiB)", facts.OnlyFinding().What, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Fragmentation_HalfIsFree_DefragmentsThatMember()
     {
         Finding finding = Clusters.With(static member => member with { DatabaseBytes = 500 << 20 }).OnlyFinding();
@@ -116,9 +141,17 @@ public sealed class FindingTests
         Assert.EndsWith(" alarm disarm", finding.Cure, StringComparison.Ordinal);
     }
 
-    [Fact]
-    public void Alarms_Corrupt_NamesTheMember() =>
-        Assert.EndsWith(" member remove 2", (Clusters.Healthy with { Alarms = [new AlarmMember { MemberID = 2, Alarm = AlarmType.Corrupt }] }).OnlyFinding().Cure, StringComparison.Ordinal);
+    [Theory]
+    [InlineData($"{AtTheOthers} member remove 2 && {AtTheOthers} alarm disarm", 2)]
+    [InlineData($"{AtTheOthers} member remove 2", 2, 3)]
+    [InlineData(" alarm disarm", 9)]
+    [InlineData(" alarm list", 9, 2)]
+    [InlineData(" endpoint hashkv --cluster", 0)]
+    public void Alarms_Corrupt_AreDisarmedWhenNoDamagedMemberIsLeft(string cure, params int[] members)
+    {
+        ClusterFacts facts = Clusters.Healthy with { Alarms = [.. members.Select(static id => new AlarmMember { MemberID = (ulong)id, Alarm = AlarmType.Corrupt })] };
+        Assert.EndsWith(cure, Diagnosis.Of(facts, ["etcdctl"]).Findings[0].Cure, StringComparison.Ordinal);
+    }
 
     [Theory]
     [InlineData(-2, Severity.Error, "expired on 2026-05-30")]
@@ -138,6 +171,14 @@ public sealed class FindingTests
         long end = Clusters.Now.AddDays(3).ToUnixTimeSeconds();
         Finding finding = Clusters.WithMetrics($$"""etcd_tls_certificate_not_after_seconds{side="peer",kind="ca",subject="CN=a \"b\", O=c",serial="1"} {{end}}""").OnlyFinding();
         Assert.Contains("""the certificate "CN=a "b", O=c" (peer ca)""", finding.What, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Certificates_ListedAndShown_AreOneFinding()
+    {
+        DateTimeOffset end = Clusters.Now.AddDays(3);
+        var listed = MetricSamples.Parse($$"""etcd_tls_certificate_not_after_seconds{side="client",kind="own",subject="CN=m2"} {{end.ToUnixTimeSeconds()}}""");
+        Assert.Equal("certificates", Clusters.With(member => member with { Metrics = listed, Certificate = new CertificateFacts("client own", "m2", end) }).OnlyFinding().Check);
     }
 
     [Fact]

@@ -44,6 +44,6 @@ public sealed class MetricTests
             {"raft.status": {"id":"2e","term":7,"vote":"2e","commit":9,"lead":"2e","raftState":"StateLeader","applied":8,"progress":{"a1":{"match":5,"next":6,"state":"StateProbe"}},"leadtransferee":"0"}}
             """u8.ToArray());
         Assert.Equal((0x2eUL, 7UL, 0x2eUL, "Leader", 9UL, 8UL), (raft!.Id, raft.Term, raft.VotedFor, raft.Role, raft.CommittedIndex, raft.AppliedIndex));
-        Assert.Equal(new FollowerFacts(0xa1, 5, "Probe"), Assert.Single(raft.Followers));
+        Assert.Equal(new FollowerFacts(0xa1, 5, "Probe", NextIndex: 6), Assert.Single(raft.Followers));
     }
 }

@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Net.Security;
-using System.Text;
 using Etcd.Doctor.Facts;
 using Etcd.Doctor.Reading;
 using Etcd.Foundation.Metrics;
@@ -18,6 +17,7 @@ public sealed class ClusterAsker(IMember member, MetricRegistry metrics, Func<Ss
     private static readonly TimeSpan s_raftPatience = TimeSpan.FromSeconds(1), s_raftWait = TimeSpan.FromMilliseconds(100);
 
     private readonly Lazy<MemberReader> _reader = new(() => new MemberReader(tls(), s_patience, clock));
+    private readonly ArrayBufferWriter<byte> _ownMetrics = new();
     private Questions<MemberFacts>? _questions;
     private Questions<RaftFacts?>? _raftQuestions;
 
@@ -33,11 +33,14 @@ public sealed class ClusterAsker(IMember member, MetricRegistry metrics, Func<Ss
     {
         MemberFacts[] members = Members;
         _questions ??= new Questions<MemberFacts>(_reader.Value.ReadAsync, s_wait, clock);
-        IReadOnlyDictionary<ulong, MemberFacts?> answers = await _questions.AskAsync(OthersOf(members), cancellationToken);
+        Task<IReadOnlyDictionary<ulong, MemberFacts?>> asking = _questions.AskAsync(OthersOf(members), cancellationToken);
+        // Read while the others answer: numbers from different moments would look like lag.
+        members = [.. members.Select(known => known.Id == member.MemberId ? Own(known) : known)];
+        IReadOnlyDictionary<ulong, MemberFacts?> answers = await asking;
         return new ClusterFacts
         {
             AskedAt = clock.GetUtcNow(),
-            Members = [.. members.Select(known => known.Id == member.MemberId ? Own(known) : answers.GetValueOrDefault(known.Id) ?? known)],
+            Members = [.. members.Select(known => answers.TryGetValue(known.Id, out MemberFacts? answer) ? answer ?? known with { Problem = "no answer yet" } : known)],
             Alarms = [.. member.Alarms.Get(AlarmType.None)],
         };
     }
@@ -59,9 +62,9 @@ public sealed class ClusterAsker(IMember member, MetricRegistry metrics, Func<Ss
 
     private MemberFacts Own(MemberFacts known)
     {
-        var text = new ArrayBufferWriter<byte>(1 << 17);
-        metrics.WriteText(text);
-        return MemberReader.With(known, MetricSamples.Parse(Encoding.UTF8.GetString(text.WrittenSpan))) with
+        _ownMetrics.ResetWrittenCount();
+        metrics.WriteText(_ownMetrics);
+        return MemberReader.With(known, MetricSamples.Parse(_ownMetrics.WrittenSpan)) with
         {
             // A member that has not published itself yet answers all the same.
             Endpoint = known.Endpoint.Length > 0 ? known.Endpoint : "http://localhost:2379",

@@ -7,11 +7,10 @@ namespace Etcd.Console.Live;
 internal sealed class ClusterLook(ClusterAsker asker)
 {
     private const int MostPoints = 60;
-    // A watcher that begins in the past lags for a moment.
-    private static readonly TimeSpan s_mayLag = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan s_moment = TimeSpan.FromSeconds(5);
 
-    private readonly FindingHistory _findings = new();
-    private readonly ClusterRates _rates = new();
+    private FindingHistory _findings = new();
+    private ClusterRates _rates = new();
     private readonly Queue<HistoryPoint> _history = new();
 
     public async Task<byte[]> LookAsync(CancellationToken cancellationToken)
@@ -21,9 +20,13 @@ internal sealed class ClusterLook(ClusterAsker asker)
         if (_history.Count > MostPoints)
             _history.Dequeue();
         Diagnosis diagnosis = _findings.Date(Diagnosis.Of(facts, ["etcdctl"]), facts.AskedAt);
-        diagnosis = diagnosis with { Findings = [.. diagnosis.Findings.Where(finding => finding.Check != "watchers" || facts.AskedAt - finding.Since > s_mayLag)] };
+        diagnosis = diagnosis with { Findings = [.. diagnosis.Findings.Where(finding => !finding.MayPass || facts.AskedAt - finding.Since > s_moment)] };
         return Snapshot.Write(asker, facts, diagnosis, _rates, _history);
     }
 
-    public void Forget() => _history.Clear();
+    public void Forget()
+    {
+        (_findings, _rates) = (new FindingHistory(), new ClusterRates());
+        _history.Clear();
+    }
 }

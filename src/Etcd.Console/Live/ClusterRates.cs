@@ -28,8 +28,7 @@ internal sealed class ClusterRates
             if (_last.TryGetValue(member.Id, out var before) && !ReferenceEquals(before.Metrics, member.Metrics))
             {
                 double seconds = Math.Max(0.1, (facts.AskedAt - before.At).TotalSeconds);
-                // Less than before: it has been restarted.
-                _last[member.Id] = (facts.AskedAt, member.Metrics, Math.Max(0, Answered(member.Metrics) - Answered(before.Metrics)) / seconds);
+                _last[member.Id] = (facts.AskedAt, member.Metrics, Answered(before.Metrics, member.Metrics) / seconds);
                 latency = Max(latency, member.Metrics.Quantile("etcd_server_request_duration_seconds", 0.99, before.Metrics));
             }
             else if (before.Metrics is null)
@@ -43,7 +42,14 @@ internal sealed class ClusterRates
         return measured;
     }
 
-    private static double Answered(MetricSamples metrics) => metrics.Sum("grpc_server_handled_total");
+    private static double Answered(MetricSamples before, MetricSamples after)
+    {
+        // Neither counter has everything: the first lacks our JSON gateway, and older members lack the second.
+        return Math.Max(Grown("grpc_server_handled_total"), Grown("etcd_server_request_duration_seconds_count"));
+
+        // Less than before: the member has been restarted.
+        double Grown(string name) => Math.Max(0, after.Sum(name) - before.Sum(name));
+    }
 
     private static double? Max(double? left, double? right) => left is null || right > left ? right : left;
 

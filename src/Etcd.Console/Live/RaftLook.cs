@@ -8,7 +8,7 @@ using Etcd.Server;
 
 namespace Etcd.Console.Live;
 
-/// <summary>Raft as the members see it at this moment; <c>web/console/src/raft.ts</c> reads it.</summary>
+/// <summary>Raft as the members see it at this moment; <c>web/console/src/pages/Raft.tsx</c> reads it.</summary>
 internal sealed class RaftLook(IMember member, ClusterAsker asker)
 {
     public async Task<byte[]> LookAsync(CancellationToken cancellationToken)
@@ -17,8 +17,8 @@ internal sealed class RaftLook(IMember member, ClusterAsker asker)
         IReadOnlyDictionary<ulong, RaftFacts?> others = await asker.AskRaftAsync(members, cancellationToken);
         RaftFacts? own = await OwnAsync(cancellationToken);
         RaftFacts?[] views = [.. members.Select(one => one.Id == member.MemberId ? own : others.GetValueOrDefault(one.Id))];
-        // Two may think that they lead: the one of the older term has not heard of the other yet.
-        RaftFacts? leader = views.OfType<RaftFacts>().Where(static view => view.Role == "Leader").MaxBy(static view => view.Term);
+        // Two may think that they lead. The one with more followers does, or else the one of the later term.
+        RaftFacts? leader = views.OfType<RaftFacts>().Where(static view => view.Role == "Leader").MaxBy(view => (views.Count(other => other?.LeaderId == view.Id), view.Term));
         return Write(members, views, leader);
     }
 
@@ -29,7 +29,7 @@ internal sealed class RaftLook(IMember member, ClusterAsker asker)
             RaftStatus raft = await member.RaftStatusAsync(cancellationToken);
             return new RaftFacts(
                 member.MemberId, raft.Basic.HardState.Term, raft.Basic.HardState.Vote, raft.Basic.SoftState.LeaderId, raft.Basic.SoftState.Role.ToString(),
-                raft.Basic.HardState.Commit, member.AppliedIndex, [.. raft.Progress.Select(static one => new FollowerFacts(one.Id, one.MatchIndex, one.State.ToString()))]);
+                raft.Basic.HardState.Commit, member.AppliedIndex, [.. raft.Progress.Select(static one => new FollowerFacts(one.Id, one.MatchIndex, one.State.ToString(), one.NextIndex))]);
         }
         catch (EtcdException)
         {
@@ -64,6 +64,9 @@ internal sealed class RaftLook(IMember member, ClusterAsker asker)
                 if (leader?.Followers.FirstOrDefault(follower => follower.Id == member.Id) is { } follower)
                 {
                     json.WriteNumber("stored", follower.StoredIndex);
+                    // A leader has appended whatever it has sent to anybody.
+                    ulong next = member.Id == leader.Id ? leader.Followers.Max(static one => one.NextIndex) : follower.Sending == "Replicate" ? follower.NextIndex : 0;
+                    json.WriteNumber("appended", Math.Max(next, 1) - 1);
                     json.WriteString("sending", follower.Sending);
                 }
                 json.WriteEndObject();

@@ -22,9 +22,9 @@ internal static class Snapshot
             json.WritePropertyName("diagnosis");
             diagnosis.WriteTo(json);
             json.WriteStartArray("members");
-            ulong leader = facts.Leader?.Id ?? 0, committed = facts.Answering.Select(static member => member.CommittedIndex).DefaultIfEmpty().Max();
+            ulong leader = facts.Leader?.Id ?? 0;
             foreach (MemberFacts member in facts.Members)
-                WriteMember(json, member, leader, committed, rates);
+                WriteMember(json, member, leader, facts.EntriesBehind(member), rates);
             json.WriteEndArray();
             // Times and columns: a fifth of the bytes that an object per second would need.
             json.WriteStartArray("history");
@@ -44,7 +44,7 @@ internal static class Snapshot
         return output.WrittenSpan.ToArray();
     }
 
-    private static void WriteMember(Utf8JsonWriter json, MemberFacts member, ulong leader, ulong committed, ClusterRates rates)
+    private static void WriteMember(Utf8JsonWriter json, MemberFacts member, ulong leader, ulong behind, ClusterRates rates)
     {
         json.WriteStartObject();
         json.WriteString("id", Hex(member.Id));
@@ -57,13 +57,13 @@ internal static class Snapshot
         json.WriteNumber("term", member.Term);
         json.WriteNumber("committed", member.CommittedIndex);
         json.WriteNumber("applied", member.AppliedIndex);
-        json.WriteNumber("lag", committed - Math.Min(committed, member.AppliedIndex));
+        json.WriteNumber("lag", behind);
         json.WriteNumber("database", member.DatabaseBytes);
         json.WriteNumber("inUse", member.DatabaseInUseBytes);
         json.WriteNumber("quota", member.QuotaBytes);
         json.WriteNumber("requests", Math.Round(rates.RequestsOf(member.Id), 1));
         json.WritePropertyName("sync");
-        WriteMilliseconds(json, member.Answers ? member.SlowestSyncs : null);
+        WriteMilliseconds(json, member.Answers ? member.SlowestSyncs ?? (member with { Earlier = null }).SlowestSyncs : null);
         json.WriteNumber("watchers", member.Metrics.Sum("etcd_debugging_mvcc_watcher_total"));
         json.WriteNumber("lagging", member.Metrics.Sum("etcd_debugging_mvcc_slow_watcher_total"));
         json.WriteStartArray("certificates");
@@ -82,7 +82,7 @@ internal static class Snapshot
 
     private static void WriteMilliseconds(Utf8JsonWriter json, double? seconds)
     {
-        if (seconds is { } known && double.IsFinite(known))
+        if (seconds is { } known && double.IsFinite(known * 1000))
             json.WriteNumberValue(Math.Round(known * 1000, 2));
         else
             json.WriteNullValue();

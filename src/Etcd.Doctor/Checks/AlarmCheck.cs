@@ -20,11 +20,23 @@ internal static class AlarmCheck
                     Member = title,
                     Cure = $"{(member is { Answers: true } ? SpaceCheck.Free(member, facts, cures) + " && " : "")}{cures.Anywhere("alarm", "disarm")}",
                 }
-                : new Finding("alarms", Severity.Error, $"alarm {alarm.Alarm.ToString().ToUpperInvariant()}: the data of member {title} differs from the others'; remove it, then add it again with an empty data directory")
-                {
-                    Member = title,
-                    Cure = cures.Anywhere("member", "remove", id),
-                };
+                : Corrupt(alarm, id, member, facts, cures) with { Member = title };
         }
+    }
+
+    private static Finding Corrupt(AlarmMember alarm, string id, MemberFacts? member, ClusterFacts facts, Cures cures)
+    {
+        if (alarm.MemberID == 0)
+            return Found("the data of the members differs, and it is not known whose is right; compare their hashes", cures.Anywhere("endpoint", "hashkv", "--cluster"));
+        // Disarming ends all alarms, so it waits until no other damaged member is left.
+        bool isLast = !facts.Alarms.Any(other => other.Alarm == alarm.Alarm && other.MemberID != alarm.MemberID && (other.MemberID == 0 || facts.Members.Any(one => one.Id == other.MemberID)));
+        if (member is null)
+            return Found($"member {id} has been removed, but its alarm still blocks writes", cures.Anywhere("alarm", isLast ? "disarm" : "list"));
+        Cures others = cures.Without(member);
+        return Found(
+            $"the data of member {member.Title} differs from the others'; remove it, then add it again with an empty data directory",
+            others.Anywhere("member", "remove", id) + (isLast ? $" && {others.Anywhere("alarm", "disarm")}" : ""));
+
+        static Finding Found(string what, string cure) => new("alarms", Severity.Error, $"alarm CORRUPT: {what}") { Cure = cure };
     }
 }

@@ -12,7 +12,7 @@ internal static class CertificateCheck
     {
         foreach (MemberFacts member in facts.Members)
         {
-            foreach (CertificateFacts certificate in member.Certificates)
+            foreach (CertificateFacts certificate in member.Certificates.DistinctBy(static one => (one.Subject, one.NotAfter)))
             {
                 TimeSpan left = certificate.NotAfter - facts.AskedAt;
                 if (left > s_soon)

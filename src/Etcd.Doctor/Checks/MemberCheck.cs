@@ -3,20 +3,16 @@ using Etcd.Doctor.Facts;
 
 namespace Etcd.Doctor.Checks;
 
-/// <summary>Members that are down, have never run, fall behind, or wait for their vote.</summary>
+/// <summary>Members that are down or cut off, have never run, fall behind, or wait for their vote.</summary>
 internal static class MemberCheck
 {
     private const string Name = "members";
     // A follower that is further behind than this would get a snapshot instead of entries (--snapshot-catchup-entries).
     private const ulong MostEntriesBehind = 5000;
 
-    public static IEnumerable<Finding> Of(ClusterFacts facts, Cures cures)
-    {
-        ulong committed = facts.Answering.Select(static member => member.CommittedIndex).DefaultIfEmpty().Max();
-        return facts.Members.Select(member => Of(member, committed, cures)).OfType<Finding>();
-    }
+    public static IEnumerable<Finding> Of(ClusterFacts facts, Cures cures) => facts.Members.Select(member => Of(member, facts, cures)).OfType<Finding>();
 
-    private static Finding? Of(MemberFacts member, ulong committed, Cures cures)
+    private static Finding? Of(MemberFacts member, ClusterFacts facts, Cures cures)
     {
         string id = member.Id.ToString("x", CultureInfo.InvariantCulture);
         if (!member.HasStarted)
@@ -38,11 +34,22 @@ internal static class MemberCheck
                 Machine = isAboutTls ? "" : member.Machine,
             };
         }
-        if (member.AppliedIndex > 0 && member.AppliedIndex + MostEntriesBehind < committed)
+        if (member.Term > 0 && facts.Leader is { } leader && member.LeaderId != leader.Id)
         {
-            return new Finding(Name, Severity.Warning, $"member {member.Title} is {committed - member.AppliedIndex} entries behind: its disk or its network is too slow")
+            return new Finding(Name, Severity.Error, $"member {member.Title} does not follow the leader {leader.Title}: most likely they cannot reach each other's peer URLs")
             {
                 Member = member.Title,
+                MayPass = true,
+                Cure = Cures.ReadLog,
+                Machine = member.Machine,
+            };
+        }
+        if (facts.EntriesBehind(member) is > MostEntriesBehind and var behind)
+        {
+            return new Finding(Name, Severity.Warning, $"member {member.Title} is {behind} entries behind: its disk or its network is too slow")
+            {
+                Member = member.Title,
+                MayPass = true,
                 Cure = Cures.ReadLog,
                 Machine = member.Machine,
             };

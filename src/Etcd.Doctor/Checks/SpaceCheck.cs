@@ -18,17 +18,19 @@ internal static class SpaceCheck
             bool isFragmented = member.DatabaseInUseBytes < Fragmented * member.DatabaseBytes;
             // The alarm says the same, and more.
             bool hasAlarm = facts.Alarms.Any(alarm => alarm.Alarm == AlarmType.Nospace && alarm.MemberID == member.Id);
-            if (!hasAlarm && member.QuotaBytes > 0 && member.DatabaseBytes > NearQuota * member.QuotaBytes)
+            // Our quota counts the space in use, Go's counts the file.
+            long counted = member.IsOurs ? member.DatabaseInUseBytes : member.DatabaseBytes;
+            if (!hasAlarm && member.QuotaBytes > 0 && counted > NearQuota * member.QuotaBytes)
             {
                 yield return new Finding(
                     "quota", Severity.Warning,
-                    $"the database of member {member.Title} fills {100 * member.DatabaseBytes / member.QuotaBytes} % of its quota ({Bytes(member.DatabaseBytes)} of {Bytes(member.QuotaBytes)}); when it is full, writes are refused")
+                    $"the database of member {member.Title} fills {Math.Floor(100.0 * counted / member.QuotaBytes):0} % of its quota ({Bytes(counted)} of {Bytes(member.QuotaBytes)}); when it is full, writes are refused")
                 {
                     Member = member.Title,
                     Cure = Free(member, facts, cures),
                 };
             }
-            else if (!hasAlarm && isFragmented && member.DatabaseBytes > FragmentedFrom)
+            else if (!hasAlarm && !member.IsLearner && isFragmented && member.DatabaseBytes > FragmentedFrom)
             {
                 yield return new Finding(
                     "fragmentation", Severity.Warning, $"{Bytes(member.DatabaseBytes - member.DatabaseInUseBytes)} of the {Bytes(member.DatabaseBytes)} of member {member.Title}'s database are free space")
@@ -44,7 +46,7 @@ internal static class SpaceCheck
     public static string Free(MemberFacts member, ClusterFacts facts, Cures cures)
     {
         long current = (long)member.Metrics.Sum("etcd_debugging_mvcc_current_revision"), compacted = (long)member.Metrics.Sum("etcd_debugging_mvcc_compact_revision");
-        string defragment = string.Join(" && ", facts.Answering.Select(one => cures.At(one, "defrag")));
+        string defragment = string.Join(" && ", facts.Answering.Where(static one => !one.IsLearner).Select(one => cures.At(one, "defrag")));
         return current > Math.Max(compacted, 1)
             ? $"{cures.Anywhere("compaction", "--physical", current.ToString(CultureInfo.InvariantCulture))} && {defragment}"
             : defragment;

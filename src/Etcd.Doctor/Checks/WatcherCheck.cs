@@ -13,17 +13,15 @@ internal static class WatcherCheck
         foreach (MemberFacts member in facts.Answering.Where(static member => member.Metrics.Sum(SlowWatchers) > 0))
         {
             int port = Uri.TryCreate(member.Endpoint, UriKind.Absolute, out Uri? url) ? url.Port : 2379;
-            yield return new Finding(
-                "watchers", Severity.Warning,
-                $"{member.Metrics.Sum(SlowWatchers):0} watchers of member {member.Title} have not read all events; their clients are the connections with a large Send-Q")
+            double count = member.Metrics.Sum(SlowWatchers);
+            string who = member.IsOurs ? $"{member.Endpoint}/console/leases names the clients" : "look for a client that does not read";
+            yield return new Finding("watchers", Severity.Warning, $"member {member.Title} has {(count > 1 ? $"{count:0} watchers that lag" : "a watcher that lags")}; {who}")
             {
                 Member = member.Title,
+                MayPass = true,
                 Cure = $"ss --tcp --numeric --processes state established '( sport = :{port} )'",
                 Machine = member.Machine,
             };
         }
     }
-
-    /// <summary>Whether another look is needed: watchers that have just begun in the past catch up by themselves.</summary>
-    public static bool IsSuspicious(ClusterFacts facts) => facts.Answering.Any(static member => member.Metrics.Sum(SlowWatchers) > 0);
 }

@@ -25,8 +25,13 @@ public sealed record ClusterFacts
     /// <summary>Votes that an election and a write need.</summary>
     public int Majority => (Voters.Count() / 2) + 1;
 
-    /// <summary>The member that most recently was elected; null if no member knows a leader.</summary>
-    public MemberFacts? Leader => Answering.Where(static member => member.LeaderId != 0).MaxBy(static member => member.Term) is { } latest
-        ? Members.FirstOrDefault(member => member.Id == latest.LeaderId)
+    /// <summary>The member that most members follow, and among equals the one elected last; null if no member knows a leader.</summary>
+    public MemberFacts? Leader => Answering.Where(static member => member.LeaderId != 0).GroupBy(static member => member.LeaderId)
+        .MaxBy(static followers => (followers.Count(), followers.Max(static member => member.Term))) is { } most
+        ? Members.FirstOrDefault(member => member.Id == most.Key)
         : null;
+
+    /// <summary>Entries that the leader has committed and a member has not applied; 0 if one of them does not tell.</summary>
+    public ulong EntriesBehind(MemberFacts member) =>
+        member.AppliedIndex > 0 && Leader is { } leader && leader.CommittedIndex > member.AppliedIndex ? leader.CommittedIndex - member.AppliedIndex : 0;
 }

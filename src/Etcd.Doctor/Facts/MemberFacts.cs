@@ -3,6 +3,8 @@ namespace Etcd.Doctor.Facts;
 /// <summary>What one member said, or why it said nothing. Numbers that it did not tell are 0.</summary>
 public sealed record MemberFacts
 {
+    private const string CertificateEnds = "etcd_tls_certificate_not_after_seconds";
+
     /// <summary>The client URL at which it was asked; empty if it has none because it has never run.</summary>
     public required string Endpoint { get; init; }
 
@@ -51,12 +53,15 @@ public sealed record MemberFacts
     /// <summary>The certificate that it showed; null without TLS.</summary>
     public CertificateFacts? Certificate { get; init; }
 
-    /// <summary>All certificates that it is known to use.</summary>
-    public IEnumerable<CertificateFacts> Certificates => Metrics.All("etcd_tls_certificate_not_after_seconds")
+    /// <summary>The certificates that it lists, or else the one that it showed.</summary>
+    public IEnumerable<CertificateFacts> Certificates => Metrics.All(CertificateEnds)
         .Where(static sample => sample.Value is > 0 and < 253_402_300_800) // The year 10 000.
         .Select(static sample => new CertificateFacts($"{sample.Label("side")} {sample.Label("kind")}", sample.Label("subject"), DateTimeOffset.FromUnixTimeSeconds((long)sample.Value)))
-        .Concat(Certificate is { } shown ? [shown] : [])
-        .DistinctBy(static one => (one.Subject, one.NotAfter));
+        .Concat(Certificate is { } shown && Metrics.All(CertificateEnds).Count == 0 ? [shown] : [])
+        .Distinct();
+
+    /// <summary>Whether it runs this etcd and not Go's, which lacks that metric.</summary>
+    public bool IsOurs => Metrics.All("etcd_disk_backend_near_quota").Count > 0;
 
     public bool HasStarted => Endpoint.Length > 0;
 

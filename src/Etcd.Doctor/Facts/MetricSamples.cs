@@ -1,24 +1,44 @@
-using System.Collections.Frozen;
+using System.Buffers;
 using System.Globalization;
+using System.Text;
 
 namespace Etcd.Doctor.Facts;
 
 /// <summary>One answer of <c>/metrics</c> (Prometheus' text format).</summary>
 public sealed class MetricSamples
 {
-    private readonly FrozenDictionary<string, List<MetricSample>> _families;
+    // No count or size is larger, and sums of such numbers stay finite, as JSON needs them.
+    private const double Largest = 1e20;
 
-    private MetricSamples(Dictionary<string, List<MetricSample>> families) => _families = families.ToFrozenDictionary(StringComparer.Ordinal);
+    private readonly Dictionary<string, List<MetricSample>> _families;
+
+    private MetricSamples(Dictionary<string, List<MetricSample>> families) => _families = families;
 
     public static MetricSamples None { get; } = new([]);
 
     public bool IsEmpty => _families.Count == 0;
 
+    /// <summary>Reads UTF-8.</summary>
+    public static MetricSamples Parse(ReadOnlySpan<byte> text)
+    {
+        // A server does this every second. Strings of this size would be large objects, which only a full collection frees.
+        char[] characters = ArrayPool<char>.Shared.Rent(text.Length);
+        try
+        {
+            return Parse(characters.AsSpan(0, Encoding.UTF8.GetChars(text, characters)));
+        }
+        finally
+        {
+            ArrayPool<char>.Shared.Return(characters);
+        }
+    }
+
     /// <summary>Reads a text. Lines that are not samples are passed over, because a member may have any version.</summary>
-    public static MetricSamples Parse(string text)
+    public static MetricSamples Parse(ReadOnlySpan<char> text)
     {
         var families = new Dictionary<string, List<MetricSample>>(StringComparer.Ordinal);
-        foreach (ReadOnlySpan<char> line in text.AsSpan().EnumerateLines())
+        var byName = families.GetAlternateLookup<ReadOnlySpan<char>>();
+        foreach (ReadOnlySpan<char> line in text.EnumerateLines())
         {
             if (line.IsEmpty || line[0] == '#')
                 continue;
@@ -28,18 +48,19 @@ public sealed class MetricSamples
                 continue;
             ReadOnlySpan<char> value = line[(labelsEnd + 1)..].Trim();
             int end = value.IndexOf(' '); // A time stamp may follow.
-            // Sums with infinity or NaN in them would say nothing, and JSON has neither.
-            if (!TryParse(end < 0 ? value : value[..end], out double number) || !double.IsFinite(number))
+            if (!TryParse(end < 0 ? value : value[..end], out double number) || number is not (>= -Largest and <= Largest))
                 continue;
-            string name = line[..nameEnd].ToString();
-            if (!families.TryGetValue(name, out List<MetricSample>? samples))
-                families.Add(name, samples = []);
+            if (!byName.TryGetValue(line[..nameEnd], out List<MetricSample>? samples))
+                byName[line[..nameEnd]] = samples = [];
             samples.Add(new MetricSample(labelsAt >= 0 ? line[(labelsAt + 1)..labelsEnd].ToString() : "", number));
         }
         return new MetricSamples(families);
     }
 
     public IReadOnlyList<MetricSample> All(string name) => _families.TryGetValue(name, out List<MetricSample>? samples) ? samples : [];
+
+    /// <summary>A label of the first sample; empty if there is none.</summary>
+    public string Label(string name, string label) => All(name) is [var first, ..] ? first.Label(label) : "";
 
     /// <summary>The sum over all labels; 0 if there is none.</summary>
     public double Sum(string name) => All(name).Sum(static sample => sample.Value);
@@ -86,7 +107,7 @@ public readonly record struct MetricSample(string Labels, double Value)
         int at = Labels.StartsWith(name + "=\"", StringComparison.Ordinal) ? 0 : Labels.IndexOf($",{name}=\"", StringComparison.Ordinal);
         if (at < 0)
             return "";
-        var value = new System.Text.StringBuilder();
+        var value = new StringBuilder();
         for (int i = Labels.IndexOf('"', at) + 1; i < Labels.Length && Labels[i] != '"'; i++)
             value.Append(Labels[i] != '\\' || i + 1 == Labels.Length ? Labels[i] : Labels[++i] == 'n' ? '\n' : Labels[i]);
         return value.ToString();

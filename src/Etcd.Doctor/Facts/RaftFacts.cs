@@ -23,7 +23,8 @@ public sealed record RaftFacts(ulong Id, ulong Term, ulong VotedFor, ulong Leade
                 raft.GetProperty("commit").GetUInt64(), raft.GetProperty("applied").GetUInt64(),
                 raft.TryGetProperty("progress", out JsonElement progress) && progress.ValueKind == JsonValueKind.Object
                     ? [.. progress.EnumerateObject().Select(static one => new FollowerFacts(
-                        Hex(one.Name), one.Value.GetProperty("match").GetUInt64(), one.Value.GetProperty("state").GetString()?.Replace("State", "", StringComparison.Ordinal) ?? ""))]
+                        Hex(one.Name), one.Value.GetProperty("match").GetUInt64(), one.Value.GetProperty("state").GetString()?.Replace("State", "", StringComparison.Ordinal) ?? "",
+                        one.Value.TryGetProperty("next", out JsonElement next) ? next.GetUInt64() : 0))]
                     : []);
         }
         catch (Exception problem) when (problem is JsonException or KeyNotFoundException or InvalidOperationException or FormatException)
@@ -38,4 +39,5 @@ public sealed record RaftFacts(ulong Id, ulong Term, ulong VotedFor, ulong Leade
 /// <summary>A member as its leader sees it.</summary>
 /// <param name="StoredIndex">The last entry that it is known to have on its disk.</param>
 /// <param name="Sending"><c>Replicate</c>, <c>Probe</c> or <c>Snapshot</c>.</param>
-public sealed record FollowerFacts(ulong Id, ulong StoredIndex, string Sending);
+/// <param name="NextIndex">The first entry that has not been sent to it.</param>
+public sealed record FollowerFacts(ulong Id, ulong StoredIndex, string Sending, ulong NextIndex);

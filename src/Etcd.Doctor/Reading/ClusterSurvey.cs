@@ -1,5 +1,4 @@
 using Etcd.Client;
-using Etcd.Doctor.Checks;
 using Etcd.Doctor.Facts;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
@@ -31,15 +30,20 @@ public sealed class ClusterSurvey(EtcdClient client, MemberReader reader, TimeSp
             Members = [.. members, .. given.Where(one => one.Id == 0 && !members.Any(member => member.Endpoint == one.Endpoint))],
             Refusal = members.Any(static member => member.Answers) ? refusal : null,
         };
-        if (facts.Refusal is null && facts.Answering.Any())
+        if (facts.Leader is null)
+        {
+            // Calls for alarms and leases would wait for a leader.
+            facts = facts with { Alarms = AlarmsIn(facts) };
+        }
+        else if (facts.Refusal is null)
         {
             (AlarmResponse? alarms, _) = await TryAsync(client.Maintenance.AlarmListAsync, cancellationToken);
             facts = facts with { Alarms = alarms is null ? AlarmsIn(facts) : [.. alarms.Alarms], OverdueLeases = await OverdueLeasesAsync(cancellationToken) };
         }
-        if (!WatcherCheck.IsSuspicious(facts))
+        if (!Diagnosis.Of(facts, []).Findings.Any(static finding => finding.MayPass))
             return facts;
         await Task.Delay(s_secondLook, clock, cancellationToken);
-        return facts with { Members = await Task.WhenAll(facts.Members.Select(member => member.Answers ? reader.ReadAsync(member, cancellationToken) : Task.FromResult(member))) };
+        return facts with { Members = await Task.WhenAll(facts.Members.Select(member => member.Answers ? ReadAsync(member with { Metrics = MetricSamples.None }, cancellationToken) : Task.FromResult(member))) };
     }
 
     /// <summary>The alarms that members report in their metrics.</summary>
@@ -86,14 +90,15 @@ public sealed class ClusterSurvey(EtcdClient client, MemberReader reader, TimeSp
     private async Task<MemberFacts> ReadAsync(MemberFacts member, CancellationToken cancellationToken)
     {
         MemberFacts facts = await reader.ReadAsync(member, cancellationToken);
-        if (!facts.Metrics.IsEmpty && facts.Id != 0)
+        if ((!facts.Metrics.IsEmpty && facts.Id != 0) || facts.Problem == MemberReader.Refused)
             return facts;
         // Its metrics may be elsewhere (--listen-metrics-urls), or it listens on a Unix socket.
         try
         {
             using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
             patience.CancelAfter(limit);
-            return With(facts, await client.Maintenance.StatusAsync(member.Endpoint, patience.Token));
+            StatusResponse status = await client.Maintenance.StatusAsync(member.Endpoint, patience.Token);
+            return facts.Problem is not null && member.Id != 0 && status.Header.MemberId != member.Id ? facts : With(facts, status);
         }
         catch (EtcdClientException refused) when (refused.Fault is null && (refused.Is(EtcdError.UserEmpty) || refused.Is(EtcdError.InvalidAuthToken) || refused.Is(EtcdError.PermissionDenied)))
         {

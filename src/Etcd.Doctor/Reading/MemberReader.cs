@@ -12,8 +12,11 @@ namespace Etcd.Doctor.Reading;
 /// <remarks>Thread-safe. It sends no credentials, so what it learns may be shown to everybody who reaches the member.</remarks>
 public sealed class MemberReader : IDisposable
 {
+    internal const string Refused = "connection refused";
+
     // Ours are 60 KB, and those of a member with many clients a few hundred.
     private const int MostBytes = 16 << 20;
+    private const int LongestVersion = 40;
 
     private readonly HttpClient _http;
     private readonly TimeProvider _clock;
@@ -50,7 +53,9 @@ public sealed class MemberReader : IDisposable
         {
             using HttpResponseMessage metrics = await _http.GetAsync(new Uri(url, "/metrics"), limit.Token);
             TimeSpan? ahead = metrics.Headers.Date - _clock.GetUtcNow();
-            MemberFacts facts = With(known, MetricSamples.Parse(metrics.IsSuccessStatusCode ? await metrics.Content.ReadAsStringAsync(limit.Token) : ""));
+            MemberFacts facts = With(known, MetricSamples.Parse(metrics.IsSuccessStatusCode ? await metrics.Content.ReadAsByteArrayAsync(limit.Token) : []));
+            if (RaftFacts.Hex(facts.Metrics.Label("etcd_server_id", "server_id")) is not 0 and var claimed && claimed != facts.Id)
+                return known with { Problem = $"another member answers there, with the ID {claimed:x}" };
             if (await ReadRaftAsync(url, limit.Token) is { } raft)
                 facts = facts with { Id = facts.Id != 0 ? facts.Id : raft.Id, Term = raft.Term, LeaderId = raft.LeaderId };
             return facts with { ClockAhead = ahead, Certificate = CertificateOf(url) };
@@ -75,7 +80,7 @@ public sealed class MemberReader : IDisposable
         limit.CancelAfter(patience);
         try
         {
-            return await ReadRaftAsync(url, limit.Token);
+            return await ReadRaftAsync(url, limit.Token) is { } raft && raft.Id == member.Id ? raft : null;
         }
         catch (Exception problem) when (problem is HttpRequestException or IOException || (problem is OperationCanceledException && !cancellationToken.IsCancellationRequested))
         {
@@ -89,8 +94,8 @@ public sealed class MemberReader : IDisposable
     public static MemberFacts With(MemberFacts known, MetricSamples metrics) => metrics.IsEmpty ? known : known with
     {
         Metrics = metrics,
-        Id = known.Id != 0 ? known.Id : RaftFacts.Hex(metrics.All("etcd_server_id").FirstOrDefault().Label("server_id")),
-        Version = metrics.All("etcd_server_version").FirstOrDefault().Label("server_version"),
+        Id = known.Id != 0 ? known.Id : RaftFacts.Hex(metrics.Label("etcd_server_id", "server_id")),
+        Version = string.Concat(metrics.Label("etcd_server_version", "server_version").Take(LongestVersion)),
         IsLearner = known.IsLearner || metrics.Sum("etcd_server_is_learner") > 0,
         CommittedIndex = (ulong)Math.Max(0, metrics.Sum("etcd_server_proposals_committed_total")),
         AppliedIndex = (ulong)Math.Max(0, metrics.Sum("etcd_server_proposals_applied_total")),
@@ -147,7 +152,7 @@ public sealed class MemberReader : IDisposable
                 case AuthenticationException handshake:
                     return handshake.InnerException?.Message ?? handshake.Message;
                 case SocketException { SocketErrorCode: SocketError.ConnectionRefused }:
-                    return "connection refused";
+                    return Refused;
                 case SocketException socket:
                     return socket.Message;
             }

@@ -1,3 +1,4 @@
+using Etcd.Console.Learn;
 using Etcd.Console.Live;
 using Etcd.Console.Pages;
 using Etcd.Server;
@@ -5,7 +6,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace Etcd.Console;
 
-/// <summary>The page below <c>/console/</c> and the events that it shows. Everything else it asks of the API, like any client.</summary>
+/// <summary>The page below <c>/console/</c> and the data for it that the API does not have. Everything else it asks of the API, like any client.</summary>
 public sealed class WebConsole : IAsyncDisposable
 {
     private const string Root = "/console";
@@ -13,16 +14,20 @@ public sealed class WebConsole : IAsyncDisposable
     private readonly ClusterAsker _asker;
     private readonly Pulse _cluster, _raft;
     private readonly EventStream _clusterEvents, _raftEvents;
+    private readonly Visitors _visitors;
+    private readonly WatchList _watches;
 
     public WebConsole(IMember member, ClusterAsker asker, TimeProvider clock)
     {
         _asker = asker;
+        _visitors = new Visitors(member);
+        _watches = new WatchList(member);
         var look = new ClusterLook(asker);
         _cluster = new Pulse(look.LookAsync, look.Forget, TimeSpan.FromSeconds(1), clock);
-        _clusterEvents = new EventStream(member, _cluster);
+        _clusterEvents = new EventStream(_visitors, _cluster);
         var raft = new RaftLook(member, asker);
         _raft = new Pulse(raft.LookAsync, static () => { }, TimeSpan.FromMilliseconds(250), clock);
-        _raftEvents = new EventStream(member, _raft);
+        _raftEvents = new EventStream(_visitors, _raft);
     }
 
     /// <summary>Whether a request is for the console.</summary>
@@ -46,8 +51,11 @@ public sealed class WebConsole : IAsyncDisposable
         }
         return path switch
         {
-            "/events" => _clusterEvents.HandleAsync(context),
-            "/events/raft" => _raftEvents.HandleAsync(context),
+            "/events" => _visitors.AdmitAsync(context, _ => _clusterEvents.HandleAsync(context)),
+            "/events/raft" => _visitors.AdmitAsync(context, _ => _raftEvents.HandleAsync(context)),
+            "/data/watches" => _visitors.AdmitAsync(context, visitor => _watches.HandleAsync(context, visitor)),
+            "/data/scenes" => _visitors.AdmitAsync(context, _ => LearnEndpoint.ScenesAsync(context)),
+            "/data/frames" => _visitors.AdmitAsync(context, _ => LearnEndpoint.FramesAsync(context)),
             _ => PageFiles.HandleAsync(context, path[1..]),
         };
     }

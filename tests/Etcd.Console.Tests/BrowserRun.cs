@@ -7,8 +7,7 @@ using Etcd.TestKit;
 
 namespace Etcd.Console.Tests;
 
-/// <summary>One browser and one set of servers for all tests: <c>browser/pages.js</c> goes through the pages, and the tests ask how each part went.</summary>
-/// <remarks>With CONSOLE_PICTURES=FOLDER it leaves pictures of the pages there.</remarks>
+/// <summary>One browser and one set of servers for all tests: <c>web/console/test/pages.js</c> goes through the pages, and the tests ask how each part went.</summary>
 public sealed class BrowserRun : IAsyncLifetime
 {
     private static readonly TimeSpan s_limit = TimeSpan.FromMinutes(15);
@@ -35,7 +34,7 @@ public sealed class BrowserRun : IAsyncLifetime
         // A member's name may be anything; it must not become a part of the page.
         Servers.Server[] members = await _servers.StartAsync("ann", "bob", "<script>alert(1)</script>");
         Servers.Server[] guarded = await _servers.StartAsync("guarded");
-        string setup = JsonSerializer.Serialize(new { chromium, members, guarded = guarded[0].Url, pictures = Environment.GetEnvironmentVariable("CONSOLE_PICTURES") ?? "" });
+        string setup = JsonSerializer.Serialize(new { chromium, members, guarded = guarded[0].Url });
         using Process browsing = Process.Start(new ProcessStartInfo(node, [Path.Combine(page, "test", "pages.js"), setup]) { UseShellExecute = false, RedirectStandardOutput = true, RedirectStandardError = true })!;
         using var limit = new CancellationTokenSource(s_limit);
         await using CancellationTokenRegistration killing = limit.Token.Register(() => browsing.Kill(entireProcessTree: true));

@@ -19,6 +19,14 @@ public sealed class PageTests(BrowserRun browser)
     [InlineData("security: what may a user do")]
     [InlineData("overview: one member killed")]
     [InlineData("overview: no quorum")]
+    [InlineData("learn: a scene, by keyboard")]
+    [InlineData("learn: free play on a phone, and its address")]
+    [InlineData("keys: bytes that are not text, and a megabyte")]
+    [InlineData("keys: any two of many versions")]
+    [InlineData("keys: a Kubernetes object")]
+    [InlineData("watches: who sees whose")]
+    [InlineData("log-in: the token ends while the page is open")]
+    [InlineData("overview: a member that is silent, then lies")]
     public async Task Browser_EachPart_GoesWell(string part)
     {
         string? problem = await browser.ProblemOfAsync(part);

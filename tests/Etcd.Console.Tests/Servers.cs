@@ -52,6 +52,8 @@ public sealed class Servers : IAsyncDisposable
         [
             "--name", name, "--data-dir", _folder.Combine($"m{_processes.Count}"), "--listen-client-urls", client, "--advertise-client-urls", client,
             "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer, "--initial-cluster", cluster, "--log-outputs", _folder.Combine($"m{_processes.Count}.log"),
+            // On a busy machine the overview would rightly report a slow disk, and a needless election would fail a write.
+            "--unsafe-no-fsync", "--election-timeout=2000",
         ]);
         foreach (string variable in start.Environment.Keys.Where(static key => key.StartsWith("ETCD_", StringComparison.Ordinal)).ToArray())
             start.Environment.Remove(variable);

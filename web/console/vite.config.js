@@ -22,5 +22,5 @@ export default defineConfig({
   // Smaller pictures would become data: URLs, and there is only one.
   build: { assetsInlineLimit: 0, modulePreload: { polyfill: false } },
   // `npm run dev` shows changes at once, on the data of a member that runs on this machine.
-  server: { proxy: Object.fromEntries(['/console/events', '/v3', '/v2', '/version'].map((path) => [path, 'http://127.0.0.1:2379'])) },
+  server: { proxy: Object.fromEntries(['/console/events', '/console/data', '/v3', '/v2', '/version'].map((path) => [path, 'http://127.0.0.1:2379'])) },
 });

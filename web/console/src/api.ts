@@ -8,6 +8,10 @@ export class ApiError extends Error {
     super(message);
   }
 
+  get isDenied(): boolean {
+    return /permission denied/.test(this.message);
+  }
+
   /** The token is missing, wrong or has ended. */
   get needsLogin(): boolean {
     return this.status === 401 || /user name is empty|invalid auth token|revision of auth store is old/.test(this.message);
@@ -47,6 +51,12 @@ export const session = {
 
 async function refusal(response: Response): Promise<ApiError> {
   const text = await response.text();
+  if (text.startsWith('CommonName of client')) {
+    return new ApiError(response.status, "With authentication on, etcd's JSON API refuses certificates that have a common name. Give this browser one without; docs/console.md has the commands.");
+  }
+  if (text.startsWith('404 page not found') && new URL(response.url).pathname.startsWith('/v3/')) {
+    return new ApiError(response.status, 'This needs the JSON API, which is off on this member. Start it with --enable-grpc-gateway=true.');
+  }
   try {
     const json = JSON.parse(text);
     return new ApiError(response.status, json.message ?? json.error?.message ?? json.error ?? text);
@@ -55,17 +65,32 @@ async function refusal(response: Response): Promise<ApiError> {
   }
 }
 
+/** A request with the token. If that has ended, it is dropped, and the page asks for the password. */
+async function send(url: string, init: RequestInit): Promise<Response> {
+  const headers = session.headers;
+  const response = await fetch(url, { ...init, headers });
+  if (response.ok) return response;
+  const error = await refusal(response);
+  if (error.needsLogin && headers.Authorization === session.headers.Authorization) {
+    sessionStorage.removeItem(tokenKey);
+    listeners.forEach((listener) => listener());
+  }
+  throw error;
+}
+
 /** One call of the v3 API; `path` is what follows /v3/. */
 export async function call<T>(path: string, request: object, signal?: AbortSignal): Promise<T> {
-  const response = await fetch('/v3/' + path, { method: 'POST', headers: session.headers, body: JSON.stringify(request), signal });
-  if (!response.ok) throw await refusal(response);
-  return response.json();
+  return (await send('/v3/' + path, { method: 'POST', body: JSON.stringify(request), signal })).json();
+}
+
+/** What the console serves because the API does not have it. */
+export async function data<T>(path: string, signal: AbortSignal): Promise<T> {
+  return (await send('/console/data/' + path, { signal })).json();
 }
 
 /** The answers of a call that streams, until it ends or is aborted. */
 export async function* stream<T>(path: string, request: object, signal: AbortSignal): AsyncGenerator<T> {
-  const response = await fetch('/v3/' + path, { method: 'POST', headers: session.headers, body: JSON.stringify(request), signal });
-  if (!response.ok) throw await refusal(response);
+  const response = await send('/v3/' + path, { method: 'POST', body: JSON.stringify(request), signal });
   for await (const line of chunks(response, '\n')) {
     const { result, error } = JSON.parse(line);
     if (error) throw new ApiError(error.http_code ?? 500, error.message);

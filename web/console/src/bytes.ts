@@ -4,7 +4,7 @@ export type Bytes = string;
 export const fromBase64 = (text: string | undefined): Bytes => atob(text ?? '');
 export const toBase64 = (bytes: Bytes): string => btoa(bytes);
 
-const decoder = new TextDecoder('utf-8', { fatal: true });
+const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 const encoder = new TextEncoder();
 
 const array = (bytes: Bytes): Uint8Array => Uint8Array.from(bytes, (character) => character.charCodeAt(0));
@@ -29,12 +29,18 @@ const invisible = /[\u0000-\u001f\u007f-\u009f\u00ad\u061c\u200b-\u200f\u2028-\u
 
 const escapeByte = (code: number): string => '\\x' + code.toString(16).padStart(2, '0');
 
+const escape = (character: string): string => (character < '\u0100' ? escapeByte(character.charCodeAt(0)) : `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`);
+
+/** A value as it is shown: lines and tabs stay, and whatever else cannot be seen is escaped. */
+export const showLines = (text: string): string => text.replace(invisible, (character) => ('\n\t'.includes(character) ? character : escape(character)));
+
+const longestKey = 1000;
+
 /** A key as it is shown: text, with escapes for whatever cannot be seen. */
 export function show(bytes: Bytes): string {
+  if (bytes.length > longestKey) return `${show(bytes.slice(0, longestKey).replace(/[\xc0-\xff][\x80-\xbf]*$/, ''))}… (${size(bytes.length)})`;
   const text = toText(bytes);
-  return text === null
-    ? bytes.replace(/[^ -~]/g, (character) => escapeByte(character.charCodeAt(0)))
-    : text.replace(invisible, (character) => (character < '\u0100' ? escapeByte(character.charCodeAt(0)) : `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`));
+  return text === null ? bytes.replace(/[^ -~]/g, escape) : text.replace(invisible, escape);
 }
 
 /** As `xxd` prints it. */
@@ -60,10 +66,16 @@ export function prefixEnd(prefix: Bytes): Bytes {
 /** A word of a command for a POSIX shell. */
 export function shellWord(bytes: Bytes): string {
   const text = toText(bytes);
-  if (text === null || /[\u0000-\u001f\u007f]/.test(text)) {
+  if (text === null || text.search(invisible) >= 0) {
     return "$'" + bytes.replace(/[^ -~]|['\\]/g, (character) => escapeByte(character.charCodeAt(0))) + "'";
   }
   return /^[\w\-./:=,@%+]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
+}
+
+/** An etcdctl command with keys or values, which may look like flags. */
+export function etcdctl(command: string, words: Bytes[], flags = ''): string {
+  const quoted = words.map(shellWord);
+  return ['etcdctl', command, ...(words.some((word) => word.startsWith('-')) ? [flags, '--', ...quoted] : [...quoted, flags])].filter(Boolean).join(' ');
 }
 
 export function size(bytes: number): string {

@@ -46,6 +46,9 @@ export interface Cluster {
   history: [number, number, number | null, number | null][];
 }
 
+/** A page of the console on another member. Members choose their URLs themselves, so only those for a browser become links. */
+export const pageOf = (member: Member, page = ''): string | undefined => (/^https?:/.test(member.url) ? `${member.url.replace(/\/$/, '')}/console/${page}` : undefined);
+
 export type Live = Events<Cluster>;
 
 export const useCluster = (): Live => useEvents<Cluster>('events');

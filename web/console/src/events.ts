@@ -9,6 +9,7 @@ export interface Events<T> {
 }
 
 const silence = 5000;
+const hiddenPause = 20_000;
 
 /** Follows the events below /console/ for as long as the component is there. */
 export function useEvents<T>(path: string): Events<T> {
@@ -17,13 +18,18 @@ export function useEvents<T>(path: string): Events<T> {
 
   useEffect(() => session.onChange(() => setAttempt((n) => n + 1)), []);
   useEffect(() => {
+    const onShown = () => document.hidden || setAttempt((n) => n + 1);
+    document.addEventListener('visibilitychange', onShown);
+    return () => document.removeEventListener('visibilitychange', onShown);
+  }, []);
+  useEffect(() => {
     const ending = new AbortController();
     let timer = 0;
-    const lose = (state: Events<T>['state'] = 'lost') => {
+    const lose = (state: Events<T>['state'] = 'lost', pause = 1500) => {
       ending.abort();
       clearTimeout(timer);
       setEvents((before) => ({ ...before, state }));
-      if (state !== 'login') timer = window.setTimeout(() => setAttempt((n) => n + 1), 1500);
+      if (state !== 'login') timer = window.setTimeout(() => setAttempt((n) => n + 1), pause);
     };
     const listen = () => {
       clearTimeout(timer);
@@ -38,6 +44,8 @@ export function useEvents<T>(path: string): Events<T> {
         for await (const event of chunks(response, '\n\n')) {
           listen();
           setEvents({ data: JSON.parse(event.slice('data: '.length)), state: 'live' });
+          // Without TLS a browser opens six connections to a host, for all tabs together: a hidden tab must not hold one.
+          if (document.hidden) return lose('live', hiddenPause);
         }
         lose();
       } catch {

@@ -1,5 +1,5 @@
 /** Keys of the v3 store, a page at a time. Reads are answered by this member alone, so that they work without a quorum. */
-import { call } from './api';
+import { call, session } from './api';
 import { type Bytes, fromBase64, prefixEnd, toBase64 } from './bytes';
 
 export interface KeyValue {
@@ -79,7 +79,7 @@ export async function get(key: Bytes, revision = 0, signal?: AbortSignal): Promi
   return kvs?.[0] ? parse(kvs[0]) : null;
 }
 
-/** Older versions, the newest first, as far as they have not been compacted. */
+/** Some older versions, the newest first, back to the key's creation or the last compaction. */
 export async function versionsBefore(current: KeyValue, most: number, signal: AbortSignal): Promise<KeyValue[]> {
   const versions: KeyValue[] = [];
   let newer = current;
@@ -93,6 +93,13 @@ export async function versionsBefore(current: KeyValue, most: number, signal: Ab
     newer = older;
   }
   return versions;
+}
+
+/** The ranges that the roles of this user allow to be read, as the API writes them. */
+export async function readableRanges(): Promise<{ key?: string; range_end?: string }[]> {
+  const { roles = [] } = await call<{ roles?: string[] }>('auth/user/get', { name: session.user });
+  const found = await Promise.all(roles.map((role) => call<{ perm?: { permType?: string; key?: string; range_end?: string }[] }>('auth/role/get', { role })));
+  return found.flatMap((role) => role.perm ?? []).filter((one) => one.permType !== 'WRITE').map(({ key, range_end }) => ({ key, range_end }));
 }
 
 /** Writes a value unless somebody else has changed the key. A lease stays with its key. */

@@ -1,5 +1,6 @@
 /** Objects that Kubernetes stores: `k8s\0`, then a protobuf message with their type and the object itself. */
-import { type Bytes, toText } from './bytes';
+import { type Bytes, toBase64, toText } from './bytes';
+import { type Type, types } from './kubernetesTypes';
 
 type Field = [number: number, value: bigint | Bytes];
 
@@ -41,54 +42,57 @@ function fields(message: Bytes): Field[] | null {
   }
 }
 
-const text = (all: Field[], number: number): string => toText(String(all.find((field) => field[0] === number)?.[1] ?? '')) ?? '';
-const message = (all: Field[], number: number): Field[] => fields(String(all.find((field) => field[0] === number)?.[1] ?? '')) ?? [];
-const map = (all: Field[], number: number): Record<string, string> | undefined => {
-  const entries = all.filter((field) => field[0] === number).map((field) => fields(String(field[1])) ?? []);
-  return entries.length ? Object.fromEntries(entries.map((entry) => [text(entry, 1), text(entry, 2)])) : undefined;
-};
+const valueOf = (all: Field[], number: number): Field[1] => all.find((field) => field[0] === number)?.[1] ?? '';
+const inside = (value: Field[1]): Field[] => fields(String(value)) ?? [];
+const text = (value: Field[1]): string => toText(String(value)) ?? '';
 
-/** A field whose name is not known: text if it reads like text, else a message if it can be one. */
-function guess(value: bigint | Bytes, depth: number): unknown {
-  if (typeof value === 'bigint') return value <= Number.MAX_SAFE_INTEGER ? Number(value) : String(value);
+const deepest = 20;
+
+/** A field whose type is not known: text if it reads like text, else a message if it can be one. */
+function guess(value: Field[1], depth: number): unknown {
+  if (typeof value === 'bigint') {
+    const signed = BigInt.asIntN(64, value);
+    return Number.isSafeInteger(Number(signed)) ? Number(signed) : String(signed);
+  }
   const string = toText(value);
   if (string !== null && !/[\u0000-\u0008\u000e-\u001f]/.test(string)) return string;
-  const inner = depth < 20 ? fields(value) : null;
-  return inner ? unnamed(inner, depth + 1) : `${value.length} bytes`;
+  const inner = depth < deepest ? fields(value) : null;
+  return inner ? objectOf(inner, undefined, depth + 1) : `${value.length} bytes`;
 }
 
-function unnamed(all: Field[], depth: number): Record<string, unknown> {
-  const object: Record<string, unknown> = {};
+function read(value: Field[1], type: string, depth: number): unknown {
+  if (type === '') return guess(value, depth);
+  if (type === 'bool') return value !== 0n;
+  if (type === 'base64') return toBase64(String(value));
+  const all = inside(value);
+  if (type === 'time') return new Date(Number(valueOf(all, 1)) * 1000).toJSON()?.replace('.000', '');
+  if (type === 'wrapped') return text(valueOf(all, 1));
+  if (type === 'intOrString') return guess(valueOf(all, valueOf(all, 1) ? 3 : 2), depth);
+  return objectOf(all, types.get(type), depth + 1);
+}
+
+function objectOf(all: Field[], known: Type | undefined, depth: number): Record<string, unknown> {
+  const byNumber = new Map<number, Field[1][]>();
   for (const [number, value] of all) {
-    const name = `field ${number}`;
-    const one = guess(value, depth);
-    object[name] = name in object ? [object[name], one].flat() : one;
+    if (!byNumber.has(number)) byNumber.set(number, []);
+    byNumber.get(number)!.push(value);
+  }
+  const object: Record<string, unknown> = {};
+  for (const [number, values] of byNumber) {
+    const { name, type } = known?.get(number) ?? { name: `field ${number}`, type: values.length > 1 ? '[]' : '' };
+    if (type.startsWith('[]')) object[name] = values.map((value) => read(value, type.slice(2), depth));
+    else if (type.startsWith('{}')) object[name] = Object.fromEntries(values.map(inside).map((entry) => [text(valueOf(entry, 1)), read(valueOf(entry, 2), type.slice(2), depth)]));
+    // Kubernetes writes unset strings as empty ones.
+    else if (values[0] !== '') object[name] = read(values[0], type, depth);
   }
   return object;
 }
 
-/** What all objects have, by name; the rest by the numbers of its fields. Null if it cannot be read. */
+/** Fields by name as far as the type is known, the rest by number. Null if it cannot be read. */
 export function decode(value: Bytes): object | null {
-  const unknown = fields(value.slice(magic.length));
-  if (!unknown) return null;
-  const type = message(unknown, 1);
-  const object = message(unknown, 2);
-  const meta = message(object, 1);
-  const created = message(meta, 8).find((field) => field[0] === 1)?.[1];
-  return {
-    apiVersion: text(type, 1),
-    kind: text(type, 2),
-    metadata: {
-      name: text(meta, 1),
-      namespace: text(meta, 3) || undefined,
-      uid: text(meta, 5) || undefined,
-      creationTimestamp: created === undefined ? undefined : new Date(Number(created) * 1000).toISOString(),
-      labels: map(meta, 11),
-      annotations: map(meta, 12),
-    },
-    ...unnamed(
-      object.filter((field) => field[0] !== 1),
-      0,
-    ),
-  };
+  const envelope = fields(value.slice(magic.length));
+  const object = envelope && fields(String(valueOf(envelope, 2)));
+  if (!envelope || !object) return null;
+  const [apiVersion, kind] = [1, 2].map((number) => text(valueOf(inside(valueOf(envelope, 1)), number)));
+  return { apiVersion, kind, ...objectOf(object, types.get(`${apiVersion} ${kind}`) ?? types.get('Object'), 0) };
 }

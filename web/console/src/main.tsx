@@ -5,6 +5,7 @@ import { useCluster } from './cluster';
 import { ChangesSwitch } from './parts/Changes';
 import { LogIn } from './parts/LogIn';
 import { Keys } from './pages/Keys';
+import { Learn } from './pages/Learn';
 import { Leases } from './pages/Leases';
 import { Overview } from './pages/Overview';
 import { Raft } from './pages/Raft';
@@ -14,10 +15,11 @@ import './style.css';
 
 const pages = [
   { name: '', title: 'Overview' },
-  { name: 'keys', title: 'Keys' },
   { name: 'raft', title: 'Raft' },
+  { name: 'learn', title: 'Learn' },
+  { name: 'keys', title: 'Keys' },
+  { name: 'leases', title: 'Watches, leases, locks' },
   { name: 'security', title: 'Security' },
-  { name: 'leases', title: 'Leases and locks' },
 ];
 
 function App() {
@@ -75,6 +77,8 @@ function App() {
           <Keys query={address.query} />
         ) : page.name === 'raft' ? (
           <Raft />
+        ) : page.name === 'learn' ? (
+          <Learn query={address.query} />
         ) : page.name === 'security' ? (
           <Security cluster={live.data} query={address.query} />
         ) : (

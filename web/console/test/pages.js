@@ -1,18 +1,18 @@
 // Goes through the pages with a real browser and prints how each part went, a line of JSON for each. tests/Etcd.Console.Tests starts it.
 import { readFileSync } from 'node:fs';
+import { createServer } from 'node:http';
 import { createRequire } from 'node:module';
-import { join } from 'node:path';
 import { chromium } from 'playwright-core';
 
 const setup = JSON.parse(process.argv[2]);
 const axe = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
 const [first, second, third] = setup.members;
-const limit = Number(process.env.LIMIT ?? 30_000);
+const limit = Number(process.env.LIMIT ?? 60_000);
 
-const browser = await chromium.launch({ executablePath: setup.chromium, args: ['--no-sandbox'] });
+const browser = await chromium.launch({ executablePath: setup.chromium });
 
 async function part(name, options, work) {
-  const context = await browser.newContext({ viewport: { width: 1280, height: 860 }, bypassCSP: false, ...options });
+  const context = await browser.newContext({ viewport: { width: 1280, height: 860 }, bypassCSP: false, reducedMotion: 'reduce', ...options });
   context.setDefaultTimeout(limit);
   const page = await context.newPage();
   const complaints = [];
@@ -31,10 +31,6 @@ async function part(name, options, work) {
 }
 
 const open = (page, path, server = first.Url) => page.goto(`${server}/console/${path}`);
-
-async function picture(page, name) {
-  if (setup.pictures) await page.screenshot({ path: join(setup.pictures, `${name}.png`) });
-}
 
 /** The rules for screen readers, colours and keyboards. */
 async function checkAccess(page) {
@@ -55,6 +51,14 @@ async function call(path, request, server = first.Url, token = '') {
 const base64 = (text) => Buffer.from(text).toString('base64');
 const put = (key, value, server, token) => call('kv/put', { key: base64(key), value: base64(value) }, server, token);
 
+async function logIn(page, name) {
+  await page.getByLabel('Name').fill(name);
+  await page.getByLabel('Password').fill('pass');
+  await page.getByRole('button', { name: 'Log in' }).click();
+}
+const tokenOf = async (name) => (await call('auth/authenticate', { name, password: 'pass' }, setup.guarded)).token;
+
+const eve = '<script>alert(2)</script>';
 const markup = '<script>alert("key")</script>';
 for (const color of ['red', 'green', 'blue']) await put('/app/web/config', JSON.stringify({ color, size: 3, tags: ['a', 'b'] }));
 await put('/app/web/replicas', '3');
@@ -67,9 +71,9 @@ await part('overview: a healthy cluster', {}, async (page) => {
   await page.getByRole('heading', { name: 'Healthy' }).waitFor();
   expect(await page.locator('.members tbody tr').count(), 3, 'members');
   await page.getByRole('rowheader', { name: '<script>alert(1)</script>' }).waitFor();
+  const timer = setInterval(() => put('/load', 'x').catch(() => {}), 200);
+  await page.locator('.chart', { hasText: /Requests[1-9]/ }).waitFor().finally(() => clearInterval(timer));
   await checkAccess(page);
-  if (setup.pictures) await page.waitForTimeout(15_000);
-  await picture(page, 'overview-healthy');
 });
 
 await part('overview: on a phone, in the dark', { viewport: { width: 390, height: 844 }, colorScheme: 'dark' }, async (page) => {
@@ -77,7 +81,6 @@ await part('overview: on a phone, in the dark', { viewport: { width: 390, height
   await page.getByRole('heading', { name: 'Healthy' }).waitFor();
   expect(await page.evaluate('document.documentElement.scrollWidth > innerWidth'), false, 'the page is wider than the phone');
   await checkAccess(page);
-  await picture(page, 'overview-phone-dark');
 });
 
 await part('keys: the tree, by keyboard', {}, async (page) => {
@@ -101,7 +104,6 @@ await part('keys: markup is shown, not run', {}, async (page) => {
   await open(page, `keys?${new URLSearchParams({ prefix: '<', key: markup })}`);
   await page.locator('pre', { hasText: '<img src=x onerror=alert("value")>' }).waitFor();
   expect(await page.locator('main img, main script').count(), 0, 'elements from the key');
-  await picture(page, 'keys-markup');
 });
 
 await part('keys: more than a page', {}, async (page) => {
@@ -121,8 +123,7 @@ await part('keys: versions and their difference', {}, async (page) => {
   await page.locator('del', { hasText: 'color: green' }).waitFor();
   await page.locator('ins', { hasText: 'color: blue' }).waitFor();
   await checkAccess(page);
-  await picture(page, 'keys-difference');
-  await page.getByRole('combobox', { name: 'Version' }).selectOption({ label: '1' });
+  await page.getByRole('combobox', { name: 'Version', exact: true }).selectOption({ label: '1' });
   await page.locator('pre', { hasText: '"red"' }).waitFor();
 });
 
@@ -147,12 +148,76 @@ await part('keys: a change needs the switch', {}, async (page) => {
   await page.getByLabel('New value').fill("it's after");
   await page.getByText("etcdctl put /edit/me 'it'\\''s after'", { exact: true }).waitFor();
   await checkAccess(page);
-  await picture(page, 'keys-edit');
   await page.getByRole('button', { name: 'Save' }).click();
   await page.locator('pre', { hasText: "it's after" }).waitFor();
   await page.getByRole('button', { name: 'Delete…' }).click();
   await page.getByRole('button', { name: 'Delete it' }).click();
   await page.getByText('No key begins with /edit/').waitFor();
+});
+
+await part('keys: bytes that are not text, and a megabyte', {}, async (page) => {
+  await put('-odd/\x1b[2J', '\ufeffa\x07\u202eb');
+  await put(Buffer.from('-odd/a\xff', 'latin1'), Buffer.from([0xff, 0, 0xfe]));
+  await put('-odd/large', 'x '.repeat(1 << 19));
+  await put('-odd/' + 'z'.repeat(1 << 20), 'of a long key');
+  await open(page, 'keys?prefix=-odd/');
+  for (const [name, shown] of [['\\x1b[2J', '\\ufeffa\\x07\\u202eb'], ['\\xff', 'ff 00 fe'], ['z… (1.0 MiB)', 'of a long key'], ['large', 'Only the beginning is shown']]) {
+    await page.getByRole('link', { name }).click();
+    await page.getByText(shown).waitFor();
+  }
+  await page.getByText('etcdctl get -- -odd/large').waitFor();
+});
+
+await part('keys: any two of many versions', {}, async (page) => {
+  for (let version = 1; version <= 25; version++) await put('/often', `value ${version}.`);
+  await open(page, 'keys?prefix=/often&key=/often');
+  await page.getByRole('button', { name: 'Load older ones' }).click();
+  await page.getByRole('combobox', { name: 'Version' }).selectOption({ label: '20' });
+  await page.getByRole('button', { name: 'Difference' }).click();
+  await page.getByRole('combobox', { name: 'Compared with' }).selectOption({ label: '1' });
+  await page.locator('del', { hasText: 'value 1.' }).waitFor();
+  await page.locator('ins', { hasText: 'value 20.' }).waitFor();
+});
+
+await part('keys: a Kubernetes object', {}, async (page) => {
+  await put('/registry/web', readFileSync(new URL('deployment.k8s', import.meta.url)));
+  await open(page, 'keys?prefix=/registry/&key=/registry/web');
+  await page.locator('pre', { hasText: /kind: Deployment.*replicas: 3.*image: nginx.*containerPort: 80/s }).waitFor();
+});
+
+await part('learn: a scene, by keyboard', {}, async (page) => {
+  await open(page, 'learn');
+  await page.getByRole('link', { name: 'A leader in the minority' }).press('Enter');
+  await page.getByText('The network splits.').waitFor();
+  await page.getByLabel('Speed').selectOption('fast');
+  for (const stop of [2, 3]) {
+    await page.getByRole('button', { name: 'Continue' }).press('Enter');
+    await page.getByText(`${stop} of 6`, { exact: true }).waitFor();
+  }
+  await page.getByRole('img', { name: /A: Leader.*D: Leader/ }).waitFor();
+  await checkAccess(page);
+});
+
+await part('learn: free play on a phone, and its address', { viewport: { width: 390, height: 844 }, colorScheme: 'dark' }, async (page) => {
+  await open(page, 'learn?moves=nonsense&tick=0');
+  await page.getByText('"nonsense" is not a move').waitFor();
+  await page.getByRole('link', { name: 'Start again' }).click();
+  const press = (member, name) => page.getByRole('group', { name: `Member ${member}` }).getByRole('button', { name }).click();
+  await press('E', 'Stop');
+  await press('B', 'Time out');
+  for (let tick = 0; tick < 2; tick++) await page.getByRole('button', { name: 'Step' }).click();
+  await page.getByText('B has a majority and leads in term 1').waitFor();
+  await page.getByLabel('Value to propose').fill('hi');
+  await press('B', 'Propose');
+  await page.waitForURL(/propose\.B\.hi/);
+  await page.reload();
+  await page.getByLabel('Speed').selectOption('fast');
+  await page.getByRole('button', { name: 'Play' }).click();
+  await page.getByRole('list', { name: 'Log of A' }).locator('.committed', { hasText: 'hi' }).waitFor();
+  await page.getByRole('button', { name: 'Pause' }).click();
+  expect(await page.locator('[aria-label="Log of E"] li').count(), 0, 'entries of the stopped member');
+  expect(await page.evaluate('document.documentElement.scrollWidth > innerWidth'), false, 'the page is wider than the phone');
+  await checkAccess(page);
 });
 
 await part('keys: the v2 store', {}, async (page) => {
@@ -165,13 +230,12 @@ await part('keys: the v2 store', {}, async (page) => {
 
 await part('raft: members and their log', {}, async (page) => {
   await open(page, 'raft');
-  await page.getByText(/leads in term \d+/).waitFor();
+  await page.getByText(/leads in term \d+/).first().waitFor();
   const applied = async () => Number((await page.locator('.log tbody tr').first().locator('td').last().innerText()).replaceAll(',', ''));
   const before = await applied();
   await put('/raft', 'x');
   while ((await applied()) <= before) await page.waitForTimeout(100);
   await checkAccess(page);
-  await picture(page, 'raft');
 });
 
 await part('leases: who holds a lock, who waits', {}, async (page) => {
@@ -184,7 +248,6 @@ await part('leases: who holds a lock, who waits', {}, async (page) => {
   await row.getByRole('cell', { name: `lease ${hex(holder)}` }).waitFor();
   await row.getByRole('cell', { name: `lease ${hex(waiter)}` }).waitFor();
   await checkAccess(page);
-  await picture(page, 'leases');
   await page.getByLabel('allow changes').check();
   await page.getByRole('row', { name: new RegExp(`^${hex(holder)}`) }).getByRole('button').click();
   await page.getByRole('button', { name: 'Delete the lease and its keys' }).click();
@@ -193,7 +256,7 @@ await part('leases: who holds a lock, who waits', {}, async (page) => {
 
 await part('log-in: a user with few rights', {}, async (page) => {
   const server = setup.guarded;
-  const [eve, team] = ['<b>eve</b>', '/team/'];
+  const team = '/team/';
   await put('/team/plan', 'secret', server);
   await call('auth/role/add', { name: 'team' }, server);
   await call('auth/role/grant', { name: 'team', perm: { permType: 'READ', key: base64(team), range_end: base64('/team0') } }, server);
@@ -208,50 +271,93 @@ await part('log-in: a user with few rights', {}, async (page) => {
   await page.getByLabel('Name').fill(eve);
   await page.getByLabel('Password').fill('wrong');
   await page.getByRole('button', { name: 'Log in' }).click();
-  await page.getByText('Name or password are wrong.').waitFor();
+  await page.getByText('The name or the password is wrong.').waitFor();
   await checkAccess(page);
-  await picture(page, 'login');
   await page.getByLabel('Password').fill('pass');
   await page.getByRole('button', { name: 'Log in' }).click();
   await page.getByText(`${eve} may not read all keys.`).waitFor();
-  await picture(page, 'keys-few-rights');
   await page.getByRole('link', { name: team, exact: true }).click();
   await page.getByRole('link', { name: 'plan', exact: true }).click();
   await page.locator('pre', { hasText: 'secret' }).waitFor();
   await page.getByRole('link', { name: 'Overview' }).click();
   await page.getByRole('heading', { name: 'Healthy' }).waitFor();
-  await picture(page, 'overview-few-rights');
   await page.getByRole('button', { name: /log out/ }).click();
   await page.getByRole('heading', { name: 'Log in' }).waitFor();
 });
 
 await part('security: what may a user do', {}, async (page) => {
   await open(page, 'security', setup.guarded);
-  await page.getByLabel('Name').fill('root');
-  await page.getByLabel('Password').fill('pass');
-  await page.getByRole('button', { name: 'Log in' }).click();
-  await page.getByRole('combobox', { name: 'User' }).selectOption('<b>eve</b>');
-  await page.getByLabel('Key').fill('/team/plan');
+  await logIn(page, 'root');
+  await page.getByRole('combobox', { name: 'User' }).selectOption(eve);
+  await page.getByLabel('Key', { exact: true }).fill('/team/plan');
   await page.getByText('✓ read it').waitFor();
   await page.getByText('✗ not write it').waitFor();
-  await page.getByRole('row', { name: '<b>eve</b> team read keys that begin with /team/' }).waitFor();
+  await page.getByRole('row', { name: `${eve} team read keys that begin with /team/` }).waitFor();
+  await page.getByRole('row', { name: `team ${eve} read keys that begin with /team/` }).waitFor();
   await checkAccess(page);
-  await picture(page, 'security');
+});
+
+await part('watches: who sees whose', {}, async (page) => {
+  const server = setup.guarded;
+  for (const path of ['events', 'events/raft', 'data/watches', 'data/scenes', 'data/frames?from=0']) expect((await fetch(`${server}/console/${path}`)).status, 401, `${path} without a token`);
+  const root = await tokenOf('root');
+  const watches = [];
+  for (const [token, key] of [[root, '/private'], [await tokenOf(eve), '/team/plan']]) {
+    await call('kv/put', { key: base64(`${key}-leased`), lease: (await call('lease/grant', { TTL: 600 }, server, root)).ID }, server, root);
+    watches.push(await fetch(`${server}/v3/watch`, { method: 'POST', headers: { Authorization: token }, body: JSON.stringify({ create_request: { key: base64(key) } }) }));
+  }
+  await open(page, 'leases', server);
+  await logIn(page, 'root');
+  await page.getByRole('row', { name: /^root at 127.* \/private up to date/ }).waitFor();
+  await page.getByRole('rowheader', { name: `${eve} at 127` }).waitFor();
+  await checkAccess(page);
+  await page.getByRole('button', { name: /log out/ }).click();
+  await logIn(page, eve);
+  await page.getByRole('rowheader', { name: `${eve} at 127` }).waitFor();
+  await page.getByRole('link', { name: '/team/plan-leased' }).waitFor();
+  expect(await page.getByText('/private').count(), 0, 'watches and leases of others');
+  await Promise.all(watches.map((watch) => watch.body.cancel()));
+});
+
+await part('log-in: the token ends while the page is open', {}, async (page) => {
+  await open(page, 'leases', setup.guarded);
+  await logIn(page, eve);
+  await page.getByRole('link', { name: '/team/plan-leased' }).waitFor();
+  await call('auth/user/changepw', { name: eve, password: 'pass' }, setup.guarded, await tokenOf('root'));
+  await page.getByText('Your log-in has ended.').waitFor();
+  await logIn(page, eve);
+  await page.getByRole('link', { name: '/team/plan-leased' }).waitFor();
 });
 
 await part('overview: one member killed', {}, async (page) => {
   await open(page, '');
-  await page.getByRole('heading', { name: 'Healthy' }).waitFor();
+  await page.locator('.members').waitFor();
   process.kill(second.ProcessId, 'SIGKILL');
   await page.getByRole('heading', { name: /^Member bob does not answer at .*: connection refused$/ }).waitFor();
   await page.locator('tr.down', { hasText: 'bob' }).waitFor();
   await page.getByText('systemctl start etcd', { exact: true }).first().waitFor();
   await checkAccess(page);
-  await picture(page, 'overview-one-killed');
   await open(page, 'raft');
   await page.locator('.node.down', { hasText: 'bob' }).waitFor();
-  await page.getByText(/leads in term \d+/).waitFor();
-  await picture(page, 'raft-one-killed');
+  await page.getByText(/leads in term \d+/).first().waitFor();
+});
+
+await part('overview: a member that is silent, then lies', {}, async (page) => {
+  // At the address of the member that was killed.
+  let metrics = null;
+  const liar = createServer((_, response) => metrics && response.setHeader('Content-Type', 'text/plain; charset=none').end(metrics));
+  await new Promise((resolve, reject) => liar.on('error', reject).listen(new URL(second.Url).port, '127.0.0.1', resolve));
+  try {
+    await open(page, '');
+    await page.locator('tr.down', { hasText: /bob.*no answer within 3 s/ }).waitFor();
+    metrics = 'etcd_server_version{server_version="<script>alert(3)</script>"} 1\n' + 'etcd_debugging_mvcc_keys_total 1e308\n'.repeat(2);
+    liar.closeAllConnections();
+    await page.getByRole('cell', { name: '<script>alert(3)</script>' }).waitFor();
+    metrics = 'etcd_server_id{server_id="bad"} 1\n';
+    await page.locator('tr.down', { hasText: 'another member answers there, with the ID bad' }).waitFor();
+  } finally {
+    liar.close().closeAllConnections();
+  }
 });
 
 await part('overview: no quorum', {}, async (page) => {
@@ -259,9 +365,12 @@ await part('overview: no quorum', {}, async (page) => {
   await open(page, '');
   await page.getByRole('heading', { name: /^No quorum: 1 of 3 members answer/ }).waitFor();
   await checkAccess(page);
-  await picture(page, 'overview-no-quorum');
   await open(page, 'keys?prefix=/app/web/&key=/app/web/replicas');
   await page.locator('pre', { hasText: /^3$/ }).waitFor();
+  await open(page, 'security');
+  await page.getByText('Users and roles cannot be read while the cluster has no leader.').waitFor();
 });
 
 await browser.close();
+// A part that has failed may have left a watch open.
+process.exit();

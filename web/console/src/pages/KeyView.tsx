@@ -1,14 +1,14 @@
 import { diffLines } from 'diff';
 import { dump } from 'js-yaml';
 import { useEffect, useMemo, useState } from 'preact/hooks';
-import { type Bytes, fromText, hexDump, shellWord, show, size, toText } from '../bytes';
+import { type Bytes, etcdctl, fromText, hexDump, show, showLines, size, toText } from '../bytes';
 import { type KeyValue, get, put, remove, versionsBefore } from '../keys';
 import { decode, isKubernetes } from '../kubernetes';
 import { useChanges } from '../parts/Changes';
 import { Command } from '../parts/Command';
 import { Link, go } from '../router';
 
-const mostVersions = 20;
+const versionsAtOnce = 20;
 /** More than this is cut: nobody reads it, and browsers slow down. */
 const mostShown = 200_000;
 
@@ -35,6 +35,9 @@ function viewsOf(value: Bytes): Partial<Record<View, string>> {
   return { text, hex };
 }
 
+/** A text box would change other bytes, a carriage return for one. */
+const isEditable = (value: Bytes): boolean => !/[\0\r]/.test(value) && toText(value) !== null;
+
 interface Props {
   name: Bytes;
   back: string;
@@ -46,7 +49,10 @@ interface Props {
 export function KeyView({ name, back, onChange, changes }: Props) {
   const [current, setCurrent] = useState<KeyValue | null | undefined>();
   const [older, setOlder] = useState<KeyValue[]>([]);
+  const [mostVersions, setMostVersions] = useState(versionsAtOnce);
+  // Revisions, which stay the same when newer versions arrive. 0: the current version, and the one before the chosen one.
   const [chosen, setChosen] = useState(0);
+  const [compared, setCompared] = useState(0);
   const [wanted, setWanted] = useState<View | null>(null);
   const [isEditing, setEditing] = useState(false);
   const [problem, setProblem] = useState('');
@@ -60,17 +66,23 @@ export function KeyView({ name, back, onChange, changes }: Props) {
         const found = await get(name, 0, ending.signal);
         setCurrent(found);
         setProblem('');
-        setOlder(found ? await versionsBefore(found, mostVersions, ending.signal) : []);
       } catch (error) {
         if (!ending.signal.aborted) setProblem((error as Error).message);
       }
     })();
     return () => ending.abort();
   }, [name, reads, changes]);
+  useEffect(() => {
+    if (!current) return;
+    const ending = new AbortController();
+    versionsBefore(current, mostVersions, ending.signal).then(setOlder, (error: Error) => !ending.signal.aborted && setProblem(error.message));
+    return () => ending.abort();
+  }, [current?.modified, mostVersions]);
 
   const versions = current ? [current, ...older] : [];
-  const shown = versions[Math.min(chosen, versions.length - 1)];
-  const before = versions[versions.indexOf(shown) + 1];
+  const shown = versions.find((version) => version.modified === chosen) ?? versions[0];
+  const others = versions.filter((version) => version !== shown);
+  const before = others.find((version) => version.modified === compared) ?? versions[versions.indexOf(shown) + 1];
   const views = useMemo(() => (shown ? viewsOf(shown.value) : {}), [shown]);
   const choices = [...(Object.keys(views) as View[]), ...(before ? ['changes' as const] : [])];
   const view = wanted && choices.includes(wanted) ? wanted : choices[0];
@@ -107,7 +119,7 @@ export function KeyView({ name, back, onChange, changes }: Props) {
           Create it
         </button>
       )}
-      {isEditing && <Editor name={name} seen={current ?? null} onSave={(value) => change(() => put(name, value, current ?? null))} onCancel={() => setEditing(false)} />}
+      {isEditing && <Editor name={name} current={current ?? null} onSave={(value, seen) => change(() => put(name, value, seen))} onCancel={() => (setEditing(false), setReads(reads + 1))} />}
       {shown && !isEditing && (
         <>
           <dl class="facts">
@@ -115,7 +127,7 @@ export function KeyView({ name, back, onChange, changes }: Props) {
               {versions.length > 1 ? (
                 <select value={chosen} onChange={(event) => setChosen(Number(event.currentTarget.value))} aria-label="Version">
                   {versions.map((version, at) => (
-                    <option key={version.modified} value={at}>
+                    <option key={version.modified} value={at && version.modified}>
                       {version.version}
                       {at === 0 && ' (current)'}
                     </option>
@@ -123,8 +135,22 @@ export function KeyView({ name, back, onChange, changes }: Props) {
                 </select>
               ) : (
                 shown.version
+              )}{' '}
+              {older.length === mostVersions && older.at(-1)!.version > 1 && (
+                <button type="button" onClick={() => setMostVersions(2 * mostVersions)}>
+                  Load older ones
+                </button>
               )}
             </Fact>
+            {view === 'changes' && (
+              <Fact name="Compared with">
+                <select value={before.modified} onChange={(event) => setCompared(Number(event.currentTarget.value))} aria-label="Compared with">
+                  {others.map((version) => (
+                    <option key={version.modified} value={version.modified}>{version.version}</option>
+                  ))}
+                </select>
+              </Fact>
+            )}
             <Fact name="Revision">{shown.modified}</Fact>
             <Fact name="Created at">{shown.created}</Fact>
             <Fact name="Size">{size(shown.value.length)}</Fact>
@@ -138,10 +164,10 @@ export function KeyView({ name, back, onChange, changes }: Props) {
             ))}
           </div>
           {view === 'changes' ? <Difference from={before} to={shown} /> : <Text text={views[view] ?? ''} />}
-          <Command text={`etcdctl get ${shellWord(name)}${chosen > 0 ? ` --rev=${shown.modified}` : ''}`} />
-          {mayChange && chosen === 0 && toText(shown.value) !== null && (
+          <Command text={etcdctl('get', [name], shown === current ? '' : `--rev=${shown.modified}`)} />
+          {mayChange && shown === current && (
             <div class="actions">
-              <button type="button" onClick={() => setEditing(true)}>
+              <button type="button" onClick={() => setEditing(true)} disabled={!isEditable(shown.value)}>
                 Edit
               </button>
               <Delete name={name} onDelete={() => change(async () => (await remove(shown), go(back)))} />
@@ -165,7 +191,7 @@ function Fact({ name, children }: { name: string; children: preact.ComponentChil
 function Text({ text }: { text: string }) {
   return (
     <>
-      <pre tabIndex={0}>{text.slice(0, mostShown) || <span class="faint">(empty)</span>}</pre>
+      <pre tabIndex={0}>{showLines(text.slice(0, mostShown)) || <span class="faint">(empty)</span>}</pre>
       {text.length > mostShown && <p class="faint">Only the beginning is shown. The command below prints all of it.</p>}
     </>
   );
@@ -175,7 +201,7 @@ function Difference({ from, to }: { from: KeyValue; to: KeyValue }) {
   const parts = useMemo(() => {
     const [left, right] = [from, to].map((version) => {
       const views = viewsOf(version.value);
-      return (views.yaml ?? views.text ?? views.hex ?? '').slice(0, mostShown);
+      return showLines((views.yaml ?? views.text ?? views.hex ?? '').slice(0, mostShown));
     });
     return diffLines(left, right, { timeout: 500 });
   }, [from, to]);
@@ -186,11 +212,14 @@ function Difference({ from, to }: { from: KeyValue; to: KeyValue }) {
         const text = part.value.replace(/\n$/, '').replace(/^/gm, sign) + '\n';
         return part.added ? <ins key={at}>{text}</ins> : part.removed ? <del key={at}>{text}</del> : <span key={at}>{text}</span>;
       }) ?? 'The two versions differ too much to compare them here.'}
+      {Math.max(from.value.length, to.value.length) > mostShown / 5 && <span class="faint">Of large values, only the beginning is compared.</span>}
     </pre>
   );
 }
 
-function Editor({ name, seen, onSave, onCancel }: { name: Bytes; seen: KeyValue | null; onSave: (value: Bytes) => void; onCancel: () => void }) {
+function Editor({ name, current, onSave, onCancel }: { name: Bytes; current: KeyValue | null; onSave: (value: Bytes, seen: KeyValue | null) => void; onCancel: () => void }) {
+  // The version that is edited: one that arrives meanwhile must not be overwritten.
+  const [seen] = useState(current);
   const [text, setText] = useState(seen ? (toText(seen.value) ?? '') : '');
   const value = fromText(text);
   return (
@@ -198,11 +227,11 @@ function Editor({ name, seen, onSave, onCancel }: { name: Bytes; seen: KeyValue 
       class="editor"
       onSubmit={(event) => {
         event.preventDefault();
-        onSave(value);
+        onSave(value, seen);
       }}
     >
       <textarea value={text} onInput={(event) => setText(event.currentTarget.value)} aria-label="New value" rows={14} spellcheck={false} autofocus />
-      <Command text={`etcdctl put ${shellWord(name)} ${shellWord(value)}${seen?.lease ? ' --ignore-lease' : ''}`} />
+      <Command text={etcdctl('put', [name, value], seen?.lease ? '--ignore-lease' : '')} />
       <div class="actions">
         <button class="main">Save</button>
         <button type="button" onClick={onCancel}>
@@ -217,7 +246,7 @@ function Delete({ name, onDelete }: { name: Bytes; onDelete: () => void }) {
   const [isSure, setSure] = useState(false);
   return isSure ? (
     <div class="sure">
-      <Command text={`etcdctl del ${shellWord(name)}`} />
+      <Command text={etcdctl('del', [name])} />
       <button type="button" class="danger" onClick={onDelete}>
         Delete it
       </button>

@@ -1,9 +1,8 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { type ApiError, call, session, stream } from '../api';
-import { type Bytes, fromBase64, fromText, prefixEnd, shellWord, show, toBase64, toText } from '../bytes';
-import { type Entry, list } from '../keys';
+import { type ApiError, session, stream } from '../api';
+import { type Bytes, etcdctl, fromBase64, fromText, prefixEnd, show, toBase64, toText } from '../bytes';
+import { type Entry, list, readableRanges } from '../keys';
 import { Command } from '../parts/Command';
-import { LogIn } from '../parts/LogIn';
 import { Link, go, href } from '../router';
 import { KeyView } from './KeyView';
 import { V2Keys } from './V2Keys';
@@ -50,7 +49,6 @@ function V3Keys({ prefix, selected }: { prefix: Bytes; selected?: Bytes }) {
   const [isWatching, setWatching] = useState(false);
   const reload = () => setLoads((n) => n + 1);
 
-  useEffect(() => session.onChange(reload), []);
   useEffect(() => {
     const ending = new AbortController();
     // Each letter of a search would otherwise be a request.
@@ -63,7 +61,7 @@ function V3Keys({ prefix, selected }: { prefix: Bytes; selected?: Bytes }) {
       } catch (problem) {
         if (!ending.signal.aborted) setError(problem as ApiError);
       }
-    }, 120);
+    }, entries ? 120 : 0);
     return () => {
       clearTimeout(timer);
       ending.abort();
@@ -76,7 +74,6 @@ function V3Keys({ prefix, selected }: { prefix: Bytes; selected?: Bytes }) {
     setNext(page.next);
   };
 
-  if (error?.needsLogin) return <LogIn />;
   return (
     <div class={selected === undefined ? 'keys' : 'keys open'}>
       <section class="tree" aria-label="Keys">
@@ -91,7 +88,7 @@ function V3Keys({ prefix, selected }: { prefix: Bytes; selected?: Bytes }) {
           <Entries entries={entries} prefix={prefix} selected={selected} />
         )}
         {next !== null && !error && (
-          <button type="button" class="more" onClick={more}>
+          <button type="button" class="more" onClick={() => more().catch(setError)}>
             Show more
           </button>
         )}
@@ -99,7 +96,7 @@ function V3Keys({ prefix, selected }: { prefix: Bytes; selected?: Bytes }) {
           <label class="switch">
             <input type="checkbox" checked={isWatching} onChange={(event) => setWatching(event.currentTarget.checked)} /> show changes live
           </label>
-          <Command text={`etcdctl get ${shellWord(prefix)} --prefix --keys-only`} />
+          <Command text={etcdctl('get', [prefix], '--prefix --keys-only')} />
         </div>
         {isWatching && <Changes key={prefix} prefix={prefix} onChange={reload} />}
       </section>
@@ -176,27 +173,41 @@ interface Change {
   key: Bytes;
 }
 
+/** With more changes than this in a second the watch pauses, so that a busy prefix costs the member and the browser little. */
+const mostChanges = 200;
+const busyPause = 3000;
+
 /** The latest changes below a prefix, as they happen. */
 function Changes({ prefix, onChange }: { prefix: Bytes; onChange: () => void }) {
   const [changes, setChanges] = useState<Change[]>([]);
   const [problem, setProblem] = useState('');
+  const [pauses, setPauses] = useState(0);
+  const count = useRef(0);
   useEffect(() => {
     const ending = new AbortController();
-    let number = 0;
     let timer = 0;
+    let pause = 0;
+    let second = { began: 0, changes: 0 };
     (async () => {
       const create_request = { key: toBase64(prefix || '\0'), range_end: toBase64(prefixEnd(prefix)) };
       try {
-        for await (const { events = [] } of stream<{ events?: { type?: string; kv: { key: string } }[] }>('watch', { create_request }, ending.signal)) {
+        for await (const { events = [], cancel_reason } of stream<{ cancel_reason?: string; events?: { type?: string; kv: { key: string } }[] }>('watch', { create_request }, ending.signal)) {
+          if (cancel_reason) throw new Error(cancel_reason);
           if (events.length === 0) continue;
           const time = new Date().toLocaleTimeString([], { hour12: false });
-          const latest = events.slice(-30).map((event) => ({ number: number++, time, isDelete: event.type === 'DELETE', key: fromBase64(event.kv.key) }));
+          const latest = events.slice(-30).map((event) => ({ number: count.current++, time, isDelete: event.type === 'DELETE', key: fromBase64(event.kv.key) }));
           setChanges((before) => [...latest.reverse(), ...before].slice(0, 30));
           // The list is read again once for many changes.
           timer ||= window.setTimeout(() => {
             timer = 0;
             onChange();
           }, 500);
+          if (Date.now() - second.began > 1000) second = { began: Date.now(), changes: 0 };
+          second.changes += events.length;
+          if (second.changes > mostChanges) {
+            pause = window.setTimeout(() => setPauses(pauses + 1), busyPause);
+            return ending.abort();
+          }
         }
         setProblem('The member has ended the watch.');
       } catch (error) {
@@ -205,12 +216,14 @@ function Changes({ prefix, onChange }: { prefix: Bytes; onChange: () => void }) 
     })();
     return () => {
       clearTimeout(timer);
+      clearTimeout(pause);
       ending.abort();
     };
-  }, []);
+  }, [pauses]);
   return (
     <div class="changes" aria-live="polite">
       {problem ? <p class="problem">{problem}</p> : changes.length === 0 && <p class="empty">Waiting for changes…</p>}
+      {pauses > 0 && <p class="faint">There are too many changes to show each one. A longer prefix has fewer.</p>}
       <ol>
         {changes.map((change) => (
           <li key={change.number}>
@@ -223,18 +236,15 @@ function Changes({ prefix, onChange }: { prefix: Bytes; onChange: () => void }) 
 }
 
 /** Without the right to read here: where this user may read. */
-function Refused({ error, prefix }: { error: Error; prefix: Bytes }) {
+function Refused({ error, prefix }: { error: ApiError; prefix: Bytes }) {
   const [ranges, setRanges] = useState<{ key: Bytes; isPrefix: boolean }[] | null>(null);
-  const isDenied = /permission denied/.test(error.message);
+  const { isDenied } = error;
   useEffect(() => {
     if (!isDenied) return;
-    (async () => {
-      const { roles = [] } = await call<{ roles?: string[] }>('auth/user/get', { name: session.user });
-      const found = await Promise.all(roles.map((role) => call<{ perm?: { permType?: string; key?: string; range_end?: string }[] }>('auth/role/get', { role })));
-      setRanges(
-        found.flatMap((role) => role.perm ?? []).filter((one) => one.permType !== 'WRITE').map((one) => ({ key: fromBase64(one.key), isPrefix: Boolean(one.range_end) })),
-      );
-    })().catch(() => setRanges([]));
+    readableRanges().then(
+      (found) => setRanges(found.map((one) => ({ key: fromBase64(one.key), isPrefix: Boolean(one.range_end) }))),
+      () => setRanges([]),
+    );
   }, [isDenied]);
   if (!isDenied) return <p class="problem">{error.message}</p>;
   return (

@@ -1,6 +1,6 @@
 import { useMemo } from 'preact/hooks';
 import { size } from '../bytes';
-import type { Cluster, Finding, Live, Member } from '../cluster';
+import { type Cluster, type Finding, type Live, type Member, pageOf } from '../cluster';
 import { Chart } from '../parts/Chart';
 import { Command } from '../parts/Command';
 
@@ -41,12 +41,12 @@ function Verdict({ cluster }: { cluster: Cluster }) {
   const [first, ...others] = findings;
   return (
     <section class={`verdict ${first.severity}`} role="status">
-      <Problem finding={first} isFirst />
+      <Problem finding={first} now={cluster.at} isFirst />
       {others.length > 0 && (
         <ul>
           {others.map((finding) => (
             <li key={finding.check + finding.what.replace(/\d+/g, '')}>
-              <Problem finding={finding} />
+              <Problem finding={finding} now={cluster.at} />
             </li>
           ))}
         </ul>
@@ -55,13 +55,13 @@ function Verdict({ cluster }: { cluster: Cluster }) {
   );
 }
 
-function Problem({ finding, isFirst }: { finding: Finding; isFirst?: boolean }) {
+function Problem({ finding, now, isFirst }: { finding: Finding; now: number; isFirst?: boolean }) {
   const text = finding.what[0].toUpperCase() + finding.what.slice(1);
   return (
     <>
       {isFirst ? <h2>{text}</h2> : <p class={`finding ${finding.severity}`}>{text}</p>}
       <div class="cure">
-        {finding.since && <span class="since">{since(finding.since)}</span>}
+        {finding.since && <span class="since">{since(finding.since, now)}</span>}
         <Command text={finding.cure} where={finding.machine} />
       </div>
     </>
@@ -69,7 +69,7 @@ function Problem({ finding, isFirst }: { finding: Finding; isFirst?: boolean }) 
 }
 
 function Lost({ cluster }: { cluster: Cluster }) {
-  const others = cluster.members.filter((member) => member.id !== cluster.asked && /^https?:/.test(member.url));
+  const others = cluster.members.filter((member) => member.id !== cluster.asked && pageOf(member));
   return (
     <section class="verdict error" role="status">
       <h2>This member no longer answers</h2>
@@ -79,7 +79,7 @@ function Lost({ cluster }: { cluster: Cluster }) {
         {others.map((member, at) => (
           <>
             {at > 0 && ', '}
-            <a key={member.id} href={`${member.url.replace(/\/$/, '')}/console/`}>
+            <a key={member.id} href={pageOf(member)}>
               {member.name}
             </a>
           </>
@@ -101,7 +101,7 @@ function Members({ cluster }: { cluster: Cluster }) {
               <th scope="col">Role</th>
               <th scope="col" class="number">Term</th>
               <th scope="col" class="number" title="Entries of the log that others have committed and this member has not applied yet">Behind</th>
-              <th scope="col" class="number" title="99 of 100 syncs of the log in the last minute took less">Disk sync p99</th>
+              <th scope="col" class="number" title="99 of 100 syncs of the log took less: in the last minute, or if there were none, since the start">Disk sync p99</th>
               <th scope="col" class="number">Requests</th>
               <th scope="col">Database</th>
               <th scope="col">Version</th>
@@ -193,9 +193,9 @@ function History({ cluster }: { cluster: Cluster }) {
   );
 }
 
-function since(time: string): string {
-  const seconds = Math.max(0, Math.round((Date.now() - Date.parse(time)) / 1000));
-  if (seconds < 90) return `for ${seconds} s`;
-  if (seconds < 5400) return `for ${Math.round(seconds / 60)} min`;
+function since(time: string, now: number): string {
+  const seconds = Math.max(0, Math.round((now - Date.parse(time)) / 1000));
+  if (seconds < 90) return `seen for ${seconds} s`;
+  if (seconds < 5400) return `seen for ${Math.round(seconds / 60)} min`;
   return 'since ' + new Date(time).toLocaleString([], { dateStyle: 'medium', timeStyle: 'short' });
 }

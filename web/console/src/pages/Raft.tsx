@@ -1,6 +1,7 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { useEvents } from '../events';
 import { type Line, Ring } from '../parts/Ring';
+import { Link, href } from '../router';
 
 /** src/Etcd.Console/Live/RaftLook.cs writes it. */
 interface Member {
@@ -15,6 +16,8 @@ interface Member {
   applied?: number;
   /** What the leader knows of its disk. */
   stored?: number;
+  /** The last entry that the leader has appended to its own log, or sent to this member. */
+  appended?: number;
   sending?: 'Replicate' | 'Probe' | 'Snapshot';
 }
 
@@ -54,7 +57,7 @@ export function Raft() {
           <figcaption class="legend">
             {leader ? (
               <>
-                <span class="line entries" /> sends entries and heartbeats <span class="line catching-up" /> looks for the place where to go on
+                <span class="line entries" /> entries, heartbeats <span class="line catching-up" /> catching up
               </>
             ) : (
               <>
@@ -65,17 +68,18 @@ export function Raft() {
         </figure>
         <History state={data} />
       </div>
-      <Log members={data.members} />
+      <Log members={data.members} leader={leader} />
       <p class="faint explain">
         The leader puts each write at the end of its log and sends it to the others. When most members have it <b>stored</b> on their disks it is <b>committed</b>: it cannot be lost any more. Then each
-        member <b>applies</b> it, and its clients can read it. Without heartbeats from a leader, a member asks the others to vote for it in a new term.
+        member <b>applies</b> it, and its clients can read it. Without heartbeats from a leader, a member asks the others to vote for it in a new term.{' '}
+        <Link to={href('learn')}>Try it in slow motion.</Link>
       </p>
     </div>
   );
 }
 
 function linesOf({ leader, members }: State): Line[] {
-  if (leader) {
+  if (leader !== '0') {
     return members
       .filter((member) => member.id !== leader && member.role)
       .map((member) => ({ from: leader, to: member.id, kind: member.sending === 'Replicate' ? 'entries' : 'catching-up' }));
@@ -85,12 +89,13 @@ function linesOf({ leader, members }: State): Line[] {
 }
 
 /** The latest entries on each member. */
-function Log({ members }: { members: Member[] }) {
-  const head = Math.max(columns, ...members.map((member) => Math.max(member.stored ?? 0, member.committed ?? 0)));
+function Log({ members, leader }: { members: Member[]; leader?: Member }) {
+  const last = Math.max(...(leader ? [leader] : members).map((member) => Math.max(member.appended ?? 0, member.stored ?? 0, member.committed ?? 0)));
+  const head = Math.max(columns, last);
   const first = head - columns + 1;
-  const previous = useRef({ head, at: performance.now(), rate: 0 });
+  const previous = useRef({ last, at: performance.now(), rate: 0 });
   const now = performance.now();
-  if (now - previous.current.at > 1000) previous.current = { head, at: now, rate: ((head - previous.current.head) * 1000) / (now - previous.current.at) };
+  if (now - previous.current.at > 1000) previous.current = { last, at: now, rate: (Math.max(0, last - previous.current.last) * 1000) / (now - previous.current.at) };
   return (
     <section aria-labelledby="log">
       <h2 id="log">
@@ -124,7 +129,7 @@ function Log({ members }: { members: Member[] }) {
         </table>
       </div>
       <p class="legend">
-        <i class="cell stored" /> stored <i class="cell committed" /> committed <i class="cell applied" /> applied
+        <i class="cell appended" /> appended <i class="cell stored" /> stored on disk <i class="cell committed" /> committed <i class="cell applied" /> applied
       </p>
     </section>
   );
@@ -133,7 +138,8 @@ function Log({ members }: { members: Member[] }) {
 function stateOf(member: Member, index: number): string {
   if (index <= (member.applied ?? 0)) return 'applied';
   if (index <= (member.committed ?? 0)) return 'committed';
-  return index <= (member.stored ?? 0) ? 'stored' : '';
+  if (index <= (member.stored ?? 0)) return 'stored';
+  return member.role && index <= (member.appended ?? 0) ? 'appended' : '';
 }
 
 interface Happening {
@@ -157,7 +163,7 @@ function History({ state }: { state: State }) {
   return (
     <section class="happenings" aria-labelledby="happenings">
       <h2 id="happenings">What happens</h2>
-      {happenings.length === 0 && <p class="faint">Nothing has changed since you opened this page. Stop the leader, and watch an election.</p>}
+      {happenings.length === 0 && <p class="faint">Nothing has changed since you opened this page. {state.leader !== '0' && 'If the leader stops, the election appears here.'}</p>}
       <ol aria-live="polite">
         {happenings.map((one) => (
           <li key={one.number}>

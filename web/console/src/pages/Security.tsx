@@ -1,8 +1,11 @@
-import { useEffect, useState } from 'preact/hooks';
 import { call, session } from '../api';
-import { type Bytes, fromBase64, fromText, prefixEnd, show } from '../bytes';
+import { type Bytes, fromBase64, fromText } from '../bytes';
 import type { Cluster } from '../cluster';
 import { Command } from '../parts/Command';
+import { KeyRange } from '../parts/KeyRange';
+import { NeedsLeader } from '../parts/NeedsLeader';
+import { Table } from '../parts/Table';
+import { useReading } from '../reading';
 import { go, href } from '../router';
 
 interface Permission {
@@ -36,22 +39,24 @@ async function read(): Promise<Access> {
 }
 
 export function Security({ cluster, query }: { cluster: Cluster | null; query: URLSearchParams }) {
-  const [access, setAccess] = useState<Access | null>(null);
-  const [problem, setProblem] = useState('');
-  useEffect(() => {
-    const load = () =>
-      read().then(
-        (found) => (setAccess(found), setProblem('')),
-        (error: Error) => setProblem(error.message),
-      );
-    load();
-    return session.onChange(load);
-  }, []);
   return (
     <>
       <div class="heading">
         <h1>Security</h1>
       </div>
+      <NeedsLeader cluster={cluster} what="Users and roles">
+        <UsersAndRoles query={query} />
+      </NeedsLeader>
+      {cluster && <Certificates cluster={cluster} />}
+    </>
+  );
+}
+
+function UsersAndRoles({ query }: { query: URLSearchParams }) {
+  const { found: access, problem } = useReading(read);
+  return (
+    <>
+      {!access && !problem && <p class="empty">Reading…</p>}
       {problem && <p class="problem">{problem}</p>}
       {access && !access.isOn && (
         <div class="notice">
@@ -64,51 +69,51 @@ export function Security({ cluster, query }: { cluster: Cluster | null; query: U
           <Question access={access} user={query.get('user') ?? access.users[0].name} path={query.get('key') ?? ''} />
           <section aria-labelledby="users">
             <h2 id="users">{access.isPartial ? 'You' : 'Users'}</h2>
-            <div class="card scroll" tabIndex={0}>
-              <table class="wrap">
-                <thead>
-                  <tr>
-                    <th scope="col">User</th>
-                    <th scope="col">Roles</th>
-                    <th scope="col">May</th>
-                  </tr>
-                </thead>
-                <tbody>
-                  {access.users.map((user) => (
-                    <tr key={user.name}>
-                      <th scope="row">{user.name}</th>
-                      <td>{user.roles.join(', ') || <span class="faint">none</span>}</td>
-                      <td>
-                        <ul>
-                          {user.roles.includes('root') ? (
-                            <li>do everything</li>
-                          ) : (
-                            user.roles.flatMap((role) => (access.roles.get(role) ?? []).map((permission, at) => <li key={role + at}>{inWords(permission)}</li>))
-                          )}
-                        </ul>
-                      </td>
-                    </tr>
-                  ))}
-                </tbody>
-              </table>
-            </div>
+            <Table columns={['User', 'Roles', 'May']}>
+              {access.users.map((user) => (
+                <tr key={user.name}>
+                  <th scope="row">{user.name}</th>
+                  <td>{user.roles.join(', ') || <span class="faint">none</span>}</td>
+                  <td>
+                    <ul>
+                      {user.roles.includes('root') ? (
+                        <li>do everything</li>
+                      ) : (
+                        user.roles.flatMap((role) => (access.roles.get(role) ?? []).map((permission, at) => <li key={role + at}>{inWords(permission)}</li>))
+                      )}
+                    </ul>
+                  </td>
+                </tr>
+              ))}
+            </Table>
           </section>
         </>
       )}
-      {cluster && <Certificates cluster={cluster} />}
+      {access && access.roles.size > 0 && <Roles access={access} />}
     </>
+  );
+}
+
+function Roles({ access }: { access: Access }) {
+  return (
+    <section aria-labelledby="roles">
+      <h2 id="roles">{access.isPartial ? 'Your roles' : 'Roles'}</h2>
+      <Table columns={['Role', 'Users', 'May']}>
+        {[...access.roles].map(([role, permissions]) => (
+          <tr key={role}>
+            <th scope="row">{role}</th>
+            <td>{access.users.filter((user) => user.roles.includes(role)).map((user) => user.name).join(', ') || <span class="faint">none</span>}</td>
+            <td>{role === 'root' ? 'do everything' : <ul>{permissions.map((permission, at) => <li key={at}>{inWords(permission)}</li>)}</ul>}</td>
+          </tr>
+        ))}
+      </Table>
+    </section>
   );
 }
 
 const verbs = (permission: Permission): string => (permission.permType === 'READWRITE' ? 'read and write' : permission.permType === 'WRITE' ? 'write' : 'read');
 
-function inWords(permission: Permission) {
-  const [key, end] = [fromBase64(permission.key), fromBase64(permission.range_end)];
-  if (end === '') return <>{verbs(permission)} <code>{show(key)}</code></>;
-  if (end === '\0' && (key === '\0' || key === '')) return <>{verbs(permission)} all keys</>;
-  if (end === prefixEnd(key)) return <>{verbs(permission)} keys that begin with <code>{show(key)}</code></>;
-  return <>{verbs(permission)} keys from <code>{show(key)}</code> {end === '\0' ? 'on' : <>up to, but not, <code>{show(end)}</code></>}</>;
-}
+const inWords = (permission: Permission) => <>{verbs(permission)} <KeyRange from={permission.key} end={permission.range_end} /></>;
 
 function contains(permission: Permission, key: Bytes): boolean {
   const [from, end] = [fromBase64(permission.key), fromBase64(permission.range_end)];
@@ -124,11 +129,11 @@ function Question({ access, user, path }: { access: Access; user: string; path: 
   const may = (kind: 'READ' | 'WRITE') => isRoot || reasons.some(({ permission }) => (permission.permType ?? 'READ') === kind || permission.permType === 'READWRITE');
   const ask = (change: { user?: string; key?: string }) => go(href('security', { user, key: path, ...change }), true);
   return (
-    <form class="card ask" onSubmit={(event) => event.preventDefault()}>
+    <form class="card question" onSubmit={(event) => event.preventDefault()}>
       What may
       <select value={user} onChange={(event) => ask({ user: event.currentTarget.value })} aria-label="User">
         {access.users.map((one) => (
-          <option key={one.name}>{one.name}</option>
+          <option key={one.name} value={one.name}>{one.name}</option>
         ))}
       </select>
       do with
@@ -148,46 +153,50 @@ function Question({ access, user, path }: { access: Access; user: string; path: 
 
 const Answer = ({ isYes, what }: { isYes: boolean; what: string }) => <span class={isYes ? 'yes' : 'no'}>{isYes ? `✓ ${what}` : `✗ not ${what}`}</span>;
 
-const uses: Record<string, string> = { own: 'its own', ca: 'authority', caller: 'of a caller' };
+const uses: Record<string, string> = {
+  'client own': 'member, for clients',
+  'peer own': 'member, for other members',
+  'client ca': 'CA of clients',
+  'peer ca': 'CA of members',
+  'client caller': 'caller',
+  'peer caller': 'calling member',
+};
 
 function Certificates({ cluster }: { cluster: Cluster }) {
-  const rows = cluster.members.flatMap((member) => member.certificates.map((certificate) => ({ member, certificate }))).sort((left, right) => left.certificate.until - right.certificate.until);
+  // One row for a certificate that several members know.
+  const known = new Map<string, { use: string; subject: string; until: number; members: string[] }>();
+  for (const member of cluster.members) {
+    for (const certificate of member.certificates) {
+      const key = JSON.stringify(certificate);
+      known.set(key, { ...certificate, members: [...(known.get(key)?.members ?? []), member.name] });
+    }
+  }
+  // Members call each other, too; their certificates are listed as their own.
+  const owned = new Set([...known.values()].filter((one) => one.use.endsWith(' own')).map((one) => one.subject + one.until));
+  const rows = [...known.values()]
+    .filter((one) => !one.use.endsWith(' caller') || !owned.has(one.subject + one.until))
+    .sort((left, right) => left.until - right.until || left.subject.localeCompare(right.subject));
   return (
     <section aria-labelledby="certificates">
       <h2 id="certificates">Certificates</h2>
       {rows.length === 0 ? (
-        <p class="faint">The members tell of none. What they say to each other and to clients is not encrypted, or they run a version that does not list its certificates.</p>
+        <p class="faint">No member reports a certificate. The cluster runs without TLS, or on a version that does not list its certificates.</p>
       ) : (
-        <div class="card scroll" tabIndex={0}>
-          <table>
-            <thead>
-              <tr>
-                <th scope="col">Ends</th>
-                <th scope="col">Name</th>
-                <th scope="col">Kind</th>
-                <th scope="col">Member</th>
+        <Table columns={['Ends', 'Name', 'Kind', 'Reported by']}>
+          {rows.map(({ members, use, subject, until }) => {
+            const days = Math.floor((until - cluster.at) / 86_400_000);
+            return (
+              <tr key={use + subject + until}>
+                <td class={days < 0 ? 'over' : days < 30 ? 'soon' : ''}>
+                  {new Date(until).toISOString().slice(0, 10)} ({days < 0 ? 'expired' : `in ${days} days`})
+                </td>
+                <td>{subject}</td>
+                <td>{uses[use] ?? use}</td>
+                <td>{members.join(', ')}</td>
               </tr>
-            </thead>
-            <tbody>
-              {rows.map(({ member, certificate: { use, subject, until } }) => {
-                const days = Math.floor((until - cluster.at) / 86_400_000);
-                const [side, kind] = use.split(' ');
-                return (
-                  <tr key={member.id + use + subject + until}>
-                    <td class={days < 0 ? 'over' : days < 30 ? 'soon' : ''}>
-                      {new Date(until).toISOString().slice(0, 10)} ({days < 0 ? 'expired' : `in ${days} days`})
-                    </td>
-                    <td>{subject}</td>
-                    <td>
-                      {uses[kind] ?? kind}, for {side === 'peer' ? 'other members' : 'clients'}
-                    </td>
-                    <td>{member.name}</td>
-                  </tr>
-                );
-              })}
-            </tbody>
-          </table>
-        </div>
+            );
+          })}
+        </Table>
       )}
     </section>
   );

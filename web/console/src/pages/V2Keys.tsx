@@ -1,6 +1,6 @@
 import { useEffect, useState } from 'preact/hooks';
 import { callV2 } from '../api';
-import { fromText, shellWord, show } from '../bytes';
+import { fromText, shellWord, show, showLines } from '../bytes';
 import { Command } from '../parts/Command';
 import { Link, href } from '../router';
 
@@ -14,15 +14,19 @@ interface Node {
   nodes?: Node[];
 }
 
+const pageSize = 100;
+
 const at = (path: string) => href('keys', { api: 'v2', path });
 
 /** Keys of the v2 API, which has a store of its own. */
 export function V2Keys({ path }: { path: string }) {
   const [node, setNode] = useState<Node | null>(null);
   const [problem, setProblem] = useState('');
+  const [most, setMost] = useState(pageSize);
   useEffect(() => {
     const ending = new AbortController();
     setNode(null);
+    setMost(pageSize);
     callV2<{ node: Node }>(path, { signal: ending.signal }).then(
       (answer) => (setNode(answer.node), setProblem('')),
       (error: Error) => !ending.signal.aborted && setProblem(error.message),
@@ -64,13 +68,13 @@ export function V2Keys({ path }: { path: string }) {
               </div>
             )}
           </dl>
-          <pre tabIndex={0}>{node.value}</pre>
+          <pre tabIndex={0}>{showLines(node.value)}</pre>
         </>
       ) : nodes.length === 0 ? (
         <p class="empty">There are no v2 keys here.</p>
       ) : (
         <ul class="entries">
-          {nodes.map((one) => (
+          {nodes.slice(0, most).map((one) => (
             <li key={one.key}>
               <Link to={at(one.key!)} class={one.dir ? 'folder' : 'key'}>
                 {show(fromText(one.key!.slice(one.key!.lastIndexOf('/') + 1)))}
@@ -78,6 +82,11 @@ export function V2Keys({ path }: { path: string }) {
             </li>
           ))}
         </ul>
+      )}
+      {nodes.length > most && (
+        <button type="button" class="more" onClick={() => setMost(most + pageSize)}>
+          Show more
+        </button>
       )}
       <Command text={`ETCDCTL_API=2 etcdctl ${node?.value === undefined ? 'ls' : 'get'} ${shellWord(fromText(path))}`} />
     </section>

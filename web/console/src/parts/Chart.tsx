@@ -29,7 +29,7 @@ export function Chart({ title, unit, times, values }: Props) {
         scales: { x: { range: (_, __, max) => [max - 60, max] }, y: { range: (_, __, max) => [0, max > 0 ? max * 1.15 : 1] } },
         axes: [
           { ...axis, size: 22, space: 70, grid: { show: false }, values: (_, ticks) => ticks.map((tick) => new Date(tick * 1000).toLocaleTimeString([], { hour12: false })) },
-          { ...axis, size: 42, space: 30 },
+          { ...axis, size: 42, space: 30, values: (_, ticks) => ticks.map((tick) => tick.toLocaleString('en', { notation: 'compact' })) },
         ],
         series: [{}, { stroke: () => color(element, '--accent'), fill: () => color(element, '--accent-faint'), width: 1.75, points: { show: false } }],
       },

@@ -1,8 +1,8 @@
 import { useState } from 'preact/hooks';
 import { session } from '../api';
 
-export function LogIn({ reason }: { reason?: string }) {
-  const [problem, setProblem] = useState(reason ?? '');
+export function LogIn() {
+  const [problem, setProblem] = useState(session.user ? 'Your log-in has ended. Log in again to continue where you were.' : '');
   const [busy, setBusy] = useState(false);
   const submit = async (event: SubmitEvent) => {
     event.preventDefault();
@@ -12,7 +12,7 @@ export function LogIn({ reason }: { reason?: string }) {
       await session.logIn(String(form.get('name')), String(form.get('password')));
     } catch (error) {
       const text = (error as Error).message;
-      setProblem(/authentication failed/.test(text) ? 'Name or password are wrong.' : text);
+      setProblem(/authentication failed/.test(text) ? 'The name or the password is wrong.' : text);
     }
     setBusy(false);
   };

@@ -42,7 +42,7 @@ async function awaitText(page, address, text) {
 
 /** Keys, users, a lock with a queue, and a watch. */
 function furnish(flags) {
-  const ask = (...words) => run(etcdctl, [...flags, ...words]);
+  const ask = (...words) => run(etcdctl, [...flags, '--command-timeout=1m', ...words]);
   for (const replicas of [2, 3, 5]) ask('put', '/app/config', JSON.stringify({ image: `web:1.${replicas}`, port: 8080, replicas, zones: ['a', 'b'] }));
   for (const key of ['flags/search', 'nodes/n1', 'owner', markup]) ask('put', `/app/${key}`, markup);
   ask('role', 'add', 'app');

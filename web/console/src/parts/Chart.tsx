@@ -23,7 +23,7 @@ export function Chart({ title, unit, times, values }: Props) {
       {
         width: element.clientWidth || 300,
         height,
-        padding: [6, 4, 0, 0],
+        padding: [6, 26, 0, 0],
         cursor: { show: false },
         legend: { show: false },
         scales: { x: { range: (_, __, max) => [max - 60, max] }, y: { range: (_, __, max) => [0, max > 0 ? max * 1.15 : 1] } },

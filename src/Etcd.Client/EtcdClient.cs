@@ -17,10 +17,10 @@ public sealed class EtcdClient : IDisposable
     {
     }
 
-    /// <summary>A client in clear text without credentials.</summary>
-    /// <param name="endpoints">See <see cref="EtcdClientOptions.Endpoints"/>.</param>
+    /// <summary>A client with the default options, or with those of a connection string.</summary>
+    /// <param name="endpoints">See <see cref="EtcdClientOptions.Endpoints"/>; or one text for <see cref="EtcdClientOptions.Parse"/>.</param>
     public EtcdClient(params string[] endpoints)
-        : this(new EtcdClientOptions { Endpoints = endpoints })
+        : this(endpoints is [var text] && text.StartsWith("etcd://", StringComparison.Ordinal) ? EtcdClientOptions.Parse(text) : new() { Endpoints = endpoints })
     {
     }
 
@@ -59,6 +59,13 @@ public sealed class EtcdClient : IDisposable
 
     /// <summary>The members this client talks to.</summary>
     public IReadOnlyList<string> Endpoints => _connection.Endpoints;
+
+    /// <inheritdoc cref="WatchClient.WatchKeyAsync"/>
+    public IAsyncEnumerable<KeyChange> WatchKeyAsync(string key, CancellationToken cancellationToken = default) => Watch.WatchKeyAsync(key, cancellationToken);
+
+    /// <inheritdoc cref="WatchClient.WatchPrefixAsync"/>
+    public IAsyncEnumerable<KeyChange> WatchPrefixAsync(string prefix, CancellationToken cancellationToken = default) =>
+        Watch.WatchPrefixAsync(prefix, cancellationToken);
 
     /// <summary>Fetches the auth token now instead of with the first call, to see early whether the credentials are good.</summary>
     public Task AuthenticateAsync(CancellationToken cancellationToken = default) =>

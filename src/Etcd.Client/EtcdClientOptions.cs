@@ -8,21 +8,23 @@ namespace Etcd.Client;
 /// <summary>How a client finds, trusts and talks to a cluster.</summary>
 public sealed record EtcdClientOptions
 {
+    private SslClientAuthenticationOptions? _tls;
+
     /// <summary>The members: <c>host:port</c>, <c>http://…</c>, <c>https://…</c>, <c>unix:path</c> or <c>unixs:path</c>.</summary>
     public required IReadOnlyList<string> Endpoints { get; init; }
 
     /// <summary>TLS for <c>https</c> and <c>unixs</c> endpoints, and for those without a scheme; null: endpoints without a scheme use clear
     /// text.</summary>
-    public SslClientAuthenticationOptions? Tls { get; init; }
+    public SslClientAuthenticationOptions? Tls { get => _tls; init => _tls = value; }
 
     /// <summary>Reads options from a text such as <c>etcd://user:password@m1:2379,m2:2379?ca=ca.pem&amp;timeout=5s</c>.</summary>
-    /// <param name="connectionString">After the question mark, <c>ca</c>, <c>cert</c> and <c>key</c> are the files of <see cref="WithTls"/>,
+    /// <param name="connectionString">After the question mark, <c>ca</c>, <c>cert</c> and <c>key</c> are the files of <see cref="UseTls"/>,
     /// <c>tls=true</c> uses TLS without them, and <c>timeout</c> is <see cref="RequestTimeout"/>. Special characters are escaped as in URLs.</param>
     /// <exception cref="FormatException">The text does not have this form.</exception>
-    /// <inheritdoc cref="WithTls" path="/exception"/>
+    /// <inheritdoc cref="UseTls" path="/exception"/>
     public static EtcdClientOptions Parse(string connectionString) => ConnectionString.Parse(connectionString);
 
-    /// <summary>The same options, with <see cref="Tls"/> from PEM files. They are read now, and again for each new connection if they have
+    /// <summary>Sets <see cref="Tls"/> from PEM files and returns these options. The files are read now, and again for each new connection if they have
     /// changed.</summary>
     /// <param name="authorityFile">The authorities that may sign the server's certificate; null: those that this machine trusts.</param>
     /// <param name="certificateFile">The client's certificate, with intermediate certificates after it; null: none.</param>
@@ -30,14 +32,20 @@ public sealed record EtcdClientOptions
     /// <exception cref="ArgumentException">There is a certificate without a key, or a key without a certificate.</exception>
     /// <exception cref="IOException">A file cannot be read.</exception>
     /// <exception cref="System.Security.Cryptography.CryptographicException">A file has no certificate or key, or they do not match.</exception>
-    public EtcdClientOptions WithTls(string? authorityFile = null, string? certificateFile = null, string? keyFile = null)
+    public EtcdClientOptions UseTls(string? authorityFile = null, string? certificateFile = null, string? keyFile = null)
     {
-        var files = new TlsFiles(authorityFile, certificateFile, keyFile);
-        return this with { Tls = files.Settings, TlsFiles = files };
+        TlsFiles = new TlsFiles(authorityFile, certificateFile, keyFile);
+        _tls = TlsFiles.Settings;
+        return this;
     }
 
+    /// <summary>As <see cref="UseTls"/>, but returns a copy and leaves these options unchanged.</summary>
+    /// <inheritdoc cref="UseTls"/>
+    public EtcdClientOptions WithTls(string? authorityFile = null, string? certificateFile = null, string? keyFile = null) =>
+        (this with { }).UseTls(authorityFile, certificateFile, keyFile);
+
     /// <summary>Where <see cref="Tls"/> came from, unless it was replaced later.</summary>
-    internal TlsFiles? TlsFiles { get; init; }
+    internal TlsFiles? TlsFiles { get; private set; }
 
     /// <summary>User name and password. The client gets a token with them, and a new one when the server no longer accepts it.</summary>
     public EtcdCredentials? Credentials { get; init; }

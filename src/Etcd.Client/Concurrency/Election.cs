@@ -30,7 +30,7 @@ public sealed class Election(EtcdClient client, string name)
     /// <exception cref="SessionExpiredException">The session's lease ended while waiting.</exception>
     public async Task CampaignAsync(Session session, ByteString value, CancellationToken cancellationToken = default)
     {
-        QueueKey place = await session.WhileAliveAsync(ended => QueueKey.EnterAsync(session, _prefix, value, ended), cancellationToken)
+        QueueKey place = await session.WhileAliveAsync(ended => QueueKey.EnterAsync(session, _prefix, value, isQueued: !Key.IsEmpty, ended), cancellationToken)
             ?? throw new SessionExpiredException();
         _session = session;
         Key = place.Key;
@@ -40,7 +40,7 @@ public sealed class Election(EtcdClient client, string name)
             // The key may exist from an earlier call, with another value.
             if (place.OldValue is not null && place.OldValue != value)
                 await ProclaimAsync(value, cancellationToken);
-            Header = await session.WhileAliveAsync(ended => place.WaitForOlderAsync(client, _prefix, ended), cancellationToken)
+            Header = await session.WhileAliveAsync(ended => place.WaitForOlderAsync(session, _prefix, ended), cancellationToken)
                 ?? throw new SessionExpiredException();
         }
         catch
@@ -85,7 +85,7 @@ public sealed class Election(EtcdClient client, string name)
         if (_session is not { } session)
             return;
         TxnResponse? response = await session.WhileAliveAsync(
-            ended => client.Kv.Txn().If(IsLeader()).Then(Operation.Delete(KeyRange.One(Key))).CommitAsync(ended), cancellationToken);
+            ended => QueueKey.DeleteAsync(session, Key, Revision).WaitAsync(ended), cancellationToken);
         Header = response?.Header ?? Header;
         Key = ByteString.Empty;
         _session = null;
@@ -106,15 +106,17 @@ public sealed class Election(EtcdClient client, string name)
         {
             RangeResponse leader = await FirstAsync(cancellationToken);
             KeyValue pair;
+            long known = leader.Header.Revision; // The revision of the leader's key may have been compacted.
             if (leader.Kvs.Count == 0)
             {
                 (ResponseHeader header, pair) = await FirstPutAsync(leader.Header.Revision, cancellationToken);
                 leader = new RangeResponse { Header = header, Kvs = { pair } };
+                known = pair.ModRevision;
             }
             pair = leader.Kvs[0];
             yield return leader;
 
-            var options = new WatchOptions { StartRevision = pair.ModRevision + 1 };
+            var options = new WatchOptions { StartRevision = known + 1 };
             await using Watcher watcher = client.Watch.Open(KeyRange.One(pair.Key), options);
             bool isGone = false;
             while (!isGone)

@@ -34,7 +34,7 @@ public sealed class EtcdMutex(Session session, string name)
             return;
         try
         {
-            Header = await session.WhileAliveAsync(ended => place.WaitForOlderAsync(session.Client, _prefix, ended), cancellationToken)
+            Header = await session.WhileAliveAsync(ended => place.WaitForOlderAsync(session, _prefix, ended), cancellationToken)
                 ?? throw new SessionExpiredException();
         }
         catch
@@ -58,17 +58,18 @@ public sealed class EtcdMutex(Session session, string name)
 
     /// <summary>Releases the lock, or leaves the queue. Waits no longer than the session's lease lasts, because the lock ends with the
     /// lease.</summary>
+    /// <exception cref="OperationCanceledException">Cancelled. The lock is released in the background.</exception>
     public async Task UnlockAsync(CancellationToken cancellationToken = default)
     {
         if (Key.IsEmpty)
             return;
-        await session.WhileAliveAsync(ended => session.Client.Kv.DeleteAsync(KeyRange.One(Key), ended), cancellationToken);
+        await session.WhileAliveAsync(ended => QueueKey.DeleteAsync(session, Key, _revision).WaitAsync(ended), cancellationToken);
         Forget();
     }
 
     private async Task<QueueKey> EnterAsync(CancellationToken cancellationToken)
     {
-        QueueKey place = await session.WhileAliveAsync(ended => QueueKey.EnterAsync(session, _prefix, ByteString.Empty, ended), cancellationToken)
+        QueueKey place = await session.WhileAliveAsync(ended => QueueKey.EnterAsync(session, _prefix, ByteString.Empty, isQueued: !Key.IsEmpty, ended), cancellationToken)
             ?? throw new SessionExpiredException();
         Key = place.Key;
         _revision = place.Revision;

@@ -1,3 +1,4 @@
+using Etcd.Client.Connections;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Kv;
 using Etcd.Protocol.Rpc;
@@ -16,8 +17,9 @@ internal sealed record QueueKey(ByteString Key, long Revision, ByteString? OldVa
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(1);
 
     /// <summary>Writes the key unless it exists already, and reads who is first.</summary>
+    /// <param name="isQueued">The caller has entered before and has not left.</param>
     /// <exception cref="OperationCanceledException">Cancelled. If the key is written nevertheless, it is deleted in the background.</exception>
-    public static async Task<QueueKey> EnterAsync(Session session, string prefix, ByteString value, CancellationToken cancellationToken = default)
+    public static async Task<QueueKey> EnterAsync(Session session, string prefix, ByteString value, bool isQueued, CancellationToken cancellationToken)
     {
         ByteString key = ByteString.CopyFromUtf8($"{prefix}{session.LeaseId:x}");
         KeyRange contenders = KeyRange.Prefix(prefix);
@@ -29,22 +31,41 @@ internal sealed record QueueKey(ByteString Key, long Revision, ByteString? OldVa
             SortOrder = RangeRequest.Types.SortOrder.Ascend,
             SortTarget = RangeRequest.Types.SortTarget.Create,
         };
-        Task<TxnResponse> entering = session.Client.Kv.Txn()
-            .If(Condition.Missing(key))
-            .Then(Operation.Put(key, value, session.LeaseId), Operation.Range(first))
-            .Else(Operation.Range(KeyRange.One(key)), Operation.Range(first))
-            .CommitAsync(session.Expired);
-        TxnResponse response;
+        await session.Departures.WaitAsync(key, cancellationToken);
+        int attempts = 0;
+        Task<QueueKey> entering = RepeatAsync(session, WriteAsync, session.Expired);
         try
         {
-            response = await entering.WaitAsync(cancellationToken);
+            return await entering.WaitAsync(cancellationToken);
         }
         catch (OperationCanceledException)
         {
             // The server may still write the key, although this call no longer waits for the answer.
-            _ = WithdrawAsync(session, key, entering);
+            session.Departures.Add(key, UndoAsync());
             throw;
         }
+
+        async Task<QueueKey> WriteAsync()
+        {
+            attempts++;
+            return From(key, await session.Client.Kv.Txn()
+                .If(Condition.Missing(key))
+                .Then(Operation.Put(key, value, session.LeaseId), Operation.Range(first))
+                .Else(Operation.Range(KeyRange.One(key)), Operation.Range(first))
+                .CommitAsync(session.Expired));
+        }
+
+        async Task UndoAsync()
+        {
+            QueueKey place = await entering;
+            // A key that existed already may be from an attempt whose answer was lost.
+            if (place.OldValue is null || (attempts > 1 && !isQueued))
+                await DeleteAsync(session, key, place.Revision);
+        }
+    }
+
+    private static QueueKey From(ByteString key, TxnResponse response)
+    {
         KeyValue? old = response.Succeeded ? null : response.Responses[0].ResponseRange.Kvs[0];
         RangeResponse owner = response.Responses[1].ResponseRange;
         return new QueueKey(key, old?.CreateRevision ?? response.Header.Revision, old?.Value, owner.Kvs.Count > 0 ? owner.Kvs[0] : null, response.Header);
@@ -55,7 +76,10 @@ internal sealed record QueueKey(ByteString Key, long Revision, ByteString? OldVa
 
     /// <summary>Waits until every older key has been deleted.</summary>
     /// <exception cref="SessionExpiredException">This key has been deleted as well: its lease ended.</exception>
-    public async Task<ResponseHeader> WaitForOlderAsync(EtcdClient client, string prefix, CancellationToken cancellationToken = default)
+    public Task<ResponseHeader> WaitForOlderAsync(Session session, string prefix, CancellationToken cancellationToken) =>
+        RepeatAsync(session, () => WaitForOlderAsync(session.Client, prefix, cancellationToken), cancellationToken);
+
+    private async Task<ResponseHeader> WaitForOlderAsync(EtcdClient client, string prefix, CancellationToken cancellationToken)
     {
         KeyRange contenders = KeyRange.Prefix(prefix);
         while (true)
@@ -82,43 +106,35 @@ internal sealed record QueueKey(ByteString Key, long Revision, ByteString? OldVa
     }
 
     /// <summary>Leaves the queue. If the server does not answer, the caller waits only briefly, and the rest happens in the background.</summary>
-    public Task LeaveAsync(Session session) => Task.WhenAny(WithdrawAsync(session), Task.Delay(s_patience));
+    public Task LeaveAsync(Session session) => Task.WhenAny(DeleteAsync(session, Key, Revision), Task.Delay(s_patience));
 
-    /// <summary>Leaves the queue: tries until it works or the lease has ended and the key with it, because a key without a session
-    /// would hold up all others.</summary>
-    private async Task WithdrawAsync(Session session)
+    /// <summary>Deletes a key from its queue. Goes on if the caller stops waiting, because a forgotten key would hold up all other sessions.</summary>
+    /// <param name="revision">Its create revision, so that a request that arrives late does not delete the session's next key.</param>
+    public static Task<TxnResponse> DeleteAsync(Session session, ByteString key, long revision)
     {
-        while (!session.Expired.IsCancellationRequested)
+        Task<TxnResponse> deleting = RepeatAsync(session, () => session.Client.Kv.Txn()
+            .If(Condition.CreateRevision(key, Compare.Types.CompareResult.Equal, revision))
+            .Then(Operation.Delete(KeyRange.One(key)))
+            .CommitAsync(session.Expired), session.Expired);
+        session.Departures.Add(key, deleting);
+        return deleting;
+    }
+
+    /// <summary>Repeats a step after temporary errors, while the session lasts. The step has to be safe to carry out twice.</summary>
+    private static async Task<T> RepeatAsync<T>(Session session, Func<Task<T>> step, CancellationToken cancellationToken)
+    {
+        while (true)
         {
             try
             {
-                await session.Client.Kv.Txn().If(IsThere()).Then(Operation.Delete(KeyRange.One(Key))).CommitAsync(session.Expired);
-                return;
+                return await step();
             }
-            catch (EtcdClientException problem) when (problem.Code is StatusCode.Unavailable or StatusCode.DeadlineExceeded)
+            catch (EtcdClientException problem) when (RetryPolicy.IsTemporary(problem.Code) || problem.Is(EtcdError.Compacted))
             {
-                await Task.Delay(s_pauseBeforeRetry, session.Expired).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Task.Delay(s_pauseBeforeRetry, cancellationToken);
+                if (session.Lost.IsCancellationRequested)
+                    throw;
             }
-            catch (Exception problem) when (problem is EtcdClientException or ObjectDisposedException or OperationCanceledException)
-            {
-                // No caller is left to get the error. The key ends with its lease.
-                return;
-            }
-        }
-    }
-
-    /// <summary>Deletes a key that was written for a cancelled call, unless it existed before.</summary>
-    private static async Task WithdrawAsync(Session session, ByteString key, Task<TxnResponse> entering)
-    {
-        try
-        {
-            TxnResponse response = await entering;
-            if (response.Succeeded)
-                await new QueueKey(key, response.Header.Revision, OldValue: null, Owner: null, response.Header).WithdrawAsync(session);
-        }
-        catch (Exception problem) when (problem is EtcdClientException or ObjectDisposedException or OperationCanceledException)
-        {
-            // Probably not written. If it was, the key ends with its lease.
         }
     }
 

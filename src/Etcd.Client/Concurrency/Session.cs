@@ -20,7 +20,8 @@ public sealed class Session : IAsyncDisposable
         LeaseId = leaseId;
         Lost = _lost.Token;
         Expired = _expired.Token;
-        _keepingAlive = KeepAliveAsync(term);
+        // Not on the caller's synchronization context: a busy UI thread must delay neither renewals nor Lost.
+        _keepingAlive = Task.Run(() => KeepAliveAsync(term), CancellationToken.None);
     }
 
     public EtcdClient Client { get; }
@@ -33,6 +34,8 @@ public sealed class Session : IAsyncDisposable
 
     /// <summary>As <see cref="Lost"/>, but not when the session's owner stops keeping a live lease alive.</summary>
     internal CancellationToken Expired { get; }
+
+    internal Departures Departures { get; } = new();
 
     /// <summary>Requests a lease and keeps it alive.</summary>
     public static async Task<Session> StartAsync(EtcdClient client, long ttlSeconds, CancellationToken cancellationToken = default)
@@ -102,17 +105,18 @@ public sealed class Session : IAsyncDisposable
             {
                 // An answer means that the lease was renewed. Nothing else is needed of it.
             }
-            await _expired.CancelAsync();
         }
         catch (EtcdClientException)
         {
             // The server refuses to renew the lease, so it will end.
-            await _expired.CancelAsync();
         }
         catch (OperationCanceledException)
         {
             // The session's owner has closed it.
+            await _lost.CancelAsync();
+            return;
         }
-        await _lost.CancelAsync();
+        // Lost first: it must not wait for the calls that end with the lease.
+        await Task.WhenAll(_lost.CancelAsync(), _expired.CancelAsync());
     }
 }

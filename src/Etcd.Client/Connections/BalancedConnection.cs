@@ -37,6 +37,8 @@ internal sealed class BalancedConnection : IConnection
 
     public TimeSpan? RequestTimeout => _options.RequestTimeout;
 
+    public bool HasCredentials => _tokens.HasCredentials;
+
     public ICallInvoker For(string endpoint)
     {
         if (_pool.Count == 1 && _pool.Texts[0] == endpoint)
@@ -77,13 +79,16 @@ internal sealed class BalancedConnection : IConnection
             while (true)
             {
                 Endpoint? endpoint = null;
+                long? outage = null;
                 string? token = isAuthenticate ? null : _tokens.Current;
                 try
                 {
                     endpoint = await _pool.NextAsync(attempts.Token);
+                    outage = endpoint.Channel.Outage;
                     CallOptions attempt = options with { Timeout = attempts.RemainingTime(), Metadata = Headers(options.Metadata, token) };
                     TResponse response = await endpoint.Channel.UnaryAsync(method, request, attempt, cancellationToken);
                     endpoint.ReportReachable();
+                    _pool.Identity.Check(endpoint, response);
                     return response;
                 }
                 catch (NoConnectionException problem)
@@ -95,13 +100,14 @@ internal sealed class BalancedConnection : IConnection
                 }
                 catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
                 {
-                    throw attempts.DeadlineExceeded(Reason(endpoint));
+                    throw attempts.DeadlineExceeded(Reason(endpoint, outage));
                 }
                 catch (RpcException problem)
                 {
                     GrpcStatus status = problem.Status;
+                    endpoint?.ReportError(status.Code);
                     if (status.Code == StatusCode.DeadlineExceeded && attempts.IsExpired)
-                        throw attempts.DeadlineExceeded(Reason(endpoint));
+                        throw attempts.DeadlineExceeded(Reason(endpoint, outage));
                     problem.Endpoint ??= endpoint?.Text;
                     endpoint?.ReportReachable();
                     attempts.ReportFailure(status);
@@ -151,7 +157,7 @@ internal sealed class BalancedConnection : IConnection
             }
             catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
             {
-                throw attempts.DeadlineExceeded(Reason(endpoint));
+                throw attempts.DeadlineExceeded(Reason(endpoint, endpoint?.Channel.Outage));
             }
         }
     }
@@ -176,13 +182,15 @@ internal sealed class BalancedConnection : IConnection
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            throw attempts.DeadlineExceeded(Reason(endpoint: null));
+            throw attempts.DeadlineExceeded(_pool.Problem());
         }
     }
 
     /// <summary>What a call waited for when its time ran out.</summary>
     /// <param name="endpoint">Null: for a member that can be reached.</param>
-    private StuckCall? Reason(Endpoint? endpoint) => endpoint is null or { Problem: not null } ? _pool.Problem() : new StuckCall(endpoint.Text);
+    /// <param name="outage">The channel's, when the attempt began. Only if that outage still lasts is it certain that nothing was sent.</param>
+    private StuckCall? Reason(Endpoint? endpoint, long? outage) =>
+        endpoint is null || (endpoint.Problem is not null && outage is not null && outage == endpoint.Channel.Outage) ? _pool.Problem() : new StuckCall(endpoint.Text);
 
     private Task FetchTokenAsync(string? stale, CancellationToken cancellationToken) =>
         _tokens.FetchAsync(stale, this, CallOptions.Default, cancellationToken);

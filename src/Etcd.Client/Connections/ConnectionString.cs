@@ -23,7 +23,10 @@ internal static class ConnectionString
             Credentials = at < 0 ? null : CredentialsOf(parts[0][..at]),
             RequestTimeout = settings.TryGetValue(RequestTimeout, out string? timeout) ? DurationOf(timeout) : null,
         };
-        bool usesTls = settings.ContainsKey(Authority) || settings.ContainsKey(Certificate) || settings.GetValueOrDefault(Tls) == "true";
+        // A slip here must not send a password in clear text.
+        if (settings.GetValueOrDefault(Tls) is not (null or "true" or "false"))
+            throw new FormatException($"{Tls}={settings[Tls]}: write {Tls}=true or {Tls}=false");
+        bool usesTls = settings.ContainsKey(Authority) || settings.ContainsKey(Certificate) || settings.ContainsKey(Key) || settings.GetValueOrDefault(Tls) == "true";
         return usesTls
             ? options.WithTls(settings.GetValueOrDefault(Authority), settings.GetValueOrDefault(Certificate), settings.GetValueOrDefault(Key))
             : options;

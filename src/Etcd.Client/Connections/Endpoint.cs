@@ -2,6 +2,7 @@ using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using Etcd.Foundation.Certificates;
 using Etcd.Grpc.Client;
+using Etcd.Protocol.Errors;
 
 namespace Etcd.Client.Connections;
 
@@ -10,11 +11,13 @@ internal sealed class Endpoint : IDisposable
 {
     private static readonly TimeSpan s_firstPause = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan s_longestPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_timeAvoided = TimeSpan.FromSeconds(5);
 
     private readonly TimeProvider _time;
     private readonly Lock _lock = new();
     private TimeSpan _pause;
     private long _notBefore;
+    private long _avoidedUntil;
 
     public Endpoint(string text, EtcdClientOptions options, TimeProvider time)
     {
@@ -44,6 +47,21 @@ internal sealed class Endpoint : IDisposable
     /// <summary>Why the last attempt to connect failed; null if it succeeded.</summary>
     public NoConnectionException? Problem { get; private set; }
 
+    /// <summary>The cluster of its last answer; 0 before the first.</summary>
+    public ulong ClusterId { get; set; }
+
+    /// <summary>It gets calls only if no other member can take them.</summary>
+    public bool IsAvoided => Volatile.Read(ref _avoidedUntil) is not 0 and var until && _time.GetTimestamp() < until;
+
+    public void Avoid(TimeSpan time) => Volatile.Write(ref _avoidedUntil, _time.GetTimestamp() + (long)(time.TotalSeconds * _time.TimestampFrequency));
+
+    /// <summary>A call has failed. A member that hangs or has no leader still accepts connections, so only its calls show the fault.</summary>
+    public void ReportError(StatusCode code)
+    {
+        if (code is StatusCode.Unavailable or StatusCode.DeadlineExceeded)
+            Avoid(s_timeAvoided);
+    }
+
     /// <summary>How long to wait before the next attempt; zero if the member may be tried at once.</summary>
     public TimeSpan RemainingPause()
     {
@@ -59,6 +77,7 @@ internal sealed class Endpoint : IDisposable
     /// <summary>The member could not be reached. The pause before the next attempt grows each time.</summary>
     public void ReportUnreachable(NoConnectionException problem)
     {
+        Avoid(s_timeAvoided);
         lock (_lock)
         {
             Problem = problem;

@@ -2,7 +2,7 @@ using Etcd.Grpc.Client;
 
 namespace Etcd.Client.Connections;
 
-/// <summary>Chooses a member for each call, in turn, and leaves out members that could not be reached a moment ago.</summary>
+/// <summary>Chooses a member for each call, in turn, and leaves out members that failed a moment ago.</summary>
 internal sealed class EndpointPool : IDisposable
 {
     private readonly EtcdClientOptions _options;
@@ -19,6 +19,8 @@ internal sealed class EndpointPool : IDisposable
         _endpoints = [.. options.Endpoints.Select(text => new Endpoint(text, options, time))];
     }
 
+    public ClusterIdentity Identity { get; } = new();
+
     public int Count => _endpoints.Length;
 
     public IReadOnlyList<string> Texts => Array.ConvertAll(_endpoints, endpoint => endpoint.Text);
@@ -30,15 +32,21 @@ internal sealed class EndpointPool : IDisposable
         {
             Endpoint[] endpoints = Volatile.Read(ref _endpoints);
             TimeSpan shortest = TimeSpan.MaxValue;
+            Endpoint? avoided = null;
+            uint turn = Interlocked.Increment(ref _turn) - 1;
             for (int tried = 0; tried < endpoints.Length; tried++)
             {
-                Endpoint candidate = endpoints[(Interlocked.Increment(ref _turn) - 1) % (uint)endpoints.Length];
+                Endpoint candidate = endpoints[(turn + tried) % endpoints.Length];
                 TimeSpan pause = candidate.RemainingPause();
-                if (pause == TimeSpan.Zero)
+                if (pause > TimeSpan.Zero)
+                    shortest = pause < shortest ? pause : shortest;
+                else if (candidate.IsAvoided)
+                    avoided ??= candidate;
+                else
                     return candidate;
-                if (pause < shortest)
-                    shortest = pause;
             }
+            if (avoided is not null)
+                return avoided;
             await Task.Delay(shortest, _time, cancellationToken);
         }
     }

@@ -35,10 +35,13 @@ internal sealed class EndpointStream<TRequest, TResponse>(IStreamCall<TRequest, 
     {
         try
         {
-            return await stream.ReadAsync(cancellationToken);
+            TResponse? response = await stream.ReadAsync(cancellationToken);
+            pool.Identity.Check(endpoint, response);
+            return response;
         }
         catch (RpcException problem)
         {
+            endpoint.ReportError(problem.Status.Code);
             problem.Endpoint ??= endpoint.Text;
             throw;
         }

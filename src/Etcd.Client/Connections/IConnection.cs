@@ -11,6 +11,9 @@ internal interface IConnection : ICallInvoker, IDisposable
     /// <summary>Time limit of a call without one of its own; null: none.</summary>
     TimeSpan? RequestTimeout { get; }
 
+    /// <summary>Whether it can fetch a new token.</summary>
+    bool HasCredentials { get; }
+
     /// <summary>Calls that go to one member, whether or not it is among <see cref="Endpoints"/>.</summary>
     ICallInvoker For(string endpoint);
 

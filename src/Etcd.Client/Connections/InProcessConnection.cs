@@ -10,6 +10,8 @@ internal sealed class InProcessConnection(ICallInvoker server) : IConnection
 
     public TimeSpan? RequestTimeout => null;
 
+    public bool HasCredentials => false;
+
     public ICallInvoker For(string endpoint) => server;
 
     public void ReplaceEndpoints(IReadOnlyList<string> endpoints)

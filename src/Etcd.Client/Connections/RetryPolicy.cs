@@ -27,6 +27,11 @@ internal static class RetryPolicy
         _ => false,
     };
 
+    /// <summary>Whether members answer with this code while they stop, elect a leader or cannot be reached.</summary>
+    /// <remarks>Go's etcd sends <c>Unknown</c> for a dropped proposal, and version 3.4 also for an expired deadline.</remarks>
+    public static bool IsTemporary(StatusCode code) =>
+        code is StatusCode.Unavailable or StatusCode.Internal or StatusCode.DeadlineExceeded or StatusCode.Canceled or StatusCode.Unknown;
+
     /// <summary>Whether the server sent this status. The client's own has a cause or no text.</summary>
     private static bool IsAnswer(RpcException problem) =>
         problem.InnerException is global::Grpc.Core.RpcException { Status: { DebugException: null, Detail.Length: > 0 } };

@@ -23,6 +23,8 @@ internal sealed class TokenSource : IDisposable
     /// <summary>Null if none is needed or none has been fetched yet.</summary>
     public string? Current => _token;
 
+    public bool HasCredentials => _credentials is not null;
+
     public bool NeedsFetching => _credentials is not null && !_isFetched;
 
     /// <summary>Whether the error means that the call may succeed with a new token.</summary>

@@ -26,17 +26,18 @@ public sealed class KvClient
     }
 
     /// <summary>The value of a key as text, or null if the key does not exist.</summary>
-    /// <remarks>Bytes that are not UTF-8 are replaced; read those with <see cref="GetAsync"/>.</remarks>
+    /// <exception cref="EtcdClientException">Also if the value is not UTF-8; read its bytes with <see cref="GetAsync"/>.</exception>
     public async Task<string?> GetStringAsync(string key, CancellationToken cancellationToken = default) =>
-        (await GetAsync(key, cancellationToken))?.Value.ToStringUtf8();
+        await GetAsync(key, cancellationToken) is { } found ? ValueText.Read(found) : null;
 
     /// <summary>The value of a key, read from JSON, or the type's default value if the key does not exist.</summary>
     /// <param name="typeInfo">From a <c>JsonSerializerContext</c> of yours, so that it works without reflection.</param>
-    /// <exception cref="JsonException">The value is not JSON of this type.</exception>
+    /// <exception cref="EtcdClientException">Also if the value is not JSON of this type.</exception>
     public async Task<T?> GetJsonAsync<T>(string key, JsonTypeInfo<T> typeInfo, CancellationToken cancellationToken = default) =>
-        await GetAsync(key, cancellationToken) is { } found ? JsonSerializer.Deserialize(found.Value.Span, typeInfo) : default;
+        await GetAsync(key, cancellationToken) is { } found ? ValueText.ReadJson(found, typeInfo) : default;
 
-    /// <summary>Reads a range of any size in pages of 1000 keys. All pages are from the revision of the first.</summary>
+    /// <summary>Reads a range of any size at one revision.</summary>
+    /// <remarks>After the first 1000 keys it asks for a stream. If the server has none, or the stream breaks, it reads the rest in pages.</remarks>
     /// <exception cref="EtcdClientException"><c>etcdserver: mvcc: required revision has been compacted</c>, if that revision is compacted in the
     /// meantime.</exception>
     public async IAsyncEnumerable<KeyValue> ReadAllAsync(KeyRange range, [EnumeratorCancellation] CancellationToken cancellationToken = default)
@@ -49,10 +50,22 @@ public sealed class KvClient
                 yield return pair;
             if (!page.More)
                 yield break;
-            // The smallest key after the last one.
-            request.Key = UnsafeByteOperations.UnsafeWrap((byte[])[.. page.Kvs[^1].Key.Span, 0]);
-            if (request.Revision == 0)
-                request.Revision = page.Header.Revision;
+            request.Key = After(page.Kvs[^1].Key);
+            if (request.Revision != 0)
+                continue;
+            request.Revision = page.Header.Revision;
+            await using IAsyncEnumerator<RangeResponse> parts =
+                RangeStreamAsync(new RangeRequest(request) { Limit = 0 }, cancellationToken).GetAsyncEnumerator(cancellationToken);
+            bool? hasPart;
+            while ((hasPart = await TryMoveNextAsync(parts)) == true)
+            {
+                foreach (KeyValue pair in parts.Current.Kvs)
+                    yield return pair;
+                if (parts.Current.Kvs.Count > 0)
+                    request.Key = After(parts.Current.Kvs[^1].Key);
+            }
+            if (hasPart == false)
+                yield break;
         }
     }
 
@@ -104,6 +117,22 @@ public sealed class KvClient
     /// <param name="isPhysical">Wait until the server has removed the data from its database.</param>
     public Task<CompactionResponse> CompactAsync(long revision, bool isPhysical, CancellationToken cancellationToken = default) =>
         _connection.SendAsync(KvMethods.Compact, new CompactionRequest { Revision = revision, Physical = isPhysical }, Calls.Once, cancellationToken);
+
+    /// <summary>The smallest key after this one.</summary>
+    private static ByteString After(ByteString key) => UnsafeByteOperations.UnsafeWrap((byte[])[.. key.Span, 0]);
+
+    /// <returns>Null if the stream has failed. If the cause lasts, the request for the next page reports it.</returns>
+    private static async Task<bool?> TryMoveNextAsync(IAsyncEnumerator<RangeResponse> parts)
+    {
+        try
+        {
+            return await parts.MoveNextAsync();
+        }
+        catch (EtcdClientException problem) when (!problem.Description.StartsWith(ClusterIdentity.Mismatch, StringComparison.Ordinal))
+        {
+            return null;
+        }
+    }
 
     private static bool IsReadOnly(TxnRequest request) => AllRead(request.Success) && AllRead(request.Failure);
 

@@ -119,6 +119,5 @@ public sealed class LeaseClient
     }
 
     // Errors such as a missing permission do not go away with another attempt.
-    private static bool MayPass(StatusCode code) => code is StatusCode.Unavailable or StatusCode.Internal or StatusCode.DeadlineExceeded
-        or StatusCode.Canceled or StatusCode.Unknown or StatusCode.ResourceExhausted or StatusCode.Aborted;
+    private static bool MayPass(StatusCode code) => RetryPolicy.IsTemporary(code) || code is StatusCode.ResourceExhausted or StatusCode.Aborted;
 }

@@ -11,7 +11,8 @@ public sealed class KeyChange
     public string Key => Event.Kv.Key.ToStringUtf8();
 
     /// <summary>The new value; null if the key was deleted.</summary>
-    public string? Value => Event.Type == EventType.Delete ? null : Event.Kv.Value.ToStringUtf8();
+    /// <exception cref="EtcdClientException">The value is not UTF-8; its bytes are in <see cref="Event"/>.</exception>
+    public string? Value => Event.Type == EventType.Delete ? null : ValueText.Read(Event.Kv);
 
     /// <summary>The revision of the change. Changes of one transaction have the same revision.</summary>
     public long Revision => Event.Kv.ModRevision;
@@ -20,5 +21,5 @@ public sealed class KeyChange
     public Event Event { get; }
 
     /// <returns><c>key = value</c>, or <c>key deleted</c>.</returns>
-    public override string ToString() => Value is { } value ? $"{Key} = {value}" : $"{Key} deleted";
+    public override string ToString() => Event.Type == EventType.Delete ? $"{Key} deleted" : $"{Key} = {Event.Kv.Value.ToStringUtf8()}";
 }

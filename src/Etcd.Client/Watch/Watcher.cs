@@ -11,6 +11,9 @@ namespace Etcd.Client;
 /// <remarks>One reader at a time; <see cref="RequestProgressAsync"/> may be called at the same time.</remarks>
 public sealed class Watcher : IAsyncDisposable
 {
+    // A member that restarts or takes a snapshot from its leader forgets even a new token.
+    private const int TokensPerResume = 5;
+
     private static readonly TimeSpan s_pauseBeforeResume = TimeSpan.FromMilliseconds(100);
 
     private readonly IConnection _connection;
@@ -20,7 +23,9 @@ public sealed class Watcher : IAsyncDisposable
     private IStreamCall<WatchRequest, WatchResponse>? _stream;
     private bool _isProgressWanted;
     private bool _hasBegun;
-    private bool _hasRenewedToken;
+    private bool _needsToken;
+    private int _refusedTokens;
+    private ulong _clusterId;
 
     internal Watcher(IConnection connection, KeyRange range, WatchOptions options)
     {
@@ -42,6 +47,7 @@ public sealed class Watcher : IAsyncDisposable
         while (true)
         {
             WatchResponse? response;
+            bool wasOpen = _stream is not null;
             try
             {
                 _stream ??= await CreateAsync(cancellationToken);
@@ -54,7 +60,17 @@ public sealed class Watcher : IAsyncDisposable
                 // A setting has to change first, usually one of ours. Once the watch has worked, the cause is on the server's side and may pass.
                 if (!_hasBegun && problem.InnerException is StuckCall)
                     throw new EtcdClientException(status, problem);
-                await PrepareResumeAsync(status, cancellationToken);
+                if (!WantsNewToken(status.Message) && !MayPass(status.Code))
+                    throw new EtcdClientException(status, problem);
+                await Task.Delay(s_pauseBeforeResume, cancellationToken);
+                continue;
+            }
+            catch (OperationCanceledException)
+            {
+                await CloseStreamAsync();
+                // The stream also ends with the token of the earlier call that opened it.
+                if (cancellationToken.IsCancellationRequested || !wasOpen)
+                    throw;
                 continue;
             }
             if (response is null)
@@ -92,6 +108,9 @@ public sealed class Watcher : IAsyncDisposable
     private async Task<IStreamCall<WatchRequest, WatchResponse>> CreateAsync(CancellationToken cancellationToken)
     {
         _fragments.Clear();
+        if (_needsToken)
+            await _connection.RenewTokenAsync(cancellationToken);
+        _needsToken = false;
         IStreamCall<WatchRequest, WatchResponse> stream =
             await _connection.OpenStreamAsync(WatchMethods.Watch, Calls.RequireLeader, cancellationToken);
         try
@@ -135,16 +154,18 @@ public sealed class Watcher : IAsyncDisposable
         if (response.Canceled)
         {
             await CloseStreamAsync();
-            if (!await TryRenewTokenAsync(response.CancelReason, cancellationToken))
+            if (!WantsNewToken(response.CancelReason))
                 throw new WatchCanceledException(response);
+            await Task.Delay(s_pauseBeforeResume, cancellationToken);
             return false;
         }
         _hasBegun = true;
         if (response.Created)
         {
+            await CheckClusterAsync(response.Header.ClusterId);
             if (NextRevision == 0)
                 NextRevision = response.Header.Revision + 1;
-            _hasRenewedToken = false;
+            _refusedTokens = 0;
             return false;
         }
         if (response.Fragment)
@@ -166,25 +187,30 @@ public sealed class Watcher : IAsyncDisposable
         return true;
     }
 
-    private async Task PrepareResumeAsync(GrpcStatus status, CancellationToken cancellationToken)
+    // Before the watch has worked, Unknown is more likely the answer of a server that is not etcd.
+    private bool MayPass(StatusCode code) => RetryPolicy.IsTemporary(code) && (_hasBegun || code != StatusCode.Unknown);
+
+    // The revisions of one cluster mean nothing in another.
+    private async ValueTask CheckClusterAsync(ulong id)
     {
-        if (await TryRenewTokenAsync(status.Message, cancellationToken))
+        if (_clusterId == 0)
+            _clusterId = id;
+        if (id == 0 || id == _clusterId)
             return;
-        // Compat: Go's client treats these two as a temporary state of the cluster and everything else as final.
-        if (status.Code is not (StatusCode.Unavailable or StatusCode.Internal))
-            throw new EtcdClientException(status);
-        await Task.Delay(s_pauseBeforeResume, cancellationToken);
+        await CloseStreamAsync();
+        throw new EtcdClientException(new GrpcStatus(StatusCode.FailedPrecondition,
+            $"{ClusterIdentity.Mismatch}: the watch began in cluster {_clusterId:x} and cannot go on in {id:x}; read the keys again and start a new watch"));
     }
 
-    private async Task<bool> TryRenewTokenAsync(string reason, CancellationToken cancellationToken)
+    /// <summary>Decides whether a refusal is worth another attempt with a new token.</summary>
+    private bool WantsNewToken(string reason)
     {
-        bool wouldHelp = reason.Contains(EtcdError.InvalidAuthToken.Message, StringComparison.Ordinal)
-            || reason.Contains(EtcdError.AuthOldRevision.Message, StringComparison.Ordinal);
-        if (!wouldHelp || _hasRenewedToken)
+        // Compat: older servers refuse a watch whose token has expired with "permission denied".
+        EtcdError[] ofTokens = [EtcdError.InvalidAuthToken, EtcdError.AuthOldRevision, EtcdError.UserEmpty, EtcdError.PermissionDenied];
+        if (!_connection.HasCredentials || !Array.Exists(ofTokens, error => reason.Contains(error.Message, StringComparison.Ordinal)))
             return false;
-        _hasRenewedToken = true;
-        await Calls.TranslateAsync(_connection.RenewTokenAsync(cancellationToken));
-        return true;
+        _needsToken = true;
+        return ++_refusedTokens <= (_hasBegun ? TokensPerResume : 1);
     }
 
     private async ValueTask CloseStreamAsync()

@@ -26,6 +26,10 @@ internal sealed class ClientStreamCall<TRequest, TResponse>(
             if (!hasEnded || translated is RpcException { Status.Code: StatusCode.ResourceExhausted or StatusCode.DeadlineExceeded })
                 throw translated;
         }
+        catch (Exception problem) when (IsOfTransport(problem))
+        {
+            throw Broken(problem, cancellationToken);
+        }
         catch (InvalidOperationException)
         {
             // The call had ended before.
@@ -38,7 +42,7 @@ internal sealed class ClientStreamCall<TRequest, TResponse>(
         {
             await call.RequestStream.CompleteAsync();
         }
-        catch (Exception problem) when (problem is Core.RpcException or InvalidOperationException)
+        catch (Exception problem) when (problem is Core.RpcException or InvalidOperationException || IsOfTransport(problem))
         {
             // The call is over; the next read throws the reason.
         }
@@ -54,6 +58,10 @@ internal sealed class ClientStreamCall<TRequest, TResponse>(
         {
             throw channel.Translate(problem, request: null, options.Deadline, CancelledOf(cancellationToken));
         }
+        catch (Exception problem) when (IsOfTransport(problem))
+        {
+            throw Broken(problem, cancellationToken);
+        }
     }
 
     public ValueTask DisposeAsync()
@@ -61,6 +69,12 @@ internal sealed class ClientStreamCall<TRequest, TResponse>(
         call.Dispose();
         return ValueTask.CompletedTask;
     }
+
+    // Grpc.Net.Client passes these on unchanged if the connection breaks before the call has a status.
+    private static bool IsOfTransport(Exception problem) => problem is IOException or HttpRequestException or OperationCanceledException;
+
+    private Exception Broken(Exception problem, CancellationToken cancellationToken) => channel.Translate(
+        new Core.RpcException(new Core.Status(Core.StatusCode.Unavailable, problem.Message, problem)), request: null, options.Deadline, CancelledOf(cancellationToken));
 
     private CancellationToken CancelledOf(CancellationToken cancellationToken) =>
         cancellationToken.IsCancellationRequested ? cancellationToken : options.CancellationToken;

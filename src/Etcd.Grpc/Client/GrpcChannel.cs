@@ -22,6 +22,8 @@ public sealed class GrpcChannel : ICallInvoker, IDisposable
     private readonly Net.GrpcChannel _channel;
     private readonly Core.CallInvoker _invoker;
     private readonly GrpcChannelOptions _options;
+    private long _connections;
+    private volatile bool _hasConnected;
 
     public GrpcChannel(GrpcTarget target, GrpcChannelOptions options)
     {
@@ -48,6 +50,9 @@ public sealed class GrpcChannel : ICallInvoker, IDisposable
     }
 
     public GrpcTarget Target { get; }
+
+    /// <summary>Identifies the current period without a connection; null if the last attempt to connect succeeded.</summary>
+    public long? Outage => _hasConnected ? null : Interlocked.Read(ref _connections);
 
     /// <inheritdoc/>
     public async Task<TResponse> UnaryAsync<TRequest, TResponse>(
@@ -133,6 +138,21 @@ public sealed class GrpcChannel : ICallInvoker, IDisposable
     }
 
     private async ValueTask<Stream> ConnectAsync(TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        Stream? connection = null;
+        try
+        {
+            connection = await DialAsync(timeout, cancellationToken);
+            Interlocked.Increment(ref _connections);
+            return connection;
+        }
+        finally
+        {
+            _hasConnected = connection is not null;
+        }
+    }
+
+    private async ValueTask<Stream> DialAsync(TimeSpan timeout, CancellationToken cancellationToken)
     {
         Socket socket = await Target.ConnectAsync(timeout, cancellationToken);
         if (_options.Tls is not { } tls)

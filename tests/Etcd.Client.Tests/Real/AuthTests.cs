@@ -1,3 +1,4 @@
+using Etcd.Client.Tests.Fakes;
 using Etcd.Protocol.Auth;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
@@ -26,6 +27,22 @@ public class AuthTests
         PutResponse put = await root.Kv.PutAsync("a", "2", Cancelled);
         WatchResponse seen = await watcher.NextAsync(Cancelled);
         Assert.Equal(put.Header.Revision, seen.Events.Single().Kv.ModRevision);
+    }
+
+    [Fact]
+    public async Task Watch_FetchingTheNextTokenFailsOnce_GoesOn()
+    {
+        await using RealEtcd server = await RealEtcd.StartAsync();
+        await EnableAsync(server);
+        var faults = new FaultyCalls();
+        using var root = new EtcdClient(Options(server, "root", "secret") with { Interceptors = [faults] });
+        await root.Kv.PutAsync("a", "1", Cancelled);
+        await root.Auth.UserChangePasswordAsync("root", "secret", Cancelled); // Ends the user's tokens.
+        faults.OnNext(static _ => throw FaultyCalls.Broken);
+
+        await using Watcher watcher = root.Watch.Open("a", new WatchOptions { StartRevision = 1 });
+
+        Assert.Single((await watcher.NextAsync(Cancelled)).Events);
     }
 
     [Fact]

@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
 using Etcd.Protocol.Kv;
 using Etcd.Protocol.Rpc;
+using Google.Protobuf;
 
 namespace Etcd.Client.Tests.Real;
 
@@ -33,6 +34,16 @@ public partial class TextTests(RealEtcdFixture fixture)
     }
 
     [Fact]
+    public async Task GetStringAndGetJson_OtherBytes_NameTheKey()
+    {
+        using EtcdClient client = await fixture.ClientAsync();
+        await client.Kv.PutAsync(new PutRequest { Key = ByteString.CopyFromUtf8("text/bytes"), Value = ByteString.CopyFrom(0xff) }, Cancelled);
+
+        foreach (Task read in new Task[] { client.Kv.GetStringAsync("text/bytes", Cancelled), client.Kv.GetJsonAsync("text/bytes", JobContext.Default.Job, Cancelled) })
+            Assert.StartsWith("the value of \"text/bytes\" is not", (await Assert.ThrowsAsync<EtcdClientException>(() => read)).Cause, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task ReadAll_MoreThanTwoPages_ReturnsEachKeyOnceFromOneRevision()
     {
         const int Keys = 2100;
@@ -57,7 +68,7 @@ public partial class TextTests(RealEtcdFixture fixture)
     public async Task WatchPrefix_ReportsPutsAndDeletesAsText()
     {
         using EtcdClient client = await fixture.ClientAsync();
-        await using IAsyncEnumerator<KeyChange> changes = client.Watch.WatchPrefixAsync("text/app/", Cancelled).GetAsyncEnumerator(Cancelled);
+        await using IAsyncEnumerator<KeyChange> changes = client.WatchPrefixAsync("text/app/", Cancelled).GetAsyncEnumerator(Cancelled);
         ValueTask<bool> first = changes.MoveNextAsync();
         // The watch begins with the server's answer, so this writes until the first change arrives.
         while (!first.IsCompleted)

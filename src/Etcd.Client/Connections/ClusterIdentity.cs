@@ -1,0 +1,61 @@
+using Etcd.Grpc;
+using Etcd.Protocol.Errors;
+using Etcd.Protocol.Rpc;
+using Google.Protobuf;
+
+namespace Etcd.Client.Connections;
+
+/// <summary>Checks that all endpoints belong to the cluster that answered first.</summary>
+/// <remarks>If an endpoint of that cluster changes its id, the cluster was replaced, as by a restore. One call reports that, and later calls use the
+/// new cluster.</remarks>
+internal sealed class ClusterIdentity
+{
+    /// <summary>How the text of the error begins.</summary>
+    public const string Mismatch = "cluster ID mismatch";
+
+    private static readonly TimeSpan s_timeLeftOut = TimeSpan.FromHours(1);
+
+    private readonly Lock _lock = new();
+    private ulong _id;
+
+    /// <exception cref="RpcException">The response is from another cluster.</exception>
+    public void Check(Endpoint endpoint, IMessage? response)
+    {
+        // A proxy leaves the id out of answers that it makes itself.
+        if (HeaderOf(response) is not { ClusterId: not 0 and var id } || (id == _id && id == endpoint.ClusterId))
+            return;
+        lock (_lock)
+        {
+            ulong expected = _id, before = endpoint.ClusterId;
+            endpoint.ClusterId = id;
+            if (expected == 0 || before == expected)
+                _id = id;
+            if (expected == 0 || expected == id)
+                return;
+            if (_id != id)
+                endpoint.Avoid(s_timeLeftOut);
+            string cure = _id == id ? "the cluster was replaced, so read your keys again" : "list only members of one cluster as endpoints";
+            string text = $"{Mismatch}: {endpoint.Text} answered for cluster {id:x}, earlier answers came from {expected:x}; {cure}";
+            throw new RpcException(new GrpcStatus(StatusCode.FailedPrecondition, text)) { Endpoint = endpoint.Text };
+        }
+    }
+
+    private static ResponseHeader? HeaderOf(IMessage? response) => response switch
+    {
+        RangeResponse range => range.Header,
+        PutResponse put => put.Header,
+        TxnResponse txn => txn.Header,
+        DeleteRangeResponse delete => delete.Header,
+        WatchResponse watch => watch.Header,
+        RangeStreamResponse part => part.RangeResponse?.Header,
+        CompactionResponse compaction => compaction.Header,
+        LeaseGrantResponse grant => grant.Header,
+        LeaseKeepAliveResponse renewal => renewal.Header,
+        LeaseRevokeResponse revoke => revoke.Header,
+        LeaseTimeToLiveResponse time => time.Header,
+        LeaseLeasesResponse leases => leases.Header,
+        MemberListResponse members => members.Header,
+        AuthenticateResponse token => token.Header,
+        _ => null,
+    };
+}

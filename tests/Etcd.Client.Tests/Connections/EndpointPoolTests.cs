@@ -1,0 +1,52 @@
+using Etcd.Client.Connections;
+using Etcd.Grpc;
+using Etcd.Protocol.Errors;
+using Etcd.Protocol.Rpc;
+
+namespace Etcd.Client.Tests.Connections;
+
+public sealed class EndpointPoolTests : IDisposable
+{
+    private readonly Clock _clock = new();
+    private readonly EndpointPool _pool;
+
+    public EndpointPoolTests() => _pool = new EndpointPool(new EtcdClientOptions { Endpoints = ["m1", "m2"] }, _clock);
+
+    [Fact]
+    public async Task Next_MemberDidNotAnswer_IsLeftOutAndComesBack()
+    {
+        Endpoint silent = await NextAsync();
+
+        silent.ReportError(StatusCode.DeadlineExceeded);
+
+        Assert.DoesNotContain(silent, new[] { await NextAsync(), await NextAsync() });
+        _clock.Seconds += 6;
+        Assert.Contains(silent, new[] { await NextAsync(), await NextAsync() });
+    }
+
+    [Fact]
+    public async Task Identity_ClusterWasReplaced_IsReportedOnce()
+    {
+        Endpoint first = await NextAsync(), second = await NextAsync();
+        Answer(first, 1);
+        Answer(second, 1);
+
+        Assert.Contains("was replaced", Assert.Throws<RpcException>(() => Answer(second, 2)).Message, StringComparison.Ordinal);
+
+        Answer(first, 2);
+        Answer(second, 2);
+
+        void Answer(Endpoint from, ulong cluster) => _pool.Identity.Check(from, new PutResponse { Header = new ResponseHeader { ClusterId = cluster } });
+    }
+
+    public void Dispose() => _pool.Dispose();
+
+    private ValueTask<Endpoint> NextAsync() => _pool.NextAsync(TestContext.Current.CancellationToken);
+
+    private sealed class Clock : TimeProvider
+    {
+        public long Seconds { get; set; }
+
+        public override long GetTimestamp() => Seconds * TimestampFrequency;
+    }
+}

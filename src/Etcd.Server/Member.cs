@@ -107,7 +107,7 @@ public sealed class Member : IMember, IAsyncDisposable
         _clients = new ProposalTable(new TimeoutReasons(MemberId, _view, connections, options, clock).Of, observer, clock);
         _proposer = new Proposer(_inbox, _clients, _ids, _view, _applied, options, clock);
         _barrier = new ReadBarrier(_ids.Next, _inbox, options.Executor, clock);
-        var uptime = new Uptime(clock);
+        var uptime = new Uptime(options.LeaseClock ?? clock);
 
         // The other members.
         AppendTraffic = new AppendTraffic(clock);

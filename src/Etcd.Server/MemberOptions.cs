@@ -85,6 +85,9 @@ public sealed record MemberOptions
     /// <summary>Size at which a file of the write-ahead log is closed and the next one begun.</summary>
     public long WalSegmentBytes { get; set; } = WalOptions.DefaultSegmentBytes;
 
+    /// <summary>The clock by which leases expire, for tests of applications; null: the member's own.</summary>
+    public TimeProvider? LeaseClock { get; set; }
+
     public int MaxSnapshotFiles { get; set; } = 5;
 
     public int MaxWalFiles { get; set; } = 5;

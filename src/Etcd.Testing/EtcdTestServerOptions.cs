@@ -12,6 +12,10 @@ public sealed record EtcdTestServerOptions
     /// <summary>With <see cref="Tls"/>: clients must show a certificate, too.</summary>
     public bool RequiresClientCertificate { get; init; }
 
+    /// <summary>The clock by which leases expire, such as a <c>FakeTimeProvider</c>; null: real time.</summary>
+    /// <remarks>The server looks for expired leases twice per real second. Raft's elections, time limits, auth tokens and clients use real time.</remarks>
+    public TimeProvider? Clock { get; init; }
+
     /// <summary>Gets the server's log, line by line; null: nobody does. Lines come from several threads.</summary>
     /// <example><c>Log = TestContext.Current.SendDiagnosticMessage</c></example>
     public Action<string>? Log { get; init; }

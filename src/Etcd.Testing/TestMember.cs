@@ -84,6 +84,7 @@ internal sealed class TestMember
             ElectionTimeout = TimeSpan.FromMilliseconds(500),
         };
         options.Member.WalSegmentBytes = LogFileBytes;
+        options.Member.LeaseClock = wanted.Clock;
         if (certificates is not null)
         {
             options.ClientTls.CertFile = certificates.Server;

@@ -52,7 +52,7 @@ public sealed class EtcdTestServerTests
     {
         await using EtcdTestServer etcd = await EtcdTestServer.StartAsync(new EtcdTestServerOptions { Tls = true, RequiresClientCertificate = true }, Cancellation);
         using EtcdClient client = etcd.CreateClient();
-        using var stranger = new EtcdClient(new EtcdClientOptions { Endpoints = [etcd.Endpoint] }.WithTls(etcd.CertificateFiles!.Authority));
+        using var stranger = new EtcdClient(new EtcdClientOptions { Endpoints = [etcd.Endpoint] }.UseTls(etcd.CertificateFiles!.Authority));
 
         await client.Kv.PutAsync("a", "b", Cancellation);
 
@@ -67,7 +67,7 @@ public sealed class EtcdTestServerTests
         await using EtcdTestServer etcd = await EtcdTestServer.StartAsync(withTls, Cancellation), other = await EtcdTestServer.StartAsync(withTls, Cancellation);
         TestCertificates files = etcd.CertificateFiles!, others = other.CertificateFiles!;
         using EtcdClient client = etcd.CreateClient();
-        await client.Kv.PutAsync("a", "b", Cancellation);
+        await client.Maintenance.StatusAsync(client.Endpoints[0], Cancellation); // Connects, and does not tie the client to this cluster.
 
         // The client goes to a server that trusts only another authority, and that only another authority has signed.
         foreach ((string from, string to) in new[] { (others.Authority, files.Authority), (others.Client, files.Client), (others.ClientKey, files.ClientKey) })
@@ -92,5 +92,40 @@ public sealed class EtcdTestServerTests
         await etcd.DisposeAsync();
 
         Assert.False(Directory.Exists(folder));
+    }
+
+    [Fact]
+    public async Task Clock_Advanced_EndsLeases()
+    {
+        var clock = new Clock();
+        await using EtcdTestServer etcd = await EtcdTestServer.StartAsync(new EtcdTestServerOptions { Clock = clock }, Cancellation);
+        using var client = new EtcdClient(etcd.ConnectionString);
+        long lease = (await client.Lease.GrantAsync(TimeSpan.FromHours(1), Cancellation)).ID;
+
+        clock.Seconds = 3000;
+        Assert.InRange((await client.Lease.TimeToLiveAsync(lease, withKeys: false, Cancellation)).TTL, 599, 601);
+        clock.Seconds = 3700;
+
+        while ((await client.Lease.ListAsync(Cancellation)).Leases.Count > 0)
+            await Task.Delay(50, Cancellation);
+    }
+
+    [Fact]
+    public async Task ReadAll_ServerWithRangeStream_ReturnsEachKeyOnce()
+    {
+        await using EtcdTestServer etcd = await EtcdTestServer.StartAsync(Cancellation);
+        using EtcdClient client = etcd.CreateClient();
+        string[] keys = [.. Enumerable.Range(0, 3500).Select(static i => $"{i:d4}")];
+        foreach (string[] some in keys.Chunk(100))
+            await client.Kv.Txn().Then([.. some.Select(static key => Operation.Put(key, ""))]).CommitAsync(Cancellation);
+
+        Assert.Equal(keys, await client.Kv.ReadAllAsync(KeyRange.All, Cancellation).Select(static pair => pair.Key.ToStringUtf8()).ToArrayAsync(Cancellation));
+    }
+
+    private sealed class Clock : TimeProvider
+    {
+        public long Seconds { get; set; }
+
+        public override long GetTimestamp() => Seconds * TimestampFrequency;
     }
 }

@@ -4,6 +4,7 @@ using Etcd.Client;
 namespace Crash.Faults;
 
 /// <summary>Chooses faults by a seed and makes them happen; the cluster repairs them afterwards.</summary>
+/// <remarks>Plain hosts get only the faults of processes and partitions.</remarks>
 internal sealed class FaultPlan
 {
     /// <summary>Enough to make the database's file grow.</summary>
@@ -29,10 +30,11 @@ internal sealed class FaultPlan
             ("two members do not see each other", CutPairAsync),
             ("all killed", KillAllAsync),
             ("leader stopped in order", async () => await OnLeaderAsync(static member => member.StopInOrder())),
-            ("slow and lossy network", DisturbAsync),
-            ("disk full", FillDiskAsync),
-            ("clock jumps", JumpAsync),
         ];
+        if (cluster.Members[0].Disk is null)
+            _kinds = [.. _kinds, ("member cut off from its clients", () => OnAnyAsync(member => cluster.Network.Cut(member.Host, TestNetwork.Clients)))];
+        else
+            _kinds = [.. _kinds, ("slow and lossy network", DisturbAsync), ("disk full", FillDiskAsync), ("clock jumps", JumpAsync)];
         _random.Shuffle(_kinds);
     }
 

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net.NetworkInformation;
 using Etcd.TestKit;
 
 namespace Crash.Hosts;
@@ -8,6 +9,9 @@ namespace Crash.Hosts;
 /// drops them on the sender's side, so a partition may be one-way.</remarks>
 internal sealed class TestNetwork : IDisposable
 {
+    /// <summary>The test's own process, as the receiver of a <see cref="Cut"/>.</summary>
+    public const int Clients = 253;
+
     private readonly string _name;
     private readonly string _subnet;
     private readonly int _hosts;
@@ -17,9 +21,11 @@ internal sealed class TestNetwork : IDisposable
     {
         _hosts = hosts;
         // Names and addresses by process id, so that two runs on one machine do not meet.
-        int id = Environment.ProcessId % 200;
         _name = string.Create(CultureInfo.InvariantCulture, $"ec{Environment.ProcessId % 100_000}");
-        _subnet = string.Create(CultureInfo.InvariantCulture, $"10.{88 + id / 100}.{id % 100 + 100}");
+        string[] taken = [.. NetworkInterface.GetAllNetworkInterfaces().SelectMany(static link => link.GetIPProperties().UnicastAddresses).Select(static own => own.Address.ToString())];
+        _subnet = Enumerable.Range(Environment.ProcessId, 200)
+            .Select(static id => string.Create(CultureInfo.InvariantCulture, $"10.{88 + id % 200 / 100}.{id % 100 + 100}"))
+            .First(subnet => !Array.Exists(taken, address => address.StartsWith(subnet + ".", StringComparison.Ordinal)));
     }
 
     /// <summary>Makes the hosts; skips the test where that is not possible (in CI, it fails).</summary>
@@ -51,10 +57,7 @@ internal sealed class TestNetwork : IDisposable
     public void Heal()
     {
         for (int from = 0; from < _hosts; from++)
-        {
-            for (int to = 0; to < _hosts; to++)
-                TryIp("-n", Namespace(from), "route", "del", "blackhole", $"{Address(to)}/32");
-        }
+            TryIp("-n", Namespace(from), "route", "flush", "type", "blackhole");
     }
 
     /// <summary>Delays and loses what a host sends and receives.</summary>
@@ -83,7 +86,7 @@ internal sealed class TestNetwork : IDisposable
     private void Build()
     {
         Ip("link", "add", _name, "type", "bridge");
-        Ip("addr", "add", $"{_subnet}.254/24", "dev", _name);
+        Ip("addr", "add", $"{Address(Clients)}/24", "dev", _name);
         Ip("link", "set", _name, "up");
         for (int host = 0; host < _hosts; host++)
         {

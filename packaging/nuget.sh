@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # nuget.sh INTO [ROOM …]: makes the NuGet packages in the folder INTO: all of them, or those of the rooms that are named.
+# The variable PackageVersion replaces their version.
 set -euo pipefail
 
 into=$(mkdir -p "$1" && cd "$1" && pwd); shift
@@ -7,7 +8,11 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 rooms=("$@")
 if [ $# -eq 0 ]; then rooms=($(cd packaging/nuget && ls ./*.nuspec | sed 's|^\./||; s|\.nuspec$||')); fi
 
+# One solution filter for all, so that the rooms that they share are restored and built once.
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+projects=$(for room in "${rooms[@]}"; do printf '"src/%s/%s.csproj",' "$room" "$room"; done)
+printf '{"solution": {"path": "%s", "projects": [%s]}}' "$PWD/Etcd.slnx" "${projects%,}" >"$work/packages.slnf"
+
 export UseSharedCompilation=true
-for room in "${rooms[@]}"; do
-  dotnet pack "src/$room" -c Release -p:Packing=true -o "$into" --nologo -v quiet
-done
+dotnet pack "$work/packages.slnf" -c Release -p:Packing=true -o "$into" -maxcpucount:1 --nologo -v quiet

@@ -1,0 +1,50 @@
+using Etcd.TestKit;
+
+namespace DotnetSamples;
+
+/// <summary>A copy of samples/ outside the repository, built against packages that were just packed.</summary>
+public sealed class BuiltSamples : IAsyncLifetime
+{
+    // No cache has packages of this version, and the samples unpack theirs into the temporary folder.
+    private const string Version = "3.999.0";
+
+    private static readonly string s_repository = Path.GetFullPath(Path.Combine(Golden.Root, "..", ".."));
+
+    private readonly TempDirectory _folder = new();
+
+    public async ValueTask InitializeAsync()
+    {
+        await RunAsync($"PackageVersion={Version}", Path.Combine(s_repository, "packaging/nuget.sh"), _folder.Combine("out/packages"));
+        await RunAsync("cp", "-R", Path.Combine(s_repository, "samples"), _folder.Path);
+        AddFirstProgramOfTheReadme();
+        string cache = (await RunAsync("dotnet", "nuget", "locals", "global-packages", "--list")).Split(':', 2)[1].Trim();
+        await RunAsync(
+            "dotnet", "build", _folder.Combine("samples/samples.slnx"), "-maxcpucount:1", "-v", "quiet", "-p:RunAnalyzers=false", "-p:NuGetAudit=false",
+            $"-p:RestorePackagesPath={_folder.Combine("unpacked")}", $"-p:RestoreAdditionalProjectFallbackFolders={cache}");
+    }
+
+    public ValueTask DisposeAsync()
+    {
+        _folder.Dispose();
+        return ValueTask.CompletedTask;
+    }
+
+    internal RunningProgram Start(string sample, params string[] arguments) =>
+        new("dotnet", [_folder.Combine($"samples/{sample}/bin/Debug/net10.0/{sample}.dll"), .. arguments]);
+
+    private void AddFirstProgramOfTheReadme()
+    {
+        string folder = Directory.CreateDirectory(_folder.Combine("samples/readme")).FullName, solution = _folder.Combine("samples/samples.slnx");
+        File.WriteAllText(Path.Combine(folder, "Program.cs"), File.ReadAllText(Path.Combine(s_repository, "docs/dotnet.md")).Split("```csharp")[1].Split("```")[0]);
+        File.WriteAllText(Path.Combine(folder, "readme.csproj"), $"""
+            <Project Sdk="Microsoft.NET.Sdk"><ItemGroup><PackageReference Include="Etcd.Testing" Version="{Version}" /></ItemGroup></Project>
+            """);
+        File.WriteAllText(solution, File.ReadAllText(solution).Replace("</Solution>", """<Project Path="readme/readme.csproj" /></Solution>""", StringComparison.Ordinal));
+    }
+
+    private static async Task<string> RunAsync(params string[] command)
+    {
+        using var program = new RunningProgram("/usr/bin/env", command);
+        return await program.FinishAsync();
+    }
+}

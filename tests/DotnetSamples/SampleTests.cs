@@ -1,0 +1,57 @@
+using Etcd.Client;
+using Etcd.Testing;
+
+namespace DotnetSamples;
+
+public sealed class SampleTests(BuiltSamples samples) : IClassFixture<BuiltSamples>
+{
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Readme_FirstProgram_RunsAsPrinted()
+    {
+        using RunningProgram program = samples.Start("readme");
+
+        Assert.Equal("b\n", await program.FinishAsync());
+    }
+
+    [Fact]
+    public async Task IntegrationTest_Passes()
+    {
+        using RunningProgram program = samples.Start("integration-test", "-noColor");
+
+        Assert.Contains("Total: 1, Errors: 0, Failed: 0", await program.FinishAsync(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Configuration_KeyChanges_PrintsTheNewValue()
+    {
+        await using EtcdTestServer etcd = await EtcdTestServer.StartAsync(Cancellation);
+        using EtcdClient client = etcd.CreateClient();
+        using RunningProgram program = samples.Start("configuration", etcd.ConnectionString);
+        await program.WaitForLineAsync("mail comes from default@example.com");
+
+        await client.Kv.PutAsync("/shop/Mail/From", "new@example.com", Cancellation);
+
+        await program.WaitForLineAsync("mail comes from new@example.com");
+    }
+
+    [Theory]
+    [InlineData("lock", "", "jobs/nightly", "working, with token 3")]
+    [InlineData("worker", "--ConnectionStrings:store=", "cleaner", "cleaning up")]
+    public async Task LockAndWorker_AnotherIsFirst_WorkAfterIt(string sample, string flag, string queue, string line)
+    {
+        await using EtcdTestServer etcd = await EtcdTestServer.StartAsync(Cancellation);
+        using EtcdClient client = etcd.CreateClient();
+        await client.Kv.PutAsync($"{queue}/first", "", Cancellation);
+        using RunningProgram program = samples.Start(sample, flag + etcd.ConnectionString);
+        Task working = program.WaitForLineAsync(line);
+        while (!working.IsCompleted && (await client.Kv.RangeAsync(KeyRange.Prefix(queue), Cancellation)).Count < 2)
+            await Task.Delay(50, Cancellation);
+        Assert.False(working.IsCompletedSuccessfully);
+
+        await client.Kv.DeleteAsync($"{queue}/first", Cancellation);
+
+        await working;
+    }
+}

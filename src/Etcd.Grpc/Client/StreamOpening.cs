@@ -31,6 +31,7 @@ internal sealed class StreamOpening(HttpMessageHandler inner) : DelegatingHandle
     {
         private readonly HttpContent _body;
         private readonly TaskCompletionSource _opened;
+        private bool _wasSent;
 
         public Body(HttpContent body, TaskCompletionSource opened)
         {
@@ -44,6 +45,10 @@ internal sealed class StreamOpening(HttpMessageHandler inner) : DelegatingHandle
 
         protected override Task SerializeToStreamAsync(Stream stream, TransportContext? context, CancellationToken cancellationToken)
         {
+            // After a GOAWAY the HTTP stack sends the request again, but without the messages written so far. The server would wait for them for ever.
+            if (_wasSent)
+                return Task.FromException(new IOException("the server closed the connection before it accepted the stream"));
+            _wasSent = true;
             _opened.TrySetResult();
             return _body.CopyToAsync(stream, context, cancellationToken);
         }

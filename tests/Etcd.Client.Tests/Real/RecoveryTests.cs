@@ -82,6 +82,22 @@ public class RecoveryTests(RealEtcdFixture fixture)
     }
 
     [Fact]
+    public async Task Watch_HttpStackSendsTheRequestAgain_Resumes()
+    {
+        using EtcdClient plain = await fixture.ClientAsync();
+        long start = (await plain.Kv.PutAsync("recovery/again", "1", Cancelled)).Header.Revision;
+        using var client = new EtcdClient(new EtcdClientOptions
+        {
+            Endpoints = plain.Endpoints,
+            ConfigureChannel = static channel => channel.HttpHandler = new RefusedFirstRequest(channel.HttpHandler!),
+        });
+
+        await using Watcher watcher = client.Watch.Open("recovery/again", new WatchOptions { StartRevision = start });
+
+        Assert.Single((await watcher.NextAsync(Cancelled)).Events);
+    }
+
+    [Fact]
     public async Task Observe_LeaderIsOlderThanACompaction_ReportsItsNextValue()
     {
         await using RealEtcd server = await RealEtcd.StartAsync();

@@ -1,4 +1,5 @@
 using System.Net;
+using Etcd.Foundation.Certificates;
 using Etcd.Foundation.Dialling;
 using Etcd.Proxy.Forwarding;
 
@@ -19,6 +20,7 @@ public sealed record UpstreamDialer(
         {
             ConnectTimeout = DialTimeout > TimeSpan.Zero ? DialTimeout : Timeout.InfiniteTimeSpan,
             ConnectCallback = ConnectAsync,
+            SslOptions = ServerCertificateCheck.DefaultOptions(),
             // A member that closes idle connections would be taken for dead: leave before it does (docs/formats/peer.md#connections).
             PooledConnectionIdleTimeout = TimeSpan.FromSeconds(3),
             MaxConnectionsPerServer = int.MaxValue,

@@ -45,16 +45,13 @@ internal static class DoctorCommand
         SslClientAuthenticationOptions? tls = settings.Tls.Load();
         using EtcdClient client = settings.Create(invocation.Terminal);
         TimeSpan limit = settings.CommandTimeout ?? TimeSpan.FromSeconds(5);
-        // A file with an authority is needed for https endpoints alone, so they may come without any.
-        using var reader = new MemberReader(tls ?? (settings.Endpoints.Any(static endpoint => endpoint.StartsWith("https:", StringComparison.OrdinalIgnoreCase)) ? Trusting() : null), limit, TimeProvider.System);
+        using var reader = new MemberReader(tls, limit, TimeProvider.System);
         ClusterFacts facts = await new ClusterSurvey(client, reader, limit, TimeProvider.System).AskAsync(settings.Endpoints, tls is not null, invocation.Interrupted);
         var diagnosis = Diagnosis.Of(facts, OwnWords(invocation));
         invocation.Terminal.Out.Write(writesJson ? ToJson(diagnosis) : ToText(diagnosis));
         if (!diagnosis.IsHealthy)
             invocation.ExitCode = diagnosis.Findings[0].Severity == Severity.Error ? ErrorCode : WarningCode;
     }
-
-    private static SslClientAuthenticationOptions Trusting() => new EtcdClientOptions { Endpoints = ["localhost"] }.WithTls().Tls!;
 
     /// <summary>How this user calls the program, so that advised commands reach the same cluster. Variables stay set, and passwords are not repeated.</summary>
     private static string[] OwnWords(Invocation invocation)

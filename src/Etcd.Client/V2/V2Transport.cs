@@ -5,6 +5,7 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Text;
 using Etcd.Foundation;
+using Etcd.Foundation.Certificates;
 using Etcd.Foundation.Dialling;
 
 namespace Etcd.Client.V2;
@@ -30,9 +31,8 @@ internal sealed class V2Transport : IDisposable
             AllowAutoRedirect = true,
             UseCookies = false,
             Proxy = new EnvironmentProxy(),
+            SslOptions = options.Tls ?? ServerCertificateCheck.DefaultOptions(),
         };
-        if (options.Tls is not null)
-            handler.SslOptions = options.Tls;
         _http = new HttpMessageInvoker(handler, disposeHandler: true);
     }
 

@@ -4,6 +4,7 @@ using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using Etcd.Doctor.Facts;
 using Etcd.Foundation;
+using Etcd.Foundation.Certificates;
 using Etcd.Foundation.Dialling;
 
 namespace Etcd.Doctor.Reading;
@@ -35,9 +36,8 @@ public sealed class MemberReader : IDisposable
             AllowAutoRedirect = false,
             UseProxy = false,
             PooledConnectionLifetime = TimeSpan.FromMinutes(5),
+            SslOptions = Remembering(tls ?? ServerCertificateCheck.DefaultOptions()),
         };
-        if (tls is not null)
-            handler.SslOptions = Remembering(tls);
         _http = new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan, MaxResponseContentBufferSize = MostBytes };
     }
 

@@ -22,6 +22,19 @@ public static class ServerCertificateCheck
             : true;
     }
 
+    /// <summary>For a client without TLS settings that may meet an https address: the authorities of this machine count.</summary>
+    /// <remarks>Needs no OpenSSL before the first handshake.</remarks>
+    public static SslClientAuthenticationOptions DefaultOptions()
+    {
+        HomeFolder.Ensure();
+        return new SslClientAuthenticationOptions
+        {
+            // Without this, .NET would look on the network for certificates that are missing in a chain.
+            CertificateChainPolicy = new X509ChainPolicy { RevocationMode = X509RevocationMode.NoCheck, DisableCertificateDownloads = true },
+            RemoteCertificateValidationCallback = static (sender, certificate, chain, errors) => By(trusted: null)(sender, certificate, chain, errors),
+        };
+    }
+
     /// <param name="chain">As the framework hands it to the callback.</param>
     /// <returns>Go's text, or null if the certificate is accepted.</returns>
     public static string? Problem(X509Certificate? certificate, X509Chain? chain, CertificatePool? trusted, string host) => certificate is null

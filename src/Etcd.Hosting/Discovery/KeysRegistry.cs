@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using System.Text.Json;
+using Etcd.Foundation.Certificates;
 using Etcd.Foundation.Dialling;
 using Etcd.Foundation.Logging;
 
@@ -34,7 +35,14 @@ internal sealed class KeysRegistry : IRegistry
     {
         Name = Secrets.HidePath(url);
         _directory = url.GetLeftPart(UriPartial.Path).TrimEnd('/');
-        var handler = new SocketsHttpHandler { ConnectCallback = Dialer.Default.OpenAsync, ConnectTimeout = s_dialLimit, UseProxy = proxy.Length > 0, UseCookies = false };
+        var handler = new SocketsHttpHandler
+        {
+            ConnectCallback = Dialer.Default.OpenAsync,
+            ConnectTimeout = s_dialLimit,
+            SslOptions = ServerCertificateCheck.DefaultOptions(),
+            UseProxy = proxy.Length > 0,
+            UseCookies = false,
+        };
         if (proxy.Length > 0)
             handler.Proxy = new WebProxy(proxy.Contains("://", StringComparison.Ordinal) ? proxy : "http://" + proxy);
         _client = new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan, MaxResponseContentBufferSize = LargestAnswerBytes };
@@ -106,7 +114,14 @@ internal sealed class KeysRegistry : IRegistry
         }
         catch (Exception exception) when (exception is HttpRequestException or IOException || (exception is OperationCanceledException && !cancellationToken.IsCancellationRequested))
         {
-            throw new RegistryUnreachableException($"{method} {Name}: {(exception is OperationCanceledException ? "no answer in time" : exception.Message)}", exception);
+            string cause = exception switch
+            {
+                OperationCanceledException => "no answer in time",
+                HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError } => exception.Message,
+                // The outer text would be "see inner exception".
+                _ => exception.GetBaseException().Message,
+            };
+            throw new RegistryUnreachableException($"{method} {Name}: {cause}", exception);
         }
     }
 }

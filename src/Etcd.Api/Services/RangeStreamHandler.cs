@@ -19,7 +19,7 @@ internal sealed class RangeStreamHandler(IMember member, Callers callers, Respon
 
     public async ValueTask<GrpcStatus> HandleAsync(ServerCall call)
     {
-        if ((KvRequests.CheckRange(call.Message) ?? Unsupported(call.Message.Span)) is { } refusal)
+        if ((KvRequests.CheckRange(call.Message) ?? RequestValidation.RangeStream(call.Message.Span)) is { } refusal)
             return refusal;
         if (!RangeRequestFields.Parse(call.Message.Span).Serializable)
             await member.ReadBarrierAsync(call.CancellationToken);
@@ -59,15 +59,5 @@ internal sealed class RangeStreamHandler(IMember member, Callers callers, Respon
         while (chunk.WriteNext(output, int.MaxValue))
         {
         }
-    }
-
-    private static EtcdError? Unsupported(ReadOnlySpan<byte> request)
-    {
-        RangeRequestFields range = RangeRequestFields.Parse(request);
-        // Without an order, what to order by says nothing.
-        if (range.SortOrder != SortOrder.None && (range.SortTarget != SortTarget.Key || range.SortOrder == SortOrder.Descend))
-            return EtcdError.RangeStreamCustomSort;
-        bool filters = (range.MinModRevision | range.MaxModRevision | range.MinCreateRevision | range.MaxCreateRevision) != 0;
-        return filters ? EtcdError.RangeStreamRevisionFilter : null;
     }
 }

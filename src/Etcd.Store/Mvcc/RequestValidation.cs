@@ -21,7 +21,8 @@ public static class RequestValidation
         EtcdError? refusal = Check(range);
         if (refusal is not null)
             return refusal;
-        if (range.SortTarget != SortTarget.Key || range.SortOrder == SortOrder.Descend)
+        // Compat: etcd accepts any sort target without an order.
+        if (range.SortOrder != SortOrder.None && (range.SortTarget != SortTarget.Key || range.SortOrder == SortOrder.Descend))
             return EtcdError.RangeStreamCustomSort;
         bool filtered = (range.MinModRevision | range.MaxModRevision | range.MinCreateRevision | range.MaxCreateRevision) != 0;
         return filtered ? EtcdError.RangeStreamRevisionFilter : null;

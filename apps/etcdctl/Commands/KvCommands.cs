@@ -62,7 +62,9 @@ internal static class KvCommands
         RangeRequest request = KvRequests.Get(invocation.Flags);
         EtcdClient client = await invocation.ConnectAsync();
         Printer printer = PrinterFor(invocation, request);
-        if (!invocation.Flags.IsOn("stream"))
+        // A server accepts a stream with --sort-by alone, but cannot sort across its messages.
+        bool needsWholeRange = request is { SortOrder: RangeRequest.Types.SortOrder.None, SortTarget: not RangeRequest.Types.SortTarget.Key };
+        if (!invocation.Flags.IsOn("stream") || needsWholeRange)
         {
             printer.Get(await client.Kv.RangeAsync(request, invocation.Interrupted));
             return;

@@ -289,6 +289,18 @@ public class LiveTests(RealEtcdFixture fixture)
     }
 
     [Fact]
+    public async Task Get_StreamSortedByValue_IsSorted()
+    {
+        string endpoint = (await fixture.ServerAsync()).Endpoint;
+        await RunAsync(endpoint, "put", "sorted/a", "2");
+        await RunAsync(endpoint, "put", "sorted/b", "1");
+
+        ToolResult result = await Tool.RunAsync("get", "--prefix", "sorted/", "--stream", "--sort-by", "VALUE", "--endpoints", endpoint);
+
+        Assert.Equal("sorted/b\n1\nsorted/a\n2\n", result.Output);
+    }
+
+    [Fact]
     public async Task UserPasswd_OneLineIsEnough()
     {
         string endpoint = (await fixture.ServerAsync()).Endpoint;

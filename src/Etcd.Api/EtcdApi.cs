@@ -27,7 +27,7 @@ public sealed class EtcdApi : IDisposable
         _options = options;
         _clock = clock;
         var metrics = new ApiMetrics(registry);
-        Gate = new MemberGate(member, metrics);
+        Gate = new MemberGate(member, metrics) { Cures = new RefusalCures(member, options) };
         Methods = new ServerMethodTable(CreateMethods(metrics, new ReadTimes(registry, options, clock)));
         var access = new AccessPolicy(options.HostWhitelist, options.CorsOrigins);
         _v2 = options.EnableV2 ? new V2Endpoints(member, clock, access.CommonHeaders) : null;

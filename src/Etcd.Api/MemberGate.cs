@@ -19,6 +19,10 @@ public sealed class MemberGate(IMember member, ApiMetrics metrics) : ICallGate
     /// <summary>Go's clients have no pause between their attempts, and one that knows only this member makes a hundred of them.</summary>
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(300);
 
+    internal RefusalCures? Cures { get; init; }
+
+    public string? CureFor(GrpcStatus refusal) => Cures?.For(refusal);
+
     public ValueTask<GrpcStatus>? Delay(GrpcStatus refusal) => refusal == EtcdError.NotReady ? new(RefuseLaterAsync(refusal)) : null;
 
     public GrpcStatus Enter(ServerCall call)

@@ -21,6 +21,8 @@ internal sealed class GrpcApplication(ServerMethodTable methods, ICallGate gate,
 
     public ServerMethodTable Methods => methods;
 
+    public ICallGate Gate => gate;
+
     /// <summary>Streaming calls now open.</summary>
     public ICollection<ServerCall> Streams => _streams.Keys;
 

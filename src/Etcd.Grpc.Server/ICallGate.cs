@@ -10,4 +10,8 @@ public interface ICallGate
     /// <summary>Delays a refusal after which clients would try again at once.</summary>
     /// <returns>Null to refuse now; else a task that returns the refusal a little later.</returns>
     ValueTask<GrpcStatus>? Delay(GrpcStatus refusal) => null;
+
+    /// <summary>What helps a client whose call is refused before its first response. Must be fast and not block.</summary>
+    /// <returns>Null if the status says all there is to say.</returns>
+    string? CureFor(GrpcStatus refusal) => null;
 }

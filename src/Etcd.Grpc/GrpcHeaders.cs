@@ -10,6 +10,10 @@ public static class GrpcHeaders
     public const string Status = "grpc-status";
     public const string Message = "grpc-message";
 
+    /// <summary>Our own trailer beside a refusal: what helps, encoded like <see cref="Message"/>.</summary>
+    /// <remarks>Not <c>grpc-status-details-bin</c>: in Go, a status with details is not equal to the same one without.</remarks>
+    public const string Cure = "etcd-cure";
+
     /// <summary>Whether a content type is <c>application/grpc</c>, alone or followed by <c>+subtype</c> or <c>;parameters</c>.</summary>
     public static bool IsGrpc(string? contentType) =>
         contentType is not null

@@ -70,7 +70,9 @@ internal sealed class CallRoute : RequestRoute
     }
 
     /// <summary>An answer of nothing but a status: head and trailers in one.</summary>
-    public HeaderList WithStatus(GrpcStatus status) => new(ResponseHead.Status, [.. ResponseHead.Fields, .. StatusFields(status)]);
+    public HeaderList WithStatus(GrpcStatus status) => _connection.Application.Gate.CureFor(status) is { } cure
+        ? new(ResponseHead.Status, [.. ResponseHead.Fields, .. StatusFields(status), new HeaderField(GrpcHeaders.Cure, StatusMessage.Encode(cure))])
+        : new(ResponseHead.Status, [.. ResponseHead.Fields, .. StatusFields(status)]);
 
     public static IReadOnlyList<HeaderField> StatusFields(GrpcStatus status)
     {

@@ -28,7 +28,10 @@ internal static class CallProblem
             return new RpcException(new GrpcStatus(StatusCode.DeadlineExceeded, DeadlineText), problem);
         return status.DebugException is { } cause
             ? OfTransport(cause, problem)
-            : new RpcException(new GrpcStatus((StatusCode)status.StatusCode, status.Detail), problem);
+            : new RpcException(new GrpcStatus((StatusCode)status.StatusCode, status.Detail), problem)
+            {
+                Cure = problem.Trailers.GetValue(GrpcHeaders.Cure) is { } cure ? Uri.UnescapeDataString(cure) : null,
+            };
     }
 
     private static Exception OfTransport(Exception problem, Core.RpcException call)

@@ -1,0 +1,28 @@
+using Etcd.Grpc;
+using Etcd.Protocol.Errors;
+using Etcd.Server;
+
+namespace Etcd.Api;
+
+/// <summary>What helps after a refusal, with the limits and revisions that only the server knows. etcd's own texts cannot say it, because clients
+/// compare them letter by letter.</summary>
+/// <remarks>A cure names no key, user or address: the caller may not have logged in.</remarks>
+internal sealed class RefusalCures(IMember member, ApiOptions options)
+{
+    private readonly Dictionary<GrpcStatus, Func<string>> _cures = new()
+    {
+        [EtcdError.RequestTooLarge] = () => $"send less, or raise the server's --max-request-bytes, which is {options.MaxRequestBytes}",
+        [EtcdError.TooManyOps] = () => $"split the transaction, or raise the server's --max-txn-ops, which is {options.MaxTxnOps}",
+        [EtcdError.Compacted] = () => $"history is compacted up to revision {member.Kv.CompactedRevision}; name a later one",
+        [EtcdError.FutureRevision] = () => $"name a revision up to {member.Kv.CurrentRevision}",
+        [EtcdError.Unhealthy] = static () => "a member is down or has just connected; try again in 5 seconds, and see `etcdctl doctor`",
+        [EtcdError.NotEnoughStartedMembers] = static () => "the change would leave no quorum; start more voting members first",
+        [EtcdError.LearnerNotReady] = static () => "start the learner, and try again when it has caught up",
+        [EtcdError.TooManyLearners] = static () => "promote or remove a learner, or raise --max-learners on every member",
+        [EtcdError.NotSupportedForLearner] = static () => "call a voting member; a learner serves only its status, snapshots and serializable reads",
+        [EtcdError.NotLeader] = static () => "call the leader; `etcdctl endpoint status --cluster -w table` names it",
+        [EtcdError.Corrupt] = static () => "members differ in their data; `etcdctl doctor` says what to do",
+    };
+
+    public string? For(GrpcStatus refusal) => _cures.GetValueOrDefault(refusal)?.Invoke();
+}

@@ -1,8 +1,8 @@
 using Etcd.Cli;
 using Etcd.Client;
+using Etcd.Grpc;
 using Etcd.Grpc.Client;
 using Etcd.Protocol.Errors;
-using Etcd.Protocol.Rpc;
 using Etcdctl.Globals;
 
 namespace Etcdctl.Cli;
@@ -12,39 +12,63 @@ internal static class Failure
 {
     private const string Quorum = "quorum: the cluster has no leader, because too few members are running, or they cannot reach each other";
     private const string QuorumCure = "start the missing members; `etcdctl endpoint status -w table` with all members in --endpoints names them";
-    private static readonly TimeSpan s_timeToAsk = TimeSpan.FromSeconds(1);
+    private const string Slow = "the cluster did not finish the call in time, and a write may still take effect";
+    private const string DoctorCure = "`etcdctl doctor` finds slow disks and missing members";
 
     /// <summary>The line, from what is known of the call.</summary>
-    public static string Describe(EtcdClientException failure)
+    /// <param name="settings">Those of the client that made the call; null: the global flags.</param>
+    public static string Describe(EtcdClientException failure, ClientSettings? settings = null)
     {
         if (failure.Fault is { } fault)
-            return $"{failure.Message}; {CureOf(fault, failure.Message)}";
+        {
+            string helps = failure is { Step: "resolve", IsLasting: false } ? "check /etc/resolv.conf, or write an address in --endpoints" : CureOf(fault, failure.Message);
+            return $"{failure.Message}; {WithFlagsOf(settings, helps)}";
+        }
+        if (failure.InnerException is RpcException { Cure: { } told })
+            return Line(failure, failure.Endpoint, "", told);
         (string where, string cure) = WhereAndCure(failure);
-        if (cure.Length == 0)
-            return failure.Message;
-        string place = failure.Endpoint is null || where.Length == 0 ? where : $"{failure.Endpoint}: {where}";
-        return place.Length == 0 ? $"{failure.Message} (code = {failure.Code}); {cure}" : $"{failure.Message} (code = {failure.Code}): {place}; {cure}";
+        return cure.Length == 0 ? failure.Message : Line(failure, failure.Endpoint, where, WithFlagsOf(settings, cure));
     }
 
-    /// <summary>The same. If a member did not answer in time, this asks it whether the cluster has a leader.</summary>
-    /// <param name="settings">How to connect to that member; null if the command has made no client.</param>
+    /// <summary>The same. If the call timed out, this asks whether the cluster has a leader.</summary>
+    /// <param name="settings">How to connect to the members; null if the command has made no client.</param>
     public static async Task<string> DescribeAsync(EtcdClientException failure, ClientSettings? settings, Terminal terminal)
     {
-        if (settings is null || failure is not { Code: StatusCode.DeadlineExceeded, Fault: null, Endpoint: { } endpoint })
-            return Describe(failure);
-        string head = $"context deadline exceeded (code = {failure.Code}): {endpoint}: ";
-        try
+        bool isDeadline = failure is { Code: StatusCode.DeadlineExceeded, Fault: null };
+        if (settings is null || !(isDeadline || IsServersTimeout(failure)))
+            return Describe(failure, settings);
+        // A deadline that passes between two attempts belongs to no endpoint.
+        IReadOnlyList<string> asked = failure.Endpoint is { } known ? [known] : settings.Endpoints;
+        LeaderAnswer[] answers = await Task.WhenAll(asked.Select(endpoint => LeaderQuestion.AskAsync(endpoint, settings, terminal)));
+        LeaderAnswer best = answers.Max();
+        (string where, string cure) = best switch
         {
-            using EtcdClient client = settings.Create(terminal);
-            using var limit = new CancellationTokenSource(s_timeToAsk);
-            StatusResponse status = await client.Maintenance.StatusAsync(endpoint, limit.Token);
-            return head + (status.Leader == 0 ? $"{Quorum}; {QuorumCure}" : "the server did not finish the call in time; raise --command-timeout");
-        }
-        catch (Exception problem) when (problem is EtcdClientException or OperationCanceledException)
-        {
-            return head + "the server does not answer; look at its log, or name other members in --endpoints";
-        }
+            LeaderAnswer.NoLeader => (Quorum, QuorumCure),
+            LeaderAnswer.HasLeader when isDeadline => ("the server did not finish the call in time", "raise --command-timeout"),
+            LeaderAnswer.Silent when isDeadline => ("the server does not answer", "look at its log, or name other members in --endpoints"),
+            _ => (Slow, DoctorCure),
+        };
+        return Line(failure, asked[Array.IndexOf(answers, best)], where, WithFlagsOf(settings, cure));
     }
+
+    private static string Line(EtcdClientException failure, string? endpoint, string where, string cure)
+    {
+        string place = where.Length == 0 ? "" : endpoint is null ? $": {where}" : $": {endpoint}: {where}";
+        return $"{failure.Description} (code = {failure.Code}){place}; {cure}";
+    }
+
+    /// <summary>The destination of a mirror has flags of its own. A cure that is another command keeps the global ones.</summary>
+    private static string WithFlagsOf(ClientSettings? settings, string cure)
+    {
+        if (settings is not { IsMirrorDestination: true } || Has(cure, "`etcdctl "))
+            return cure;
+        foreach (string flag in (ReadOnlySpan<string>)["cacert", "cert", "key", "user", "password"])
+            cure = cure.Replace($"--{flag}", $"--dest-{flag}", StringComparison.Ordinal);
+        return cure.Replace("--endpoints", "the destination", StringComparison.Ordinal);
+    }
+
+    private static bool IsServersTimeout(EtcdClientException failure) => failure.Is(EtcdError.Timeout) || failure.Is(EtcdError.TimeoutDueToLeaderFail)
+        || failure.Is(EtcdError.TimeoutDueToConnectionLost) || failure.Is(EtcdError.TimeoutWaitAppliedIndex);
 
     private static string CureOf(ConnectionFault fault, string text) => fault switch
     {
@@ -73,11 +97,13 @@ internal static class Failure
         if (failure.Is(EtcdError.UserEmpty))
             return ("log-in: the cluster requires a user name", "name a user with --user");
         if (failure.Is(EtcdError.NoSpace))
-            return ("", "free space with `etcdctl compaction REVISION` and `etcdctl defrag`, then `etcdctl alarm disarm`");
+            return ("", "free space with `etcdctl compaction REVISION`; members of Go's etcd also need `etcdctl defrag` and `etcdctl alarm disarm`");
         if (failure.Is(EtcdError.DiskFull))
             return ("", "make room on the disk of the member's data directory; writes then work again");
-        bool hasNoQuorum = failure.Is(EtcdError.NoLeader) || failure.Is(EtcdError.Timeout) || failure.Is(EtcdError.TimeoutDueToLeaderFail)
-            || failure.Is(EtcdError.TimeoutDueToConnectionLost);
-        return hasNoQuorum ? (Quorum, QuorumCure) : ("", "");
+        if (failure.Is(EtcdError.Stopped))
+            return ("the member is stopping", "its log says why; name other members in --endpoints");
+        if (failure.Is(EtcdError.NoLeader) || failure.Is(EtcdError.NotReady))
+            return (Quorum, QuorumCure);
+        return IsServersTimeout(failure) ? (Slow, DoctorCure) : ("", "");
     }
 }

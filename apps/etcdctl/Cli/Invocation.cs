@@ -49,6 +49,9 @@ internal sealed class Invocation(Command command, FlagSet flags, Terminal termin
         return client;
     }
 
+    /// <summary>Says in one line why a call of the client that was made last has failed, and what helps.</summary>
+    public Task<string> DescribeAsync(EtcdClientException failure) => Failure.DescribeAsync(failure, Settings, Terminal);
+
     protected override void Dispose(bool disposing)
     {
         foreach (IDisposable owned in _owned)

@@ -53,7 +53,7 @@ internal static class EndpointCommands
         }
         catch (EtcdClientException refused)
         {
-            throw new ExitException(ExitCode.Error, $"failed to fetch endpoints from etcd cluster member list: {Failure.Describe(refused)}");
+            throw new ExitException(ExitCode.Error, $"failed to fetch endpoints from etcd cluster member list: {await invocation.DescribeAsync(refused)}");
         }
     }
 

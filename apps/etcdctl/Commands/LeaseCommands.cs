@@ -39,7 +39,7 @@ internal static class LeaseCommands
         }
         catch (EtcdClientException refused)
         {
-            throw new ExitException(ExitCode.Error, $"failed to grant lease ({Failure.Describe(refused)})");
+            throw new ExitException(ExitCode.Error, $"failed to grant lease ({await invocation.DescribeAsync(refused)})");
         }
     }
 
@@ -55,7 +55,7 @@ internal static class LeaseCommands
         }
         catch (EtcdClientException refused)
         {
-            throw new ExitException(ExitCode.Error, $"failed to revoke lease ({Failure.Describe(refused)})");
+            throw new ExitException(ExitCode.Error, $"failed to revoke lease ({await invocation.DescribeAsync(refused)})");
         }
     }
 
@@ -66,13 +66,13 @@ internal static class LeaseCommands
         long lease = LeaseId(invocation.Arguments[0]);
         bool withKeys = invocation.Flags.IsOn("keys");
         EtcdClient client = await invocation.ConnectAsync();
-        invocation.Printer.TimeToLive(await OrBadConnection(client.Lease.TimeToLiveAsync(lease, withKeys, invocation.Interrupted)), withKeys);
+        invocation.Printer.TimeToLive(await OrBadConnection(invocation, client.Lease.TimeToLiveAsync(lease, withKeys, invocation.Interrupted)), withKeys);
     }
 
     private static async Task ListAsync(Invocation invocation)
     {
         EtcdClient client = await invocation.ConnectAsync();
-        invocation.Printer.Leases(await OrBadConnection(client.Lease.ListAsync(invocation.Interrupted)));
+        invocation.Printer.Leases(await OrBadConnection(invocation, client.Lease.ListAsync(invocation.Interrupted)));
     }
 
     private static async Task KeepAliveAsync(Invocation invocation)
@@ -83,7 +83,7 @@ internal static class LeaseCommands
         EtcdClient client = await invocation.ConnectAsync();
         if (invocation.Flags.IsOn("once"))
         {
-            invocation.Printer.KeepAlive(await OrBadConnection(client.Lease.KeepAliveOnceAsync(lease, invocation.Interrupted)));
+            invocation.Printer.KeepAlive(await OrBadConnection(invocation, client.Lease.KeepAliveOnceAsync(lease, invocation.Interrupted)));
             return;
         }
         await foreach (LeaseKeepAliveResponse response in client.Lease.KeepAliveAsync(lease, invocation.Interrupted))
@@ -95,7 +95,7 @@ internal static class LeaseCommands
             invocation.Terminal.Out.WriteLine($"lease {lease:x16} expired or revoked.");
     }
 
-    private static async Task<T> OrBadConnection<T>(Task<T> call)
+    private static async Task<T> OrBadConnection<T>(Invocation invocation, Task<T> call)
     {
         try
         {
@@ -103,7 +103,7 @@ internal static class LeaseCommands
         }
         catch (EtcdClientException refused)
         {
-            throw new ExitException(ExitCode.BadConnection, Failure.Describe(refused));
+            throw new ExitException(ExitCode.BadConnection, await invocation.DescribeAsync(refused));
         }
     }
 

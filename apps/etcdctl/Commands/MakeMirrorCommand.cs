@@ -43,9 +43,10 @@ internal static class MakeMirrorCommand
         FlagSet flags = invocation.Flags;
         if (flags.IsOn("no-dest-prefix") && flags.Text("dest-prefix").Length > 0)
             throw Invocation.BadArguments("`--dest-prefix` and `--no-dest-prefix` cannot be set at the same time, choose one");
-        EtcdClient destination = await invocation.ConnectAsync(Destination(invocation));
+        ClientSettings destinationSettings = Destination(invocation);
+        EtcdClient destination = await invocation.ConnectAsync(destinationSettings);
         EtcdClient source = await invocation.ConnectAsync();
-        var mirror = new Mirror(source, destination, flags, invocation.Terminal);
+        var mirror = new Mirror(source, destination, destinationSettings, flags, invocation.Terminal);
         using var reporting = CancellationTokenSource.CreateLinkedTokenSource(invocation.Interrupted);
         Task reports = ReportAsync(mirror, invocation.Terminal, reporting.Token);
         try
@@ -72,6 +73,7 @@ internal static class MakeMirrorCommand
             Tls = new TlsFiles(flags.Text("dest-cert"), flags.Text("dest-key"), flags.Text("dest-cacert"), "",
                 flags.IsOn("dest-insecure-transport"), SkipsVerification: false),
             AuthToken = null,
+            IsMirrorDestination = true,
             Credentials = user.Length == 0 ? null
                 : ClientSettings.Credential(user, flags.Text("dest-password"), "Destination Password: ", invocation.Terminal),
         };
@@ -94,7 +96,7 @@ internal static class MakeMirrorCommand
         }
     }
 
-    private sealed class Mirror(EtcdClient source, EtcdClient destination, FlagSet flags, Terminal terminal)
+    private sealed class Mirror(EtcdClient source, EtcdClient destination, ClientSettings destinationSettings, FlagSet flags, Terminal terminal)
     {
         private readonly ByteString _prefix = KvRequests.Bytes(flags.Text("prefix"));
         private readonly ByteString _newPrefix = KvRequests.Bytes(
@@ -114,13 +116,13 @@ internal static class MakeMirrorCommand
             while (true)
             {
                 var request = new RangeRequest { Key = next, RangeEnd = range.End, Limit = KeysPerRead, Revision = revision };
-                RangeResponse page = await InsistAsync("source", () => source.Kv.RangeAsync(request, cancellationToken), cancellationToken);
+                RangeResponse page = await InsistAsync(settings: null, () => source.Kv.RangeAsync(request, cancellationToken), cancellationToken);
                 if (revision == 0)
                     revision = page.Header.Revision;
                 foreach (KeyValue pair in page.Kvs)
                 {
                     var copy = new PutRequest { Key = Renamed(pair.Key), Value = pair.Value };
-                    await InsistAsync("destination", () => destination.Kv.PutAsync(copy, cancellationToken), cancellationToken);
+                    await InsistAsync(destinationSettings, () => destination.Kv.PutAsync(copy, cancellationToken), cancellationToken);
                     Interlocked.Increment(ref _keysWritten);
                 }
                 if (!page.More)
@@ -164,7 +166,7 @@ internal static class MakeMirrorCommand
             var request = new TxnRequest { Success = { operations } };
             try
             {
-                await InsistAsync("destination", () => destination.Kv.TxnAsync(request, cancellationToken), cancellationToken);
+                await InsistAsync(destinationSettings, () => destination.Kv.TxnAsync(request, cancellationToken), cancellationToken);
             }
             catch (EtcdClientException problem) when (operations.Length > 1 && (problem.Is(EtcdError.RequestTooLarge) || problem.Code == StatusCode.ResourceExhausted))
             {
@@ -175,8 +177,10 @@ internal static class MakeMirrorCommand
         }
 
         /// <summary>Repeats a call until the cluster answers. Repeating a write does no harm: the same keys get the same values.</summary>
-        private async Task<T> InsistAsync<T>(string cluster, Func<Task<T>> call, CancellationToken cancellationToken)
+        /// <param name="settings">Those of the destination; null for a call to the source.</param>
+        private async Task<T> InsistAsync<T>(ClientSettings? settings, Func<Task<T>> call, CancellationToken cancellationToken)
         {
+            string cluster = settings is null ? "source" : "destination";
             for (bool isWaiting = false; ; isWaiting = true)
             {
                 try
@@ -186,10 +190,14 @@ internal static class MakeMirrorCommand
                         Say($"the {cluster} answers again; mirroring continues");
                     return answer;
                 }
-                catch (EtcdClientException problem) when (problem.Code is StatusCode.Unavailable or StatusCode.DeadlineExceeded && !problem.IsLasting)
+                catch (EtcdClientException problem) when (problem.IsLasting || problem.Is(EtcdError.UserEmpty))
+                {
+                    throw new ExitException(ExitCode.Error, Failure.Describe(problem, settings));
+                }
+                catch (EtcdClientException problem) when (problem.Code is StatusCode.Unavailable or StatusCode.DeadlineExceeded)
                 {
                     if (!isWaiting)
-                        Say($"waiting for the {cluster}: {Failure.Describe(problem)}");
+                        Say($"waiting for the {cluster}: {Failure.Describe(problem, settings)}");
                     await Task.Delay(s_pauseBeforeRetry, cancellationToken);
                 }
             }

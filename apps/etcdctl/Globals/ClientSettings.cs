@@ -33,6 +33,9 @@ internal sealed record ClientSettings
     /// <summary>Log every failed attempt. Otherwise only the error at the end names the cause.</summary>
     public bool IsLogging { get; init; }
 
+    /// <summary>These settings come from the <c>--dest-…</c> flags of <c>make-mirror</c>, which errors must name.</summary>
+    public bool IsMirrorDestination { get; init; }
+
     /// <summary>The settings of the global flags.</summary>
     public static ClientSettings From(Invocation invocation) => From(invocation, EndpointsOf(invocation), CredentialsOf(invocation));
 

@@ -1,3 +1,4 @@
+using System.Text;
 using Etcd.Grpc.Client;
 
 namespace Etcd.Client.Connections;
@@ -7,6 +8,7 @@ namespace Etcd.Client.Connections;
 internal sealed record EndpointAddress(GrpcTarget Target, bool? IsTls)
 {
     private const int DefaultPort = 2379;
+    private const int MaxSocketPathBytes = 107;
 
     /// <summary>Reads <c>host:port</c>, <c>http(s)://host:port</c>, <c>unix(s):path</c> or <c>unix(s)://path</c>.</summary>
     /// <exception cref="FormatException">Not an address.</exception>
@@ -29,6 +31,8 @@ internal sealed record EndpointAddress(GrpcTarget Target, bool? IsTls)
     {
         if (path.StartsWith("//", StringComparison.Ordinal))
             path = path[2..];
+        if (Encoding.UTF8.GetByteCount(path) is var bytes and (0 or > MaxSocketPathBytes))
+            throw new FormatException($"the path of a unix socket has 1 to {MaxSocketPathBytes} bytes, and \"{path}\" has {bytes}");
         // Certificates are checked against the last part of the path, as the server names its socket host:port.
         string host = Path.GetFileName(path).Split(':')[0];
         return new EndpointAddress(new GrpcTarget(host.Length > 0 ? host : "localhost", 0, path), isTls);

@@ -58,6 +58,7 @@ public sealed record GrpcTarget(string Host, int Port, string? SocketPath = null
     private string Reason(SocketException problem) => problem.SocketErrorCode switch
     {
         SocketError.TimedOut => "i/o timeout",
+        SocketError.TryAgain => $"lookup {Host}: temporary failure in name resolution",
         // A unix socket that does not exist.
         SocketError.AddressNotAvailable when SocketPath is not null => "connect: no such file or directory",
         _ => DialFailure.Reason(Host, problem),

@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using Etcd.Protocol.Errors;
 
 namespace Etcd.Grpc.Client;
@@ -28,6 +29,7 @@ public sealed class NoConnectionException(string problem, Exception? innerExcept
     {
         ConnectionFault.NoSuchHost => "resolve",
         ConnectionFault.ServerSpeaksTls or ConnectionFault.ServerSpeaksClearText or ConnectionFault.ServerNotTrusted or ConnectionFault.ClientNotTrusted => "TLS",
+        _ when InnerException is SocketException { SocketErrorCode: SocketError.TryAgain } => "resolve",
         _ => "connect",
     };
 }

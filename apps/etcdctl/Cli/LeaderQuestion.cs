@@ -1,0 +1,60 @@
+using Etcd.Cli;
+using Etcd.Client;
+using Etcd.Protocol.Errors;
+using Etcdctl.Globals;
+
+namespace Etcdctl.Cli;
+
+/// <summary>Asks a member whether it has a leader, to explain a call that timed out.</summary>
+internal static class LeaderQuestion
+{
+    private static readonly TimeSpan s_timeToAsk = TimeSpan.FromSeconds(1);
+
+    /// <summary>Does not log in, because a log-in needs a leader.</summary>
+    public static async Task<LeaderAnswer> AskAsync(string endpoint, ClientSettings settings, Terminal terminal)
+    {
+        try
+        {
+            using EtcdClient client = (settings with { Credentials = null, AuthToken = null, CommandTimeout = null }).Create(terminal);
+            using var limit = new CancellationTokenSource(s_timeToAsk);
+            return (await client.Maintenance.StatusAsync(endpoint, limit.Token)).Leader == 0 ? LeaderAnswer.NoLeader : LeaderAnswer.HasLeader;
+        }
+        catch (EtcdClientException refusal) when (refusal.Is(EtcdError.UserEmpty) || refusal.Is(EtcdError.PermissionDenied) || refusal.Is(EtcdError.UserNotFound))
+        {
+            return await AskMetricsAsync(endpoint, settings);
+        }
+        catch (Exception problem) when (problem is EtcdClientException or OperationCanceledException)
+        {
+            return LeaderAnswer.Silent;
+        }
+    }
+
+    private static async Task<LeaderAnswer> AskMetricsAsync(string endpoint, ClientSettings settings)
+    {
+        try
+        {
+            using var limit = new CancellationTokenSource(s_timeToAsk);
+            return await ServerMetric.HasLeader.ReadAsync(endpoint, settings.Tls.Load(), limit.Token) switch
+            {
+                null => LeaderAnswer.Refused,
+                0 => LeaderAnswer.NoLeader,
+                _ => LeaderAnswer.HasLeader,
+            };
+        }
+        catch (Exception problem) when (problem is ExitException or OperationCanceledException)
+        {
+            return LeaderAnswer.Refused;
+        }
+    }
+}
+
+/// <summary>What a member says about its leader, from the least telling answer to the most telling one.</summary>
+internal enum LeaderAnswer
+{
+    Silent,
+
+    /// <summary>The member runs, but tells only users that are logged in.</summary>
+    Refused,
+    NoLeader,
+    HasLeader,
+}

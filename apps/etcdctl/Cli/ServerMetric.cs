@@ -1,0 +1,44 @@
+using System.Globalization;
+using System.Net.Security;
+using Etcd.Cli;
+using Etcd.Foundation.Certificates;
+using Etcd.Foundation.Dialling;
+
+namespace Etcdctl.Cli;
+
+/// <summary>Reads one number from a server's metrics page, which needs no log-in.</summary>
+internal sealed class ServerMetric(string name)
+{
+    public static ServerMetric MemoryBytes { get; } = new("process_resident_memory_bytes");
+
+    public static ServerMetric HasLeader { get; } = new("etcd_server_has_leader");
+
+    /// <returns>Null if the page does not have it, or if the endpoint is a unix socket.</returns>
+    /// <exception cref="ExitException">The page cannot be read.</exception>
+    public async Task<double?> ReadAsync(string endpoint, SslClientAuthenticationOptions? tls, CancellationToken cancellationToken)
+    {
+        string address = endpoint.Contains("://", StringComparison.Ordinal) ? endpoint : $"{(tls is null ? "http" : "https")}://{endpoint}";
+        if (!Uri.TryCreate(address, UriKind.Absolute, out Uri? server) || server is not { Scheme: "http" or "https", Host: not ("unix" or "unixs") })
+            return null;
+        using var http = new HttpClient(new SocketsHttpHandler
+        {
+            ConnectCallback = Dialer.Default.OpenAsync,
+            SslOptions = tls ?? ServerCertificateCheck.DefaultOptions(),
+            UseProxy = false,
+        });
+        try
+        {
+            string page = await http.GetStringAsync(new Uri(server, "/metrics"), cancellationToken);
+            foreach (ReadOnlySpan<char> line in page.AsSpan().EnumerateLines())
+            {
+                if (line.StartsWith(name) && double.TryParse(line[name.Length..], NumberStyles.Float, CultureInfo.InvariantCulture, out double value))
+                    return value;
+            }
+        }
+        catch (HttpRequestException problem)
+        {
+            throw new ExitException(ExitCode.Error, $"GET {address}/metrics: {problem.GetBaseException().Message}");
+        }
+        return null;
+    }
+}

@@ -1,5 +1,6 @@
 using Etcd.Cli;
 using Etcd.Client;
+using Etcd.Foundation.Certificates;
 using Etcdctl.Cli;
 using Etcdctl.Commands;
 using Etcdctl.V2;
@@ -10,7 +11,11 @@ namespace Etcdctl;
 /// <summary>The command line client of etcd's v3 API and, in its old form, of the v2 API.</summary>
 internal static class Program
 {
-    public static Task<int> Main(string[] arguments) => ConsoleProgram.RunAsync(arguments, RunAsync);
+    public static Task<int> Main(string[] arguments)
+    {
+        SystemAuthorities.HideFromFramework();
+        return ConsoleProgram.RunAsync(arguments, RunAsync);
+    }
 
     /// <summary>Runs one command line; the part of <see cref="Main"/> that tests can call.</summary>
     public static async Task<int> RunAsync(IReadOnlyList<string> arguments, Terminal terminal, Interruption interruption)

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
@@ -5,7 +6,7 @@ using System.Text;
 namespace Etcd.Foundation.Certificates;
 
 /// <summary>The authorities that this machine trusts, found where Go looks for them.</summary>
-public static class SystemAuthorities
+public static partial class SystemAuthorities
 {
     private static readonly string[] s_files =
     [
@@ -19,6 +20,25 @@ public static class SystemAuthorities
 
     /// <summary>Read once; <c>SSL_CERT_FILE</c> and <c>SSL_CERT_DIR</c> name other places.</summary>
     public static CertificatePool Pool => s_pool.Value;
+
+    /// <summary>Keeps .NET from parsing all authorities of the machine at its first handshake, which takes longer than the rest of a short program.
+    /// Afterwards .NET's own check trusts no server, so every client of the process needs <see cref="ServerCertificateCheck"/>.</summary>
+    /// <remarks>Call it first in <c>Main</c>: the C library's environment is not thread-safe.</remarks>
+    public static void HideFromFramework()
+    {
+        if (!OperatingSystem.IsLinux())
+            return;
+        foreach (string name in (ReadOnlySpan<string>)["SSL_CERT_FILE", "SSL_CERT_DIR"])
+        {
+            // A write makes .NET keep its own copy of the environment. Pool and child processes see that one; the search for authorities
+            // asks the C library.
+            Environment.SetEnvironmentVariable(name, Environment.GetEnvironmentVariable(name));
+            _ = setenv(name, "/dev/null", overwrite: 1);
+        }
+    }
+
+    [LibraryImport("libc", StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int setenv(string name, string value, int overwrite);
 
     private static CertificatePool Read()
     {

@@ -9,16 +9,14 @@ namespace Etcd.Pki.Checking;
 /// <summary>The commands that mend what a check finds. They can be pasted as they are where the authority's key is at hand.</summary>
 internal sealed class Cures
 {
-    private readonly PairPath _authority;
+    private readonly string _authority;
     private readonly string _profiles;
 
     /// <param name="authorityPath">The authority's certificate file, to be named in commands; null if none was given.</param>
     public Cures(string? authorityPath)
     {
-        _authority = new PairPath(WithoutExtension(authorityPath ?? "ca.pem"));
         string? home = authorityPath is null ? null : FindHome(authorityPath);
-        if (home is not null)
-            _authority = new PairPath(Path.Combine(home, "ca"));
+        _authority = home is not null ? Path.Combine(home, "ca.pem") : authorityPath ?? "ca.pem";
         _profiles = home is not null && File.Exists(Path.Combine(home, "config.json")) ? Path.Combine(home, "config.json") : "config.json";
     }
 
@@ -27,7 +25,8 @@ internal sealed class Cures
     {
         string basePath = ShellWord.Quote(WithoutExtension(path));
         return $"cfssl gencsr -key {ShellWord.Quote(KeyPathOf(path))} -cert {ShellWord.Quote(path)} | cfssljson -bare {basePath} && "
-            + $"cfssl sign {Authority(role, certificate, moreHosts)} {ShellWord.Quote(WithoutExtension(path) + ".csr")} | cfssljson -bare {basePath}";
+            + $"cfssl sign {Authority(role, certificate, moreHosts)} {ShellWord.Quote(WithoutExtension(path) + ".csr")} | cfssljson -bare {basePath}"
+            + Move(WithoutExtension(path) + ".pem", path);
     }
 
     /// <summary>Makes a certificate again, with the same names and a new key.</summary>
@@ -35,7 +34,8 @@ internal sealed class Cures
     {
         var request = new GoJsonWriter();
         request.BeginObject().Member("CN", SubjectName.FromDer(certificate.SubjectName).CommonName).EndObject();
-        return $"echo {ShellWord.Quote(request.ToString())} | cfssl gencert {Authority(role, certificate, [])} - | cfssljson -bare {ShellWord.Quote(WithoutExtension(path))}";
+        return $"echo {ShellWord.Quote(request.ToString())} | cfssl gencert {Authority(role, certificate, [])} - | cfssljson -bare {ShellWord.Quote(WithoutExtension(path))}"
+            + Move(WithoutExtension(path) + ".pem", path) + Move(WithoutExtension(path) + "-key.pem", KeyPathOf(path));
     }
 
     public static string ProfileOf(EtcdRole role) => role switch
@@ -46,14 +46,24 @@ internal sealed class Cures
     };
 
     /// <summary>Where the key of a certificate file is by custom: <c>x-key.pem</c> beside <c>x.pem</c>, <c>x.key</c> beside <c>x.crt</c>.</summary>
-    public static string KeyPathOf(string certificatePath) =>
-        certificatePath.EndsWith(".pem", StringComparison.Ordinal) ? certificatePath[..^".pem".Length] + "-key.pem" : Path.ChangeExtension(certificatePath, ".key");
+    /// <remarks>The other name counts if only that file exists.</remarks>
+    public static string KeyPathOf(string certificatePath)
+    {
+        string cfssls = WithoutExtension(certificatePath) + "-key.pem", openSsls = WithoutExtension(certificatePath) + ".key";
+        (string usual, string other) = certificatePath.EndsWith(".pem", StringComparison.Ordinal) ? (cfssls, openSsls) : (openSsls, cfssls);
+        return !File.Exists(usual) && File.Exists(other) ? other : usual;
+    }
+
+    // cfssljson chooses the endings of its files, and kubeadm, for one, has others.
+    private static string Move(string written, string wanted) => written == wanted ? "" : $" && mv {ShellWord.Quote(written)} {ShellWord.Quote(wanted)}";
 
     private string Authority(EtcdRole role, X509Certificate2 certificate, IEnumerable<string> moreHosts)
     {
         string hosts = string.Join(',', AlternativeNames.Of(certificate).ToHosts().Concat(moreHosts).Distinct(StringComparer.OrdinalIgnoreCase));
         string hostFlag = hosts.Length > 0 ? $" -hostname={ShellWord.Quote(hosts)}" : "";
-        return $"-ca={ShellWord.Quote(_authority.Certificate)} -ca-key={ShellWord.Quote(_authority.Key)} -config={ShellWord.Quote(_profiles)} -profile={ProfileOf(role)}{hostFlag}";
+        // Without profiles cfssl issues for a year, for servers and clients alike.
+        string configFlag = File.Exists(_profiles) ? $" -config={ShellWord.Quote(_profiles)}" : "";
+        return $"-ca={ShellWord.Quote(_authority)} -ca-key={ShellWord.Quote(KeyPathOf(_authority))}{configFlag} -profile={ProfileOf(role)}{hostFlag}";
     }
 
     // Members and clients of a set-up have copies of ca.pem; the key and the profiles are in its folder ca/ (see ClusterLayout).

@@ -63,6 +63,20 @@ public sealed class CheckTests : IDisposable
     }
 
     [Fact]
+    public async Task Check_FilesNamedAsKubeadmDoes_CureNamesThem()
+    {
+        await UpAsync("good", "alice");
+        foreach ((string from, string to) in new[] { ("good/ca/ca", "ca"), ("good/a/ssl/server", "server") })
+        {
+            File.Move(P(from + ".pem"), P(to + ".crt"));
+            File.Move(P(from + "-key.pem"), P(to + ".key"));
+        }
+        string said = await CheckAsync(1, P("ca.crt"), P("server.crt"), P("server.key"), "--host", "10.1.1.1");
+        Assert.Contains($"cfssl sign -ca={P("ca.crt")} -ca-key={P("ca.key")} -profile=server ", said, StringComparison.Ordinal);
+        Assert.Contains($" && mv {P("server.pem")} {P("server.crt")}\n", said, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Check_Json_ExitCodeAndObject()
     {
         await UpAsync("good", "alice");

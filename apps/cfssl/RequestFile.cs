@@ -1,3 +1,4 @@
+using System.Globalization;
 using Etcd.Pki.Requests;
 using Etcd.Pki.Text;
 
@@ -37,9 +38,11 @@ internal static class RequestFile
             yield return $"-config has no effect together with -initca: the life of a new CA is \"ca\": {{\"expiry\": \"87600h\"}} in {name}";
         foreach (string hint in Unknown(json, "", s_fields, name).Concat(Unknown(json.Find("ca"), "ca", s_caFields, name)).Concat(Unknown(json.Find("key"), "key", s_keyFields, name)))
             yield return hint;
+        foreach (string hint in Invisible(json, ["CN"], name))
+            yield return hint;
         foreach (GoJsonValue part in json.Find("names") is { IsArray: true } names ? names.Items("[]csr.Name") : [])
         {
-            foreach (string hint in Unknown(part, "names", s_nameFields, name))
+            foreach (string hint in Unknown(part, "names", s_nameFields, name).Concat(Invisible(part, s_nameFields, name)))
                 yield return hint;
         }
     }
@@ -53,6 +56,20 @@ internal static class RequestFile
             string where = place.Length > 0 ? $"\"{place}\" in {name}" : name;
             string? meant = Array.Find(known, each => field.Length > 2 && (each.StartsWith(field, StringComparison.OrdinalIgnoreCase) || IsNear(field, each)));
             yield return $"the field \"{field}\" of {where} has no effect; {(meant is null ? $"known are {string.Join(", ", known)}" : $"did you mean \"{meant}\"?")}";
+        }
+    }
+
+    /// <summary>etcd and Kubernetes compare the parts of a subject with the names of users and groups, byte by byte.</summary>
+    private static IEnumerable<string> Invisible(GoJsonValue json, string[] fields, string name)
+    {
+        foreach (string field in json.IsObject ? fields : [])
+        {
+            string text = json.Find(field) is { IsString: true } value ? value.AsString() : "";
+            int at = Array.FindIndex([.. text], static letter => char.IsControl(letter) || letter is '\u200b' or '\ufeff' || (letter != ' ' && char.IsWhiteSpace(letter)));
+            if (at >= 0)
+                yield return string.Create(CultureInfo.InvariantCulture, $"\"{field}\" in {name} has the invisible character U+{(int)text[at]:X4}, which becomes part of the name");
+            else if (text is [' ', ..] or [.., ' '])
+                yield return $"\"{field}\" in {name} begins or ends with a space, which becomes part of the name";
         }
     }
 

@@ -51,6 +51,8 @@ public sealed class SavedFilesTests : IDisposable
     [InlineData("""{"CN":"x","expiry":"1h"}""", "\"expiry\" at the top of @in.json has no effect: the life of a CA is \"ca\": {\"expiry\": \"87600h\"}")]
     [InlineData("""{"CN":"x","ca":{"expire":"1h"}}""", "the field \"expire\" of \"ca\" in @in.json has no effect; did you mean \"expiry\"?")]
     [InlineData("""{"CN":"x","host":["a"]}""", "the field \"host\" of @in.json has no effect; did you mean \"hosts\"?")]
+    [InlineData("""{"CN":"root "}""", "\"CN\" in @in.json begins or ends with a space")]
+    [InlineData("""{"names":[{"O":"a\u00a0b"}]}""", "\"O\" in @in.json has the invisible character U+00A0")]
     [InlineData(Config, "@in.json is a signing configuration, not a request: name it with -config")]
     public void InitCa_FieldsWithoutEffect_HaveAHint(string json, string hint)
     {

@@ -80,6 +80,9 @@ public sealed class ConfigFileTests : IDisposable
     [InlineData("pre-vote: {a: b}\n", "line 1: pre-vote has one value and not settings of its own")]
     [InlineData("peer-transport-security:\n  cert-file: {a: b}\n", "line 2: peer-transport-security.cert-file has one value and not settings of its own")]
     [InlineData("name: a\n\tsnapshot-count: 5\n", "line 2 is indented with a tab, which YAML does not allow; use spaces")]
+    [InlineData("name:\u00a0a\nsnapshot-count: 5\n", "line 1 has a no-break space (U+00A0)")]
+    [InlineData("name:\u00a0a\n", "line 1 has a no-break space (U+00A0)")]
+    [InlineData("```yaml\nname: a\n```\n", "line 1 is the fence of a Markdown code block; remove it")]
     [InlineData("- name\n", "line 1: expected settings as 'key: value' lines")]
     [InlineData("initial-cluster-state: old\n", "line 1: initial-cluster-state: invalid value \"old\": invalid value (one of: new, existing)")]
     public void Parse_BadFile_IsRefusedWithPlaceAndCure(string text, string refusal)

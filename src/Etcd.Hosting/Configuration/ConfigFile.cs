@@ -33,13 +33,13 @@ internal static class ConfigFile
             if (document is null or YamlText { IsNull: true })
                 return null;
             if (document is not YamlMap root)
-                return Refuse(path, document, NotSettings(document));
+                return FindStrayCharacter(content) is { } stray ? OptionRules.Refusal($"{path} {stray}") : Refuse(path, document, NotSettings(document));
             WarnOfRepeated(root, path, notices);
             return ConfigEntry.Of(root).Select(entry => Apply(entry, path, options, notices)).FirstOrDefault(static refusal => refusal is not null);
         }
-        catch (YamlException) when (FindTab(content) is { } line)
+        catch (YamlException) when (FindStrayCharacter(content) is { } stray)
         {
-            return OptionRules.Refusal(string.Create(CultureInfo.InvariantCulture, $"{path} line {line} is indented with a tab, which YAML does not allow; use spaces"));
+            return OptionRules.Refusal($"{path} {stray}");
         }
         catch (YamlException exception)
         {
@@ -90,11 +90,25 @@ internal static class ConfigFile
             WarnOfRepeated(inner, path, notices);
     }
 
-    /// <returns>The first line that begins with a tab, or with blanks and a tab; null if there is none.</returns>
-    private static int? FindTab(string content)
+    /// <summary>Looks for what editors and web pages leave in a file. The YAML reader blames another line for it, or none.</summary>
+    /// <returns>The first such line, with cause and cure; null if there is none.</returns>
+    private static string? FindStrayCharacter(string content)
     {
-        int index = Array.FindIndex(content.Split('\n'), static line => line.TrimStart(' ').StartsWith('\t'));
-        return index < 0 ? null : index + 1;
+        foreach ((int index, string line) in content.Split('\n').Index())
+        {
+            string? problem = line.TrimStart(' ') switch
+            {
+                ['#', ..] => null,
+                ['\t', ..] => "is indented with a tab, which YAML does not allow; use spaces",
+                ['`', '`', '`', ..] => "is the fence of a Markdown code block; remove it",
+                var text when text.StartsWith('\u00a0') || text.Contains(":\u00a0", StringComparison.Ordinal) =>
+                    "has a no-break space (U+00A0), as text copied from a web page does; replace it with a space",
+                _ => null,
+            };
+            if (problem is not null)
+                return string.Create(CultureInfo.InvariantCulture, $"line {index + 1} {problem}");
+        }
+        return null;
     }
 
     private static string Refuse(string path, YamlItem item, string problem) =>

@@ -38,8 +38,13 @@ public sealed class PeerNetwork : IPeerNetwork
     /// <summary>Null before <see cref="Start"/>.</summary>
     internal NetworkContext? Context => Volatile.Read(ref _context);
 
-    public void Start(IPeerMember member) =>
-        Volatile.Write(ref _context, new NetworkContext(member, _options, _metrics, _dialer, _clock, _log));
+    public void Start(IPeerMember member)
+    {
+        var context = new NetworkContext(member, _options, _metrics, _dialer, _clock, _log);
+        Volatile.Write(ref _context, context);
+        // Compat: etcd counts the member itself, so the sum is the size of the cluster.
+        _metrics.KnownPeers.With(context.LocalId, context.LocalId).Set(1);
+    }
 
     public void Send(Message message)
     {

@@ -30,6 +30,18 @@ public sealed class StartFailureTests : IDisposable
         Assert.False(Directory.Exists(_data));
     }
 
+    [Theory]
+    [InlineData(1, "does not exist")]
+    [InlineData(120, "the path of a unix socket has at most 107 bytes")]
+    public void ImpossibleUnixSocket_IsNamedWithTheCause(int folderLetters, string cause)
+    {
+        string path = $"/no/such/{new string('x', folderLetters)}/socket";
+        (string error, string cure) = Fail($"--listen-client-urls=unix://{path}");
+        Assert.StartsWith($"listen unix {path}: ", error, StringComparison.Ordinal);
+        Assert.Contains(cause, error, StringComparison.Ordinal);
+        Assert.Contains("--listen-client-urls", cure, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void MissingCertificate_IsNamed_AndNothingIsWritten()
     {

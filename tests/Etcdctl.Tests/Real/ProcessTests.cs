@@ -65,12 +65,54 @@ public class ProcessTests(RealEtcdFixture fixture)
         string? complaint;
         do
             complaint = await mirror.StandardError.ReadLineAsync(Cancelled);
-        while (complaint?.StartsWith("waiting for the source: ", StringComparison.Ordinal) == true); // A busy machine can take a second, too.
+        while (complaint?.Contains("the source", StringComparison.Ordinal) == true); // A busy machine can take a second, too.
         Assert.StartsWith("waiting for the destination: context deadline exceeded ", complaint, StringComparison.Ordinal);
         await destination.StartAgainAsync();
 
         await UntilCopiedAsync(destination, "copy/b\n2\n");
         mirror.Kill();
+    }
+
+    [Fact]
+    public async Task MakeMirror_ValueAboveTheDefaultLimit_IsLeftToTheServers()
+    {
+        await using RealEtcd server = await RealEtcd.StartAsync("--max-request-bytes", "5000000");
+        string value = new('x', 2_600_000);
+        Assert.Equal(0, (await Tool.RunAsync("put", "large/a", value, "--max-request-bytes", "5000000", "--command-timeout", "1m", "--endpoints", server.Endpoint)).Code);
+        using Process mirror = Start(Program, "make-mirror", "--prefix", "large/", "--dest-prefix", "copy/", "--endpoints", server.Endpoint, server.Endpoint);
+
+        await UntilCopiedAsync(server, $"copy/a\n{value}\n").WaitAsync(TimeSpan.FromMinutes(1), Cancelled);
+        mirror.Kill();
+    }
+
+    [Fact]
+    public async Task AuthoritiesOfTheMachine_AreReadOnlyWithoutCacert()
+    {
+        using var folder = new TempDirectory();
+        await Tool.RunAsync("pki", "up", "--members", "a=127.0.0.1", "--out", folder.Path);
+        await using RealEtcd server = await RealEtcd.StartAsync("--cert-file", folder.Combine("a/ssl/server.pem"), "--key-file", folder.Combine("a/ssl/server-key.pem"));
+        string authority = folder.Combine("ca/ca.pem"), pipe = folder.Combine("pipe");
+        // A program that opens this file waits for ever.
+        RealTool.Run("mkfifo", [pipe]).Succeeded();
+
+        Assert.Equal("OK\n", Run(pipe, "put", "k", "v", "--cacert", authority));
+        Assert.Equal(authority + "\n", Run(authority, "lock", "name", "printenv", "SSL_CERT_FILE"));
+
+        string Run(string machines, params string[] arguments) => RealTool.Run(
+            Program, ["--endpoints", "https://" + server.Endpoint, "--dial-timeout=30s", "--command-timeout=30s", .. arguments],
+            environment: new Dictionary<string, string>(StringComparer.Ordinal) { ["SSL_CERT_FILE"] = machines }).Succeeded().Output;
+    }
+
+    [Fact]
+    public async Task SnapshotRestore_WithoutDataDirectory_FillsTheMembersOwn_AlsoOnANewDisk()
+    {
+        using var folder = new TempDirectory();
+        await Tool.RunAsync("snapshot", "save", folder.Combine("s.db"), "--endpoints", (await fixture.ServerAsync()).Endpoint);
+        Directory.CreateDirectory(folder.Combine("default.etcd/lost+found"));
+
+        RealTool.Run("/bin/sh", ["-c", "cd \"$1\" && exec \"$0\" snapshot restore s.db", Program, folder.Path]).Succeeded();
+
+        Assert.True(File.Exists(folder.Combine("default.etcd/member/snap/db")));
     }
 
     [Fact]

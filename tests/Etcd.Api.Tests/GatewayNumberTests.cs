@@ -38,7 +38,8 @@ public sealed class GatewayNumberTests
         foreach ((_, JsonObject asText, IMessage message) in Spellings(type, Depth))
         {
             var output = new ArrayBufferWriter<byte>();
-            GatewayJson.WriteResponse(output, message.ToByteArray(), type, isPart: false);
+            using var json = new ResponseJson(output, type, message.CalculateSize(), isPart: false);
+            json.Write(message.ToByteArray());
             Assert.Equal(asText.ToJsonString(), Encoding.UTF8.GetString(output.WrittenSpan));
         }
     }

@@ -1,5 +1,6 @@
 using System.Net.WebSockets;
 using System.Text;
+using System.Text.Json.Nodes;
 using Etcd.Api.Tests.Support;
 
 namespace Etcd.Api.Tests;
@@ -29,6 +30,17 @@ public sealed class GatewaySocketTests
         Assert.Contains("\"watch_id\":\"-1\"", await ReceiveAsync(socket), StringComparison.Ordinal);
         await socket.CloseAsync(WebSocketCloseStatus.NormalClosure, null, CancellationToken.None).WaitAsync(s_patience);
         Assert.Equal(WebSocketState.Closed, socket.State);
+    }
+
+    [Fact]
+    public async Task LargeAnswer_OverASocket_IsOneMessage()
+    {
+        await using ApiServer server = await ApiServer.StartAsync();
+        for (int i = 0; i < 10; i++)
+            Assert.True((await server.Client.StatusAsync(Requests.PutPath, Requests.Put($"k{i}", new string('v', 50_000)))).IsOk);
+        using ClientWebSocket socket = await ConnectAsync(server, "v3/kv/range");
+        await SendAsync(socket, """{"key":"aw==","range_end":"bA=="}""");
+        Assert.Equal(10, JsonNode.Parse(await ReceiveAsync(socket))!["kvs"]!.AsArray().Count);
     }
 
     [Fact]

@@ -139,6 +139,21 @@ public sealed class GatewayTests
         Assert.Equal(200, (await PostAsync(server, "kv/range", """{"key":"YQ=="}""", token)).Status);
     }
 
+    [Theory]
+    [InlineData("kv/range", """{"key":"aw==","range_end":"bA=="}""", "kvs")]
+    [InlineData("kv/deleterange", """{"key":"aw==","range_end":"bA==","prev_kv":true}""", "prev_kvs")]
+    [InlineData("kv/txn", """{"success":[{"request_range":{"key":"aw==","range_end":"bA=="}}]}""", "kvs")]
+    public async Task Answer_OfManyPieces_IsWhole(string path, string request, string list)
+    {
+        await using ApiServer server = await ApiServer.StartAsync();
+        string[] values = [.. Enumerable.Range(0, 20).Select(static i => new string((char)('a' + i), 50_000))];
+        foreach (string value in values)
+            Assert.True((await server.Client.StatusAsync(Requests.PutPath, Requests.Put($"k{value[0]}", value))).IsOk);
+        JsonNode answer = JsonNode.Parse((await PostAsync(server, path, request)).Body)!;
+        JsonArray pairs = (answer["responses"]?[0]!["response_range"] ?? answer)[list]!.AsArray();
+        Assert.Equal(values, pairs.Select(static pair => Encoding.UTF8.GetString(Convert.FromBase64String((string)pair!["value"]!))));
+    }
+
     [Fact]
     public async Task Gateway_SwitchedOff_IsNotFound()
     {

@@ -18,8 +18,9 @@ internal sealed class GatewayCall : ServerCall, IDisposable
     private readonly JsonObjectReader _requests;
     private readonly Lock _abortLock = new();
     private readonly CancellationTokenSource _ending;
-    private ArrayBufferWriter<byte>? _response;
+    private OpenResponse? _response;
     private byte[] _message = [];
+    private bool _hasWritten;
     private bool _isOver;
 
     /// <param name="maxJsonBytes">Of one request message.</param>
@@ -80,7 +81,9 @@ internal sealed class GatewayCall : ServerCall, IDisposable
     public override IBufferWriter<byte> StartMessage(int messageBytes)
     {
         WriteStarted();
-        return _response = new ArrayBufferWriter<byte>(Math.Max(1, messageBytes));
+        var text = new ArrayBufferWriter<byte>();
+        _response = new OpenResponse(new ArrayBufferWriter<byte>(), new ResponseJson(text, _route.Response, messageBytes, Method.IsStreaming), text);
+        return _response.Encoded;
     }
 
     public override async ValueTask FlushAsync()
@@ -106,11 +109,18 @@ internal sealed class GatewayCall : ServerCall, IDisposable
     public async ValueTask EndAsync(GrpcStatus status)
     {
         HttpResponse response = _context.Response;
+        if (status.IsOk || _hasWritten)
+            WriteStarted();
         if (status.IsOk)
         {
-            WriteStarted();
             if (!response.HasStarted)
                 response.ContentType = "application/json"; // A stream without any message.
+        }
+        else if (_response is not null && _hasWritten)
+        {
+            // Half a message is out, and the client must not take it for the whole.
+            _context.Abort();
+            return;
         }
         else
         {
@@ -119,7 +129,7 @@ internal sealed class GatewayCall : ServerCall, IDisposable
             response.ContentType ??= "application/json";
             var refusal = new ArrayBufferWriter<byte>();
             GatewayJson.WriteError(refusal, status, Method.IsStreaming);
-            Write(refusal.WrittenSpan);
+            Write(refusal.WrittenSpan, isWhole: true);
         }
         await response.BodyWriter.FlushAsync(_context.RequestAborted);
     }
@@ -128,32 +138,42 @@ internal sealed class GatewayCall : ServerCall, IDisposable
     {
         lock (_abortLock)
             _isOver = true;
+        _response?.Json.Dispose();
         _ending.Dispose();
     }
 
     private string? First(string header) => _context.Request.Headers.TryGetValue(header, out var values) ? values[0] : null;
 
-    /// <summary>The handler has written a whole message once it begins the next, flushes or returns.</summary>
+    /// <summary>Passes on what the handler has written: a whole message, or a part of a large one.</summary>
     private void WriteStarted()
     {
-        if (_response is not { } message)
+        if (_response is not { } open)
             return;
-        _response = null;
         if (!_context.Response.HasStarted)
         {
             _context.Response.ContentType = "application/json";
             _context.Response.Headers["Grpc-Metadata-Content-Type"] = GrpcHeaders.ContentType;
         }
-        var json = new ArrayBufferWriter<byte>(2 * message.WrittenCount + 64);
-        GatewayJson.WriteResponse(json, message.WrittenSpan, _route.Response, Method.IsStreaming);
-        Write(json.WrittenSpan);
+        byte[] unused = open.Encoded.WrittenSpan[open.Json.Write(open.Encoded.WrittenSpan)..].ToArray();
+        open.Encoded.ResetWrittenCount();
+        open.Encoded.Write(unused);
+        Write(open.Text.WrittenSpan, open.Json.IsComplete);
+        open.Text.ResetWrittenCount();
+        if (!open.Json.IsComplete)
+            return;
+        open.Json.Dispose();
+        _response = null;
     }
 
-    private void Write(ReadOnlySpan<byte> json)
+    private void Write(ReadOnlySpan<byte> json, bool isWhole)
     {
-        // A single answer has a length, which simple clients rely on.
-        if (!Method.IsStreaming && !_context.Response.HasStarted)
+        // A small answer has a length, which simple clients rely on.
+        if (isWhole && !Method.IsStreaming && !_hasWritten)
             _context.Response.ContentLength = json.Length;
+        _hasWritten = true;
         _context.Response.BodyWriter.Write(json);
     }
+
+    /// <summary>A response message on its way: the handler writes to <paramref name="Encoded"/>, <paramref name="Json"/> to <paramref name="Text"/>.</summary>
+    private sealed record OpenResponse(ArrayBufferWriter<byte> Encoded, ResponseJson Json, ArrayBufferWriter<byte> Text);
 }

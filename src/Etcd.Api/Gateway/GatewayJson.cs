@@ -12,10 +12,9 @@ namespace Etcd.Api.Gateway;
 internal static class GatewayJson
 {
     private static readonly JsonParser s_parser = new(JsonParser.Settings.Default.WithIgnoreUnknownFields(true));
-    private static readonly JsonFormatter s_formatter = new(JsonFormatter.Settings.Default.WithPreserveProtoFieldNames(true));
 
     // Base64 has a plus sign, which the default encoder would escape.
-    private static readonly JsonWriterOptions s_compact = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+    public static JsonWriterOptions Compact { get; } = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
     /// <exception cref="RpcException">The text is not what the method takes.</exception>
     public static byte[] ParseRequest(string json, MessageDescriptor type)
@@ -32,33 +31,12 @@ internal static class GatewayJson
 
     public static RpcException NotJson(Exception problem) => new(new GrpcStatus(StatusCode.InvalidArgument, problem.Message), problem);
 
-    /// <summary>Writes a response message.</summary>
-    /// <param name="isPart">One of many: wrapped as <c>{"result":…}</c>, a line of its own.</param>
-    public static void WriteResponse(IBufferWriter<byte> output, ReadOnlySpan<byte> message, MessageDescriptor type, bool isPart)
-    {
-        using (var json = new Utf8JsonWriter(output, s_compact))
-        {
-            if (isPart)
-            {
-                json.WriteStartObject();
-                json.WritePropertyName("result");
-            }
-            // The formatter puts blanks between its tokens; scripts that read answers with grep and sed expect none.
-            using (JsonDocument spaced = JsonDocument.Parse(s_formatter.Format(type.Parser.ParseFrom(message))))
-                spaced.WriteTo(json);
-            if (isPart)
-                json.WriteEndObject();
-        }
-        if (isPart)
-            output.Write("\n"u8);
-    }
-
     /// <summary>Writes a refusal.</summary>
     /// <remarks>Compat: gateways up to etcd 3.5 say <c>error</c>, later ones <c>code</c> and <c>message</c>, and inside streams the old
     /// ones say <c>grpc_code</c>. With all three, clients of both kinds find what they look for.</remarks>
     public static void WriteError(IBufferWriter<byte> output, GrpcStatus status, bool isPart)
     {
-        using var json = new Utf8JsonWriter(output, s_compact);
+        using var json = new Utf8JsonWriter(output, Compact);
         json.WriteStartObject();
         if (isPart)
         {

@@ -14,6 +14,7 @@ namespace Etcd.Api.Gateway;
 /// message out one line of the answer.</summary>
 internal sealed class GatewaySockets
 {
+    private const int LongLineBytes = 16 * 1024;
     private const string Bearer = "Bearer", TokenCookie = "token";
 
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(5);
@@ -138,6 +139,7 @@ internal sealed class GatewaySockets
         await ending.CancelAsync();
     }
 
+    /// <summary>Sends each line as one message, a long one in parts as they come.</summary>
     private static async Task SendLinesAsync(WebSocket socket, PipeReader response, CancellationToken cancellationToken)
     {
         while (true)
@@ -146,25 +148,25 @@ internal sealed class GatewaySockets
             ReadOnlySequence<byte> rest = read.Buffer;
             while (rest.PositionOf((byte)'\n') is { } end)
             {
-                await SendAsync(socket, rest.Slice(0, end), cancellationToken);
+                await SendAsync(socket, rest.Slice(0, end), endsLine: true, cancellationToken);
                 rest = rest.Slice(rest.GetPosition(1, end));
             }
-            if (read.IsCompleted)
-                await SendAsync(socket, rest, cancellationToken); // The answer to a single request ends without one.
-            response.AdvanceTo(rest.Start, rest.End);
+            // The answer to a single request ends without a line break. Of a line that goes on, one byte stays for the frame that ends it.
+            long sentBytes = read.IsCompleted ? rest.Length : rest.Length > LongLineBytes ? rest.Length - 1 : 0;
+            await SendAsync(socket, rest.Slice(0, sentBytes), endsLine: read.IsCompleted, cancellationToken);
+            response.AdvanceTo(rest.GetPosition(sentBytes), rest.End);
             if (read.IsCompleted)
                 return;
         }
     }
 
-    private static async ValueTask SendAsync(WebSocket socket, ReadOnlySequence<byte> line, CancellationToken cancellationToken)
+    private static async ValueTask SendAsync(WebSocket socket, ReadOnlySequence<byte> text, bool endsLine, CancellationToken cancellationToken)
     {
-        if (line.IsEmpty)
-            return;
-        foreach (ReadOnlyMemory<byte> part in line)
+        foreach (ReadOnlyMemory<byte> part in text)
         {
-            line = line.Slice(part.Length);
-            await socket.SendAsync(part, WebSocketMessageType.Text, endOfMessage: line.IsEmpty, cancellationToken);
+            text = text.Slice(part.Length);
+            if (!part.IsEmpty)
+                await socket.SendAsync(part, WebSocketMessageType.Text, endOfMessage: endsLine && text.IsEmpty, cancellationToken);
         }
     }
 }

@@ -15,6 +15,12 @@ public sealed record ApiOptions
     /// <summary>Watch responses above this size are split for clients that allow it: the largest request, and 512 KiB for gRPC's own bytes.</summary>
     public long WatchFragmentBytes => MaxRequestBytes + (512L << 10);
 
+    /// <summary>Memory for the answers with many keys that are sent at once; others wait for their turn.</summary>
+    public long MaxListBytes { get; set; } = 1L << 30;
+
+    /// <summary>Bytes of large requests to the JSON gateway that are served at once.</summary>
+    public long MaxLargeJsonBytes { get; set; } = 1L << 28;
+
     /// <summary><c>--watch-progress-notify-interval</c>.</summary>
     public TimeSpan WatchProgressInterval { get; set; } = TimeSpan.FromMinutes(10);
 

@@ -1,3 +1,4 @@
+using Etcd.Api.Admission;
 using Etcd.Api.Gateway;
 using Etcd.Api.Health;
 using Etcd.Api.Http;
@@ -28,7 +29,7 @@ public sealed class EtcdApi : IDisposable
         _clock = clock;
         var metrics = new ApiMetrics(registry);
         Gate = new MemberGate(member, metrics) { Cures = new RefusalCures(member, options) };
-        Methods = new ServerMethodTable(CreateMethods(metrics, new ReadTimes(registry, options, clock)));
+        Methods = new ServerMethodTable(CreateMethods(metrics, registry));
         var access = new AccessPolicy(options.HostWhitelist, options.CorsOrigins);
         _v2 = options.EnableV2 ? new V2Endpoints(member, clock, access.CommonHeaders) : null;
         _gateway = options.EnableGateway ? new JsonGateway(member, Gate, Methods, options) : null;
@@ -57,15 +58,18 @@ public sealed class EtcdApi : IDisposable
 
     public void Dispose() => _v2?.Dispose();
 
-    private IEnumerable<ServerMethod> CreateMethods(ApiMetrics metrics, ReadTimes times)
+    private IEnumerable<ServerMethod> CreateMethods(ApiMetrics metrics, MetricRegistry registry)
     {
+        var times = new ReadTimes(registry, _options, _clock);
+        var lists = new ListLane(_member, _options.MaxListBytes);
+        registry.AddSampledGauge("etcd_server_lists_waiting", "Requests for many keys that wait for memory.", () => lists.Waiting);
         var callers = new Callers(_member);
         var headers = new ResponseHeaders(_member);
         var space = new SpaceGuard(_member);
         var requests = new KvRequests(_member, callers, space, times, _options);
         return
         [
-            .. new KvService(_member, requests, callers, headers, times, _options, _clock).Methods,
+            .. new KvService(_member, requests, lists, callers, headers, times, _options, _clock).Methods,
             .. new WatchService(_member, callers, headers, metrics, _options, _clock).Methods,
             .. new LeaseService(_member, callers, headers, space, metrics).Methods,
             .. new ClusterService(_member, callers, headers).Methods,

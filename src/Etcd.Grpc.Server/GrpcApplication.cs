@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using Etcd.Foundation.Logging;
+using Etcd.Foundation.Threading;
 using Etcd.Http;
 using Etcd.Http.Http2;
 
@@ -12,7 +13,7 @@ internal sealed class GrpcApplication(ServerMethodTable methods, ICallGate gate,
 {
     private readonly ConcurrentDictionary<ServerCall, bool> _streams = new();
     private readonly TaskCompletionSource _streamsEnded = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly LargeRequests _large = new(options.MaxLargeRequestBytes);
+    private readonly MemoryLine _large = new(options.MaxLargeRequestBytes);
     private readonly bool _isVerbose = logger.IsEnabled(LogLevel.Debug);
     // Set once the server stops: no stream may live on.
     private volatile StopReason? _stopReason;

@@ -18,6 +18,9 @@ internal static class MemoryPlan
     /// <summary>Clients that may begin a large request at the same time and wait for their turn.</summary>
     private const int WaitingClients = 250;
 
+    /// <summary>Reading JSON takes this many times its size.</summary>
+    private const int JsonCopies = 8;
+
     private const int LeastWindowBytes = 64 << 10;
 
     /// <summary>Sets the limits of all rooms. Before any of them is made.</summary>
@@ -35,6 +38,8 @@ internal static class MemoryPlan
         options.Member.MaxLogBytes = Math.Min(options.Member.MaxLogBytes, 2 * share);
         options.Grpc.MaxLargeRequestBytes = Math.Min(options.Grpc.MaxLargeRequestBytes, share);
         options.Grpc.RequestWindowBytes = (int)Math.Clamp(share / WaitingClients, LeastWindowBytes, options.Grpc.RequestWindowBytes);
+        options.Api.MaxListBytes = Math.Min(options.Api.MaxListBytes, share);
+        options.Api.MaxLargeJsonBytes = Math.Min(options.Api.MaxLargeJsonBytes, share / JsonCopies);
         options.Member.Backend.MaxPendingBytes = Math.Min(options.Member.Backend.MaxPendingBytes, share);
     }
 

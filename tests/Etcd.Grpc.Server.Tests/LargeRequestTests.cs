@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Etcd.Foundation.Threading;
 using Etcd.Grpc.Server.Tests.Support;
 using Etcd.Protocol.Errors;
 
@@ -12,7 +13,7 @@ public sealed class LargeRequestTests
     [Fact]
     public async Task Enter_OverTheLimit_WaitsInOrder()
     {
-        var large = new LargeRequests(maxBytes: 250);
+        var large = new MemoryLine(maxBytes: 250);
         await large.EnterAsync(100, CancellationToken.None);
         await large.EnterAsync(100, CancellationToken.None);
         Task first = large.EnterAsync(200, CancellationToken.None).AsTask();
@@ -32,7 +33,7 @@ public sealed class LargeRequestTests
     [Fact]
     public async Task Enter_FirstGivesUp_LetsTheNextIn()
     {
-        var large = new LargeRequests(maxBytes: 250);
+        var large = new MemoryLine(maxBytes: 250);
         await large.EnterAsync(200, CancellationToken.None);
         using var impatient = new CancellationTokenSource();
         Task first = large.EnterAsync(200, impatient.Token).AsTask();

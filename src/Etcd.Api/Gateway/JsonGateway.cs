@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Collections.Concurrent;
 using System.Collections.Frozen;
+using Etcd.Foundation.Threading;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
 using Etcd.Http;
@@ -20,6 +21,7 @@ public sealed class JsonGateway
     private readonly IMember _member;
     private readonly ICallGate _gate;
     private readonly int _maxJsonBytes;
+    private readonly MemoryLine _large;
     private readonly FrozenDictionary<string, GatewayRoute> _routes;
     private readonly GatewaySockets _sockets;
     private readonly ConcurrentDictionary<GatewayCall, bool> _streams = new();
@@ -29,6 +31,7 @@ public sealed class JsonGateway
     {
         (_member, _gate) = (member, gate);
         _maxJsonBytes = (int)Math.Min(options.WatchFragmentBytes * 4 / 3, int.MaxValue); // Base64 makes four bytes of three.
+        _large = new MemoryLine(options.MaxLargeJsonBytes);
         _routes = GatewayRoutes.Bind(methods);
         _sockets = new GatewaySockets(HandleAsync, options.CorsOrigins.Contains("*") ? [] : options.CorsOrigins);
     }
@@ -84,7 +87,8 @@ public sealed class JsonGateway
             // Checked after the stream was added: a stop that began before is seen here, a later one finds the stream.
             if (_isStopping)
                 call.Abort(EtcdError.Stopped);
-            await call.EndAsync(await AnswerAsync(call));
+            long bytes = route.Method.IsStreaming ? 0 : Math.Min(context.Request.ContentLength ?? 0, _maxJsonBytes);
+            await call.EndAsync(await (MemoryLine.IsLarge(bytes) ? AnswerInTurnAsync(call, bytes) : AnswerAsync(call)));
         }
         catch (OperationCanceledException) when (context.RequestAborted.IsCancellationRequested)
         {
@@ -93,6 +97,19 @@ public sealed class JsonGateway
         finally
         {
             _streams.TryRemove(call, out _);
+        }
+    }
+
+    private async Task<GrpcStatus> AnswerInTurnAsync(GatewayCall call, long requestBytes)
+    {
+        await _large.EnterAsync(requestBytes, call.CancellationToken);
+        try
+        {
+            return await AnswerAsync(call);
+        }
+        finally
+        {
+            _large.Leave(requestBytes);
         }
     }
 

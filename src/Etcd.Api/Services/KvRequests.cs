@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Etcd.Api.Admission;
 using Etcd.Foundation.Threading;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
@@ -42,7 +43,8 @@ public sealed class KvRequests(IMember member, Callers callers, SpaceGuard space
             : callers.ProposeAsync(call, RequestKind.DeleteRange, request);
 
     /// <param name="request">Encoded TxnRequest; must stay as it is until the result is there.</param>
-    public ValueTask<ApplyResult> TxnAsync(ServerCall call, ReadOnlyMemory<byte> request)
+    /// <param name="isLong">It reads many keys: see <see cref="ScanThreads"/>.</param>
+    public ValueTask<ApplyResult> TxnAsync(ServerCall call, ReadOnlyMemory<byte> request, bool isLong = false)
     {
         EtcdError? refusal;
         bool isReadOnly = false;
@@ -58,7 +60,7 @@ public sealed class KvRequests(IMember member, Callers callers, SpaceGuard space
         }
         if (refusal is not null)
             return Refused(refusal);
-        return isReadOnly ? ReadOnlyTxnAsync(call, request) : callers.ProposeAsync(call, RequestKind.Txn, request);
+        return isReadOnly ? ReadOnlyTxnAsync(call, request, isLong) : callers.ProposeAsync(call, RequestKind.Txn, request);
     }
 
     /// <summary>Whether a Range asks for one key, as far as its first bytes tell: encoders write the fields in their order.</summary>
@@ -82,7 +84,8 @@ public sealed class KvRequests(IMember member, Callers callers, SpaceGuard space
 
     /// <summary>Opens the answer to a Range; the caller disposes it.</summary>
     /// <param name="request">Encoded RangeRequest; must stay as it is until the result is there.</param>
-    public ValueTask<RangeOutcome> RangeAsync(ServerCall call, ReadOnlyMemory<byte> request)
+    /// <param name="isLong">It reads many keys: see <see cref="ScanThreads"/>.</param>
+    public ValueTask<RangeOutcome> RangeAsync(ServerCall call, ReadOnlyMemory<byte> request, bool isLong = false)
     {
         if (CheckRange(request) is { } refusal)
             return new ValueTask<RangeOutcome>(new RangeOutcome(refusal, null));
@@ -96,21 +99,23 @@ public sealed class KvRequests(IMember member, Callers callers, SpaceGuard space
         AuthView view = member.Auth.Current;
         ValueTask<Identity> caller = isOpen && view.Enabled ? callers.ResolveAsync(call) : default;
         if (!isOpen)
-            return FinishRangeAsync(call, request, barrier, caller: null);
-        if (!caller.IsCompletedSuccessfully)
-            return FinishRangeAsync(call, request, barrier, caller);
+            return FinishRangeAsync(call, request, barrier, caller: null, isLong);
+        if (!caller.IsCompletedSuccessfully || isLong)
+            return FinishRangeAsync(call, request, barrier, caller, isLong);
         return new ValueTask<RangeOutcome>(
             view.Enabled && view.CheckRead(caller.Result, range.Key, range.RangeEnd) is { } denied ? new RangeOutcome(denied, null) : Open(request, view));
     }
 
     /// <param name="caller">Being looked up; null while the barrier is closed, because it may change until the barrier opens.</param>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    private async ValueTask<RangeOutcome> FinishRangeAsync(ServerCall call, ReadOnlyMemory<byte> request, ValueTask barrier, ValueTask<Identity>? caller)
+    private async ValueTask<RangeOutcome> FinishRangeAsync(ServerCall call, ReadOnlyMemory<byte> request, ValueTask barrier, ValueTask<Identity>? caller, bool isLong)
     {
         await barrier;
         long openedAt = times.Now;
         Identity identity = await (caller ?? callers.ResolveAsync(call));
-        if (!IsOfOneKey(request.Span))
+        if (isLong)
+            await ScanThreads.Enter(call.CancellationToken);
+        else if (!IsOfOneKey(request.Span))
             WorkBatch.FinishEarly(); // Others that waited for the same barrier need not wait for this one, too.
         AuthView view = member.Auth.Current;
         return KeyPermissions.CheckRange(view, identity, request.Span) is { } denied ? new RangeOutcome(denied, null) : Open(request, view) with { OpenedAt = openedAt };
@@ -127,7 +132,7 @@ public sealed class KvRequests(IMember member, Callers callers, SpaceGuard space
         return new RangeOutcome(EtcdError.AuthOldRevision, null);
     }
 
-    private async ValueTask<ApplyResult> ReadOnlyTxnAsync(ServerCall call, ReadOnlyMemory<byte> request)
+    private async ValueTask<ApplyResult> ReadOnlyTxnAsync(ServerCall call, ReadOnlyMemory<byte> request, bool isLong)
     {
         long began = times.Now;
         // Its ranges may take long, and this is the thread that reads the connection.
@@ -135,7 +140,7 @@ public sealed class KvRequests(IMember member, Callers callers, SpaceGuard space
         bool succeeded = false;
         try
         {
-            ApplyResult result = await ReadAsync(call, request);
+            ApplyResult result = await ReadAsync(call, request, isLong);
             succeeded = result.Error is null;
             return result;
         }
@@ -145,10 +150,12 @@ public sealed class KvRequests(IMember member, Callers callers, SpaceGuard space
         }
     }
 
-    private async ValueTask<ApplyResult> ReadAsync(ServerCall call, ReadOnlyMemory<byte> request)
+    private async ValueTask<ApplyResult> ReadAsync(ServerCall call, ReadOnlyMemory<byte> request, bool isLong)
     {
         if (!RequestValidation.IsSerializable(request.Span))
             await member.ReadBarrierAsync(call.CancellationToken);
+        if (isLong)
+            await ScanThreads.Enter(call.CancellationToken);
         AuthView view = member.Auth.Current;
         if (view.Enabled && KeyPermissions.CheckTxn(view, await callers.ResolveAsync(call), request.Span, member.Leases) is { } denied)
             return ApplyResult.Refused(denied);

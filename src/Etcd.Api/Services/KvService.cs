@@ -1,7 +1,9 @@
 using System.Buffers;
 using System.Runtime.CompilerServices;
+using Etcd.Api.Admission;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
+using Etcd.Protocol.Wire;
 using Etcd.Server;
 using Etcd.Store.Apply;
 using Etcd.Store.Mvcc;
@@ -9,20 +11,14 @@ using Etcd.Store.Mvcc;
 namespace Etcd.Api.Services;
 
 /// <summary>etcdserverpb.KV (docs/formats/api.md#keys). Requests are checked on their bytes and never decoded into objects.</summary>
-public sealed class KvService(IMember member, KvRequests requests, Callers callers, ResponseHeaders headers, ReadTimes times, ApiOptions options, TimeProvider clock)
+internal sealed class KvService(IMember member, KvRequests requests, ListLane lists, Callers callers, ResponseHeaders headers, ReadTimes times, ApiOptions options, TimeProvider clock)
 {
-    /// <summary>Bytes of a large Range written between two flushes.</summary>
-    private const int ChunkBytes = 128 * 1024;
-
     private const string Service = "etcdserverpb.KV";
-
-    /// <summary>A client that takes its answer more slowly than this must not keep the pages of an old state from being reused.</summary>
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(1);
 
     public IEnumerable<ServerMethod> Methods =>
     [
         new(Service, "Range", MethodKind.Unary, RangeAsync) { IsQuick = KvRequests.IsOfOneKey },
-        new(Service, "RangeStream", MethodKind.ServerStreaming, new RangeStreamHandler(member, callers, headers, options).HandleAsync),
+        new(Service, "RangeStream", MethodKind.ServerStreaming, new RangeStreamHandler(member, callers, headers, options, clock).HandleAsync),
         new(Service, "Put", MethodKind.Unary, PutAsync) { IsQuick = static _ => true },
         new(Service, "DeleteRange", MethodKind.Unary, DeleteRangeAsync) { IsQuick = static _ => true },
         new(Service, "Txn", MethodKind.Unary, TxnAsync) { IsQuick = static _ => true },
@@ -33,21 +29,23 @@ public sealed class KvService(IMember member, KvRequests requests, Callers calle
     private async ValueTask<GrpcStatus> PutAsync(ServerCall call)
     {
         ApplyResult result = await requests.PutAsync(call, call.Message);
-        return result.Large is null ? headers.Reply(call, result) : await SendAsync(call, result);
+        return result.Large is null ? headers.Reply(call, result) : await SendAsync(call, result, turn: null);
     }
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<GrpcStatus> DeleteRangeAsync(ServerCall call)
     {
+        using ListTurn? turn = await lists.EnterAsync(call, RequestOpKind.DeleteRange);
         ApplyResult result = await requests.DeleteRangeAsync(call, call.Message);
-        return result.Large is null ? headers.Reply(call, result) : await SendAsync(call, result);
+        return result.Large is null ? headers.Reply(call, result) : await SendAsync(call, result, turn);
     }
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<GrpcStatus> TxnAsync(ServerCall call)
     {
-        ApplyResult result = await requests.TxnAsync(call, call.Message);
-        return result.Large is null ? headers.Reply(call, result) : await SendAsync(call, result);
+        using ListTurn? turn = await lists.EnterAsync(call, RequestOpKind.Txn);
+        ApplyResult result = await requests.TxnAsync(call, call.Message, isLong: turn is not null);
+        return result.Large is null ? headers.Reply(call, result) : await SendAsync(call, result, turn);
     }
 
     private async ValueTask<GrpcStatus> CompactAsync(ServerCall call)
@@ -64,16 +62,15 @@ public sealed class KvService(IMember member, KvRequests requests, Callers calle
         RangeOutcome outcome = default;
         try
         {
-            outcome = await requests.RangeAsync(call, call.Message);
+            using ListTurn? turn = KvRequests.IsOfOneKey(call.Message.Span) ? null : await lists.EnterAsync(call, RequestOpKind.Range);
+            outcome = await requests.RangeAsync(call, call.Message, isLong: turn is not null);
             if (outcome.Error is { } refusal)
                 return refusal;
             using RangeReply reply = outcome.Reply!;
             if (reply.BodyBytes > int.MaxValue - ResponseHeaders.MaxBytes)
                 return CallStatus.ResponseTooLarge(reply.BodyBytes);
             IBufferWriter<byte> output = headers.Start(call, reply.Revision, reply.BodyBytes);
-            if (reply.WriteNext(output, ChunkBytes))
-                await SendRestAsync(call, reply, output);
-            return GrpcStatus.Ok;
+            return reply.WriteNext(output, ReplySender.PieceBytes) ? await new ReplySender(reply, turn, clock).SendRestAsync(call, output) : GrpcStatus.Ok;
         }
         finally
         {
@@ -82,22 +79,12 @@ public sealed class KvService(IMember member, KvRequests requests, Callers calle
     }
 
     /// <summary>Answers with what applying a request brought, where that is large.</summary>
-    private async ValueTask<GrpcStatus> SendAsync(ServerCall call, ApplyResult result)
+    private async ValueTask<GrpcStatus> SendAsync(ServerCall call, ApplyResult result, ListTurn? turn)
     {
         using StoredReply reply = result.Large!;
         // Compat: as in Go's server, writes of such a request are done all the same.
         if (reply.BodyBytes > int.MaxValue - ResponseHeaders.MaxBytes)
             return CallStatus.ResponseTooLarge(reply.BodyBytes);
-        await SendRestAsync(call, reply, headers.Start(call, result.Revision, reply.BodyBytes));
-        return GrpcStatus.Ok;
-    }
-
-    /// <summary>Sends an answer in pieces as its client takes them, so that it is never in memory as a whole.</summary>
-    private async ValueTask SendRestAsync(ServerCall call, StoredReply reply, IBufferWriter<byte> output)
-    {
-        await using ITimer patience = clock.CreateTimer(static reply => ((StoredReply)reply!).CatchUp(), reply, s_patience, s_patience);
-        do
-            await call.FlushAsync();
-        while (reply.WriteNext(output, ChunkBytes));
+        return await new ReplySender(reply, turn, clock).SendRestAsync(call, headers.Start(call, result.Revision, reply.BodyBytes));
     }
 }

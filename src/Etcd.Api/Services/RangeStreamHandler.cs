@@ -13,7 +13,7 @@ namespace Etcd.Api.Services;
 
 /// <summary>KV.RangeStream (docs/formats/api.md#rangestream): one Range in messages of growing size, all of one revision. Only the last
 /// message has the header, <c>more</c> and <c>count</c>.</summary>
-internal sealed class RangeStreamHandler(IMember member, Callers callers, ResponseHeaders headers, ApiOptions options)
+internal sealed class RangeStreamHandler(IMember member, Callers callers, ResponseHeaders headers, ApiOptions options, TimeProvider clock)
 {
     private const int ResponseField = 1;
 
@@ -37,14 +37,17 @@ internal sealed class RangeStreamHandler(IMember member, Callers callers, Respon
                 // As for Range: permissions that were checked against an older auth store must not let anything out.
                 if (member.Auth.Current.Revision != view.Revision)
                     return EtcdError.AuthOldRevision;
-                Write(call, chunk!, stream.IsFinished);
+                if (chunk!.BodyBytes > int.MaxValue - (2 * ResponseHeaders.MaxBytes))
+                    return CallStatus.ResponseTooLarge(chunk.BodyBytes);
+                if (await new ReplySender(chunk, turn: null, clock).SendRestAsync(call, Begin(call, chunk, stream.IsFinished)) is { IsOk: false } failure)
+                    return failure;
             }
             await call.FlushAsync();
         }
         return GrpcStatus.Ok;
     }
 
-    private void Write(ServerCall call, RangeReply chunk, bool isLast)
+    private IBufferWriter<byte> Begin(ServerCall call, RangeReply chunk, bool isLast)
     {
         Span<byte> header = stackalloc byte[ResponseHeaders.MaxBytes];
         header = isLast ? header[..headers.Encode(header, chunk.Revision)] : [];
@@ -56,8 +59,6 @@ internal sealed class RangeStreamHandler(IMember member, Callers callers, Respon
         writer.WriteLength(ResponseField, responseBytes);
         output.Advance(lengthBytes);
         output.Write(header);
-        while (chunk.WriteNext(output, int.MaxValue))
-        {
-        }
+        return output;
     }
 }

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Diagnostics;
 using System.IO.Pipelines;
 using System.Runtime.CompilerServices;
+using Etcd.Foundation.Threading;
 using Etcd.Http;
 using Etcd.Http.Http2;
 using Etcd.Http.Http2.Headers;
@@ -28,7 +29,7 @@ internal sealed class StreamCall : ServerCall, IThreadPoolWorkItem
     private CallRoute? _route;
     private PipeReader? _body;
     private MessageReader? _reader;
-    private LargeRequests? _large;
+    private MemoryLine? _large;
     private int _largeBytes;
     private ReadOnlyMemory<byte> _message;
     private GrpcStatus? _abortStatus;
@@ -94,15 +95,16 @@ internal sealed class StreamCall : ServerCall, IThreadPoolWorkItem
         _reader.Reset(_body, maxMessageBytes, GetHeader(GrpcHeaders.Encoding));
     }
 
-    /// <summary>Reads the only message of a call, without counting it; a large one when its turn has come.</summary>
+    /// <summary>Reads the only message of a call, without counting it; a large one when its turn has come. Until then the
+    /// client's window stays closed.</summary>
     /// <param name="patience">Longest wait for its next part.</param>
-    public async ValueTask<bool> ReadSingleAsync(LargeRequests large, int maxMessageBytes, TimeSpan patience)
+    public async ValueTask<bool> ReadSingleAsync(MemoryLine large, int maxMessageBytes, TimeSpan patience)
     {
         _stream.LimitBodyWait(patience);
         ReadResult start = await _body!.ReadAtLeastAsync(FramePrefix.Size, _stream.Cancellation);
         bool hasPrefix = FramePrefix.TryRead(start.Buffer, out FramePrefix prefix);
         _body.AdvanceTo(start.Buffer.Start);
-        if (hasPrefix && LargeRequests.IsLarge(prefix.MessageBytes) && prefix.MessageBytes <= maxMessageBytes)
+        if (hasPrefix && MemoryLine.IsLarge(prefix.MessageBytes) && prefix.MessageBytes <= maxMessageBytes)
         {
             await large.EnterAsync((int)prefix.MessageBytes, _stream.Cancellation);
             (_large, _largeBytes) = (large, (int)prefix.MessageBytes);

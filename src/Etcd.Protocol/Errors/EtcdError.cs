@@ -96,6 +96,10 @@ public sealed record EtcdError(StatusCode Code, string Message)
     // Unknown
     public static readonly EtcdError NotEnoughStartedMembers = new(StatusCode.Unknown, Prefix + "re-configuration failed due to not enough started members");
     public static readonly EtcdError TooManyRequests = new(StatusCode.Unknown, Prefix + "too many requests");
+
+    // Only this server has these two (docs/limits.md#memory).
+    public static readonly EtcdError AnswerTooLarge = new(StatusCode.ResourceExhausted, Prefix + "the answer has too many keys for this member's memory; read the range in pages, with a limit and in key order");
+    public static readonly EtcdError AnswerReadTooSlowly = new(StatusCode.ResourceExhausted, Prefix + "the client read its answer too slowly");
     public static readonly EtcdError UnknownMethod = new(StatusCode.Unknown, Prefix + "unknown method");
     public static readonly EtcdError LeaderTransferTimeout = new(StatusCode.Unknown, Prefix + "request timed out, leader transfer took too long");
 

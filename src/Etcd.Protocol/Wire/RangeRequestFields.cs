@@ -50,6 +50,14 @@ public readonly ref struct RangeRequestFields
 
     public long MaxCreateRevision { get; init; }
 
+    /// <summary>Only keys of some revisions are wanted.</summary>
+    public bool HasFilter => (MinModRevision | MaxModRevision | MinCreateRevision | MaxCreateRevision) != 0;
+
+    /// <summary>Keys after the limit need not be collected.</summary>
+    // Compat: a sort target without an order does not lift the limit, so the first keys are sorted, not all.
+    public bool StopsAtLimit =>
+        Limit is > 0 and < long.MaxValue && !HasFilter && (SortOrder == SortOrder.None || (SortOrder == SortOrder.Ascend && SortTarget == SortTarget.Key));
+
     /// <exception cref="WireFormatException">The bytes are not a RangeRequest.</exception>
     public static RangeRequestFields Parse(ReadOnlySpan<byte> message)
     {

@@ -243,6 +243,22 @@ public sealed class MvccStore : IDisposable
     public EtcdError? Range(ReadOnlySpan<byte> rangeRequest, out RangeReply? reply) =>
         new StoreReader(this).Range(RangeRequestFields.Parse(rangeRequest), out reply);
 
+    /// <summary>How many keys a range has at present. Takes as long as finding two keys.</summary>
+    /// <param name="rangeEnd">As in a request; not empty.</param>
+    public long CountKeys(ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd)
+    {
+        var range = new KeyRange(key, rangeEnd);
+        IndexSnapshot snapshot = PinIndex();
+        try
+        {
+            return snapshot.View.CountLive(range.Key, range.End, range.HasEnd);
+        }
+        finally
+        {
+            snapshot.Unpin();
+        }
+    }
+
     /// <summary>Begins to answer a RangeRequest in chunks, all of one revision.</summary>
     /// <param name="rangeRequest">Passed <see cref="RequestValidation.RangeStream"/>.</param>
     /// <param name="maxRequestBytes"><c>--max-request-bytes</c>; chunks aim at a size of about that.</param>

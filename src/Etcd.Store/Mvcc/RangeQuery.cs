@@ -1,5 +1,4 @@
 using System.Buffers;
-using Etcd.Foundation;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Wire;
 using Etcd.Store.Backend;
@@ -14,9 +13,6 @@ internal sealed class RangeQuery : IDisposable
 {
     /// <summary>Number of field <c>kvs</c> in a RangeResponse.</summary>
     public const int KeyValuesField = 2;
-
-    /// <summary>Answers of more records are measured before they are copied.</summary>
-    private const int MaxUnmeasured = 16;
 
     private const int MoreField = 3;
     private const int CountField = 4;
@@ -52,15 +48,11 @@ internal sealed class RangeQuery : IDisposable
         if (refusal is not null)
             return refusal;
         var range = new KeyRange(request.Key, request.RangeEnd);
-        bool filtered = HasFilter(request);
-        // Compat: a sort target without an order does not lift the limit, so the first keys are sorted, not all.
-        bool natural = request.SortOrder == SortOrder.None || request is { SortOrder: SortOrder.Ascend, SortTarget: SortTarget.Key };
-        bool limited = request.Limit > 0 && request.Limit < long.MaxValue && natural && !filtered;
         if (range.IsSingle)
             FindOne(view, range.Key, revision, request.CountOnly);
         else
-            FindMany(view, range, revision, request.CountOnly ? 0 : limited ? request.Limit + 1 : long.MaxValue, counts);
-        if (filtered)
+            FindMany(view, range, revision, request.CountOnly ? 0 : request.StopsAtLimit ? request.Limit + 1 : long.MaxValue, counts);
+        if (request.HasFilter)
             Filter(view, request);
         if (request.SortTarget != SortTarget.Key || request.SortOrder == SortOrder.Descend)
             Sort(view, request);
@@ -81,12 +73,11 @@ internal sealed class RangeQuery : IDisposable
     /// <param name="records">Pinned by the caller.</param>
     public void WriteOrRefer(BackendView records, bool keysOnly, int field, ResponseBuffer output)
     {
-        if (_revisions.Count <= MaxUnmeasured && output.Length <= ResponseBuffer.MaxCopiedBytes)
-        {
-            WriteKeyValues(records, keysOnly, field, output);
-            return;
-        }
-        IsRecordMissing |= !output.TryWriteRecords(records, _revisions.Items, keysOnly, field);
+        // One small pair is what most transactions read.
+        if (_revisions.Items is [var only] && !keysOnly && records.TryGetRecord(only, out ReadOnlySpan<byte> record) && output.HasRoomFor(record.Length))
+            output.WriteMessage(field, record);
+        else if (_revisions.Count > 0)
+            IsRecordMissing |= !output.TryWriteRecords(records, _revisions.Items, keysOnly, field);
     }
 
     /// <summary>Bytes that <see cref="WriteTotals"/> writes.</summary>
@@ -102,41 +93,10 @@ internal sealed class RangeQuery : IDisposable
         output.Advance(writer.BytesWritten);
     }
 
-    /// <summary>Writes one message field per revision found.</summary>
-    public void WriteKeyValues(BackendView records, bool keysOnly, int field, IBufferWriter<byte> output)
-    {
-        var writer = new BlockWriter(output);
-        foreach (Revision revision in _revisions.Items)
-        {
-            if (!records.TryGetRecord(revision, out ReadOnlySpan<byte> record))
-            {
-                IsRecordMissing = true;
-                return;
-            }
-            if (keysOnly)
-                WriteWithoutValue(record, field, ref writer);
-            else
-                WriteRecord(record, field, ref writer);
-        }
-        writer.Flush();
-    }
-
-    /// <summary>Copies the user key of the last revision found.</summary>
-    public byte[] LastKey(BackendView records)
-    {
-        bool found = records.TryGetRecord(_revisions.Items[^1], out ReadOnlySpan<byte> record);
-        Invariant.Holds(found, "a record that was just written out is gone");
-        return KeyValueFields.Parse(record).Key.ToArray();
-    }
-
     public void Dispose() => _revisions.Dispose();
 
-    internal static void WriteRecord(ReadOnlySpan<byte> record, int field, ref BlockWriter writer)
-    {
-        int headBytes = WireWriter.BytesFieldSize(field, record.Length) - record.Length;
-        new WireWriter(writer.Take(headBytes)).WriteLength(field, record.Length);
-        writer.Write(record);
-    }
+    internal static void WriteRecordHead(int recordBytes, int field, ref BlockWriter writer) =>
+        new WireWriter(writer.Take(WireWriter.BytesFieldSize(field, recordBytes) - recordBytes)).WriteLength(field, recordBytes);
 
     internal static void WriteWithoutValue(ReadOnlySpan<byte> record, int field, ref BlockWriter writer)
     {
@@ -160,9 +120,6 @@ internal sealed class RangeQuery : IDisposable
         };
     }
 
-    private static bool HasFilter(in RangeRequestFields request) =>
-        (request.MinModRevision | request.MaxModRevision | request.MinCreateRevision | request.MaxCreateRevision) != 0;
-
     private void FindOne(in ReadView view, ReadOnlySpan<byte> key, long revision, bool countOnly)
     {
         if (!view.Index.TryFind(key, out KeyEntry entry) || !view.Index.TryResolve(entry, revision, out Revision found))
@@ -180,6 +137,7 @@ internal sealed class RangeQuery : IDisposable
             Count = view.Index.CountLive(range.Key, range.End, range.HasEnd);
             if (Count == 0)
                 return;
+            _revisions.Reserve((int)Math.Min(Count, wanted));
         }
         IndexCursor cursor = view.Index.Scan(range.Key, range.End, range.HasEnd);
         while ((countsByVisit || _revisions.Count < wanted) && cursor.MoveNext())
@@ -238,22 +196,25 @@ internal sealed class RangeQuery : IDisposable
 
     private void SortByRecord(in ReadView view, Span<Revision> items, SortTarget target, SortOrder order)
     {
-        var keyed = new (Revision Revision, long Number, byte[]? Value, int Position)[items.Length];
+        // Values are compared where they lie: copies of them could be larger than the memory.
+        BackendView records = view.Records;
+        var finder = new RecordFinder(records);
+        var keyed = new (Revision Revision, long Number, RecordPlace Place, int Position)[items.Length];
         for (int i = 0; i < items.Length; i++)
         {
-            if (!view.Records.TryGetRecord(items[i], out ReadOnlySpan<byte> record))
+            if (!finder.TryFind(items[i], out RecordPlace place))
             {
                 IsRecordMissing = true;
                 return;
             }
-            KeyValueFields fields = KeyValueFields.Parse(record);
+            KeyValueFields fields = KeyValueFields.Parse(records.RecordAt(place));
             long number = target == SortTarget.Version ? fields.Version : fields.CreateRevision;
-            keyed[i] = (items[i], number, target == SortTarget.Value ? fields.Value.ToArray() : null, i);
+            keyed[i] = (items[i], number, place, i);
         }
         Order(
             keyed,
             target == SortTarget.Value
-                ? static (x, y) => x.Value.AsSpan().SequenceCompareTo(y.Value)
+                ? (x, y) => KeyValueFields.Parse(records.RecordAt(x.Place)).Value.SequenceCompareTo(KeyValueFields.Parse(records.RecordAt(y.Place)).Value)
                 : static (x, y) => x.Number.CompareTo(y.Number),
             order,
             static (x, y) => x.Position.CompareTo(y.Position));

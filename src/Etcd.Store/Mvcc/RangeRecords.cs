@@ -21,15 +21,22 @@ internal sealed class RangeRecords(BackendView view, bool keysOnly, int field) :
     private List<byte[]>? _kept;
     private int _count;
     private int _next;
+    // Of the next record, which a piece has ended in.
+    private int _writtenBytes;
 
     /// <summary>Encoded size of all pairs.</summary>
     public long Bytes { get; private set; }
+
+    public int Count => _count;
+
+    /// <summary>User key of the last pair; empty if there is none.</summary>
+    public ReadOnlySpan<byte> LastKey => _count == 0 ? [] : KeyValueFields.Parse(RecordAt(_places[_count - 1])).Key;
 
     /// <summary>Finds the records. Called once.</summary>
     /// <returns>False if one is not there: it was compacted away before the view was pinned.</returns>
     public bool TryLocate(ReadOnlySpan<Revision> revisions)
     {
-        _places = ArrayPool<RecordPlace>.Shared.Rent(revisions.Length);
+        _places = ListMemory.Rent<RecordPlace>(revisions.Length);
         var finder = new RecordFinder(_view);
         foreach (Revision revision in revisions)
         {
@@ -42,18 +49,19 @@ internal sealed class RangeRecords(BackendView view, bool keysOnly, int field) :
         return true;
     }
 
-    /// <summary>Writes further pairs until at least <paramref name="wantedBytes"/> are written or none is left.</summary>
+    /// <summary>Writes further pairs until about <paramref name="wantedBytes"/> are written or none is left.</summary>
     /// <returns>True if some are left.</returns>
     public bool WriteNext(IBufferWriter<byte> output, long wantedBytes)
     {
         var writer = new BlockWriter(output);
         while (_next < _count && writer.BytesWritten < wantedBytes)
         {
-            ReadOnlySpan<byte> record = RecordAt(_places[_next++]);
+            ReadOnlySpan<byte> record = RecordAt(_places[_next]);
             if (keysOnly)
                 RangeQuery.WriteWithoutValue(record, field, ref writer);
-            else
-                RangeQuery.WriteRecord(record, field, ref writer);
+            else if (!WritePart(record, wantedBytes, ref writer))
+                break;
+            _next++;
         }
         writer.Flush();
         return _next < _count;
@@ -62,10 +70,17 @@ internal sealed class RangeRecords(BackendView view, bool keysOnly, int field) :
     /// <summary>Goes on with the same records in a newer view and unpins the old one, so that what was deleted since can be freed. Only records
     /// that a compaction has removed are copied.</summary>
     /// <param name="newer">Pinned; belongs to this object from here on.</param>
-    public void MoveTo(BackendView newer)
+    /// <param name="maxCopiedBytes">Of all copies together.</param>
+    /// <returns>False if more would have to be copied: it stays in the old view.</returns>
+    public bool TryMoveTo(BackendView newer, long maxCopiedBytes)
     {
         if (newer != _view)
         {
+            if (Bytes > maxCopiedBytes && BytesMissingIn(newer) > maxCopiedBytes)
+            {
+                newer.Unpin();
+                return false;
+            }
             var finder = new RecordFinder(newer);
             foreach (ref RecordPlace place in _places.AsSpan(_next, _count - _next))
             {
@@ -81,13 +96,37 @@ internal sealed class RangeRecords(BackendView view, bool keysOnly, int field) :
         }
         _view.Unpin();
         _view = newer;
+        return true;
     }
 
     public void Dispose()
     {
-        ArrayPool<RecordPlace>.Shared.Return(_places);
+        ListMemory.Return(_places);
         _places = [];
         _view.Unpin();
+    }
+
+    /// <returns>True if that was the end of the record.</returns>
+    private bool WritePart(ReadOnlySpan<byte> record, long maxBytes, ref BlockWriter writer)
+    {
+        if (_writtenBytes == 0)
+            RangeQuery.WriteRecordHead(record.Length, field, ref writer);
+        int end = _writtenBytes + (int)Math.Min(record.Length - _writtenBytes, maxBytes);
+        writer.Write(record[_writtenBytes..end]);
+        _writtenBytes = end < record.Length ? end : 0;
+        return _writtenBytes == 0;
+    }
+
+    private long BytesMissingIn(BackendView newer)
+    {
+        var finder = new RecordFinder(newer);
+        long bytes = 0;
+        foreach (RecordPlace place in _places.AsSpan(_next, _count - _next))
+        {
+            if (place.Batch == IsKept || !finder.TryFind(RevisionAt(place), out _))
+                bytes += place.Bytes;
+        }
+        return bytes;
     }
 
     private ReadOnlySpan<byte> RecordAt(in RecordPlace place) => place.Batch == IsKept ? _kept![place.Index] : _view.RecordAt(place);

@@ -44,10 +44,9 @@ public sealed class RangeStream
             KeysOnly = request.KeysOnly,
             CountOnly = request.CountOnly,
         };
-        EtcdError? refusal = new StoreReader(_store).RangeChunk(
-            part, counts: first, out ChunkedBuffer body, out int pairs, out long count, out long current, out byte[] lastKey);
-        if (refusal is not null)
+        if (new StoreReader(_store).Locate(part, counts: first, out LocatedRange found) is { } refusal)
             return refusal;
+        (RangeRecords records, long current, long count, _) = found;
         if (first)
         {
             _count = count;
@@ -55,14 +54,12 @@ public sealed class RangeStream
             _revision = request.Revision > 0 ? request.Revision : current;
             _left = request.CountOnly ? 0 : request.Limit > 0 ? Math.Min(request.Limit, count) : count;
         }
-        _left -= pairs;
-        _from = [.. lastKey, 0]; // The smallest key after it.
-        IsFinished = _left <= 0 || pairs == 0;
-        AdaptTo(body.Length);
+        _left -= records.Count;
+        _from = [.. records.LastKey, 0]; // The smallest key after it.
+        IsFinished = _left <= 0 || records.Count == 0;
+        AdaptTo(records.Bytes);
         bool more = IsFinished && !request.CountOnly && request.Limit > 0 && _count > request.Limit;
-        if (IsFinished)
-            RangeQuery.WriteTotals(more, _count, body);
-        chunk = new RangeReply(body, _current, _count, more);
+        chunk = new RangeReply(_store, records, _current, IsFinished ? _count : 0, more);
         return null;
     }
 

@@ -11,8 +11,8 @@ namespace Etcd.Store.Mvcc;
 /// thread-safe.</remarks>
 internal sealed class ResponseBuffer : IBufferWriter<byte>
 {
-    /// <summary>Records of one range that are larger stay in the store until the client takes them.</summary>
-    public const int MaxCopiedBytes = 64 * 1024;
+    /// <summary>Records that would make the response larger stay in the store until the client takes them.</summary>
+    private const int MaxCopiedBytes = 64 * 1024;
 
     private const int KeptBytes = 64 * 1024;
     private byte[] _bytes = new byte[256];
@@ -31,6 +31,9 @@ internal sealed class ResponseBuffer : IBufferWriter<byte>
         if (_bytes.Length > KeptBytes)
             _bytes = new byte[256]; // One huge answer should not keep its memory for good.
     }
+
+    /// <summary>Whether records of that size are copied into the response.</summary>
+    public bool HasRoomFor(long recordBytes) => Length + recordBytes <= MaxCopiedBytes;
 
     public void Advance(int count) => Length += count;
 
@@ -61,7 +64,7 @@ internal sealed class ResponseBuffer : IBufferWriter<byte>
         Invariant.Holds(isPinned, "a transaction reads a view that nobody has pinned");
         var records = new RangeRecords(view, keysOnly, field);
         bool hasAll = records.TryLocate(revisions);
-        if (hasAll && records.Bytes > MaxCopiedBytes)
+        if (hasAll && !HasRoomFor(records.Bytes))
         {
             (_parts ??= []).Add(new StoredPart(Length, records));
             return true;

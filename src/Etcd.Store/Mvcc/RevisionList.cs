@@ -1,4 +1,3 @@
-using System.Buffers;
 using Etcd.Store.Backend;
 
 namespace Etcd.Store.Mvcc;
@@ -15,7 +14,7 @@ internal struct RevisionList : IDisposable
     public void Add(Revision revision)
     {
         if (_items is null || Count == _items.Length)
-            Grow();
+            Reserve(Math.Max(64, Count * 2));
         _items![Count++] = revision;
     }
 
@@ -23,18 +22,17 @@ internal struct RevisionList : IDisposable
 
     public void Dispose()
     {
-        if (_items is not null)
-            ArrayPool<Revision>.Shared.Return(_items);
+        ListMemory.Return(_items);
         _items = null;
         Count = 0;
     }
 
-    private void Grow()
+    /// <summary>Makes room for that many in all, at least <see cref="Count"/>.</summary>
+    public void Reserve(int capacity)
     {
-        Revision[] larger = ArrayPool<Revision>.Shared.Rent(Math.Max(64, Count * 2));
+        Revision[] larger = ListMemory.Rent<Revision>(capacity);
         Items.CopyTo(larger);
-        if (_items is not null)
-            ArrayPool<Revision>.Shared.Return(_items);
+        ListMemory.Return(_items);
         _items = larger;
     }
 }

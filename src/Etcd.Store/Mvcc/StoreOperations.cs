@@ -32,7 +32,7 @@ internal sealed class StoreOperations(StoreWriter writer, KeyIndex index, Backen
                 value = previous.Value;
             if (put.IgnoreLease)
                 lease = previous.Lease;
-            if (put.PreviousKeyValue && record.Length <= ResponseBuffer.MaxCopiedBytes)
+            if (put.PreviousKeyValue && output.HasRoomFor(record.Length))
                 output.WriteMessage(PreviousField, record);
             else if (put.PreviousKeyValue)
                 output.TryWriteRecords(records, [entry.Mod], keysOnly: false, PreviousField);

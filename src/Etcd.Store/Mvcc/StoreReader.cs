@@ -17,58 +17,35 @@ internal readonly struct StoreReader(MvccStore store)
     public EtcdError? Range(in RangeRequestFields request, out RangeReply? reply)
     {
         store.Counts.Range();
-        for (int attempt = 0; attempt < MaxAttempts; attempt++)
-        {
-            using var query = new RangeQuery();
-            EtcdError? refusal = Find(query, request, counts: true, out BackendView records, out long revision);
-            // From here on it unpins the records.
-            var found = new RangeRecords(records, request.KeysOnly, RangeQuery.KeyValuesField);
-            reply = null;
-            try
-            {
-                if (refusal is not null)
-                    return refusal;
-                if (!query.IsRecordMissing && found.TryLocate(query.Found))
-                    reply = new RangeReply(store, found, revision, query.Count, query.More);
-            }
-            finally
-            {
-                if (reply is null)
-                    found.Dispose();
-            }
-            if (reply is not null)
-                return null;
-        }
-        throw GaveUp();
+        EtcdError? refusal = Locate(request, counts: true, out LocatedRange found);
+        reply = refusal is null ? new RangeReply(store, found.Records, found.Revision, found.Count, found.More) : null;
+        return refusal;
     }
 
-    /// <summary>One chunk of a RangeStream: key-value pairs alone.</summary>
-    /// <param name="request">Its limit bounds the chunk.</param>
-    /// <param name="counts">Whether <paramref name="count"/> is wanted.</param>
-    /// <param name="lastKey">Key of the last pair in the chunk; empty if there is none.</param>
-    public EtcdError? RangeChunk(in RangeRequestFields request, bool counts, out ChunkedBuffer body, out int pairs, out long count, out long revision, out byte[] lastKey)
+    /// <summary>Finds the records that answer a request; the caller disposes them.</summary>
+    /// <param name="counts">Whether <see cref="LocatedRange.Count"/> is wanted.</param>
+    public EtcdError? Locate(in RangeRequestFields request, bool counts, out LocatedRange located)
     {
+        located = default;
         for (int attempt = 0; attempt < MaxAttempts; attempt++)
         {
             using var query = new RangeQuery();
-            EtcdError? refusal = Find(query, request, counts, out BackendView records, out revision);
-            body = new ChunkedBuffer();
+            EtcdError? refusal = Find(query, request, counts, out BackendView records, out long revision);
+            // From here on it unpins the records.
+            var found = new RangeRecords(records, request.KeysOnly, RangeQuery.KeyValuesField);
             try
             {
-                (pairs, count, lastKey) = (query.Found.Length, query.Count, []);
                 if (refusal is not null)
                     return refusal;
-                query.WriteKeyValues(records, request.KeysOnly, RangeQuery.KeyValuesField, body);
-                if (!query.IsRecordMissing)
-                {
-                    lastKey = pairs > 0 ? query.LastKey(records) : [];
-                    return null;
-                }
-                body.Dispose();
+                if (query.IsRecordMissing || !found.TryLocate(query.Found))
+                    continue;
+                located = new LocatedRange(found, revision, query.Count, query.More);
+                return null;
             }
             finally
             {
-                records.Unpin();
+                if (located.Records is null)
+                    found.Dispose();
             }
         }
         throw GaveUp();
@@ -175,3 +152,6 @@ internal readonly struct StoreReader(MvccStore store)
     private static InvariantException GaveUp() =>
         new($"a record that the index lists was missing in {MaxAttempts} attempts");
 }
+
+/// <summary>What answers a RangeRequest; see <see cref="RangeReply"/>.</summary>
+internal readonly record struct LocatedRange(RangeRecords Records, long Revision, long Count, bool More);

@@ -12,6 +12,9 @@ public abstract class StoredReply : IDisposable
     /// <summary>Most calls of <see cref="CatchUp"/> between two that do something.</summary>
     private const int MostSkipped = 64;
 
+    /// <summary>Most bytes of compacted records that one answer keeps in memory.</summary>
+    private protected const long MaxCopiedBytes = 1 << 20;
+
     private readonly Lock _lock = new();
     private int _secondsWaited;
     private bool _isOver;
@@ -19,7 +22,7 @@ public abstract class StoredReply : IDisposable
     /// <summary>Bytes of the whole response without its header field.</summary>
     public long BodyBytes { get; private protected init; }
 
-    /// <summary>Writes the next part of the body: about <paramref name="wantedBytes"/>, at most one key-value pair more.</summary>
+    /// <summary>Writes the next part of the body: about <paramref name="wantedBytes"/>, at most twice as much.</summary>
     /// <returns>True if something is left to write.</returns>
     public bool WriteNext(IBufferWriter<byte> output, int wantedBytes)
     {
@@ -29,12 +32,14 @@ public abstract class StoredReply : IDisposable
 
     /// <summary>Lets go of the pages of the state that was read: the records that are left are found in the store's present state.</summary>
     /// <remarks>Each time costs a look at all records that are left, so it happens in the 1st, 2nd, 4th, … call and then in every 64th.</remarks>
-    public void CatchUp()
+    /// <returns>False if the answer should be given up: it is a minute old, and a compaction has removed too much of it to keep in memory.
+    /// While it holds its pages, the database grows with every write.</returns>
+    public bool CatchUp()
     {
         lock (_lock)
         {
-            if (!_isOver && (BitOperations.IsPow2(++_secondsWaited) || _secondsWaited % MostSkipped == 0))
-                MoveToPresent();
+            bool isDue = !_isOver && (BitOperations.IsPow2(++_secondsWaited) || _secondsWaited % MostSkipped == 0);
+            return !isDue || TryMoveToPresent() || _secondsWaited < MostSkipped;
         }
     }
 
@@ -51,7 +56,7 @@ public abstract class StoredReply : IDisposable
 
     private protected abstract bool Write(IBufferWriter<byte> output, int wantedBytes);
 
-    private protected abstract void MoveToPresent();
+    private protected abstract bool TryMoveToPresent();
 
     private protected abstract void Release();
 }

@@ -38,10 +38,12 @@ internal sealed class TxnReply : StoredReply
         return _writtenBytes < _bytes.Length || _writtenParts < _parts.Count;
     }
 
-    private protected override void MoveToPresent()
+    private protected override bool TryMoveToPresent()
     {
+        bool hasMovedAll = true;
         for (int i = _writtenParts; i < _parts.Count; i++)
-            _parts[i].Records.MoveTo(_store.PinRecords());
+            hasMovedAll &= _parts[i].Records.TryMoveTo(_store.PinRecords(), MaxCopiedBytes / _parts.Count);
+        return hasMovedAll;
     }
 
     private protected override void Release()

@@ -83,6 +83,37 @@ public class RangeReplyTests
         }
     }
 
+    [Fact]
+    public void LargeValues_SortedByValueAndCompactedAway_AreNeverCopied()
+    {
+        using var fixture = new StoreFixture();
+        for (int i = 0; i < 8; i++)
+            fixture.Put($"k{i}", new string((char)('z' - i), 500_000));
+        fixture.Backend.CommitNow();
+        var request = new RangeRequest { Key = ByteString.CopyFromUtf8("k"), RangeEnd = ByteString.CopyFromUtf8("l"), SortTarget = RangeRequest.Types.SortTarget.Value };
+        var body = new ArrayBufferWriter<byte>();
+        RangeReply? reply = null;
+        AssertAllocatesLittle(() => Assert.Null(fixture.Store.Range(request.ToByteArray(), out reply)));
+        AssertAllocatesLittle(() => reply!.WriteNext(body, 1000));
+        fixture.Compact(fixture.Delete("k", "l").Revision);
+        fixture.FinishCompactions();
+        fixture.Backend.CommitNow();
+
+        AssertAllocatesLittle(() => Assert.Equal(63, Enumerable.Range(0, 100).TakeWhile(_ => reply!.CatchUp()).Count()));
+
+        while (reply!.WriteNext(body, 100_000))
+        {
+        }
+        Assert.Equal("stuvwxyz", string.Concat(Finish(reply, body).Kvs.Select(static pair => (char)pair.Value.Distinct().Single())));
+    }
+
+    private static void AssertAllocatesLittle(Action work)
+    {
+        long before = GC.GetAllocatedBytesForCurrentThread();
+        work();
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 400_000);
+    }
+
     /// <summary>Values of very different sizes, written in an order that is not the keys', some of them overwritten; half in pages, half pending.</summary>
     private static StoreFixture NewStore(out List<string> expected)
     {

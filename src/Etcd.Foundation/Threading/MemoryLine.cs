@@ -1,10 +1,9 @@
-namespace Etcd.Grpc.Server;
+namespace Etcd.Foundation.Threading;
 
-/// <summary>Receives large requests as long as their bytes fit into a limit. The others wait in the order in which they came; small requests
-/// are not counted and pass them.</summary>
-/// <remarks>What waits has only its beginning here: the client's window is opened when its turn comes. Thread-safe.</remarks>
-/// <param name="maxBytes">Of all large requests from their first byte to their answer. One that is larger goes alone.</param>
-internal sealed class LargeRequests(long maxBytes)
+/// <summary>Lets requests that need much memory run as long as their bytes fit into a limit. The others wait in the order in which they came;
+/// small requests do not enter and pass them. Thread-safe.</summary>
+/// <param name="maxBytes">Of all requests that run. One that is larger goes alone.</param>
+public sealed class MemoryLine(long maxBytes)
 {
     private const uint SmallBytes = 64 * 1024;
 
@@ -22,11 +21,11 @@ internal sealed class LargeRequests(long maxBytes)
         }
     }
 
-    public static bool IsLarge(uint requestBytes) => requestBytes > SmallBytes;
+    public static bool IsLarge(long requestBytes) => requestBytes > SmallBytes;
 
     /// <summary>Waits for the request's turn. <see cref="Leave"/> must follow, unless this throws.</summary>
     /// <exception cref="OperationCanceledException">The caller does not want to wait any longer.</exception>
-    public async ValueTask EnterAsync(int requestBytes, CancellationToken cancellationToken)
+    public async ValueTask EnterAsync(long requestBytes, CancellationToken cancellationToken)
     {
         LinkedListNode<Waiting> place;
         lock (_lock)
@@ -42,7 +41,7 @@ internal sealed class LargeRequests(long maxBytes)
         await place.Value.Turn.Task;
     }
 
-    public void Leave(int requestBytes)
+    public void Leave(long requestBytes)
     {
         lock (_lock)
         {
@@ -51,7 +50,7 @@ internal sealed class LargeRequests(long maxBytes)
         }
     }
 
-    private bool HasRoomFor(int requestBytes) => _bytes == 0 || _bytes + requestBytes <= maxBytes;
+    private bool HasRoomFor(long requestBytes) => _bytes == 0 || _bytes + requestBytes <= maxBytes;
 
     private void LetIn()
     {
@@ -75,7 +74,7 @@ internal sealed class LargeRequests(long maxBytes)
         }
     }
 
-    private sealed record Waiting(int Bytes)
+    private sealed record Waiting(long Bytes)
     {
         public TaskCompletionSource Turn { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
     }

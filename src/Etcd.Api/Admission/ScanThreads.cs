@@ -1,0 +1,38 @@
+using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
+
+namespace Etcd.Api.Admission;
+
+/// <summary>Threads for reads that go through many keys, one for each core. In the thread pool, which has as many, a few such reads would
+/// keep leases, health checks and the messages of other members waiting.</summary>
+/// <remarks>Started when first needed, and shared by all members of a process, as the pool is.</remarks>
+internal readonly struct ScanThreads(CancellationToken cancellationToken) : INotifyCompletion
+{
+    private static readonly Lazy<BlockingCollection<Action>> s_waiting = new(Start);
+
+    public bool IsCompleted => false;
+
+    /// <summary>Await it to continue on one of these threads.</summary>
+    public static ScanThreads Enter(CancellationToken cancellationToken) => new(cancellationToken);
+
+    public ScanThreads GetAwaiter() => this;
+
+    public void OnCompleted(Action continuation) => s_waiting.Value.Add(continuation);
+
+    /// <exception cref="OperationCanceledException">The client has left meanwhile.</exception>
+    public void GetResult() => cancellationToken.ThrowIfCancellationRequested();
+
+    private static BlockingCollection<Action> Start()
+    {
+        BlockingCollection<Action> waiting = [];
+        for (int i = 0; i < Environment.ProcessorCount; i++)
+            new Thread(() => Run(waiting)) { Name = $"etcd-scan-{i}", IsBackground = true }.UnsafeStart();
+        return waiting;
+    }
+
+    private static void Run(BlockingCollection<Action> waiting)
+    {
+        foreach (Action work in waiting.GetConsumingEnumerable())
+            work();
+    }
+}

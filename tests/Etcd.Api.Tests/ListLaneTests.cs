@@ -1,0 +1,57 @@
+using System.Net;
+using Etcd.Api.Tests.Support;
+using Etcd.Protocol.Errors;
+using Etcd.Protocol.Rpc;
+using Google.Protobuf;
+using static Etcd.Api.Tests.Support.Requests;
+
+namespace Etcd.Api.Tests;
+
+/// <summary>Requests for many keys on a member that has memory for one of them at a time.</summary>
+public sealed class ListLaneTests
+{
+    private const int Keys = 4000;
+
+    [Fact]
+    public async Task Lists_MoreThanFit_AreAllAnswered()
+    {
+        await using ApiServer server = await StartAsync();
+        RangeResponse[] answers = await Task.WhenAll(Enumerable.Range(0, 8).Select(_ => server.Client.CallAsync<RangeResponse>(RangePath, new RangeRequest(GetPrefix("k")) { KeysOnly = true })));
+        Assert.All(answers, static answer => Assert.Equal(Keys, answer.Kvs.Count));
+    }
+
+    [Fact]
+    public async Task Txn_TooLargeForTheMemory_IsRefusedBeforeItWrites()
+    {
+        await using ApiServer server = await StartAsync();
+        await server.Client.AssertRefusedAsync(EtcdError.AnswerTooLarge, TxnPath, Txn([Op(Put("written")), .. Enumerable.Repeat(Op(GetPrefix("k")), 10)]));
+        Assert.Empty((await server.Client.CallAsync<RangeResponse>(RangePath, Get("written"))).Kvs);
+        TxnRequest pages = Txn([.. Enumerable.Repeat(Op(new RangeRequest(GetPrefix("k")) { Limit = 100 }), 10)]);
+        Assert.All((await server.Client.CallAsync<TxnResponse>(TxnPath, pages)).Responses, static page => Assert.Equal(100, page.ResponseRange.Kvs.Count));
+    }
+
+    [Fact]
+    public async Task Client_ThatDoesNotRead_LosesItsAnswerWhenAnotherListWaits()
+    {
+        await using ApiServer server = await StartAsync();
+        byte[] message = GetPrefix("k").ToByteArray();
+        using var request = new HttpRequestMessage(HttpMethod.Post, RangePath)
+        {
+            Version = HttpVersion.Version20,
+            VersionPolicy = HttpVersionPolicy.RequestVersionExact,
+            Content = new ByteArrayContent([0, 0, 0, 0, (byte)message.Length, .. message]) { Headers = { ContentType = new("application/grpc") } },
+        };
+        using HttpResponseMessage stalled = await server.Http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
+
+        Assert.Equal(Keys, (await server.Client.CallAsync<RangeResponse>(RangePath, GetPrefix("k"))).Kvs.Count);
+        await Assert.ThrowsAsync<HttpRequestException>(stalled.Content.ReadAsByteArrayAsync);
+    }
+
+    private static async Task<ApiServer> StartAsync()
+    {
+        ApiServer server = await ApiServer.StartAsync(new ApiOptions { MaxListBytes = Keys * 40 });
+        foreach (int[] keys in Enumerable.Range(0, Keys).Chunk(100))
+            await server.Client.CallAsync<TxnResponse>(TxnPath, Txn([.. keys.Select(static key => Op(Put($"k{key}", new string('v', 200))))]));
+        return server;
+    }
+}

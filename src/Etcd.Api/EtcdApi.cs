@@ -29,6 +29,7 @@ public sealed class EtcdApi : IDisposable
         _clock = clock;
         var metrics = new ApiMetrics(registry);
         Gate = new MemberGate(member, metrics) { Cures = new RefusalCures(member, options) };
+        Limits = new RateLimiter(member, registry, clock);
         Methods = new ServerMethodTable(CreateMethods(metrics, registry));
         var access = new AccessPolicy(options.HostWhitelist, options.CorsOrigins);
         _v2 = options.EnableV2 ? new V2Endpoints(member, clock, access.CommonHeaders) : null;
@@ -37,6 +38,8 @@ public sealed class EtcdApi : IDisposable
     }
 
     public ICallGate Gate { get; }
+
+    public RateLimiter Limits { get; }
 
     public ServerMethodTable Methods { get; }
 
@@ -69,7 +72,7 @@ public sealed class EtcdApi : IDisposable
         var requests = new KvRequests(_member, callers, space, times, _options);
         return
         [
-            .. new KvService(_member, requests, lists, callers, headers, times, _options, _clock).Methods,
+            .. new KvService(_member, requests, Limits, lists, callers, headers, times, _options, _clock).Methods,
             .. new WatchService(_member, callers, headers, metrics, _options, _clock).Methods,
             .. new LeaseService(_member, callers, headers, space, metrics).Methods,
             .. new ClusterService(_member, callers, headers).Methods,

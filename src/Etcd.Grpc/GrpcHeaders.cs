@@ -9,6 +9,7 @@ public static class GrpcHeaders
     public const string AcceptEncoding = "grpc-accept-encoding";
     public const string Status = "grpc-status";
     public const string Message = "grpc-message";
+    public const string RetryPushback = "grpc-retry-pushback-ms";
 
     /// <summary>Our own trailer beside a refusal: what helps, encoded like <see cref="Message"/>.</summary>
     /// <remarks>Not <c>grpc-status-details-bin</c>: in Go, a status with details is not equal to the same one without.</remarks>

@@ -35,12 +35,14 @@ public sealed class EtcdServer : IRunningServer
     private readonly CancellationTokenSource _stopping = new();
     private readonly Task _leaderWatch;
     private readonly Task _expiryWatch;
+    private readonly Task _limitsWatch;
 
-    private EtcdServer(Member member, EtcdApi api, WebConsole? console, GrpcHost host, PeerSide peers, TransportPolicies policies, CallTraces? traces, CertificateExpiry expiry, Logger log)
+    private EtcdServer(Member member, EtcdApi api, WebConsole? console, GrpcHost host, PeerSide peers, TransportPolicies policies, CallTraces? traces, CertificateExpiry expiry, LimitsFile? limits, Logger log)
     {
         (_member, _api, _console, _host, _peers, _policies, _traces, _log) = (member, api, console, host, peers, policies, traces, log.For("hosting"));
         _leaderWatch = api.WatchLeaderAsync(host, _stopping.Token);
         _expiryWatch = expiry.RunAsync(_stopping.Token);
+        _limitsWatch = limits?.FollowAsync(api.Limits, _stopping.Token) ?? Task.CompletedTask;
     }
 
     /// <summary>Where clients are really served, in the order of the listen URLs, each address once; port 0 has become a number.</summary>
@@ -61,6 +63,7 @@ public sealed class EtcdServer : IRunningServer
         MemoryPlan.Apply(options);
         if (options.MemoryLock)
             LockMemory();
+        LimitsFile? limits = options.LimitsFile.Length > 0 ? new LimitsFile(options.LimitsFile, log.For("hosting")) : null;
         using ListenSockets sockets = ReservedListeners.Take(options);
         TransportPolicies policies = TransportPolicies.Load(options, log, TimeProvider.System);
         CallTraces? traces = CallTraces.Start(options.Tracing, log);
@@ -82,7 +85,7 @@ public sealed class EtcdServer : IRunningServer
             EtcdApi api = NewApi(member, options, expiry, registry, log);
             WebConsole? console = options.Console.IsEnabled ? NewConsole(member, registry, policies.Client) : null;
             GrpcHost host = NewHost(api, console, options, sockets, policies.Client, traces, registry, log);
-            server = new EtcdServer(member, api, console, host, peers, policies, traces, expiry, log);
+            server = new EtcdServer(member, api, console, host, peers, policies, traces, expiry, limits, log);
             api.Health.Set(isServing: false);
             await host.StartAsync(cancellationToken);
             await WaitUntilReadyAsync(member, setup, cancellationToken);
@@ -116,8 +119,7 @@ public sealed class EtcdServer : IRunningServer
     {
         _api.Health.Set(isServing: false); // Load balancers that ask go elsewhere from now on.
         await _stopping.CancelAsync();
-        await _leaderWatch.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await _expiryWatch.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAll(_leaderWatch, _expiryWatch, _limitsWatch).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await _member.ResignAsync(); // First, while clients are still served.
         await _api.EndHttpWatchesAsync();
         if (_console is not null)

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Globalization;
 using System.Text.Json;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
@@ -81,6 +82,7 @@ internal sealed class GatewayCall : ServerCall, IDisposable
     public override IBufferWriter<byte> StartMessage(int messageBytes)
     {
         WriteStarted();
+        ResponseBytes += messageBytes;
         var text = new ArrayBufferWriter<byte>();
         _response = new OpenResponse(new ArrayBufferWriter<byte>(), new ResponseJson(text, _route.Response, messageBytes, Method.IsStreaming), text);
         return _response.Encoded;
@@ -126,6 +128,8 @@ internal sealed class GatewayCall : ServerCall, IDisposable
         {
             if (!response.HasStarted)
                 response.StatusCode = GatewayJson.HttpStatusOf(status.Code);
+            if (RetryAfter > TimeSpan.Zero)
+                response.Headers.RetryAfter = Math.Ceiling(RetryAfter.TotalSeconds).ToString(CultureInfo.InvariantCulture);
             response.ContentType ??= "application/json";
             var refusal = new ArrayBufferWriter<byte>();
             GatewayJson.WriteError(refusal, status, Method.IsStreaming);

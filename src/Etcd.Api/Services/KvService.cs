@@ -11,17 +11,18 @@ using Etcd.Store.Mvcc;
 namespace Etcd.Api.Services;
 
 /// <summary>etcdserverpb.KV (docs/formats/api.md#keys). Requests are checked on their bytes and never decoded into objects.</summary>
-internal sealed class KvService(IMember member, KvRequests requests, ListLane lists, Callers callers, ResponseHeaders headers, ReadTimes times, ApiOptions options, TimeProvider clock)
+internal sealed class KvService(
+    IMember member, KvRequests requests, RateLimiter limits, ListLane lists, Callers callers, ResponseHeaders headers, ReadTimes times, ApiOptions options, TimeProvider clock)
 {
     private const string Service = "etcdserverpb.KV";
 
     public IEnumerable<ServerMethod> Methods =>
     [
-        new(Service, "Range", MethodKind.Unary, RangeAsync) { IsQuick = KvRequests.IsOfOneKey },
-        new(Service, "RangeStream", MethodKind.ServerStreaming, new RangeStreamHandler(member, callers, headers, options, clock).HandleAsync),
-        new(Service, "Put", MethodKind.Unary, PutAsync) { IsQuick = static _ => true },
-        new(Service, "DeleteRange", MethodKind.Unary, DeleteRangeAsync) { IsQuick = static _ => true },
-        new(Service, "Txn", MethodKind.Unary, TxnAsync) { IsQuick = static _ => true },
+        new(Service, "Range", MethodKind.Unary, limits.Guard(RequestOpKind.Range, RangeAsync)) { IsQuick = KvRequests.IsOfOneKey },
+        new(Service, "RangeStream", MethodKind.ServerStreaming, limits.Guard(RequestOpKind.Range, new RangeStreamHandler(member, callers, headers, options, clock).HandleAsync)),
+        new(Service, "Put", MethodKind.Unary, limits.Guard(RequestOpKind.Put, PutAsync)) { IsQuick = static _ => true },
+        new(Service, "DeleteRange", MethodKind.Unary, limits.Guard(RequestOpKind.DeleteRange, DeleteRangeAsync)) { IsQuick = static _ => true },
+        new(Service, "Txn", MethodKind.Unary, limits.Guard(RequestOpKind.Txn, TxnAsync)) { IsQuick = static _ => true },
         new(Service, "Compact", MethodKind.Unary, CompactAsync),
     ];
 

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Etcd.Http.Http2;
 using Etcd.Http.Http2.Headers;
 using Etcd.Http.Http2.Streams;
@@ -70,9 +71,12 @@ internal sealed class CallRoute : RequestRoute
     }
 
     /// <summary>An answer of nothing but a status: head and trailers in one.</summary>
-    public HeaderList WithStatus(GrpcStatus status) => _connection.Application.Gate.CureFor(status) is { } cure
-        ? new(ResponseHead.Status, [.. ResponseHead.Fields, .. StatusFields(status), new HeaderField(GrpcHeaders.Cure, StatusMessage.Encode(cure))])
-        : new(ResponseHead.Status, [.. ResponseHead.Fields, .. StatusFields(status)]);
+    public HeaderList WithStatus(GrpcStatus status, TimeSpan retryAfter)
+    {
+        HeaderField[] cure = _connection.Application.Gate.CureFor(status) is { } text ? [new(GrpcHeaders.Cure, StatusMessage.Encode(text))] : [];
+        HeaderField[] pushback = retryAfter > TimeSpan.Zero ? [new(GrpcHeaders.RetryPushback, retryAfter.TotalMilliseconds.ToString("0", CultureInfo.InvariantCulture))] : [];
+        return new(ResponseHead.Status, [.. ResponseHead.Fields, .. StatusFields(status), .. cure, .. pushback]);
+    }
 
     public static IReadOnlyList<HeaderField> StatusFields(GrpcStatus status)
     {

@@ -25,6 +25,12 @@ public abstract class ServerCall
     /// <summary>Set by the gate: the stream must end when the cluster has no leader.</summary>
     public bool RequiresLeader { get; set; }
 
+    /// <summary>Set by a handler that refuses the call before its first message: when the client may try again. Zero says nothing.</summary>
+    public TimeSpan RetryAfter { get; set; }
+
+    /// <summary>Bytes of the response messages that have been begun.</summary>
+    public long ResponseBytes { get; protected set; }
+
     /// <summary>First value of a request header; null if absent.</summary>
     /// <param name="name">Lower case.</param>
     public abstract string? GetHeader(string name);

@@ -64,6 +64,8 @@ internal sealed class StreamCall : ServerCall, IThreadPoolWorkItem
         _hasBegun = false;
         _messageEnd = 0;
         RequiresLeader = false;
+        RetryAfter = TimeSpan.Zero;
+        ResponseBytes = 0;
         if (Method.IsStreaming)
             _stream.IsHeld = true; // Streams are ended from outside, perhaps after they have ended by themselves.
         if (route.Timeout < s_longestTimer)
@@ -145,6 +147,7 @@ internal sealed class StreamCall : ServerCall, IThreadPoolWorkItem
         _stream.Expect(FramePrefix.Size + messageBytes);
         FramePrefix.Write(_stream, messageBytes);
         _messageEnd = _stream.WrittenBytes + messageBytes;
+        ResponseBytes += messageBytes;
         _route!.Metrics!.Sent.Increment();
         _application.Metrics.SentBytes.Add(messageBytes);
         return _stream;
@@ -203,7 +206,7 @@ internal sealed class StreamCall : ServerCall, IThreadPoolWorkItem
         if (!_hasBegun)
         {
             // Nothing was sent: one header block with the status in it, and the stream is over.
-            _stream.Begin(_route!.WithStatus(status));
+            _stream.Begin(_route!.WithStatus(status, RetryAfter));
             _stream.End();
         }
         else if (_stream.WrittenBytes < _messageEnd)

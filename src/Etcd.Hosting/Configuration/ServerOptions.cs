@@ -137,6 +137,9 @@ public sealed class ServerOptions
     /// <summary>Memory that the server may use; 0: what the machine or container allows.</summary>
     public long MemoryLimitBytes { get; set; }
 
+    /// <summary><c>--limits-file</c>; empty for none.</summary>
+    public string LimitsFile { get; set; } = "";
+
     /// <summary>Keep the process's memory in RAM.</summary>
     public bool MemoryLock { get; set; }
 

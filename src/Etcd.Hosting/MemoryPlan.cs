@@ -36,6 +36,7 @@ internal static class MemoryPlan
         }
         long share = HeapBytes / QueueShare;
         options.Member.MaxLogBytes = Math.Min(options.Member.MaxLogBytes, 2 * share);
+        options.Member.AllWatchQueuesBytes = Math.Min(options.Member.AllWatchQueuesBytes, share);
         options.Grpc.MaxLargeRequestBytes = Math.Min(options.Grpc.MaxLargeRequestBytes, share);
         options.Grpc.RequestWindowBytes = (int)Math.Clamp(share / WaitingClients, LeastWindowBytes, options.Grpc.RequestWindowBytes);
         options.Api.MaxListBytes = Math.Min(options.Api.MaxListBytes, share);

@@ -82,6 +82,9 @@ public sealed record MemberOptions
     /// before <see cref="SnapshotCount"/> and <see cref="SnapshotCatchUpEntries"/> are reached.</summary>
     public long MaxLogBytes { get; set; } = 256 << 20;
 
+    /// <summary>Bytes of events that wait for watchers. Those that need more read them from history later.</summary>
+    public long AllWatchQueuesBytes { get; set; } = long.MaxValue;
+
     /// <summary>Size at which a file of the write-ahead log is closed and the next one begun.</summary>
     public long WalSegmentBytes { get; set; } = WalOptions.DefaultSegmentBytes;
 

@@ -13,9 +13,9 @@ internal static class WatchResponseWriter
 {
     private const int WatchIdField = 2, CreatedField = 3, CanceledField = 4, CompactRevisionField = 5, CancelReasonField = 6, FragmentField = 7;
 
-    /// <summary>Writes one response message.</summary>
+    /// <summary>Writes one response message; a large one is sent in parts, as the client takes them.</summary>
     /// <returns>How many bytes follow its header.</returns>
-    public static long Write(ServerCall call, ResponseHeaders headers, in WatchPiece piece)
+    public static ValueTask<long> WriteAsync(ServerCall call, ResponseHeaders headers, in WatchPiece piece)
     {
         FailPoint.Reach("beforeSendWatchResponse");
         byte[] reason = piece.CancelReason is { } text ? Encoding.UTF8.GetBytes(text) : [];
@@ -30,8 +30,28 @@ internal static class WatchResponseWriter
         writer.WriteOptional(CancelReasonField, reason);
         writer.WriteOptional(FragmentField, piece.Fragment ? 1 : 0);
         output.Advance(fieldBytes);
+        if (bodyBytes > ReplySender.PieceBytes)
+            return WriteInPartsAsync(call, output, piece, bodyBytes);
         for (int i = 0; i < piece.EventCount; i++)
             output.Write(piece.Event(i).Span);
+        return new ValueTask<long>(bodyBytes);
+    }
+
+    private static async ValueTask<long> WriteInPartsAsync(ServerCall call, IBufferWriter<byte> output, WatchPiece piece, long bodyBytes)
+    {
+        int room = ReplySender.PieceBytes;
+        for (int i = 0; i < piece.EventCount; i++)
+        {
+            ReadOnlyMemory<byte> rest = piece.Event(i);
+            while (rest.Length > room)
+            {
+                output.Write(rest.Span[..room]);
+                (rest, room) = (rest[room..], ReplySender.PieceBytes);
+                await call.FlushAsync();
+            }
+            output.Write(rest.Span);
+            room -= rest.Length;
+        }
         return bodyBytes;
     }
 

@@ -94,7 +94,7 @@ internal sealed class WatchSession : IAsyncDisposable
                 continue;
             if (began == 0)
                 began = _clock.GetTimestamp();
-            unsentBytes += WatchResponseWriter.Write(_call, _headers, piece);
+            unsentBytes += await WatchResponseWriter.WriteAsync(_call, _headers, piece);
             sent.Add(piece);
             if (unsentBytes < FlushBytes)
                 continue;

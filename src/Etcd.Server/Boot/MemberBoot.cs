@@ -300,7 +300,7 @@ internal sealed class MemberBoot(
             v2.Recover(json);
         long minimumTtl = (long)Math.Ceiling(1.5 * options.ElectionTimeout.TotalSeconds);
         var leases = new Lessor(backend, new LessorOptions { MinimumTtlSeconds = minimumTtl, ExpiredRetryInterval = options.RequestTimeout, Granted = observer.LeaseGranted });
-        MvccStore mvcc = MvccStore.Open(backend, leases, new MvccOptions { CompactionBatchLimit = options.CompactionBatchLimit });
+        MvccStore mvcc = MvccStore.Open(backend, leases, new MvccOptions { CompactionBatchLimit = options.CompactionBatchLimit, AllWatchQueuesBytes = options.AllWatchQueuesBytes });
         var auth = new AuthStore(backend, tokens, options.BcryptCost);
         var alarms = new AlarmStore(backend);
         var cluster = new Cluster(backend, v2, options.MaxLearners);

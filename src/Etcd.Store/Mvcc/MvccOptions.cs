@@ -9,4 +9,7 @@ public sealed record MvccOptions
     /// <summary>Bytes of events that wait in one watch stream before its watchers fall behind. A slow client costs about this much
     /// memory.</summary>
     public long WatchQueueBytes { get; init; } = 8 << 20;
+
+    /// <summary>The same for all streams together.</summary>
+    public long AllWatchQueuesBytes { get; init; } = long.MaxValue;
 }

@@ -19,7 +19,7 @@ public sealed class WatchHub : IDisposable
     private const int MaxWatchersPerStep = 512;
     private const long DefaultFragmentBytes = 2 << 20;
     private readonly MvccStore _store;
-    private readonly long _queueBytes;
+    private readonly WatchBudget _budget;
     private readonly Lock _lock = new();
     private readonly WatcherSet _synced = new();
     private readonly Queue<Watcher> _behind = new();
@@ -30,10 +30,10 @@ public sealed class WatchHub : IDisposable
     private long _revision;
     private int _behindCount;
 
-    internal WatchHub(MvccStore store, long queueBytes)
+    internal WatchHub(MvccStore store, MvccOptions options)
     {
         _store = store;
-        _queueBytes = queueBytes;
+        _budget = new WatchBudget(options);
         _revision = store.CurrentRevision;
     }
 
@@ -94,9 +94,12 @@ public sealed class WatchHub : IDisposable
     /// <param name="fragmentBytes">Size above which responses are split for watches that allow it.</param>
     public WatchStream OpenStream(Action readable, long fragmentBytes = DefaultFragmentBytes)
     {
-        var stream = new WatchStream(this, new WatchQueue(readable, _queueBytes, fragmentBytes));
+        var stream = new WatchStream(this, new WatchQueue(readable, _budget, fragmentBytes));
         lock (_lock)
+        {
             _streams.Add(stream);
+            _budget.ShareAmong(_streams.Count);
+        }
         return stream;
     }
 
@@ -260,6 +263,7 @@ public sealed class WatchHub : IDisposable
             }
             stream.Watchers.Clear();
             _streams.Remove(stream);
+            _budget.ShareAmong(_streams.Count);
         }
         stream.Queue.Close();
     }

@@ -4,7 +4,7 @@ namespace Etcd.Store.Watch;
 /// <remarks>Bounded for events: when it is full the watcher gets no more events and reads them from history later. New events of a watcher join its last
 /// piece while that waits, unless an answer to a progress request came in between, which promises what was sent before it.</remarks>
 /// <param name="readable">Wakes the call that sends the responses, Etcd.Api's WatchSession.</param>
-internal sealed class WatchQueue(Action readable, long maxBytes, long fragmentBytes)
+internal sealed class WatchQueue(Action readable, WatchBudget budget, long fragmentBytes)
 {
     /// <summary>As etcd's channel of responses.</summary>
     private const int MaxPieces = 128;
@@ -33,7 +33,7 @@ internal sealed class WatchQueue(Action readable, long maxBytes, long fragmentBy
         }
     }
 
-    private bool IsHalfEmpty => _eventPieces <= MaxPieces / 2 && _bytes <= maxBytes / 2;
+    private bool IsHalfEmpty => _eventPieces <= MaxPieces / 2 && _bytes <= budget.QueueBytes / 2;
 
     /// <summary>Responses that wait.</summary>
     public int Count
@@ -71,8 +71,8 @@ internal sealed class WatchQueue(Action readable, long maxBytes, long fragmentBy
             if (_isClosed)
                 return true; // Nobody will read it, so nobody has to wait.
             QueuedPiece? open = watcher.OpenPiece;
-            bool joins = open is not null && open.Bytes < MaxPieceBytes && _bytes < maxBytes;
-            if (!joins && _eventPieces > 0 && (_eventPieces >= MaxPieces || _bytes >= maxBytes))
+            bool joins = open is not null && open.Bytes < MaxPieceBytes && _bytes < budget.QueueBytes;
+            if (!joins && _eventPieces > 0 && (_eventPieces >= MaxPieces || _bytes >= budget.QueueBytes))
             {
                 _somebodyWaits = true;
                 return false;

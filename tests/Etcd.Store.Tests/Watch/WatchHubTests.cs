@@ -12,6 +12,20 @@ namespace Etcd.Store.Tests.Watch;
 public class WatchHubTests
 {
     [Fact]
+    public void Streams_ShareOneBudget()
+    {
+        using var fixture = new StoreFixture(options: new MvccOptions { AllWatchQueuesBytes = 100_000 });
+        using var first = new WatchReader(fixture.Store.Watches);
+        using var second = new WatchReader(fixture.Store.Watches);
+        Watch(first, "a");
+        Watch(second, "a");
+        for (int i = 0; i < 8; i++)
+            fixture.Put("a", new string('v', 10_000));
+        Assert.Equal(10, fixture.Store.Watches.QueuedEvents);
+        Assert.Equal(2, fixture.Store.Watches.SlowWatcherCount);
+    }
+
+    [Fact]
     public void SlowWatcher_QueueFull_FallsBehindAndLosesNothing()
     {
         using var fixture = new StoreFixture(options: new MvccOptions { WatchQueueBytes = 3000 });

@@ -162,7 +162,7 @@ public sealed class Member : IMember, IAsyncDisposable
         // What happens by the clock.
         _compaction = new CompactionWorker(_rooms, applyInbox, options, observer, meter, _end, clock, log.For("server/compaction"), stopping);
         _watchers = new WatcherWorker(_rooms.Mvcc, options, _end, log.For("server/watches"), stopping);
-        var leaseWorker = new LeaseWorker(_rooms.Leases, _proposer, _view, uptime, stopping, log.For("server/leases"));
+        var leaseWorker = new LeaseWorker(_rooms.Leases, _proposer, _view, uptime, clock, stopping, log.For("server/leases"));
         var autoCompactor = new AutoCompactor(
             options.AutoCompactionPeriod,
             options.AutoCompactionRevisions,

@@ -12,10 +12,17 @@ namespace Etcd.Server.Leases;
 
 /// <summary>What the leader does for leases: turns expired ones into LeaseRevoke proposals and long ones into
 /// checkpoints, so that a lease never lives longer because the leader changed.</summary>
-internal sealed class LeaseWorker(Lessor leases, Proposer proposer, RaftView view, Uptime uptime, CancellationToken stopping, Logger log)
+internal sealed class LeaseWorker(Lessor leases, Proposer proposer, RaftView view, Uptime uptime, TimeProvider clock, CancellationToken stopping, Logger log)
 {
     /// <summary>etcd's scan interval.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
+
+    // Revocations go in small rounds, each after the one before is applied: a client's write waits for one round at most.
+    private const int RevocationsPerRound = 100;
+    private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(10);
+
+    // A scan takes over from the rounds that the scan before it began.
+    private int _scans;
 
     /// <summary>Called every <see cref="Interval"/>. Does nothing on a follower.</summary>
     public void Scan()
@@ -24,25 +31,44 @@ internal sealed class LeaseWorker(Lessor leases, Proposer proposer, RaftView vie
         ulong term = view.Term;
         if (!leases.IsPrimary)
             return;
-        foreach (long id in leases.Advance(uptime.Now))
-        {
-            if (log.IsEnabled(LogLevel.Debug))
-                log.Debug("a lease has expired; revoking it", ("lease-id", $"{id:x16}"));
-            Propose(RequestKind.LeaseRevoke, new LeaseRevokeRequest { ID = id }, term, "failed to revoke lease", ("lease-id", $"{id:x16}"));
-        }
+        _ = RevokeExpiredAsync(Interlocked.Increment(ref _scans), term);
         List<Store.Lease.LeaseCheckpoint> due = leases.DueCheckpoints(uptime.Now);
         if (due.Count == 0)
             return;
         var request = new LeaseCheckpointRequest();
         request.Checkpoints.AddRange(due.Select(static c => new LeaseCheckpoint { ID = c.LeaseId, RemainingTTL = c.RemainingSeconds }));
-        Propose(RequestKind.LeaseCheckpoint, request, term, "failed to checkpoint leases", ("leases", due.Count));
+        _ = ProposeAsync(RequestKind.LeaseCheckpoint, request, term, "failed to checkpoint leases", ("leases", due.Count));
+    }
+
+    private async Task RevokeExpiredAsync(int scan, ulong term)
+    {
+        while (scan == Volatile.Read(ref _scans) && term == view.Term)
+        {
+            Task[] round = [.. leases.Advance(uptime.Now, RevocationsPerRound).Select(id => RevokeAsync(id, term))];
+            if (round.Length < RevocationsPerRound)
+                return;
+            await Task.WhenAll(round);
+            await Task.Delay(s_pause, clock, stopping);
+        }
+    }
+
+    private Task RevokeAsync(long id, ulong term)
+    {
+        LogField lease = ("lease-id", $"{id:x16}");
+        log.Debug("a lease has expired; revoking it", lease);
+        return ProposeAsync(RequestKind.LeaseRevoke, new LeaseRevokeRequest { ID = id }, term, "failed to revoke lease", lease);
     }
 
     /// <summary>A proposal that fails is made again by a later scan, so the failure is only logged.</summary>
-    private void Propose(RequestKind kind, IMessage request, ulong term, string failure, LogField about) =>
-        _ = proposer.CarryOutAsLeaderAsync(kind, request, term, stopping).ContinueWith(
-            task => log.Warn(failure, about, ("error", task.Exception!.GetBaseException().Message)),
-            CancellationToken.None,
-            TaskContinuationOptions.OnlyOnFaulted | TaskContinuationOptions.ExecuteSynchronously,
-            TaskScheduler.Default);
+    private async Task ProposeAsync(RequestKind kind, IMessage request, ulong term, string failure, LogField about)
+    {
+        try
+        {
+            await proposer.CarryOutAsLeaderAsync(kind, request, term, stopping);
+        }
+        catch (Exception problem) when (problem is not OperationCanceledException)
+        {
+            log.Warn(failure, about, ("error", problem.Message));
+        }
+    }
 }

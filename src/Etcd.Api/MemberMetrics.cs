@@ -150,7 +150,7 @@ public sealed class MemberMetrics : IMemberObserver
         registry.AddSampledGauge("etcd_debugging_mvcc_slow_watcher_total", "Watches that do not have all events yet.", () => member.Kv.Watches.SlowWatcherCount);
         registry.AddSampledGauge("etcd_debugging_auth_revision", "Revision of the auth store.", () => member.Auth.Current.Revision);
         registry.AddSampledGauge(
-            "etcd_disk_backend_out_of_space", "Whether the disk of the database is full, so that writes are refused: 1 or 0.", () => member.Backend.Health == BackendHealth.OutOfSpace ? 1 : 0);
+            "etcd_disk_backend_out_of_space", "Whether the disk of the database is full, so that writes are refused: 1 or 0.", () => member.IsDiskFull ? 1 : 0);
         registry.AddSampledGauge(
             "etcd_disk_backend_near_quota", "Whether the data takes 80 % of the quota or more: 1 or 0.", () => member.Backend.IsNearQuota ? 1 : 0);
         registry.AddSampledInfo(

@@ -72,6 +72,9 @@ public interface IMember
     /// <summary>Sizes, Hash, Defragment and database copies.</summary>
     BatchingBackend Backend { get; }
 
+    /// <summary>The disk of the database has no room for writes that add data.</summary>
+    bool IsDiskFull { get; }
+
     /// <summary>Whether the quota has room for a write; the API refuses early, raising a NOSPACE alarm first
     /// (<see cref="RaiseNoSpace"/>).</summary>
     IQuota Quota { get; }

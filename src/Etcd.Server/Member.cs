@@ -73,7 +73,7 @@ public sealed class Member : IMember, IAsyncDisposable
     private readonly Logins _logins;
     private readonly Defragmenter _defragmenter;
     private readonly NoSpaceAlarm _noSpace;
-    private readonly SpaceWatch _spaceWatch;
+    private readonly DiskReserve _reserve;
 
     private readonly FirstElection _firstElection;
     private readonly FilePurger _purger;
@@ -84,9 +84,9 @@ public sealed class Member : IMember, IAsyncDisposable
     private readonly CorruptionMonitor _corruption;
     private readonly Publisher _publisher;
 
-    private Member(BootedMember booted, IFileSystem files, MemberOptions options, PeerLinks peers, TokenProvider tokens, IMemberObserver observer, TimeProvider clock, Logger log)
+    private Member(BootedMember booted, IFileSystem files, DiskReserve reserve, MemberOptions options, PeerLinks peers, TokenProvider tokens, IMemberObserver observer, TimeProvider clock, Logger log)
     {
-        (_booted, _rooms, _options, _network) = (booted, booted.Rooms, options, peers.Network);
+        (_booted, _rooms, _reserve, _options, _network) = (booted, booted.Rooms, reserve, options, peers.Network);
         Cluster cluster = _rooms.Cluster;
         CancellationToken stopping = _stopping.Token;
         _end = new MemberEnd(log.For("server"));
@@ -142,7 +142,6 @@ public sealed class Member : IMember, IAsyncDisposable
             _rooms.Mvcc, _rooms.Leases, _rooms.Auth, cluster, _rooms.V2, _rooms.Alarms, new StateMachineOptions { LocalMemberId = MemberId, Quota = Quota, V2Index = booted.Start.Index });
         var installer = new SnapshotInstaller(files, _rooms, machine, booted.Snapshots, meter, clock, log.For("server/snapshots"));
         _noSpace = new NoSpaceAlarm(MemberId, _rooms, quota, _proposer, _view, stopping, log.For("server/space"));
-        _spaceWatch = new SpaceWatch(_rooms.Backend, log.For("server/space"));
         var dialect = new DialectSwitch(ClusterId, cluster, _rooms.Backend, booted.Log, log.For("server/versions"));
         var takeover = new LeaderTakeover(_view, _inbox, _rooms.Leases, uptime, versions, options, stopping);
         _effects = new EntryEffects(cluster, roster, _snapshots, _noSpace, dialect, takeover, _retirement, new ChangesInLog(log.For("server/applying")));
@@ -155,7 +154,7 @@ public sealed class Member : IMember, IAsyncDisposable
         _leaseCalls = new LeaseCalls(MemberId, _rooms.Leases, cluster, _view, peers.Calls, _proposer, ReadBarrierAsync, () => uptime.Now, clock, options.RequestTimeout);
         _v2Calls = new V2Calls(_rooms.V2, new V2Support(MemberId, cluster, connections, peers.Calls, clock), _proposer, _ids, _view, _inbox, clock);
         _logins = new Logins(_rooms.Auth, _proposer, tokens, ReadBarrierAsync, options.BcryptCost, log.For("auth"));
-        _defragmenter = new Defragmenter(_rooms.Backend, options, observer, _end, clock, log.For("server/defragmentation"), stopping);
+        _defragmenter = new Defragmenter(_rooms.Backend, reserve, options, observer, _end, clock, log.For("server/defragmentation"), stopping);
         Tokens = tokens.CreateDirectory(() => _rooms.Auth.Current, () => _applied.Index, options.RequestTimeout);
         PeerAnswers = new PeerAnswers(ClusterId, _rooms, _view, _applied, _leaseCalls, _membership, Tokens, ReadBarrierAsync, clock);
 
@@ -179,7 +178,8 @@ public sealed class Member : IMember, IAsyncDisposable
         _timers.Every(s_sweepInterval, () => _barrier.RefuseOlderThan(options.RequestTimeout, EtcdError.Timeout));
         _timers.Every(s_sweepInterval, tokens.Sweep);
         _timers.Every(s_sweepInterval, _noSpace.Look);
-        _timers.Every(s_sweepInterval, _spaceWatch.Look);
+        _timers.Every(s_sweepInterval, new SpaceWatch(_rooms.Backend, log.For("server/space")).Look);
+        _timers.Every(s_sweepInterval, reserve.Look);
         _timers.Every(s_sweepInterval, _defragmenter.Look);
         _timers.Every(s_lookInterval, _watchers.Look);
         _timers.Every(s_lookInterval, _compaction.Look);
@@ -206,10 +206,11 @@ public sealed class Member : IMember, IAsyncDisposable
     {
         options = options with { BcryptCost = CostOf(options.BcryptCost, log.For("auth")) };
         var tokens = TokenProvider.Open(options.AuthToken, options.TokenTtl, clock, log.For("auth"));
-        var commits = new CommitRelay(observer, options.DatabasePath, log.For("server/storage"));
+        var reserve = new DiskReserve(files, options, log.For("server/storage"));
+        var commits = new CommitRelay(observer, reserve, options.DatabasePath, log.For("server/storage"));
         var boot = new MemberBoot(files, options, peers.Calls, observer, commits, tokens, clock, log.For("server/boot"));
         BootedMember booted = await boot.RunAsync(cancellationToken);
-        var member = new Member(booted, files, options, peers, tokens, observer, clock, log);
+        var member = new Member(booted, files, reserve, options, peers, tokens, observer, clock, log);
         commits.OnFailure(member._end.Fail);
         await member.CheckCorruptionAsync(cancellationToken);
         member.Start();
@@ -277,6 +278,8 @@ public sealed class Member : IMember, IAsyncDisposable
     public AlarmStore Alarms => _rooms.Alarms;
 
     public BatchingBackend Backend => _rooms.Backend;
+
+    public bool IsDiskFull => Backend.Health == BackendHealth.OutOfSpace || _reserve.IsSpent;
 
     public IQuota Quota { get; }
 
@@ -438,6 +441,7 @@ public sealed class Member : IMember, IAsyncDisposable
 
     private void CloseFiles()
     {
+        _reserve.Dispose();
         _rooms.Mvcc.Dispose();
         _rooms.Backend.Dispose();
         _booted.Log.Dispose();

@@ -34,6 +34,43 @@ public sealed class FullDiskTests
         Assert.Single((await cluster.HashesAsync()).Distinct());
     }
 
+    [Fact]
+    public async Task FullDisk_DeletionAndCompaction_MakeRoom()
+    {
+        using TestCluster cluster = await TestCluster.StartAsync(1, Programs.Ours, HostKind.OwnDiskAndClock);
+        using EtcdClient client = cluster.Connect(cluster.Members[0], s_progressLimit);
+        using var patience = new CancellationTokenSource(2 * s_progressLimit);
+        SmallDisk disk = cluster.Members[0].Disk!;
+        while (Directory.GetFiles(disk.Path, "db.tmp.reserve", SearchOption.AllDirectories).Length == 0)
+            await Task.Delay(50, patience.Token);
+        for (int i = 0; i < 80; i++)
+            await client.Kv.PutAsync($"old/{i}", new string('x', 1 << 20), patience.Token);
+        await client.Maintenance.DefragmentAsync(cluster.Members[0].Endpoint, patience.Token); // Nothing is pending, and no page is free.
+        disk.Fill();
+        while (await IsWritableAsync(client))
+            await Task.Delay(50, patience.Token);
+
+        long revision = (await client.Kv.DeleteAsync(KeyRange.Prefix("old/"), patience.Token)).Header.Revision;
+        await client.Kv.CompactAsync(revision, isPhysical: true, patience.Token);
+
+        while (!await IsWritableAsync(client))
+            await Task.Delay(50, patience.Token);
+        Assert.Equal("new", Assert.Single((await client.Kv.RangeAsync(KeyRange.All, patience.Token)).Kvs).Key.ToStringUtf8());
+    }
+
+    private static async Task<bool> IsWritableAsync(EtcdClient client)
+    {
+        try
+        {
+            await client.Kv.PutAsync("new", new string('x', 200_000), CancellationToken.None);
+            return true;
+        }
+        catch (EtcdClientException refusal) when (refusal.Description == "etcdserver: no space left on device")
+        {
+            return false;
+        }
+    }
+
     private static async Task WriteLargeAsync(TestCluster cluster)
     {
         using EtcdClient client = cluster.Connect(cluster.Members[0], TimeSpan.FromSeconds(10));

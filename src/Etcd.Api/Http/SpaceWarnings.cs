@@ -1,6 +1,5 @@
 using Etcd.Protocol.Rpc;
 using Etcd.Server;
-using Etcd.Store.Backend;
 
 namespace Etcd.Api.Http;
 
@@ -9,7 +8,7 @@ internal static class SpaceWarnings
 {
     public static IEnumerable<string> Of(IMember member)
     {
-        if (member.Backend.Health == BackendHealth.OutOfSpace)
+        if (member.IsDiskFull)
             yield return "no space left on device: writes are refused until the disk of the database has room";
         foreach (AlarmMember alarm in member.Alarms.Get(AlarmType.Nospace))
             yield return $"alarm NOSPACE of member {alarm.MemberID:x}: writes are refused until there is room; delete keys that are not needed, and compact";

@@ -1,6 +1,5 @@
 using Etcd.Protocol.Errors;
 using Etcd.Server;
-using Etcd.Store.Backend;
 
 namespace Etcd.Api.Services;
 
@@ -13,7 +12,7 @@ public sealed class SpaceGuard(IMember member)
     {
         if (costBytes == 0)
             return null;
-        if (member.Backend.Health == BackendHealth.OutOfSpace)
+        if (member.IsDiskFull)
             return EtcdError.DiskFull;
         if (member.Alarms.HasNoSpace)
             return EtcdError.NoSpace;

@@ -4,7 +4,7 @@ using Etcd.Store.Backend;
 namespace Etcd.Server.Storage;
 
 /// <summary>Passes what the backend reports to the observer, says when the disk is full, and stops the member when a commit failed for good.</summary>
-internal sealed class CommitRelay(ICommitObserver observer, string databasePath, Logger log) : ICommitObserver
+internal sealed class CommitRelay(ICommitObserver observer, DiskReserve reserve, string databasePath, Logger log) : ICommitObserver
 {
     // Committing thread only.
     private bool _isFull;
@@ -15,9 +15,11 @@ internal sealed class CommitRelay(ICommitObserver observer, string databasePath,
 
     public void Committed(in CommitReport report)
     {
-        if (_isFull)
+        if (_isFull && !reserve.IsSpent)
+        {
             log.Info("the disk has room again; writes are accepted", ("path", databasePath));
-        _isFull = false;
+            _isFull = false;
+        }
         observer.Committed(report);
         if (log.IsEnabled(LogLevel.Debug))
             log.Debug("committed to the database", ("operations", report.Operations), ("took", report.Total), ("writing-took", report.Write));
@@ -29,6 +31,7 @@ internal sealed class CommitRelay(ICommitObserver observer, string databasePath,
         if (!_isFull)
             log.Error("no space left on device; writes are refused until the disk has room", ("path", databasePath), LogField.Error(reason));
         _isFull = true;
+        reserve.Spend();
         observer.OutOfSpace(reason);
     }
 

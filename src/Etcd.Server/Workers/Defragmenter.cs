@@ -2,6 +2,7 @@ using Etcd.Foundation;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Threading;
 using Etcd.Protocol.Errors;
+using Etcd.Server.Storage;
 using Etcd.Store.Backend;
 
 namespace Etcd.Server.Workers;
@@ -17,6 +18,7 @@ internal sealed class Defragmenter : IDisposable
     private const int RestPerWork = 9;
 
     private readonly BatchingBackend _backend;
+    private readonly DiskReserve _reserve;
     private readonly MemberOptions _options;
     private readonly IMemberObserver _observer;
     private readonly TimeProvider _clock;
@@ -34,9 +36,9 @@ internal sealed class Defragmenter : IDisposable
     private long _began, _sizeBefore;
     private bool _isDamaged;
 
-    public Defragmenter(BatchingBackend backend, MemberOptions options, IMemberObserver observer, MemberEnd end, TimeProvider clock, Logger log, CancellationToken stopping)
+    public Defragmenter(BatchingBackend backend, DiskReserve reserve, MemberOptions options, IMemberObserver observer, MemberEnd end, TimeProvider clock, Logger log, CancellationToken stopping)
     {
-        (_backend, _options, _observer, _clock, _log, _stopping) = (backend, options, observer, clock, log, stopping);
+        (_backend, _reserve, _options, _observer, _clock, _log, _stopping) = (backend, reserve, options, observer, clock, log, stopping);
         _surplus = new Surplus(options.SurplusWindow, clock);
         _loop = options.Executor.NewLoop("etcd-defragmentation", end.Fail);
         _pause = clock.CreateTimer(static loop => ((IOwnerLoop)loop!).Wake(), _loop, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
@@ -60,7 +62,7 @@ internal sealed class Defragmenter : IDisposable
     /// <summary>Called regularly: looks whether the file has more free space than writes need.</summary>
     public void Look()
     {
-        _surplus.Note(FreeBytes);
+        _surplus.Note(FreeBytes, isUrgent: _reserve.IsSpent);
         if (IsSurplusWorthwhile())
             _loop.Wake();
     }
@@ -76,7 +78,7 @@ internal sealed class Defragmenter : IDisposable
     private long FreeBytes => _backend.SizeBytes - _backend.SizeInUseBytes + _backend.PendingPageBytes;
 
     private bool IsSurplusWorthwhile() =>
-        _options.LeastSurplusBytes > 0 && _surplus.Bytes >= Math.Max(_options.LeastSurplusBytes, _backend.SizeBytes / 4);
+        _options.LeastSurplusBytes > 0 && _surplus.Bytes >= Math.Max(_options.LeastSurplusBytes, _reserve.IsSpent ? 0 : _backend.SizeBytes / 4);
 
     private void Step()
     {

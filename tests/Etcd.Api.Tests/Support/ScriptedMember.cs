@@ -57,6 +57,8 @@ internal sealed class ScriptedMember(bool isLearner = false, bool hasVersion = t
 
     public BatchingBackend Backend => throw NotScripted();
 
+    public bool IsDiskFull => false;
+
     public IQuota Quota => throw NotScripted();
 
     public ITokenDirectory Tokens => throw NotScripted();

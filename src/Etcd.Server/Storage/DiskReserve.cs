@@ -1,0 +1,84 @@
+using Etcd.Foundation.Files;
+using Etcd.Foundation.Logging;
+
+namespace Etcd.Server.Storage;
+
+/// <summary>A file that keeps some room on the database's disk, and is deleted when a commit finds the disk full. Deletions, compaction and
+/// defragmentation need room before they make any. Thread-safe.</summary>
+/// <remarks>Once it is spent, other writes are refused until the disk has twice its size free: they would use the room up.</remarks>
+internal sealed class DiskReserve(IFileSystem files, MemberOptions options, Logger log) : IDisposable
+{
+    // Every etcd, in Go too, deletes files with this prefix at its start.
+    private readonly string _path = Path.Combine(options.SnapDirectory, "db.tmp.reserve");
+    private readonly long _bytes = options.WalSegmentBytes / 2;
+    private readonly Lock _lock = new();
+    private volatile State _state;
+
+    private enum State
+    {
+        Missing,
+        Held,
+        Spent,
+        Closed,
+    }
+
+    public bool IsSpent => _state == State.Spent && !HasRoom;
+
+    private bool HasRoom => files.FreeBytes(options.SnapDirectory) >= 2 * _bytes;
+
+    /// <summary>Called regularly: makes the file if there is room for it.</summary>
+    public void Look()
+    {
+        lock (_lock)
+        {
+            if (_state is State.Held or State.Closed || !HasRoom)
+                return;
+            try
+            {
+                using IFile file = files.OpenFile(_path, FileOpenMode.Truncate);
+                file.Preallocate(_bytes);
+                _state = State.Held;
+            }
+            catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
+            {
+                log.Warn("cannot keep a reserve on the disk; the member runs without one", ("path", _path), LogField.Error(problem));
+                Delete(next: State.Closed);
+            }
+        }
+    }
+
+    /// <summary>The disk is full.</summary>
+    public void Spend()
+    {
+        lock (_lock)
+        {
+            if (_state != State.Held)
+                return;
+            Delete(next: State.Spent);
+            log.Warn("freed the disk's reserve, so that deletions and compactions work; other writes need more free space", ("needed-free-bytes", 2 * _bytes));
+        }
+    }
+
+    public void Dispose()
+    {
+        lock (_lock)
+        {
+            if (_state == State.Held)
+                Delete(next: State.Closed);
+            _state = State.Closed;
+        }
+    }
+
+    private void Delete(State next)
+    {
+        _state = next;
+        try
+        {
+            files.DeleteFile(_path);
+        }
+        catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
+        {
+            log.Warn("cannot delete the disk's reserve", ("path", _path), LogField.Error(problem));
+        }
+    }
+}

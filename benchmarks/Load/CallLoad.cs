@@ -4,18 +4,16 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
-using System.Text;
 using Etcd.Grpc.Client;
 using Etcd.Protocol.Rpc;
 using Google.Protobuf;
+using static Etcd.Benchmarks.Load.Shorthand;
 
 namespace Etcd.Benchmarks.Load;
 
 /// <summary>Many clients, each with a certificate of its own, that repeat one call.</summary>
 internal static class CallLoad
 {
-    private const int ValueBytes = 256;
-
     /// <summary>Puts the load on a server and prints answered calls per second, answered calls, refused calls.</summary>
     /// <param name="url">http or https.</param>
     /// <param name="kind">put, range or login; with <c>+token</c> the calls are made in the name of root (password <c>pw</c>).</param>
@@ -72,6 +70,4 @@ internal static class CallLoad
         await secure.AuthenticateAsClientAsync(options);
         return secure;
     }
-
-    private static ByteString Text(string text) => ByteString.CopyFrom(Encoding.UTF8.GetBytes(text));
 }

@@ -1,9 +1,9 @@
 using System.Diagnostics;
 using System.Globalization;
-using System.Text;
 using Etcd.Client;
 using Etcd.Protocol.Rpc;
 using Google.Protobuf;
+using static Etcd.Benchmarks.Load.Shorthand;
 
 namespace Etcd.Benchmarks.Load;
 
@@ -11,7 +11,6 @@ namespace Etcd.Benchmarks.Load;
 /// <c>name value</c>.</summary>
 internal static class Program
 {
-    private const int ValueBytes = 256;
     private const int FillBatch = 100; // Puts per transaction; etcd allows 128.
     private const int FillTasks = 16;
 
@@ -19,7 +18,14 @@ internal static class Program
     {
         if (arguments is not [string work, string endpoint, ..])
         {
-            await Console.Error.WriteLineAsync("usage: Load (frame FILE put|range|list) | (fill ENDPOINT keys valueBytes) | (watch ENDPOINT watchers seconds) | (single ENDPOINT seconds|until FILE) | (revision ENDPOINT) | (leader ENDPOINT,…) | (failover ENDPOINT,… PID) | (add ENDPOINT PEER-URL) | (caught-up ENDPOINT OTHER) | (calls URL put|range|login[+token] SECONDS CONNECTIONS CALLS [CERTIFICATES])");
+            await Console.Error.WriteLineAsync("""
+                usage: Load frame FILE put|range|list|all      fill ENDPOINT KEYS VALUE-BYTES      revision ENDPOINT
+                            single ENDPOINT SECONDS|until FILE  paced ENDPOINT FILE                 mixed ENDPOINT CLIENTS SECONDS
+                            watch ENDPOINT WATCHERS SECONDS     connect ENDPOINT CLIENTS WATCHES
+                            renew ENDPOINT SECONDS              expire ENDPOINT LEASES SECONDS
+                            leader ENDPOINT,…    failover ENDPOINT,… PID    add ENDPOINT PEER-URL    caught-up ENDPOINT OTHER
+                            calls URL put|range|login[+token] SECONDS CONNECTIONS CALLS [CERTIFICATES]
+                """);
             return 2;
         }
         int first = Number(arguments, 2), second = Number(arguments, 3);
@@ -27,7 +33,7 @@ internal static class Program
         {
             case "frame": WriteFrame(endpoint, arguments[2]); break;
             case "fill": await FillAsync(endpoint, first, second); break;
-            case "watch": await WatchAsync(endpoint, first, TimeSpan.FromSeconds(second)); break;
+            case "watch": await Crowds.WatchOneKeyAsync(endpoint, first, TimeSpan.FromSeconds(second)); break;
             case "revision": await RevisionAsync(endpoint); break;
             case "single" when arguments[2] == "until": await SingleAsync(endpoint, _ => !File.Exists(arguments[3])); break;
             case "single": await SingleAsync(endpoint, elapsed => elapsed < TimeSpan.FromSeconds(first)); break;
@@ -36,6 +42,11 @@ internal static class Program
             case "add": await ClusterLoads.AddAsync(endpoint, arguments[2]); break;
             case "caught-up": await ClusterLoads.CaughtUpAsync(endpoint, arguments[2]); break;
             case "calls": await CallLoad.PrintAsync(new Uri(endpoint), arguments[2], TimeSpan.FromSeconds(second), arguments[4..]); break;
+            case "paced": await PacedWriter.PrintAsync(endpoint, arguments[2]); break;
+            case "renew": await Crowds.RenewAsync(endpoint, TimeSpan.FromSeconds(first)); break;
+            case "connect": await Crowds.ConnectAsync(endpoint, first, second); break;
+            case "expire": await Crowds.GrantAsync(endpoint, first, TimeSpan.FromSeconds(second)); break;
+            case "mixed": await MixedLoad.PrintAsync(endpoint, first, TimeSpan.FromSeconds(second)); break;
             default: return 2;
         }
         return 0;
@@ -53,6 +64,7 @@ internal static class Program
             "put" => new PutRequest { Key = Text("bench/put"), Value = Value(ValueBytes) }.ToByteArray(),
             "range" => new RangeRequest { Key = Text("bench/put") }.ToByteArray(),
             "list" => new RangeRequest { Key = Text("fill/"), RangeEnd = Text("fill0"), Limit = 10_000 }.ToByteArray(),
+            "all" => new RangeRequest { Key = Text("fill/"), RangeEnd = Text("fill0") }.ToByteArray(),
             _ => throw new ArgumentException($"unknown request {kind}", nameof(kind)),
         };
         using FileStream file = File.Create(path);
@@ -77,32 +89,6 @@ internal static class Program
             }
         }));
         Print("fill_seconds", Stopwatch.GetElapsedTime(started).TotalSeconds);
-    }
-
-    /// <summary>One writer, many watchers of its key on few connections: every event goes to all of them, and the next write goes
-    /// out when all have it, so that no server can merge or lag.</summary>
-    private static async Task WatchAsync(string endpoint, int watchers, TimeSpan duration)
-    {
-        const int connections = 10;
-        using var client = new EtcdClient(endpoint);
-        ByteString key = Text("bench/watched"), value = Value(ValueBytes);
-        var arrivals = new Arrivals();
-        WatchConnection[] open = [.. Enumerable.Range(0, connections).Select(static _ => new WatchConnection())];
-        Task allCreated = arrivals.Expect(watchers);
-        await Task.WhenAll(open.Select(connection => connection.OpenAsync(endpoint, watchers / connections, key)));
-        Task reading = Task.WhenAll(open.Select(connection => connection.ReadAsync(arrivals.Add)));
-        await await Task.WhenAny(allCreated, reading);
-        long started = Stopwatch.GetTimestamp(), writes = 0;
-        while (Stopwatch.GetElapsedTime(started) < duration)
-        {
-            Task allHaveIt = arrivals.Expect(watchers);
-            await client.Kv.PutAsync(new PutRequest { Key = key, Value = value }, CancellationToken.None);
-            await await Task.WhenAny(allHaveIt, reading);
-            writes++;
-        }
-        Print("events_per_second", writes * watchers / Stopwatch.GetElapsedTime(started).TotalSeconds);
-        foreach (WatchConnection connection in open)
-            connection.Dispose();
     }
 
     private static async Task SingleAsync(string endpoint, Func<TimeSpan, bool> goesOn)
@@ -131,10 +117,4 @@ internal static class Program
         using var client = new EtcdClient(endpoint);
         Print("revision", (await client.Kv.RangeAsync("bench/put", CancellationToken.None)).Header.Revision);
     }
-
-    private static void Print(string name, double value) => Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{name} {value:F3}"));
-
-    private static ByteString Text(string text) => ByteString.CopyFrom(Encoding.UTF8.GetBytes(text));
-
-    private static ByteString Value(int bytes) => ByteString.CopyFrom([.. Enumerable.Range(0, bytes).Select(static i => (byte)('a' + i % 26))]);
 }

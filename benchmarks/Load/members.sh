@@ -59,7 +59,7 @@ in_turn() {
   local round times
   for current in "$@"; do
     times=$rounds
-    case $current in million | cluster-failover | cluster-join) times=1 ;; esac
+    case $current in million | defrag | expire | watches | cluster-failover | cluster-join) times=1 ;; esac
     for ((round = 0; round < times; round++)); do measure theirs "$theirs"; measure ours "$ours"; done
   done
 }

@@ -1,15 +1,15 @@
 using System.Buffers.Binary;
 using System.Net.Sockets;
 using System.Text;
-using Etcd.Protocol.Rpc;
 using Google.Protobuf;
 
 namespace Etcd.Benchmarks.Load;
 
-/// <summary>One HTTP/2 connection with many watches of one key, each a call of its own, that only counts the responses.</summary>
+/// <summary>One HTTP/2 connection with many streaming calls that only counts the responses.</summary>
 /// <remarks>A full client would need several times the server's CPU to decode what it gets, and both share the machine. Windows are
-/// opened so wide at the start that they never have to be opened again.</remarks>
-internal sealed class WatchConnection : IDisposable
+/// opened so wide at the start that they never have to be opened again. The server's windows are not looked at: less than 48 KB may be
+/// unanswered at a time.</remarks>
+internal sealed class StreamConnection(int bufferBytes) : IDisposable
 {
     private const byte Data = 0, Headers = 1, Reset = 3, Settings = 4, Ping = 6, GoAway = 7, WindowUpdate = 8;
     private const byte Ack = 1, EndStream = 1, EndHeaders = 4;
@@ -17,11 +17,11 @@ internal sealed class WatchConnection : IDisposable
     private const int LargestWindow = int.MaxValue, FirstWindow = 65_535;
 
     private readonly Socket _socket = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-    private readonly byte[] _buffer = new byte[256 * 1024];
+    private readonly byte[] _buffer = new byte[bufferBytes];
     private readonly Dictionary<int, MessageCounter> _counters = [];
 
-    /// <summary>Connects and sends the watch requests.</summary>
-    public async Task OpenAsync(string endpoint, int watches, ByteString key)
+    /// <summary>Connects and opens the calls.</summary>
+    public async Task OpenAsync(string endpoint, string path, int calls)
     {
         int colon = endpoint.LastIndexOf(':');
         await _socket.ConnectAsync(endpoint[..colon], int.Parse(endpoint.AsSpan(colon + 1), System.Globalization.CultureInfo.InvariantCulture));
@@ -30,20 +30,30 @@ internal sealed class WatchConnection : IDisposable
         // SETTINGS_INITIAL_WINDOW_SIZE (4).
         WriteFrame(output, Settings, 0, 0, [0, 4, .. BigEndian(LargestWindow)]);
         WriteFrame(output, WindowUpdate, 0, 0, BigEndian(LargestWindow - FirstWindow));
-        byte[] headers = HeaderBlock(endpoint);
-        byte[] request = new WatchRequest { CreateRequest = new WatchCreateRequest { Key = key } }.ToByteArray();
-        for (int i = 0; i < watches; i++)
+        byte[] headers = HeaderBlock(endpoint, path);
+        for (int i = 0; i < calls; i++)
         {
             int stream = (2 * i) + 1;
             _counters[stream] = new MessageCounter();
             WriteFrame(output, Headers, EndHeaders, stream, headers);
-            WriteFrame(output, Data, 0, stream, [0, .. BigEndian(request.Length), .. request]);
+        }
+        await _socket.SendAsync(output.ToArray());
+    }
+
+    /// <summary>Sends each of the requests on each of the calls.</summary>
+    public async Task SendAsync(IEnumerable<IMessage> requests)
+    {
+        var output = new MemoryStream();
+        foreach (byte[] request in requests.Select(static request => request.ToByteArray()))
+        {
+            foreach (int stream in _counters.Keys)
+                WriteFrame(output, Data, 0, stream, [0, .. BigEndian(request.Length), .. request]);
         }
         await _socket.SendAsync(output.ToArray());
     }
 
     /// <summary>Reads until the connection is closed and reports how many responses each read brought.</summary>
-    /// <exception cref="IOException">The server ended a watch.</exception>
+    /// <exception cref="IOException">The server ended a call.</exception>
     public async Task ReadAsync(Action<int> arrived)
     {
         int filled = 0;
@@ -80,7 +90,7 @@ internal sealed class WatchConnection : IDisposable
                 return _counters[BinaryPrimitives.ReadInt32BigEndian(header[5..])].Take(payload);
             case Headers when (flags & EndStream) != 0:
             case Reset or GoAway:
-                throw new IOException("the server ended a watch");
+                throw new IOException("the server ended a call");
             case Settings or Ping when (flags & Ack) == 0:
                 var output = new MemoryStream();
                 WriteFrame(output, type, Ack, 0, type == Ping ? payload : []);
@@ -98,12 +108,12 @@ internal sealed class WatchConnection : IDisposable
     }
 
     /// <summary>HPACK without dynamic table and Huffman code: indexed fields, and literals that are not remembered.</summary>
-    private static byte[] HeaderBlock(string authority)
+    private static byte[] HeaderBlock(string authority, string path)
     {
         const byte MethodPost = 0x83, SchemeHttp = 0x86, AuthorityName = 0x01, PathName = 0x04;
         var block = new MemoryStream();
         block.Write([MethodPost, SchemeHttp, PathName]);
-        WriteText(block, "/etcdserverpb.Watch/Watch");
+        WriteText(block, path);
         block.WriteByte(AuthorityName);
         WriteText(block, authority);
         foreach ((string name, string value) in (ReadOnlySpan<(string, string)>)[("content-type", "application/grpc"), ("te", "trailers")])

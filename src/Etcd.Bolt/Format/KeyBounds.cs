@@ -6,14 +6,14 @@ namespace Etcd.Bolt.Format;
 internal readonly struct KeyBounds
 {
     private readonly ulong _first;
-    private readonly ulong _behind;
+    private readonly ulong _end;
 
     /// <param name="first">Prefix of the smallest key, see <see cref="SearchKey.Prefix"/>.</param>
-    /// <param name="behind">Prefix of a key that is larger than all; not above <paramref name="first"/> if nothing is known.</param>
-    public KeyBounds(ulong first, ulong behind)
+    /// <param name="end">Prefix of a key that is larger than all; not above <paramref name="first"/> if nothing is known.</param>
+    public KeyBounds(ulong first, ulong end)
     {
         _first = first;
-        _behind = behind;
+        _end = end;
     }
 
     /// <summary>Index of the element to look at first.</summary>
@@ -21,10 +21,10 @@ internal readonly struct KeyBounds
     /// <param name="count">Elements of the page, at least 1.</param>
     public int Guess(in SearchKey key, int count)
     {
-        if (_behind <= _first)
+        if (_end <= _first)
             return count / 2;
         if (key.Prefix <= _first)
             return 0;
-        return key.Prefix >= _behind ? count - 1 : (int)((double)(key.Prefix - _first) / (_behind - _first) * count);
+        return key.Prefix >= _end ? count - 1 : (int)((double)(key.Prefix - _first) / (_end - _first) * count);
     }
 }

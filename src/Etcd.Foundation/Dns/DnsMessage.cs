@@ -111,18 +111,18 @@ internal static class DnsMessage
     {
         var name = new StringBuilder();
         int at = position;
-        int? behind = null;
+        int? afterName = null;
         for (int jumps = 0; jumps < MaxJumps;)
         {
             int length = Byte(message, at);
             if (length == 0)
             {
-                position = behind ?? at + 1;
+                position = afterName ?? at + 1;
                 return name.ToString();
             }
             if (length >= 0xc0)
             {
-                behind ??= at + 2;
+                afterName ??= at + 2;
                 at = ((length & 0x3f) << 8) | Byte(message, at + 1);
                 jumps++;
                 continue;

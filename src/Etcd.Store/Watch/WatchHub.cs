@@ -357,14 +357,14 @@ public sealed class WatchHub : IDisposable
         for (int first = 0; first < changes.Count;)
         {
             long revision = changes[first].Revision.Main;
-            int behind = first + 1;
-            while (behind < changes.Count && changes[behind].Revision.Main == revision)
-                behind++;
-            if (behind == first + 1)
+            int end = first + 1;
+            while (end < changes.Count && changes[end].Revision.Main == revision)
+                end++;
+            if (end == first + 1)
                 HandOutOne(changes[first], encoder);
             else
-                HandOutSeveral(changes, first, behind, encoder);
-            first = behind;
+                HandOutSeveral(changes, first, end, encoder);
+            first = end;
         }
     }
 
@@ -381,10 +381,10 @@ public sealed class WatchHub : IDisposable
     }
 
     // All events of one revision belong into one response, so they are gathered per watcher first.
-    private void HandOutSeveral(IReadOnlyList<Change> changes, int first, int behind, ChangeEncoder encoder)
+    private void HandOutSeveral(IReadOnlyList<Change> changes, int first, int end, ChangeEncoder encoder)
     {
         _gathering.Clear();
-        for (int i = first; i < behind; i++)
+        for (int i = first; i < end; i++)
         {
             Change change = changes[i];
             FindWatchers(change);

@@ -25,8 +25,8 @@ public sealed class GatewayNumberTests
         foreach ((JsonObject asNumber, JsonObject asText, IMessage message) in Spellings(type, Depth))
         {
             byte[] expected = message.ToByteArray();
-            Assert.Equal(expected, GatewayJson.ParseRequest(asNumber.ToJsonString(), type));
-            Assert.Equal(expected, GatewayJson.ParseRequest(asText.ToJsonString(), type));
+            Assert.Equal(expected, Parse(asNumber.ToJsonString(), type));
+            Assert.Equal(expected, Parse(asText.ToJsonString(), type));
         }
     }
 
@@ -52,8 +52,10 @@ public sealed class GatewayNumberTests
     public void Request_OtherSpellingsOfIntegers_AreRead(string json, long expected)
     {
         MessageDescriptor type = GatewayRoutes.Contracts["lease/revoke"].InputType;
-        Assert.Equal(expected, Protocol.Rpc.LeaseRevokeRequest.Parser.ParseFrom(GatewayJson.ParseRequest($$"""{"ID":{{json}}}""", type)).ID);
+        Assert.Equal(expected, Protocol.Rpc.LeaseRevokeRequest.Parser.ParseFrom(Parse($$"""{"ID":{{json}}}""", type)).ID);
     }
+
+    private static byte[] Parse(string json, MessageDescriptor type) => GatewayJson.ParseRequest(Encoding.UTF8.GetBytes(json), type);
 
     /// <summary>For each 64-bit field within <paramref name="depth"/> messages: a message with nothing else in it, as JSON and as itself.</summary>
     private static IEnumerable<(JsonObject AsNumber, JsonObject AsText, IMessage Message)> Spellings(MessageDescriptor type, int depth)

@@ -11,19 +11,17 @@ namespace Etcd.Api.Gateway;
 /// <summary>Messages as JSON, in the dialect of etcd's gateway: names as in the .proto files, fields without a value left out.</summary>
 internal static class GatewayJson
 {
-    private static readonly JsonParser s_parser = new(JsonParser.Settings.Default.WithIgnoreUnknownFields(true));
-
     // Base64 has a plus sign, which the default encoder would escape.
     public static JsonWriterOptions Compact { get; } = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
     /// <exception cref="RpcException">The text is not what the method takes.</exception>
-    public static byte[] ParseRequest(string json, MessageDescriptor type)
+    public static byte[] ParseRequest(byte[] json, MessageDescriptor type)
     {
         try
         {
-            return s_parser.Parse(RequestSpelling.Normalize(json, type), type).ToByteArray();
+            return RequestJson.Read(json, type).ToByteArray();
         }
-        catch (Exception problem) when (problem is InvalidProtocolBufferException or JsonException or InvalidOperationException or FormatException or OverflowException)
+        catch (Exception problem) when (problem is JsonException or InvalidOperationException or FormatException)
         {
             throw NotJson(problem);
         }

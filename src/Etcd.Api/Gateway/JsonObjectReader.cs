@@ -2,6 +2,7 @@ using System.Buffers;
 using System.IO.Pipelines;
 using System.Text;
 using System.Text.Json;
+using System.Text.Unicode;
 using Etcd.Foundation;
 using Etcd.Grpc;
 using Etcd.Protocol.Errors;
@@ -14,10 +15,10 @@ internal sealed class JsonObjectReader(PipeReader input, int maxBytes)
     private static readonly JsonReaderOptions s_options = new() { AllowMultipleValues = true };
 
     /// <summary>Waits for the next object.</summary>
-    /// <returns>Its text, or null at the end of the body.</returns>
+    /// <returns>Its text in valid UTF-8, or null at the end of the body.</returns>
     /// <exception cref="JsonException">The bytes are not JSON; the message is Go's.</exception>
     /// <exception cref="RpcException">The object is too large.</exception>
-    public async ValueTask<string?> ReadAsync(CancellationToken cancellationToken)
+    public async ValueTask<byte[]?> ReadAsync(CancellationToken cancellationToken)
     {
         var state = new JsonReaderState(s_options);
         long scannedBytes = 0;
@@ -30,7 +31,8 @@ internal sealed class JsonObjectReader(PipeReader input, int maxBytes)
                 if (ScanOrExplain(read, ref state, ref scannedBytes))
                 {
                     consumed = read.Buffer.GetPosition(scannedBytes);
-                    return Encoding.UTF8.GetString(read.Buffer.Slice(0, scannedBytes));
+                    byte[] text = read.Buffer.Slice(0, scannedBytes).ToArray();
+                    return Utf8.IsValid(text) ? text : Encoding.UTF8.GetBytes(Encoding.UTF8.GetString(text));
                 }
                 if (read.IsCompleted)
                     return null;

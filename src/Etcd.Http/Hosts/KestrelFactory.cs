@@ -16,6 +16,9 @@ namespace Etcd.Http;
 /// does it take a pool of pinned blocks.</remarks>
 internal static class KestrelFactory
 {
+    /// <summary>Read from a connection before anybody asks for it: what an HTTP/1.1 request costs while it waits for its turn.</summary>
+    private const int ReadAheadBytes = 256 * 1024;
+
     public static ServiceProvider CreateServices(Action<KestrelServerOptions> configure, ILoggerFactory log, ListenSockets sockets)
     {
         var services = new ServiceCollection();
@@ -27,7 +30,11 @@ internal static class KestrelFactory
         new ServicesOnly(services).UseKestrelCore();
         services.AddSingleton<IMemoryPoolFactory<byte>>(new BlockPool()); // Kestrel takes the last one registered.
         services.Configure(configure);
-        services.Configure<SocketTransportOptions>(transport => transport.CreateBoundListenSocket = sockets.Take);
+        services.Configure<SocketTransportOptions>(transport =>
+        {
+            transport.CreateBoundListenSocket = sockets.Take;
+            transport.MaxReadBufferSize = ReadAheadBytes;
+        });
         return services.BuildServiceProvider();
     }
 

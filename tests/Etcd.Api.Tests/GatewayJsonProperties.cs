@@ -8,8 +8,8 @@ using Google.Protobuf.Reflection;
 
 namespace Etcd.Api.Tests;
 
-/// <summary>The gateway's JSON against that of the protobuf library, for random responses that are cut at random places.</summary>
-public sealed class ResponseJsonProperties
+/// <summary>The gateway's JSON against that of the protobuf library, for random messages.</summary>
+public sealed class GatewayJsonProperties
 {
     private static readonly JsonFormatter s_library = new(JsonFormatter.Settings.Default.WithPreserveProtoFieldNames(true));
 
@@ -24,6 +24,17 @@ public sealed class ResponseJsonProperties
                 IMessage message = NewMessage(type, random, depth: 5);
                 Assert.Equal(ByLibrary(message), InPieces(message, random));
             }
+        }
+    }
+
+    [Fact]
+    public void Request_AsTheLibraryFormatsIt_IsReadBack()
+    {
+        var random = new Random(1);
+        foreach (MessageDescriptor type in GatewayRoutes.Contracts.Values.SelectMany(static method => Enumerable.Repeat(method.InputType, 50)))
+        {
+            IMessage message = NewMessage(type, random, depth: 5);
+            Assert.Equal(message, RequestJson.Read(Encoding.UTF8.GetBytes(s_library.Format(message)), type));
         }
     }
 

@@ -11,6 +11,7 @@ namespace Etcd.Api.Watching;
 /// <summary>Encodes WatchResponse: the header is made per response, the events are the store's own bytes.</summary>
 internal static class WatchResponseWriter
 {
+    private const int PartBytes = 32 * 1024;
     private const int WatchIdField = 2, CreatedField = 3, CanceledField = 4, CompactRevisionField = 5, CancelReasonField = 6, FragmentField = 7;
 
     /// <summary>Writes one response message; a large one is sent in parts, as the client takes them.</summary>
@@ -39,14 +40,14 @@ internal static class WatchResponseWriter
 
     private static async ValueTask<long> WriteInPartsAsync(ServerCall call, IBufferWriter<byte> output, WatchPiece piece, long bodyBytes)
     {
-        int room = ReplySender.PieceBytes;
+        int room = PartBytes;
         for (int i = 0; i < piece.EventCount; i++)
         {
             ReadOnlyMemory<byte> rest = piece.Event(i);
             while (rest.Length > room)
             {
                 output.Write(rest.Span[..room]);
-                (rest, room) = (rest[room..], ReplySender.PieceBytes);
+                (rest, room) = (rest[room..], PartBytes);
                 await call.FlushAsync();
             }
             output.Write(rest.Span);

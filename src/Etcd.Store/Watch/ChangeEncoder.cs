@@ -28,8 +28,8 @@ internal sealed class ChangeEncoder(MvccStore store) : IDisposable
             _withPrevious = null;
         }
         return withPrevious && change.Previous.Main != 0
-            ? _withPrevious ??= EventEncoding.Encode(change.IsDelete, change.Record.Span, change.Revision.Main, Previous(change.Previous))
-            : _plain ??= EventEncoding.Encode(change.IsDelete, change.Record.Span, change.Revision.Main, previous: default);
+            ? _withPrevious ??= store.Watches.Events.Encode(change.IsDelete, change.Record.Span, change.Revision, Previous(change.Previous))
+            : _plain ??= store.Watches.Events.Encode(change.IsDelete, change.Record.Span, change.Revision, previous: default);
     }
 
     public void Dispose() => _records?.Unpin();

@@ -14,9 +14,10 @@ internal sealed class HistoryBatch
     private const long MaxBytes = 4 << 20;
 
     private readonly Dictionary<Watcher, List<(long Revision, ReadOnlyMemory<byte> Event)>> _events = [];
+    private readonly SharedEvents _encoder;
     private long _nextRevision;
 
-    private HistoryBatch(long compactedRevision) => CompactedRevision = compactedRevision;
+    private HistoryBatch(SharedEvents encoder, long compactedRevision) => (_encoder, CompactedRevision) = (encoder, compactedRevision);
 
     /// <summary>History below this revision is gone; -1 if all is there.</summary>
     public long CompactedRevision { get; }
@@ -33,7 +34,7 @@ internal sealed class HistoryBatch
                 // A compaction may have removed records that this index still lists.
                 if (store.CompactedRevision != index.CompactedRevision)
                     continue;
-                var batch = new HistoryBatch(index.CompactedRevision);
+                var batch = new HistoryBatch(store.Watches.Events, index.CompactedRevision);
                 batch.Collect(index, records, watchers, target);
                 return batch;
             }
@@ -120,8 +121,8 @@ internal sealed class HistoryBatch
         return bytes;
     }
 
-    private static byte[] Encode(in RecordCursor cursor, ReadOnlySpan<byte> previous) =>
-        EventEncoding.Encode(cursor.IsTombstone, cursor.Value, cursor.Revision.Main, previous);
+    private byte[] Encode(in RecordCursor cursor, ReadOnlySpan<byte> previous) =>
+        _encoder.Encode(cursor.IsTombstone, cursor.Value, cursor.Revision, previous);
 
     private static ReadOnlySpan<byte> Previous(ReadOnlySpan<byte> key, Revision revision, IndexSnapshot index, BackendView records)
     {

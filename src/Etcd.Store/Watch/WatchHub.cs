@@ -86,6 +86,8 @@ public sealed class WatchHub : IDisposable
         }
     }
 
+    internal SharedEvents Events { get; } = new();
+
     internal void CountTaken(int events) => Interlocked.Add(ref _takenEvents, events);
 
     /// <summary>One stream per client call; it may carry many watches.</summary>

@@ -152,6 +152,7 @@ internal static class Program
             IRunningServer server = await startAsync(stopping.Token);
             systemd.Ready();
             Task watchdog = systemd.WatchAsync(() => server.Pulse, stopping.Token);
+            Task memory = IdleMemory.ReturnAsync(stopping.Token);
             await Task.WhenAny(signalled.Task, server.Stopped);
             systemd.Stopping();
             if (signalled.Task.IsCompleted)
@@ -161,7 +162,7 @@ internal static class Program
                 ProcessEnd.Begin(broke);
             await server.DisposeAsync();
             await stopping.CancelAsync();
-            await watchdog.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.WhenAll(watchdog, memory).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (broke is not null)
                 return ProcessEnd.BrokenStatus;
             return signalled.Task.IsCompleted ? EndBy(await signalled.Task) : 0; // Without a signal: removed from its cluster.

@@ -52,7 +52,6 @@ internal sealed class MemberLoop
     private readonly LoopTrace _trace;
     private readonly List<Entry> _appended = [];
     private readonly int _readRounds;
-    private readonly long _catchUpBytes;
     private long _ticks;
     private bool _wantsToLead;
 
@@ -78,7 +77,6 @@ internal sealed class MemberLoop
         _parked = new ParkedProposals(clients);
         _confChanges = new WaitingConfChanges(raft, clients);
         _answers = new Answers(options.Executor);
-        _catchUpBytes = options.MaxLogBytes / 2;
         _leaderEnd = new LeaderEnd(raft, _memberId);
         _readRounds = (int)(options.RequestTimeout / options.HeartbeatInterval) / ReadIndexRetryTicks;
     }
@@ -214,7 +212,7 @@ internal sealed class MemberLoop
     {
         if (saved.Position.Index <= _storage.LastIndex)
             _storage.CreateSnapshot(saved.Position.Index, saved.Position.ConfState, saved.Data, out _);
-        ulong compactTo = Math.Max(saved.CompactTo, _storage.IndexBefore(Math.Min(saved.Position.Index, _storage.LastIndex), _catchUpBytes));
+        ulong compactTo = Math.Max(saved.CompactTo, _storage.IndexBefore(Math.Min(saved.Position.Index, _storage.LastIndex), saved.MaxKeptBytes));
         if (compactTo >= _storage.FirstIndex && !_peerSender.HoldsCompaction)
             _storage.Compact(compactTo);
     }

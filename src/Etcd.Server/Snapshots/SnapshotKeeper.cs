@@ -21,6 +21,9 @@ internal sealed class SnapshotKeeper(
     private bool _dueAtOnce;
     private IBackgroundJob? _writing;
 
+    // Entries stay in memory for followers, so a member without any keeps an eighth.
+    private long HalfLogBytes => options.MaxLogBytes / (rooms.Cluster.Current.Members.Count > 1 ? 2 : 16);
+
     /// <summary>The snapshot that the member started from. Before the first <see cref="Consider"/>.</summary>
     public void StartAt(ulong index) => _lastIndex = index;
 
@@ -33,7 +36,7 @@ internal sealed class SnapshotKeeper(
         // While entries that the database has are replayed, the membership may be ahead of them, and a snapshot would mix two states.
         if (appliedIndex < rooms.Backend.ConsistentIndex)
             return;
-        if (_writing is { IsFinished: false } || appliedIndex <= _lastIndex || (!_dueAtOnce && appliedIndex - _lastIndex <= options.SnapshotCount && storage.AppendedBytes - _lastBytes <= options.MaxLogBytes / 2))
+        if (_writing is { IsFinished: false } || appliedIndex <= _lastIndex || (!_dueAtOnce && appliedIndex - _lastIndex <= options.SnapshotCount && storage.AppendedBytes - _lastBytes <= HalfLogBytes))
             return;
         _dueAtOnce = false;
         log.Info("triggering snapshot", ("local-member-applied-index", appliedIndex), ("local-member-snapshot-index", _lastIndex), ("local-member-snapshot-count", options.SnapshotCount));
@@ -62,7 +65,7 @@ internal sealed class SnapshotKeeper(
                 new WalSnapshot(position.Index, position.Term, position.ConfState),
                 () =>
                 {
-                    raft.Tell(new LoopEvent.SnapshotSaved(position, snapshot.Data, position.Index > options.SnapshotCatchUpEntries ? position.Index - options.SnapshotCatchUpEntries : 0));
+                    raft.Tell(new LoopEvent.SnapshotSaved(position, snapshot.Data, position.Index > options.SnapshotCatchUpEntries ? position.Index - options.SnapshotCatchUpEntries : 0, HalfLogBytes));
                     directory.ReleaseDatabases(position.Index);
                     log.Info("saved snapshot", ("snapshot-index", position.Index));
                 }));

@@ -110,10 +110,13 @@ public sealed class MessageReader
             return;
         }
         int length = (int)message.Length;
-        _rented = ArrayPool<byte>.Shared.Rent(length);
-        message.CopyTo(_rented);
+        // The pool would round a large message up to twice its size, and keep dozens of those for minutes.
+        const int MaxPooledBytes = 256 * 1024;
+        _rented = format != 0 || length <= MaxPooledBytes ? ArrayPool<byte>.Shared.Rent(length) : null;
+        byte[] copy = _rented ?? GC.AllocateUninitializedArray<byte>(length);
+        message.CopyTo(copy);
         input.AdvanceTo(message.End);
-        Current = _rented.AsMemory(0, length);
+        Current = copy.AsMemory(0, length);
         if (format != 0)
             Decompress(format, length);
     }

@@ -24,8 +24,7 @@ public static class RequestValidation
         // Compat: etcd accepts any sort target without an order.
         if (range.SortOrder != SortOrder.None && (range.SortTarget != SortTarget.Key || range.SortOrder == SortOrder.Descend))
             return EtcdError.RangeStreamCustomSort;
-        bool filtered = (range.MinModRevision | range.MaxModRevision | range.MinCreateRevision | range.MaxCreateRevision) != 0;
-        return filtered ? EtcdError.RangeStreamRevisionFilter : null;
+        return range.HasFilter ? EtcdError.RangeStreamRevisionFilter : null;
     });
 
     public static EtcdError? Put(ReadOnlySpan<byte> request) => Guard(request, static bytes => Check(PutRequestFields.Parse(bytes)));

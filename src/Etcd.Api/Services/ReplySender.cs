@@ -16,7 +16,7 @@ internal sealed class ReplySender(StoredReply reply, ListTurn? turn, TimeProvide
     public const int PieceBytes = 128 * 1024;
 
     /// <summary>Seconds that a client may take for one piece while other lists wait for its memory.</summary>
-    private const int PatienceSeconds = 3;
+    private const int PatienceSeconds = 10;
 
     private static readonly TimeSpan s_second = TimeSpan.FromSeconds(1);
 

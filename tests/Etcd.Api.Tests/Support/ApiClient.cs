@@ -65,6 +65,6 @@ public sealed class ApiClient(GrpcChannel channel)
         var headers = new Metadata();
         foreach ((string name, string value) in metadata)
             headers.Add(name, value);
-        return new CallOptions { Metadata = headers, Timeout = TimeSpan.FromSeconds(20) };
+        return new CallOptions { Metadata = headers, Timeout = TimeSpan.FromSeconds(40) };
     }
 }

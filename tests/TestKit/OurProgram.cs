@@ -9,12 +9,11 @@ public static class OurProgram
 
     /// <summary>The published program if there is one, else the one that was built beside the running tests in the same configuration.</summary>
     /// <param name="name">Such as <c>etcd</c> or <c>etcdctl</c>.</param>
-    public static string Path(string name)
-    {
-        if (Environment.GetEnvironmentVariable(Published) is { Length: > 0 } folder && File.Exists(System.IO.Path.Combine(folder, name)))
-            return System.IO.Path.Combine(folder, name);
-        return Built(name, "bin");
-    }
+    public static string Path(string name) => FindPublished(name) ?? Built(name, "bin");
+
+    /// <summary>The published program, or null if the tests were given none of that name.</summary>
+    public static string? FindPublished(string name) =>
+        Environment.GetEnvironmentVariable(Published) is { Length: > 0 } folder && System.IO.Path.Combine(folder, name) is var path && File.Exists(path) ? path : null;
 
     /// <param name="output">The build's output folder below the program's project.</param>
     public static string Built(string name, string output)

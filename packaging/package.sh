@@ -114,8 +114,8 @@ make_image() {
   local tree=$work/image/tree layout=$work/image/layout name library config manifest layer contents
   mkdir -p "$tree"/{usr/local/bin,etc/ssl/certs,tmp} "$layout/blobs/sha256" "$work/image/data/var/lib/etcd"
   cp -a "$stage"/bin/* "$tree/usr/local/bin/"
-  # Besides what the programs name, the libraries for TLS, which they open when they need them.
-  for library in $(ldd "$tree"/usr/local/bin/* | grep -oE '/[^ :]+\.so[^ :]*') $(ldconfig -p | grep -oE '/.*/lib(ssl|crypto)\.so\.[0-9.]+$'); do
+  # Besides what the programs name, the libraries for TLS and SQLite, which they open when they need them.
+  for library in $(ldd "$tree"/usr/local/bin/* | grep -oE '/[^ :]+\.so[^ :]*') $(ldconfig -p | grep -oE '/.*/lib(ssl|crypto|sqlite3)\.so\.[0-9.]+$'); do
     install -D "$library" "$tree$library"
   done
   cp /etc/ssl/certs/ca-certificates.crt "$tree/etc/ssl/certs/" 2>/dev/null || say "no /etc/ssl/certs/ca-certificates.crt here: the image has no public authorities"

@@ -1,17 +1,20 @@
 #!/bin/sh
-# install.sh [--prefix DIR] [--remove]: puts etcd and its tools below DIR (/usr/local), or takes them away. Data and settings are never touched.
+# install.sh [--prefix DIR] [--remove] [--check]: puts etcd and its tools below DIR (/usr/local), or takes them away. Data and settings are never touched.
+# --check only tests the flags and whether DIR can be written.
 set -e
+script=${0##*/}
 cd "$(dirname "$0")"
 
 fail() { echo "install.sh: $*" >&2; exit 1; }
 
-prefix=/usr/local remove=
+prefix=/usr/local remove='' check=''
 while [ $# -gt 0 ]; do
   case $1 in
     --prefix) [ $# -gt 1 ] || fail "--prefix needs a folder"; prefix=$2; shift 2 ;;
     --prefix=*) prefix=${1#*=}; shift ;;
     --remove) remove=1; shift ;;
-    -h | --help) sed -n '2s/# //p' "$0" 2>/dev/null || true; exit 0 ;;
+    --check) check=1; shift ;;
+    -h | --help) sed -n '2,3s/# //p' "$script"; exit 0 ;;
     *) fail "$1 is unknown; it takes --prefix DIR and --remove" ;;
   esac
 done
@@ -22,6 +25,12 @@ case $prefix in
 esac
 prefix=${prefix%/}
 unit=$prefix/lib/systemd/system/etcd.service
+
+nearest=${prefix:-/}
+while [ ! -e "$nearest" ]; do nearest=$(dirname "$nearest"); done
+[ -d "$nearest" ] || fail "$prefix cannot be written: $nearest is a file; choose a folder with --prefix"
+[ -w "$nearest" ] || fail "$prefix cannot be written; run this with sudo, or choose a folder of yours with --prefix"
+if [ -n "$check" ]; then exit 0; fi
 
 if [ -n "$remove" ]; then
   find bin lib share ! -type d | while read -r file; do rm -f "$prefix/$file"; done
@@ -40,7 +49,6 @@ fi
 for program in bin/*; do
   problem=$("$program" --version 2>&1 >/dev/null) || [ $? -lt 126 ] || fail "${program##*/} does not run here: $(echo "$problem" | head -n 1)"
 done
-mkdir -p "$prefix" 2>/dev/null && [ -w "$prefix" ] || fail "$prefix cannot be written; run this with sudo, or choose a folder of yours with --prefix"
 
 find bin lib share -type d | while read -r folder; do mkdir -p "$prefix/$folder"; done
 # A running program cannot be written to, but its name can be given to a new file.

@@ -61,8 +61,10 @@ clean_machine() {
   check 'installs' 'Setting up etcd' install ./etcd.deb
   check 'serves' '^active' inside systemctl is-active etcd
   check 'writes' OK inside etcdctl put hello world
+  inside sh -c 'echo ETCD_LOG_LEVEL=warn >>/etc/default/etcd'
   check 'a second installation' 'Setting up etcd' install ./etcd.deb
   check 'keeps the data' world inside etcdctl get hello
+  check 'and edited settings' '^ETCD_LOG_LEVEL=warn' inside cat /etc/default/etcd
   check 'removal while it runs says where the data is' 'data of etcd stays in /var/lib/etcd' inside apt-get remove -y etcd
   check 'and leaves no process' '^0' inside sh -c 'pgrep -c -x etcd'
   check 'purging leaves the data' 'data of etcd stays' inside apt-get purge -y etcd
@@ -113,6 +115,12 @@ refusals() {
   check 'ends well all the same' '^ii' inside dpkg -l etcd
   inside sh -c 'kill $(pgrep -x perl)'; sleep 8
   check 'and it starts when the port is free' store inside etcdctl get old
+  inside apt-get remove -y etcd >/dev/null 2>&1
+  inside sh -c 'cd /var/lib/etcd/node1.etcd && sed -i "s/storageVersion3\.7/storageVersion3.9/g" member/snap/db && sha256sum "$PWD"/member/snap/db "$PWD"/member/wal/*.wal >/debs/sums'
+  check 'data of a newer version' '3\.9\.0.* is not supported' install ./etcd.deb
+  check 'is left as it is' '^same' inside sh -c 'sha256sum --quiet -c /debs/sums && echo same'
+  inside sh -c 'echo ETCD_HEARTBEAT_INTERVAL=soon >>/etc/default/etcd'
+  check 'a wrong setting is named' 'ETCD_HEARTBEAT_INTERVAL' install ./etcd.deb
   halt
 }
 
@@ -123,6 +131,12 @@ tarball() {
   inside sh -c 'sed "1,/as root/d" /debs/said | sh' 2>/dev/null || true
   check 'the commands that it prints start the service' '^active' inside systemctl is-active etcd
   check 'writes' OK inside /usr/local/bin/etcdctl put hello world
+  check 'the cfssl programs work together' '"common_name": "tried"' inside sh -c \
+    'PATH=/usr/local/bin; cd /debs && echo "{\"CN\":\"tried\"}" | cfssl gencert -initca - | cfssljson -bare ca && cfssl-certinfo -cert ca.pem'
+  inside sh -c 'rm /usr/lib/*/libssl.so.*; systemctl restart etcd'
+  check 'serves without OpenSSL' world inside /usr/local/bin/etcdctl get hello
+  check 'and names it when TLS is asked for' libssl inside timeout 20 /usr/local/bin/etcd --data-dir /debs/tls --auto-tls \
+    --listen-client-urls https://127.0.0.1:3379 --advertise-client-urls https://127.0.0.1:3379 --listen-peer-urls http://127.0.0.1:3380
   check 'removal' 'Data stays' inside sh -c 'systemctl disable --now etcd; /debs/etcd-*/install.sh --remove'
   check 'leaves data alone' '^member$' inside sh -c 'ls /usr/local/bin; ls /var/lib/etcd/default'
   halt

@@ -58,6 +58,24 @@ public sealed class PackageTests(Packages packages) : IClassFixture<Packages>
         Assert.False(Directory.Exists(folder.Combine("prefix")));
     }
 
+    [Theory]
+    [InlineData("--prefx", "install.sh: --prefx is unknown")]
+    [InlineData("--prefix=/etc/passwd/etcd", "install.sh: /etc/passwd/etcd cannot be written: /etc/passwd is a file")]
+    public void DevInstall_WrongArgument_IsRefusedBeforeTheBuild(string argument, string reason)
+    {
+        ToolResult result = RealTool.Run(Path.Combine(Packages.Sources, "..", "dev"), ["install", argument]);
+        Assert.Equal(1, result.ExitCode);
+        Assert.StartsWith(reason, result.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Install_HelpByARelativePath_IsPrinted()
+    {
+        using var folder = new TempDirectory();
+        string install = Path.Combine(Path.GetFileName(packages.Unpack(folder)), "install.sh");
+        Assert.Contains("--prefix DIR", RealTool.Run("/bin/sh", [install, "--help"], directory: folder.Path).Succeeded().Output, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void Install_WithoutOpenSsl_NamesThePackage()
     {

@@ -1,0 +1,152 @@
+using System.Diagnostics;
+using System.Security.Cryptography.X509Certificates;
+using System.Text;
+using Etcd.TestKit;
+
+namespace Packaging.Operations;
+
+/// <summary>The runbook's cluster on loopback: members a, b and c with mutual TLS, each started from its settings file as systemd would.</summary>
+internal sealed class RunbookCluster : IDisposable
+{
+    private readonly Servers _servers = new();
+    private readonly Dictionary<char, Process> _running = [];
+    private readonly int _clientPort = Ports.Next();
+    private readonly int _peerPort = Ports.Next();
+    private readonly X509Certificate2 _authority;
+    private readonly X509Certificate2 _identity;
+    private readonly HttpClient _http;
+
+    /// <param name="members">One letter each.</param>
+    public RunbookCluster(string members)
+    {
+        Members = members;
+        Directory.CreateDirectory(File("client"));
+        MakeCertificates();
+        _authority = X509CertificateLoader.LoadCertificateFromFile(File("client/ca.pem"));
+        _identity = X509Certificate2.CreateFromPemFile(File("client/client.pem"), File("client/client-key.pem"));
+        var trust = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck, CustomTrustStore = { _authority } };
+        _http = new HttpClient(new SocketsHttpHandler { UseProxy = false, SslOptions = { ClientCertificates = [_identity], CertificateChainPolicy = trust } });
+    }
+
+    public string Members { get; }
+
+    /// <summary>A member's address as the runbook writes it.</summary>
+    public static string Address(char member) => $"10.0.0.{member - 'a' + 1}";
+
+    public static string Url(char member) => $"https://{Address(member)}:2379";
+
+    public string File(string name) => _servers.File(name);
+
+    public string Data(char member) => File($"{member}/data");
+
+    public void MakeCertificates() => Run(
+        $"{Runbook.Code("etcdctl pki up")} --members {string.Join(',', Members.Select(static member => $"{member}={Address(member)}"))} " +
+        $"--client-port {_clientPort} --peer-port {_peerPort} --in-place --out {File("")}");
+
+    public void AddSettings(char member, params IEnumerable<string> lines) => System.IO.File.AppendAllLines(File($"{member}/etcd.conf"), lines);
+
+    /// <summary>Starts members and waits until they serve.</summary>
+    /// <param name="members">One letter each.</param>
+    /// <param name="program">Null for our server.</param>
+    /// <param name="setting">A variable for this start only.</param>
+    public async Task StartAsync(string members, string? program = null, string setting = "")
+    {
+        foreach (char member in members)
+            _running[member] = _servers.Start("/bin/sh", "-ac", $". {File($"{member}/etcd.conf")}\n{setting}\nexec \"$0\"", program ?? OurProgram.Path("etcd"));
+        foreach (char member in members)
+            await Servers.WaitAsync(async () => (await PostAsync(member, "range", Key("any"))).Contains("\"revision\"", StringComparison.Ordinal), $"{member} serves");
+    }
+
+    public void Stop(string members, string signal = "TERM")
+    {
+        RealTool.Run("/bin/sh", ["-c", $"kill -{signal} {string.Join(' ', members.Select(member => _running[member].Id))}"]).Succeeded();
+        foreach (char member in members)
+            Assert.True(_running[member].WaitForExit(TimeSpan.FromMinutes(1)), $"{member} does not stop");
+    }
+
+    /// <summary>Ends members and deletes their data.</summary>
+    public void Lose(string members)
+    {
+        Stop(members, "KILL");
+        foreach (char member in members)
+            Directory.Delete(Data(member), recursive: true);
+    }
+
+    /// <summary>Runs commands in a shell that has the runbook's variables. Both outputs are in <see cref="ToolResult.Output"/>.</summary>
+    public ToolResult Try(string commands)
+    {
+        string variables = Runbook.Code("export ETCDCTL_ENDPOINTS");
+        foreach (char absent in "abc".Except(Members))
+            variables = variables.Replace("," + Url(absent), "", StringComparison.Ordinal);
+        string script = $$"""
+            exec 2>&1
+            etcdctl() { "$0" "$@"; }
+            etcdutl() { "$ETCDUTL" "$@"; }
+            chown() { test -d "$3"; } # The members run as the user of the test.
+            export ETCDCTL_DIAL_TIMEOUT=20s ETCDCTL_COMMAND_TIMEOUT=20s
+            {{variables}}
+            {{commands}}
+            """;
+        var environment = new Dictionary<string, string>(StringComparer.Ordinal) { ["ETCDUTL"] = OurProgram.Path("etcdutl") };
+        return RealTool.Run("/bin/bash", ["-ec", OnLoopback(script), OurProgram.Path("etcdctl")], directory: File("client"), environment: environment);
+    }
+
+    public string Run(string commands) => Try(commands).Succeeded().Output;
+
+    /// <summary>For commands that fail until the cluster has settled.</summary>
+    /// <param name="commands">Repeated until they succeed.</param>
+    public async Task<string> RepeatAsync(string commands)
+    {
+        var since = Stopwatch.StartNew();
+        ToolResult result;
+        while ((result = Try(commands)).ExitCode != 0 && since.Elapsed < TimeSpan.FromMinutes(1))
+            await Task.Delay(TimeSpan.FromSeconds(1), TestContext.Current.CancellationToken);
+        return result.Succeeded().Output;
+    }
+
+    /// <summary>Writes a key through member a until the answer has a text: by default, until the write is accepted.</summary>
+    public Task PutAsync(string key, int valueBytes = 1, string answer = "\"revision\"") => Servers.WaitAsync(
+        async () => (await PostAsync('a', "put", $"{Key(key)},\"value\":\"{Convert.ToBase64String(new byte[valueBytes])}\"")).Contains(answer, StringComparison.Ordinal),
+        $"a write is answered with {answer}");
+
+    public async Task<bool> HasAsync(char member, string key)
+    {
+        string answer = "";
+        await Servers.WaitAsync(async () => (answer = await PostAsync(member, "range", Key(key))).Contains("\"revision\"", StringComparison.Ordinal), $"{member} reads");
+        return answer.Contains("\"kvs\"", StringComparison.Ordinal);
+    }
+
+    /// <summary>A new cluster decides its version shortly after it begins to serve.</summary>
+    public Task WaitForVersionAsync(string version) => Servers.WaitAsync(
+        async () => (await _http.GetStringAsync($"{OnLoopback(Url('a'))}/version", TestContext.Current.CancellationToken)).Contains($"\"etcdcluster\":\"{version}\"", StringComparison.Ordinal),
+        $"the cluster has version {version}");
+
+    public void Dispose()
+    {
+        _http.Dispose();
+        _identity.Dispose();
+        _authority.Dispose();
+        _servers.Dispose();
+    }
+
+    private static string Key(string key) => $"\"key\":\"{Convert.ToBase64String(Encoding.UTF8.GetBytes(key))}\"";
+
+    private string OnLoopback(string text)
+    {
+        foreach (char member in "abc")
+        {
+            string host = Address(member).Replace("10.", "127.", StringComparison.Ordinal);
+            text = text.Replace($"{Address(member)}:2379", $"{host}:{_clientPort}", StringComparison.Ordinal)
+                .Replace($"{Address(member)}:2380", $"{host}:{_peerPort}", StringComparison.Ordinal).Replace(Address(member), host, StringComparison.Ordinal);
+        }
+        Assert.DoesNotContain("10.0.0.", text, StringComparison.Ordinal);
+        return text;
+    }
+
+    private async Task<string> PostAsync(char member, string method, string fields)
+    {
+        using var body = new StringContent($"{{{fields}}}");
+        using HttpResponseMessage response = await _http.PostAsync($"{OnLoopback(Url(member))}/v3/kv/{method}", body, TestContext.Current.CancellationToken);
+        return await response.Content.ReadAsStringAsync(TestContext.Current.CancellationToken);
+    }
+}

@@ -3,6 +3,7 @@ using Aspire.Hosting.ApplicationModel;
 using Etcd.Aspire.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
 
 namespace Aspire.Hosting;
 
@@ -30,6 +31,7 @@ public static class EtcdBuilderExtensions
         string check = $"{name}_check";
         builder.Services.AddKeyedSingleton(name, (_, _) => new AppHostMember(resource, address, port ?? 0));
         builder.Services.AddHealthChecks().Add(new HealthCheckRegistration(check, Member, failureStatus: null, tags: null));
+        builder.Services.AddSingleton<IHostedService>(services => new MemberShutdown(Member(services)));
         return builder.AddResource(resource)
             .WithInitialState(new CustomResourceSnapshot { ResourceType = "etcd", State = KnownResourceStates.Starting, Properties = [] })
             .WithHealthCheck(check)

@@ -20,6 +20,7 @@ public sealed class AspireTests
         {
             IDistributedApplicationBuilder builder = NewBuilder();
             EtcdResource store = builder.AddEtcd("store").WithDataDirectory(folder.Combine("data")).Resource;
+            ServiceDescriptor added = builder.Services.Last(static service => service.ServiceType == typeof(IHostedService));
             await using DistributedApplication app = builder.Build();
             Assert.Equal(KnownResourceStates.Running, await StartAsync(builder, app, store));
 
@@ -33,6 +34,10 @@ public sealed class AspireTests
             await client.Kv.PutAsync("a", "b", Cancellation);
             Assert.Equal(HealthStatus.Healthy, await HealthAsync(host, "store"));
             Assert.Equal(HealthStatus.Healthy, await HealthAsync(app, "store_check"));
+
+            var shutdown = (IHostedLifecycleService)added.ImplementationFactory!(app.Services);
+            await shutdown.StoppedAsync(Cancellation);
+            Assert.Equal(HealthStatus.Unhealthy, await HealthAsync(app, "store_check"));
         }
     }
 

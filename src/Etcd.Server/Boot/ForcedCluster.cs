@@ -11,18 +11,21 @@ internal sealed class ForcedCluster(Logger log)
 {
     private const string DefaultPeerUrl = "http://localhost:2380";
 
-    /// <summary>Drops what was not committed, appends the removal of everybody else, and commits it.</summary>
+    /// <summary>Appends the removal of everybody else, and commits the log.</summary>
     /// <returns>The log as it is now.</returns>
     public WalRecovery Take(WalRecovery recovery, SnapshotMetadata start, ulong consistentIndex)
     {
         // The database may be ahead of the last commit index that was synced.
         ulong commit = Math.Max(recovery.HardState.Commit, consistentIndex);
-        List<Entry> entries = [.. recovery.Entries.Where(entry => entry.Index <= commit)];
+        // Later writes may have been acknowledged, too: a commit index reaches the disk only with the next entry. A later membership change
+        // ends the log, because it might remove this member.
+        List<Entry> entries = [.. recovery.Entries.TakeWhile(entry => entry.Index <= commit || entry.Type == EntryType.Normal)];
         int dropped = recovery.Entries.Count - entries.Count;
         if (dropped > 0)
             log.Info("discarding uncommitted WAL entries", ("count", dropped), ("commit-index", commit));
         ulong self = recovery.Metadata.NodeId;
         ulong last = entries.Count > 0 ? entries[^1].Index : start.Index;
+        commit = Math.Max(commit, last);
         List<Entry> forged = [.. Forge(self, Members(start.ConfState, entries), recovery.HardState.Term, last)];
         if (forged.Count > 0)
         {

@@ -31,6 +31,15 @@ public readonly struct BoltBucket
         return isFound;
     }
 
+    /// <summary>As <see cref="TryGet"/>, but says where the value lies.</summary>
+    public bool TryGetPlace(ReadOnlySpan<byte> key, out BoltPlace place)
+    {
+        DatabaseView view = _transaction.View;
+        bool isFound = TryFind(view, key, out Element element) && !element.IsBucket;
+        place = isFound ? view.PlaceOf(element) : default;
+        return isFound;
+    }
+
     /// <summary>A nested bucket.</summary>
     /// <exception cref="BoltException">There is none of that name.</exception>
     public BoltBucket Bucket(ReadOnlySpan<byte> name) =>

@@ -6,7 +6,14 @@ namespace Etcd.Store.Backend;
 /// along the leaves instead of down the tree. Valid while the view is pinned; not thread-safe.</summary>
 internal struct RecordFinder(BackendView view)
 {
-    private BoltCursor? _pages;
+    /// <summary>Ascending revisions in a row after which the cursor is tried. Placing it checks whole pages, which costs as much as ten
+    /// look-ups.</summary>
+    private const int RunToWalk = 16;
+
+    private BoltCursor? _cursor;
+    private Revision _last;
+    // At RunToWalk, the cursor stands at the record that was found last.
+    private int _run;
 
     /// <returns>False if there is none: it was compacted away.</returns>
     public bool TryFind(Revision revision, out RecordPlace place)
@@ -21,19 +28,28 @@ internal struct RecordFinder(BackendView view)
                 place = new RecordPlace(batch, index, records[index].Value.Length);
             return found;
         }
-        Span<byte> buffer = stackalloc byte[RevisionKey.TombstoneBytes];
-        found = MoveTo(RevisionKey.Write(buffer, revision));
+        found = TryFindInPages(revision, out BoltPlace inPage);
         if (found)
-            place = new RecordPlace(_pages!.Place);
+            place = new RecordPlace(inPage);
         return found;
     }
 
-    private bool MoveTo(ReadOnlySpan<byte> key)
+    private bool TryFindInPages(Revision revision, out BoltPlace place)
     {
-        _pages ??= view.Pages.Records.Cursor();
-        // Before the first move and after the end the cursor's key is empty.
-        if (!_pages.Key.IsEmpty && _pages.Key.SequenceCompareTo(key) < 0 && _pages.Next() && _pages.Key.SequenceEqual(key))
-            return true;
-        return _pages.Seek(key) && _pages.Key.SequenceEqual(key);
+        ReadOnlySpan<byte> key = RevisionKey.Write(stackalloc byte[RevisionKey.TombstoneBytes], revision);
+        bool isWalking = _run == RunToWalk;
+        _run = revision.CompareTo(_last) > 0 ? Math.Min(_run + 1, RunToWalk) : 0;
+        _last = revision;
+        if (_run == RunToWalk)
+        {
+            _cursor ??= view.Pages.Records.Cursor();
+            if ((isWalking ? _cursor.Next() : _cursor.Seek(key)) && _cursor.Key.SequenceEqual(key))
+            {
+                place = _cursor.Place;
+                return true;
+            }
+            _run = 0;
+        }
+        return view.Pages.Records.TryGetPlace(key, out place);
     }
 }

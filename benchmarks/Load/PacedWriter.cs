@@ -43,7 +43,18 @@ internal static class PacedWriter
     private static async Task<double> TimeAsync(EtcdClient client, PutRequest put)
     {
         long sent = Stopwatch.GetTimestamp();
-        await client.Kv.PutAsync(put);
+        while (true)
+        {
+            try
+            {
+                await client.Kv.PutAsync(put);
+                break;
+            }
+            catch (EtcdClientException) when (Stopwatch.GetElapsedTime(sent) < TimeSpan.FromMinutes(1))
+            {
+                await Task.Delay(100); // A server that stands still lets puts time out. They count until they are done.
+            }
+        }
         return Stopwatch.GetElapsedTime(sent).TotalMilliseconds;
     }
 }

@@ -130,6 +130,7 @@ internal sealed class ApplyLoop(
     {
         if (done is { AnswerWhenCompacted: true, Compaction: { } compaction, Result.Error: null })
         {
+            clients.LiftTimeout(done.RequestId);
             AnswerLater(done.RequestId, done.Result, compaction);
             return;
         }

@@ -21,6 +21,9 @@ internal sealed class PendingRequest(ProposalTable table) : IValueTaskSource<App
     /// <summary>What it asks for; null if it is not a v3 request.</summary>
     public RequestKind? Kind { get; private set; }
 
+    /// <summary>The last id under which it was told to wait for as long as its client does.</summary>
+    public ulong PatientId { get; set; }
+
     public ulong WaitingId => Volatile.Read(ref _waitingId);
 
     /// <summary>Makes a pooled request wait again, under a new id.</summary>

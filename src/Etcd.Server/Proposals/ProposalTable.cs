@@ -15,6 +15,7 @@ internal sealed class ProposalTable(Func<long, EtcdError> reasonOfTimeout, IMemb
 {
     private const int RingSize = 1 << 16;
     private const int PoolSize = 4096;
+    private const long EndOfTime = long.MaxValue;
 
     private readonly PendingRequest?[] _ring = new PendingRequest?[RingSize];
     private readonly ConcurrentDictionary<ulong, PendingRequest> _overflow = new();
@@ -61,6 +62,9 @@ internal sealed class ProposalTable(Func<long, EtcdError> reasonOfTimeout, IMemb
     /// <inheritdoc cref="PendingRequest.TakeBack"/>
     public void TakeBack(ulong id) => Find(id)?.TakeBack();
 
+    /// <summary>The request is applied, and its answer waits for work of any length: only its client or the member's end cuts that short.</summary>
+    public void LiftTimeout(ulong id) => Find(id)?.PatientId = id;
+
     public EtcdError ReasonOfTimeout(long startedAt) => reasonOfTimeout(startedAt);
 
     /// <summary>A request is about to get its answer.</summary>
@@ -91,7 +95,7 @@ internal sealed class ProposalTable(Func<long, EtcdError> reasonOfTimeout, IMemb
     }
 
     /// <summary>Refuses everything that waits.</summary>
-    public void RefuseAll(EtcdError reason) => RefuseStartedBefore(long.MaxValue, (_, _) => reason);
+    public void RefuseAll(EtcdError reason) => RefuseStartedBefore(EndOfTime, (_, _) => reason);
 
     /// <summary>Ends the wait of every request that started before the moment.</summary>
     /// <remarks>Clients repeat a write that ended with "deadline exceeded", so only writes that were never proposed end with it.</remarks>
@@ -135,7 +139,9 @@ internal sealed class ProposalTable(Func<long, EtcdError> reasonOfTimeout, IMemb
     /// the claim, when nobody can propose the request any more.</remarks>
     private void RefuseIfOlder(PendingRequest? request, long moment, Func<PendingRequest, ulong, EtcdError> reason)
     {
-        if (request?.WaitingId is not { } id || id == 0 || request.StartedAt >= moment || !request.TryClaim(id))
+        if (request?.WaitingId is not { } id || id == 0 || request.StartedAt >= moment)
+            return;
+        if ((request.PatientId == id && moment != EndOfTime) || !request.TryClaim(id))
             return;
         request.Answer(ApplyResult.Refused(reason(request, id)));
         Forget(id, request);

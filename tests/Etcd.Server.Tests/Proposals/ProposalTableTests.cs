@@ -12,6 +12,17 @@ public sealed class ProposalTableTests
     private readonly ProposalTable _table = new(static _ => EtcdError.TimeoutDueToLeaderFail, new Unobserved(), TimeProvider.System);
 
     [Fact]
+    public async Task LiftTimeout_LongCompaction_WaitsUntilTheMemberStops()
+    {
+        ValueTask<ApplyResult> answer = _table.Wait(7, RequestKind.Compaction, 0, CancellationToken.None);
+        _table.LiftTimeout(7);
+        _table.TimeOutStartedBefore(1);
+        Assert.False(answer.IsCompleted);
+        _table.RefuseAll(EtcdError.Stopped);
+        Assert.Equal(EtcdError.Stopped, (await answer).Error);
+    }
+
+    [Fact]
     public async Task Claim_WaitingRequest_GetsTheAnswerOnce()
     {
         ValueTask<ApplyResult> answer = _table.Wait(7, kind: null, 0, CancellationToken.None);

@@ -116,7 +116,7 @@ public sealed class FindingTests
         });
         Finding finding = facts.OnlyFinding();
         Assert.Equal("the database of member m2 fills 92 % of its quota (1.9 GiB of 2.0 GiB); when it is full, writes are refused", finding.What);
-        Assert.StartsWith("etcdctl --endpoints=http://10.0.0.1:2379,http://10.0.0.2:2379,http://10.0.0.3:2379 compaction --physical 500 && etcdctl --endpoints=http://10.0.0.1:2379 defrag && ", finding.Cure, StringComparison.Ordinal);
+        Assert.StartsWith("etcdctl --endpoints=http://10.0.0.1:2379,http://10.0.0.2:2379,http://10.0.0.3:2379 --command-timeout=10m compaction --physical 500 && etcdctl --endpoints=http://10.0.0.1:2379 --command-timeout=10m defrag && ", finding.Cure, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -130,7 +130,7 @@ public sealed class FindingTests
     public void Fragmentation_HalfIsFree_DefragmentsThatMember()
     {
         Finding finding = Clusters.With(static member => member with { DatabaseBytes = 500 << 20 }).OnlyFinding();
-        Assert.Equal(("fragmentation", "etcdctl --endpoints=http://10.0.0.2:2379 defrag"), (finding.Check, finding.Cure));
+        Assert.Equal(("fragmentation", "etcdctl --endpoints=http://10.0.0.2:2379 --command-timeout=10m defrag"), (finding.Check, finding.Cure));
     }
 
     [Fact]
@@ -195,7 +195,7 @@ public sealed class FindingTests
 
     [Fact]
     public void Cure_MemberWithAnOddUrl_IsQuotedForTheShell() =>
-        Assert.Equal("etcdctl '--endpoints=http://x;reboot' defrag", Clusters.With(static member => member with { Endpoint = "http://x;reboot", DatabaseBytes = 500 << 20 }).OnlyFinding().Cure);
+        Assert.Equal("etcdctl '--endpoints=http://x;reboot' --command-timeout=10m defrag", Clusters.With(static member => member with { Endpoint = "http://x;reboot", DatabaseBytes = 500 << 20 }).OnlyFinding().Cure);
 
     [Fact]
     public void History_FindingStays_KeepsTheTimeOfTheFirstLook()

@@ -7,6 +7,9 @@ namespace Etcd.Doctor.Checks;
 /// <summary>Databases that come near their quota, or are mostly free space.</summary>
 internal static class SpaceCheck
 {
+    // With a large database these commands take longer than the five seconds that etcdctl waits.
+    private const string Patience = "--command-timeout=10m";
+
     // As the alerts EtcdDatabaseNearQuota and EtcdDatabaseFragmented of packaging/monitoring.
     private const double NearQuota = 0.8, Fragmented = 0.5;
     private const long FragmentedFrom = 100L << 20;
@@ -36,7 +39,7 @@ internal static class SpaceCheck
                     "fragmentation", Severity.Warning, $"{Bytes(member.DatabaseBytes - member.DatabaseInUseBytes)} of the {Bytes(member.DatabaseBytes)} of member {member.Title}'s database are free space")
                 {
                     Member = member.Title,
-                    Cure = cures.At(member, "defrag"),
+                    Cure = cures.At(member, Patience, "defrag"),
                 };
             }
         }
@@ -46,9 +49,9 @@ internal static class SpaceCheck
     public static string Free(MemberFacts member, ClusterFacts facts, Cures cures)
     {
         long current = (long)member.Metrics.Sum("etcd_debugging_mvcc_current_revision"), compacted = (long)member.Metrics.Sum("etcd_debugging_mvcc_compact_revision");
-        string defragment = string.Join(" && ", facts.Answering.Where(static one => !one.IsLearner).Select(one => cures.At(one, "defrag")));
+        string defragment = string.Join(" && ", facts.Answering.Where(static one => !one.IsLearner).Select(one => cures.At(one, Patience, "defrag")));
         return current > Math.Max(compacted, 1)
-            ? $"{cures.Anywhere("compaction", "--physical", current.ToString(CultureInfo.InvariantCulture))} && {defragment}"
+            ? $"{cures.Anywhere(Patience, "compaction", "--physical", current.ToString(CultureInfo.InvariantCulture))} && {defragment}"
             : defragment;
     }
 

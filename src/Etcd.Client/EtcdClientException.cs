@@ -77,7 +77,7 @@ public class EtcdClientException : Exception
         // The server's limits are checked before the write, and the client's limit for responses after it.
         StatusCode.ResourceExhausted => status.Message.StartsWith("grpc: received message larger than max", StringComparison.Ordinal),
         // The other cluster has carried it out.
-        StatusCode.FailedPrecondition => status.Message.StartsWith(ClusterIdentity.Mismatch, StringComparison.Ordinal),
+        StatusCode.FailedPrecondition => status.Message.StartsWith(ClusterIdCheck.Mismatch, StringComparison.Ordinal),
         _ => false,
     };
 

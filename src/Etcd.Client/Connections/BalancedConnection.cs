@@ -88,7 +88,7 @@ internal sealed class BalancedConnection : IConnection
                     CallOptions attempt = options with { Timeout = attempts.RemainingTime(), Metadata = Headers(options.Metadata, token) };
                     TResponse response = await endpoint.Channel.UnaryAsync(method, request, attempt, cancellationToken);
                     endpoint.ReportReachable();
-                    _pool.Identity.Check(endpoint, response);
+                    _pool.Cluster.Check(endpoint, response);
                     return response;
                 }
                 catch (NoConnectionException problem)

@@ -19,7 +19,7 @@ internal sealed class EndpointPool : IDisposable
         _endpoints = [.. options.Endpoints.Select(text => new Endpoint(text, options, time))];
     }
 
-    public ClusterIdentity Identity { get; } = new();
+    public ClusterIdCheck Cluster { get; } = new();
 
     public int Count => _endpoints.Length;
 

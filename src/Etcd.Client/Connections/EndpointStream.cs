@@ -36,7 +36,7 @@ internal sealed class EndpointStream<TRequest, TResponse>(IStreamCall<TRequest, 
         try
         {
             TResponse? response = await stream.ReadAsync(cancellationToken);
-            pool.Identity.Check(endpoint, response);
+            pool.Cluster.Check(endpoint, response);
             return response;
         }
         catch (RpcException problem)

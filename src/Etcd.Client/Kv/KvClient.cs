@@ -128,7 +128,7 @@ public sealed class KvClient
         {
             return await parts.MoveNextAsync();
         }
-        catch (EtcdClientException problem) when (!problem.Description.StartsWith(ClusterIdentity.Mismatch, StringComparison.Ordinal))
+        catch (EtcdClientException problem) when (!problem.Description.StartsWith(ClusterIdCheck.Mismatch, StringComparison.Ordinal))
         {
             return null;
         }

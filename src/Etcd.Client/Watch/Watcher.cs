@@ -199,7 +199,7 @@ public sealed class Watcher : IAsyncDisposable
             return;
         await CloseStreamAsync();
         throw new EtcdClientException(new GrpcStatus(StatusCode.FailedPrecondition,
-            $"{ClusterIdentity.Mismatch}: the watch began in cluster {_clusterId:x} and cannot go on in {id:x}; read the keys again and start a new watch"));
+            $"{ClusterIdCheck.Mismatch}: the watch began in cluster {_clusterId:x} and cannot go on in {id:x}; read the keys again and start a new watch"));
     }
 
     /// <summary>Decides whether a refusal is worth another attempt with a new token.</summary>

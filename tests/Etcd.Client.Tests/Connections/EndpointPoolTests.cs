@@ -36,7 +36,7 @@ public sealed class EndpointPoolTests : IDisposable
         Answer(first, 2);
         Answer(second, 2);
 
-        void Answer(Endpoint from, ulong cluster) => _pool.Identity.Check(from, new PutResponse { Header = new ResponseHeader { ClusterId = cluster } });
+        void Answer(Endpoint from, ulong cluster) => _pool.Cluster.Check(from, new PutResponse { Header = new ResponseHeader { ClusterId = cluster } });
     }
 
     public void Dispose() => _pool.Dispose();

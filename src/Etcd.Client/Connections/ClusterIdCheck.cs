@@ -8,7 +8,7 @@ namespace Etcd.Client.Connections;
 /// <summary>Checks that all endpoints belong to the cluster that answered first.</summary>
 /// <remarks>If an endpoint of that cluster changes its id, the cluster was replaced, as by a restore. One call reports that, and later calls use the
 /// new cluster.</remarks>
-internal sealed class ClusterIdentity
+internal sealed class ClusterIdCheck
 {
     /// <summary>How the text of the error begins.</summary>
     public const string Mismatch = "cluster ID mismatch";

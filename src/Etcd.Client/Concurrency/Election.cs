@@ -117,7 +117,7 @@ public sealed class Election(EtcdClient client, string name)
             yield return leader;
 
             var options = new WatchOptions { StartRevision = known + 1 };
-            await using Watcher watcher = client.Watch.Open(KeyRange.One(pair.Key), options);
+            await using Watcher watcher = client.Watch.OpenShared(KeyRange.One(pair.Key), options);
             bool isGone = false;
             while (!isGone)
             {
@@ -151,7 +151,7 @@ public sealed class Election(EtcdClient client, string name)
     private async Task<(ResponseHeader Header, KeyValue Pair)> FirstPutAsync(long revision, CancellationToken cancellationToken)
     {
         var options = new WatchOptions { StartRevision = revision + 1, NoDelete = true };
-        await using Watcher watcher = client.Watch.Open(KeyRange.Prefix(_prefix), options);
+        await using Watcher watcher = client.Watch.OpenShared(KeyRange.Prefix(_prefix), options);
         while (true)
         {
             WatchResponse response = await watcher.NextAsync(cancellationToken);

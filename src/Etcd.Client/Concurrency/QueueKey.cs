@@ -101,7 +101,8 @@ internal sealed record QueueKey(ByteString Key, long Revision, ByteString? OldVa
             RangeResponse older = response.Responses[0].ResponseRange;
             if (older.Kvs.Count == 0)
                 return response.Header;
-            await WaitForDeleteAsync(client, older.Kvs[0].Key, response.Header.Revision, cancellationToken);
+            // Starts at the revision of the read, so that a delete in between is not missed.
+            await client.Watch.WaitForDeleteAsync(older.Kvs[0].Key, response.Header.Revision, cancellationToken);
         }
     }
 
@@ -139,15 +140,4 @@ internal sealed record QueueKey(ByteString Key, long Revision, ByteString? OldVa
     }
 
     private Compare IsThere() => Condition.CreateRevision(Key, Compare.Types.CompareResult.Equal, Revision);
-
-    private static async Task WaitForDeleteAsync(EtcdClient client, ByteString key, long revision, CancellationToken cancellationToken)
-    {
-        // Starts at the revision of the read, so that a delete in between is not missed.
-        var options = new WatchOptions { StartRevision = revision, NoPut = true };
-        await foreach (WatchResponse response in client.Watch.WatchAsync(KeyRange.One(key), options, cancellationToken))
-        {
-            if (response.Events.Count > 0)
-                return;
-        }
-    }
 }

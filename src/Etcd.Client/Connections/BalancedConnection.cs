@@ -39,6 +39,8 @@ internal sealed class BalancedConnection : IConnection
 
     public bool HasCredentials => _tokens.HasCredentials;
 
+    public string? Token => _tokens.Current;
+
     public ICallInvoker For(string endpoint)
     {
         if (_pool.Count == 1 && _pool.Texts[0] == endpoint)
@@ -62,7 +64,7 @@ internal sealed class BalancedConnection : IConnection
             await FetchTokenAsync(stale: null, cancellationToken);
     }
 
-    public Task RenewTokenAsync(CancellationToken cancellationToken) => FetchTokenAsync(_tokens.Current, cancellationToken);
+    public Task RenewTokenAsync(string? stale, CancellationToken cancellationToken) => FetchTokenAsync(stale, cancellationToken);
 
     public async Task<TResponse> UnaryAsync<TRequest, TResponse>(
         GrpcMethod<TRequest, TResponse> method, TRequest request, CallOptions options, CancellationToken cancellationToken)

@@ -7,8 +7,9 @@ namespace Etcd.Client.Connections;
 /// <summary>The deadline that all attempts of one unary call share, and a record of those that failed.</summary>
 internal sealed class CallAttempts : IDisposable
 {
-    // How long a call waits for a connection if the caller has set no limit.
-    private static readonly TimeSpan s_longestWait = TimeSpan.FromSeconds(30);
+    /// <summary>How long a call waits for a connection if the caller has set no limit.</summary>
+    public static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(30);
+
     private const string DeadlineText = "context deadline exceeded";
 
     private readonly string _method;
@@ -40,7 +41,7 @@ internal sealed class CallAttempts : IDisposable
     public bool IsExpired => _limit is { } limit && _time.GetElapsedTime(_started) >= limit;
 
     /// <summary>The call has no limit and has waited long enough for a connection.</summary>
-    public bool IsEndless => _limit is null && !_cancelledByCaller.CanBeCanceled && _time.GetElapsedTime(_started) >= s_longestWait;
+    public bool IsEndless => _limit is null && !_cancelledByCaller.CanBeCanceled && _time.GetElapsedTime(_started) >= LongestWait;
 
     /// <summary>Attempts that reached a server and failed.</summary>
     public int Count { get; private set; }

@@ -12,6 +12,9 @@ internal sealed class EndpointStream<TRequest, TResponse>(IStreamCall<TRequest, 
     where TRequest : IMessage
     where TResponse : class, IMessage<TResponse>
 {
+    /// <summary>Calls to this stream's member have failed a moment ago, and those to some other member have not.</summary>
+    public bool HasBetterMember => endpoint.IsAvoided && !pool.AreAllAvoided;
+
     public async ValueTask WriteAsync(TRequest message, CancellationToken cancellationToken)
     {
         try

@@ -14,6 +14,9 @@ internal interface IConnection : ICallInvoker, IDisposable
     /// <summary>Whether it can fetch a new token.</summary>
     bool HasCredentials { get; }
 
+    /// <summary>The auth token that calls carry; null: none.</summary>
+    string? Token { get; }
+
     /// <summary>Calls that go to one member, whether or not it is among <see cref="Endpoints"/>.</summary>
     ICallInvoker For(string endpoint);
 
@@ -23,6 +26,6 @@ internal interface IConnection : ICallInvoker, IDisposable
     /// <exception cref="Etcd.Grpc.RpcException">The server refused the credentials.</exception>
     Task EnsureTokenAsync(CancellationToken cancellationToken);
 
-    /// <summary>Fetches a new token in place of the one that the server no longer accepts.</summary>
-    Task RenewTokenAsync(CancellationToken cancellationToken);
+    /// <summary>Fetches a new token in place of the one that the server no longer accepts, unless another caller has done so.</summary>
+    Task RenewTokenAsync(string? stale, CancellationToken cancellationToken);
 }

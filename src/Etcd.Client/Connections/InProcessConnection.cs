@@ -12,6 +12,8 @@ internal sealed class InProcessConnection(ICallInvoker server) : IConnection
 
     public bool HasCredentials => false;
 
+    public string? Token => null;
+
     public ICallInvoker For(string endpoint) => server;
 
     public void ReplaceEndpoints(IReadOnlyList<string> endpoints)
@@ -20,7 +22,7 @@ internal sealed class InProcessConnection(ICallInvoker server) : IConnection
 
     public Task EnsureTokenAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    public Task RenewTokenAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    public Task RenewTokenAsync(string? stale, CancellationToken cancellationToken) => Task.CompletedTask;
 
     public Task<TResponse> UnaryAsync<TRequest, TResponse>(
         GrpcMethod<TRequest, TResponse> method, TRequest request, CallOptions options, CancellationToken cancellationToken)

@@ -83,7 +83,7 @@ public sealed class LeaseClient
             try
             {
                 if (needsToken)
-                    await Calls.TranslateAsync(_connection.RenewTokenAsync(limit.Token));
+                    await Calls.TranslateAsync(_connection.RenewTokenAsync(_connection.Token, limit.Token));
                 needsToken = false;
                 response = await KeepAliveOnceAsync(leaseId, limit.Token);
             }

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Etcd.Client.Connections;
 using Etcd.Protocol.Kv;
 using Etcd.Protocol.Rpc;
+using Google.Protobuf;
 
 namespace Etcd.Client;
 
@@ -9,11 +10,15 @@ namespace Etcd.Client;
 public sealed class WatchClient
 {
     private readonly IConnection _connection;
+    private readonly Lock _lock = new();
+    private SharedWatchStream? _shared;
 
     internal WatchClient(IConnection connection) => _connection = connection;
 
     /// <summary>A watch that can also be asked for its progress. Nothing is sent before the first read.</summary>
-    public Watcher Open(KeyRange range, WatchOptions options) => new(_connection, range, options);
+    /// <remarks>It has a gRPC stream of its own, because etcd reports progress for a whole stream. All other watches of a client share one, which
+    /// takes far less memory.</remarks>
+    public Watcher Open(KeyRange range, WatchOptions options) => new(_connection, range, options, sharing: null);
 
     /// <summary>Watches until cancelled. Goes on after lost connections and changes of leader without missing or repeating an event.</summary>
     /// <returns>Responses with events, and empty ones (progress) if the options ask for them.</returns>
@@ -21,7 +26,7 @@ public sealed class WatchClient
     public async IAsyncEnumerable<WatchResponse> WatchAsync(
         KeyRange range, WatchOptions options, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
-        await using Watcher watcher = Open(range, options);
+        await using Watcher watcher = OpenShared(range, options);
         while (true)
             yield return await watcher.NextAsync(cancellationToken);
     }
@@ -34,6 +39,25 @@ public sealed class WatchClient
     /// <inheritdoc cref="WatchAsync" path="/exception"/>
     public IAsyncEnumerable<KeyChange> WatchPrefixAsync(string prefix, CancellationToken cancellationToken = default) =>
         ChangesAsync(KeyRange.Prefix(prefix), cancellationToken);
+
+    /// <summary>As <see cref="Open"/>, for callers that never ask for progress.</summary>
+    internal Watcher OpenShared(KeyRange range, WatchOptions options) => new(_connection, range, options, sharing: this);
+
+    /// <summary>Adds a watch to the shared stream, or to a new one if that takes no more.</summary>
+    internal SharedWatch Join(string? token)
+    {
+        lock (_lock)
+            return _shared?.TryJoin(token) ?? (_shared = new SharedWatchStream(_connection, token)).TryJoin(token)!;
+    }
+
+    internal async Task WaitForDeleteAsync(ByteString key, long startRevision, CancellationToken cancellationToken)
+    {
+        await foreach (WatchResponse response in WatchAsync(KeyRange.One(key), new WatchOptions { StartRevision = startRevision, NoPut = true }, cancellationToken))
+        {
+            if (response.Events.Count > 0)
+                return;
+        }
+    }
 
     private async IAsyncEnumerable<KeyChange> ChangesAsync(KeyRange range, [EnumeratorCancellation] CancellationToken cancellationToken)
     {

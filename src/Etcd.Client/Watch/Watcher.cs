@@ -7,7 +7,7 @@ using Etcd.Protocol.Rpc;
 
 namespace Etcd.Client;
 
-/// <summary>One watch on a stream of its own, resumed after the last revision seen whenever the stream breaks.</summary>
+/// <summary>One watch, resumed after the last revision seen whenever its stream breaks.</summary>
 /// <remarks>One reader at a time; <see cref="RequestProgressAsync"/> may be called at the same time.</remarks>
 public sealed class Watcher : IAsyncDisposable
 {
@@ -21,17 +21,21 @@ public sealed class Watcher : IAsyncDisposable
     private readonly WatchOptions _options;
     private readonly List<Event> _fragments = [];
     private IStreamCall<WatchRequest, WatchResponse>? _stream;
+    // Null: the watch has a stream of its own.
+    private WatchClient? _sharing;
+    private string? _token;
     private bool _isProgressWanted;
     private bool _hasBegun;
     private bool _needsToken;
     private int _refusedTokens;
     private ulong _clusterId;
 
-    internal Watcher(IConnection connection, KeyRange range, WatchOptions options)
+    internal Watcher(IConnection connection, KeyRange range, WatchOptions options, WatchClient? sharing)
     {
         _connection = connection;
         _range = range;
         _options = options;
+        _sharing = sharing;
         NextRevision = options.StartRevision;
     }
 
@@ -55,14 +59,7 @@ public sealed class Watcher : IAsyncDisposable
             }
             catch (Exception problem) when (problem is RpcException or NoConnectionException)
             {
-                await CloseStreamAsync();
-                GrpcStatus status = problem is RpcException call ? call.Status : ((NoConnectionException)problem).Status;
-                // A setting has to change first, usually one of ours. Once the watch has worked, the cause is on the server's side and may pass.
-                if (!_hasBegun && problem.InnerException is StuckCall)
-                    throw new EtcdClientException(status, problem);
-                if (!WantsNewToken(status.Message) && !MayPass(status.Code))
-                    throw new EtcdClientException(status, problem);
-                await Task.Delay(s_pauseBeforeResume, cancellationToken);
+                await RecoverAsync(problem, cancellationToken);
                 continue;
             }
             catch (OperationCanceledException)
@@ -75,7 +72,7 @@ public sealed class Watcher : IAsyncDisposable
             }
             if (response is null)
             {
-                // The server ended the stream without an error, as it does when it stops.
+                // The server ended the stream without an error, as it does when it stops, or the shared stream dropped this watch.
                 await CloseStreamAsync();
                 await Task.Delay(s_pauseBeforeResume, cancellationToken);
             }
@@ -105,14 +102,38 @@ public sealed class Watcher : IAsyncDisposable
 
     public ValueTask DisposeAsync() => CloseStreamAsync();
 
+    /// <summary>Prepares the next attempt after the stream has failed, or throws if that would fail as well.</summary>
+    private async Task RecoverAsync(Exception problem, CancellationToken cancellationToken)
+    {
+        bool wasShared = _stream is SharedWatch;
+        await CloseStreamAsync();
+        GrpcStatus status = problem is RpcException call ? call.Status : ((NoConnectionException)problem).Status;
+        if (wasShared && status.Code == StatusCode.ResourceExhausted)
+        {
+            // The message that was too large may have belonged to another watch.
+            _sharing = null;
+            return;
+        }
+        // The shared stream limits its wait for a connection, but a caller with a token has a limit of its own.
+        bool waitsLonger = wasShared && status.Code == StatusCode.DeadlineExceeded && cancellationToken.CanBeCanceled;
+        // A setting has to change first, usually one of ours. Once the watch has worked, the cause is on the server's side and may pass.
+        if (!_hasBegun && problem.InnerException is StuckCall && !waitsLonger)
+            throw new EtcdClientException(status, problem);
+        if (!WantsNewToken(status.Message) && !MayPass(status.Code))
+            throw new EtcdClientException(status, problem);
+        await Task.Delay(s_pauseBeforeResume, cancellationToken);
+    }
+
     private async Task<IStreamCall<WatchRequest, WatchResponse>> CreateAsync(CancellationToken cancellationToken)
     {
         _fragments.Clear();
         if (_needsToken)
-            await _connection.RenewTokenAsync(cancellationToken);
+            await _connection.RenewTokenAsync(_token, cancellationToken);
         _needsToken = false;
+        await _connection.EnsureTokenAsync(cancellationToken);
+        _token = _connection.Token;
         IStreamCall<WatchRequest, WatchResponse> stream =
-            await _connection.OpenStreamAsync(WatchMethods.Watch, Calls.RequireLeader, cancellationToken);
+            _sharing?.Join(_token) ?? await _connection.OpenStreamAsync(WatchMethods.Watch, Calls.RequireLeader, cancellationToken);
         try
         {
             await stream.WriteAsync(new WatchRequest { CreateRequest = NewRequest() }, cancellationToken);
@@ -217,6 +238,9 @@ public sealed class Watcher : IAsyncDisposable
     {
         IStreamCall<WatchRequest, WatchResponse>? stream = _stream;
         _stream = null;
+        // On a stream of its own, HTTP/2's flow control makes the server wait for a slow reader.
+        if (stream is SharedWatch { HasOverflowed: true })
+            _sharing = null;
         if (stream is not null)
             await stream.DisposeAsync();
     }

@@ -60,6 +60,8 @@ public sealed class EtcdClient : IDisposable
     /// <summary>The members this client talks to.</summary>
     public IReadOnlyList<string> Endpoints => _connection.Endpoints;
 
+    internal bool HasCredentials => _connection.HasCredentials;
+
     /// <inheritdoc cref="WatchClient.WatchKeyAsync"/>
     public IAsyncEnumerable<KeyChange> WatchKeyAsync(string key, CancellationToken cancellationToken = default) => Watch.WatchKeyAsync(key, cancellationToken);
 

@@ -8,13 +8,15 @@ namespace Etcd.Client;
 internal sealed class Departures
 {
     private readonly List<(ByteString Key, Task Done)> _running = [];
+    private readonly Dictionary<ByteString, long> _unconfirmed = [];
 
-    public void Add(ByteString key, Task deleting)
+    /// <param name="revision">The create revision of the key, if it is known.</param>
+    public void Add(ByteString key, Task deleting, long? revision = null)
     {
         lock (_running)
         {
             _running.RemoveAll(static departure => departure.Done.IsCompleted);
-            _running.Add((key, IgnoreErrorAsync(deleting)));
+            _running.Add((key, RecordAsync(key, deleting, revision)));
         }
     }
 
@@ -24,6 +26,24 @@ internal sealed class Departures
             return Task.WhenAll(_running.Where(departure => departure.Key == key).Select(static departure => departure.Done)).WaitAsync(cancellationToken);
     }
 
-    // A key that cannot be deleted ends with its lease.
-    private static async Task IgnoreErrorAsync(Task deleting) => await deleting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    /// <summary>The create revision of the key if its delete has failed. An earlier attempt of that delete may still arrive.</summary>
+    public long? Unconfirmed(ByteString key)
+    {
+        lock (_running)
+            return _unconfirmed.TryGetValue(key, out long revision) ? revision : null;
+    }
+
+    private async Task RecordAsync(ByteString key, Task deleting, long? revision)
+    {
+        await deleting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        lock (_running)
+        {
+            if (revision is not { } deleted || deleted < _unconfirmed.GetValueOrDefault(key))
+                return;
+            if (deleting.IsCompletedSuccessfully)
+                _unconfirmed.Remove(key);
+            else
+                _unconfirmed[key] = deleted;
+        }
+    }
 }

@@ -32,6 +32,8 @@ internal sealed record QueueKey(ByteString Key, long Revision, ByteString? OldVa
             SortTarget = RangeRequest.Types.SortTarget.Create,
         };
         await session.Departures.WaitAsync(key, cancellationToken);
+        if (session.Departures.Unconfirmed(key) is { } revision)
+            await DeleteAsync(session, key, revision).WaitAsync(cancellationToken);
         int attempts = 0;
         Task<QueueKey> entering = RepeatAsync(session, WriteAsync, session.Expired);
         try
@@ -117,7 +119,7 @@ internal sealed record QueueKey(ByteString Key, long Revision, ByteString? OldVa
             .If(Condition.CreateRevision(key, Compare.Types.CompareResult.Equal, revision))
             .Then(Operation.Delete(KeyRange.One(key)))
             .CommitAsync(session.Expired), session.Expired);
-        session.Departures.Add(key, deleting);
+        session.Departures.Add(key, deleting, revision);
         return deleting;
     }
 
@@ -130,7 +132,7 @@ internal sealed record QueueKey(ByteString Key, long Revision, ByteString? OldVa
             {
                 return await step();
             }
-            catch (EtcdClientException problem) when (RetryPolicy.IsTemporary(problem.Code) || problem.Is(EtcdError.Compacted))
+            catch (EtcdClientException problem) when (MayPass(problem, session.Client))
             {
                 await Task.Delay(s_pauseBeforeRetry, cancellationToken);
                 if (session.Lost.IsCancellationRequested)
@@ -138,6 +140,11 @@ internal sealed record QueueKey(ByteString Key, long Revision, ByteString? OldVa
             }
         }
     }
+
+    // A member that restarts forgets even a token that the client has just fetched.
+    private static bool MayPass(EtcdClientException problem, EtcdClient client) =>
+        RetryPolicy.IsTemporary(problem.Code) || problem.Is(EtcdError.Compacted) || problem.Is(EtcdError.TooManyRequests)
+        || (client.HasCredentials && TokenSource.IsAboutToken(problem.Description));
 
     private Compare IsThere() => Condition.CreateRevision(Key, Compare.Types.CompareResult.Equal, Revision);
 }

@@ -28,11 +28,10 @@ internal sealed class TokenSource : IDisposable
     public bool NeedsFetching => _credentials is not null && !_isFetched;
 
     /// <summary>Whether the error means that the call may succeed with a new token.</summary>
-    public bool WouldHelp(in GrpcStatus refusal) =>
-        _credentials is not null
-        && (refusal.Message == EtcdError.InvalidAuthToken.Message
-            || refusal.Message == EtcdError.AuthOldRevision.Message
-            || refusal.Message == EtcdError.UserEmpty.Message);
+    public bool WouldHelp(in GrpcStatus refusal) => _credentials is not null && IsAboutToken(refusal.Message);
+
+    public static bool IsAboutToken(string refusal) =>
+        refusal == EtcdError.InvalidAuthToken.Message || refusal == EtcdError.AuthOldRevision.Message || refusal == EtcdError.UserEmpty.Message;
 
     /// <summary>Fetches a token unless another caller has replaced <paramref name="stale"/> in the meantime.</summary>
     public async Task FetchAsync(string? stale, ICallInvoker invoker, CallOptions options, CancellationToken cancellationToken)

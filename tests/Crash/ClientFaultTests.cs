@@ -24,6 +24,7 @@ public sealed class ClientFaultTests(ITestOutputHelper output)
         while (faults.Struck < FaultsOfShortRun || time.Elapsed < RunLength.Soak)
         {
             await load.CompactAsync();
+            load.History.Faults.Add((faults.Next, Stopwatch.GetTimestamp()));
             await faults.StrikeAsync();
             cluster.Repair();
             await cluster.WaitUntilHealthyAsync();
@@ -34,6 +35,8 @@ public sealed class ClientFaultTests(ITestOutputHelper output)
         await load.FinishAsync();
 
         IReadOnlyList<string> problems = ClientHistoryCheck.Judge(load.History);
+        foreach (string line in load.History.RepeatedErrors.Select(static error => $"{error.Value} repeated steps of locks failed with {error.Key}").Concat(load.History.EarlyDeletes()))
+            output.WriteLine(line);
         output.WriteLine(faults.Figures);
         output.WriteLine($"{time.Elapsed.TotalMinutes:0.0} min, {faults.Struck} faults: {load.History}, " +
             $"{load.History.Watches[0].Count} changes per watch, {problems.Count} contradictions");

@@ -42,6 +42,7 @@ public sealed class Election(EtcdClient client, string name)
                 await ProclaimAsync(value, cancellationToken);
             Header = await session.WhileAliveAsync(ended => place.WaitForOlderAsync(session, _prefix, ended), cancellationToken)
                 ?? throw new SessionExpiredException();
+            session.Keys.Add(Key, Header.Revision);
         }
         catch
         {

@@ -36,6 +36,7 @@ public sealed class EtcdMutex(Session session, string name)
         {
             Header = await session.WhileAliveAsync(ended => place.WaitForOlderAsync(session, _prefix, ended), cancellationToken)
                 ?? throw new SessionExpiredException();
+            session.Keys.Add(Key, Header.Revision);
         }
         catch
         {
@@ -74,6 +75,8 @@ public sealed class EtcdMutex(Session session, string name)
         Key = place.Key;
         _revision = place.Revision;
         Header = place.Header;
+        if (place.IsFirst)
+            session.Keys.Add(Key, Header.Revision);
         return place;
     }
 

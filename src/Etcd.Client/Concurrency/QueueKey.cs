@@ -115,6 +115,7 @@ internal sealed record QueueKey(ByteString Key, long Revision, ByteString? OldVa
     /// <param name="revision">Its create revision, so that a request that arrives late does not delete the session's next key.</param>
     public static Task<TxnResponse> DeleteAsync(Session session, ByteString key, long revision)
     {
+        session.Keys.Remove(key);
         Task<TxnResponse> deleting = RepeatAsync(session, () => session.Client.Kv.Txn()
             .If(Condition.CreateRevision(key, Compare.Types.CompareResult.Equal, revision))
             .Then(Operation.Delete(KeyRange.One(key)))

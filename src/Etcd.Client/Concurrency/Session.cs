@@ -1,4 +1,5 @@
 using Etcd.Protocol.Rpc;
+using Google.Protobuf;
 
 namespace Etcd.Client;
 
@@ -12,6 +13,7 @@ public sealed class Session : IAsyncDisposable
     private readonly CancellationTokenSource _closing = new();
     private readonly CancellationTokenSource _lost = new();
     private readonly CancellationTokenSource _expired = new();
+    private readonly SemaphoreSlim _renewNow = new(0);
     private readonly Task _keepingAlive;
 
     private Session(EtcdClient client, long leaseId, LeaseTerm? term)
@@ -20,6 +22,7 @@ public sealed class Session : IAsyncDisposable
         LeaseId = leaseId;
         Lost = _lost.Token;
         Expired = _expired.Token;
+        Keys = new LeasedKeys(client.Watch, RenewNow, Lost);
         // Not on the caller's synchronization context: a busy UI thread must delay neither renewals nor Lost.
         _keepingAlive = Task.Run(() => KeepAliveAsync(term), CancellationToken.None);
     }
@@ -37,6 +40,8 @@ public sealed class Session : IAsyncDisposable
 
     internal Departures Departures { get; } = new();
 
+    internal LeasedKeys Keys { get; }
+
     /// <summary>Requests a lease and keeps it alive.</summary>
     public static async Task<Session> StartAsync(EtcdClient client, long ttlSeconds, CancellationToken cancellationToken = default)
     {
@@ -47,6 +52,20 @@ public sealed class Session : IAsyncDisposable
 
     /// <summary>Keeps an existing lease alive.</summary>
     public static Session Resume(EtcdClient client, long leaseId) => new(client, leaseId, term: null);
+
+    /// <summary>Writes a key that is deleted when the session ends, such as the address of a running service.</summary>
+    /// <remarks>The session watches the key, as it does those of its locks. If the lease is revoked, <see cref="Lost"/> does not wait for the next
+    /// renewal.</remarks>
+    public async Task<PutResponse> PutAsync(ByteString key, ByteString value, CancellationToken cancellationToken = default)
+    {
+        PutResponse response = await Client.Kv.PutAsync(new PutRequest { Key = key, Value = value, Lease = LeaseId }, cancellationToken);
+        Keys.Add(key, response.Header.Revision);
+        return response;
+    }
+
+    /// <inheritdoc cref="PutAsync(ByteString, ByteString, CancellationToken)"/>
+    public Task<PutResponse> PutAsync(string key, string value, CancellationToken cancellationToken = default) =>
+        PutAsync(ByteString.CopyFromUtf8(key), ByteString.CopyFromUtf8(value), cancellationToken);
 
     /// <summary>Stops keeping the lease alive without revoking it: its keys stay until it expires.</summary>
     public async Task OrphanAsync()
@@ -97,11 +116,17 @@ public sealed class Session : IAsyncDisposable
         }
     }
 
+    private void RenewNow()
+    {
+        if (_renewNow.CurrentCount == 0)
+            _renewNow.Release();
+    }
+
     private async Task KeepAliveAsync(LeaseTerm? term)
     {
         try
         {
-            await foreach (LeaseKeepAliveResponse _ in Client.Lease.KeepAliveAsync(LeaseId, term, _closing.Token))
+            await foreach (LeaseKeepAliveResponse _ in Client.Lease.KeepAliveAsync(LeaseId, term, _renewNow.WaitAsync, _closing.Token))
             {
                 // An answer means that the lease was renewed. Nothing else is needed of it.
             }

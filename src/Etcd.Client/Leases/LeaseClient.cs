@@ -66,11 +66,12 @@ public sealed class LeaseClient
     /// servers may have ended it, and another client may hold the lock that depended on it.</returns>
     /// <exception cref="EtcdClientException">The server refuses the renewal for a reason that would not go away with another attempt.</exception>
     public IAsyncEnumerable<LeaseKeepAliveResponse> KeepAliveAsync(long leaseId, CancellationToken cancellationToken = default) =>
-        KeepAliveAsync(leaseId, known: null, cancellationToken);
+        KeepAliveAsync(leaseId, known: null, Task.Delay, cancellationToken);
 
     /// <param name="known">The lease's time to live, if it has just been granted.</param>
+    /// <param name="pauseAsync">Waits between renewals; it may return early.</param>
     internal async IAsyncEnumerable<LeaseKeepAliveResponse> KeepAliveAsync(
-        long leaseId, LeaseTerm? known, [EnumeratorCancellation] CancellationToken cancellationToken)
+        long leaseId, LeaseTerm? known, Func<TimeSpan, CancellationToken, Task> pauseAsync, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         LeaseTerm term = known ?? LeaseTerm.Begin(s_unknownLifetime);
         bool needsToken = false, hasBegun = known is not null;
@@ -114,7 +115,7 @@ public sealed class LeaseClient
             }
             TimeSpan left = term.Left;
             if (left > TimeSpan.Zero)
-                await Task.Delay(CallLimit.ForTimer(pause < left ? pause : left), cancellationToken);
+                await pauseAsync(CallLimit.ForTimer(pause < left ? pause : left), cancellationToken);
         }
     }
 

@@ -1,5 +1,7 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 using Crash.History;
+using Etcd.Client;
 
 namespace Crash.Clients;
 
@@ -17,6 +19,30 @@ internal sealed class ClientHistory
 
     /// <summary>Each time that a client had the lock.</summary>
     public ConcurrentQueue<(long FencingToken, long From, long Until)> Holds { get; } = new();
+
+    /// <summary>When <see cref="Session.Lost"/> was cancelled, by the key of the lease.</summary>
+    public ConcurrentDictionary<string, long> SessionEnds { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>Each fault, and when it began.</summary>
+    public List<(string Name, long Time)> Faults { get; } = [];
+
+    /// <summary>How often a repeated transaction of a lock failed, by error.</summary>
+    public ConcurrentDictionary<string, int> RepeatedErrors { get; } = new(StringComparer.Ordinal);
+
+    public void Record(FailedAttempt attempt)
+    {
+        if (attempt.Attempt > 0 && attempt.Method.EndsWith("/Txn", StringComparison.Ordinal))
+            RepeatedErrors.AddOrUpdate(attempt.Problem, 1, static (_, count) => count + 1);
+    }
+
+    /// <summary>A sentence for each key that was deleted before its session had ended, however briefly before.</summary>
+    public IEnumerable<string> EarlyDeletes() =>
+        from seen in Watches.SelectMany(static watch => watch).Where(static seen => seen.Change.Value is null)
+            .OrderBy(static seen => seen.Time).DistinctBy(static seen => seen.Change.Key, StringComparer.Ordinal)
+        let end = SessionEnds.GetValueOrDefault(seen.Change.Key)
+        where end > seen.Time
+        select $"{seen.Change.Key} was deleted {Stopwatch.GetElapsedTime(seen.Time, end).TotalMilliseconds:0} ms before its session ended; " +
+            $"the last faults: {string.Join(", ", Faults.Where(fault => fault.Time < seen.Time).TakeLast(2).Select(static fault => fault.Name))}";
 
     public override string ToString() =>
         $"{Writes.Count} writes ({Writes.Values.Count(static revision => revision is null)} with an unknown result), " +

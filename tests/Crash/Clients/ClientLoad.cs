@@ -20,7 +20,7 @@ internal sealed class ClientLoad : IAsyncDisposable
     private readonly CancellationTokenSource _stopWork = new(), _stopWatches = new();
     private readonly List<EtcdClient> _clients = [];
     private readonly List<Task> _workers = [], _watches = [];
-    private readonly long[] _watched = new long[Applications];
+    private readonly long[] _watched = new long[2 * Applications];
     private int _values;
 
     /// <param name="cluster">With authentication on, and no key written yet.</param>
@@ -33,12 +33,16 @@ internal sealed class ClientLoad : IAsyncDisposable
                 Endpoints = i == 0 ? [cluster.Endpoints[0]] : cluster.Endpoints,
                 Credentials = TestCluster.User,
                 RequestTimeout = TimeSpan.FromSeconds(2),
+                OnFailedAttempt = History.Record,
             };
-            // The watch has a client of its own, whose token expires because no other call uses it.
+            // One watch shares its stream with those of locks and sessions. The other has a client whose token expires because no call uses it.
             EtcdClient client = new(options), idle = new(options);
             _clients.AddRange(client, idle);
-            History.Watches.Add([]);
-            _watches.Add(WatchAsync(idle, i, History.Watches[i]));
+            foreach (EtcdClient watching in new[] { idle, client })
+            {
+                History.Watches.Add([]);
+                _watches.Add(WatchAsync(watching, _watches.Count, History.Watches[^1]));
+            }
             _workers.AddRange(RepeatAsync(() => WriteAsync(client)), RepeatAsync(() => KeepLeaseAsync(client)), RepeatAsync(() => CompeteAsync(client)));
         }
     }
@@ -108,7 +112,8 @@ internal sealed class ClientLoad : IAsyncDisposable
     {
         await using Session session = await Session.StartAsync(client, TtlSeconds);
         string key = $"{LeasedKeys}{session.LeaseId:x}";
-        await client.Kv.PutAsync(new PutRequest { Key = Google.Protobuf.ByteString.CopyFromUtf8(key), Lease = session.LeaseId });
+        session.Lost.Register(() => History.SessionEnds[key] = Stopwatch.GetTimestamp());
+        await session.PutAsync(key, "");
         long until = await RelyOnAsync(session, steps: 30);
         History.Leases.Enqueue((key, until, session.Lost.IsCancellationRequested));
         // Every other lease is left to expire.

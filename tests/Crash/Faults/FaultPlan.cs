@@ -44,6 +44,9 @@ internal sealed class FaultPlan
     /// <summary>How many have happened.</summary>
     public int Struck => _next;
 
+    /// <summary>The name of the next fault.</summary>
+    public string Next => _kinds[_next % _kinds.Length].Name;
+
     /// <summary>What happened, and how often.</summary>
     public string Figures => string.Join(", ", _count.Select(static kind => $"{kind.Key} {kind.Value}"));
 

@@ -27,7 +27,7 @@ public class SilentServerTests
     [Fact]
     public async Task KeepAlive_NoAnswerForTheWholeLifetime_Ends()
     {
-        await foreach (LeaseKeepAliveResponse _ in _client.Lease.KeepAliveAsync(7, LeaseTerm.Begin(TimeSpan.FromSeconds(Ttl)), Cancelled))
+        await foreach (LeaseKeepAliveResponse _ in _client.Lease.KeepAliveAsync(7, LeaseTerm.Begin(TimeSpan.FromSeconds(Ttl)), Task.Delay, Cancelled))
             Assert.Fail("nobody has answered");
     }
 

@@ -20,6 +20,9 @@ public sealed class StreamFaultTests : IDisposable
         FailsAtOnceAsync(_client.Watch.Open(KeyRange.One("a"), WatchOptions.Default).NextAsync(Cancelled));
 
     [Fact]
+    public Task SharedWatch_ServerSpeaksTls_FailsAtOnce() => FailsAtOnceAsync(ReadAllAsync(_client.WatchKeyAsync("a", Cancelled)));
+
+    [Fact]
     public Task KeepAlive_ServerSpeaksTls_FailsAtOnce() => FailsAtOnceAsync(ReadAllAsync(_client.Lease.KeepAliveAsync(1, Cancelled)));
 
     [Fact]

@@ -33,6 +33,27 @@ public class WatchTests(RealEtcdFixture fixture)
     }
 
     [Fact]
+    public async Task Watches_OneReaderIsMegabytesLate_BothSeeEveryEventOnce()
+    {
+        using EtcdClient client = await fixture.ClientAsync();
+        List<long> written = [(await client.Kv.PutAsync("watch/slow", "", Cancelled)).Header.Revision];
+        IAsyncEnumerable<long> revisions = client.Watch.WatchAsync("watch/slow", new WatchOptions { StartRevision = written[0] }, Cancelled)
+            .SelectMany(static response => response.Events).Select(static change => change.Kv.ModRevision);
+        await using IAsyncEnumerator<long> quick = revisions.GetAsyncEnumerator(Cancelled), slow = revisions.GetAsyncEnumerator(Cancelled);
+        await quick.MoveNextAsync();
+        await slow.MoveNextAsync();
+
+        for (int i = 0; i < 12; i++)
+        {
+            written.Add((await client.Kv.PutAsync("watch/slow", new string('x', 200_000), Cancelled)).Header.Revision);
+            Assert.Equal((true, written[^1]), (await quick.MoveNextAsync(), quick.Current));
+        }
+
+        foreach (long revision in written.Skip(1))
+            Assert.Equal((true, revision), (await slow.MoveNextAsync(), slow.Current));
+    }
+
+    [Fact]
     public async Task Watch_WithPreviousAndFilter_ReportsWhatWasAsked()
     {
         using EtcdClient client = await fixture.ClientAsync();

@@ -18,6 +18,7 @@ internal sealed class BalancedConnection : IConnection
     private readonly TokenSource _tokens;
     private readonly bool _isPart;
     private readonly Dictionary<string, BalancedConnection> _pinned = [];
+    private Metadata _usualHeaders = NewHeaders(fromCaller: null, token: null);
 
     public BalancedConnection(EtcdClientOptions options, TimeProvider time)
         : this(options, time, new TokenSource(options), isPart: false)
@@ -88,7 +89,9 @@ internal sealed class BalancedConnection : IConnection
                     endpoint = await _pool.NextAsync(attempts.Token);
                     outage = endpoint.Channel.Outage;
                     CallOptions attempt = options with { Timeout = attempts.RemainingTime(), Metadata = Headers(options.Metadata, token) };
-                    TResponse response = await endpoint.Channel.UnaryAsync(method, request, attempt, cancellationToken);
+                    UnaryCall<TResponse> call = endpoint.Channel.Start(method, request, attempt, cancellationToken);
+                    await call.Ended;
+                    TResponse response = call.Finish(cancellationToken);
                     endpoint.ReportReachable();
                     _pool.Cluster.Check(endpoint, response);
                     return response;
@@ -197,7 +200,15 @@ internal sealed class BalancedConnection : IConnection
     private Task FetchTokenAsync(string? stale, CancellationToken cancellationToken) =>
         _tokens.FetchAsync(stale, this, CallOptions.Default, cancellationToken);
 
-    private static Metadata Headers(Metadata? fromCaller, string? token)
+    private Metadata Headers(Metadata? fromCaller, string? token)
+    {
+        if (fromCaller is not null)
+            return NewHeaders(fromCaller, token);
+        Metadata usual = _usualHeaders;
+        return usual.Get(TokenKey) == token ? usual : _usualHeaders = NewHeaders(fromCaller: null, token);
+    }
+
+    private static Metadata NewHeaders(Metadata? fromCaller, string? token)
     {
         var headers = new Metadata { { ApiVersionKey, ApiVersion } };
         if (token is not null)

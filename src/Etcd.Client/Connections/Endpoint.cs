@@ -65,6 +65,8 @@ internal sealed class Endpoint : IDisposable
     /// <summary>How long to wait before the next attempt; zero if the member may be tried at once.</summary>
     public TimeSpan RemainingPause()
     {
+        if (Problem is null)
+            return TimeSpan.Zero;
         lock (_lock)
         {
             if (_pause == TimeSpan.Zero)
@@ -90,6 +92,8 @@ internal sealed class Endpoint : IDisposable
 
     public void ReportReachable()
     {
+        if (Problem is null)
+            return;
         lock (_lock)
         {
             _pause = TimeSpan.Zero;

@@ -60,11 +60,21 @@ public sealed class GrpcChannel : ICallInvoker, IDisposable
         where TRequest : IMessage
         where TResponse : class, IMessage<TResponse>
     {
+        UnaryCall<TResponse> call = Start(method, request, options, cancellationToken);
+        await call.Ended;
+        return call.Finish(cancellationToken);
+    }
+
+    /// <summary>The first half of <see cref="UnaryAsync"/>, for callers that make many calls.</summary>
+    public UnaryCall<TResponse> Start<TRequest, TResponse>(
+        GrpcMethod<TRequest, TResponse> method, TRequest request, CallOptions options, CancellationToken cancellationToken)
+        where TRequest : IMessage
+        where TResponse : class, IMessage<TResponse>
+    {
         Core.CallOptions transport = ForTransport(options, cancellationToken);
         try
         {
-            using Core.AsyncUnaryCall<TResponse> call = _invoker.AsyncUnaryCall(method.Unary, host: null, transport, request);
-            return await call.ResponseAsync;
+            return new UnaryCall<TResponse>(this, _invoker.AsyncUnaryCall(method.Unary, host: null, transport, request), request, transport.Deadline);
         }
         catch (Core.RpcException problem)
         {
@@ -161,12 +171,13 @@ public sealed class GrpcChannel : ICallInvoker, IDisposable
         return await SecureStream.ConnectAsync(new NetworkStream(socket, ownsSocket: true), tls, cancellationToken);
     }
 
-    private static Core.CallOptions ForTransport(CallOptions options, CancellationToken cancellationToken)
+    private Core.CallOptions ForTransport(CallOptions options, CancellationToken cancellationToken)
     {
         DateTime? deadline = null;
         if (options.Timeout is { } timeout && CallLimit.ForTimer(timeout) is var limit && limit != Timeout.InfiniteTimeSpan)
             deadline = DateTime.UtcNow + limit;
-        Core.Metadata? headers = options.Metadata?.ForTransport();
+        // Interceptors add to the headers that they are given.
+        Core.Metadata? headers = options.Compress || _options.Interceptors.Count > 0 ? options.Metadata?.ForTransport() : options.Metadata?.SharedForTransport();
         if (options.Compress)
             (headers ??= []).Add("grpc-internal-encoding-request", Gzip.Name); // Grpc.Net.Client reads it and does not send it.
         return new Core.CallOptions(headers, deadline, cancellationToken);

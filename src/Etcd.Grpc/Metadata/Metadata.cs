@@ -10,6 +10,7 @@ namespace Etcd.Grpc;
 public sealed class Metadata : IEnumerable<MetadataEntry>
 {
     private readonly List<MetadataEntry> _entries = [];
+    private Core.Metadata? _forTransport;
 
     public int Count => _entries.Count;
 
@@ -33,6 +34,9 @@ public sealed class Metadata : IEnumerable<MetadataEntry>
         }
         return null;
     }
+
+    /// <summary>As <see cref="ForTransport"/>, but made once for all calls, so nobody may change it.</summary>
+    internal Core.Metadata SharedForTransport() => _forTransport is { } known && known.Count == Count ? known : _forTransport = ForTransport();
 
     internal Core.Metadata ForTransport()
     {

@@ -1,21 +1,16 @@
-using System.Buffers.Binary;
-using System.Text;
+using static Etcd.Benchmarks.Load.Frames;
 
 namespace Etcd.Benchmarks.Load;
 
-/// <summary>One HTTP/2 connection on which a number of unary calls is always under way: as soon as one is answered, the same goes out again.</summary>
+/// <summary>One HTTP/2 connection on which a number of unary calls is always under way: as soon as one is answered, the next goes out.</summary>
 /// <remarks>h2load's work, with a client certificate and a token, which h2load does not have. All that one read has brought is answered by one
 /// write. Header fields are sent once and then named by their index.</remarks>
 /// <param name="transport">With TLS or without; disposed by the owner.</param>
 /// <param name="method">Path of the procedure.</param>
-/// <param name="message">The request.</param>
+/// <param name="nextBody">A request with its gRPC prefix.</param>
 /// <param name="token">Of a login; null for none.</param>
-internal sealed class CallConnection(Stream transport, string method, byte[] message, string? token)
+internal sealed class CallConnection(Stream transport, string method, Func<byte[]> nextBody, string? token)
 {
-    private const byte Data = 0, Headers = 1, Reset = 3, Settings = 4, Ping = 6, GoAway = 7, WindowUpdate = 8;
-    private const byte Ack = 1, EndStream = 1, EndHeaders = 4;
-    private const int FrameHeaderBytes = 9, FirstWindow = 65_535;
-
     private readonly byte[] _input = new byte[64 * 1024];
     private readonly MemoryStream _output = new();
     private int _nextStream = 1;
@@ -28,16 +23,15 @@ internal sealed class CallConnection(Stream transport, string method, byte[] mes
     public long Refused => Math.Max(0, _ended - Answered);
 
     /// <summary>Runs until it is over; calls that are under way then are not waited for.</summary>
+    /// <param name="goesOn">Asked before each write; it may take its time to slow the calls down.</param>
     /// <exception cref="IOException">The server ended the connection.</exception>
-    public async Task RunAsync(int calls, Func<bool> isOver)
+    public async Task RunAsync(int calls, Func<ValueTask<bool>> goesOn)
     {
-        _output.Write("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8);
-        Write(Settings, 0, 0, [0, 4, .. BigEndian(int.MaxValue)]); // SETTINGS_INITIAL_WINDOW_SIZE.
-        Write(WindowUpdate, 0, 0, BigEndian(int.MaxValue - FirstWindow));
+        WriteGreeting(_output);
         for (; calls > 0; calls--)
             StartCall();
         int filled = 0;
-        while (!isOver())
+        while (await goesOn())
         {
             await transport.WriteAsync(_output.GetBuffer().AsMemory(0, (int)_output.Length));
             _output.SetLength(0);
@@ -75,7 +69,7 @@ internal sealed class CallConnection(Stream transport, string method, byte[] mes
                 Answered++;
                 break;
             case Settings or Ping when (flags & Ack) == 0:
-                Write(type, Ack, 0, type == Ping ? payload : []);
+                WriteFrame(_output, type, Ack, 0, type == Ping ? payload : []);
                 break;
             case Reset or GoAway:
                 throw new IOException("the server refuses a call");
@@ -88,8 +82,8 @@ internal sealed class CallConnection(Stream transport, string method, byte[] mes
 
     private void StartCall()
     {
-        Write(Headers, EndHeaders, _nextStream, _nextStream == 1 ? FirstHeaders() : NextHeaders());
-        Write(Data, EndStream, _nextStream, [0, .. BigEndian(message.Length), .. message]);
+        WriteFrame(_output, Headers, EndHeaders, _nextStream, _nextStream == 1 ? FirstHeaders() : NextHeaders());
+        WriteFrame(_output, Data, EndStream, _nextStream, nextBody());
         _nextStream += 2;
     }
 
@@ -114,23 +108,8 @@ internal sealed class CallConnection(Stream transport, string method, byte[] mes
     private static void WriteField(MemoryStream block, byte kind, string? name, string value)
     {
         block.WriteByte(kind);
-        foreach (string text in name is null ? [value] : new[] { name, value })
-        {
-            block.WriteByte((byte)text.Length);
-            block.Write(Encoding.ASCII.GetBytes(text));
-        }
-    }
-
-    private void Write(byte type, byte flags, int stream, ReadOnlySpan<byte> payload)
-    {
-        _output.Write([(byte)(payload.Length >> 16), (byte)(payload.Length >> 8), (byte)payload.Length, type, flags, .. BigEndian(stream)]);
-        _output.Write(payload);
-    }
-
-    private static byte[] BigEndian(int value)
-    {
-        byte[] bytes = new byte[sizeof(int)];
-        BinaryPrimitives.WriteInt32BigEndian(bytes, value);
-        return bytes;
+        if (name is not null)
+            WriteText(block, name);
+        WriteText(block, value);
     }
 }

@@ -30,10 +30,41 @@ internal static class CallLoad
             _ => throw new ArgumentException($"unknown call {kind}", nameof(kind)),
         };
         string? token = kind.EndsWith("+token", StringComparison.Ordinal) ? await LogInAsync(url) : null;
-        Stream[] transports = await Task.WhenAll(Enumerable.Range(0, connections).Select(number => ConnectAsync(url, number, rest.ElementAtOrDefault(2))));
-        CallConnection[] open = [.. transports.Select(transport => new CallConnection(transport, "/etcdserverpb." + method, request.ToByteArray(), token))];
+        byte[] body = Frames.WithGrpcPrefix(request.ToByteArray());
+        Stream[] transports = await ConnectAllAsync(url, connections, rest.ElementAtOrDefault(2));
+        await RunAsync(transports, transport => new CallConnection(transport, "/etcdserverpb." + method, () => body, token), calls, duration, double.PositiveInfinity);
+    }
+
+    /// <summary>Puts to the first keys of <c>fill</c> in random order, at a given rate; prints the same.</summary>
+    public static async Task ChurnAsync(Uri url, int keys, TimeSpan duration, int perSecond)
+    {
+        const int Connections = 10, Calls = 100;
+        Stream[] transports = await ConnectAllAsync(url, Connections, certificates: null);
+        await RunAsync(transports, transport => new CallConnection(transport, "/etcdserverpb.KV/Put", RandomPuts(keys), token: null), Calls, duration, perSecond);
+    }
+
+    private static Func<byte[]> RandomPuts(int keys)
+    {
+        byte[] body = Frames.WithGrpcPrefix(new PutRequest { Key = Text("fill/00000000"), Value = Value(ValueBytes) }.ToByteArray());
+        int digits = body.AsSpan().IndexOf("00000000"u8);
+        return () =>
+        {
+            Random.Shared.Next(keys).TryFormat(body.AsSpan(digits), out _, "D8", CultureInfo.InvariantCulture);
+            return body;
+        };
+    }
+
+    private static async Task RunAsync(Stream[] transports, Func<Stream, CallConnection> connectionOn, int calls, TimeSpan duration, double mostPerSecond)
+    {
+        CallConnection[] open = [.. transports.Select(connectionOn)];
         long started = Stopwatch.GetTimestamp();
-        await Task.WhenAll(open.Select(connection => connection.RunAsync(calls, () => Stopwatch.GetElapsedTime(started) >= duration)));
+        await Task.WhenAll(open.Select(connection => connection.RunAsync(calls, async () =>
+        {
+            TimeSpan elapsed = Stopwatch.GetElapsedTime(started), due = TimeSpan.FromSeconds(connection.Answered * open.Length / mostPerSecond);
+            if (due > elapsed)
+                await Task.Delay(due - elapsed);
+            return elapsed < duration;
+        })));
         TimeSpan took = Stopwatch.GetElapsedTime(started);
         foreach (Stream transport in transports)
             await transport.DisposeAsync();
@@ -47,6 +78,9 @@ internal static class CallLoad
         var method = new GrpcMethod<AuthenticateRequest, AuthenticateResponse>("/etcdserverpb.Auth/Authenticate", AuthenticateResponse.Parser);
         return (await channel.UnaryAsync(method, new AuthenticateRequest { Name = "root", Password = "pw" }, new CallOptions(), CancellationToken.None)).Token;
     }
+
+    private static Task<Stream[]> ConnectAllAsync(Uri url, int connections, string? certificates) =>
+        Task.WhenAll(Enumerable.Range(0, connections).Select(number => ConnectAsync(url, number, certificates)));
 
     private static async Task<Stream> ConnectAsync(Uri url, int number, string? certificates)
     {

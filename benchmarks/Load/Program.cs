@@ -19,10 +19,10 @@ internal static class Program
         if (arguments is not [string work, string endpoint, ..])
         {
             await Console.Error.WriteLineAsync("""
-                usage: Load frame FILE put|range|list|all      fill ENDPOINT KEYS VALUE-BYTES      revision ENDPOINT
+                usage: Load frame FILE put|range|list|all      fill ENDPOINT KEYS VALUE-BYTES [PREFIX]  revision ENDPOINT
                             single ENDPOINT SECONDS|until FILE  paced ENDPOINT FILE                 mixed ENDPOINT CLIENTS SECONDS
                             watch ENDPOINT WATCHERS SECONDS     connect ENDPOINT CLIENTS WATCHES
-                            renew ENDPOINT SECONDS              expire ENDPOINT LEASES SECONDS
+                            renew ENDPOINT SECONDS              expire ENDPOINT LEASES SECONDS      churn ENDPOINT KEYS SECONDS PUTS-PER-SECOND
                             leader ENDPOINT,…    failover ENDPOINT,… PID    add ENDPOINT PEER-URL    caught-up ENDPOINT OTHER
                             calls URL put|range|login[+token] SECONDS CONNECTIONS CALLS [CERTIFICATES]
                 """);
@@ -32,7 +32,7 @@ internal static class Program
         switch (work)
         {
             case "frame": WriteFrame(endpoint, arguments[2]); break;
-            case "fill": await FillAsync(endpoint, first, second); break;
+            case "fill": await FillAsync(endpoint, first, second, arguments.ElementAtOrDefault(4) ?? "fill/"); break;
             case "watch": await Crowds.WatchOneKeyAsync(endpoint, first, TimeSpan.FromSeconds(second)); break;
             case "revision": await RevisionAsync(endpoint); break;
             case "single" when arguments[2] == "until": await SingleAsync(endpoint, _ => !File.Exists(arguments[3])); break;
@@ -42,6 +42,7 @@ internal static class Program
             case "add": await ClusterLoads.AddAsync(endpoint, arguments[2]); break;
             case "caught-up": await ClusterLoads.CaughtUpAsync(endpoint, arguments[2]); break;
             case "calls": await CallLoad.PrintAsync(new Uri(endpoint), arguments[2], TimeSpan.FromSeconds(second), arguments[4..]); break;
+            case "churn": await CallLoad.ChurnAsync(new Uri($"http://{endpoint}"), first, TimeSpan.FromSeconds(second), Number(arguments, 4)); break;
             case "paced": await PacedWriter.PrintAsync(endpoint, arguments[2]); break;
             case "renew": await Crowds.RenewAsync(endpoint, TimeSpan.FromSeconds(first)); break;
             case "connect": await Crowds.ConnectAsync(endpoint, first, second); break;
@@ -67,12 +68,10 @@ internal static class Program
             "all" => new RangeRequest { Key = Text("fill/"), RangeEnd = Text("fill0") }.ToByteArray(),
             _ => throw new ArgumentException($"unknown request {kind}", nameof(kind)),
         };
-        using FileStream file = File.Create(path);
-        file.Write([0, (byte)(message.Length >> 24), (byte)(message.Length >> 16), (byte)(message.Length >> 8), (byte)message.Length]);
-        file.Write(message);
+        File.WriteAllBytes(path, Frames.WithGrpcPrefix(message));
     }
 
-    private static async Task FillAsync(string endpoint, int keys, int valueBytes)
+    private static async Task FillAsync(string endpoint, int keys, int valueBytes, string prefix)
     {
         using var client = new EtcdClient(endpoint);
         ByteString value = Value(valueBytes);
@@ -84,7 +83,7 @@ internal static class Program
             {
                 var batch = new TxnRequest();
                 for (int key = start; key < Math.Min(start + FillBatch, keys); key++)
-                    batch.Success.Add(Operation.Put(Text($"fill/{key:D8}"), value));
+                    batch.Success.Add(Operation.Put(Text($"{prefix}{key:D8}"), value));
                 await client.Kv.TxnAsync(batch, CancellationToken.None);
             }
         }));

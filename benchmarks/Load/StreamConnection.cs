@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Net.Sockets;
-using System.Text;
 using Google.Protobuf;
+using static Etcd.Benchmarks.Load.Frames;
 
 namespace Etcd.Benchmarks.Load;
 
@@ -11,10 +11,7 @@ namespace Etcd.Benchmarks.Load;
 /// unanswered at a time.</remarks>
 internal sealed class StreamConnection(int bufferBytes) : IDisposable
 {
-    private const byte Data = 0, Headers = 1, Reset = 3, Settings = 4, Ping = 6, GoAway = 7, WindowUpdate = 8;
-    private const byte Ack = 1, EndStream = 1, EndHeaders = 4;
-    private const int FrameHeaderBytes = 9, GrpcPrefixBytes = 5;
-    private const int LargestWindow = int.MaxValue, FirstWindow = 65_535;
+    private const int GrpcPrefixBytes = 5;
 
     private readonly Socket _socket = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
     private readonly byte[] _buffer = new byte[bufferBytes];
@@ -26,10 +23,7 @@ internal sealed class StreamConnection(int bufferBytes) : IDisposable
         int colon = endpoint.LastIndexOf(':');
         await _socket.ConnectAsync(endpoint[..colon], int.Parse(endpoint.AsSpan(colon + 1), System.Globalization.CultureInfo.InvariantCulture));
         var output = new MemoryStream();
-        output.Write("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8);
-        // SETTINGS_INITIAL_WINDOW_SIZE (4).
-        WriteFrame(output, Settings, 0, 0, [0, 4, .. BigEndian(LargestWindow)]);
-        WriteFrame(output, WindowUpdate, 0, 0, BigEndian(LargestWindow - FirstWindow));
+        WriteGreeting(output);
         byte[] headers = HeaderBlock(endpoint, path);
         for (int i = 0; i < calls; i++)
         {
@@ -47,7 +41,7 @@ internal sealed class StreamConnection(int bufferBytes) : IDisposable
         foreach (byte[] request in requests.Select(static request => request.ToByteArray()))
         {
             foreach (int stream in _counters.Keys)
-                WriteFrame(output, Data, 0, stream, [0, .. BigEndian(request.Length), .. request]);
+                WriteFrame(output, Data, 0, stream, WithGrpcPrefix(request));
         }
         await _socket.SendAsync(output.ToArray());
     }
@@ -101,12 +95,6 @@ internal sealed class StreamConnection(int bufferBytes) : IDisposable
         }
     }
 
-    private static void WriteFrame(MemoryStream output, byte type, byte flags, int stream, ReadOnlySpan<byte> payload)
-    {
-        output.Write([(byte)(payload.Length >> 16), (byte)(payload.Length >> 8), (byte)payload.Length, type, flags, .. BigEndian(stream)]);
-        output.Write(payload);
-    }
-
     /// <summary>HPACK without dynamic table and Huffman code: indexed fields, and literals that are not remembered.</summary>
     private static byte[] HeaderBlock(string authority, string path)
     {
@@ -123,19 +111,6 @@ internal sealed class StreamConnection(int bufferBytes) : IDisposable
             WriteText(block, value);
         }
         return block.ToArray();
-    }
-
-    private static void WriteText(MemoryStream block, string text)
-    {
-        block.WriteByte((byte)text.Length);
-        block.Write(Encoding.ASCII.GetBytes(text));
-    }
-
-    private static byte[] BigEndian(int value)
-    {
-        byte[] bytes = new byte[sizeof(int)];
-        BinaryPrimitives.WriteInt32BigEndian(bytes, value);
-        return bytes;
     }
 
     /// <summary>Counts the gRPC messages of one call, wherever frames cut them.</summary>

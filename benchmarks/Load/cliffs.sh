@@ -1,4 +1,4 @@
-# Sourced by `run`: the cases in which a server does something large, and what its writers and its memory notice of that.
+# Sourced by `run` and `soak`: the cases in which a server does something large, and what its writers and its memory notice of that.
 cliffs=(idle defrag compact in-flight lists fan-out renew expire connections watches)
 
 ctl() { ETCDCTL_API=3 etcdctl --endpoints "$url" --command-timeout 10m "$@"; }

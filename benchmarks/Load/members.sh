@@ -1,4 +1,4 @@
-# Sourced by `run`, `cluster` and `secure`: what they need to start servers, watch them and print a table.
+# Sourced by `run`, `cluster`, `secure` and `soak`: what they need to start servers, watch them and print a table.
 
 free_port() { /usr/bin/python3 -c 'import socket; s = socket.socket(); s.bind(("127.0.0.1", 0)); print(s.getsockname()[1])'; }
 
@@ -53,13 +53,13 @@ warm_up() {
 # note NAME ROW VALUE: a measurement of the column NAME of the table. A row may be measured several times.
 note() { printf '%s\t%s\n' "$2" "$3" >>"$work/$1"; }
 
-# in_turn CASE…: runs `measure` for one case after the other, on both programs in turn, $rounds times; what takes minutes, once.
+# in_turn CASE…: runs `measure` for one case after the other, on both programs in turn, $rounds times; what takes minutes, $LONG_ROUNDS times (1).
 # A shared machine changes its pace within seconds, so only neighbours in time can be compared.
 in_turn() {
   local round times
   for current in "$@"; do
     times=$rounds
-    case $current in million | defrag | expire | watches | cluster-failover | cluster-join) times=1 ;; esac
+    case $current in million | defrag | expire | watches | cluster-failover | cluster-join) times=${LONG_ROUNDS:-1} ;; esac
     for ((round = 0; round < times; round++)); do measure theirs "$theirs"; measure ours "$ours"; done
   done
 }

@@ -29,11 +29,14 @@ internal static class KestrelFactory
         services.AddSingleton<DiagnosticSource>(new DiagnosticListener("Microsoft.AspNetCore"));
         new ServicesOnly(services).UseKestrelCore();
         services.AddSingleton<IMemoryPoolFactory<byte>>(new BlockPool()); // Kestrel takes the last one registered.
+        services.AddSingleton<SocketTransportFactory>();
+        services.AddSingleton<IConnectionListenerFactory, PacedListeners>(); // Likewise.
         services.Configure(configure);
         services.Configure<SocketTransportOptions>(transport =>
         {
             transport.CreateBoundListenSocket = sockets.Take;
             transport.MaxReadBufferSize = ReadAheadBytes;
+            transport.Backlog = int.MaxValue; // The kernel lowers it to net.core.somaxconn, which Go asks for, too.
         });
         return services.BuildServiceProvider();
     }

@@ -23,6 +23,9 @@ internal sealed class Http2Connection
 
     private static readonly TimeSpan s_linger = TimeSpan.FromMilliseconds(500);
 
+    /// <summary>Ending a connection with its calls takes as long as dozens of requests, and clients often leave together.</summary>
+    private static readonly SlowLane s_ends = new();
+
     private readonly PipeReader _input;
     private readonly IRequestRouter _router;
     private readonly HttpLimits _limits;
@@ -114,7 +117,11 @@ internal sealed class Http2Connection
         await ReadPrefaceAsync();
         while (!_isOver)
         {
-            ReadResult result = await _input.ReadAsync();
+            ValueTask<ReadResult> reading = _input.ReadAsync();
+            await new ReadEnd(reading);
+            if (reading.IsFaulted)
+                await s_ends;
+            ReadResult result = await reading;
             ReadOnlySequence<byte> buffer = result.Buffer;
             SequencePosition consumed = buffer.End;
             bool hasSeenAll = true, isUnfinished = false;
@@ -134,7 +141,10 @@ internal sealed class Http2Connection
                 _input.AdvanceTo(consumed, hasSeenAll ? buffer.End : consumed);
             }
             if (result.IsCompleted && hasSeenAll)
+            {
+                await s_ends;
                 return;
+            }
             if (_streams.IsOverloaded)
                 await RestAsync(isUnfinished);
         }

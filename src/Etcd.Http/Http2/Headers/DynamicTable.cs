@@ -6,10 +6,8 @@ internal sealed class DynamicTable
     /// <summary>The size that a client may use unless our settings say otherwise, and they do not.</summary>
     public const int MaxBytes = 4096;
 
-    private const int SmallestEntry = 32;
-
     // A ring: the newest entry is at _newest, older ones follow.
-    private readonly HeaderField[] _entries = new HeaderField[MaxBytes / SmallestEntry];
+    private HeaderField[] _entries = new HeaderField[8];
     private int _newest;
     private int _bytes;
     private int _limit = MaxBytes;
@@ -29,6 +27,8 @@ internal sealed class DynamicTable
         // A field larger than the table empties it and is not kept (RFC 7541 §4.4).
         if (field.TableBytes > _limit)
             return;
+        if (Count == _entries.Length)
+            (_entries, _newest) = ([.. _entries.AsSpan(_newest), .. _entries.AsSpan(0, _newest), .. new HeaderField[Count]], 0);
         _newest = (_newest + _entries.Length - 1) % _entries.Length;
         _entries[_newest] = field;
         _bytes += field.TableBytes;

@@ -134,8 +134,8 @@ public sealed class Http2Stream : IBufferWriter<byte>, IValueTaskSource
     /// <summary>Announces how many bytes will be written next, so that they do not begin in a block that is too small.</summary>
     public void Expect(int bytes)
     {
-        if (_written.IsEmpty && bytes > OwnBlockBytes)
-            AddBlock(bytes: FrameHeader.MaxPayloadBytes);
+        if (_written.IsEmpty)
+            AddBlock(Math.Min(bytes, FrameHeader.MaxPayloadBytes));
     }
 
     public Memory<byte> GetMemory(int sizeHint = 0)
@@ -293,12 +293,15 @@ public sealed class Http2Stream : IBufferWriter<byte>, IValueTaskSource
         _flush.SetResult(true);
     }
 
+    // With some room, because the next request or answer is rarely of the very same size.
+    private static int OwnSizeFor(int bytes) => Math.Min((bytes | 63) + 65, OwnBlockBytes);
+
     private RequestBody EnsureBody() => _body ??= new RequestBody(bytes => _table.ReturnCredit(this, bytes));
 
     private void KeepWhole(ReadOnlySpan<byte> data)
     {
         if (_content.Length < data.Length)
-            _content = data.Length <= OwnBlockBytes ? new byte[OwnBlockBytes] : ArrayPool<byte>.Shared.Rent(data.Length);
+            _content = data.Length <= OwnBlockBytes ? new byte[OwnSizeFor(data.Length)] : ArrayPool<byte>.Shared.Rent(data.Length);
         data.CopyTo(_content);
         _contentBytes = data.Length;
     }
@@ -306,14 +309,14 @@ public sealed class Http2Stream : IBufferWriter<byte>, IValueTaskSource
     private Block GetBlock(int sizeHint)
     {
         int needed = Math.Max(sizeHint, 1);
-        return _written.Last is { } last && last.FreeBytes >= needed ? last : AddBlock(needed);
+        return _written.Last is { } last && last.FreeBytes >= needed ? last : AddBlock(Math.Max(needed, OwnBlockBytes));
     }
 
     private Block AddBlock(int bytes)
     {
         Block block;
         if (_written.IsEmpty && bytes <= OwnBlockBytes && _own is not { IsInUse: true })
-            block = _own?.Reuse() ?? (_own = Block.Create(FrameHeader.Size + OwnBlockBytes));
+            block = _own?.Bytes.Length >= FrameHeader.Size + bytes ? _own.Reuse() : _own = Block.Create(FrameHeader.Size + OwnSizeFor(bytes));
         else
             block = bytes <= FrameHeader.MaxPayloadBytes ? Block.Rent() : Block.Create(FrameHeader.Size + bytes);
         // Room for the frame's header.

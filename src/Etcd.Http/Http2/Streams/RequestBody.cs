@@ -11,7 +11,7 @@ namespace Etcd.Http.Http2.Streams;
 internal sealed class RequestBody(Action<int> lookedAt) : PipeReader
 {
     // The window limits its size. Readers continue in the thread pool: the connection's own thread has other requests to read.
-    private static readonly PipeOptions s_options = new(readerScheduler: PipeScheduler.ThreadPool, writerScheduler: PipeScheduler.Inline, pauseWriterThreshold: 0, useSynchronizationContext: false);
+    private static readonly PipeOptions s_options = new(readerScheduler: PipeScheduler.ThreadPool, writerScheduler: PipeScheduler.Inline, pauseWriterThreshold: 0, minimumSegmentSize: 1024, useSynchronizationContext: false);
 
     private readonly Pipe _pipe = new(s_options);
     private ReadOnlySequence<byte> _buffer;
@@ -27,7 +27,8 @@ internal sealed class RequestBody(Action<int> lookedAt) : PipeReader
     {
         if (_isOver)
             return;
-        _pipe.Writer.Write(data);
+        data.CopyTo(_pipe.Writer.GetSpan(data.Length));
+        _pipe.Writer.Advance(data.Length);
         _ = _pipe.Writer.FlushAsync(); // Never waits: it has no threshold.
         if (isLast)
             EndWith(null);

@@ -103,8 +103,14 @@ public sealed class BoltDatabase : IDisposable
     }
 
     /// <summary>Gives the part of the file after the last page back to the file system, as far as no open read transaction sees it.</summary>
+    /// <param name="maxBytes">At once. While a file system discards blocks, syncs of all its files may wait.</param>
+    /// <returns>True if there is more to cut.</returns>
     /// <exception cref="IOException">The disk refuses; nothing is lost.</exception>
-    public void CutFile() => _writer?.CutFile();
+    public bool CutFile(long maxBytes = long.MaxValue)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegativeOrZero(maxBytes);
+        return _writer?.CutFile(maxBytes) ?? false;
+    }
 
     /// <summary>Audits the whole file: every page is reachable exactly once or free, ids, kinds and key order are right.</summary>
     /// <returns>One sentence per fault; empty if the file is sound. Waits for an open write transaction and keeps others out.</returns>

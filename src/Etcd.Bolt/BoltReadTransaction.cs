@@ -64,6 +64,10 @@ public sealed class BoltReadTransaction : IDisposable
             output.Write(view.Bytes(offset, CopyChunkBytes));
     }
 
+    /// <summary>After a walk over the whole file: its pages stay in the kernel's cache, but stop counting as memory of this process until they
+    /// are read again. Spans stay valid.</summary>
+    public void ReleasePages() => View.Mapping.ReleasePages(SizeBytes);
+
     public void Dispose() => Interlocked.Exchange(ref _view, null)?.Leave();
 
     /// <summary>Both meta pages, made from the state that is seen: the ones in the file may be newer.</summary>

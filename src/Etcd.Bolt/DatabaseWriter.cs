@@ -135,14 +135,14 @@ internal sealed unsafe class DatabaseWriter : IDisposable
     }
 
     /// <summary>Makes the file as short as both meta pages and all open readers allow.</summary>
-    public void CutFile()
+    public bool CutFile(long maxBytes)
     {
         Enter();
         try
         {
             if (_isPoisoned || _lastHighWater is not { } last)
-                return;
-            _file.Cut(Math.Max(Math.Max(last, _views.Current.Meta.HighWater), _views.OlderHighWater()));
+                return false;
+            return _file.Cut(Math.Max(Math.Max(last, _views.Current.Meta.HighWater), _views.OlderHighWater()), maxBytes);
         }
         finally
         {

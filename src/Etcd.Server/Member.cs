@@ -186,8 +186,8 @@ public sealed class Member : IMember, IAsyncDisposable
         _timers.Every(V2Calls.SyncInterval, () => _ = _v2Calls.SyncAsync(stopping));
         _timers.Every(VersionMonitor.Interval, () => _ = versions.LookAsync(stopping));
         _timers.Every(LeaseWorker.Interval, leaseWorker.Scan);
-        _purger = new FilePurger(files, options, log.For("server/purge"));
-        _timers.Every(FilePurger.Interval, _purger.Purge);
+        _purger = new FilePurger(files, options, _end, log.For("server/purge"), stopping);
+        _timers.Every(FilePurger.Interval, _purger.Look);
         if (options.CorruptCheckInterval > TimeSpan.Zero)
             _timers.Every(options.CorruptCheckInterval, () => _ = _corruption.CheckAllAsync(stopping));
         if (options.CompactHashCheckInterval > TimeSpan.Zero)
@@ -344,6 +344,7 @@ public sealed class Member : IMember, IAsyncDisposable
         _timers.Dispose();
         _compaction.Dispose();
         _defragmenter.Dispose();
+        _purger.Dispose();
         _watchers.Dispose();
         await _network.StopAsync();
         _raftThread.Stop();
@@ -416,7 +417,7 @@ public sealed class Member : IMember, IAsyncDisposable
         _watchers.Start();
         _compaction.Start();
         _defragmenter.Start();
-        _purger.Purge(); // A member that never runs for long must lose its old files, too.
+        _purger.Start();
         _timers.Start();
         Ready = PublishAsync();
         if (!_options.InitialElectionTickAdvance)

@@ -30,8 +30,9 @@ public static class FilePurge
     /// <param name="directory">Where the files are.</param>
     /// <param name="kind">Which files.</param>
     /// <param name="maxFiles">How many may stay; 0 keeps all.</param>
+    /// <param name="beforeClosing">Gets each file that had to be locked, when its name is gone.</param>
     /// <exception cref="IOException">The disk refused.</exception>
-    public static PurgeResult Run(IFileSystem files, string directory, PurgeKind kind, int maxFiles)
+    public static PurgeResult Run(IFileSystem files, string directory, PurgeKind kind, int maxFiles, Action<IFile>? beforeClosing = null)
     {
         List<string> deleted = [];
         if (maxFiles <= 0)
@@ -45,6 +46,8 @@ public static class FilePurge
                 return new PurgeResult(deleted, path);
             files.DeleteFile(path);
             deleted.Add(path);
+            if (file is not null)
+                beforeClosing?.Invoke(file);
         }
         return new PurgeResult(deleted, null);
     }

@@ -46,7 +46,7 @@ public sealed class PackingTests
                     twin = next;
                 }
             }
-            database.CutFile();
+            database.CutFile(i % 2 == 0 ? long.MaxValue : 8192);
             Assert.True(database.Check().Count == 0, $"seed {seed}, step {i}: {string.Join('\n', database.Check())}");
             Assert.Equal(twin, Twin.Of(database));
             if (random.Next(4) == 0)

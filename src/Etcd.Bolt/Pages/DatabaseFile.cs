@@ -20,6 +20,7 @@ internal sealed class DatabaseFile : IDisposable
     private readonly BoltOptions _options;
     private byte[] _metaPage = [];
     private long _length;
+    private bool _isCutting;
 
     private DatabaseFile(IFile file, BoltOptions options)
     {
@@ -83,19 +84,22 @@ internal sealed class DatabaseFile : IDisposable
         long length = mapBytes <= GrowthBytes ? Math.Max(mapBytes, needed) : needed + GrowthBytes;
         FailPoint.FailDisk("resizeFileError");
         _file.SetLength(length);
-        _length = length;
+        (_length, _isCutting) = (length, false);
         return true;
     }
 
     /// <summary>Gives the end of the file back to the file system if that is much more than the next commits will need again.</summary>
     /// <param name="highWater">What has to stay. A map that reaches further must not be read there.</param>
-    public void Cut(ulong highWater)
+    /// <returns>True if there is more to cut.</returns>
+    public bool Cut(ulong highWater, long maxBytes)
     {
-        long needed = ((long)highWater + 1) * Meta.PageSizeBytes;
-        if (_length - needed <= Math.Min(GrowthBytes, _length / 4))
-            return;
-        _file.SetLength(needed);
-        _length = needed;
+        long spare = _length - (((long)highWater + 1) * Meta.PageSizeBytes);
+        if (spare <= (_isCutting ? 0 : Math.Min(GrowthBytes, _length / 4)))
+            return false;
+        long length = _length - Math.Min(spare, maxBytes);
+        _file.SetLength(length);
+        (_length, _isCutting) = (length, spare > maxBytes);
+        return _isCutting;
     }
 
     public void WriteMeta(Meta meta)

@@ -15,6 +15,8 @@ internal sealed unsafe class MappedFile(IFileMapping mapping)
     /// <summary>Brings the first bytes of the file into memory ahead of a walk over all its pages.</summary>
     public void Prefetch(long length) => mapping.Prefetch(0, length);
 
+    public void ReleasePages(long length) => mapping.ReleasePages(length);
+
     public MappedFile Share()
     {
         Interlocked.Increment(ref _owners);

@@ -32,6 +32,14 @@ public readonly unsafe partial record struct FileStatus(uint UserId, int Mode)
         return statx(CurrentDirectory, path, 0, BasicFields, status) == 0 ? new FileStatus(*(uint*)(status + UserOffset), *(ushort*)(status + ModeOffset)) : null;
     }
 
+    /// <summary>Whether the last link to an open file is gone; false if the system does not say.</summary>
+    internal static bool HasNoName(SafeHandle file)
+    {
+        const int OfDescriptor = 0x1000, LinksOffset = 16; // AT_EMPTY_PATH
+        byte* status = stackalloc byte[StatusBytes];
+        return OperatingSystem.IsLinux() && statx((int)file.DangerousGetHandle(), "", OfDescriptor, BasicFields, status) == 0 && *(uint*)(status + LinksOffset) == 0;
+    }
+
     private static string UserName(uint id)
     {
         string number = id.ToString(CultureInfo.InvariantCulture);

@@ -84,6 +84,13 @@ public interface IFile : IDisposable
     /// <summary>Maps the file read-only. Writes through this <see cref="IFile"/> become visible in the mapping.</summary>
     /// <param name="length">Bytes of address space; may be larger than the file, but bytes after its end must not be touched.</param>
     IFileMapping Map(long length);
+
+    /// <summary>For a large file that was deleted: frees its blocks piece by piece, with pauses. While a file system discards blocks, syncs of
+    /// all its files may wait. Does nothing if somebody else has the file open, or has another name for it.</summary>
+    /// <param name="hurry">Leaves the rest to be freed at once when the file is closed.</param>
+    void FreeSlowly(CancellationToken hurry)
+    {
+    }
 }
 
 /// <summary>A read-only view of a file's bytes in memory.</summary>
@@ -97,6 +104,11 @@ public unsafe interface IFileMapping : IDisposable
 
     /// <summary>Asks for a part of the file to be brought into memory in large sequential reads. A hint: never fails.</summary>
     void Prefetch(long offset, long length)
+    {
+    }
+
+    /// <summary>Says that the first bytes will not be read again soon. A hint: they stay readable.</summary>
+    void ReleasePages(long length)
     {
     }
 }

@@ -9,8 +9,8 @@ internal static unsafe partial class Posix
     private const int LockShared = 1, LockExclusive = 2, LockNonBlocking = 4;
     private const int OfdSetLock = 37; // F_OFD_SETLK, the same number on every Linux architecture.
     private const short WriteLock = 1; // F_WRLCK
-    private const int ProtectRead = 1, MapShared = 1, AdviceRandom = 1, AdviceWillNeed = 3;
-    private const long ReadAheadBytes = 128 * 1024;
+    private const int ProtectRead = 1, MapShared = 1, AdviceRandom = 1, AdviceWillNeed = 3, AdviceDontNeed = 4;
+    private const long ReadAheadBytes = 128 * 1024, ReleasedAtOnceBytes = 4 << 20;
     private const int OpenReadOnly = 0, OpenReadWrite = 2, OpenCreate = 0x40, OpenTruncate = 0x200, OpenCloseOnExec = 0x80000;
     private const int NotFound = 2, Interrupted = 4, TryAgain = 11, AccessDenied = 13, NoSpace = 28, NotSupported = 95;
 
@@ -85,6 +85,14 @@ internal static unsafe partial class Posix
         return fcntl(handle, OfdSetLock, description);
     }
 
+    /// <summary>Whether nobody else has the file open: only then does Linux grant a write lease.</summary>
+    public static bool IsOnlyDescriptor(SafeFileHandle handle)
+    {
+        // Whoever opens the file during the lease causes a signal. SIGURG is ignored; SIGIO, the default, would end the process.
+        const int SetSignal = 10, UrgentSignal = 23, SetLease = 1024, Unlock = 2;
+        return fcntl(handle, SetSignal, (byte*)UrgentSignal) == 0 && fcntl(handle, SetLease, (byte*)WriteLock) == 0 && fcntl(handle, SetLease, (byte*)Unlock) == 0;
+    }
+
     public static byte* Map(SafeFileHandle handle, long length, string path)
     {
         byte* pointer = mmap(null, (nuint)length, ProtectRead, MapShared, handle, 0);
@@ -101,6 +109,13 @@ internal static unsafe partial class Posix
         // Linux reads no more than the device's read-ahead (128 KiB unless configured) per call, whatever the call asks for.
         for (; start < end; start += ReadAheadBytes)
             _ = madvise(pointer + start, (nuint)Math.Min(ReadAheadBytes, end - start), AdviceWillNeed);
+    }
+
+    public static void ReleasePages(byte* pointer, long length)
+    {
+        // In parts: the heap cannot grow during a call.
+        for (long start = 0; start < length; start += ReleasedAtOnceBytes)
+            _ = madvise(pointer + start, (nuint)Math.Min(ReleasedAtOnceBytes, length - start), AdviceDontNeed);
     }
 
     public static void Unmap(byte* pointer, long length) => _ = munmap(pointer, (nuint)length);

@@ -50,6 +50,19 @@ internal sealed class RealFile(string path, SafeFileHandle handle) : IFile
 
     public IFileMapping Map(long length) => new RealFileMapping(_handle, length, Path);
 
+    public void FreeSlowly(CancellationToken hurry)
+    {
+        const int PieceBytes = 2 << 20, PauseMilliseconds = 2;
+        if (Length <= PieceBytes || !FileStatus.HasNoName(_handle) || !Posix.IsOnlyDescriptor(_handle))
+            return;
+        Posix.SyncDirectory(System.IO.Path.GetDirectoryName(System.IO.Path.GetFullPath(Path))!); // A power cut must not bring half of it back.
+        for (long length = Length - PieceBytes; length > 0 && !hurry.IsCancellationRequested; length -= PieceBytes)
+        {
+            SetLength(length);
+            Thread.Sleep(PauseMilliseconds);
+        }
+    }
+
     public void Dispose() => _handle.Dispose();
 }
 
@@ -68,6 +81,8 @@ internal sealed unsafe class RealFileMapping : IFileMapping
     public long Length { get; }
 
     public void Prefetch(long offset, long length) => Posix.Prefetch(_pointer, Length, offset, length);
+
+    public void ReleasePages(long length) => Posix.ReleasePages(_pointer, Math.Min(length, Length));
 
     public void Dispose()
     {

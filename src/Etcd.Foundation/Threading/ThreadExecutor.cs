@@ -1,6 +1,6 @@
 namespace Etcd.Foundation.Threading;
 
-/// <summary>Every loop on a thread of its own, everything else on the thread pool.</summary>
+/// <summary>Every loop and job on a thread of its own, everything else on the thread pool.</summary>
 public sealed class ThreadExecutor : IExecutor
 {
     public static ThreadExecutor Instance { get; } = new();
@@ -11,9 +11,10 @@ public sealed class ThreadExecutor : IExecutor
 
     public void Post(IThreadPoolWorkItem work) => ThreadPool.UnsafeQueueUserWorkItem(work, preferLocal: false);
 
-    public IBackgroundJob Start(Action work) => new PoolJob(Task.Run(work));
+    // A job waits for the disk, and the pool has as few threads as the machine has cores.
+    public IBackgroundJob Start(Action work) => new Job(Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default));
 
-    private sealed class PoolJob(Task task) : IBackgroundJob
+    private sealed class Job(Task task) : IBackgroundJob
     {
         public bool IsFinished => task.IsCompleted;
 

@@ -212,15 +212,7 @@ public sealed class BatchingBackend : IBackend, IDisposable
     public uint Hash()
     {
         CommitNow();
-        BackendView view = Pin();
-        try
-        {
-            return BackendHash.Compute(view.Pages.Transaction);
-        }
-        finally
-        {
-            view.Unpin();
-        }
+        return Read(static view => BackendHash.Compute(view.Pages.Transaction));
     }
 
     /// <summary>Rewrites the file at once, for a member that does not serve yet; see <see cref="Defragmentation"/>. Reads and applying go on meanwhile; what is applied stays pending, so applying
@@ -290,15 +282,7 @@ public sealed class BatchingBackend : IBackend, IDisposable
     public IReadOnlyList<KeyValuePair<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>> Scan(Bucket bucket)
     {
         Invariant.Holds(bucket != Bucket.Key, "bucket key is too large to be listed");
-        BackendView view = Pin();
-        try
-        {
-            return view.List(bucket);
-        }
-        finally
-        {
-            view.Unpin();
-        }
+        return Read(view => view.List(bucket));
     }
 
     /// <summary>The member broke, perhaps in the middle of an entry that nobody will complete: nothing is committed from here on, and nobody
@@ -352,20 +336,17 @@ public sealed class BatchingBackend : IBackend, IDisposable
     });
 
     /// <summary>Looks for pages to move; see <see cref="BoltPacker"/>. Nobody waits meanwhile.</summary>
-    internal bool FindPages(BoltPacker packer, int maxPages)
+    internal bool FindPages(BoltPacker packer, int maxPages) => Read(view => packer.Find(view.Pages.Transaction, maxPages));
+
+    /// <inheritdoc cref="BoltReadTransaction.ReleasePages"/>
+    internal void ReleasePages()
     {
         BackendView view = Pin();
-        try
-        {
-            return packer.Find(view.Pages.Transaction, maxPages);
-        }
-        finally
-        {
-            view.Unpin();
-        }
+        view.Pages.Transaction.ReleasePages();
+        view.Unpin();
     }
 
-    /// <summary>Moves the pages that were found, with everything pending in the same transaction, and cuts the file if its end is free.</summary>
+    /// <summary>Moves the pages that were found, with everything pending in the same transaction.</summary>
     /// <exception cref="IOException">The disk has no room for a commit, or refuses.</exception>
     internal void MovePages(BoltPacker packer)
     {
@@ -379,12 +360,31 @@ public sealed class BatchingBackend : IBackend, IDisposable
             });
             if (!isCommitted)
                 throw new IOException("defragmentation needs a commit, for which the disk has no room");
-            _database.CutFile();
         }
+    }
+
+    /// <inheritdoc cref="BoltDatabase.CutFile"/>
+    internal bool CutFile(long maxBytes)
+    {
+        lock (_committing)
+            return _database.CutFile(maxBytes);
     }
 
     /// <summary>Asks the commit loop not to wait for the interval.</summary>
     internal void RequestCommit() => _commits?.CommitSoon();
+
+    private T Read<T>(Func<BackendView, T> read)
+    {
+        BackendView view = Pin();
+        try
+        {
+            return read(view);
+        }
+        finally
+        {
+            view.Unpin();
+        }
+    }
 
     // ---- committing ----
 

@@ -12,6 +12,9 @@ public sealed class Defragmentation : IDisposable
     // Room for the branches above the leaves that move.
     private const int SpareShare = 64, LeastSparePages = 32;
 
+    // Freeing a page takes the disk about a quarter of the time of writing one.
+    private const int CutPerMovedPage = 4;
+
     private readonly BatchingBackend _backend;
     private readonly BoltPacker _packer = new();
     private readonly int _pagesPerStep;
@@ -40,14 +43,12 @@ public sealed class Defragmentation : IDisposable
     /// <exception cref="IOException">The disk has no room, or refuses. Nothing is lost.</exception>
     public bool Step()
     {
-        if (_lastCommits == 0 && _backend.FindPages(_packer, _pagesPerStep))
-        {
-            _backend.MovePages(_packer);
-            return true;
-        }
+        bool hasFound = _lastCommits == 0 && _backend.FindPages(_packer, _pagesPerStep);
         _backend.MovePages(_packer);
-        if (++_lastCommits < LastCommits)
+        bool isCutting = _backend.CutFile((long)CutPerMovedPage * _pagesPerStep * _backend.PageSizeBytes);
+        if (hasFound || ++_lastCommits < LastCommits || isCutting)
             return true;
+        _backend.ReleasePages();
         if (!_isThorough || _roundBegan - _backend.SizeBytes < _backend.SizeBytes / SpareShare)
             return false;
         BeginRound();

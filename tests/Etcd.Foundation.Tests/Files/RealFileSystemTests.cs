@@ -12,6 +12,24 @@ public sealed class RealFileSystemTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void FreeSlowly_FileThatOthersCanRead_StaysWhole(bool hasName)
+    {
+        const int Bytes = 8 << 20;
+        string path = _folder.Combine("segment");
+        using IFile file = s_files.OpenFile(path, FileOpenMode.OpenOrCreate);
+        file.SetLength(Bytes);
+        using IFile? backup = hasName ? null : s_files.OpenFile(path, FileOpenMode.Read);
+        if (hasName)
+            s_files.Rename(path, _folder.Combine("backup"));
+        else
+            s_files.DeleteFile(path);
+        file.FreeSlowly(CancellationToken.None);
+        Assert.Equal(Bytes, file.Length);
+    }
+
     [Fact]
     public void OpenFile_Created_HasTheModeBitsAsked()
     {

@@ -8,6 +8,19 @@ namespace Etcd.Store.Tests.Backend;
 public sealed class DefragmentationTests
 {
     [Fact]
+    public void Step_CutsOnlyAFewPages()
+    {
+        CrashDisk disk = NewDisk();
+        using BatchingBackend backend = Open(disk);
+        FillAndEmpty(backend);
+        using var run = Defragmentation.Thorough(backend, pagesPerStep: 2);
+        List<long> cuts = [];
+        for (long before = disk.UsedBytes; run.Step(); before = disk.UsedBytes)
+            cuts.Add(before - disk.UsedBytes);
+        Assert.Equal(8 * backend.PageSizeBytes, cuts.Max());
+    }
+
+    [Fact]
     public void Thorough_WithWritesBetweenTheSteps_ShrinksTheFileAndLosesNothing()
     {
         CrashDisk disk = NewDisk();

@@ -7,6 +7,16 @@ namespace Etcd.Api.Tests;
 
 public sealed class CompactTests
 {
+    [Fact]
+    public async Task Compact_LargeBatchesWithoutWrites_Ends()
+    {
+        await using ApiServer server = await ApiServer.StartAsync(configure: static options => options with { CompactionBatchLimit = 4000 });
+        for (int i = 0; i < 100; i++)
+            await server.Client.CallAsync<TxnResponse>(TxnPath, Txn([.. Enumerable.Range(0, 100).Select(static key => Op(Put($"k{key}")))]));
+        var compaction = new CompactionRequest { Revision = server.Member.Kv.CurrentRevision, Physical = true };
+        Assert.True((await server.Client.StatusAsync("/etcdserverpb.KV/Compact", compaction).WaitAsync(TimeSpan.FromSeconds(30))).IsOk);
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

@@ -48,6 +48,18 @@ internal sealed class CompactionWorker : IDisposable
         _loop.Dispose();
     }
 
+    /// <summary>A slice in each step of the apply loop until all is done: writes come between the slices, but need not come at all.</summary>
+    private void CompactIndexSoon()
+    {
+        if (!_store.HasIndexWork)
+            return;
+        _apply.Commands.Add(() =>
+        {
+            _store.Publish();
+            CompactIndexSoon();
+        });
+    }
+
     private void Step()
     {
         if (_stopping.IsCancellationRequested || !_store.HasCompactionWork)
@@ -61,8 +73,7 @@ internal sealed class CompactionWorker : IDisposable
         _began ??= _clock.GetTimestamp();
         bool more = false;
         _meter.Measure(MemberWork.CompactionBatch, () => more = _store.CompactionStep());
-        if (_store.HasIndexWork)
-            _apply.Commands.Add(_store.Publish); // Else it would wait for the next write.
+        CompactIndexSoon();
         if (more)
         {
             _pause.Change(_options.CompactionSleepInterval, Timeout.InfiniteTimeSpan);

@@ -64,7 +64,7 @@ internal sealed class CompactionJob(KeyIndex index, long revision, long previous
     public KeyValueHash? Hash { get; private set; }
 
     /// <summary>Runs one batch.</summary>
-    /// <param name="touchedKeys">Keys that lost records, in no order, to be compacted in the index as well.</param>
+    /// <param name="touchedKeys">Keys that have lost all their old records, in no order, to be compacted in the index as well.</param>
     /// <returns>True if the job is finished.</returns>
     public bool RunBatch(BatchingBackend backend, int limit, out List<byte[]> touchedKeys)
     {
@@ -104,9 +104,9 @@ internal sealed class CompactionJob(KeyIndex index, long revision, long previous
     bool IRecordJudge.Keep(Revision record, bool tombstone, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
         ReadOnlySpan<byte> userKey = KeyValueFields.Parse(value).Key;
-        bool kept = KeepRule.Keeps(_pinned!.View, userKey, record, revision);
+        bool kept = KeepRule.Keeps(_pinned!.View, userKey, record, revision, out bool trimsEntry);
         _hasher.Add(record, tombstone, kept, key, value);
-        if (!kept)
+        if (trimsEntry)
             _touched.Add(userKey.ToArray());
         return kept;
     }

@@ -10,12 +10,17 @@ namespace Etcd.Store.Mvcc;
 internal sealed class Compactor(BatchingBackend backend, KeyIndex index, int batchLimit, StoreCounts counts)
 {
     private const int MaxHashes = 10;
-    private const int IndexSliceKeys = 1000;
+    private const int LeastSliceKeys = 250, MostSliceKeys = 1000;
+
+    /// <summary>With batches of one size, quick writers add records faster than compactions remove them, and the database grows without end.</summary>
+    private const int RecordsPerPut = 4, MaxBatchRecords = 16_000;
+
     private readonly Lock _lock = new();
     private readonly Queue<CompactionJob> _jobs = new();
     private readonly Queue<(byte[] Key, long Revision)> _touched = new();
     private readonly List<KeyValueHash> _hashes = [];
     private readonly List<CompactionJob> _unpublished = [];
+    private long? _putsAtLastBatch;
 
     /// <summary>Hashes of finished compactions, newest revision first.</summary>
     public KeyValueHash[] Hashes
@@ -65,7 +70,7 @@ internal sealed class Compactor(BatchingBackend backend, KeyIndex index, int bat
     /// <summary>Apply thread: compacts some index entries.</summary>
     public void CompactIndex()
     {
-        for (int i = 0; i < IndexSliceKeys; i++)
+        for (int left = Math.Clamp(IndexBacklog / 4, LeastSliceKeys, MostSliceKeys); left > 0; left--)
         {
             (byte[] Key, long Revision) next;
             lock (_lock)
@@ -87,7 +92,10 @@ internal sealed class Compactor(BatchingBackend backend, KeyIndex index, int bat
             if (!_jobs.TryPeek(out job))
                 return false;
         }
-        bool finished = job.RunBatch(backend, batchLimit, out List<byte[]> touched);
+        long puts = counts.Puts;
+        long limit = Math.Clamp(RecordsPerPut * (puts - (_putsAtLastBatch ?? puts)), batchLimit, batchLimit == MvccOptions.DefaultBatchLimit ? MaxBatchRecords : batchLimit);
+        bool finished = job.RunBatch(backend, (int)limit, out List<byte[]> touched);
+        _putsAtLastBatch = finished ? null : puts;
         lock (_lock)
         {
             foreach (byte[] key in touched)
@@ -99,6 +107,7 @@ internal sealed class Compactor(BatchingBackend backend, KeyIndex index, int bat
             if (job.Hash is { } hash)
                 Remember(hash);
         }
+        backend.ReleasePages();
         job.Handle.Finish();
         return HasWork;
     }

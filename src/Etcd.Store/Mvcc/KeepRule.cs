@@ -20,8 +20,16 @@ internal static class KeepRule
     }
 
     /// <summary>Whether a record stays in a compaction at <paramref name="atMain"/>, which is not below its revision.</summary>
-    public static bool Keeps(in IndexView index, ReadOnlySpan<byte> key, Revision record, long atMain) =>
-        index.TryFind(key, out KeyEntry entry) && TryFind(index, entry, atMain, out Revision kept) && kept == record;
+    /// <param name="trimsEntry">The key's entry in the index loses revisions, and this is its last record that the compaction meets.</param>
+    public static bool Keeps(in IndexView index, ReadOnlySpan<byte> key, Revision record, long atMain, out bool trimsEntry)
+    {
+        trimsEntry = false;
+        if (!index.TryFind(key, out KeyEntry entry))
+            return false;
+        bool keepsLast = TryFind(index, entry, atMain, out Revision last);
+        trimsEntry = last == record && (!keepsLast || index.HistoryOf(entry).BeginsBefore(record));
+        return keepsLast && last == record;
+    }
 
     /// <summary>Whether a record counts in a hash at <paramref name="atMain"/>.</summary>
     /// <remarks>Compat: here a deletion at exactly that revision is not kept.</remarks>
@@ -42,15 +50,13 @@ internal static class KeepRule
     }
 
     /// <summary>How many of the first revisions in a key's history a compaction removes.</summary>
-    /// <param name="history">Older revisions of the key; null if there are none.</param>
+    /// <param name="history">Older revisions of the key.</param>
     /// <param name="entry">Its newest revision.</param>
     /// <param name="atMain">The compacted revision.</param>
     /// <param name="removesNewest">The newest revision goes as well, and with it the key.</param>
-    public static int CountRemoved(KeyHistory? history, in KeyEntry entry, long atMain, out bool removesNewest)
+    public static int CountRemoved(KeyHistory history, in KeyEntry entry, long atMain, out bool removesNewest)
     {
         removesNewest = entry.IsTombstone && entry.ModMain < atMain;
-        if (history is null)
-            return 0;
         if (entry.ModMain <= atMain)
             return history.Count;
         int upTo = history.CountUpTo(atMain);

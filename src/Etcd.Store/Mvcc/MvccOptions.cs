@@ -3,8 +3,10 @@ namespace Etcd.Store.Mvcc;
 /// <summary>Options of a <see cref="MvccStore"/>.</summary>
 public sealed record MvccOptions
 {
-    /// <summary>Records looked at per compaction batch (<c>--compaction-batch-limit</c>).</summary>
-    public int CompactionBatchLimit { get; init; } = 1000;
+    public const int DefaultBatchLimit = 1000;
+
+    /// <summary>Records looked at per compaction batch (<c>--compaction-batch-limit</c>). With the default, batches grow with the rate of puts.</summary>
+    public int CompactionBatchLimit { get; init; } = DefaultBatchLimit;
 
     /// <summary>Bytes of events that wait in one watch stream before its watchers fall behind. A slow client costs about this much
     /// memory.</summary>
@@ -12,4 +14,7 @@ public sealed record MvccOptions
 
     /// <summary>The same for all streams together.</summary>
     public long AllWatchQueuesBytes { get; init; } = long.MaxValue;
+
+    /// <summary>Memory of all watches; further ones are refused.</summary>
+    public long AllWatchesBytes { get; init; } = long.MaxValue;
 }

@@ -62,6 +62,9 @@ public sealed class MvccStore : IDisposable
         }
     }
 
+    /// <summary>Memory that keys and their revisions take.</summary>
+    public long IndexBytes => Index.UsedBytes;
+
     public WatchHub Watches { get; }
 
     /// <summary>What it has done so far.</summary>
@@ -285,7 +288,7 @@ public sealed class MvccStore : IDisposable
         return new StoreReader(this).Hash(revision, out hash);
     }
 
-    /// <summary>One batch of a scheduled compaction: deletes up to 1000 records and commits. The owner pauses about 10 ms
+    /// <summary>One batch of a scheduled compaction: deletes some records and commits. The owner pauses about 10 ms
     /// between batches so that other commits get their turn. One thread at a time.</summary>
     /// <returns>True if more is left to do.</returns>
     public bool CompactionStep() => Volatile.Read(ref _compactor).Step();
@@ -329,6 +332,7 @@ public sealed class MvccStore : IDisposable
         {
             records.Unpin();
         }
+        _backend.ReleasePages();
         _compactedRevision = Math.Max(finished, scheduled);
         if (scheduled > finished)
             compactor.Schedule(new CompactionJob(index, scheduled, finished, previousWasFinished: false));

@@ -30,6 +30,8 @@ internal sealed class StoreLoader(KeyIndex index)
             return; // Compat: a second deletion in a row is not listed, so the next compaction removes its record.
         if (known)
             index.PushHistory(ref entry);
+        if (tombstone)
+            index.NoteDeletion(revision.Main, fields.Key.Length);
         bool continues = known && !entry.IsTombstone;
         // If the first records of a key were compacted away, the next one tells how often it was changed; from there on etcd counts.
         entry.CreateMain = tombstone ? 0 : continues ? entry.CreateMain : known ? revision.Main : fields.CreateRevision;

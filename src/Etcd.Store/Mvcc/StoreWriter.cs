@@ -114,6 +114,7 @@ internal sealed class StoreWriter(BatchingBackend backend, KeyIndex index, ILeas
         KeyEntry old = entry;
         Memory<byte> record = Append(new KeyValueFields { Key = key }, tombstone: true);
         index.PushHistory(ref entry);
+        index.NoteDeletion(_main, key.Length);
         entry.CreateMain = 0;
         entry.Version = 0;
         Finish(key, ref entry, tombstone: true, hasLease: false);

@@ -11,7 +11,7 @@ internal readonly struct LongKeys(byte[]?[] items)
 
 /// <summary>One unchanging state of the key index. Any thread may read it while its <see cref="IndexSnapshot"/> is pinned
 /// (the writer: at once).</summary>
-internal readonly struct IndexView(byte[][] slabs, LongKeys longKeys, KeyHistory?[] histories, int root)
+internal readonly struct IndexView(byte[][] slabs, LongKeys longKeys, HistoryArena.Slab?[] histories, int root)
 {
     /// <summary>Levels that a tree can have: even with 4 children per branch this is more keys than memory holds.</summary>
     public const int MaxDepth = 24;
@@ -21,6 +21,8 @@ internal readonly struct IndexView(byte[][] slabs, LongKeys longKeys, KeyHistory
     public LongKeys LongKeys => longKeys;
 
     public IndexPage Page(int page) => PageArena.Page(slabs, page);
+
+    public KeyHistory HistoryOf(in KeyEntry entry) => HistoryArena.Get(histories, entry.History);
 
     /// <summary>Finds a key, deleted ones included.</summary>
     public bool TryFind(ReadOnlySpan<byte> key, out KeyEntry entry)
@@ -48,11 +50,7 @@ internal readonly struct IndexView(byte[][] slabs, LongKeys longKeys, KeyHistory
             tombstone = entry.IsTombstone;
             return true;
         }
-        if (entry.History != 0)
-            return IdTable<KeyHistory>.Get(histories, entry.History).TryFind(atMain, out revision, out tombstone);
-        revision = default;
-        tombstone = false;
-        return false;
+        return HistoryOf(entry).TryFind(atMain, out revision, out tombstone);
     }
 
     /// <summary>How many keys of the half-open range exist in this state, without visiting them.</summary>

@@ -13,7 +13,7 @@ internal sealed class KeyIndex
 {
     private readonly PageArena _arena = new();
     private readonly IdTable<byte[]> _longKeys = new();
-    private readonly IdTable<KeyHistory> _histories = new();
+    private readonly HistoryArena _histories = new();
     private readonly PageScratch _scratch = new();
     private readonly Queue<IndexSnapshot> _unrecycled = new();
     // Where the last Seek went: page and slot per level; in the leaf, the key's slot or where it belongs.
@@ -23,6 +23,9 @@ internal sealed class KeyIndex
     private int _lastInsertedLength = -1;
     private int _leafLevel;
     private bool _found;
+    private bool _wasPublished;
+    private long _longKeyBytes;
+    private (long Main, long Bytes) _lastDeletion;
     private int _root;
     private RetiredItems _retired = new();
     private IndexSnapshot _current;
@@ -36,13 +39,18 @@ internal sealed class KeyIndex
     }
 
     /// <summary>The state with everything that was written, for the writer's own reads.</summary>
-    public IndexView View => new(_arena.Slabs, new LongKeys(_longKeys.Items), _histories.Items, _root);
+    public IndexView View => new(_arena.Slabs, new LongKeys(_longKeys.Items), _histories.Slabs, _root);
 
     /// <summary>The published state. Any thread; pin it before use.</summary>
     public IndexSnapshot Current => Volatile.Read(ref _current);
 
     /// <summary>Bytes of index pages, without long keys and histories.</summary>
     public long PageBytes => _arena.Bytes;
+
+    /// <summary>Memory in use at the last publication. Any thread.</summary>
+    /// <remarks>Without keys that were deleted at exactly the compacted revision. Only a compaction after a further write removes them, and
+    /// a member whose memory is full would refuse that write.</remarks>
+    public long UsedBytes { get; private set; }
 
     public int FreePages => _arena.FreePages;
 
@@ -125,28 +133,19 @@ internal sealed class KeyIndex
     }
 
     /// <summary>Moves the entry's newest revision into its history, before a newer one takes its place.</summary>
-    public void PushHistory(ref KeyEntry entry)
-    {
-        if (entry.History == 0)
-        {
-            var history = new KeyHistory(capacity: 1);
-            history.Append(entry.Mod, entry.IsTombstone);
-            entry.History = _histories.Add(history);
-            return;
-        }
-        _histories.Get(entry.History).Append(entry.Mod, entry.IsTombstone);
-    }
+    public void PushHistory(ref KeyEntry entry) => SetHistory(ref entry, _histories.Append(entry.History, new PastRevision(entry.Mod, entry.IsTombstone)));
 
-    public KeyHistory? HistoryOf(in KeyEntry entry) => entry.History == 0 ? null : _histories.Get(entry.History);
+    /// <summary>For <see cref="UsedBytes"/>. Pages are taken to be half full.</summary>
+    public void NoteDeletion(long main, int keyBytes) =>
+        _lastDeletion = (main, (main == _lastDeletion.Main ? _lastDeletion.Bytes : 0) + keyBytes + (2 * (KeyEntry.Bytes + IndexPage.SlotBytes)));
+
+    public KeyHistory HistoryOf(in KeyEntry entry) => _histories.Get(entry.History);
 
     /// <summary>Drops the first revisions of the entry's history. Readers of published snapshots still see them.</summary>
     public void TrimHistory(ref KeyEntry entry, int dropped)
     {
-        if (dropped == 0)
-            return;
-        KeyHistory? rest = _histories.Get(entry.History).Without(dropped);
-        _retired.Histories.Add(entry.History);
-        entry.History = rest is null ? 0 : _histories.Add(rest);
+        if (dropped > 0)
+            SetHistory(ref entry, _histories.Without(entry.History, dropped));
     }
 
     /// <summary>Makes everything written so far the state that readers get, and reuses what none of them can reach.</summary>
@@ -160,11 +159,26 @@ internal sealed class KeyIndex
         _retired = new RetiredItems();
         Volatile.Write(ref _current, new IndexSnapshot(View, currentRevision, compactedRevision));
         _arena.NextBatch();
+        _wasPublished = true;
         old.Unpin();
         _unrecycled.Enqueue(old);
         // In order: a page that went out of use after `old` may be reachable from every snapshot before it.
         while (_unrecycled.TryPeek(out IndexSnapshot? oldest) && oldest.IsUnpinned)
             Recycle(_unrecycled.Dequeue().Retired);
+        long bytes = PageBytes - ((long)FreePages * IndexPage.Bytes) + _histories.Bytes + _longKeyBytes;
+        UsedBytes = Math.Max(bytes - (_lastDeletion.Main == compactedRevision ? _lastDeletion.Bytes : 0), 0);
+    }
+
+    private void SetHistory(ref KeyEntry entry, int history)
+    {
+        int old = entry.History;
+        entry.History = history;
+        if (old == 0 || old == history)
+            return;
+        if (_wasPublished)
+            _retired.Histories.Add(old);
+        else
+            _histories.Free(old); // Loading a database is one long batch.
     }
 
     private void Recycle(RetiredItems retired)
@@ -174,12 +188,21 @@ internal sealed class KeyIndex
         foreach (int history in retired.Histories)
             _histories.Free(history);
         foreach (int longKey in retired.LongKeys)
+        {
+            _longKeyBytes -= _longKeys.Get(longKey).Length;
             _longKeys.Free(longKey);
+        }
     }
 
     private static ReadOnlySpan<byte> Inline(ReadOnlySpan<byte> key) => key[..Math.Min(key.Length, IndexPage.InlineKeyBytes)];
 
-    private int AddLongKey(ReadOnlySpan<byte> key) => key.Length <= IndexPage.InlineKeyBytes ? 0 : _longKeys.Add(key.ToArray());
+    private int AddLongKey(ReadOnlySpan<byte> key)
+    {
+        if (key.Length <= IndexPage.InlineKeyBytes)
+            return 0;
+        _longKeyBytes += key.Length;
+        return _longKeys.Add(key.ToArray());
+    }
 
     private void RetireLongKey(int longId)
     {

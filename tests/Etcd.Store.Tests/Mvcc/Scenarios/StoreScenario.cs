@@ -154,11 +154,9 @@ internal sealed class StoreScenario : IDisposable
             if (!snapshot.View.TryFind(key, out KeyEntry entry))
                 return "none";
             List<(Revision Revision, bool Tombstone)> revisions = [];
-            if (_fixture.Store.Index.HistoryOf(entry) is { } history)
-            {
-                for (int i = 0; i < history.Count; i++)
-                    revisions.Add(history[i]);
-            }
+            KeyHistory history = _fixture.Store.Index.HistoryOf(entry);
+            for (int i = 0; i < history.Count; i++)
+                revisions.Add(history[i]);
             revisions.Add((entry.Mod, entry.IsTombstone));
             var text = new StringBuilder("{");
             foreach ((Revision revision, bool tombstone) in revisions)

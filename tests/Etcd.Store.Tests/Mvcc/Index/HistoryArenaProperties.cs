@@ -1,0 +1,46 @@
+using Etcd.Store.Backend;
+using Etcd.Store.Mvcc.Index;
+
+namespace Etcd.Store.Tests.Mvcc.Index;
+
+public sealed class HistoryArenaProperties
+{
+    [Theory]
+    [InlineData(2, 20_000)] // Histories that are longer than a slab.
+    [InlineData(300, 50)]
+    [InlineData(20_000, 4)] // Several slabs of each small length.
+    public void RandomChanges_MatchLists_AndLeaveNothing(int keys, int appendsPerTrim)
+    {
+        var random = new Random(keys);
+        var arena = new HistoryArena();
+        int[] ids = new int[keys];
+        List<long>[] expected = [.. ids.Select(static _ => new List<long>())];
+        void Set(int key, int id)
+        {
+            if (ids[key] != 0 && ids[key] != id)
+                arena.Free(ids[key]);
+            ids[key] = id;
+        }
+
+        for (long main = 1; main <= 100_000; main++)
+        {
+            int key = random.Next(keys);
+            expected[key].Add(main);
+            Set(key, arena.Append(ids[key], new PastRevision(new Revision(main, key), tombstone: main % 3 == 0)));
+            if (random.Next(appendsPerTrim) != 0)
+                continue;
+            int dropped = 1 + random.Next(expected[key].Count);
+            expected[key].RemoveRange(0, dropped);
+            Set(key, arena.Without(ids[key], dropped));
+        }
+        for (int key = 0; key < keys; key++)
+        {
+            Assert.Equal(
+                expected[key].Select(main => (new Revision(main, key), main % 3 == 0)),
+                Enumerable.Range(0, arena.Get(ids[key]).Count).Select(index => arena.Get(ids[key])[index]));
+            Set(key, 0);
+        }
+        Assert.Equal(0, arena.Bytes);
+        Assert.Distinct(arena.Slabs.OfType<HistoryArena.Slab>().Select(static slab => slab.BlockItems));
+    }
+}

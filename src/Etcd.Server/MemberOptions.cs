@@ -85,6 +85,12 @@ public sealed record MemberOptions
     /// <summary>Bytes of events that wait for watchers. Those that need more read them from history later.</summary>
     public long AllWatchQueuesBytes { get; set; } = long.MaxValue;
 
+    /// <summary>Memory of all watches; further ones are refused.</summary>
+    public long AllWatchesBytes { get; set; } = long.MaxValue;
+
+    /// <summary>Memory of the key index and the leases; beyond it this member refuses puts and new leases.</summary>
+    public long MaxDataBytes { get; set; } = long.MaxValue;
+
     /// <summary>Size at which a file of the write-ahead log is closed and the next one begun.</summary>
     public long WalSegmentBytes { get; set; } = WalOptions.DefaultSegmentBytes;
 

@@ -20,9 +20,11 @@ namespace Etcd.Api.Watching;
 internal sealed class WatchGuard(IMember member, Callers callers, ServerCall call, WatchStream stream)
 {
     private readonly Lock _lock = new();
-    private readonly Dictionary<long, Guarded> _watches = [];
+    // By watch id. Watches that were created while authentication was off have none.
+    private readonly Dictionary<long, WatchOwner> _owners = [];
     // Cancelled here; their cancellation still waits in the queue, after events. Writer only.
     private readonly HashSet<long> _revoked = [];
+    private WatchOwner? _lastOwner;
     private volatile AuthView? _checkedAgainst = member.Auth.Current;
 
     /// <summary>Whether all watches were checked against what is now in force.</summary>
@@ -54,7 +56,8 @@ internal sealed class WatchGuard(IMember member, Callers callers, ServerCall cal
             long id = stream.Create(create);
             if (id < 0)
                 return;
-            _watches[id] = new Guarded(create.Key, create.RangeEnd, permit.Owner);
+            if (permit.Owner is { } owner)
+                _owners[id] = _lastOwner = owner == _lastOwner ? _lastOwner : owner; // One object for all watches of a user.
             // Rights changed since the check, and the other watches may have been rechecked already.
             if (!ReferenceEquals(permit.CheckedAgainst, _checkedAgainst))
                 _checkedAgainst = null;
@@ -65,7 +68,7 @@ internal sealed class WatchGuard(IMember member, Callers callers, ServerCall cal
     {
         lock (_lock)
         {
-            _watches.Remove(watchId);
+            _owners.Remove(watchId);
             stream.Cancel(watchId);
         }
     }
@@ -80,14 +83,14 @@ internal sealed class WatchGuard(IMember member, Callers callers, ServerCall cal
             _checkedAgainst = view;
             if (!view.Enabled)
                 return;
-            foreach ((long id, Guarded watch) in _watches.ToArray())
+            foreach (WatchedRange watch in stream.Ranges())
             {
-                WatchOwner? owner = watch.Owner ?? late;
+                WatchOwner? owner = _owners.GetValueOrDefault(watch.WatchId) ?? late;
                 EtcdError? refusal = owner is null ? lateRefusal ?? EtcdError.UserEmpty : Check(view, owner, watch);
                 if (refusal is null)
-                    _watches[id] = watch with { Owner = owner };
+                    _owners[watch.WatchId] = owner!;
                 else
-                    Revoke(id, refusal);
+                    Revoke(watch.WatchId, refusal);
             }
         }
     }
@@ -108,12 +111,12 @@ internal sealed class WatchGuard(IMember member, Callers callers, ServerCall cal
 
     private void Revoke(long id, EtcdError refusal)
     {
-        _watches.Remove(id);
+        _owners.Remove(id);
         if (stream.Cancel(id, ReasonOf(refusal)))
             _revoked.Add(id);
     }
 
-    private static EtcdError? Check(AuthView view, WatchOwner owner, Guarded watch)
+    private static EtcdError? Check(AuthView view, WatchOwner owner, WatchedRange watch)
     {
         // A new password ends what was opened with a token that was given out for the old one.
         if (owner.PasswordHash is { } then && view.PasswordHashOf(owner.UserName) is { } now && now != then)
@@ -124,7 +127,7 @@ internal sealed class WatchGuard(IMember member, Callers callers, ServerCall cal
     private bool HasUnowned()
     {
         lock (_lock)
-            return _watches.Values.Any(static watch => watch.Owner is null);
+            return stream.Ranges().Length > _owners.Count;
     }
 
     // Authentication was off when these watches were created, so their users are not known.
@@ -142,8 +145,6 @@ internal sealed class WatchGuard(IMember member, Callers callers, ServerCall cal
 
     private WatchOwner? OwnerOf(Identity identity, AuthView view) =>
         identity.UserName.Length == 0 ? null : new WatchOwner(identity.UserName, Callers.TokenOf(call) is not null ? view.PasswordHashOf(identity.UserName) : null);
-
-    private sealed record Guarded(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> RangeEnd, WatchOwner? Owner);
 }
 
 /// <summary>In whose name a watch runs.</summary>

@@ -1,4 +1,5 @@
 using Etcd.Api.Services;
+using Etcd.Foundation.Threading;
 using Etcd.Grpc.Server;
 using Etcd.Protocol.Rpc;
 using Etcd.Server;
@@ -19,7 +20,12 @@ internal sealed class WatchSession : IAsyncDisposable
     /// <summary>Answers to a client's requests are never dropped, so with this many unsent no further request is read.</summary>
     private const int MaxQueuedPieces = 10_000;
 
+    private const int RequestsPerTurn = 32;
+
     private static readonly byte[] s_zeroKey = [0];
+
+    /// <summary>Clients that restart begin or end all their watches at once.</summary>
+    private static readonly SlowLane s_lane = new();
 
     private readonly ResponseHeaders _headers;
     private readonly WatchSendTimes _times;
@@ -79,7 +85,8 @@ internal sealed class WatchSession : IAsyncDisposable
         await _reading;
         if (_progressTimer is not null)
             await _progressTimer.DisposeAsync();
-        _stream.Dispose();
+        while (_stream.CloseStep())
+            await s_lane;
     }
 
     private async ValueTask SendQueuedAsync()
@@ -114,9 +121,13 @@ internal sealed class WatchSession : IAsyncDisposable
         try
         {
             // Compat: a client that has ended its side of the stream keeps its watches until it disconnects.
-            while (await _call.ReadAsync())
+            for (long changes = 0; await _call.ReadAsync();)
             {
-                await HandleAsync(_call.Parse(WatchRequest.Parser));
+                WatchRequest request = _call.Parse(WatchRequest.Parser);
+                // Kubernetes asks for progress in each consistent read, which must not wait.
+                if (request.ProgressRequest is null && changes++ % RequestsPerTurn == 0)
+                    await s_lane;
+                await HandleAsync(request);
                 while (_stream.QueuedPieces > MaxQueuedPieces)
                 {
                     await _drained.WaitAsync();

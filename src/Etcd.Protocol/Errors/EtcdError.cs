@@ -97,8 +97,11 @@ public sealed record EtcdError(StatusCode Code, string Message)
     public static readonly EtcdError NotEnoughStartedMembers = new(StatusCode.Unknown, Prefix + "re-configuration failed due to not enough started members");
     public static readonly EtcdError TooManyRequests = new(StatusCode.Unknown, Prefix + "too many requests");
 
-    // Only this server has these two (docs/limits.md#memory).
+    // Only this server has these five (docs/limits.md#memory).
     public static readonly EtcdError AnswerTooLarge = new(StatusCode.ResourceExhausted, Prefix + "the answer has too many keys for this member's memory; read the range in pages, with a limit and in key order");
+    public static readonly EtcdError DeletionTooLarge = new(StatusCode.ResourceExhausted, Prefix + "the deletion has too many keys for this member's memory; delete the range in parts");
+    public static readonly EtcdError MemoryFull = new(StatusCode.ResourceExhausted, Prefix + "keys, revisions and leases fill this member's memory; delete some and compact, or give the member more memory");
+    public static readonly EtcdError TooManyCalls = new(StatusCode.ResourceExhausted, Prefix + "too many open calls for this member's memory; end some, or give the member more memory");
     public static readonly EtcdError AnswerReadTooSlowly = new(StatusCode.ResourceExhausted, Prefix + "the client read its answer too slowly");
     public static readonly EtcdError UnknownMethod = new(StatusCode.Unknown, Prefix + "unknown method");
     public static readonly EtcdError LeaderTransferTimeout = new(StatusCode.Unknown, Prefix + "request timed out, leader transfer took too long");
@@ -123,4 +126,5 @@ public sealed record EtcdError(StatusCode Code, string Message)
     // Reasons inside a watch response; they travel as text, not as a status
     public const string DuplicateWatchId = "mvcc: duplicate watch ID provided on the WatchStream";
     public const string EmptyWatchRange = "mvcc: watcher range is empty";
+    public const string TooManyWatches = "mvcc: too many watches for this member's memory; cancel some, or give the member more memory";
 }

@@ -300,7 +300,12 @@ internal sealed class MemberBoot(
             v2.Recover(json);
         long minimumTtl = (long)Math.Ceiling(1.5 * options.ElectionTimeout.TotalSeconds);
         var leases = new Lessor(backend, new LessorOptions { MinimumTtlSeconds = minimumTtl, ExpiredRetryInterval = options.RequestTimeout, Granted = observer.LeaseGranted });
-        MvccStore mvcc = MvccStore.Open(backend, leases, new MvccOptions { CompactionBatchLimit = options.CompactionBatchLimit, AllWatchQueuesBytes = options.AllWatchQueuesBytes });
+        MvccStore mvcc = MvccStore.Open(backend, leases, new MvccOptions
+        {
+            CompactionBatchLimit = options.CompactionBatchLimit,
+            AllWatchQueuesBytes = options.AllWatchQueuesBytes,
+            AllWatchesBytes = options.AllWatchesBytes,
+        });
         var auth = new AuthStore(backend, tokens, options.BcryptCost);
         var alarms = new AlarmStore(backend);
         var cluster = new Cluster(backend, v2, options.MaxLearners);

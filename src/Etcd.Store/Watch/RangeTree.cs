@@ -26,7 +26,7 @@ internal sealed class RangeTree
             if (key.SequenceCompareTo(node.Begin) < 0)
                 return; // Everything to the right begins even later.
             if (IsBefore(key, node.End))
-                node.Watchers.AddTo(found);
+                WatcherList.AddTo(node.Watchers!, found);
             node = node.Right;
         }
     }
@@ -39,7 +39,7 @@ internal sealed class RangeTree
         int order = Compare(begin, end, node);
         if (order == 0)
         {
-            node.Watchers.Add(watcher);
+            node.Watchers = WatcherList.Add(node.Watchers, watcher);
             return node;
         }
         if (order < 0)
@@ -64,8 +64,8 @@ internal sealed class RangeTree
         }
         else
         {
-            node.Watchers.Remove(watcher);
-            if (node.Watchers.Count > 0)
+            node.Watchers = WatcherList.Remove(node.Watchers!, watcher);
+            if (node.Watchers is not null)
                 return node;
             if (node.Left is null || node.Right is null)
                 return node.Left ?? node.Right;
@@ -148,7 +148,8 @@ internal sealed class RangeTree
 
         public byte[]? End { get; } = end;
 
-        public WatcherList Watchers { get; } = new();
+        /// <summary>The first of a <see cref="WatcherList"/>.</summary>
+        public Watcher? Watchers { get; set; }
 
         public Node? Left { get; set; }
 

@@ -16,14 +16,14 @@ namespace Etcd.Store.Watch;
 /// history is read from the database.</remarks>
 public sealed class WatchHub : IDisposable
 {
-    private const int MaxWatchersPerStep = 512;
+    private const int MaxWatchersPerStep = 512, MaxClosedPerStep = 64;
     private const long DefaultFragmentBytes = 2 << 20;
     private readonly MvccStore _store;
     private readonly WatchBudget _budget;
     private readonly Lock _lock = new();
-    private readonly WatcherSet _synced = new();
+    private readonly WatcherSet _synced = new(tables: 256);
     private readonly Queue<Watcher> _behind = new();
-    private readonly List<WatchStream> _streams = [];
+    private readonly HashSet<WatchStream> _streams = [];
     private long _takenEvents;
     private readonly List<Watcher> _found = [];
     private readonly List<Watcher> _gathering = [];
@@ -136,7 +136,7 @@ public sealed class WatchHub : IDisposable
         // Writes wait for this lock, so watchers that are in sync are visited only until there are enough.
         lock (_lock)
         {
-            List<WatchStream> streams = _streams.FindAll(stream => isWanted(stream.Client));
+            List<WatchStream> streams = [.. _streams.Where(stream => isWanted(stream.Client))];
             count = streams.Sum(static stream => stream.Watchers.Count);
             IEnumerable<Watcher> behind = _behind.Where(watcher => watcher.State == WatcherState.Behind && isWanted(watcher.Stream.Client));
             reports = [.. behind.Union(streams.SelectMany(static stream => stream.Watchers.Values)).Take(most).Select(watcher => WatchReport.Of(watcher, _revision))];
@@ -191,9 +191,9 @@ public sealed class WatchHub : IDisposable
         byte[]? end = single || KeyRange.IsFromKey(request.RangeEnd.Span) ? null : request.RangeEnd.ToArray();
         lock (_lock)
         {
-            if (stream.IsClosed)
+            if (stream.Closing is not null)
                 return -1;
-            string? refusal = WhyNot(stream, key, end, request);
+            string? refusal = WhyNot(stream, key, end, request) ?? (_budget.TryAddWatch(key, end) ? null : EtcdError.TooManyWatches);
             if (refusal is not null)
             {
                 RefuseLocked(stream, refusal);
@@ -251,23 +251,31 @@ public sealed class WatchHub : IDisposable
         }
     }
 
-    internal void Close(WatchStream stream)
+    internal WatchedRange[] RangesOf(WatchStream stream)
     {
         lock (_lock)
+            return [.. stream.Watchers.Values.Select(static watcher => new WatchedRange(watcher.Id, watcher.Key, watcher.End ?? (watcher.IsSingle ? [] : [0])))];
+    }
+
+    internal bool CloseStep(WatchStream stream)
+    {
+        stream.Queue.Close();
+        lock (_lock)
         {
-            if (stream.IsClosed)
-                return;
-            stream.IsClosed = true;
-            foreach (Watcher watcher in stream.Watchers.Values)
+            if (stream.Closing is null)
+            {
+                stream.Closing = new Queue<Watcher>(stream.Watchers.Values);
+                stream.Watchers.Clear();
+                _streams.Remove(stream);
+                _budget.ShareAmong(_streams.Count);
+            }
+            for (int i = 0; i < MaxClosedPerStep && stream.Closing.TryDequeue(out Watcher? watcher); i++)
             {
                 Drop(watcher);
                 Tell(WatchChange.Closed, watcher);
             }
-            stream.Watchers.Clear();
-            _streams.Remove(stream);
-            _budget.ShareAmong(_streams.Count);
+            return stream.Closing.Count > 0;
         }
-        stream.Queue.Close();
     }
 
     // ---- under the lock ----
@@ -312,6 +320,7 @@ public sealed class WatchHub : IDisposable
 
     private void Drop(Watcher watcher)
     {
+        _budget.RemoveWatch(watcher.Key, watcher.End);
         if (watcher.State == WatcherState.Synced)
             _synced.Remove(watcher);
         else if (watcher.State is WatcherState.Behind or WatcherState.CatchingUp)

@@ -22,11 +22,12 @@ public sealed class WatchStream : IDisposable
     internal WatchQueue Queue { get; }
 
     /// <summary>By id. Guarded by the hub's lock, like the two below.</summary>
-    internal SortedDictionary<long, Watcher> Watchers { get; } = [];
+    internal Dictionary<long, Watcher> Watchers { get; } = [];
 
     internal long NextId { get; set; }
 
-    internal bool IsClosed { get; set; }
+    /// <summary>Watchers that still have to be ended; null while the stream is open.</summary>
+    internal Queue<Watcher>? Closing { get; set; }
 
     /// <summary>Starts a watch. The answer (created, or created and canceled with a reason) is queued before any event.</summary>
     /// <returns>The id, or -1 if refused.</returns>
@@ -59,9 +60,23 @@ public sealed class WatchStream : IDisposable
         return found;
     }
 
+    public WatchedRange[] Ranges() => _hub.RangesOf(this);
+
+    /// <summary>Closes the stream and ends a few of its watches: writes wait meanwhile.</summary>
+    /// <returns>True if watches are left.</returns>
+    public bool CloseStep() => _hub.CloseStep(this);
+
     /// <summary>Ends all watches.</summary>
-    public void Dispose() => _hub.Close(this);
+    public void Dispose()
+    {
+        while (CloseStep())
+        {
+        }
+    }
 }
+
+/// <param name="RangeEnd">As in <see cref="WatchCreate"/>.</param>
+public readonly record struct WatchedRange(long WatchId, ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> RangeEnd);
 
 /// <summary>What a client wants to watch (WatchCreateRequest).</summary>
 /// <param name="Key">Empty means <c>\0</c>.</param>

@@ -1,7 +1,7 @@
 namespace Etcd.Store.Watch;
 
 /// <summary>Which events a watcher has.</summary>
-internal enum WatcherState
+internal enum WatcherState : byte
 {
     /// <summary>Has everything up to the hub's revision and gets new changes as they come.</summary>
     Synced,
@@ -49,8 +49,10 @@ internal sealed class Watcher(WatchStream stream, long id, byte[] key, byte[]? e
     /// <summary>An event was queued since the last progress tick.</summary>
     public bool HadEvent { get; set; }
 
-    /// <summary>Its place in the list that holds it, see <see cref="WatcherList"/>.</summary>
-    public int Position { get; set; }
+    /// <summary>Its neighbours in a <see cref="WatcherList"/>.</summary>
+    public Watcher? Before { get; set; }
+
+    public Watcher? After { get; set; }
 
     /// <summary>Its last piece in the stream's queue, if that may still grow. Guarded by the queue's lock.</summary>
     public QueuedPiece? OpenPiece { get; set; }
@@ -61,26 +63,35 @@ internal sealed class Watcher(WatchStream stream, long id, byte[] key, byte[]? e
     public bool Filters(bool isDelete) => (flags & (isDelete ? WatchFlags.NoDelete : WatchFlags.NoPut)) != WatchFlags.None;
 }
 
-/// <summary>Watchers in any order, removed in constant time.</summary>
-internal sealed class WatcherList
+/// <summary>The watchers of one key or range, in the order in which they came. They are linked in a ring, so a list needs no object of its own.
+/// A watcher is in one list at a time.</summary>
+internal static class WatcherList
 {
-    private readonly List<Watcher> _watchers = [];
-
-    public int Count => _watchers.Count;
-
-    public void Add(Watcher watcher)
+    /// <param name="first">Null for a new list.</param>
+    /// <returns>The list's first watcher.</returns>
+    public static Watcher Add(Watcher? first, Watcher watcher)
     {
-        watcher.Position = _watchers.Count;
-        _watchers.Add(watcher);
+        Watcher before = first?.Before ?? watcher, after = first ?? watcher;
+        (watcher.Before, watcher.After) = (before, after);
+        before.After = after.Before = watcher;
+        return after;
     }
 
-    public void Remove(Watcher watcher)
+    /// <returns>The list's first watcher; null if none is left.</returns>
+    public static Watcher? Remove(Watcher first, Watcher watcher)
     {
-        Watcher last = _watchers[^1];
-        _watchers[watcher.Position] = last;
-        last.Position = watcher.Position;
-        _watchers.RemoveAt(_watchers.Count - 1);
+        Watcher before = watcher.Before!, after = watcher.After!;
+        (before.After, after.Before) = (after, before);
+        watcher.Before = watcher.After = null;
+        if (after == watcher)
+            return null;
+        return first == watcher ? after : first;
     }
 
-    public void AddTo(List<Watcher> target) => target.AddRange(_watchers);
+    public static void AddTo(Watcher first, List<Watcher> target)
+    {
+        target.Add(first);
+        for (Watcher next = first.After!; next != first; next = next.After!)
+            target.Add(next);
+    }
 }

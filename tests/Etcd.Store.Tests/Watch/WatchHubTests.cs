@@ -1,4 +1,5 @@
 using System.Text;
+using Etcd.Protocol.Errors;
 using Etcd.Protocol.Kv;
 using Etcd.Protocol.Rpc;
 using Etcd.Store.Apply;
@@ -11,6 +12,45 @@ namespace Etcd.Store.Tests.Watch;
 
 public class WatchHubTests
 {
+    [Fact]
+    public void Watches_MoreThanFit_AreRefusedUntilOthersEnd()
+    {
+        using var fixture = new StoreFixture(options: new MvccOptions { AllWatchesBytes = 100_000 });
+        using var greedy = new WatchReader(fixture.Store.Watches);
+        using var other = new WatchReader(fixture.Store.Watches);
+        for (int i = 0; i < 1000; i++)
+            Watch(greedy, "a");
+        Assert.Equal(EtcdError.TooManyWatches, greedy.ReadAll()[^1].CancelReason);
+        int fitted = fixture.Store.Watches.WatcherCount;
+
+        Assert.True(greedy.Stream.CloseStep());
+        fixture.Put("a", "between two steps");
+        Assert.Empty(greedy.ReadAll());
+        greedy.Stream.Dispose();
+        for (int i = 0; i < 1000; i++)
+            Watch(other, "a");
+        Assert.Equal(fitted, fixture.Store.Watches.WatcherCount);
+    }
+
+    [Theory]
+    [InlineData(0, "")]
+    [InlineData(1, "")]
+    [InlineData(2, "")]
+    [InlineData(0, "b")]
+    [InlineData(2, "\0")]
+    public void Cancel_OneOfThreeAlike_LeavesTheOthers(long cancelled, string end)
+    {
+        using var fixture = new StoreFixture();
+        using var reader = new WatchReader(fixture.Store.Watches);
+        for (int i = 0; i < 3; i++)
+            Watch(reader, "a", end);
+        reader.Stream.Cancel(cancelled);
+        reader.ReadAll();
+        fixture.Put("a", "v");
+        Assert.Equal(new long[] { 0, 1, 2 }.Except([cancelled]), reader.ReadAll().Select(static response => response.WatchId));
+        Assert.Equal([end, end], reader.Stream.Ranges().Select(static range => Encoding.UTF8.GetString(range.RangeEnd.Span)));
+    }
+
     [Fact]
     public void LargeEvent_ReadFromHistoryTwice_IsInMemoryOnce()
     {

@@ -16,7 +16,8 @@ internal sealed class Proposer(
     LoopInbox inbox, ProposalTable table, RequestIdGenerator ids, RaftView view, AppliedPosition applied, MemberOptions options, TimeProvider clock)
 {
     /// <summary>Entries that may be committed but not yet applied before new requests are turned away.</summary>
-    private const ulong MaxCommitGap = 5000;
+    /// <remarks>Compat: etcd allows 5000, which take it as long to apply. Here one sync of the log may commit more than that.</remarks>
+    private const ulong MaxCommitGap = 25_000;
 
     /// <summary>What the server proposes without a client. All of it has to work while authentication is on, which OwnRequestsTests shows, kind by
     /// kind.</summary>

@@ -21,6 +21,9 @@ internal sealed class LeaseWorker(Lessor leases, Proposer proposer, RaftView vie
     private const int RevocationsPerRound = 100;
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(10);
 
+    // With slow commits, rounds overlap, so that as many leases end as in etcd: a thousand a second.
+    private static readonly TimeSpan s_longestRound = TimeSpan.FromMilliseconds(90);
+
     // A scan takes over from the rounds that the scan before it began.
     private int _scans;
 
@@ -47,7 +50,7 @@ internal sealed class LeaseWorker(Lessor leases, Proposer proposer, RaftView vie
             Task[] round = [.. leases.Advance(uptime.Now, RevocationsPerRound).Select(id => RevokeAsync(id, term))];
             if (round.Length < RevocationsPerRound)
                 return;
-            await Task.WhenAll(round);
+            await Task.WhenAny(Task.WhenAll(round), Task.Delay(s_longestRound, clock, stopping));
             await Task.Delay(s_pause, clock, stopping);
         }
     }

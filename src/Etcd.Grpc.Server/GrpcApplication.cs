@@ -4,6 +4,7 @@ using Etcd.Foundation.Logging;
 using Etcd.Foundation.Threading;
 using Etcd.Http;
 using Etcd.Http.Http2;
+using Etcd.Protocol.Errors;
 
 namespace Etcd.Grpc.Server;
 
@@ -17,6 +18,7 @@ internal sealed class GrpcApplication(ServerMethodTable methods, ICallGate gate,
     private readonly bool _isVerbose = logger.IsEnabled(LogLevel.Debug);
     // Set once the server stops: no stream may live on.
     private volatile StopReason? _stopReason;
+    private long _openCalls;
 
     public GrpcServerMetrics Metrics => metrics;
 
@@ -32,7 +34,10 @@ internal sealed class GrpcApplication(ServerMethodTable methods, ICallGate gate,
     /// <summary>Begins a call on the thread that reads its connection, which most calls leave again as soon as they wait for something.</summary>
     public void Start(StreamCall call)
     {
-        if (call.Method.IsQuick is { } isQuick && call.TryTakeMessage(options.MaxReceiveMessageBytes) && isQuick(call.Message.Span))
+        // Streams stay, so they must leave room for calls that pass.
+        if (Interlocked.Increment(ref _openCalls) > (call.Method.IsStreaming ? options.MaxCalls / 4 * 3 : options.MaxCalls))
+            Finish(call, GrpcStatus.FromEtcdError(EtcdError.TooManyCalls));
+        else if (call.Method.IsQuick is { } isQuick && call.TryTakeMessage(options.MaxReceiveMessageBytes) && isQuick(call.Message.Span))
             Answer(call);
         else
             call.RunInPool();
@@ -121,6 +126,7 @@ internal sealed class GrpcApplication(ServerMethodTable methods, ICallGate gate,
 
     private void Finish(StreamCall call, GrpcStatus status)
     {
+        Interlocked.Decrement(ref _openCalls);
         ServerMethod method = call.Method;
         if (method.IsStreaming)
             RemoveStream(call);

@@ -39,7 +39,10 @@ public sealed record GrpcServerOptions
     public int MaxHeaderBytes { get; init; } = 64 * 1024;
 
     /// <summary>Most connections at a time; null for no limit but the process's file descriptors, as in etcd.</summary>
-    public long? MaxConnections { get; init; }
+    public long? MaxConnections { get; set; }
+
+    /// <summary>Most calls at a time, of all connections. Streams get three quarters of them.</summary>
+    public long MaxCalls { get; set; } = long.MaxValue;
 
     /// <summary>Has the addresses of the listeners; null if they were not taken in advance.</summary>
     public ListenSockets? Sockets { get; init; }

@@ -23,6 +23,11 @@ internal static class MemoryPlan
 
     private const int LeastWindowBytes = 64 << 10;
 
+    /// <summary>Shares for each of: watches, open calls, connections.</summary>
+    private const int ClientShares = 3;
+
+    private const int CallBytes = 6 << 10, ConnectionBytes = 16 << 10;
+
     /// <summary>Sets the limits of all rooms. Before any of them is made.</summary>
     /// <exception cref="BootException">The limit is too small for any server.</exception>
     public static void Apply(ServerOptions options)
@@ -37,6 +42,10 @@ internal static class MemoryPlan
         long share = HeapBytes / QueueShare;
         options.Member.MaxLogBytes = Math.Min(options.Member.MaxLogBytes, 2 * share);
         options.Member.AllWatchQueuesBytes = Math.Min(options.Member.AllWatchQueuesBytes, share);
+        options.Member.AllWatchesBytes = Math.Min(options.Member.AllWatchesBytes, ClientShares * share);
+        options.Member.MaxDataBytes = Math.Min(options.Member.MaxDataBytes, HeapBytes / 2);
+        options.Grpc.MaxCalls = Math.Min(options.Grpc.MaxCalls, ClientShares * share / CallBytes);
+        options.Grpc.MaxConnections ??= ClientShares * share / ConnectionBytes;
         options.Grpc.MaxLargeRequestBytes = Math.Min(options.Grpc.MaxLargeRequestBytes, share);
         options.Grpc.RequestWindowBytes = (int)Math.Clamp(share / WaitingClients, LeastWindowBytes, options.Grpc.RequestWindowBytes);
         options.Api.MaxListBytes = Math.Min(options.Api.MaxListBytes, share);

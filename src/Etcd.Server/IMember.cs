@@ -75,6 +75,9 @@ public interface IMember
     /// <summary>The disk of the database has no room for writes that add data.</summary>
     bool IsDiskFull { get; }
 
+    /// <summary>The data takes more than <see cref="MemberOptions.MaxDataBytes"/>.</summary>
+    bool IsMemoryFull { get; }
+
     /// <summary>Whether the quota has room for a write; the API refuses early, raising a NOSPACE alarm first
     /// (<see cref="RaiseNoSpace"/>).</summary>
     IQuota Quota { get; }

@@ -281,6 +281,8 @@ public sealed class Member : IMember, IAsyncDisposable
 
     public bool IsDiskFull => Backend.Health == BackendHealth.OutOfSpace || _reserve.IsSpent;
 
+    public bool IsMemoryFull => Kv.IndexBytes + Leases.Bytes > _options.MaxDataBytes;
+
     public IQuota Quota { get; }
 
     /// <summary>What other members ask of this one beside raft.</summary>

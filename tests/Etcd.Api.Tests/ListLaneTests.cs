@@ -13,6 +13,18 @@ public sealed class ListLaneTests
     private const int Keys = 4000;
 
     [Fact]
+    public async Task Deletion_TooLargeForTheMemory_WorksInParts()
+    {
+        await using ApiServer server = await StartAsync();
+        static TxnRequest DeleteUpTo(string end) => Txn(Op(new DeleteRangeRequest { Key = Bytes("k"), RangeEnd = Bytes(end) }));
+        await server.Client.AssertRefusedAsync(EtcdError.DeletionTooLarge, TxnPath, DeleteUpTo("l"));
+        Assert.Equal(Keys, server.Member.Kv.KeyCount);
+        await server.Client.CallAsync<TxnResponse>(TxnPath, DeleteUpTo("k3"));
+        await server.Client.CallAsync<TxnResponse>(TxnPath, DeleteUpTo("l"));
+        Assert.Equal(0, server.Member.Kv.KeyCount);
+    }
+
+    [Fact]
     public async Task Lists_MoreThanFit_AreAllAnswered()
     {
         await using ApiServer server = await StartAsync();

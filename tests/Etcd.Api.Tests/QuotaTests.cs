@@ -11,6 +11,22 @@ namespace Etcd.Api.Tests;
 public sealed class QuotaTests
 {
     [Fact]
+    public async Task Memory_FilledThenCompacted_RefusesAndGoesOn()
+    {
+        await using ApiServer server = await ApiServer.StartAsync(configure: static options => options with { MaxDataBytes = 100_000 });
+        for (int i = 0; i < 10; i++)
+            await server.Client.StatusAsync(PutPath, Put(new string('k', 20_000) + (char)('a' + i)));
+        await server.Client.AssertRefusedAsync(EtcdError.MemoryFull, PutPath, Put("k"));
+        Assert.Contains("fill the memory", await server.Http.GetStringAsync("/readyz?verbose"), StringComparison.Ordinal);
+
+        await server.Client.CallAsync<TxnResponse>(TxnPath, Txn(Op(new DeleteRangeRequest { Key = Bytes("k"), RangeEnd = Bytes("l") })));
+        await server.Client.CallAsync<CompactionResponse>("/etcdserverpb.KV/Compact", new CompactionRequest { Revision = server.Member.Kv.CurrentRevision });
+        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+        while (!(await server.Client.StatusAsync(PutPath, Put("k"))).IsOk)
+            await Task.Delay(20, patience.Token);
+    }
+
+    [Fact]
     public async Task Quota_FilledThenCompacted_WarnsRefusesAndGoesOn()
     {
         await using ApiServer server = await ApiServer.StartAsync(configure: static options => options with { Backend = new BackendOptions { QuotaBackendBytes = 1 << 20 } });

@@ -17,6 +17,23 @@ public sealed class ConnectionTests
     ];
 
     [Fact]
+    public async Task Streams_AsManyAsFit_LeaveRoomForUnaryCalls()
+    {
+        await using TestServer server = await TestServer.StartAsync(EchoMethods, new GrpcServerOptions { MaxCalls = 4 });
+        using RawHttp2 client = await RawHttp2.ConnectAsync(server.EndPoint);
+        for (int stream = 1; stream <= 5; stream += 2)
+        {
+            await client.OpenCallAsync(stream, "/test.Echo/Stream");
+            await client.SendAsync(RawHttp2.Data, flags: 0, stream, Reply.Frame(1));
+            await client.ReceiveUntilAsync(RawHttp2.Data);
+        }
+        await client.OpenCallAsync(7, "/test.Echo/Stream");
+        Assert.Contains("too many open calls", Encoding.Latin1.GetString((await client.ReceiveUntilAsync(RawHttp2.Headers))!), StringComparison.Ordinal);
+        for (int i = 0; i < 3; i++)
+            Assert.Equal(StatusCode.Ok, (await Reply.PostAsync(server.Client, "/test.Echo/Unary", Reply.Frame(1))).Code);
+    }
+
+    [Fact]
     public async Task OnePort_Http1AndHttp2_AreBothServed()
     {
         await using TestServer server = await TestServer.StartAsync(EchoMethods);

@@ -31,7 +31,7 @@ internal sealed class ListLane(IMember member, long maxBytes)
         if (size.Keys < ManyKeys)
             return default;
         if (size.Bytes / AloneFactor > maxBytes)
-            throw new RpcException(EtcdError.AnswerTooLarge);
+            throw new RpcException(size.Deletes ? EtcdError.DeletionTooLarge : EtcdError.AnswerTooLarge);
         return MemoryLine.IsLarge(size.Bytes) ? WaitAsync(size.Bytes, call.CancellationToken) : new(new ListTurn(_line, bytes: 0));
     }
 
@@ -48,12 +48,15 @@ internal sealed class ListLane(IMember member, long maxBytes)
 
         public long Bytes { get; private set; }
 
+        public bool Deletes { get; private set; }
+
         public void Visit(in NamedRange range)
         {
             if (range.RangeEnd.IsEmpty)
                 return;
             long keys = member.Kv.CountKeys(range.Key, range.RangeEnd);
             Keys += keys;
+            Deletes |= range.IsDeleted && keys >= ManyKeys;
             Bytes += Math.Min(keys, range.MaxKeys) * range.BytesPerKey;
         }
     }

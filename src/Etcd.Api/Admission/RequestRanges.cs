@@ -16,6 +16,8 @@ internal readonly ref struct NamedRange(ReadOnlySpan<byte> key, ReadOnlySpan<byt
 
     /// <summary>Memory for each of them while the answer is made.</summary>
     public int BytesPerKey { get; init; }
+
+    public bool IsDeleted { get; init; }
 }
 
 internal interface IRangeVisitor
@@ -28,6 +30,9 @@ internal static class RequestRanges
 {
     // A revision and a record's place; to sort by more than the key, an element of the array that is sorted besides.
     private const int ListedBytes = 32, SortedBytes = 80;
+
+    // Until the commit: a record with the key, its place in the batch and in the database's tree, and a copy of its entry in the index.
+    private const int DeletedBytes = 256;
 
     public static void Walk<TVisitor>(RequestOpKind kind, ReadOnlySpan<byte> request, ref TVisitor visitor)
         where TVisitor : struct, IRangeVisitor
@@ -55,7 +60,7 @@ internal static class RequestRanges
                 break;
             case RequestOpKind.DeleteRange:
                 var delete = DeleteRangeRequestFields.Parse(request);
-                visitor.Visit(new NamedRange(delete.Key, delete.RangeEnd) { BytesPerKey = delete.PreviousKeyValues ? ListedBytes : 0 });
+                visitor.Visit(new NamedRange(delete.Key, delete.RangeEnd) { BytesPerKey = DeletedBytes + (delete.PreviousKeyValues ? ListedBytes : 0), IsDeleted = true });
                 break;
             case RequestOpKind.Txn when depthLeft > 0:
                 var txn = TxnRequestFields.Parse(request);

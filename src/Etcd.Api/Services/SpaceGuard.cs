@@ -3,7 +3,7 @@ using Etcd.Server;
 
 namespace Etcd.Api.Services;
 
-/// <summary>Turns writes away early when the database is full: by alarm, by quota, or because the disk has no room
+/// <summary>Turns writes away early when the database is full: by alarm, by quota, or because disk or memory have no room
 /// (docs/formats/peer.md#quota).</summary>
 public sealed class SpaceGuard(IMember member)
 {
@@ -14,6 +14,8 @@ public sealed class SpaceGuard(IMember member)
             return null;
         if (member.IsDiskFull)
             return EtcdError.DiskFull;
+        if (member.IsMemoryFull)
+            return EtcdError.MemoryFull;
         if (member.Alarms.HasNoSpace)
             return EtcdError.NoSpace;
         if (member.Quota.HasRoomFor(costBytes))

@@ -21,6 +21,9 @@ public sealed class ConnectionLimit(DescriptorBudget budget, long? configured, i
     private long _open;
     private volatile bool _hasWarned;
 
+    /// <summary>What the log advises when the server's own limit is reached.</summary>
+    public string Cure { get; init; } = "find out who holds them: ss -tn";
+
     /// <summary>The first connection middleware of a listener.</summary>
     public ConnectionDelegate Guard(ConnectionDelegate next) => connection => ServeAsync(connection, next);
 
@@ -51,6 +54,7 @@ public sealed class ConnectionLimit(DescriptorBudget budget, long? configured, i
         _hasWarned = true;
         logger.Warn(
             "too many clients are connected; new ones are refused until some disconnect",
-            ("connections", most), ("cure", "allow more open files: LimitNOFILE= in the systemd unit, or ulimit -Hn in the shell"));
+            ("connections", most),
+            ("cure", most < _mostInProcess ? Cure : "allow more open files: LimitNOFILE= in the systemd unit, or ulimit -Hn in the shell"));
     }
 }

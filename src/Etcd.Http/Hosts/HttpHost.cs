@@ -10,7 +10,10 @@ namespace Etcd.Http;
 public sealed class HttpHost(HttpLimits limits, ListenSockets? sockets, Logger logger) : IAsyncDisposable
 {
     private readonly KestrelHost _kestrel = new(
-        logger, sockets, new ConnectionLimit(DescriptorBudget.OfProcess, limits.MaxConnections, ConnectionLimit.ReservedFromClients, logger));
+        logger, sockets, new ConnectionLimit(DescriptorBudget.OfProcess, limits.MaxConnections, ConnectionLimit.ReservedFromClients, logger)
+        {
+            Cure = "give the member more memory: raise the container's limit or --memory-limit",
+        });
 
     /// <summary>The addresses on which the server listens, in the order of the <see cref="Listen"/> calls; empty before the start.</summary>
     public IEnumerable<EndPoint> EndPoints => _kestrel.EndPoints;

@@ -18,6 +18,8 @@ public sealed class Lessor : ILeaseKeys
     // etcd revokes at most this many leases per second, half of it in each of its two rounds per second.
     private const int RevokesPerSecond = 1000;
 
+    private const int LeaseBytes = 300, AttachedKeyBytes = 200;
+
     private readonly Lock _lock = new();
     private readonly IBackend _backend;
     private readonly LessorOptions _options;
@@ -46,6 +48,9 @@ public sealed class Lessor : ILeaseKeys
                 return _leases.Count;
         }
     }
+
+    /// <summary>Memory that leases and their keys take, about. Any thread; without the lock, because every put asks.</summary>
+    public long Bytes => ((long)_leases.Count * LeaseBytes) + ((long)_leaseOfKey.Count * AttachedKeyBytes);
 
     /// <summary>True on the leader, from <see cref="Promote"/> to <see cref="Demote"/>: only then leases expire.</summary>
     public bool IsPrimary

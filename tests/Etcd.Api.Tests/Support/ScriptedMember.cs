@@ -59,6 +59,8 @@ internal sealed class ScriptedMember(bool isLearner = false, bool hasVersion = t
 
     public bool IsDiskFull => false;
 
+    public bool IsMemoryFull => false;
+
     public IQuota Quota => throw NotScripted();
 
     public ITokenDirectory Tokens => throw NotScripted();

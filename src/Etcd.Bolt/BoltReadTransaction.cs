@@ -51,7 +51,7 @@ public sealed class BoltReadTransaction : IDisposable
             done = Math.Min(metas.Length, total);
             metas[..done].CopyTo(buffer);
         }
-        view.Bytes(offset + done, total - done).CopyTo(buffer[done..]);
+        ReadAhead(view, offset + done, total - done).CopyTo(buffer[done..]);
         return total;
     }
 
@@ -61,7 +61,7 @@ public sealed class BoltReadTransaction : IDisposable
         DatabaseView view = View;
         output.Write(CopiedMetaPages(view));
         for (long offset = MetaPages * view.Meta.PageSizeBytes; offset < view.Meta.SizeBytes; offset += CopyChunkBytes)
-            output.Write(view.Bytes(offset, CopyChunkBytes));
+            output.Write(ReadAhead(view, offset, CopyChunkBytes));
     }
 
     /// <summary>After a walk over the whole file: its pages stay in the kernel's cache, but stop counting as memory of this process until they
@@ -69,6 +69,13 @@ public sealed class BoltReadTransaction : IDisposable
     public void ReleasePages() => View.Mapping.ReleasePages(SizeBytes);
 
     public void Dispose() => Interlocked.Exchange(ref _view, null)?.Leave();
+
+    // What the kernel's cache does not have would otherwise come from the disk one page at a time.
+    private static ReadOnlySpan<byte> ReadAhead(DatabaseView view, long offset, int bytes)
+    {
+        view.Mapping.Prefetch(offset, bytes);
+        return view.Bytes(offset, bytes);
+    }
 
     /// <summary>Both meta pages, made from the state that is seen: the ones in the file may be newer.</summary>
     private static ReadOnlySpan<byte> CopiedMetaPages(DatabaseView view)

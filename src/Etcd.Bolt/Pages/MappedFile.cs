@@ -12,8 +12,8 @@ internal sealed unsafe class MappedFile(IFileMapping mapping)
 
     public long Length => mapping.Length;
 
-    /// <summary>Brings the first bytes of the file into memory ahead of a walk over all its pages.</summary>
-    public void Prefetch(long length) => mapping.Prefetch(0, length);
+    /// <summary>Brings a part of the file into memory in large reads, ahead of a walk over all its pages.</summary>
+    public void Prefetch(long offset, long length) => mapping.Prefetch(offset, length);
 
     public void ReleasePages(long length) => mapping.ReleasePages(length);
 

@@ -41,12 +41,15 @@ public sealed class CompactionHandle
 }
 
 /// <summary>One scheduled compaction, which runs through the database batch by batch.</summary>
-/// <param name="index">The store's index; every batch pins its current state.</param>
+/// <param name="index">The store's index; its current state is pinned for a few records at a time.</param>
 /// <param name="revision">Data up to this revision is removed.</param>
 /// <param name="previous">Compacted revision before it; -1 if none.</param>
 /// <param name="previousWasFinished">Only then the hash is one that other members would compute.</param>
 internal sealed class CompactionJob(KeyIndex index, long revision, long previous, bool previousWasFinished) : IRecordJudge
 {
+    private const int RecordsPerPin = 256;
+
+    private long _judged;
     private KeyValueHasher _hasher;
     private Revision _next;
     private bool _hasStarted;
@@ -103,6 +106,11 @@ internal sealed class CompactionJob(KeyIndex index, long revision, long previous
 
     bool IRecordJudge.Keep(Revision record, bool tombstone, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
+        if (++_judged % RecordsPerPin == 0)
+        {
+            _pinned!.Unpin();
+            _pinned = index.Pin();
+        }
         ReadOnlySpan<byte> userKey = KeyValueFields.Parse(value).Key;
         bool kept = KeepRule.Keeps(_pinned!.View, userKey, record, revision, out bool trimsEntry);
         _hasher.Add(record, tombstone, kept, key, value);

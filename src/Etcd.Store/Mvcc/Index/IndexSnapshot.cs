@@ -25,7 +25,10 @@ internal sealed class IndexSnapshot
     /// <summary>-1 before the first compaction.</summary>
     public long CompactedRevision { get; }
 
-    /// <summary>What the batch after this snapshot replaced; to be reused when this and all older snapshots are unpinned.</summary>
+    /// <summary>The last batch of the <see cref="PageArena"/> that is in it.</summary>
+    internal long Batch { get; init; }
+
+    /// <summary>What later batches replaced and no newer snapshot can reach.</summary>
     internal RetiredItems Retired { get; } = new();
 
     internal bool IsUnpinned => _pins.IsZero;

@@ -15,7 +15,7 @@ internal sealed class KeyIndex
     private readonly IdTable<byte[]> _longKeys = new();
     private readonly HistoryArena _histories = new();
     private readonly PageScratch _scratch = new();
-    private readonly Queue<IndexSnapshot> _unrecycled = new();
+    private readonly List<IndexSnapshot> _unrecycled = [];
     // Where the last Seek went: page and slot per level; in the leaf, the key's slot or where it belongs.
     private readonly int[] _pages = new int[IndexView.MaxDepth];
     private readonly int[] _slots = new int[IndexView.MaxDepth];
@@ -157,14 +157,12 @@ internal sealed class KeyIndex
         old.Retired.Histories.AddRange(_retired.Histories);
         old.Retired.LongKeys.AddRange(_retired.LongKeys);
         _retired = new RetiredItems();
-        Volatile.Write(ref _current, new IndexSnapshot(View, currentRevision, compactedRevision));
+        Volatile.Write(ref _current, new IndexSnapshot(View, currentRevision, compactedRevision) { Batch = _arena.Batch });
         _arena.NextBatch();
         _wasPublished = true;
         old.Unpin();
-        _unrecycled.Enqueue(old);
-        // In order: a page that went out of use after `old` may be reachable from every snapshot before it.
-        while (_unrecycled.TryPeek(out IndexSnapshot? oldest) && oldest.IsUnpinned)
-            Recycle(_unrecycled.Dequeue().Retired);
+        _unrecycled.Add(old);
+        RecycleUnpinned();
         long bytes = PageBytes - ((long)FreePages * IndexPage.Bytes) + _histories.Bytes + _longKeyBytes;
         UsedBytes = Math.Max(bytes - (_lastDeletion.Main == compactedRevision ? _lastDeletion.Bytes : 0), 0);
     }
@@ -179,6 +177,36 @@ internal sealed class KeyIndex
             _retired.Histories.Add(old);
         else
             _histories.Free(old); // Loading a database is one long batch.
+    }
+
+    private void RecycleUnpinned()
+    {
+        int pinned = 0;
+        for (int i = 0; i < _unrecycled.Count; i++)
+        {
+            IndexSnapshot snapshot = _unrecycled[i];
+            if (!snapshot.IsUnpinned)
+                _unrecycled[pinned++] = snapshot;
+            else if (pinned == 0)
+                Recycle(snapshot.Retired);
+            else
+                HandDown(snapshot.Retired, _unrecycled[pinned - 1]);
+        }
+        _unrecycled.RemoveRange(pinned, _unrecycled.Count - pinned);
+    }
+
+    // A pinned snapshot cannot reach pages that were made after it. So a slow reader costs one copy of the index at most, not a page for each write.
+    private void HandDown(RetiredItems retired, IndexSnapshot older)
+    {
+        foreach (int page in retired.Pages)
+        {
+            if (_arena.BatchOf(page) > older.Batch)
+                _arena.Free(page);
+            else
+                older.Retired.Pages.Add(page);
+        }
+        older.Retired.Histories.AddRange(retired.Histories);
+        older.Retired.LongKeys.AddRange(retired.LongKeys);
     }
 
     private void Recycle(RetiredItems retired)

@@ -33,6 +33,8 @@ internal sealed class PageArena
     /// <summary>Pages of the batch so far become unchangeable.</summary>
     public void NextBatch() => Batch++;
 
+    public long BatchOf(int page) => _batchOf[page];
+
     public bool IsWritable(int page) => _batchOf[page] == Batch;
 
     /// <summary>A page with old contents, writable in this batch.</summary>

@@ -69,6 +69,26 @@ public class KeyIndexProperties
     }
 
     [Fact]
+    public void SlowReader_KeepsOnlyThePagesThatItSees()
+    {
+        var index = new KeyIndex();
+        void Write(long main)
+        {
+            index.Seek("a"u8, out _);
+            index.Write("a"u8, new KeyEntry { ModMain = main });
+            index.Publish(main, -1);
+        }
+
+        Write(2);
+        IndexSnapshot slow = index.Pin();
+        for (long main = 3; main < 1000; main++)
+            Write(main);
+        Assert.Equal(2 * IndexPage.Bytes, index.UsedBytes);
+        Assert.True(slow.View.TryFind("a"u8, out KeyEntry entry));
+        Assert.Equal(2, entry.ModMain);
+    }
+
+    [Fact]
     public void AscendingKeys_FillTheirPages()
     {
         var index = new KeyIndex();

@@ -14,6 +14,7 @@ namespace Etcd.Bolt;
 public sealed class BoltCursor
 {
     private const int UsualDepth = 6;
+    private const int ReadAheadPages = 32;
 
     private readonly BoltReadTransaction? _reader;
     private readonly BoltWriteBucket? _writer;
@@ -21,6 +22,7 @@ public sealed class BoltCursor
     private CursorFrame[] _path = new CursorFrame[UsualDepth];
     private int _depth;
     private long _changesSeen;
+    private ulong _readAheadFrom;
     private bool _isAt;
     private Element _element;
 
@@ -205,6 +207,8 @@ public sealed class BoltCursor
             Push(new CursorFrame(child));
             return;
         }
+        if (isWalking && _writer is not null)
+            ReadAround(parent.Child);
         TreePage page = View.Page(parent.Child);
         if (isWalking && page.IsLeaf)
         {
@@ -214,6 +218,16 @@ public sealed class BoltCursor
         }
         RequireRange(page, parent.Key);
         Push(new CursorFrame(page));
+    }
+
+    // Other writers wait for a walk in the write transaction, so pages that are not in the kernel's cache must not come one by one.
+    private void ReadAround(PageId page)
+    {
+        ulong from = page.Number - (page.Number % ReadAheadPages);
+        if (from == _readAheadFrom || from >= View.Meta.HighWater)
+            return;
+        _readAheadFrom = from;
+        View.Mapping.Prefetch((long)from * View.Meta.PageSizeBytes, (long)ReadAheadPages * View.Meta.PageSizeBytes);
     }
 
     private void RequireRange(in TreePage page, ReadOnlySpan<byte> from)

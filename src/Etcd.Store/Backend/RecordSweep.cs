@@ -17,6 +17,9 @@ internal interface IRecordJudge
 /// <param name="DoneMark">Stored in the same transaction when the batch reaches the end.</param>
 internal sealed record RecordSweep(Revision From, long LastMain, int Limit, Bucket DoneBucket, byte[] DoneKey, byte[] DoneMark)
 {
+    /// <summary>Of the records that a batch reads, perhaps from the disk: commits wait meanwhile.</summary>
+    private const int MaxBytes = 8 << 20;
+
     /// <summary>Where the next batch begins.</summary>
     public Revision Next { get; private set; }
 
@@ -34,20 +37,22 @@ internal sealed record RecordSweep(Revision From, long LastMain, int Limit, Buck
         Span<byte> key = stackalloc byte[RevisionKey.TombstoneBytes];
         List<(Revision Revision, bool IsTombstone)> doomed = [];
         int visited = 0;
+        long bytes = 0;
         Next = From;
-        for (bool found = cursor.Seek(RevisionKey.Write(key, From)); found && visited < Limit; found = cursor.Next(), visited++)
+        for (bool found = cursor.Seek(RevisionKey.Write(key, From)); found && visited < Limit && bytes < MaxBytes; found = cursor.Next(), visited++)
         {
             Revision revision = RevisionKey.Parse(cursor.Key, out bool tombstone);
             if (revision.Main > LastMain)
                 break;
             if (!judge.Keep(revision, tombstone, cursor.Key, cursor.Value))
                 doomed.Add((revision, tombstone));
+            bytes += cursor.Value.Length;
             Next = revision with { Sub = revision.Sub + 1 };
         }
         foreach ((Revision revision, bool tombstone) in doomed)
             records.Delete(RevisionKey.Write(key, revision, tombstone));
         Deleted = doomed.Count;
-        IsDone = visited < Limit;
+        IsDone = visited < Limit && bytes < MaxBytes;
         if (!IsDone)
             return;
         FailPoint.Reach("compactBeforeSetFinishedCompact");

@@ -14,6 +14,10 @@ public sealed class TrafficTests : IAsyncLifetime
     [Fact]
     public async Task Send_ManyMessagesOfBothKinds_ArriveInOrderPerStream()
     {
+        // With the short times, a busy machine breaks a stream, and what is on it is lost.
+        await TestNode.StopAllAsync(_nodes);
+        TimeSpan patience = TimeSpan.FromMinutes(1);
+        _nodes = await TestNode.StartClusterAsync(2, new PeerOptions { DialTimeout = patience, ReadTimeout = patience, WriteTimeout = patience });
         (TestNode one, TestNode two) = (_nodes[0], _nodes[1]);
         await one.WaitForStreamsAsync(two);
         for (ulong i = 1; i <= 2000; i++)

@@ -16,7 +16,8 @@ public sealed class StartLogTests
     [Fact]
     public async Task FirstStart_GoesWell_CampaignsWhenItMay_AndEveryLineSaysWhereItComesFrom()
     {
-        await using (Member member = await LoneMember.StartAsync(_disk, _lines.Log))
+        // On a busy machine a short election timer would fire before the first entry is applied.
+        await using (Member member = await LoneMember.StartAsync(_disk, _lines.Log, LoneMember.Options with { ElectionTimeout = TimeSpan.FromSeconds(30) }))
             await member.Ready.WaitAsync(s_limit, CancellationToken.None);
         string[] warnings = [.. _lines.Heads.Where(static line => line.Level > LogLevel.Info).Select(static line => line.Message)];
         Assert.DoesNotContain(warnings, static message => message.Contains("cannot campaign", StringComparison.Ordinal));

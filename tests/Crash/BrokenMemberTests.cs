@@ -34,17 +34,15 @@ public sealed class BrokenMemberTests
     [Fact]
     public async Task NoMemoryLeft_ProcessIsGone()
     {
-        // In hex; machine code does not understand a 0x before it.
-        using TestCluster cluster = await TestCluster.StartAsync(1, Programs.Ours, new Dictionary<string, string> { ["DOTNET_GCHeapHardLimit"] = "6000000" });
-        using EtcdClient client = cluster.Connect(cluster.Members[0], TimeSpan.FromSeconds(5));
-        // Values can wait on the disk, but the index holds every key.
-        string large = new('x', 1_000_000);
-        await Assert.ThrowsAnyAsync<EtcdClientException>(async () =>
-        {
-            for (int i = 0; i < 1000; i++)
-                await client.Kv.PutAsync($"{i}/{large}", "", CancellationToken.None);
-        });
-        await AssertGoneAsync(cluster.Members[0], "");
+        // The limit is in hex; machine code does not understand a 0x before it. The v2 store is all in memory and has no bound.
+        using TestCluster cluster = await TestCluster.StartAsync(
+            1, Programs.Ours, new Dictionary<string, string> { ["DOTNET_GCHeapHardLimit"] = "6000000", ["ETCD_ENABLE_V2"] = "true" });
+        MemberProcess member = cluster.Members[0];
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { Timeout = s_limit };
+        using var large = new FormUrlEncodedContent([new("value", new string('x', 500_000))]);
+        for (int i = 0; i < 1000 && member.IsRunning; i++)
+            await Record.ExceptionAsync(() => http.PutAsync($"http://{member.Endpoint}/v2/keys/{i}", large));
+        await AssertGoneAsync(member, "");
     }
 
     private static async Task WriteAsync(TestCluster cluster)

@@ -3,11 +3,13 @@ using Microsoft.AspNetCore.Connections;
 
 namespace Etcd.Http.Blocks;
 
-/// <summary>Gives Kestrel's pipes blocks of the common pool.</summary>
+/// <summary>Gives the connections' pipes blocks of the common pool.</summary>
 /// <remarks>Kestrel's own blocks have 4 KB. A busy connection brings dozens of requests per read and takes answers of megabytes, so
 /// larger ones mean fewer system calls, fewer segments and less garbage per send.</remarks>
 internal sealed class BlockPool : MemoryPool<byte>, IMemoryPoolFactory<byte>
 {
+    public static BlockPool Instance { get; } = new();
+
     public override int MaxBufferSize => Block.Capacity;
 
     /// <param name="minBufferSize">At most <see cref="MaxBufferSize"/>; -1 for any.</param>

@@ -47,7 +47,7 @@ internal sealed class ConnectionMux(ConnectionDelegate next, HttpRole role, IPro
         };
         connection.Features.Set(client);
         connection.Features.Set(role);
-        // We send on the socket itself. Kestrel's sending half stays idle meanwhile, and closes the socket at the end.
+        // Sending on the socket itself saves a copy.
         Socket? socket = isSecure ? null : connection.Features.Get<IConnectionSocketFeature>()?.Socket;
         CancellationToken closing = connection.Features.Get<IConnectionLifetimeNotificationFeature>()?.ConnectionClosedRequested ?? CancellationToken.None;
         if (!isHttp2)

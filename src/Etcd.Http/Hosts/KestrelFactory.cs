@@ -1,10 +1,10 @@
 using System.Diagnostics;
 using Etcd.Foundation.Sockets;
 using Etcd.Http.Blocks;
+using Etcd.Http.Sockets;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
-using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -16,9 +16,6 @@ namespace Etcd.Http;
 /// does it take a pool of pinned blocks.</remarks>
 internal static class KestrelFactory
 {
-    /// <summary>Read from a connection before anybody asks for it: what an HTTP/1.1 request costs while it waits for its turn.</summary>
-    private const int ReadAheadBytes = 256 * 1024;
-
     public static ServiceProvider CreateServices(Action<KestrelServerOptions> configure, ILoggerFactory log, ListenSockets sockets)
     {
         var services = new ServiceCollection();
@@ -28,16 +25,9 @@ internal static class KestrelFactory
         services.AddOptions();
         services.AddSingleton<DiagnosticSource>(new DiagnosticListener("Microsoft.AspNetCore"));
         new ServicesOnly(services).UseKestrelCore();
-        services.AddSingleton<IMemoryPoolFactory<byte>>(new BlockPool()); // Kestrel takes the last one registered.
-        services.AddSingleton<SocketTransportFactory>();
-        services.AddSingleton<IConnectionListenerFactory, PacedListeners>(); // Likewise.
+        services.AddSingleton<IMemoryPoolFactory<byte>>(BlockPool.Instance); // Kestrel takes the last one registered.
+        services.AddSingleton<IConnectionListenerFactory>(new SocketListeners(sockets)); // Likewise.
         services.Configure(configure);
-        services.Configure<SocketTransportOptions>(transport =>
-        {
-            transport.CreateBoundListenSocket = sockets.Take;
-            transport.MaxReadBufferSize = ReadAheadBytes;
-            transport.Backlog = int.MaxValue; // The kernel lowers it to net.core.somaxconn, which Go asks for, too.
-        });
         return services.BuildServiceProvider();
     }
 

@@ -23,9 +23,6 @@ internal sealed class Http2Connection
 
     private static readonly TimeSpan s_linger = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>Ending a connection with its calls takes as long as dozens of requests, and clients often leave together.</summary>
-    private static readonly SlowLane s_ends = new();
-
     private readonly PipeReader _input;
     private readonly IRequestRouter _router;
     private readonly HttpLimits _limits;
@@ -117,11 +114,7 @@ internal sealed class Http2Connection
         await ReadPrefaceAsync();
         while (!_isOver)
         {
-            ValueTask<ReadResult> reading = _input.ReadAsync();
-            await new ReadEnd(reading);
-            if (reading.IsFaulted)
-                await s_ends;
-            ReadResult result = await reading;
+            ReadResult result = await _input.ReadAsync();
             ReadOnlySequence<byte> buffer = result.Buffer;
             SequencePosition consumed = buffer.End;
             bool hasSeenAll = true, isUnfinished = false;
@@ -141,10 +134,7 @@ internal sealed class Http2Connection
                 _input.AdvanceTo(consumed, hasSeenAll ? buffer.End : consumed);
             }
             if (result.IsCompleted && hasSeenAll)
-            {
-                await s_ends;
                 return;
-            }
             if (_streams.IsOverloaded)
                 await RestAsync(isUnfinished);
         }

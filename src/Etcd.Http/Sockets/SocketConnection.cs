@@ -1,0 +1,154 @@
+using System.Buffers;
+using System.Globalization;
+using System.IO.Pipelines;
+using System.Net;
+using System.Net.Sockets;
+using Etcd.Foundation.Threading;
+using Etcd.Http.Blocks;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
+using Microsoft.AspNetCore.Http.Features;
+
+namespace Etcd.Http.Sockets;
+
+/// <summary>An accepted socket as two pipes (docs/adr/0028).</summary>
+/// <remarks>Bytes are processed by the thread that receives them, and sent by the thread that flushes them. So a block is in use for one
+/// short turn, however many connections have something to say at once.</remarks>
+internal sealed class SocketConnection : ConnectionContext, IDuplexPipe, IConnectionSocketFeature, IMemoryPoolFeature
+{
+    /// <summary>Read from a connection before anybody asks for it: what an HTTP/1.1 request costs while it waits for its turn.</summary>
+    private const int ReadAheadBytes = 256 * 1024;
+
+    /// <summary>The handshake, the greeting and the first request.</summary>
+    private const int OpeningReads = 3;
+
+    /// <summary>Kestrel's, those of TLS and ours.</summary>
+    private const int UsualFeatures = 11;
+
+    private static readonly PipeOptions s_inputOptions = new(
+        BlockPool.Instance, new ReaderScheduler(), PipeScheduler.ThreadPool, ReadAheadBytes, ReadAheadBytes / 2, useSynchronizationContext: false);
+
+    /// <summary>Opening or ending a connection takes as long as dozens of requests, and clients often come and leave together.</summary>
+    private static readonly SlowLane s_openings = new(), s_ends = new();
+
+    private static long s_count;
+
+    private readonly Pipe _input = new(s_inputOptions);
+    private readonly CancellationTokenSource _closed = new();
+    private readonly Task _receiving;
+    private SocketOutput? _output;
+    private volatile ConnectionAbortedException? _abortReason;
+
+    public SocketConnection(Socket socket)
+    {
+        (Socket, LocalEndPoint, RemoteEndPoint) = (socket, socket.LocalEndPoint, socket.RemoteEndPoint);
+        socket.Blocking = false;
+        if (LocalEndPoint is IPEndPoint)
+            socket.NoDelay = true;
+        Transport = this;
+        ConnectionClosed = _closed.Token;
+        Features.Set<IConnectionSocketFeature>(this);
+        Features.Set<IMemoryPoolFeature>(this);
+        _receiving = ReceiveAsync();
+    }
+
+    public Socket Socket { get; }
+
+    public MemoryPool<byte> MemoryPool => BlockPool.Instance;
+
+    public PipeReader Input => _input.Reader;
+
+    /// <summary>Made at its first use: HTTP/2 in clear text sends on the socket itself.</summary>
+    public PipeWriter Output => (_output ??= new SocketOutput(Socket, Close)).Writer;
+
+    public override IDuplexPipe Transport { get; set; }
+
+    public override string ConnectionId { get; set; } = Interlocked.Increment(ref s_count).ToString(CultureInfo.InvariantCulture);
+
+    public override IFeatureCollection Features { get; } = new FeatureCollection(UsualFeatures);
+
+    public override IDictionary<object, object?> Items { get => field ??= new ConnectionItems(); set; }
+
+    /// <param name="abortReason">Kestrel gives none when the client has ended its side.</param>
+    public override void Abort(ConnectionAbortedException? abortReason)
+    {
+        _abortReason ??= abortReason;
+        if (abortReason is not null)
+            Socket.Close(timeout: 0); // A reset, so that the client does not take half an answer for a whole one.
+        Close();
+    }
+
+    /// <summary>Sends what was written, then closes the socket.</summary>
+    public override async ValueTask DisposeAsync()
+    {
+        await _input.Reader.CompleteAsync();
+        if (_output is not null)
+            await _output.CompleteAsync();
+        Close();
+        await _receiving;
+        _closed.Dispose();
+        await base.DisposeAsync();
+    }
+
+    private async Task ReceiveAsync()
+    {
+        using var arrival = new Arrival();
+        Exception? problem = null;
+        try
+        {
+            SocketError error;
+            for (long reads = 0; (error = await arrival.WaitAsync(Socket)) == SocketError.Success; reads++)
+            {
+                if (reads < OpeningReads)
+                {
+                    await s_openings;
+                    await Task.Yield(); // A lane is one thread, and handshakes need all cores.
+                }
+                if (!TryReceive(out error) || (await ReaderScheduler.HandOverAsync(_input.Writer)).IsCompleted)
+                    break;
+            }
+            if (error != SocketError.Success)
+                problem = new ConnectionResetException($"the connection has ended: {error}");
+            if (error != SocketError.OperationAborted)
+                await s_ends;
+        }
+        catch (ObjectDisposedException)
+        {
+            problem = new ConnectionAbortedException();
+        }
+        catch (Exception other)
+        {
+            problem = other;
+        }
+        await _input.Writer.CompleteAsync(_abortReason ?? problem);
+        await _closed.CancelAsync();
+    }
+
+    /// <returns>False at the end of the client's bytes, and after an error.</returns>
+    private bool TryReceive(out SocketError error)
+    {
+        // Not into the pipe, which would keep its block also if nothing comes.
+        using Block block = Block.Rent();
+        int count = Socket.Receive(block.Bytes.AsSpan(), SocketFlags.None, out error);
+        if (count > 0)
+            _input.Writer.Write(block.Bytes.AsSpan(0, count));
+        return count > 0 || error == SocketError.WouldBlock;
+    }
+
+    /// <summary>Callable from any thread, and more than once.</summary>
+    private void Close()
+    {
+        try
+        {
+            // Without it, closing a socket on which somebody waits resets the connection.
+            if (!Socket.SafeHandle.IsClosed)
+                Socket.Shutdown(SocketShutdown.Both);
+        }
+        catch (Exception gone) when (gone is SocketException or ObjectDisposedException)
+        {
+            // The client or another thread was faster.
+        }
+        Socket.Dispose();
+        _input.Writer.CancelPendingFlush();
+    }
+}

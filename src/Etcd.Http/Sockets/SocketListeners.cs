@@ -1,0 +1,63 @@
+using System.Net;
+using System.Net.Sockets;
+using Etcd.Foundation.Sockets;
+using Etcd.Foundation.Threading;
+using Microsoft.AspNetCore.Connections;
+
+namespace Etcd.Http.Sockets;
+
+/// <summary>Accepts connections no faster than the server sets them up. In a storm they wait in the kernel, not in front of the requests
+/// of clients that are connected already.</summary>
+internal sealed class SocketListeners(ListenSockets sockets) : IConnectionListenerFactory
+{
+    public ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default)
+    {
+        try
+        {
+            Socket socket = sockets.Take(endpoint);
+            socket.Listen(int.MaxValue); // The kernel lowers it to net.core.somaxconn, which Go asks for, too.
+            return ValueTask.FromResult<IConnectionListener>(new Listener(socket));
+        }
+        catch (SocketException taken) when (taken.SocketErrorCode == SocketError.AddressAlreadyInUse)
+        {
+            throw new AddressInUseException(taken.Message, taken);
+        }
+    }
+
+    private sealed class Listener(Socket socket) : IConnectionListener
+    {
+        private readonly SlowLane _lane = new();
+
+        public EndPoint EndPoint { get; } = socket.LocalEndPoint!;
+
+        public async ValueTask<ConnectionContext?> AcceptAsync(CancellationToken cancellationToken = default)
+        {
+            while (true)
+            {
+                await _lane;
+                Socket? accepted = null;
+                try
+                {
+                    accepted = await socket.AcceptAsync(cancellationToken);
+                    return new SocketConnection(accepted);
+                }
+                catch (SocketException)
+                {
+                    accepted?.Dispose(); // The client has left while it waited, or the listener is being closed.
+                }
+                catch (ObjectDisposedException)
+                {
+                    return null;
+                }
+            }
+        }
+
+        public ValueTask UnbindAsync(CancellationToken cancellationToken = default) => DisposeAsync();
+
+        public ValueTask DisposeAsync()
+        {
+            socket.Dispose();
+            return ValueTask.CompletedTask;
+        }
+    }
+}

@@ -1,0 +1,64 @@
+using System.Buffers;
+using System.IO.Pipelines;
+using System.Net.Sockets;
+using System.Runtime.InteropServices;
+using Etcd.Http.Blocks;
+
+namespace Etcd.Http.Sockets;
+
+/// <summary>Sends what is flushed to a pipe. A flush waits while the client leaves too much unread.</summary>
+internal sealed class SocketOutput
+{
+    private const int MaxUnsentBytes = 64 * 1024;
+
+    private static readonly PipeOptions s_options = new(
+        BlockPool.Instance, PipeScheduler.Inline, PipeScheduler.ThreadPool, MaxUnsentBytes, MaxUnsentBytes / 2, useSynchronizationContext: false);
+
+    private readonly Pipe _pipe = new(s_options);
+    private readonly Task _sending;
+
+    /// <param name="ended">Called when everything is sent, or nothing more can be.</param>
+    public SocketOutput(Socket socket, Action ended) => _sending = SendAsync(socket, ended);
+
+    public PipeWriter Writer => _pipe.Writer;
+
+    /// <summary>Waits until the rest is sent, or the socket is closed.</summary>
+    public Task CompleteAsync()
+    {
+        Writer.Complete();
+        return _sending;
+    }
+
+    private async Task SendAsync(Socket socket, Action ended)
+    {
+        try
+        {
+            ReadResult read;
+            do
+            {
+                read = await _pipe.Reader.ReadAsync();
+                for (ReadOnlySequence<byte> rest = read.Buffer; !rest.IsEmpty;)
+                    rest = rest.Slice(rest.IsSingleSegment ? await socket.SendAsync(rest.First) : await socket.SendAsync(PiecesOf(rest)));
+                _pipe.Reader.AdvanceTo(read.Buffer.End);
+            }
+            while (!read.IsCompleted);
+        }
+        catch (Exception gone) when (gone is SocketException or ObjectDisposedException)
+        {
+            // The writer learns it from its next flush.
+        }
+        finally
+        {
+            await _pipe.Reader.CompleteAsync();
+            ended();
+        }
+    }
+
+    private static List<ArraySegment<byte>> PiecesOf(ReadOnlySequence<byte> bytes)
+    {
+        List<ArraySegment<byte>> pieces = [];
+        foreach (ReadOnlyMemory<byte> piece in bytes)
+            pieces.Add(MemoryMarshal.TryGetArray(piece, out ArraySegment<byte> array) ? array : piece.ToArray());
+        return pieces;
+    }
+}

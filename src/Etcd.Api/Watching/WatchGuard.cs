@@ -127,7 +127,7 @@ internal sealed class WatchGuard(IMember member, Callers callers, ServerCall cal
     private bool HasUnowned()
     {
         lock (_lock)
-            return stream.Ranges().Length > _owners.Count;
+            return stream.WatchCount > _owners.Count;
     }
 
     // Authentication was off when these watches were created, so their users are not known.

@@ -20,7 +20,7 @@ internal sealed class WatchSession : IAsyncDisposable
     /// <summary>Answers to a client's requests are never dropped, so with this many unsent no further request is read.</summary>
     private const int MaxQueuedPieces = 10_000;
 
-    private const int RequestsPerTurn = 32;
+    private const int RequestsPerTurn = 128;
 
     private static readonly byte[] s_zeroKey = [0];
 

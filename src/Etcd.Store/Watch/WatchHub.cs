@@ -251,6 +251,12 @@ public sealed class WatchHub : IDisposable
         }
     }
 
+    internal int CountOf(WatchStream stream)
+    {
+        lock (_lock)
+            return stream.Watchers.Count;
+    }
+
     internal WatchedRange[] RangesOf(WatchStream stream)
     {
         lock (_lock)

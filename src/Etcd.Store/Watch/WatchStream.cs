@@ -16,6 +16,8 @@ public sealed class WatchStream : IDisposable
     /// answers to requests are never refused.</summary>
     public int QueuedPieces => Queue.Count;
 
+    public int WatchCount => _hub.CountOf(this);
+
     /// <summary>For <see cref="WatchHub.Report"/>.</summary>
     public WatchClient Client { get; set; } = WatchClient.Member;
 

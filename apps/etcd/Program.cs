@@ -29,6 +29,7 @@ internal static class Program
     {
         ProcessEnd.Arm();
         ProcessEnd.IgnoreOtherSignals();
+        StormCollections.Arm();
         try
         {
             FailPoint.ListenIfAsked();

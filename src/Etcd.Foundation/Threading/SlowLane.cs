@@ -6,12 +6,15 @@ namespace Etcd.Foundation.Threading;
 /// <summary>For work that comes in floods, such as thousands of clients that leave at once. Code after <c>await lane</c> runs in the
 /// thread pool, in order of arrival, and a request that comes later waits for one short turn, not for the whole flood. Thread-safe.</summary>
 /// <remarks>The lane has at most one item in the pool's queue, which steps back while other items wait. So whatever a turn has started
-/// is done before the next turn starts more.</remarks>
+/// is done before the next turn starts more. In a flood it works and rests in turns (<see cref="LaneRest"/>).</remarks>
 public sealed class SlowLane : ICriticalNotifyCompletion, IThreadPoolWorkItem
 {
     // The queue of a busy server is never empty. After this time the lane goes anyway, with several of those that wait.
     private static readonly TimeSpan s_patience = TimeSpan.FromMilliseconds(2);
     private static readonly int s_mostPerLateTurn = 3 * Environment.ProcessorCount;
+
+    // A lane that has been busy this long rests.
+    private static readonly TimeSpan s_shift = TimeSpan.FromMilliseconds(1);
 
     // Lanes do not step back for each other.
     private static int s_lanesInQueue;
@@ -20,6 +23,7 @@ public sealed class SlowLane : ICriticalNotifyCompletion, IThreadPoolWorkItem
     private readonly Queue<Action> _waiting = new();
     private bool _isPosted;
     private long _waitBegan;
+    private long _shiftBegan;
 
     public bool IsCompleted => false;
 
@@ -40,8 +44,10 @@ public sealed class SlowLane : ICriticalNotifyCompletion, IThreadPoolWorkItem
                 return;
             _isPosted = true;
         }
-        Post(Stopwatch.GetTimestamp());
+        BeginShift();
     }
+
+    internal void BeginShift() => Post(_shiftBegan = Stopwatch.GetTimestamp());
 
     void IThreadPoolWorkItem.Execute()
     {
@@ -57,7 +63,18 @@ public sealed class SlowLane : ICriticalNotifyCompletion, IThreadPoolWorkItem
                 return;
             next();
         }
-        Post(Stopwatch.GetTimestamp());
+        lock (_lock)
+        {
+            _isPosted = _waiting.Count > 0;
+            if (!_isPosted)
+                return;
+        }
+        if (isLate)
+            BeginShift(); // Others have had the cores all the time.
+        else if (LaneRest.IsOn || Stopwatch.GetElapsedTime(_shiftBegan) >= s_shift)
+            LaneRest.Join(this);
+        else
+            Post(Stopwatch.GetTimestamp());
     }
 
     private Action? Take()

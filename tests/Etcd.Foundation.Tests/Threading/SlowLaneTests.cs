@@ -20,6 +20,22 @@ public sealed class SlowLaneTests
     }
 
     [Fact]
+    public async Task Lanes_BusyForLong_RestAndGoOn()
+    {
+        int rests = 0;
+        LaneRest.Chore = () => Interlocked.Increment(ref rests);
+        async Task WorkAsync(SlowLane lane)
+        {
+            while (Volatile.Read(ref rests) < 5)
+                await lane;
+        }
+
+        await Task.WhenAll(WorkAsync(new SlowLane()), WorkAsync(new SlowLane())).WaitAsync(s_limit);
+        LaneRest.Chore = null;
+        Assert.InRange(rests, 5, int.MaxValue);
+    }
+
+    [Fact]
     public async Task Pool_NeverEmpty_DoesNotStarveTheLane()
     {
         var served = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);

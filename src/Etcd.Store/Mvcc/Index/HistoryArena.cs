@@ -23,8 +23,7 @@ internal sealed class HistoryArena
 
     public int Count { get; private set; }
 
-    /// <summary>Of the blocks in use.</summary>
-    public long Bytes { get; private set; }
+    public long BytesOf(int id) => (long)BlockOf(Slabs, id).Length * PastRevision.Bytes;
 
     public static KeyHistory Get(Slab?[] slabs, int id) => new(BlockOf(slabs, id));
 
@@ -62,7 +61,6 @@ internal sealed class HistoryArena
             withRoom.AddLast(slab.Node);
         slab.FreePlaces.Push((ushort)(id % SlabItems));
         Count--;
-        Bytes -= (long)slab.BlockItems * PastRevision.Bytes;
         // The last small slab stays: one key that is written again and again would make a new one every time.
         if (!slab.IsEmpty || (withRoom.Count == 1 && slab.BlockItems < SlabItems))
             return;
@@ -101,7 +99,6 @@ internal sealed class HistoryArena
         if (slab.FreePlaces.Count == 1)
             withRoom.RemoveFirst();
         Count++;
-        Bytes += (long)blockItems * PastRevision.Bytes;
         return (slab.Node.Value << PlaceBits) | slab.FreePlaces.Pop();
     }
 

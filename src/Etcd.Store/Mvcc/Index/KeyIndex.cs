@@ -11,6 +11,9 @@ namespace Etcd.Store.Mvcc.Index;
 /// </remarks>
 internal sealed class KeyIndex
 {
+    /// <summary>Its lease and its deletion make copies of a long key, and a deletion at the end of a lease cannot be refused.</summary>
+    private const int LongKeyCopies = 4;
+
     private readonly PageArena _arena = new();
     private readonly IdTable<byte[]> _longKeys = new();
     private readonly HistoryArena _histories = new();
@@ -25,6 +28,7 @@ internal sealed class KeyIndex
     private bool _found;
     private bool _wasPublished;
     private long _longKeyBytes;
+    private long _historyBytes;
     private (long Main, long Bytes) _lastDeletion;
     private int _root;
     private RetiredItems _retired = new();
@@ -49,7 +53,7 @@ internal sealed class KeyIndex
 
     /// <summary>Memory in use at the last publication. Any thread.</summary>
     /// <remarks>Without keys that were deleted at exactly the compacted revision. Only a compaction after a further write removes them, and
-    /// a member whose memory is full would refuse that write.</remarks>
+    /// a member whose memory is full would refuse that write. Likewise without what only readers still reach: no publication follows their end.</remarks>
     public long UsedBytes { get; private set; }
 
     public int FreePages => _arena.FreePages;
@@ -124,8 +128,7 @@ internal sealed class KeyIndex
         int slot = _slots[_leafLevel];
         KeyEntry entry = leaf.Entry(slot);
         AddLive(-entry.Live);
-        if (entry.History != 0)
-            _retired.Histories.Add(entry.History);
+        SetHistory(ref entry, 0);
         RetireLongKey(leaf.LongId(slot));
         leaf.Remove(slot);
         _found = false;
@@ -137,7 +140,7 @@ internal sealed class KeyIndex
 
     /// <summary>For <see cref="UsedBytes"/>. Pages are taken to be half full.</summary>
     public void NoteDeletion(long main, int keyBytes) =>
-        _lastDeletion = (main, (main == _lastDeletion.Main ? _lastDeletion.Bytes : 0) + keyBytes + (2 * (KeyEntry.Bytes + IndexPage.SlotBytes)));
+        _lastDeletion = (main, (main == _lastDeletion.Main ? _lastDeletion.Bytes : 0) + BytesOfKey(keyBytes) + (2 * (KeyEntry.Bytes + IndexPage.SlotBytes)));
 
     public KeyHistory HistoryOf(in KeyEntry entry) => _histories.Get(entry.History);
 
@@ -163,7 +166,10 @@ internal sealed class KeyIndex
         old.Unpin();
         _unrecycled.Add(old);
         RecycleUnpinned();
-        long bytes = PageBytes - ((long)FreePages * IndexPage.Bytes) + _histories.Bytes + _longKeyBytes;
+        long unusedPages = FreePages;
+        foreach (IndexSnapshot pinned in _unrecycled)
+            unusedPages += pinned.Retired.Pages.Count;
+        long bytes = PageBytes - (unusedPages * IndexPage.Bytes) + _historyBytes + _longKeyBytes;
         UsedBytes = Math.Max(bytes - (_lastDeletion.Main == compactedRevision ? _lastDeletion.Bytes : 0), 0);
     }
 
@@ -171,6 +177,7 @@ internal sealed class KeyIndex
     {
         int old = entry.History;
         entry.History = history;
+        _historyBytes += _histories.BytesOf(history) - _histories.BytesOf(old);
         if (old == 0 || old == history)
             return;
         if (_wasPublished)
@@ -216,26 +223,27 @@ internal sealed class KeyIndex
         foreach (int history in retired.Histories)
             _histories.Free(history);
         foreach (int longKey in retired.LongKeys)
-        {
-            _longKeyBytes -= _longKeys.Get(longKey).Length;
             _longKeys.Free(longKey);
-        }
     }
 
     private static ReadOnlySpan<byte> Inline(ReadOnlySpan<byte> key) => key[..Math.Min(key.Length, IndexPage.InlineKeyBytes)];
+
+    private static long BytesOfKey(int length) => length <= IndexPage.InlineKeyBytes ? length : (long)LongKeyCopies * length;
 
     private int AddLongKey(ReadOnlySpan<byte> key)
     {
         if (key.Length <= IndexPage.InlineKeyBytes)
             return 0;
-        _longKeyBytes += key.Length;
+        _longKeyBytes += BytesOfKey(key.Length);
         return _longKeys.Add(key.ToArray());
     }
 
     private void RetireLongKey(int longId)
     {
-        if (longId != 0)
-            _retired.LongKeys.Add(longId);
+        if (longId == 0)
+            return;
+        _longKeyBytes -= BytesOfKey(_longKeys.Get(longId).Length);
+        _retired.LongKeys.Add(longId);
     }
 
     // A page of this batch was never published, so it can be reused at once.

@@ -40,7 +40,7 @@ public sealed class HistoryArenaProperties
                 Enumerable.Range(0, arena.Get(ids[key]).Count).Select(index => arena.Get(ids[key])[index]));
             Set(key, 0);
         }
-        Assert.Equal(0, arena.Bytes);
+        Assert.Equal(0, arena.Count);
         Assert.Distinct(arena.Slabs.OfType<HistoryArena.Slab>().Select(static slab => slab.BlockItems));
     }
 }

@@ -83,9 +83,26 @@ public class KeyIndexProperties
         IndexSnapshot slow = index.Pin();
         for (long main = 3; main < 1000; main++)
             Write(main);
-        Assert.Equal(2 * IndexPage.Bytes, index.UsedBytes);
+        Assert.Equal(2, (index.PageBytes / IndexPage.Bytes) - index.FreePages);
         Assert.True(slow.View.TryFind("a"u8, out KeyEntry entry));
         Assert.Equal(2, entry.ModMain);
+    }
+
+    [Fact]
+    public void UsedBytes_KeysThatOnlyAReaderSees_DoNotCount()
+    {
+        var index = new KeyIndex();
+        byte[] key = new byte[10_000];
+        var entry = new KeyEntry { ModMain = 2 };
+        index.Seek(key, out _);
+        index.PushHistory(ref entry);
+        index.Write(key, entry);
+        index.Publish(2, -1);
+        index.Pin();
+        index.Seek(key, out _);
+        index.Remove();
+        index.Publish(3, -1);
+        Assert.Equal(IndexPage.Bytes, index.UsedBytes);
     }
 
     [Fact]

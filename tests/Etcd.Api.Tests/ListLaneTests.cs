@@ -25,6 +25,18 @@ public sealed class ListLaneTests
     }
 
     [Fact]
+    public async Task Lists_OfAnOlderRevision_CountKeysThatAreDeleted()
+    {
+        await using ApiServer server = await StartAsync();
+        var past = new RangeRequest(GetPrefix("k")) { Revision = server.Member.Kv.CurrentRevision };
+        foreach (string end in (string[])["k3", "l"])
+            await server.Client.CallAsync<TxnResponse>(TxnPath, Txn(Op(new DeleteRangeRequest { Key = Bytes("k"), RangeEnd = Bytes(end) })));
+        await server.Client.AssertRefusedAsync(EtcdError.AnswerTooLarge, TxnPath, Txn([.. Enumerable.Repeat(Op(past), 10)]));
+        Assert.Equal(Keys, (await server.Client.CallAsync<RangeResponse>(RangePath, past)).Kvs.Count);
+        Assert.Equal(1111, server.Member.Kv.CountKeys("k2"u8, "k3"u8, withDeleted: true));
+    }
+
+    [Fact]
     public async Task Lists_MoreThanFit_AreAllAnswered()
     {
         await using ApiServer server = await StartAsync();

@@ -54,7 +54,7 @@ internal sealed class ListLane(IMember member, long maxBytes)
         {
             if (range.RangeEnd.IsEmpty)
                 return;
-            long keys = member.Kv.CountKeys(range.Key, range.RangeEnd);
+            long keys = member.Kv.CountKeys(range.Key, range.RangeEnd, withDeleted: range.IsPast && range.MaxKeys >= ManyKeys);
             Keys += keys;
             Deletes |= range.IsDeleted && keys >= ManyKeys;
             Bytes += Math.Min(keys, range.MaxKeys) * range.BytesPerKey;

@@ -18,6 +18,9 @@ internal readonly ref struct NamedRange(ReadOnlySpan<byte> key, ReadOnlySpan<byt
     public int BytesPerKey { get; init; }
 
     public bool IsDeleted { get; init; }
+
+    /// <summary>It is read at a given revision.</summary>
+    public bool IsPast { get; init; }
 }
 
 internal interface IRangeVisitor
@@ -89,5 +92,6 @@ internal static class RequestRanges
     {
         MaxKeys = range.CountOnly ? 0 : range.StopsAtLimit ? range.Limit : long.MaxValue,
         BytesPerKey = range.SortTarget is SortTarget.Key or SortTarget.Mod ? ListedBytes : SortedBytes,
+        IsPast = range.Revision > 0,
     };
 }

@@ -248,13 +248,14 @@ public sealed class MvccStore : IDisposable
 
     /// <summary>How many keys a range has at present. Takes as long as finding two keys.</summary>
     /// <param name="rangeEnd">As in a request; not empty.</param>
-    public long CountKeys(ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd)
+    /// <param name="withDeleted">Also those that an older revision may have, which takes longer.</param>
+    public long CountKeys(ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd, bool withDeleted = false)
     {
         var range = new KeyRange(key, rangeEnd);
         IndexSnapshot snapshot = PinIndex();
         try
         {
-            return snapshot.View.CountLive(range.Key, range.End, range.HasEnd);
+            return withDeleted ? snapshot.View.CountAll(range.Key, range.End, range.HasEnd) : snapshot.View.CountLive(range.Key, range.End, range.HasEnd);
         }
         finally
         {

@@ -69,7 +69,21 @@ internal readonly struct IndexView(byte[][] slabs, LongKeys longKeys, HistoryAre
         return page.CountLive(page.Count);
     }
 
+    /// <summary>As <see cref="CountLive"/>, with deleted keys. Visits the range's pages, but not their keys.</summary>
+    public long CountAll(ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd, bool hasEnd) => CountAll(Page(root), key, rangeEnd, hasEnd);
+
     public IndexCursor Scan(ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd, bool hasEnd) => new(this, key, rangeEnd, hasEnd);
+
+    private long CountAll(IndexPage page, ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd, bool hasEnd)
+    {
+        if (page.IsLeaf)
+            return Math.Max(0, (hasEnd ? page.LowerBound(rangeEnd, longKeys, out _) : page.Count) - (key.IsEmpty ? 0 : page.LowerBound(key, longKeys, out _)));
+        int first = key.IsEmpty ? 0 : page.ChildSlot(key, longKeys), last = hasEnd ? page.ChildSlot(rangeEnd, longKeys) : page.Count - 1;
+        long count = 0;
+        for (int slot = first; slot <= last; slot++)
+            count += CountAll(Page(page.Child(slot)), slot == first ? key : [], rangeEnd, hasEnd && slot == last);
+        return count;
+    }
 
     private long CountLiveBelow(ReadOnlySpan<byte> key)
     {

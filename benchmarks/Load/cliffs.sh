@@ -1,8 +1,10 @@
 # Sourced by `run` and `soak`: the cases in which a server does something large, and what its writers and its memory notice of that.
-cliffs=(idle defrag compact in-flight lists fan-out renew expire connections watches)
+cliffs=(idle neighbour defrag compact in-flight lists fan-out renew expire connections watches)
 
 ctl() { ETCDCTL_API=3 etcdctl --endpoints "$url" --command-timeout 10m "$@"; }
 drive() { "$driver" "$1" "127.0.0.1:$port" "${@:2}"; }
+# A client that compiles its code a second time would measure its own pauses.
+drive_evenly() { DOTNET_TieredCompilation=0 drive "$@"; }
 compact_all() { ctl compaction --physical "$(drive revision | sed 's/.* //;s/[.].*//')"; }
 until_leases_end() { while [ -n "$(ctl get --prefix leased/ --limit 1 --keys-only)" ]; do sleep 1; done; }
 
@@ -20,8 +22,7 @@ most_private_mb() {
 # beside_writer ROW COMMAND…: notes how long it takes, and how long 500 puts a second wait meanwhile.
 beside_writer() {
   local row=$1 begin writer what value; shift
-  # A client that compiles its code a second time would measure its own pauses.
-  DOTNET_TieredCompilation=0 drive paced "$work/writing" >"$work/paced" &
+  drive_evenly paced "$work/writing" >"$work/paced" &
   writer=$!
   until [ -e "$work/writing" ]; do kill -0 $writer; sleep 0.05; done
   begin=$(date +%s%N)
@@ -41,12 +42,16 @@ cpu_for_each() {
 }
 
 # Clients of a storm are other machines: here they take only what the server and the writer leave.
-storm() { nice -n 19 "$driver" connect "127.0.0.1:$port" "$@"; }
+storm() { chrt --idle 0 "$driver" connect "127.0.0.1:$port" "$@"; }
+
+# What the kernel's scheduler alone costs a writer.
+keep_busy() { timeout "$seconds" sha1sum /dev/zero || true; }
 
 measure_cliff() {
   local before most rate cpu row value
   case $current in
     idle) beside_writer idle sleep "$seconds" ;;
+    neighbour) beside_writer 'another program keeps one core busy' keep_busy ;;
     defrag)
       drive fill 600000 1024 >/dev/null; drive fill 300000 1024 >/dev/null; compact_all >/dev/null
       beside_writer 'defragmentation of 1.2 GB' ctl defrag ;;

@@ -18,7 +18,7 @@ public sealed record ApiOptions
     /// <summary>Memory for the answers with many keys that are sent at once; others wait for their turn.</summary>
     public long MaxListBytes { get; set; } = 1L << 30;
 
-    /// <summary>Bytes of large requests to the JSON gateway that are served at once.</summary>
+    /// <summary>Bytes of large requests to the JSON gateway that are served at once; likewise of large requests and answers of the v2 API.</summary>
     public long MaxLargeJsonBytes { get; set; } = 1L << 28;
 
     /// <summary><c>--watch-progress-notify-interval</c>.</summary>

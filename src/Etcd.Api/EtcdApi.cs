@@ -32,7 +32,7 @@ public sealed class EtcdApi : IDisposable
         Limits = new RateLimiter(member, registry, clock);
         Methods = new ServerMethodTable(CreateMethods(metrics, registry));
         var access = new AccessPolicy(options.HostWhitelist, options.CorsOrigins);
-        _v2 = options.EnableV2 ? new V2Endpoints(member, clock, access.CommonHeaders) : null;
+        _v2 = options.EnableV2 ? new V2Endpoints(member, options, clock, access.CommonHeaders) : null;
         _gateway = options.EnableGateway ? new JsonGateway(member, Gate, Methods, options) : null;
         Http = new HttpEndpoints(member, registry, metrics, access, _v2, _gateway, options);
     }

@@ -26,6 +26,8 @@ internal sealed class GrpcApplication(ServerMethodTable methods, ICallGate gate,
 
     public ICallGate Gate => gate;
 
+    public long OpenCalls => Volatile.Read(ref _openCalls);
+
     /// <summary>Streaming calls now open.</summary>
     public ICollection<ServerCall> Streams => _streams.Keys;
 
@@ -35,7 +37,8 @@ internal sealed class GrpcApplication(ServerMethodTable methods, ICallGate gate,
     public void Start(StreamCall call)
     {
         // Streams stay, so they must leave room for calls that pass.
-        if (Interlocked.Increment(ref _openCalls) > (call.Method.IsStreaming ? options.MaxCalls / 4 * 3 : options.MaxCalls))
+        long open = Interlocked.Increment(ref _openCalls);
+        if (call.Method.IsStreaming ? open > options.MaxCalls / 4 * 3 || options.CallsClaim is { IsExhausted: true } : open > options.MaxCalls)
             Finish(call, GrpcStatus.FromEtcdError(EtcdError.TooManyCalls));
         else if (call.Method.IsQuick is { } isQuick && call.TryTakeMessage(options.MaxReceiveMessageBytes) && isQuick(call.Message.Span))
             Answer(call);

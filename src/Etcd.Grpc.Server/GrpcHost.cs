@@ -14,6 +14,7 @@ public sealed class GrpcHost : IAsyncDisposable
     public GrpcHost(ServerMethodTable methods, ICallGate gate, GrpcServerMetrics metrics, GrpcServerOptions options, Logger logger)
     {
         _application = new GrpcApplication(methods, gate, metrics, options, logger);
+        options.CallsClaim?.Count = () => _application.OpenCalls;
         _http = new HttpHost(options.HttpLimits, options.Sockets, logger);
     }
 

@@ -1,4 +1,5 @@
 using Etcd.Foundation.Sockets;
+using Etcd.Foundation.Threading;
 using Etcd.Http;
 
 namespace Etcd.Grpc.Server;
@@ -41,8 +42,14 @@ public sealed record GrpcServerOptions
     /// <summary>Most connections at a time; null for no limit but the process's file descriptors, as in etcd.</summary>
     public long? MaxConnections { get; set; }
 
+    /// <summary>Lowers that limit while other things take much memory.</summary>
+    public MemoryClaim? ConnectionsClaim { get; set; }
+
     /// <summary>Most calls at a time, of all connections. Streams get three quarters of them.</summary>
     public long MaxCalls { get; set; } = long.MaxValue;
+
+    /// <summary>Lowers that limit for streams while other things take much memory.</summary>
+    public MemoryClaim? CallsClaim { get; set; }
 
     /// <summary>Has the addresses of the listeners; null if they were not taken in advance.</summary>
     public ListenSockets? Sockets { get; init; }
@@ -56,6 +63,7 @@ public sealed record GrpcServerOptions
     internal HttpLimits HttpLimits => new()
     {
         MaxConnections = MaxConnections,
+        ConnectionsClaim = ConnectionsClaim,
         MaxConcurrentStreams = (int)Math.Min(MaxConcurrentStreams, int.MaxValue),
         MaxHeaderBytes = MaxHeaderBytes,
         StreamWindowBytes = RequestWindowBytes,

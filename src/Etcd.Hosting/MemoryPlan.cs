@@ -1,4 +1,5 @@
 using Etcd.Foundation.Logging;
+using Etcd.Foundation.Threading;
 using Etcd.Hosting.Configuration;
 using Etcd.Server.Boot;
 
@@ -26,6 +27,9 @@ internal static class MemoryPlan
     /// <summary>Shares for each of: watches, open calls, connections.</summary>
     private const int ClientShares = 3;
 
+    /// <summary>Shares that those three and the data may take together before clients, and before writes, are refused.</summary>
+    private const int SharesBeforeClients = 6, SharesBeforeWrites = 7;
+
     private const int CallBytes = 6 << 10, ConnectionBytes = 16 << 10;
 
     /// <summary>Sets the limits of all rooms. Before any of them is made.</summary>
@@ -51,6 +55,12 @@ internal static class MemoryPlan
         options.Api.MaxListBytes = Math.Min(options.Api.MaxListBytes, share);
         options.Api.MaxLargeJsonBytes = Math.Min(options.Api.MaxLargeJsonBytes, share / JsonCopies);
         options.Member.Backend.MaxPendingBytes = Math.Min(options.Member.Backend.MaxPendingBytes, share);
+        var claims = new MemoryClaim[4];
+        MemoryClaim OfClients(int unitBytes) => new(claims, unitBytes, sureBytes: share / 2, SharesBeforeClients * share);
+        claims[0] = options.Member.WatchesClaim = OfClients(unitBytes: 1);
+        claims[1] = options.Grpc.CallsClaim = OfClients(CallBytes);
+        claims[2] = options.Grpc.ConnectionsClaim = OfClients(ConnectionBytes);
+        claims[3] = options.Member.DataClaim = new MemoryClaim(claims, unitBytes: 1, sureBytes: share, SharesBeforeWrites * share);
     }
 
     /// <summary>Says so if the data leaves little room for requests. When the member has read its data.</summary>

@@ -1,3 +1,5 @@
+using Etcd.Foundation.Threading;
+
 namespace Etcd.Http;
 
 /// <summary>Limits of the listeners, and of what one client may use.</summary>
@@ -5,6 +7,9 @@ public sealed record HttpLimits
 {
     /// <summary>Connections open at a time; null for no limit but the process's file descriptors, as in etcd.</summary>
     public long? MaxConnections { get; init; }
+
+    /// <summary>Lowers that limit while other things take much memory.</summary>
+    public MemoryClaim? ConnectionsClaim { get; init; }
 
     /// <summary>Streams open at a time on an HTTP/2 connection; more are refused, which tells the client to try again.</summary>
     public int MaxConcurrentStreams { get; init; } = int.MaxValue;

@@ -69,6 +69,7 @@ public sealed class Member : IMember, IAsyncDisposable
     private readonly MembershipCalls _membership;
     private readonly DowngradeCalls _downgrades;
     private readonly LeaseCalls _leaseCalls;
+    private readonly DataMemory _memory;
     private readonly V2Calls _v2Calls;
     private readonly Logins _logins;
     private readonly Defragmenter _defragmenter;
@@ -152,7 +153,8 @@ public sealed class Member : IMember, IAsyncDisposable
         _membership = new MembershipCalls(MemberId, cluster, _view, _inbox, _proposer, _barrier, connections, peers.Calls, options, observer, clock);
         _downgrades = new DowngradeCalls(cluster, _proposer, ReadBarrierAsync);
         _leaseCalls = new LeaseCalls(MemberId, _rooms.Leases, cluster, _view, peers.Calls, _proposer, ReadBarrierAsync, () => uptime.Now, clock, options.RequestTimeout);
-        _v2Calls = new V2Calls(_rooms.V2, new V2Support(MemberId, cluster, connections, peers.Calls, clock), _proposer, _ids, _view, _inbox, clock);
+        _memory = new DataMemory(Kv, Leases, V2, options);
+        _v2Calls = new V2Calls(_rooms.V2, _memory, new V2Support(MemberId, cluster, connections, peers.Calls, clock), _proposer, _ids, _view, _inbox, clock);
         _logins = new Logins(_rooms.Auth, _proposer, tokens, ReadBarrierAsync, options.BcryptCost, log.For("auth"));
         _defragmenter = new Defragmenter(_rooms.Backend, reserve, options, observer, _end, clock, log.For("server/defragmentation"), stopping);
         Tokens = tokens.CreateDirectory(() => _rooms.Auth.Current, () => _applied.Index, options.RequestTimeout);
@@ -281,7 +283,7 @@ public sealed class Member : IMember, IAsyncDisposable
 
     public bool IsDiskFull => Backend.Health == BackendHealth.OutOfSpace || _reserve.IsSpent;
 
-    public bool IsMemoryFull => Kv.IndexBytes + Leases.Bytes > _options.MaxDataBytes;
+    public bool IsMemoryFull => _memory.IsFull;
 
     public IQuota Quota { get; }
 

@@ -88,8 +88,14 @@ public sealed record MemberOptions
     /// <summary>Memory of all watches; further ones are refused.</summary>
     public long AllWatchesBytes { get; set; } = long.MaxValue;
 
+    /// <summary>Lowers that limit while other things take much memory.</summary>
+    public MemoryClaim? WatchesClaim { get; set; }
+
     /// <summary>Memory of the key index and the leases; beyond it this member refuses puts and new leases.</summary>
     public long MaxDataBytes { get; set; } = long.MaxValue;
+
+    /// <summary>Lowers that limit while other things take much memory.</summary>
+    public MemoryClaim? DataClaim { get; set; }
 
     /// <summary>Size at which a file of the write-ahead log is closed and the next one begun.</summary>
     public long WalSegmentBytes { get; set; } = WalOptions.DefaultSegmentBytes;

@@ -34,14 +34,16 @@ public sealed class BrokenMemberTests
     [Fact]
     public async Task NoMemoryLeft_ProcessIsGone()
     {
-        // The limit is in hex; machine code does not understand a 0x before it. The v2 store is all in memory and has no bound.
-        using TestCluster cluster = await TestCluster.StartAsync(
-            1, Programs.Ours, new Dictionary<string, string> { ["DOTNET_GCHeapHardLimit"] = "6000000", ["ETCD_ENABLE_V2"] = "true" });
+        // A member cannot refuse writes that arrive through a larger one, and the v2 store is all in memory.
+        using TestCluster cluster = await TestCluster.StartAsync(3, Programs.Ours, "--enable-v2");
         MemberProcess member = cluster.Members[0];
+        member.StopInOrder();
+        cluster.StartWith(member, "DOTNET_GCHeapHardLimit", "6000000"); // In hex; machine code does not understand a 0x before it.
+        await cluster.WaitUntilHealthyAsync();
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { Timeout = s_limit };
         using var large = new FormUrlEncodedContent([new("value", new string('x', 500_000))]);
         for (int i = 0; i < 1000 && member.IsRunning; i++)
-            await Record.ExceptionAsync(() => http.PutAsync($"http://{member.Endpoint}/v2/keys/{i}", large));
+            await Record.ExceptionAsync(() => http.PutAsync($"http://{cluster.Members[1].Endpoint}/v2/keys/{i}", large));
         await AssertGoneAsync(member, "");
     }
 

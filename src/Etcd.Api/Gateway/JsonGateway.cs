@@ -88,7 +88,7 @@ public sealed class JsonGateway
             if (_isStopping)
                 call.Abort(EtcdError.Stopped);
             long bytes = route.Method.IsStreaming ? 0 : Math.Min(context.Request.ContentLength ?? 0, _maxJsonBytes);
-            await call.EndAsync(await (MemoryLine.IsLarge(bytes) ? AnswerInTurnAsync(call, bytes) : AnswerAsync(call)));
+            await call.EndAsync(await AnswerAsync(call, bytes));
         }
         catch (OperationCanceledException) when (context.RequestAborted.IsCancellationRequested)
         {
@@ -100,21 +100,9 @@ public sealed class JsonGateway
         }
     }
 
-    private async Task<GrpcStatus> AnswerInTurnAsync(GatewayCall call, long requestBytes)
+    private async Task<GrpcStatus> AnswerAsync(GatewayCall call, long requestBytes)
     {
-        await _large.EnterAsync(requestBytes, call.CancellationToken);
-        try
-        {
-            return await AnswerAsync(call);
-        }
-        finally
-        {
-            _large.Leave(requestBytes);
-        }
-    }
-
-    private async Task<GrpcStatus> AnswerAsync(GatewayCall call)
-    {
+        using MemoryTurn turn = await _large.TakeTurnAsync(requestBytes, call.CancellationToken);
         try
         {
             if (call.Method.HasSingleRequest)

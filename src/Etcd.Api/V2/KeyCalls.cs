@@ -18,6 +18,9 @@ internal sealed class KeyCalls(IMember member, TimeProvider clock)
         return ProposeAsync(request, cancellationToken);
     }
 
+    /// <summary>Of a read, about; 0 for a write.</summary>
+    public long AnswerBytes(Request request) => request.Method is "GET" or "HEAD" ? member.V2.AnswerBytes(request.Path, request.Recursive) : 0;
+
     /// <summary>The refusal that answers a request with neither an event nor a refusal.</summary>
     public static V2Error Unanswered { get; } = new(V2ErrorCode.RaftInternal, "received response with no Event/Watcher", Index: 0);
 

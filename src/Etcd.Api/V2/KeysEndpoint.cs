@@ -1,3 +1,4 @@
+using Etcd.Foundation.Threading;
 using Etcd.Http;
 using Etcd.Protocol.Rpc;
 using Etcd.Store.V2;
@@ -6,9 +7,14 @@ using Microsoft.AspNetCore.Http;
 namespace Etcd.Api.V2;
 
 /// <summary><c>/v2/keys</c>, whatever the request looks like. Most are answered by <see cref="QuickKeys"/> before they get here.</summary>
-internal sealed class KeysEndpoint(V2Reply reply, KeyCalls calls, V2Callers callers, KeyWatches watches, TimeProvider clock)
+/// <param name="maxLargeBytes">Of the large forms, and of the large answers, that are served at once.</param>
+internal sealed class KeysEndpoint(V2Reply reply, KeyCalls calls, V2Callers callers, KeyWatches watches, long maxLargeBytes, TimeProvider clock)
 {
     private const string Allowed = "HEAD,GET,PUT,POST,DELETE";
+
+    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(10);
+
+    private readonly MemoryLine _forms = new(maxLargeBytes), _answers = new(maxLargeBytes);
 
     /// <param name="key">Decoded path after <c>/v2/keys</c>.</param>
     /// <param name="query">Of the request target, without its question mark.</param>
@@ -21,6 +27,8 @@ internal sealed class KeysEndpoint(V2Reply reply, KeyCalls calls, V2Callers call
             return;
         }
         reply.SetClusterId(context);
+        long formBytes = V2Form.HasForm(context.Request) ? context.Request.ContentLength ?? 0 : 0;
+        using MemoryTurn formTurn = await _forms.TakeTurnAsync(formBytes, context.RequestAborted);
         V2Form form = await V2Form.ReadAsync(context.Request, query);
         if (KeyRequest.TryParse(context.Request.Method, key, form, clock.UnixNanoseconds(), out KeyRequest? parsed) is { } refusal)
         {
@@ -38,10 +46,27 @@ internal sealed class KeysEndpoint(V2Reply reply, KeyCalls calls, V2Callers call
             await watches.ServeAsync(context, request);
             return;
         }
+        long answerBytes = calls.AnswerBytes(request);
+        using MemoryTurn answerTurn = await _answers.TakeTurnAsync(answerBytes, context.RequestAborted);
         V2Result result = await calls.RunAsync(request, context.RequestAborted);
         if (result.Event is { } done)
             reply.WriteEvent(context, done, parsed.ShowsNodes(done));
         else
             V2Reply.WriteError(context, result.Error ?? KeyCalls.Unanswered);
+        if (MemoryLine.IsLarge(answerBytes))
+            await SendAsync(context);
+    }
+
+    /// <summary>Waits until the answer has left our memory. A slow client loses it if it holds others up.</summary>
+    private async Task SendAsync(HttpContext context)
+    {
+        Task sending = context.Response.BodyWriter.FlushAsync(context.RequestAborted).AsTask();
+        while (!sending.IsCompleted)
+        {
+            await sending.WaitAsync(s_patience, clock, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (!sending.IsCompleted && _answers.Count > 0)
+                context.Abort();
+        }
+        await sending;
     }
 }

@@ -2,13 +2,14 @@ using System.Buffers;
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using Etcd.Api.V2.Auth;
+using Etcd.Foundation.Threading;
 using Etcd.Http;
 using Etcd.Server;
 using Etcd.Store.V2;
 
 namespace Etcd.Api.V2;
 
-/// <summary>Nearly all requests to <c>/v2/keys</c>, answered as <see cref="KeysEndpoint"/> does, which gets the rest: watches, paths that need a
+/// <summary>Nearly all requests to <c>/v2/keys</c>, answered as <see cref="KeysEndpoint"/> does, which gets the rest: watches, large answers, paths that need a
 /// closer look, and everything while authentication of the v2 API is on.</summary>
 /// <param name="headers">What all answers carry besides the v2 API's own headers.</param>
 internal sealed class QuickKeys(IMember member, V2Reply reply, KeyCalls calls, AuthDocuments documents, TimeProvider clock, IReadOnlyList<(string Name, string Value)> headers) : IQuickHandler
@@ -36,7 +37,7 @@ internal sealed class QuickKeys(IMember member, V2Reply reply, KeyCalls calls, A
             Refuse(answer, refusal);
             return true;
         }
-        if (parsed!.Request is { Method: "GET", Wait: true } || documents.MayBeEnabled)
+        if (parsed!.Request is { Method: "GET", Wait: true } || documents.MayBeEnabled || MemoryLine.IsLarge(calls.AnswerBytes(parsed.Request)))
             return false;
         answering = AnswerAsync(parsed, answer);
         return true;

@@ -21,14 +21,14 @@ public sealed class V2Endpoints : IDisposable
     private readonly AuthEndpoint _auth;
 
     /// <param name="commonHeaders">Those that all HTTP answers get; null if that depends on the request.</param>
-    public V2Endpoints(IMember member, TimeProvider clock, IReadOnlyList<(string Name, string Value)>? commonHeaders)
+    public V2Endpoints(IMember member, ApiOptions options, TimeProvider clock, IReadOnlyList<(string Name, string Value)>? commonHeaders)
     {
         var reply = new V2Reply(member);
         var calls = new KeyCalls(member, clock);
         _watches = new KeyWatches(member, reply);
         var documents = new AuthDocuments(member, clock);
         var callers = new V2Callers(member, documents);
-        _keys = new KeysEndpoint(reply, calls, callers, _watches, clock);
+        _keys = new KeysEndpoint(reply, calls, callers, _watches, options.MaxLargeJsonBytes, clock);
         Quick = commonHeaders is null ? null : new QuickKeys(member, reply, calls, documents, clock, commonHeaders);
         _members = new MembersEndpoint(member, reply, callers);
         _machines = new MachinesEndpoint(member);

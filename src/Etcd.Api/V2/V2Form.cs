@@ -60,7 +60,7 @@ internal sealed class V2Form
     }
 
     // Other bodies are ignored, not refused; so are those of other methods.
-    private static bool HasForm(HttpRequest request)
+    public static bool HasForm(HttpRequest request)
     {
         if (!HttpMethods.IsPut(request.Method) && !HttpMethods.IsPost(request.Method))
             return false;

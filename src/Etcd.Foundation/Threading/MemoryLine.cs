@@ -41,6 +41,15 @@ public sealed class MemoryLine(long maxBytes)
         await place.Value.Turn.Task;
     }
 
+    /// <summary>As <see cref="EnterAsync"/>, for a request of any size.</summary>
+    public async ValueTask<MemoryTurn> TakeTurnAsync(long requestBytes, CancellationToken cancellationToken)
+    {
+        if (!IsLarge(requestBytes))
+            return default;
+        await EnterAsync(requestBytes, cancellationToken);
+        return new MemoryTurn(this, requestBytes);
+    }
+
     public void Leave(long requestBytes)
     {
         lock (_lock)
@@ -78,4 +87,10 @@ public sealed class MemoryLine(long maxBytes)
     {
         public TaskCompletionSource Turn { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
     }
+}
+
+/// <summary>Leaves a <see cref="MemoryLine"/> when it is disposed of, which must happen once.</summary>
+public readonly struct MemoryTurn(MemoryLine? line, long bytes) : IDisposable
+{
+    public void Dispose() => line?.Leave(bytes);
 }

@@ -1,4 +1,5 @@
 using Etcd.Foundation.Logging;
+using Etcd.Foundation.Threading;
 using Microsoft.AspNetCore.Connections;
 
 namespace Etcd.Http;
@@ -19,10 +20,22 @@ public sealed class ConnectionLimit(DescriptorBudget budget, long? configured, i
     private readonly long _mostInProcess = budget.MostConnections(reservedDescriptors);
     private readonly long _most = configured ?? long.MaxValue;
     private long _open;
+    private long _warnedAt;
     private volatile bool _hasWarned;
 
     /// <summary>What the log advises when the server's own limit is reached.</summary>
     public string Cure { get; init; } = "find out who holds them: ss -tn";
+
+    /// <summary>Lowers the server's own limit while other things take much memory.</summary>
+    public MemoryClaim? Claim
+    {
+        get;
+        init
+        {
+            field = value;
+            value?.Count = () => Volatile.Read(ref _open);
+        }
+    }
 
     /// <summary>The first connection middleware of a listener.</summary>
     public ConnectionDelegate Guard(ConnectionDelegate next) => connection => ServeAsync(connection, next);
@@ -32,16 +45,18 @@ public sealed class ConnectionLimit(DescriptorBudget budget, long? configured, i
         long inProcess = budget.Add(), open = Interlocked.Increment(ref _open);
         try
         {
-            if (inProcess <= _mostInProcess && open <= _most)
-                await next(connection);
-            else
+            if (inProcess > _mostInProcess || open > _most)
                 Refuse(connection, Math.Min(_most, _mostInProcess));
+            else if (Claim is { IsExhausted: true })
+                Refuse(connection, open - 1);
+            else
+                await next(connection);
         }
         finally
         {
             // The warning comes again only after half of the connections have ended.
             (inProcess, open) = (budget.Remove(), Interlocked.Decrement(ref _open));
-            if (inProcess < _mostInProcess / 2 && open < _most / 2)
+            if (inProcess < _mostInProcess / 2 && open < Volatile.Read(ref _warnedAt) / 2)
                 _hasWarned = false;
         }
     }
@@ -51,6 +66,7 @@ public sealed class ConnectionLimit(DescriptorBudget budget, long? configured, i
         new ConnectionLog(logger, connection.RemoteEndPoint).Closed("too many clients are connected");
         if (_hasWarned)
             return;
+        _warnedAt = most;
         _hasWarned = true;
         logger.Warn(
             "too many clients are connected; new ones are refused until some disconnect",

@@ -12,6 +12,7 @@ public sealed class HttpHost(HttpLimits limits, ListenSockets? sockets, Logger l
     private readonly KestrelHost _kestrel = new(
         logger, sockets, new ConnectionLimit(DescriptorBudget.OfProcess, limits.MaxConnections, ConnectionLimit.ReservedFromClients, logger)
         {
+            Claim = limits.ConnectionsClaim,
             Cure = "give the member more memory: raise the container's limit or --memory-limit",
         });
 

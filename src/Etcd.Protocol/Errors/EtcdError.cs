@@ -100,6 +100,7 @@ public sealed record EtcdError(StatusCode Code, string Message)
     // Only this server has these five (docs/limits.md#memory).
     public static readonly EtcdError AnswerTooLarge = new(StatusCode.ResourceExhausted, Prefix + "the answer has too many keys for this member's memory; read the range in pages, with a limit and in key order");
     public static readonly EtcdError DeletionTooLarge = new(StatusCode.ResourceExhausted, Prefix + "the deletion has too many keys for this member's memory; delete the range in parts");
+    public static readonly EtcdError V2MemoryFull = new(StatusCode.ResourceExhausted, Prefix + "this member's memory has no room for the write; the v2 store keeps all its keys and its last 1000 changes there; give the member more memory");
     public static readonly EtcdError MemoryFull = new(StatusCode.ResourceExhausted, Prefix + "keys, revisions and leases fill this member's memory; delete some and compact, or give the member more memory");
     public static readonly EtcdError TooManyCalls = new(StatusCode.ResourceExhausted, Prefix + "too many open calls for this member's memory; end some, or give the member more memory");
     public static readonly EtcdError AnswerReadTooSlowly = new(StatusCode.ResourceExhausted, Prefix + "the client read its answer too slowly");

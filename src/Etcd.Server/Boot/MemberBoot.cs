@@ -305,6 +305,7 @@ internal sealed class MemberBoot(
             CompactionBatchLimit = options.CompactionBatchLimit,
             AllWatchQueuesBytes = options.AllWatchQueuesBytes,
             AllWatchesBytes = options.AllWatchesBytes,
+            WatchesClaim = options.WatchesClaim,
         });
         var auth = new AuthStore(backend, tokens, options.BcryptCost);
         var alarms = new AlarmStore(backend);

@@ -10,7 +10,7 @@ namespace Etcd.Server.V2;
 
 /// <summary>Requests of the v2 API on their way into the log, and the leader's clock for keys that expire.</summary>
 internal sealed class V2Calls(
-    V2Store store, V2Support support, Proposer proposer, RequestIdGenerator ids, RaftView view, LoopInbox inbox, TimeProvider clock)
+    V2Store store, DataMemory memory, V2Support support, Proposer proposer, RequestIdGenerator ids, RaftView view, LoopInbox inbox, TimeProvider clock)
 {
     /// <summary>How often expired keys are looked for.</summary>
     public static readonly TimeSpan SyncInterval = TimeSpan.FromMilliseconds(500);
@@ -20,6 +20,8 @@ internal sealed class V2Calls(
     {
         if (await support.FindObstacleAsync(cancellationToken) is { } obstacle)
             throw new EtcdException(obstacle);
+        if (!memory.HasRoomFor(request))
+            throw new EtcdException(EtcdError.V2MemoryFull);
         ulong id = ids.Next();
         ApplyResult applied = await proposer.ProposeRawAsync(id, V2RaftRequest.Encode(request, id), cancellationToken);
         return applied.Error is { } refusal ? throw new EtcdException(refusal) : applied.V2;

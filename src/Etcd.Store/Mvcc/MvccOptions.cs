@@ -1,3 +1,5 @@
+using Etcd.Foundation.Threading;
+
 namespace Etcd.Store.Mvcc;
 
 /// <summary>Options of a <see cref="MvccStore"/>.</summary>
@@ -17,4 +19,7 @@ public sealed record MvccOptions
 
     /// <summary>Memory of all watches; further ones are refused.</summary>
     public long AllWatchesBytes { get; init; } = long.MaxValue;
+
+    /// <summary>Lowers that limit while other things take much memory.</summary>
+    public MemoryClaim? WatchesClaim { get; init; }
 }

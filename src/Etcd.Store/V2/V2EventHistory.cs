@@ -21,8 +21,12 @@ internal sealed class V2EventHistory
 
     public ulong LastIndex { get; set; }
 
+    /// <summary>By <see cref="V2Sizes"/>.</summary>
+    public long Bytes { get; set; }
+
     public void Add(V2Event added)
     {
+        Bytes += V2Sizes.Of(added) - V2Sizes.Of(Slots[Back]);
         Slots[Back] = added;
         Back = (Back + 1) % Capacity;
         if (Size == Capacity)

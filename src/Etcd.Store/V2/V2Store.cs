@@ -35,6 +35,12 @@ public sealed class V2Store
         }
     }
 
+    /// <summary>Memory of the keys, by <see cref="V2Sizes"/>. Without the lock, because every put asks.</summary>
+    public long TreeBytes => _state.TreeBytes;
+
+    /// <summary>Likewise, of the last events.</summary>
+    public long HistoryBytes => _state.History.Bytes;
+
     /// <summary>Reads a value or lists a directory, always in byte-wise order.</summary>
     public V2Result Get(string path, bool recursive, long now)
     {
@@ -44,6 +50,20 @@ public sealed class V2Store
                 return Count(V2Counter.GetsFail, refusal);
             _state.Stats[V2Counter.GetsSuccess]++;
             return new V2Event(V2Action.Get, node!.ViewTree(path, recursive, now)) { EtcdIndex = _state.Index };
+        }
+    }
+
+    /// <summary>How large the answer of a <see cref="Get"/> is at present, about; 0 while the whole store is small.</summary>
+    public long AnswerBytes(string path, bool recursive)
+    {
+        const long SmallTreeBytes = 256 << 10;
+        if (TreeBytes <= SmallTreeBytes)
+            return 0;
+        lock (_lock)
+        {
+            if (_state.Find(path, out V2Node? node) is not null)
+                return 0;
+            return node!.Children is { } children ? V2Sizes.OfAnswer(recursive ? node.Subtree() : children.Values) : node.Value.Length;
         }
     }
 
@@ -235,6 +255,7 @@ public sealed class V2Store
                 node.Expiration = 0;
             state.Ttls.Add(node);
         }
+        state.CountBytes();
         Replace(state);
     }
 
@@ -276,12 +297,14 @@ public sealed class V2Store
             if (!replace || existing.IsDirectory)
                 return Refusal(replace ? V2ErrorCode.NotFile : V2ErrorCode.NodeExists, path);
             _state.Ttls.Remove(existing);
+            _state.TreeBytes -= V2Sizes.Of(existing);
         }
         V2Node node = directory
             ? V2Node.NewDirectory(path, parent, nextIndex, expiration)
             : V2Node.NewValue(path, parent, nextIndex, expiration, value);
         parent.Children[name] = node;
         _state.Ttls.Add(node);
+        _state.TreeBytes += V2Sizes.Of(node);
         _state.Index = nextIndex;
         return new V2Event(action, node.View(now)) { EtcdIndex = nextIndex };
     }
@@ -293,8 +316,10 @@ public sealed class V2Store
         // Compat: a directory keeps its modified index, although the event shows a new one.
         if (!node.IsDirectory)
         {
+            long before = V2Sizes.Of(node);
             if (!expiry.Refresh)
                 node.Value = value;
+            _state.TreeBytes += V2Sizes.Of(node) - before;
             node.ModifiedIndex = nextIndex;
         }
         _state.Ttls.Move(node, expiry.UnixNanoseconds);
@@ -325,6 +350,7 @@ public sealed class V2Store
         for (int i = subtree.Count - 1; i >= 0; i--)
         {
             _state.Ttls.Remove(subtree[i]);
+            _state.TreeBytes -= V2Sizes.Of(subtree[i]);
             _state.Watchers.NotifyAt(subtree[i].Path, removed, removed: true);
         }
         return _state.Publish(removed);

@@ -7,6 +7,7 @@ internal sealed class V2StoreState
     {
         Root.Children!["0"] = V2Node.NewDirectory(V2Path.ClusterRoot, Root, 0, 0);
         Root.Children["1"] = V2Node.NewDirectory(V2Path.KeysRoot, Root, 0, 0);
+        CountBytes();
     }
 
     public V2Node Root { get; private set; } = V2Node.NewDirectory("/", null, 0, 0);
@@ -24,7 +25,12 @@ internal sealed class V2StoreState
 
     public V2TtlIndex Ttls { get; } = new();
 
+    /// <summary>By <see cref="V2Sizes"/>.</summary>
+    public long TreeBytes { get; set; }
+
     public static bool IsReadOnly(string cleanPath) => cleanPath is "/" or V2Path.ClusterRoot or V2Path.KeysRoot;
+
+    public void CountBytes() => (TreeBytes, History.Bytes) = (Root.Subtree().Sum(V2Sizes.Of), History.Slots.Sum(V2Sizes.Of));
 
     /// <summary>Takes over a whole tree. A directory that every store has is added if the tree lacks it.</summary>
     public void ReplaceRoot(V2Node root)
@@ -70,7 +76,10 @@ internal sealed class V2StoreState
                 break;
             string name = components[range].ToString();
             if (!directory.Children!.TryGetValue(name, out V2Node? child))
+            {
                 directory.Children[name] = child = V2Node.NewDirectory(V2Path.Join(directory.Path, name), directory, nextIndex, 0);
+                TreeBytes += V2Sizes.Of(child);
+            }
             if (!child.IsDirectory)
                 return new V2Error(V2ErrorCode.NotDirectory, child.Path, Index);
             directory = child;

@@ -11,7 +11,8 @@ internal sealed class WatchBudget(MvccOptions options)
     /// <summary>A watcher with its places in the tables; a range has a node of the tree besides.</summary>
     private const int WatchBytes = 240, RangeBytes = 96;
 
-    private long _watchBytes;
+    /// <summary>Of all watches. Any thread.</summary>
+    public long UsedBytes { get; private set; }
 
     /// <summary>What one stream's queue may hold. Any thread.</summary>
     public long QueueBytes { get; private set; }
@@ -22,13 +23,13 @@ internal sealed class WatchBudget(MvccOptions options)
     /// <summary>Under the hub's lock, as <see cref="RemoveWatch"/>.</summary>
     public bool TryAddWatch(byte[] key, byte[]? end)
     {
-        if (BytesOf(key, end) > options.AllWatchesBytes - _watchBytes)
+        if (BytesOf(key, end) > options.AllWatchesBytes - UsedBytes || options.WatchesClaim is { IsExhausted: true })
             return false;
-        _watchBytes += BytesOf(key, end);
+        UsedBytes += BytesOf(key, end);
         return true;
     }
 
-    public void RemoveWatch(byte[] key, byte[]? end) => _watchBytes -= BytesOf(key, end);
+    public void RemoveWatch(byte[] key, byte[]? end) => UsedBytes -= BytesOf(key, end);
 
     private static long BytesOf(byte[] key, byte[]? end) => WatchBytes + key.Length + (end is null ? 0 : RangeBytes + end.Length);
 }

@@ -34,6 +34,7 @@ public sealed class WatchHub : IDisposable
     {
         _store = store;
         _budget = new WatchBudget(options);
+        options.WatchesClaim?.Count = () => _budget.UsedBytes;
         _revision = store.CurrentRevision;
     }
 

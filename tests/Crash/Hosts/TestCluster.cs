@@ -44,20 +44,9 @@ internal sealed class TestCluster : IDisposable
 
     public static Task<TestCluster> StartAsync(int size, string program, params string[] flags) => StartAsync(size, program, HostKind.Plain, flags);
 
-    public static Task<TestCluster> StartAsync(int size, string program, HostKind hosts, params string[] flags) =>
-        StartAsync(new TestCluster(size, program, hosts, flags));
-
-    /// <param name="environment">Variables of the members, besides the machine's.</param>
-    public static Task<TestCluster> StartAsync(int size, string program, IReadOnlyDictionary<string, string> environment)
+    public static async Task<TestCluster> StartAsync(int size, string program, HostKind hosts, params string[] flags)
     {
-        var cluster = new TestCluster(size, program, HostKind.Plain, []);
-        foreach ((string name, string value) in environment)
-            cluster._environment[name] = value;
-        return StartAsync(cluster);
-    }
-
-    private static async Task<TestCluster> StartAsync(TestCluster cluster)
-    {
+        var cluster = new TestCluster(size, program, hosts, flags);
         try
         {
             foreach (MemberProcess member in cluster.Members)
@@ -83,8 +72,10 @@ internal sealed class TestCluster : IDisposable
 
     /// <summary>Starts a member with fail points set from its first moment on.</summary>
     /// <param name="failPoints">As in <c>GOFAIL_FAILPOINTS</c>.</param>
-    public void StartWith(MemberProcess member, string failPoints) =>
-        Start(member, _program, new Dictionary<string, string>(_environment, StringComparer.Ordinal) { ["GOFAIL_FAILPOINTS"] = failPoints });
+    public void StartWith(MemberProcess member, string failPoints) => StartWith(member, "GOFAIL_FAILPOINTS", failPoints);
+
+    public void StartWith(MemberProcess member, string variable, string value) =>
+        Start(member, _program, new Dictionary<string, string>(_environment, StringComparer.Ordinal) { [variable] = value });
 
     private void Start(MemberProcess member, string program) => Start(member, program, _environment);
 

@@ -1,4 +1,5 @@
 using Etcd.Foundation.Logging;
+using Etcd.Foundation.Threading;
 using Etcd.Http.Tests.Support;
 using Microsoft.AspNetCore.Connections;
 
@@ -6,6 +7,22 @@ namespace Etcd.Http.Tests.Connections;
 
 public sealed class ConnectionLimitTests
 {
+    [Theory]
+    [InlineData(0, 100)]
+    [InlineData(600, 40)]
+    [InlineData(5000, 5)]
+    public void Memory_TakenByOtherThings_LeavesFewerConnections(long othersBytes, int expected)
+    {
+        var lines = new LogLines();
+        var claims = new MemoryClaim[2];
+        claims[0] = new MemoryClaim(claims, unitBytes: 10, sureBytes: 50, togetherBytes: 1000);
+        claims[1] = new MemoryClaim(claims, unitBytes: 1, sureBytes: 0, togetherBytes: 1000) { Count = () => othersBytes };
+        var limit = new ConnectionLimit(new DescriptorBudget(descriptors: 1000), configured: null, 0, new Logger(lines, LogLevel.Info, TimeProvider.System)) { Claim = claims[0] };
+        ConnectionDelegate serve = limit.Guard(static _ => new TaskCompletionSource().Task);
+        Assert.Equal(expected, Enumerable.Range(0, 200).Count(_ => !serve(new DefaultConnectionContext()).IsCompleted));
+        Assert.Single(lines.All);
+    }
+
     /// <summary>Each port alone would leave enough descriptors; all together they must, too.</summary>
     [Fact]
     public async Task ClientsAndPeers_ShareTheDescriptors_AndClientsNeverLockPeersOut()

@@ -149,7 +149,11 @@ public sealed class V2StoreProperties
             if (step % 50 == 0)
                 Assert.Equal(twin.Dump(), Dump(store));
             if (step % 500 == 0)
+            {
+                (long, long) counted = (store.TreeBytes, store.HistoryBytes);
                 store.Recover(store.Save());
+                Assert.Equal((store.TreeBytes, store.HistoryBytes), counted);
+            }
         }
     }
 

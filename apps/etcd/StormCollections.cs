@@ -28,7 +28,8 @@ internal static class StormCollections
         if (allocated - s_allocatedBytes < s_stepBytes)
             return;
         s_allocatedBytes = allocated;
-        GC.Collect(1, GCCollectionMode.Forced, blocking: false);
+        // If this starts a background collection, the storm waits for its end. Both at once make writes wait longer.
+        GC.Collect(1, GCCollectionMode.Forced, blocking: true);
         long survivors = Math.Max(GC.GetGCMemoryInfo(GCKind.Ephemeral).PromotedBytes, WantedSurvivorBytes / 2);
         s_stepBytes = Math.Clamp(s_stepBytes * WantedSurvivorBytes / survivors, LeastStepBytes, MostStepBytes);
     }

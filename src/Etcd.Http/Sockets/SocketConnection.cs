@@ -28,9 +28,6 @@ internal sealed class SocketConnection : ConnectionContext, IDuplexPipe, IConnec
     private static readonly PipeOptions s_inputOptions = new(
         BlockPool.Instance, new ReaderScheduler(), PipeScheduler.ThreadPool, ReadAheadBytes, ReadAheadBytes / 2, useSynchronizationContext: false);
 
-    /// <summary>Opening or ending a connection takes as long as dozens of requests, and clients often come and leave together.</summary>
-    private static readonly SlowLane s_openings = new(), s_ends = new();
-
     private static long s_count;
 
     private readonly Pipe _input = new(s_inputOptions);
@@ -39,7 +36,8 @@ internal sealed class SocketConnection : ConnectionContext, IDuplexPipe, IConnec
     private SocketOutput? _output;
     private volatile ConnectionAbortedException? _abortReason;
 
-    public SocketConnection(Socket socket)
+    /// <param name="openings">Opening or ending a connection takes as long as dozens of requests, and clients often come and leave together.</param>
+    public SocketConnection(Socket socket, SlowLane openings, SlowLane ends)
     {
         (Socket, LocalEndPoint, RemoteEndPoint) = (socket, socket.LocalEndPoint, socket.RemoteEndPoint);
         socket.Blocking = false;
@@ -49,7 +47,7 @@ internal sealed class SocketConnection : ConnectionContext, IDuplexPipe, IConnec
         ConnectionClosed = _closed.Token;
         Features.Set<IConnectionSocketFeature>(this);
         Features.Set<IMemoryPoolFeature>(this);
-        _receiving = ReceiveAsync();
+        _receiving = ReceiveAsync(openings, ends);
     }
 
     public Socket Socket { get; }
@@ -90,7 +88,7 @@ internal sealed class SocketConnection : ConnectionContext, IDuplexPipe, IConnec
         await base.DisposeAsync();
     }
 
-    private async Task ReceiveAsync()
+    private async Task ReceiveAsync(SlowLane openings, SlowLane ends)
     {
         using var arrival = new Arrival();
         Exception? problem = null;
@@ -101,7 +99,7 @@ internal sealed class SocketConnection : ConnectionContext, IDuplexPipe, IConnec
             {
                 if (reads < OpeningReads)
                 {
-                    await s_openings;
+                    await openings;
                     await Task.Yield(); // A lane is one thread, and handshakes need all cores.
                 }
                 if (!TryReceive(out error) || (await ReaderScheduler.HandOverAsync(_input.Writer)).IsCompleted)
@@ -110,7 +108,7 @@ internal sealed class SocketConnection : ConnectionContext, IDuplexPipe, IConnec
             if (error != SocketError.Success)
                 problem = new ConnectionResetException($"the connection has ended: {error}");
             if (error != SocketError.OperationAborted)
-                await s_ends;
+                await ends;
         }
         catch (ObjectDisposedException)
         {

@@ -26,7 +26,8 @@ internal sealed class SocketListeners(ListenSockets sockets) : IConnectionListen
 
     private sealed class Listener(Socket socket) : IConnectionListener
     {
-        private readonly SlowLane _lane = new();
+        // Of this listener alone: other members, and health checks at the metrics URL, do not wait behind a storm of clients.
+        private readonly SlowLane _accepts = new(), _openings = new(), _ends = new();
 
         public EndPoint EndPoint { get; } = socket.LocalEndPoint!;
 
@@ -34,12 +35,12 @@ internal sealed class SocketListeners(ListenSockets sockets) : IConnectionListen
         {
             while (true)
             {
-                await _lane;
+                await _accepts;
                 Socket? accepted = null;
                 try
                 {
                     accepted = await socket.AcceptAsync(cancellationToken);
-                    return new SocketConnection(accepted);
+                    return new SocketConnection(accepted, _openings, _ends);
                 }
                 catch (SocketException)
                 {

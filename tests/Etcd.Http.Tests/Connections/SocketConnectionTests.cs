@@ -3,6 +3,7 @@ using System.IO.Pipelines;
 using System.Net;
 using System.Net.Sockets;
 using System.Security.Cryptography;
+using Etcd.Foundation.Threading;
 using Etcd.Http.Sockets;
 using Microsoft.AspNetCore.Connections;
 
@@ -24,7 +25,7 @@ public sealed class SocketConnectionTests : IAsyncDisposable
         listener.Server.ReceiveBufferSize = listener.Server.SendBufferSize = 1 << 18;
         listener.Start();
         _client.Connect((IPEndPoint)listener.LocalEndpoint);
-        _server = new SocketConnection(listener.AcceptSocket());
+        _server = new SocketConnection(listener.AcceptSocket(), new SlowLane(), new SlowLane());
     }
 
     public async ValueTask DisposeAsync()

@@ -29,6 +29,13 @@ internal sealed class WatcherSlots : IEqualityComparer<int>, IAlternateEqualityC
     {
         this[slot] = null;
         _free.Push(slot);
+        if (_free.Count < _count || _chunks.Count == 1)
+            return;
+        // The last of many watchers has left.
+        _count = 0;
+        _chunks.Clear();
+        _free.Clear();
+        _free.TrimExcess();
     }
 
     public bool Equals(int x, int y) => Equals(this[x]!.Key, y);

@@ -45,6 +45,18 @@ internal sealed class LeaseWorker(Lessor leases, Proposer proposer, RaftView vie
 
     private async Task RevokeExpiredAsync(int scan, ulong term)
     {
+        try
+        {
+            await RevokeInRoundsAsync(scan, term);
+        }
+        catch (Exception problem) when (problem is not OperationCanceledException)
+        {
+            log.Error("looking for expired leases failed; it will be tried again", LogField.Error(problem));
+        }
+    }
+
+    private async Task RevokeInRoundsAsync(int scan, ulong term)
+    {
         while (scan == Volatile.Read(ref _scans) && term == view.Term)
         {
             Task[] round = [.. leases.Advance(uptime.Now, RevocationsPerRound).Select(id => RevokeAsync(id, term))];

@@ -11,7 +11,7 @@ internal static class UpkeepFlags
     [
         OneOf("auto-compaction-mode", Upkeep, ["periodic", "revision"], "Interpret 'auto-compaction-retention' as a duration ('periodic') or as a number of revisions ('revision').", static (o, v) => o.AutoCompactionMode = v),
         Text("auto-compaction-retention", Upkeep, "0", "Auto compaction retention length. 0 means disable auto compaction.", static (o, v) => o.AutoCompactionRetention = v),
-        Integer("compaction-batch-limit", Upkeep, 1000, "Maximum revisions deleted in each compaction batch. The default grows up to 16000 while puts would outrun it.", static (o, v) => o.Member.CompactionBatchLimit = v) with { Since = "3.6" },
+        Integer("compaction-batch-limit", Upkeep, 1000, "Maximum revisions deleted in each compaction batch. A limit of 1000 grows up to 16000 while puts would outrun it.", static (o, v) => o.Member.CompactionBatchLimit = v) with { Since = "3.6" },
         Duration("compaction-sleep-interval", Upkeep, "10ms", "Sleep interval between each compaction batch.", static (o, v) => o.Member.CompactionSleepInterval = v) with { Since = "3.6" },
         Duration("watch-progress-notify-interval", Upkeep, "10m", "Duration of periodical watch progress notification.", static (o, v) => o.Api.WatchProgressInterval = v) with { Since = "3.6" },
 

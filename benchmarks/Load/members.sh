@@ -60,7 +60,8 @@ in_turn() {
   for current in "$@"; do
     times=$rounds
     case $current in million | defrag | expire | watches | cluster-failover | cluster-join) times=${LONG_ROUNDS:-1} ;; esac
-    for ((round = 0; round < times; round++)); do measure theirs "$theirs"; measure ours "$ours"; done
+    # While the kernel writes what a build or the last round has left, every sync of a server waits.
+    for ((round = 0; round < times; round++)); do sync; measure theirs "$theirs"; sync; measure ours "$ours"; done
   done
 }
 

@@ -64,7 +64,7 @@ public sealed class EtcdApi : IDisposable
     private IEnumerable<ServerMethod> CreateMethods(ApiMetrics metrics, MetricRegistry registry)
     {
         var times = new ReadTimes(registry, _options, _clock);
-        var lists = new ListLane(_member, _options.MaxListBytes);
+        var lists = new ListLane(_member, _options.MaxListBytes, _clock);
         registry.AddSampledGauge("etcd_server_lists_waiting", "Requests for many keys that wait for memory.", () => lists.Waiting);
         var callers = new Callers(_member);
         var headers = new ResponseHeaders(_member);
@@ -74,7 +74,7 @@ public sealed class EtcdApi : IDisposable
         [
             .. new KvService(_member, requests, Limits, lists, callers, headers, times, _options, _clock).Methods,
             .. new WatchService(_member, callers, headers, metrics, _options, _clock).Methods,
-            .. new LeaseService(_member, callers, headers, space, metrics).Methods,
+            .. new LeaseService(_member, callers, headers, space, lists, metrics).Methods,
             .. new ClusterService(_member, callers, headers).Methods,
             .. new MaintenanceService(_member, callers, headers, metrics, _clock, _options.Log).Methods,
             .. new AuthService(_member, callers, headers).Methods,

@@ -40,6 +40,15 @@ public static class GoJson
         return Encoding.UTF8.GetString(output.WrittenSpan);
     }
 
+    /// <summary>The bytes that <see cref="WriteString"/> writes between the quotes, for text without lone surrogates.</summary>
+    public static long LengthOf(ReadOnlySpan<char> value)
+    {
+        long bytes = Encoding.UTF8.GetByteCount(value);
+        for (int at; (at = value.IndexOfAny(s_special)) >= 0; value = value[(at + 1)..])
+            bytes += value[at] switch { '"' or '\\' or '\n' or '\r' or '\t' => 1, '\u2028' or '\u2029' => 3, _ => 5 };
+        return bytes;
+    }
+
     public static void WriteNumber(IBufferWriter<byte> output, ulong value)
     {
         Utf8Formatter.TryFormat(value, output.GetSpan(20), out int bytes);

@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using Etcd.Foundation.Logging;
-using Etcd.Foundation.Threading;
 using Etcd.Http;
 using Etcd.Http.Http2;
 using Etcd.Protocol.Errors;
@@ -14,7 +13,6 @@ internal sealed class GrpcApplication(ServerMethodTable methods, ICallGate gate,
 {
     private readonly ConcurrentDictionary<ServerCall, bool> _streams = new();
     private readonly TaskCompletionSource _streamsEnded = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly MemoryLine _large = new(options.MaxLargeRequestBytes);
     private readonly bool _isVerbose = logger.IsEnabled(LogLevel.Debug);
     // Set once the server stops: no stream may live on.
     private volatile StopReason? _stopReason;
@@ -25,6 +23,8 @@ internal sealed class GrpcApplication(ServerMethodTable methods, ICallGate gate,
     public ServerMethodTable Methods => methods;
 
     public ICallGate Gate => gate;
+
+    public RequestLine LargeRequests { get; } = new(options.MaxLargeRequestBytes, options.MaxWaitingRequests);
 
     public long OpenCalls => Volatile.Read(ref _openCalls);
 
@@ -56,7 +56,7 @@ internal sealed class GrpcApplication(ServerMethodTable methods, ICallGate gate,
             if (!call.Method.HasSingleRequest || !call.TryTakeMessage(options.MaxReceiveMessageBytes))
             {
                 call.OpenRequest(options.MaxReceiveMessageBytes);
-                if (call.Method.HasSingleRequest && !await call.ReadSingleAsync(_large, options.MaxReceiveMessageBytes, options.HeaderTimeout))
+                if (call.Method.HasSingleRequest && !await call.ReadSingleAsync(options.HeaderTimeout))
                 {
                     Finish(call, CallStatus.NoRequestMessage);
                     return;
@@ -69,6 +69,14 @@ internal sealed class GrpcApplication(ServerMethodTable methods, ICallGate gate,
             return;
         }
         Answer(call);
+    }
+
+    /// <summary>Counts a request that is too small to wait in line as so many calls as its message and the copy in the log take.</summary>
+    /// <returns>False if there is no room for it.</returns>
+    public bool TryWeigh(StreamCall call, long messageBytes)
+    {
+        call.ExtraWeight = (int)(2 * messageBytes / GrpcServerOptions.CallBytes);
+        return call.ExtraWeight == 0 || Interlocked.Add(ref _openCalls, call.ExtraWeight) <= options.MaxCalls / 8 * 7;
     }
 
     /// <summary>Ends a call with what its handler returned or threw.</summary>
@@ -102,7 +110,7 @@ internal sealed class GrpcApplication(ServerMethodTable methods, ICallGate gate,
         GrpcStatus status;
         try
         {
-            status = gate.Enter(call);
+            status = call.IsWhole && !TryWeigh(call, call.Message.Length) ? EtcdError.TooManyLargeRequests : gate.Enter(call);
             if (status.IsOk)
             {
                 call.CountStart();
@@ -129,7 +137,7 @@ internal sealed class GrpcApplication(ServerMethodTable methods, ICallGate gate,
 
     private void Finish(StreamCall call, GrpcStatus status)
     {
-        Interlocked.Decrement(ref _openCalls);
+        Interlocked.Add(ref _openCalls, -1 - call.ExtraWeight);
         ServerMethod method = call.Method;
         if (method.IsStreaming)
             RemoveStream(call);

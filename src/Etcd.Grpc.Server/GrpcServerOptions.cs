@@ -11,11 +11,17 @@ public sealed record GrpcServerOptions
     /// <summary>What gRPC's own part of a message may add to <c>--max-request-bytes</c>.</summary>
     public const int MessageSlackBytes = 512 * 1024;
 
+    /// <summary>Memory of an open call with a small message.</summary>
+    public const int CallBytes = 6 << 10;
+
     /// <summary>Most bytes of one request message: <c>--max-request-bytes</c> and <see cref="MessageSlackBytes"/>.</summary>
     public int MaxReceiveMessageBytes { get; set; } = 1_572_864 + MessageSlackBytes;
 
     /// <summary>Bytes of large requests that are served at once; others wait for their turn.</summary>
     public long MaxLargeRequestBytes { get; set; } = 1L << 30;
+
+    /// <summary>Large requests that may wait; more are refused.</summary>
+    public int MaxWaitingRequests { get; set; } = int.MaxValue;
 
     /// <summary>Bytes of a request that its client may send before anybody looks at them.</summary>
     public int RequestWindowBytes { get; set; } = 1024 * 1024;
@@ -45,11 +51,14 @@ public sealed record GrpcServerOptions
     /// <summary>Lowers that limit while other things take much memory.</summary>
     public MemoryClaim? ConnectionsClaim { get; set; }
 
-    /// <summary>Most calls at a time, of all connections. Streams get three quarters of them.</summary>
+    /// <summary>Most calls at a time, of all connections. Streams get three quarters of them; requests that count as several, seven eighths.</summary>
     public long MaxCalls { get; set; } = long.MaxValue;
 
     /// <summary>Lowers that limit for streams while other things take much memory.</summary>
     public MemoryClaim? CallsClaim { get; set; }
+
+    /// <inheritdoc cref="HttpLimits.MaxUnreadAnswers"/>
+    public long MaxUnreadAnswers { get; set; } = long.MaxValue;
 
     /// <summary>Has the addresses of the listeners; null if they were not taken in advance.</summary>
     public ListenSockets? Sockets { get; init; }
@@ -65,6 +74,7 @@ public sealed record GrpcServerOptions
         MaxConnections = MaxConnections,
         ConnectionsClaim = ConnectionsClaim,
         MaxConcurrentStreams = (int)Math.Min(MaxConcurrentStreams, int.MaxValue),
+        MaxUnreadAnswers = MaxUnreadAnswers,
         MaxHeaderBytes = MaxHeaderBytes,
         StreamWindowBytes = RequestWindowBytes,
         HeaderTimeout = HeaderTimeout,

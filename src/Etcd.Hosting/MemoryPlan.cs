@@ -1,5 +1,6 @@
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Threading;
+using Etcd.Grpc.Server;
 using Etcd.Hosting.Configuration;
 using Etcd.Server.Boot;
 
@@ -30,7 +31,7 @@ internal static class MemoryPlan
     /// <summary>Shares that those three and the data may take together before clients, and before writes, are refused.</summary>
     private const int SharesBeforeClients = 6, SharesBeforeWrites = 7;
 
-    private const int CallBytes = 6 << 10, ConnectionBytes = 16 << 10;
+    private const int CallBytes = GrpcServerOptions.CallBytes, ConnectionBytes = 16 << 10, UnreadAnswerBytes = 16 << 10;
 
     /// <summary>Sets the limits of all rooms. Before any of them is made.</summary>
     /// <exception cref="BootException">The limit is too small for any server.</exception>
@@ -50,8 +51,12 @@ internal static class MemoryPlan
         options.Member.MaxDataBytes = Math.Min(options.Member.MaxDataBytes, HeapBytes / 2);
         options.Grpc.MaxCalls = Math.Min(options.Grpc.MaxCalls, ClientShares * share / CallBytes);
         options.Grpc.MaxConnections ??= ClientShares * share / ConnectionBytes;
+        options.Grpc.MaxUnreadAnswers = 2 * share / UnreadAnswerBytes;
         options.Grpc.MaxLargeRequestBytes = Math.Min(options.Grpc.MaxLargeRequestBytes, share);
         options.Grpc.RequestWindowBytes = (int)Math.Clamp(share / WaitingClients, LeastWindowBytes, options.Grpc.RequestWindowBytes);
+        options.Grpc.MaxWaitingRequests = (int)(share / options.Grpc.RequestWindowBytes);
+        options.Api.MaxWaitingJsonRequests = options.Grpc.MaxWaitingRequests / 2; // HTTP/1.1 reads further ahead.
+        options.Api.MaxUnsentBytes = Math.Min(options.Api.MaxUnsentBytes, share);
         options.Api.MaxListBytes = Math.Min(options.Api.MaxListBytes, share);
         options.Api.MaxLargeJsonBytes = Math.Min(options.Api.MaxLargeJsonBytes, share / JsonCopies);
         options.Member.Backend.MaxPendingBytes = Math.Min(options.Member.Backend.MaxPendingBytes, share);

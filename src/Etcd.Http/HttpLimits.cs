@@ -14,6 +14,9 @@ public sealed record HttpLimits
     /// <summary>Streams open at a time on an HTTP/2 connection; more are refused, which tells the client to try again.</summary>
     public int MaxConcurrentStreams { get; init; } = int.MaxValue;
 
+    /// <summary>Answers that wait for their HTTP/2 clients, in the whole process. Beyond that, new streams of those clients are refused.</summary>
+    public long MaxUnreadAnswers { get; init; } = long.MaxValue;
+
     /// <summary>Bytes that a client may send on an HTTP/2 stream before its reader looks at them; on all streams of a connection, four times as much.</summary>
     public int StreamWindowBytes { get; init; } = 1024 * 1024;
 

@@ -1,3 +1,4 @@
+using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
 using Etcd.Store.Lease;
 using Etcd.Store.Mvcc;
@@ -27,13 +28,18 @@ internal sealed class DataMemory
     // Without the history of the v2 store, which grows by deleting.
     private long Bytes => _kv.IndexBytes + _leases.Bytes + _v2.TreeBytes;
 
-    public bool HasRoomFor(Request v2Request)
+    /// <returns>Null if there is room for it.</returns>
+    public EtcdError? RefusalOf(Request v2Request)
     {
-        if (v2Request.Method is not ("PUT" or "POST") || v2Request.Refresh)
-            return true;
-        long added = V2Sizes.OfWrite(v2Request.Path, v2Request.Val);
+        if (v2Request.Method is not ("PUT" or "POST"))
+            return null;
+        long added = v2Request.Refresh ? V2Sizes.OfRefresh(v2Request.Path, _v2.ValueOf(v2Request.Path)) : V2Sizes.OfWrite(v2Request.Path, v2Request.Val);
         if (added > SmallV2WriteBytes)
             added += _v2.HistoryBytes;
-        return !IsFull && Bytes + added <= _options.MaxDataBytes && _v2.TreeBytes + added <= V2Sizes.MaxBytes;
+        else if (v2Request.Refresh)
+            return null; // Locks and leaders stay, also on a full member.
+        if (_v2.TreeBytes + added > V2Sizes.MaxBytes)
+            return EtcdError.V2StoreFull;
+        return IsFull || Bytes + added > _options.MaxDataBytes ? EtcdError.V2MemoryFull : null;
     }
 }

@@ -58,6 +58,8 @@ public sealed class ListLaneTests
     public async Task Client_ThatDoesNotRead_LosesItsAnswerWhenAnotherListWaits()
     {
         await using ApiServer server = await StartAsync();
+        await server.Client.CallAsync<LeaseGrantResponse>("/etcdserverpb.Lease/LeaseGrant", new LeaseGrantRequest { ID = 1, TTL = 600 });
+        await server.Client.CallAsync<PutResponse>(PutPath, new PutRequest(Put(new string('a', 100_000))) { Lease = 1 });
         byte[] message = GetPrefix("k").ToByteArray();
         using var request = new HttpRequestMessage(HttpMethod.Post, RangePath)
         {
@@ -67,8 +69,10 @@ public sealed class ListLaneTests
         };
         using HttpResponseMessage stalled = await server.Http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
 
-        Assert.Equal(Keys, (await server.Client.CallAsync<RangeResponse>(RangePath, GetPrefix("k"))).Kvs.Count);
+        var keysOfLease = new LeaseTimeToLiveRequest { ID = 1, Keys = true };
+        Assert.Single((await server.Client.CallAsync<LeaseTimeToLiveResponse>("/etcdserverpb.Lease/LeaseTimeToLive", keysOfLease)).Keys);
         await Assert.ThrowsAsync<HttpRequestException>(stalled.Content.ReadAsByteArrayAsync);
+        Assert.Equal(Keys, (await server.Client.CallAsync<RangeResponse>(RangePath, GetPrefix("k"))).Kvs.Count);
     }
 
     private static async Task<ApiServer> StartAsync()

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.IO.Compression;
 using Etcd.Foundation.Threading;
 using Etcd.Grpc.Server.Tests.Support;
 using Etcd.Protocol.Errors;
@@ -60,8 +61,7 @@ public sealed class LargeRequestTests
         }
         var options = new GrpcServerOptions { MaxLargeRequestBytes = LargeBytes * 3 / 2, RequestWindowBytes = 64 * 1024 };
         await using TestServer server = await TestServer.StartAsync([new("test.Hold", "Unary", MethodKind.Unary, HoldAsync)], options);
-        byte[] frame = new byte[5 + LargeBytes];
-        BinaryPrimitives.WriteInt32BigEndian(frame.AsSpan(1), LargeBytes);
+        byte[] frame = FrameOf(LargeBytes);
         Task<Reply>[] large = [.. Enumerable.Range(0, 3).Select(_ => Reply.PostAsync(server.Client, "/test.Hold/Unary", frame))];
         for (int i = 0; i < 20; i++)
             Assert.Equal(StatusCode.Ok, (await Reply.PostAsync(server.Client, "/test.Hold/Unary", Reply.Frame(1))).Code);
@@ -72,5 +72,53 @@ public sealed class LargeRequestTests
             Assert.Equal(StatusCode.Ok, reply.Code);
             Assert.Equal(frame, reply.Body);
         }
+    }
+
+    [Theory]
+    [InlineData(MethodKind.Unary)]
+    [InlineData(MethodKind.BidiStreaming)]
+    public async Task LargeCalls_ManyOnOneConnection_LeaveItsWindowToTheOneWhoseTurnItIs(MethodKind kind)
+    {
+        var options = new GrpcServerOptions { MaxLargeRequestBytes = 1, RequestWindowBytes = 64 * 1024 };
+        await using TestServer server = await TestServer.StartAsync([new("test.Many", "Call", kind, kind == MethodKind.Unary ? TestServer.EchoAsync : TestServer.EchoStreamAsync)], options);
+        byte[] frame = FrameOf(1_000_000);
+        Reply[] replies = await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => Reply.PostAsync(server.Client, "/test.Many/Call", frame)));
+        Assert.All(replies, reply => Assert.Equal((StatusCode.Ok, frame.Length), (reply.Code, reply.Body.Length)));
+    }
+
+    [Theory]
+    [InlineData(LargeBytes, false)]
+    [InlineData(LargeBytes, true)]
+    [InlineData(60_000, false)]
+    [InlineData(60_000, true)]
+    [InlineData(15_000, false)]
+    public async Task Calls_MoreThanMemoryHolds_AreRefusedUntilTheOthersEnd(int bytes, bool isCompressed)
+    {
+        var goOn = new TaskCompletionSource();
+        async ValueTask<GrpcStatus> HoldAsync(ServerCall call)
+        {
+            await goOn.Task;
+            return await TestServer.EchoAsync(call);
+        }
+        var options = new GrpcServerOptions { MaxLargeRequestBytes = 1, MaxWaitingRequests = 2, MaxCalls = 100 };
+        await using TestServer server = await TestServer.StartAsync([new("test.Hold", "Unary", MethodKind.Unary, HoldAsync)], options);
+        Task<Reply> CallAsync() => Reply.PostAsync(server.Client, "/test.Hold/Unary", FrameOf(bytes, isCompressed), ("grpc-encoding", isCompressed ? "gzip" : "identity"));
+
+        Task<Reply>[] calls = [.. Enumerable.Range(0, 30).Select(_ => CallAsync())];
+        Reply first = await await Task.WhenAny(calls).WaitAsync(TimeSpan.FromMinutes(1));
+        goOn.SetResult();
+        Assert.Equal(StatusCode.ResourceExhausted, first.Code);
+        Assert.Contains(await Task.WhenAll(calls), static reply => reply.Code == StatusCode.Ok);
+        Assert.Equal(StatusCode.Ok, (await CallAsync()).Code);
+    }
+
+    private static byte[] FrameOf(int bytes, bool isCompressed = false)
+    {
+        var message = new MemoryStream();
+        using (Stream writer = isCompressed ? new GZipStream(message, CompressionLevel.Optimal) : message)
+            writer.Write(new byte[bytes]);
+        byte[] frame = [Convert.ToByte(isCompressed), 0, 0, 0, 0, .. message.ToArray()];
+        BinaryPrimitives.WriteInt32BigEndian(frame.AsSpan(1), frame.Length - 5);
+        return frame;
     }
 }

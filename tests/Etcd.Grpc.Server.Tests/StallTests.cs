@@ -60,12 +60,20 @@ public sealed class StallTests
     }
 
     [Fact]
-    public async Task Streams_BeyondTheLimit_AreRefused()
+    public async Task Client_WithTooManyUnreadAnswers_IsRefusedAndOthersAreNot()
     {
-        await using TestServer server = await TestServer.StartAsync(Methods, new GrpcServerOptions { MaxConcurrentStreams = 3 });
+        await using TestServer server = await TestServer.StartAsync(Methods, new GrpcServerOptions { MaxUnreadAnswers = 1 });
         using RawHttp2 client = await RawHttp2.ConnectAsync(server.EndPoint);
-        for (int stream = 1; stream <= 7; stream += 2)
+        const byte InitialWindowSize = 4;
+        await client.SendAsync(RawHttp2.Settings, flags: 0, 0, [0, InitialWindowSize, 0, 0, 0, 0]);
+        for (int stream = 1; stream <= 9; stream += 2)
+        {
             await client.OpenCallAsync(stream, "/test.Echo/Stream");
+            await client.SendAsync(RawHttp2.Data, flags: 0, stream, Reply.Frame(1));
+            await client.ReceiveUntilAsync(RawHttp2.Headers);
+        }
+        Assert.Equal(Reply.Frame(1), (await Reply.PostAsync(server.Client, "/test.Echo/Stream", Reply.Frame(1))).Body);
+        await client.OpenCallAsync(11, "/test.Echo/Stream");
         byte[]? reset = await client.ReceiveUntilAsync(RawHttp2.ResetStream);
         const byte RefusedStream = 7;
         Assert.Equal([0, 0, 0, RefusedStream], reset!);

@@ -9,7 +9,7 @@ namespace Etcd.Api.Admission;
 
 /// <summary>Where requests for many keys wait until there is memory for their answers. All other requests pass them (docs/limits.md#memory).</summary>
 /// <param name="maxBytes">Of the lists that are answered at once.</param>
-internal sealed class ListLane(IMember member, long maxBytes)
+internal sealed class ListLane(IMember member, long maxBytes, TimeProvider clock)
 {
     /// <summary>Finding fewer keys takes well under a millisecond.</summary>
     private const int ManyKeys = 2000;
@@ -24,7 +24,7 @@ internal sealed class ListLane(IMember member, long maxBytes)
 
     /// <returns>Null, at once, for a request that names few keys.</returns>
     /// <exception cref="RpcException">There will never be enough memory.</exception>
-    public ValueTask<ListTurn?> EnterAsync(ServerCall call, RequestOpKind kind)
+    public ValueTask<MemoryTurn?> EnterAsync(ServerCall call, RequestOpKind kind)
     {
         var size = new ListSize(member);
         RequestRanges.Walk(kind, call.Message.Span, ref size);
@@ -32,13 +32,25 @@ internal sealed class ListLane(IMember member, long maxBytes)
             return default;
         if (size.Bytes / AloneFactor > maxBytes)
             throw new RpcException(size.Deletes ? EtcdError.DeletionTooLarge : EtcdError.AnswerTooLarge);
-        return MemoryLine.IsLarge(size.Bytes) ? WaitAsync(size.Bytes, call.CancellationToken) : new(new ListTurn(_line, bytes: 0));
+        return _line.TakeTurnAsync(size.Bytes, call.CancellationToken)!;
     }
 
-    private async ValueTask<ListTurn?> WaitAsync(long bytes, CancellationToken cancellationToken)
+    /// <summary>For a list that is in memory as a whole until its client has taken it.</summary>
+    public async ValueTask<GrpcStatus> AnswerWholeAsync(ServerCall call, long bytes, Func<ValueTask<GrpcStatus>> answer)
     {
-        await _line.EnterAsync(bytes, cancellationToken);
-        return new ListTurn(_line, bytes);
+        if (!MemoryLine.IsLarge(bytes))
+            return await answer();
+        using MemoryTurn turn = await _line.TakeTurnAsync(bytes, call.CancellationToken);
+        await ScanThreads.Enter(call.CancellationToken);
+        GrpcStatus status = await answer();
+        return status.IsOk ? await turn.WaitForClientAsync(SendAsync, clock, CancellationToken.None) : status;
+
+        async ValueTask<GrpcStatus> SendAsync(CancellationToken tooSlow)
+        {
+            await using CancellationTokenRegistration cutOff = tooSlow.Register(call.CutOff);
+            await call.FlushAsync();
+            return GrpcStatus.Ok;
+        }
     }
 
     private struct ListSize(IMember member) : IRangeVisitor
@@ -60,14 +72,4 @@ internal sealed class ListLane(IMember member, long maxBytes)
             Bytes += Math.Min(keys, range.MaxKeys) * range.BytesPerKey;
         }
     }
-}
-
-/// <summary>The memory that one list has been given. Thread-safe.</summary>
-internal sealed class ListTurn(MemoryLine line, long bytes) : IDisposable
-{
-    private long _bytes = bytes;
-
-    public bool HoldsOthersUp => _bytes > 0 && line.Count > 0;
-
-    public void Dispose() => line.Leave(Interlocked.Exchange(ref _bytes, 0));
 }

@@ -25,11 +25,11 @@ internal sealed class GatewayCall : ServerCall, IDisposable
     private bool _isOver;
 
     /// <param name="maxJsonBytes">Of one request message.</param>
-    public GatewayCall(HttpContext context, GatewayRoute route, int maxJsonBytes)
+    public GatewayCall(HttpContext context, GatewayRoute route, int maxJsonBytes, RequestLine large)
     {
         _context = context;
         _route = route;
-        _requests = new JsonObjectReader(context.Request.BodyReader, maxJsonBytes);
+        _requests = new JsonObjectReader(context.Request, Method.HasSingleRequest ? context.Request.ContentLength : null, maxJsonBytes, large);
         _ending = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
         Connection = context.Features.Get<ClientConnection>() ?? new ClientConnection();
         // A stream may be silent for hours.
@@ -57,15 +57,12 @@ internal sealed class GatewayCall : ServerCall, IDisposable
         _ => First(MetadataPrefix + name),
     };
 
-    /// <summary>Reads the one message of a method whose client sends one; an empty body is an empty message.</summary>
-    public async ValueTask ReadSingleAsync()
-    {
-        if (!await ReadAsync())
-            _message = [];
-    }
+    /// <summary>Lets the next large request in.</summary>
+    public void EndTurn() => _requests.Turn.Dispose();
 
     public override async ValueTask<bool> ReadAsync()
     {
+        _message = [];
         try
         {
             if (await _requests.ReadAsync(CancellationToken) is not { } json)
@@ -76,6 +73,11 @@ internal sealed class GatewayCall : ServerCall, IDisposable
         catch (JsonException problem)
         {
             throw GatewayJson.NotJson(problem);
+        }
+        finally
+        {
+            if (Method.IsStreaming)
+                EndTurn();
         }
     }
 
@@ -106,6 +108,8 @@ internal sealed class GatewayCall : ServerCall, IDisposable
             _ = _ending.CancelAsync();
         }
     }
+
+    public override void CutOff() => _context.Abort();
 
     /// <summary>Writes the end of the answer: the last message, or the refusal.</summary>
     public async ValueTask EndAsync(GrpcStatus status)

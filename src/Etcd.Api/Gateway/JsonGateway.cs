@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Collections.Concurrent;
 using System.Collections.Frozen;
-using Etcd.Foundation.Threading;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
 using Etcd.Http;
@@ -21,7 +20,7 @@ public sealed class JsonGateway
     private readonly IMember _member;
     private readonly ICallGate _gate;
     private readonly int _maxJsonBytes;
-    private readonly MemoryLine _large;
+    private readonly RequestLine _large;
     private readonly FrozenDictionary<string, GatewayRoute> _routes;
     private readonly GatewaySockets _sockets;
     private readonly ConcurrentDictionary<GatewayCall, bool> _streams = new();
@@ -31,7 +30,7 @@ public sealed class JsonGateway
     {
         (_member, _gate) = (member, gate);
         _maxJsonBytes = (int)Math.Min(options.WatchFragmentBytes * 4 / 3, int.MaxValue); // Base64 makes four bytes of three.
-        _large = new MemoryLine(options.MaxLargeJsonBytes);
+        _large = new RequestLine(options.MaxLargeJsonBytes, options.MaxWaitingJsonRequests);
         _routes = GatewayRoutes.Bind(methods);
         _sockets = new GatewaySockets(HandleAsync, options.CorsOrigins.Contains("*") ? [] : options.CorsOrigins);
     }
@@ -79,7 +78,7 @@ public sealed class JsonGateway
 
     private async Task CallAsync(HttpContext context, GatewayRoute route)
     {
-        using var call = new GatewayCall(context, route, _maxJsonBytes);
+        using var call = new GatewayCall(context, route, _maxJsonBytes, _large);
         if (route.Method.IsStreaming)
             _streams.TryAdd(call, true);
         try
@@ -87,8 +86,7 @@ public sealed class JsonGateway
             // Checked after the stream was added: a stop that began before is seen here, a later one finds the stream.
             if (_isStopping)
                 call.Abort(EtcdError.Stopped);
-            long bytes = route.Method.IsStreaming ? 0 : Math.Min(context.Request.ContentLength ?? 0, _maxJsonBytes);
-            await call.EndAsync(await AnswerAsync(call, bytes));
+            await call.EndAsync(await AnswerAsync(call));
         }
         catch (OperationCanceledException) when (context.RequestAborted.IsCancellationRequested)
         {
@@ -100,19 +98,22 @@ public sealed class JsonGateway
         }
     }
 
-    private async Task<GrpcStatus> AnswerAsync(GatewayCall call, long requestBytes)
+    private async Task<GrpcStatus> AnswerAsync(GatewayCall call)
     {
-        using MemoryTurn turn = await _large.TakeTurnAsync(requestBytes, call.CancellationToken);
         try
         {
             if (call.Method.HasSingleRequest)
-                await call.ReadSingleAsync();
+                await call.ReadAsync(); // An empty body is an empty message.
             GrpcStatus entry = _gate.Enter(call);
             return entry.IsOk ? await call.Method.Handler(call) : entry;
         }
         catch (Exception problem) when (CallStatus.Of(problem, call.AbortStatus) is { } status)
         {
             return status;
+        }
+        finally
+        {
+            call.EndTurn();
         }
     }
 

@@ -4,27 +4,50 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
 using Etcd.Foundation;
+using Etcd.Foundation.Threading;
 using Etcd.Grpc;
+using Etcd.Http;
 using Etcd.Protocol.Errors;
+using Microsoft.AspNetCore.Http;
 
 namespace Etcd.Api.Gateway;
 
 /// <summary>Cuts a request body into its JSON objects: a stream's client sends several, one after the other.</summary>
-internal sealed class JsonObjectReader(PipeReader input, int maxBytes)
+/// <param name="bodyBytes">Null for a stream, and if the client has not said how much it sends.</param>
+/// <param name="large">Where large objects wait before they are read.</param>
+internal sealed class JsonObjectReader(HttpRequest request, long? bodyBytes, int maxBytes, RequestLine large)
 {
     private static readonly JsonReaderOptions s_options = new() { AllowMultipleValues = true };
+
+    /// <summary>Of the last object. The caller disposes of it, before the next read at the latest.</summary>
+    public MemoryTurn Turn { get; private set; } = MemoryTurn.None;
 
     /// <summary>Waits for the next object.</summary>
     /// <returns>Its text in valid UTF-8, or null at the end of the body.</returns>
     /// <exception cref="JsonException">The bytes are not JSON; the message is Go's.</exception>
-    /// <exception cref="RpcException">The object is too large.</exception>
+    /// <exception cref="RpcException">The object is too large, or too many large ones wait.</exception>
     public async ValueTask<byte[]?> ReadAsync(CancellationToken cancellationToken)
     {
+        if (!MemoryLine.IsLarge(bodyBytes ?? 0) && await ReadUpToAsync(MemoryLine.SmallBytes, cancellationToken) is (var text, IsLonger: false))
+            return text;
+        Turn = await large.TakeTurnAsync(request, Math.Min(bodyBytes ?? maxBytes, maxBytes), cancellationToken) ?? throw new RpcException(EtcdError.TooManyLargeRequests);
+        return (await Turn.WaitForClientAsync(token => ReadUpToAsync(long.MaxValue, token), TimeProvider.System, cancellationToken)).Text;
+    }
+
+    private async ValueTask<(byte[]? Text, bool IsLonger)> ReadUpToAsync(long bytes, CancellationToken cancellationToken)
+    {
+        PipeReader input = request.BodyReader;
         var state = new JsonReaderState(s_options);
-        long scannedBytes = 0;
+        long scannedBytes = 0, seenBytes = 0;
         while (true)
         {
             ReadResult read = await input.ReadAsync(cancellationToken);
+            if (read.Buffer.Length > bytes && !EndsWithin(read.Buffer.Slice(0, bytes)))
+            {
+                input.AdvanceTo(read.Buffer.Start, read.Buffer.GetPosition(seenBytes));
+                return (null, true);
+            }
+            seenBytes = read.Buffer.Length;
             SequencePosition consumed = read.Buffer.End; // Also after a failure the pipe must be told how much was read.
             try
             {
@@ -32,10 +55,10 @@ internal sealed class JsonObjectReader(PipeReader input, int maxBytes)
                 {
                     consumed = read.Buffer.GetPosition(scannedBytes);
                     byte[] text = read.Buffer.Slice(0, scannedBytes).ToArray();
-                    return Utf8.IsValid(text) ? text : Encoding.UTF8.GetBytes(Encoding.UTF8.GetString(text));
+                    return (Utf8.IsValid(text) ? text : Encoding.UTF8.GetBytes(Encoding.UTF8.GetString(text)), false);
                 }
                 if (read.IsCompleted)
-                    return null;
+                    return default;
                 if (read.Buffer.Length > maxBytes)
                     throw new RpcException(new GrpcStatus(StatusCode.ResourceExhausted, $"grpc: received message larger than max ({read.Buffer.Length} vs. {maxBytes})"));
                 consumed = read.Buffer.Start;
@@ -44,6 +67,20 @@ internal sealed class JsonObjectReader(PipeReader input, int maxBytes)
             {
                 input.AdvanceTo(consumed, consumed.Equals(read.Buffer.Start) ? read.Buffer.End : consumed);
             }
+        }
+    }
+
+    /// <summary>Many small objects that arrive together are not a large one.</summary>
+    private static bool EndsWithin(in ReadOnlySequence<byte> beginning)
+    {
+        var reader = new Utf8JsonReader(beginning, isFinalBlock: false, new JsonReaderState(s_options));
+        try
+        {
+            return reader.Read() && reader.TrySkip();
+        }
+        catch (JsonException)
+        {
+            return true; // With a mistake, which the scan explains.
         }
     }
 

@@ -1,6 +1,6 @@
-using System.Buffers;
 using System.Runtime.CompilerServices;
 using Etcd.Api.Admission;
+using Etcd.Foundation.Threading;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
 using Etcd.Protocol.Wire;
@@ -16,10 +16,12 @@ internal sealed class KvService(
 {
     private const string Service = "etcdserverpb.KV";
 
+    private readonly ReplySender _sender = new(options.MaxUnsentBytes, clock);
+
     public IEnumerable<ServerMethod> Methods =>
     [
         new(Service, "Range", MethodKind.Unary, limits.Guard(RequestOpKind.Range, RangeAsync)) { IsQuick = KvRequests.IsOfOneKey },
-        new(Service, "RangeStream", MethodKind.ServerStreaming, limits.Guard(RequestOpKind.Range, new RangeStreamHandler(member, callers, headers, options, clock).HandleAsync)),
+        new(Service, "RangeStream", MethodKind.ServerStreaming, limits.Guard(RequestOpKind.Range, new RangeStreamHandler(member, callers, headers, options, _sender).HandleAsync)),
         new(Service, "Put", MethodKind.Unary, limits.Guard(RequestOpKind.Put, PutAsync)) { IsQuick = static _ => true },
         new(Service, "DeleteRange", MethodKind.Unary, limits.Guard(RequestOpKind.DeleteRange, DeleteRangeAsync)) { IsQuick = static _ => true },
         new(Service, "Txn", MethodKind.Unary, limits.Guard(RequestOpKind.Txn, TxnAsync)) { IsQuick = static _ => true },
@@ -36,7 +38,7 @@ internal sealed class KvService(
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<GrpcStatus> DeleteRangeAsync(ServerCall call)
     {
-        using ListTurn? turn = await lists.EnterAsync(call, RequestOpKind.DeleteRange);
+        using MemoryTurn? turn = await lists.EnterAsync(call, RequestOpKind.DeleteRange);
         ApplyResult result = await requests.DeleteRangeAsync(call, call.Message);
         return result.Large is null ? headers.Reply(call, result) : await SendAsync(call, result, turn);
     }
@@ -44,7 +46,7 @@ internal sealed class KvService(
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<GrpcStatus> TxnAsync(ServerCall call)
     {
-        using ListTurn? turn = await lists.EnterAsync(call, RequestOpKind.Txn);
+        using MemoryTurn? turn = await lists.EnterAsync(call, RequestOpKind.Txn);
         ApplyResult result = await requests.TxnAsync(call, call.Message, isLong: turn is not null);
         return result.Large is null ? headers.Reply(call, result) : await SendAsync(call, result, turn);
     }
@@ -63,15 +65,15 @@ internal sealed class KvService(
         RangeOutcome outcome = default;
         try
         {
-            using ListTurn? turn = KvRequests.IsOfOneKey(call.Message.Span) ? null : await lists.EnterAsync(call, RequestOpKind.Range);
+            using MemoryTurn? turn = KvRequests.IsOfOneKey(call.Message.Span) ? null : await lists.EnterAsync(call, RequestOpKind.Range);
             outcome = await requests.RangeAsync(call, call.Message, isLong: turn is not null);
             if (outcome.Error is { } refusal)
                 return refusal;
             using RangeReply reply = outcome.Reply!;
-            if (reply.BodyBytes > int.MaxValue - ResponseHeaders.MaxBytes)
-                return CallStatus.ResponseTooLarge(reply.BodyBytes);
-            IBufferWriter<byte> output = headers.Start(call, reply.Revision, reply.BodyBytes);
-            return reply.WriteNext(output, ReplySender.PieceBytes) ? await new ReplySender(reply, turn, clock).SendRestAsync(call, output) : GrpcStatus.Ok;
+            if (reply.BodyBytes > ReplySender.SmallBytes)
+                return await SendAsync(call, reply, reply.Revision, turn);
+            reply.WriteNext(headers.Start(call, reply.Revision, reply.BodyBytes), ReplySender.PieceBytes);
+            return GrpcStatus.Ok;
         }
         finally
         {
@@ -80,12 +82,17 @@ internal sealed class KvService(
     }
 
     /// <summary>Answers with what applying a request brought, where that is large.</summary>
-    private async ValueTask<GrpcStatus> SendAsync(ServerCall call, ApplyResult result, ListTurn? turn)
+    private async ValueTask<GrpcStatus> SendAsync(ServerCall call, ApplyResult result, MemoryTurn? turn)
     {
         using StoredReply reply = result.Large!;
+        return await SendAsync(call, reply, result.Revision, turn);
+    }
+
+    private async ValueTask<GrpcStatus> SendAsync(ServerCall call, StoredReply reply, long revision, MemoryTurn? turn)
+    {
         // Compat: as in Go's server, writes of such a request are done all the same.
         if (reply.BodyBytes > int.MaxValue - ResponseHeaders.MaxBytes)
             return CallStatus.ResponseTooLarge(reply.BodyBytes);
-        return await new ReplySender(reply, turn, clock).SendRestAsync(call, headers.Start(call, result.Revision, reply.BodyBytes));
+        return await _sender.SendAsync(call, reply, turn, () => headers.Start(call, revision, reply.BodyBytes));
     }
 }

@@ -1,3 +1,4 @@
+using Etcd.Api.Admission;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
 using Etcd.Protocol.Errors;
@@ -11,10 +12,11 @@ using LeaseStatus = Etcd.Protocol.Rpc.LeaseStatus;
 namespace Etcd.Api.Services;
 
 /// <summary>etcdserverpb.Lease (docs/formats/api.md#leases).</summary>
-public sealed class LeaseService(IMember member, Callers callers, ResponseHeaders headers, SpaceGuard space, ApiMetrics metrics)
+internal sealed class LeaseService(IMember member, Callers callers, ResponseHeaders headers, SpaceGuard space, ListLane lists, ApiMetrics metrics)
 {
     private const string Service = "etcdserverpb.Lease";
     private const long MaxTtlSeconds = 9_000_000_000;
+    private const long ListedLeaseBytes = 128;
 
     public IEnumerable<ServerMethod> Methods =>
     [
@@ -78,6 +80,11 @@ public sealed class LeaseService(IMember member, Callers callers, ResponseHeader
     {
         LeaseTimeToLiveRequest request = call.Parse(LeaseTimeToLiveRequest.Parser);
         Identity identity = await callers.RequireUserAsync(call);
+        return await lists.AnswerWholeAsync(call, request.Keys ? member.Leases.KeyBytesOf(request.ID) : 0, () => ShowAsync(call, request, identity));
+    }
+
+    private async ValueTask<GrpcStatus> ShowAsync(ServerCall call, LeaseTimeToLiveRequest request, Identity identity)
+    {
         if (request.Keys)
             RequireLeaseKeys(identity, request.ID, write: false);
         Store.Lease.LeaseStatus? found = await member.LeaseTimeToLiveAsync(request.ID, request.Keys, call.CancellationToken);
@@ -88,7 +95,7 @@ public sealed class LeaseService(IMember member, Callers callers, ResponseHeader
         if (found is { } lease)
         {
             (response.TTL, response.GrantedTTL) = (lease.RemainingSeconds, lease.GrantedSeconds);
-            response.Keys.AddRange(lease.Keys.Select(static key => ByteString.CopyFrom(key.Span)));
+            response.Keys.AddRange(lease.Keys.Select(static key => UnsafeByteOperations.UnsafeWrap(key)));
         }
         call.WriteMessage(response);
         return GrpcStatus.Ok;
@@ -97,6 +104,11 @@ public sealed class LeaseService(IMember member, Callers callers, ResponseHeader
     private async ValueTask<GrpcStatus> ListAsync(ServerCall call)
     {
         Identity identity = await callers.RequireUserAsync(call);
+        return await lists.AnswerWholeAsync(call, member.Leases.Count * ListedLeaseBytes, () => new(ShowAll(call, identity)));
+    }
+
+    private GrpcStatus ShowAll(ServerCall call, Identity identity)
+    {
         long[] leases = member.Leases.List();
         foreach (long id in member.Auth.Current.Enabled ? leases : [])
             RequireLeaseKeys(identity, id, write: false);

@@ -13,7 +13,7 @@ namespace Etcd.Api.Services;
 
 /// <summary>KV.RangeStream (docs/formats/api.md#rangestream): one Range in messages of growing size, all of one revision. Only the last
 /// message has the header, <c>more</c> and <c>count</c>.</summary>
-internal sealed class RangeStreamHandler(IMember member, Callers callers, ResponseHeaders headers, ApiOptions options, TimeProvider clock)
+internal sealed class RangeStreamHandler(IMember member, Callers callers, ResponseHeaders headers, ApiOptions options, ReplySender sender)
 {
     private const int ResponseField = 1;
 
@@ -39,10 +39,9 @@ internal sealed class RangeStreamHandler(IMember member, Callers callers, Respon
                     return EtcdError.AuthOldRevision;
                 if (chunk!.BodyBytes > int.MaxValue - (2 * ResponseHeaders.MaxBytes))
                     return CallStatus.ResponseTooLarge(chunk.BodyBytes);
-                if (await new ReplySender(chunk, turn: null, clock).SendRestAsync(call, Begin(call, chunk, stream.IsFinished)) is { IsOk: false } failure)
+                if (await sender.SendAsync(call, chunk, keys: null, () => Begin(call, chunk, stream.IsFinished)) is { IsOk: false } failure)
                     return failure;
             }
-            await call.FlushAsync();
         }
         return GrpcStatus.Ok;
     }

@@ -1,5 +1,6 @@
 using System.Buffers;
-using Etcd.Api.Admission;
+using Etcd.Api.Gateway;
+using Etcd.Foundation.Threading;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
 using Etcd.Protocol.Errors;
@@ -7,42 +8,69 @@ using Etcd.Store.Mvcc;
 
 namespace Etcd.Api.Services;
 
-/// <summary>Sends one large answer in pieces as its client takes them, so that it is never in memory as a whole. Gives it up if a slow client
+/// <summary>Sends large answers in pieces as their clients take them, so that none is in memory as a whole. Gives one up if a slow client
 /// would cost the others too much.</summary>
-/// <param name="turn">Null if the answer has few keys.</param>
-internal sealed class ReplySender(StoredReply reply, ListTurn? turn, TimeProvider clock)
+/// <param name="maxBytes">Of the pieces of long answers that are on their way at once.</param>
+internal sealed class ReplySender(long maxBytes, TimeProvider clock)
 {
     /// <summary>Bytes written between two flushes.</summary>
     public const int PieceBytes = 128 * 1024;
 
-    /// <summary>Seconds that a client may take for one piece while other lists wait for its memory.</summary>
+    /// <summary>An answer of one HTTP/2 frame does not wait.</summary>
+    public const int SmallBytes = 16 * 1024;
+
+    /// <summary>Seconds that a client may take for one piece while others wait for its memory.</summary>
     private const int PatienceSeconds = 10;
+
+    /// <summary>A piece is there as protobuf, as text and in the connection's buffer.</summary>
+    private const int JsonCopies = 4;
 
     private static readonly TimeSpan s_second = TimeSpan.FromSeconds(1);
 
-    private int _secondsStalled;
-    private volatile bool _isGivenUp;
+    // Answers of one piece do not wait behind those that take minutes.
+    private readonly MemoryLine _long = new(maxBytes), _short = new(maxBytes / 4, SmallBytes);
 
-    /// <param name="output">Of the message that has been begun.</param>
-    public async ValueTask<GrpcStatus> SendRestAsync(ServerCall call, IBufferWriter<byte> output)
+    /// <param name="keys">The turn of a list; null if the answer has few keys.</param>
+    /// <param name="begin">Begins the message, up to its body.</param>
+    public async ValueTask<GrpcStatus> SendAsync(ServerCall call, StoredReply reply, MemoryTurn? keys, Func<IBufferWriter<byte>> begin)
     {
-        await using ITimer timer = clock.CreateTimer(static sender => ((ReplySender)sender!).Look(), this, s_second, s_second);
-        do
-        {
-            await call.FlushAsync();
-            Volatile.Write(ref _secondsStalled, 0);
-        }
-        while (reply.WriteNext(output, PieceBytes));
-        return _isGivenUp ? EtcdError.AnswerReadTooSlowly : GrpcStatus.Ok;
+        var sending = new Sending(call, reply, keys);
+        await using ITimer timer = clock.CreateTimer(static sending => ((Sending)sending!).Look(), sending, s_second, s_second);
+        long bytes = Math.Min(reply.BodyBytes, PieceBytes) * (call is GatewayCall ? JsonCopies : 1);
+        using MemoryTurn piece = await (reply.BodyBytes > PieceBytes ? _long : _short).TakeTurnAsync(bytes, call.CancellationToken);
+        return await sending.RunAsync(begin(), piece);
     }
 
-    private void Look()
+    private sealed class Sending(ServerCall call, StoredReply reply, MemoryTurn? keys)
     {
-        bool holdsOthersUp = Interlocked.Increment(ref _secondsStalled) > PatienceSeconds && turn is { HoldsOthersUp: true };
-        if (!holdsOthersUp && reply.CatchUp())
-            return;
-        _isGivenUp = true; // First: a disposed answer looks like one that is complete.
-        reply.Dispose();
-        turn?.Dispose();
+        private volatile MemoryTurn? _piece;
+        private int _secondsStalled;
+        private volatile bool _isGivenUp;
+
+        public async ValueTask<GrpcStatus> RunAsync(IBufferWriter<byte> output, MemoryTurn piece)
+        {
+            _piece = piece;
+            for (bool hasMore = true; hasMore;)
+            {
+                hasMore = reply.WriteNext(output, PieceBytes);
+                if (_isGivenUp)
+                    return EtcdError.AnswerReadTooSlowly;
+                await call.FlushAsync();
+                Volatile.Write(ref _secondsStalled, 0);
+            }
+            return GrpcStatus.Ok;
+        }
+
+        public void Look()
+        {
+            bool holdsOthersUp = _piece is { } piece && Interlocked.Increment(ref _secondsStalled) > PatienceSeconds && (piece.HoldsOthersUp || keys is { HoldsOthersUp: true });
+            if (!holdsOthersUp && reply.CatchUp())
+                return;
+            _isGivenUp = true; // First: a disposed answer looks like one that is complete.
+            reply.Dispose();
+            call.CutOff();
+            keys?.Dispose();
+            _piece?.Dispose();
+        }
     }
 }

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Text.Json;
 using Etcd.Foundation;
 using Microsoft.AspNetCore.Http;
@@ -11,17 +10,10 @@ internal static class JsonBody
     private const int MaxBytes = 1024 * 1024;
 
     /// <returns>All of the body; null if it is longer than any request of this kind.</returns>
-    public static async ValueTask<byte[]?> ReadAsync(HttpRequest request)
+    public static async ValueTask<byte[]?> ReadAsync(HttpRequest request, V2Transfers transfers)
     {
-        var body = new ArrayBufferWriter<byte>();
-        int read;
-        while ((read = await request.Body.ReadAsync(body.GetMemory(4096), request.HttpContext.RequestAborted)) > 0)
-        {
-            body.Advance(read);
-            if (body.WrittenCount > MaxBytes)
-                return null;
-        }
-        return body.WrittenSpan.ToArray();
+        using V2Body body = await transfers.ReceiveAsync(request.HttpContext, MaxBytes);
+        return body.IsTooLarge ? null : body.Bytes.ToArray();
     }
 
     /// <summary>The first value of a text; what follows it is not looked at.</summary>

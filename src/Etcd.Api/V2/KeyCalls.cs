@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Etcd.Foundation;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
 using Etcd.Server;
@@ -18,8 +19,11 @@ internal sealed class KeyCalls(IMember member, TimeProvider clock)
         return ProposeAsync(request, cancellationToken);
     }
 
-    /// <summary>Of a read, about; 0 for a write.</summary>
-    public long AnswerBytes(Request request) => request.Method is "GET" or "HEAD" ? member.V2.AnswerBytes(request.Path, request.Recursive) : 0;
+    /// <summary>The size of the answer, about.</summary>
+    /// <param name="enough">Counting may stop above this.</param>
+    public long AnswerBytes(Request request, long enough = long.MaxValue) => request.Method is "GET" or "HEAD"
+        ? member.V2.AnswerBytes(request.Path, request.Recursive, enough)
+        : GoJson.LengthOf(request.Val) + (GoJson.LengthOf(member.V2.ValueOf(request.Path)) * (request.Refresh ? 2 : 1));
 
     /// <summary>The refusal that answers a request with neither an event nor a refusal.</summary>
     public static V2Error Unanswered { get; } = new(V2ErrorCode.RaftInternal, "received response with no Event/Watcher", Index: 0);

@@ -1,4 +1,5 @@
 using Etcd.Api.Watching;
+using Etcd.Foundation.Threading;
 using Etcd.Protocol.Rpc;
 using Etcd.Server;
 using Etcd.Store.V2;
@@ -8,7 +9,7 @@ namespace Etcd.Api.V2;
 
 /// <summary>Requests that wait for changes: one event (long poll), or one after the other (<c>stream=true</c>)
 /// (docs/formats/v2.md#watches).</summary>
-internal sealed class KeyWatches(IMember member, V2Reply reply) : IDisposable
+internal sealed class KeyWatches(IMember member, V2Reply reply, V2Transfers transfers) : IDisposable
 {
     private readonly CancellationTokenSource _ending = new();
 
@@ -49,13 +50,19 @@ internal sealed class KeyWatches(IMember member, V2Reply reply) : IDisposable
     {
         while (!context.RequestAborted.IsCancellationRequested && !_ending.IsCancellationRequested)
         {
-            bool hasNews = false;
+            long unsentBytes = 0;
             while (watcher.TryRead(out V2Event? happened))
             {
+                long bytes = V2Sizes.OfAnswer(happened);
+                using MemoryTurn turn = await transfers.TakeAnswerTurnAsync(context, bytes);
                 V2Reply.WriteLine(context.Response.BodyWriter, happened, withNodes: true);
-                hasNews = true;
+                unsentBytes += bytes;
+                if (!MemoryLine.IsLarge(unsentBytes))
+                    continue;
+                await transfers.SendAsync(context, turn);
+                unsentBytes = 0;
             }
-            if (hasNews)
+            if (unsentBytes > 0)
                 await context.Response.BodyWriter.FlushAsync(context.RequestAborted);
             if (watcher.IsFinished)
                 return;

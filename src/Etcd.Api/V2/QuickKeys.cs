@@ -37,7 +37,7 @@ internal sealed class QuickKeys(IMember member, V2Reply reply, KeyCalls calls, A
             Refuse(answer, refusal);
             return true;
         }
-        if (parsed!.Request is { Method: "GET", Wait: true } || documents.MayBeEnabled || MemoryLine.IsLarge(calls.AnswerBytes(parsed.Request)))
+        if (parsed!.Request is { Method: "GET", Wait: true } || documents.MayBeEnabled || MemoryLine.IsLarge(calls.AnswerBytes(parsed.Request, MemoryLine.SmallBytes)))
             return false;
         answering = AnswerAsync(parsed, answer);
         return true;

@@ -25,15 +25,16 @@ public sealed class V2Endpoints : IDisposable
     {
         var reply = new V2Reply(member);
         var calls = new KeyCalls(member, clock);
-        _watches = new KeyWatches(member, reply);
+        var transfers = new V2Transfers(options, clock);
+        _watches = new KeyWatches(member, reply, transfers);
         var documents = new AuthDocuments(member, clock);
         var callers = new V2Callers(member, documents);
-        _keys = new KeysEndpoint(reply, calls, callers, _watches, options.MaxLargeJsonBytes, clock);
+        _keys = new KeysEndpoint(reply, calls, callers, _watches, transfers, clock);
         Quick = commonHeaders is null ? null : new QuickKeys(member, reply, calls, documents, clock, commonHeaders);
-        _members = new MembersEndpoint(member, reply, callers);
+        _members = new MembersEndpoint(member, reply, transfers, callers);
         _machines = new MachinesEndpoint(member);
         _stats = new StatsEndpoint(member, clock);
-        _auth = new AuthEndpoint(reply, callers, documents, new AuthAccounts(member, documents));
+        _auth = new AuthEndpoint(reply, transfers, callers, documents, new AuthAccounts(member, documents));
     }
 
     /// <summary>A shorter way for most requests for keys; null if there is none.</summary>
@@ -58,12 +59,7 @@ public sealed class V2Endpoints : IDisposable
         if (GoUrl.Unescape(Encoding.UTF8.GetBytes(escapedPath), plusIsBlank: false, out string path) is not null)
             return false;
         string clean = GoUrl.CleanPath(path);
-        if (clean != path)
-            answering = RedirectAsync(context, clean, query);
-        else if (IsBelow(path, Keys))
-            answering = _keys.HandleAsync(context, path[Keys.Length..], query);
-        else
-            answering = HandleAsync(context, path);
+        answering = clean == path ? HandleAsync(context, path, query) : RedirectAsync(context, clean, query);
         return true;
     }
 
@@ -72,11 +68,11 @@ public sealed class V2Endpoints : IDisposable
     private static bool IsBelow(string path, string root) =>
         path.StartsWith(root, StringComparison.Ordinal) && (path.Length == root.Length || path[root.Length] == '/');
 
-    private async Task HandleAsync(HttpContext context, string path)
+    private async Task HandleAsync(HttpContext context, string path, string query)
     {
         try
         {
-            await RouteAsync(context, path);
+            await RouteAsync(context, path, query);
         }
         catch (V2StoreException refused)
         {
@@ -93,8 +89,10 @@ public sealed class V2Endpoints : IDisposable
         }
     }
 
-    private Task RouteAsync(HttpContext context, string path)
+    private Task RouteAsync(HttpContext context, string path, string query)
     {
+        if (IsBelow(path, Keys))
+            return _keys.HandleAsync(context, path[Keys.Length..], query);
         if (IsBelow(path, Members))
             return _members.HandleAsync(context, path[Members.Length..]);
         if (IsBelow(path, Auth))

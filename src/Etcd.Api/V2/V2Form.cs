@@ -1,5 +1,3 @@
-using System.Buffers;
-using System.IO.Pipelines;
 using System.Text;
 using Etcd.Http;
 using Microsoft.AspNetCore.Http;
@@ -10,8 +8,7 @@ namespace Etcd.Api.V2;
 /// (docs/formats/v2.md#requests).</summary>
 internal sealed class V2Form
 {
-    private const int MaxFormBytes = 10 * 1024 * 1024;
-    private const string TooLarge = "http: POST too large";
+    public const int MaxBytes = 10 * 1024 * 1024;
 
     private static readonly string[] s_names = [.. Enum.GetNames<V2Parameter>().Select(static name => char.ToLowerInvariant(name[0]) + name[1..])];
 
@@ -24,14 +21,7 @@ internal sealed class V2Form
     public string? this[V2Parameter parameter] => _values[(int)parameter];
 
     /// <param name="query">Of the request target, without its question mark.</param>
-    public static async ValueTask<V2Form> ReadAsync(HttpRequest request, string query)
-    {
-        var form = new V2Form();
-        if (HasForm(request))
-            await form.AddBodyAsync(request.BodyReader, request.HttpContext.RequestAborted);
-        form.AddQuery(query);
-        return form;
-    }
+    public static V2Form Read(V2Body body, string query) => body.IsTooLarge ? new V2Form { Problem = "http: POST too large" } : Read(body.Bytes.Span, query);
 
     /// <param name="body">The request's form; empty if it has none.</param>
     /// <param name="query">As above.</param>
@@ -84,41 +74,5 @@ internal sealed class V2Form
         if (bad is null && parameter >= 0)
             _values[parameter] ??= value;
         return bad;
-    }
-
-    private async ValueTask AddBodyAsync(PipeReader body, CancellationToken cancellationToken)
-    {
-        ArrayBufferWriter<byte>? collected = null;
-        try
-        {
-            while (true)
-            {
-                ReadResult read = await body.ReadAsync(cancellationToken);
-                if (read.IsCompleted && collected is null && read.Buffer.IsSingleSegment)
-                {
-                    Add(read.Buffer.FirstSpan);
-                    body.AdvanceTo(read.Buffer.End);
-                    return;
-                }
-                collected ??= new ArrayBufferWriter<byte>();
-                if (collected.WrittenCount + read.Buffer.Length > MaxFormBytes)
-                {
-                    body.AdvanceTo(read.Buffer.End);
-                    Problem = TooLarge;
-                    return;
-                }
-                foreach (ReadOnlyMemory<byte> segment in read.Buffer)
-                    collected.Write(segment.Span);
-                body.AdvanceTo(read.Buffer.End);
-                if (read.IsCompleted)
-                    break;
-            }
-        }
-        catch (BadHttpRequestException refused) when (refused.StatusCode == StatusCodes.Status413PayloadTooLarge)
-        {
-            Problem = TooLarge;
-            return;
-        }
-        Add(collected.WrittenSpan);
     }
 }

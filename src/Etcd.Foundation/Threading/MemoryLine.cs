@@ -3,13 +3,15 @@ namespace Etcd.Foundation.Threading;
 /// <summary>Lets requests that need much memory run as long as their bytes fit into a limit. The others wait in the order in which they came;
 /// small requests do not enter and pass them. Thread-safe.</summary>
 /// <param name="maxBytes">Of all requests that run. One that is larger goes alone.</param>
-public sealed class MemoryLine(long maxBytes)
+/// <param name="smallBytes">Requests up to this size are small.</param>
+public sealed class MemoryLine(long maxBytes, int smallBytes = MemoryLine.SmallBytes)
 {
-    private const uint SmallBytes = 64 * 1024;
+    public const int SmallBytes = 64 * 1024;
 
     private readonly Lock _lock = new();
     private readonly LinkedList<Waiting> _line = new();
     private long _bytes;
+    private int _moves;
 
     /// <summary>Requests that wait.</summary>
     public int Count
@@ -20,6 +22,9 @@ public sealed class MemoryLine(long maxBytes)
                 return _line.Count;
         }
     }
+
+    /// <summary>Changes whenever a request that has waited gets its turn.</summary>
+    internal int Moves => Volatile.Read(ref _moves);
 
     public static bool IsLarge(long requestBytes) => requestBytes > SmallBytes;
 
@@ -44,8 +49,8 @@ public sealed class MemoryLine(long maxBytes)
     /// <summary>As <see cref="EnterAsync"/>, for a request of any size.</summary>
     public async ValueTask<MemoryTurn> TakeTurnAsync(long requestBytes, CancellationToken cancellationToken)
     {
-        if (!IsLarge(requestBytes))
-            return default;
+        if (requestBytes <= smallBytes)
+            return MemoryTurn.None;
         await EnterAsync(requestBytes, cancellationToken);
         return new MemoryTurn(this, requestBytes);
     }
@@ -66,6 +71,7 @@ public sealed class MemoryLine(long maxBytes)
         while (_line.First is { } first && HasRoomFor(first.Value.Bytes))
         {
             _line.RemoveFirst();
+            _moves++;
             _bytes += first.Value.Bytes;
             first.Value.Turn.SetResult();
         }
@@ -87,10 +93,4 @@ public sealed class MemoryLine(long maxBytes)
     {
         public TaskCompletionSource Turn { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
     }
-}
-
-/// <summary>Leaves a <see cref="MemoryLine"/> when it is disposed of, which must happen once.</summary>
-public readonly struct MemoryTurn(MemoryLine? line, long bytes) : IDisposable
-{
-    public void Dispose() => line?.Leave(bytes);
 }

@@ -52,6 +52,11 @@ public abstract class ServerCall
     /// the handler returns. Thread-safe; does nothing for a unary call or one that has ended.</summary>
     public abstract void Abort(GrpcStatus status);
 
+    /// <summary>Drops what the client has not read, and ends a flush that waits for it. Callable from any thread while the handler runs.</summary>
+    public virtual void CutOff()
+    {
+    }
+
     /// <summary>Writes one response message.</summary>
     public void WriteMessage(IMessage message) => message.WriteTo(StartMessage(message.CalculateSize()));
 

@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Diagnostics;
-using System.IO.Pipelines;
 using System.Runtime.CompilerServices;
 using Etcd.Foundation.Threading;
 using Etcd.Http;
@@ -27,10 +26,8 @@ internal sealed class StreamCall : ServerCall, IThreadPoolWorkItem
     private readonly Lock _abortLock = new();
     private ConfiguredValueTaskAwaitable<GrpcStatus>.ConfiguredValueTaskAwaiter _answering;
     private CallRoute? _route;
-    private PipeReader? _body;
     private MessageReader? _reader;
-    private MemoryLine? _large;
-    private int _largeBytes;
+    private MemoryTurn? _turn;
     private ReadOnlyMemory<byte> _message;
     private GrpcStatus? _abortStatus;
     private CancellationTokenSource? _lateEnd;
@@ -53,6 +50,12 @@ internal sealed class StreamCall : ServerCall, IThreadPoolWorkItem
 
     public override CancellationToken CancellationToken => _stream.Cancellation;
 
+    /// <summary>Its message had arrived when the call began.</summary>
+    public bool IsWhole => _reader is null;
+
+    /// <summary>See <see cref="GrpcApplication.TryWeigh"/>.</summary>
+    public int ExtraWeight { get; set; }
+
     /// <summary>Time since the handler was called; zero if it was not called.</summary>
     public TimeSpan Elapsed => _startedAt == 0 ? TimeSpan.Zero : Stopwatch.GetElapsedTime(_startedAt);
 
@@ -61,6 +64,7 @@ internal sealed class StreamCall : ServerCall, IThreadPoolWorkItem
     {
         _route = route;
         _startedAt = 0;
+        ExtraWeight = 0;
         _hasBegun = false;
         _messageEnd = 0;
         RequiresLeader = false;
@@ -92,26 +96,16 @@ internal sealed class StreamCall : ServerCall, IThreadPoolWorkItem
     /// <summary>Prepares reading the request as a stream of messages.</summary>
     public void OpenRequest(int maxMessageBytes)
     {
-        _body = _stream.OpenBody();
         _reader = new MessageReader();
-        _reader.Reset(_body, maxMessageBytes, GetHeader(GrpcHeaders.Encoding));
+        _reader.Reset(_stream.OpenBody(), maxMessageBytes, GetHeader(GrpcHeaders.Encoding));
     }
 
-    /// <summary>Reads the only message of a call, without counting it; a large one when its turn has come. Until then the
-    /// client's window stays closed.</summary>
+    /// <summary>Reads the only message of a call, without counting it.</summary>
     /// <param name="patience">Longest wait for its next part.</param>
-    public async ValueTask<bool> ReadSingleAsync(MemoryLine large, int maxMessageBytes, TimeSpan patience)
+    public ValueTask<bool> ReadSingleAsync(TimeSpan patience)
     {
         _stream.LimitBodyWait(patience);
-        ReadResult start = await _body!.ReadAtLeastAsync(FramePrefix.Size, _stream.Cancellation);
-        bool hasPrefix = FramePrefix.TryRead(start.Buffer, out FramePrefix prefix);
-        _body.AdvanceTo(start.Buffer.Start);
-        if (hasPrefix && MemoryLine.IsLarge(prefix.MessageBytes) && prefix.MessageBytes <= maxMessageBytes)
-        {
-            await large.EnterAsync((int)prefix.MessageBytes, _stream.Cancellation);
-            (_large, _largeBytes) = (large, (int)prefix.MessageBytes);
-        }
-        return await ReadUncountedAsync();
+        return ReadUncountedAsync();
     }
 
     /// <summary>Counts the call as started; without it, its end is not counted either.</summary>
@@ -124,14 +118,6 @@ internal sealed class StreamCall : ServerCall, IThreadPoolWorkItem
     }
 
     public override string? GetHeader(string name) => _stream.Head.Find(name);
-
-    /// <summary>Reads the next message without counting it.</summary>
-    public async ValueTask<bool> ReadUncountedAsync()
-    {
-        bool hasRead = await _reader!.ReadAsync(_stream.Cancellation);
-        _message = _reader.Current;
-        return hasRead;
-    }
 
     public override async ValueTask<bool> ReadAsync()
     {
@@ -170,6 +156,8 @@ internal sealed class StreamCall : ServerCall, IThreadPoolWorkItem
         _stream.Cancel();
     }
 
+    public override void CutOff() => _stream.Fail();
+
     /// <summary>The status of a call whose token fired.</summary>
     public GrpcStatus StatusOfCancellation() => _stream.IsReset ? CallStatus.Canceled : CallStatus.DeadlineExceeded;
 
@@ -185,9 +173,8 @@ internal sealed class StreamCall : ServerCall, IThreadPoolWorkItem
     {
         _reader?.Release();
         _reader = null;
-        _body = null;
-        _large?.Leave(_largeBytes);
-        _large = null;
+        _turn?.Dispose();
+        _turn = null;
         _lateEnd?.Dispose();
         _lateEnd = null;
         _message = default;
@@ -249,6 +236,36 @@ internal sealed class StreamCall : ServerCall, IThreadPoolWorkItem
             return;
         _hasBegun = true;
         _stream.Begin(_route!.ResponseHead);
+    }
+
+    /// <summary>Reads the next message; a large one when its turn has come. Until then the client's window stays closed.</summary>
+    private async ValueTask<bool> ReadUncountedAsync()
+    {
+        _message = default;
+        long bytes = await _reader!.PeekSizeAsync(_stream.Cancellation);
+        if (!MemoryLine.IsLarge(bytes))
+            Weigh(bytes);
+        bool hasRead = await (MemoryLine.IsLarge(bytes) ? ReadLargeAsync(bytes) : _reader.ReadAsync(_stream.Cancellation));
+        _message = _reader.Current;
+        return hasRead;
+    }
+
+    private async ValueTask<bool> ReadLargeAsync(long bytes)
+    {
+        MemoryTurn turn = _turn = await _application.LargeRequests.TakeTurnAsync(_stream, bytes, _stream.Cancellation) ?? throw new RpcException(EtcdError.TooManyLargeRequests);
+        bool hasRead = await turn.WaitForClientAsync(_reader!.ReadAsync, TimeProvider.System, _stream.Cancellation);
+        if (!Method.IsStreaming && MemoryLine.IsLarge(_reader.Current.Length))
+            return hasRead;
+        // A stream, or a small compressed call such as one for a lock, may last for hours.
+        turn.Dispose();
+        Weigh(_reader.Current.Length);
+        return hasRead;
+    }
+
+    private void Weigh(long messageBytes)
+    {
+        if (!Method.IsStreaming && !_application.TryWeigh(this, messageBytes))
+            throw new RpcException(EtcdError.TooManyLargeRequests);
     }
 
     private void CountMessage()

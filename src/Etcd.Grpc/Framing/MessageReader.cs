@@ -43,6 +43,29 @@ public sealed class MessageReader
         return ReadSlowAsync(input, cancellationToken);
     }
 
+    /// <summary>Releases the current message and waits for the beginning of the next, without asking the peer for its rest.</summary>
+    /// <returns>Its size, or the most that a compressed one can have; 0 if reading it will fail or find the end.</returns>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    public async ValueTask<long> PeekSizeAsync(CancellationToken cancellationToken)
+    {
+        const long BestGzipRatio = 1032;
+        Release();
+        PipeReader input = _input!;
+        while (true)
+        {
+            if (!input.TryRead(out ReadResult result))
+                result = await input.ReadAsync(cancellationToken);
+            if (result.IsCanceled)
+                throw new OperationCanceledException(cancellationToken);
+            bool hasPrefix = FramePrefix.TryRead(result.Buffer, out FramePrefix prefix);
+            input.AdvanceTo(result.Buffer.Start, hasPrefix ? result.Buffer.Start : result.Buffer.End);
+            if (hasPrefix && prefix.MessageBytes <= _maxMessageBytes)
+                return prefix.Format == 0 ? prefix.MessageBytes : Math.Min(prefix.MessageBytes * BestGzipRatio, _maxMessageBytes);
+            if (hasPrefix || result.IsCompleted)
+                return 0;
+        }
+    }
+
     /// <summary>Gives the current message's memory back before the next read, so that the peer may send more.</summary>
     public void Release()
     {

@@ -293,7 +293,7 @@ internal sealed class Http2Connection
                 return; // GOAWAY has told the client that this one is not processed (RFC 9113 §6.8).
             _lastStreamId = id;
             // RFC 9113 §8.1.1; §5.1.2.
-            if (head is null || _streams.Count >= _limits.MaxConcurrentStreams)
+            if (head is null || _streams.Count >= _limits.MaxConcurrentStreams || _writer.IsBehind(_limits.MaxUnreadAnswers))
                 _writer.WriteReset(id, head is null ? ErrorCode.ProtocolError : ErrorCode.RefusedStream);
             else
                 _arrived.Add(_streams.Open(id, head, _block.EndsStream));

@@ -101,7 +101,9 @@ public sealed record EtcdError(StatusCode Code, string Message)
     public static readonly EtcdError AnswerTooLarge = new(StatusCode.ResourceExhausted, Prefix + "the answer has too many keys for this member's memory; read the range in pages, with a limit and in key order");
     public static readonly EtcdError DeletionTooLarge = new(StatusCode.ResourceExhausted, Prefix + "the deletion has too many keys for this member's memory; delete the range in parts");
     public static readonly EtcdError V2MemoryFull = new(StatusCode.ResourceExhausted, Prefix + "this member's memory has no room for the write; the v2 store keeps all its keys and its last 1000 changes there; give the member more memory");
+    public static readonly EtcdError V2StoreFull = new(StatusCode.ResourceExhausted, Prefix + "with this write the v2 store would be too large to be saved; it holds all its keys and its last 1000 changes; delete keys, and write smaller values");
     public static readonly EtcdError MemoryFull = new(StatusCode.ResourceExhausted, Prefix + "keys, revisions and leases fill this member's memory; delete some and compact, or give the member more memory");
+    public static readonly EtcdError TooManyLargeRequests = new(StatusCode.ResourceExhausted, Prefix + "too many large requests at once for this member's memory; try again with fewer, or give the member more memory");
     public static readonly EtcdError TooManyCalls = new(StatusCode.ResourceExhausted, Prefix + "too many open calls for this member's memory; end some, or give the member more memory");
     public static readonly EtcdError AnswerReadTooSlowly = new(StatusCode.ResourceExhausted, Prefix + "the client read its answer too slowly");
     public static readonly EtcdError UnknownMethod = new(StatusCode.Unknown, Prefix + "unknown method");

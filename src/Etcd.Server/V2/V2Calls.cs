@@ -20,8 +20,8 @@ internal sealed class V2Calls(
     {
         if (await support.FindObstacleAsync(cancellationToken) is { } obstacle)
             throw new EtcdException(obstacle);
-        if (!memory.HasRoomFor(request))
-            throw new EtcdException(EtcdError.V2MemoryFull);
+        if (memory.RefusalOf(request) is { } noRoom)
+            throw new EtcdException(noRoom);
         ulong id = ids.Next();
         ApplyResult applied = await proposer.ProposeRawAsync(id, V2RaftRequest.Encode(request, id), cancellationToken);
         return applied.Error is { } refusal ? throw new EtcdException(refusal) : applied.V2;

@@ -62,6 +62,8 @@ internal sealed class LeaseEntry(long id, long ttlSeconds, long checkpointSecond
             _onlyKey = null;
     }
 
+    public long KeyBytes(int overheadBytes) => _keys?.Sum(key => (long)key.Length + overheadBytes) ?? (_onlyKey?.Length + overheadBytes) ?? 0;
+
     /// <summary>A copy in byte-wise order.</summary>
     public byte[][] SortedKeys()
     {

@@ -190,6 +190,13 @@ public sealed class Lessor : ILeaseKeys
             return _leases.TryGetValue(leaseId, out LeaseEntry? lease) ? Shared(lease.SortedKeys()) : null;
     }
 
+    /// <summary>Memory that a list of the lease's keys takes, about.</summary>
+    public long KeyBytesOf(long leaseId)
+    {
+        lock (_lock)
+            return _leases.TryGetValue(leaseId, out LeaseEntry? lease) ? lease.KeyBytes(AttachedKeyBytes) : 0;
+    }
+
     /// <summary>Keep-alive.</summary>
     /// <param name="ttlSeconds">The granted TTL if renewed, else 0.</param>
     public RenewOutcome Renew(long leaseId, TimeSpan now, out long ttlSeconds)

@@ -12,7 +12,7 @@ namespace Etcd.Store.Mvcc;
 internal sealed class ResponseBuffer : IBufferWriter<byte>
 {
     /// <summary>Records that would make the response larger stay in the store until the client takes them.</summary>
-    private const int MaxCopiedBytes = 64 * 1024;
+    private const int MaxCopiedBytes = 16 * 1024;
 
     private const int KeptBytes = 64 * 1024;
     private byte[] _bytes = new byte[256];

@@ -54,7 +54,8 @@ public sealed class V2Store
     }
 
     /// <summary>How large the answer of a <see cref="Get"/> is at present, about; 0 while the whole store is small.</summary>
-    public long AnswerBytes(string path, bool recursive)
+    /// <param name="enough">Counting stops above this.</param>
+    public long AnswerBytes(string path, bool recursive, long enough)
     {
         const long SmallTreeBytes = 256 << 10;
         if (TreeBytes <= SmallTreeBytes)
@@ -63,8 +64,25 @@ public sealed class V2Store
         {
             if (_state.Find(path, out V2Node? node) is not null)
                 return 0;
-            return node!.Children is { } children ? V2Sizes.OfAnswer(recursive ? node.Subtree() : children.Values) : node.Value.Length;
+            if (node!.Children is not { } children)
+                return V2Sizes.OfAnswer(node.Path, node.Value);
+            IEnumerable<V2Node> shown = recursive ? node.Subtree() : children.Values;
+            long bytes = 0;
+            foreach (V2Node each in shown)
+            {
+                bytes += V2Sizes.OfAnswer(each.Path, each.Value);
+                if (bytes > enough)
+                    break;
+            }
+            return bytes;
         }
+    }
+
+    /// <summary>Empty for a directory and for a missing key. It does not count as a read.</summary>
+    public string ValueOf(string path)
+    {
+        lock (_lock)
+            return _state.Find(path, out V2Node? node) is null ? node!.Value : "";
     }
 
     /// <summary>Creates a node that must not exist.</summary>

@@ -25,6 +25,26 @@ public sealed class V2MemoryTests
     }
 
     [Fact]
+    public async Task Refreshes_OfALargeValue_CountWhatTheyAddToTheHistory()
+    {
+        await using ApiServer server = await StartAsync();
+        await server.SendAsync("PUT", "/v2/keys/lock?ttl=600", "value=mine");
+        await server.SendAsync("PUT", "/v2/keys/large?ttl=600", s_large);
+        for (int i = 0; i < 5; i++)
+            await server.SendAsync("PUT", "/v2/keys/large", "ttl=600&refresh=true");
+        AssertRefused(await server.SendAsync("PUT", "/v2/keys/large", "ttl=600&refresh=true"));
+        Assert.Equal(200, (await server.SendAsync("PUT", "/v2/keys/lock", "ttl=600&refresh=true")).Status);
+    }
+
+    [Fact]
+    public async Task Value_ThatGrowsInJson_CountsWithItsEscapes()
+    {
+        await using ApiServer server = await StartAsync();
+        AssertRefused(await server.SendAsync("PUT", "/v2/keys/k", "value=" + new string('<', 300_000)));
+        Assert.Equal(201, (await server.SendAsync("PUT", "/v2/keys/k", "value=" + new string('x', 300_000))).Status);
+    }
+
+    [Fact]
     public async Task Path_OfVeryManyDirectories_IsRefused()
     {
         await using ApiServer server = await StartAsync();

@@ -7,7 +7,7 @@ namespace Etcd.Api.V2.Auth;
 
 /// <summary><c>/v2/auth</c>: users, roles and the switch (docs/formats/v2.md#users-and-roles).</summary>
 /// <exception cref="V2HttpException">Refused.</exception>
-internal sealed class AuthEndpoint(V2Reply reply, V2Callers callers, AuthDocuments documents, AuthAccounts accounts)
+internal sealed class AuthEndpoint(V2Reply reply, V2Transfers transfers, V2Callers callers, AuthDocuments documents, AuthAccounts accounts)
 {
     private const string Items = "GET,PUT,DELETE";
 
@@ -137,11 +137,11 @@ internal sealed class AuthEndpoint(V2Reply reply, V2Callers callers, AuthDocumen
         output.Write("}\n"u8);
     }
 
-    private static async ValueTask<T> ReadAsync<T>(HttpRequest request, AuthReader<T> read)
+    private async ValueTask<T> ReadAsync<T>(HttpRequest request, AuthReader<T> read)
     {
         try
         {
-            return read(await JsonBody.ReadAsync(request));
+            return read(await JsonBody.ReadAsync(request, transfers));
         }
         catch (Exception malformed) when (malformed is JsonException or FormatException)
         {

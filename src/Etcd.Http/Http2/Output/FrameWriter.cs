@@ -17,6 +17,11 @@ internal sealed class FrameWriter(IByteSink sink, Action<Http2Stream> closed) : 
     /// <summary>Bytes that may wait to be sent. With more, streams hold their data back, and the client's next frames are not read.</summary>
     private const int MaxWaitingBytes = 256 * 1024;
 
+    private const int FewBlocked = 4;
+
+    // Each holds a block of the pool, which is the process's, too.
+    private static long s_blockedInProcess;
+
     /// <summary>Smaller pieces are copied, larger ones sent from where they are.</summary>
     private const int MaxCopiedBytes = Http2Stream.OwnBlockBytes;
 
@@ -119,7 +124,7 @@ internal sealed class FrameWriter(IByteSink sink, Action<Http2Stream> closed) : 
             if (block.Length > 0 && (bytes <= 0 || _waitingBytes > MaxWaitingBytes))
             {
                 if (!stream.IsBlocked)
-                    _blocked.AddLast(stream.TurnToSend);
+                    HoldBack(stream);
                 return false;
             }
             isEndSent = stream.IsEnding && stream.Trailers is null && bytes == block.Length && block.Next is null;
@@ -137,11 +142,16 @@ internal sealed class FrameWriter(IByteSink sink, Action<Http2Stream> closed) : 
         return true;
     }
 
+    /// <summary>Whether more than that many answers of all connections wait for their clients, and several of them for this one.</summary>
+    public bool IsBehind(long maxUnreadAnswers) => _blocked.Count > FewBlocked && Volatile.Read(ref s_blockedInProcess) > maxUnreadAnswers;
+
     /// <summary>Takes a stream out of those that are held back.</summary>
     public void TakeOut(Http2Stream stream)
     {
-        if (stream.IsBlocked)
-            _blocked.Remove(stream.TurnToSend);
+        if (!stream.IsBlocked)
+            return;
+        _blocked.Remove(stream.TurnToSend);
+        Interlocked.Decrement(ref s_blockedInProcess);
     }
 
     /// <summary>Whether the caller has to call <see cref="Flush"/> after leaving the gate: no other thread is about to send.</summary>
@@ -252,9 +262,15 @@ internal sealed class FrameWriter(IByteSink sink, Action<Http2Stream> closed) : 
         for (int count = _blocked.Count; count > 0; count--)
         {
             Http2Stream stream = _blocked.First!.Value;
-            _blocked.RemoveFirst();
+            TakeOut(stream);
             Pump(stream);
         }
+    }
+
+    private void HoldBack(Http2Stream stream)
+    {
+        _blocked.AddLast(stream.TurnToSend);
+        Interlocked.Increment(ref s_blockedInProcess);
     }
 
     private void WriteData(Http2Stream stream, Block block, int bytes, FrameFlags flags)

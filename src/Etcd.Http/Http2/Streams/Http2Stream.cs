@@ -27,8 +27,9 @@ public sealed class Http2Stream : IBufferWriter<byte>, IValueTaskSource
     private CancellationTokenSource? _source;
     private byte[] _content = [];
     private int _contentBytes;
-    // Received, and not yet given back to the client's windows.
+    // Received, and not yet given back to the connection's window.
     private int _heldBytes;
+    private bool _isParked;
     private FlowWindow _receiveWindow;
     private FlowWindow _sendWindow;
     private RequestBody? _body;
@@ -235,13 +236,31 @@ public sealed class Http2Stream : IBufferWriter<byte>, IValueTaskSource
     internal void Receive(ReadOnlySpan<byte> data, bool isLast)
     {
         IsRequestOver = isLast;
-        _heldBytes += data.Length;
+        if (_isParked)
+            _table.ReturnCredit(data.Length);
+        else
+            _heldBytes += data.Length;
         if (_body is null && isLast && !IsStarted)
         {
             KeepWhole(data);
             return;
         }
         EnsureBody().Receive(data, isLast);
+    }
+
+    /// <summary>While a request waits for others, its bytes count against its own window alone. A few such requests would else use up the
+    /// connection's window, and those they wait for could never be sent.</summary>
+    internal void SetParked(bool isParked)
+    {
+        bool mustFlush;
+        lock (_writer.Gate)
+        {
+            _isParked = isParked;
+            _table.ReturnCredit(Release(int.MaxValue));
+            mustFlush = _writer.ClaimFlush();
+        }
+        if (mustFlush)
+            _writer.Flush();
     }
 
     /// <summary>The request begins; the part of its body that has not arrived will come through the pipe. Under the gate.</summary>
@@ -265,7 +284,7 @@ public sealed class Http2Stream : IBufferWriter<byte>, IValueTaskSource
         _flush.SetException(new OperationCanceledException("the client is gone"));
     }
 
-    /// <summary>Takes up to that many bytes of the body off those that count against the client's windows. Under the gate.</summary>
+    /// <summary>Takes up to that many bytes of the body off those that count against the connection's window. Under the gate.</summary>
     /// <returns>How many there were.</returns>
     internal int Release(int bytes)
     {
@@ -296,7 +315,7 @@ public sealed class Http2Stream : IBufferWriter<byte>, IValueTaskSource
     // With some room, because the next request or answer is rarely of the very same size.
     private static int OwnSizeFor(int bytes) => Math.Min((bytes | 63) + 65, OwnBlockBytes);
 
-    private RequestBody EnsureBody() => _body ??= new RequestBody(bytes => _table.ReturnCredit(this, bytes));
+    private RequestBody EnsureBody() => _body ??= new RequestBody(this, _table);
 
     private void KeepWhole(ReadOnlySpan<byte> data)
     {

@@ -7,8 +7,7 @@ namespace Etcd.Http.Http2.Streams;
 /// <summary>A request body that arrives while the request runs.</summary>
 /// <remarks>The client may send as much as its window allows. Bytes that the reader has examined open the window again, even if
 /// it has not consumed them: it may need more before it can.</remarks>
-/// <param name="lookedAt">Called with the number of bytes that the reader has examined since the last call.</param>
-internal sealed class RequestBody(Action<int> lookedAt) : PipeReader
+internal sealed class RequestBody(Http2Stream stream, StreamTable table) : PipeReader
 {
     // The window limits its size. Readers continue in the thread pool: the connection's own thread has other requests to read.
     private static readonly PipeOptions s_options = new(readerScheduler: PipeScheduler.ThreadPool, writerScheduler: PipeScheduler.Inline, pauseWriterThreshold: 0, minimumSegmentSize: 1024, useSynchronizationContext: false);
@@ -18,6 +17,8 @@ internal sealed class RequestBody(Action<int> lookedAt) : PipeReader
     // Bytes at the beginning of the buffer that were examined in an earlier read, and not consumed.
     private long _examinedBytes;
     private bool _isOver;
+
+    public Http2Stream Stream => stream;
 
     /// <summary>Longest wait for the next part of the body; infinite if the client may pause for any time.</summary>
     public TimeSpan Patience { get; set; } = Timeout.InfiniteTimeSpan;
@@ -61,7 +62,7 @@ internal sealed class RequestBody(Action<int> lookedAt) : PipeReader
         _buffer = default;
         _pipe.Reader.AdvanceTo(consumed, examined);
         if (more > 0)
-            lookedAt(more);
+            table.ReturnCredit(stream, more);
     }
 
     public override void CancelPendingRead() => _pipe.Reader.CancelPendingRead();

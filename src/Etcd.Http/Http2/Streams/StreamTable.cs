@@ -77,7 +77,8 @@ internal sealed class StreamTable
         bool mustFlush;
         lock (Writer.Gate)
         {
-            ReturnBoth(stream, stream.Release(bytes));
+            ReturnCredit(stream.Release(bytes));
+            OpenWindowOf(stream, bytes);
             mustFlush = Writer.ClaimFlush();
         }
         if (mustFlush)
@@ -88,8 +89,7 @@ internal sealed class StreamTable
     public void ReturnBoth(Http2Stream stream, int bytes)
     {
         ReturnCredit(bytes);
-        if (!stream.IsRequestOver && stream.ReceiveWindow.Return(bytes, _streamWindowBytes / 2) is > 0 and var more)
-            Writer.WriteWindowUpdate(stream.Id, more);
+        OpenWindowOf(stream, bytes);
     }
 
     /// <summary>The client has cancelled a stream. Call its <see cref="Http2Stream.Cancel"/> afterwards, outside of the gate.</summary>
@@ -130,6 +130,12 @@ internal sealed class StreamTable
             Array.ForEach(left, Abandon);
         }
         Array.ForEach(left, static stream => stream.Cancel());
+    }
+
+    private void OpenWindowOf(Http2Stream stream, int bytes)
+    {
+        if (!stream.IsRequestOver && _open.ContainsKey(stream.Id) && stream.ReceiveWindow.Return(bytes, _streamWindowBytes / 2) is > 0 and var more)
+            Writer.WriteWindowUpdate(stream.Id, more);
     }
 
     /// <summary>A stream's answer is written; its object may serve another request.</summary>

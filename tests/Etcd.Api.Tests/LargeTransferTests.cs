@@ -49,6 +49,8 @@ public sealed class LargeTransferTests
 
         using HttpResponseMessage next = await PostAsync(server, path, s_large, isChunked: true);
         Assert.True(next.IsSuccessStatusCode);
+        if (path.StartsWith("/v3/", StringComparison.Ordinal))
+            Assert.Equal(("", "HTTP/1.1 429 Too Many Requests"), (await answer.ReadLineAsync(), await answer.ReadLineAsync()));
     }
 
     private static async Task StallReadingAsync(ApiServer server)

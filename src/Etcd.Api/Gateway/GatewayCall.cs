@@ -1,9 +1,11 @@
 using System.Buffers;
 using System.Globalization;
 using System.Text.Json;
+using Etcd.Foundation.Threading;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
 using Etcd.Http;
+using Etcd.Protocol.Errors;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 
@@ -73,6 +75,10 @@ internal sealed class GatewayCall : ServerCall, IDisposable
         catch (JsonException problem)
         {
             throw GatewayJson.NotJson(problem);
+        }
+        catch (OperationCanceledException cutOff) when (_requests.Turn != MemoryTurn.None && !CancellationToken.IsCancellationRequested)
+        {
+            throw new RpcException(EtcdError.RequestSentTooSlowly, cutOff);
         }
         finally
         {

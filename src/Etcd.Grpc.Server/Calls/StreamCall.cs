@@ -253,13 +253,24 @@ internal sealed class StreamCall : ServerCall, IThreadPoolWorkItem
     private async ValueTask<bool> ReadLargeAsync(long bytes)
     {
         MemoryTurn turn = _turn = await _application.LargeRequests.TakeTurnAsync(_stream, bytes, _stream.Cancellation) ?? throw new RpcException(EtcdError.TooManyLargeRequests);
-        bool hasRead = await turn.WaitForClientAsync(_reader!.ReadAsync, TimeProvider.System, _stream.Cancellation);
-        if (!Method.IsStreaming && MemoryLine.IsLarge(_reader.Current.Length))
+        try
+        {
+            bool hasRead = await turn.WaitForClientAsync(_reader!.ReadAsync, TimeProvider.System, _stream.Cancellation);
+            if (MemoryLine.IsLarge(_reader.Current.Length))
+                return hasRead;
+            turn.Dispose(); // It was compressed, and may be a call for a lock that waits for hours.
+            Weigh(_reader.Current.Length);
             return hasRead;
-        // A stream, or a small compressed call such as one for a lock, may last for hours.
-        turn.Dispose();
-        Weigh(_reader.Current.Length);
-        return hasRead;
+        }
+        catch (OperationCanceledException cutOff) when (!_stream.Cancellation.IsCancellationRequested)
+        {
+            throw new RpcException(EtcdError.RequestSentTooSlowly, cutOff);
+        }
+        finally
+        {
+            if (Method.IsStreaming)
+                turn.Dispose();
+        }
     }
 
     private void Weigh(long messageBytes)

@@ -105,6 +105,7 @@ public sealed record EtcdError(StatusCode Code, string Message)
     public static readonly EtcdError MemoryFull = new(StatusCode.ResourceExhausted, Prefix + "keys, revisions and leases fill this member's memory; delete some and compact, or give the member more memory");
     public static readonly EtcdError TooManyLargeRequests = new(StatusCode.ResourceExhausted, Prefix + "too many large requests at once for this member's memory; try again with fewer, or give the member more memory");
     public static readonly EtcdError TooManyCalls = new(StatusCode.ResourceExhausted, Prefix + "too many open calls for this member's memory; end some, or give the member more memory");
+    public static readonly EtcdError RequestSentTooSlowly = new(StatusCode.ResourceExhausted, Prefix + "the client sent its large request too slowly while others waited for the memory; try again");
     public static readonly EtcdError AnswerReadTooSlowly = new(StatusCode.ResourceExhausted, Prefix + "the client read its answer too slowly");
     public static readonly EtcdError UnknownMethod = new(StatusCode.Unknown, Prefix + "unknown method");
     public static readonly EtcdError LeaderTransferTimeout = new(StatusCode.Unknown, Prefix + "request timed out, leader transfer took too long");

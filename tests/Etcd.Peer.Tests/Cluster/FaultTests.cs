@@ -185,6 +185,8 @@ public sealed class FaultTests
         await using TestNode node = await TestNode.StartAsync(1, options: TestNode.QuickOptions with { ReadTimeout = TimeSpan.FromSeconds(60) });
         node.Network.AddPeer(7, ["http://127.0.0.1:1"]);
         using RawStream older = await RawStream.OpenAsync(node, StreamKind.General, from: 7);
+        // The head leaves before the stream is in place, so a second one could overtake it.
+        await TestNode.Eventually(() => node.Log.Count("established TCP streaming connection with remote peer") == 1);
         using RawStream newer = await RawStream.OpenAsync(node, StreamKind.General, from: 7);
         Assert.StartsWith("HTTP/1.1 200 OK", newer.Head, StringComparison.Ordinal);
         Assert.Equal("0\r\n\r\n"u8.ToArray(), await older.ReadAsync(5));

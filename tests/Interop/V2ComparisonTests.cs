@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text;
 using System.Text.RegularExpressions;
 using Etcd.TestKit;
@@ -82,11 +83,11 @@ public sealed partial class V2ComparisonTests : IDisposable
         return (text[0] is '{' or '[' ? "application/json" : "application/x-www-form-urlencoded", text);
     }
 
-    // Moments are of different length, names of members too; whether an expiry was seen live or in the history is chance.
+    // Ids and moments are of different length; whether an expiry was seen live or in the history is chance.
     private static bool IsComparable(string header, string body) => header switch
     {
         "Date" or "Connection" => false,
-        "Content-Length" => !body.Contains("\"expiration\"", StringComparison.Ordinal) && !body.Contains("127.0.0.1", StringComparison.Ordinal),
+        "Content-Length" => !Identity().IsMatch(body),
         "X-Etcd-Index" => !body.Contains("\"expire\"", StringComparison.Ordinal),
         _ => true,
     };
@@ -99,7 +100,13 @@ public sealed partial class V2ComparisonTests : IDisposable
     }
 
     /// <summary>Without what differs between any two servers. Reads are counted where etcd looks something up, which we do not copy.</summary>
-    private static string Anonymous(string text) => Identity().Replace(text, "…");
+    private static string Anonymous(string text) => Identity().Replace(LongTimeToLive().Replace(text, static ttl => $"{RoundUp(ttl.Value)}"), "…");
+
+    // A second may pass between two requests.
+    private static long RoundUp(string seconds) => (long.Parse(seconds, CultureInfo.InvariantCulture) + 99) / 100 * 100;
+
+    [GeneratedRegex("""(?<="ttl":)[0-9]{4,}""")]
+    private static partial Regex LongTimeToLive();
 
     [GeneratedRegex("""(?<="(expiration|id|leader)":")[^"]+|(?<="gets(Success|Fail)":)[0-9]+|(?<=127\.0\.0\.1:)[0-9]+|\b[0-9a-f]{12,16}\b""", RegexOptions.ExplicitCapture)]
     private static partial Regex Identity();

@@ -106,8 +106,8 @@ public sealed partial class V2SideBySideTests
         ? string.Join('\n', output.Split('\n').SelectMany(line => line.Split('"', ',')).Order(StringComparer.Ordinal))
         : output;
 
-    // Times, ids that depend on them, and the program's own version.
-    [GeneratedRegex(@"""expiration"":""[^""]+"",""ttl"":\d+|(?<=TTL: )[1-9]\d*|\b[0-9a-f]{15,16}\b|\b3\.(?:4\.23|7\.1)\b", RegexOptions.None, 1000)]
+    // Times, ids that depend on them (without leading zeros), and the program's own version.
+    [GeneratedRegex(@"""expiration"":""[^""]+"",""ttl"":\d+|(?<=TTL: )[1-9]\d*|\b[0-9a-f]{11,16}\b|\b3\.(?:4\.23|7\.1)\b", RegexOptions.None, 1000)]
     private static partial Regex Varying();
 
     // Go's tool calls stty even without a terminal, and prints the endpoints twice.

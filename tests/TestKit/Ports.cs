@@ -10,19 +10,45 @@ public static class Ports
     // between its choice and its use, or while a server restarts.
     private const int First = 12_000;
     private const int Count = 20_000;
-    private const int PerProcess = 250;
+    private const int BlockPorts = 50;
 
-    // Test projects that run side by side begin in different places.
-    private static int s_next = Environment.ProcessId * PerProcess;
+    private static readonly Lock s_lock = new();
 
-    /// <summary>A port that nobody listens on, and that no other call in this process gets.</summary>
+    // Kept, because a socket that is collected gives its block up.
+    private static readonly List<Socket> s_claims = [];
+    private static int s_next = Environment.ProcessId % (Count / BlockPorts) * BlockPorts;
+
+    /// <summary>A port that nobody listens on, and that no other call gets, in this process or another.</summary>
     public static int Next()
     {
-        while (true)
+        lock (s_lock)
         {
-            int port = First + (int)((uint)Interlocked.Increment(ref s_next) % Count);
-            if (IsFree(port))
-                return port;
+            for (int tries = 0; tries < Count; tries++)
+            {
+                int port = First + (s_next % Count);
+                bool beginsBlock = s_next % BlockPorts == 0;
+                s_next += beginsBlock && !TryClaim(port) ? BlockPorts : 1;
+                if (!beginsBlock && IsFree(port))
+                    return port;
+            }
+        }
+        throw new InvalidOperationException($"all ports from {First} to {First + Count} are taken");
+    }
+
+    /// <summary>A block belongs to the process that holds its first port, for UDP.</summary>
+    private static bool TryClaim(int port)
+    {
+        var claim = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
+        try
+        {
+            claim.Bind(new IPEndPoint(IPAddress.Loopback, port));
+            s_claims.Add(claim);
+            return true;
+        }
+        catch (SocketException)
+        {
+            claim.Dispose();
+            return false;
         }
     }
 

@@ -33,6 +33,22 @@ public sealed class GatewaySocketTests
     }
 
     [Fact]
+    public async Task Close_WhileTheServerSends_IsAnswered()
+    {
+        await using ApiServer server = await ApiServer.StartAsync();
+        using ClientWebSocket socket = await ConnectAsync(server, "v3/watch");
+        await SendAsync(socket, """{"create_request":{"key":"aw==","range_end":"bA=="}}""");
+        await ReceiveAsync(socket);
+        await server.PutMuchAsync();
+
+        await socket.CloseOutputAsync(WebSocketCloseStatus.NormalClosure, null, CancellationToken.None);
+        await Task.Delay(100); // Reading at once could let the send end first.
+        while (socket.State != WebSocketState.Closed)
+            await ReceiveAsync(socket);
+        Assert.Equal(WebSocketCloseStatus.NormalClosure, socket.CloseStatus);
+    }
+
+    [Fact]
     public async Task LargeAnswer_OverASocket_IsOneMessage()
     {
         await using ApiServer server = await ApiServer.StartAsync();

@@ -4,6 +4,7 @@ using System.Net.WebSockets;
 using Etcd.Http;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.WebSockets;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
@@ -47,19 +48,22 @@ internal sealed class GatewaySockets
         string? protocol = context.WebSockets.WebSocketRequestedProtocols.Contains(Bearer) ? Bearer : null;
         using WebSocket socket = await context.WebSockets.AcceptWebSocketAsync(protocol);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
+        // Cancelling a send resets the connection, so one that is under way when the client closes gets time to end.
+        using var givingUp = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
+        await using CancellationTokenRegistration countdown = ending.Token.Register(() => givingUp.CancelAfter(s_patience));
         var request = new Pipe();
         var response = new Pipe();
         Task receiving = ReceiveAsync(socket, request.Writer, ending);
         Task answering = AnswerAsync(context, request.Reader, response.Writer, ending.Token);
         try
         {
-            await SendLinesAsync(socket, response.Reader, ending.Token);
+            await SendLinesAsync(socket, response.Reader, ending.Token, givingUp.Token);
         }
         catch (Exception gone) when (gone is WebSocketException or OperationCanceledException)
         {
             // The client has left, with or without a closing message.
         }
-        await CloseAsync(socket, context.RequestAborted);
+        await CloseAsync(socket, givingUp.Token);
         // Wait for the client's closing message: if the connection is cut before it, our last message may be lost.
         ending.CancelAfter(s_patience);
         await receiving;
@@ -82,7 +86,8 @@ internal sealed class GatewaySockets
 
     private async Task AnswerAsync(HttpContext socket, PipeReader request, PipeWriter response, CancellationToken cancellationToken)
     {
-        var posted = new DefaultHttpContext { RequestAborted = cancellationToken };
+        var posted = new DefaultHttpContext();
+        posted.Features.Set<IHttpRequestLifetimeFeature>(new PostedLifetime(socket) { RequestAborted = cancellationToken });
         posted.Features.Set(socket.Features.Get<ClientConnection>());
         posted.Request.Method = HttpMethods.Post;
         posted.Request.Path = socket.Request.Path;
@@ -140,20 +145,20 @@ internal sealed class GatewaySockets
     }
 
     /// <summary>Sends each line as one message, a long one in parts as they come.</summary>
-    private static async Task SendLinesAsync(WebSocket socket, PipeReader response, CancellationToken cancellationToken)
+    private static async Task SendLinesAsync(WebSocket socket, PipeReader response, CancellationToken ending, CancellationToken givingUp)
     {
         while (true)
         {
-            ReadResult read = await response.ReadAsync(cancellationToken);
+            ReadResult read = await response.ReadAsync(ending);
             ReadOnlySequence<byte> rest = read.Buffer;
             while (rest.PositionOf((byte)'\n') is { } end)
             {
-                await SendAsync(socket, rest.Slice(0, end), endsLine: true, cancellationToken);
+                await SendAsync(socket, rest.Slice(0, end), endsLine: true, givingUp);
                 rest = rest.Slice(rest.GetPosition(1, end));
             }
             // The answer to a single request ends without a line break. Of a line that goes on, one byte stays for the frame that ends it.
             long sentBytes = read.IsCompleted ? rest.Length : rest.Length > LongLineBytes ? rest.Length - 1 : 0;
-            await SendAsync(socket, rest.Slice(0, sentBytes), endsLine: read.IsCompleted, cancellationToken);
+            await SendAsync(socket, rest.Slice(0, sentBytes), endsLine: read.IsCompleted, givingUp);
             response.AdvanceTo(rest.GetPosition(sentBytes), rest.End);
             if (read.IsCompleted)
                 return;
@@ -167,6 +172,19 @@ internal sealed class GatewaySockets
             text = text.Slice(part.Length);
             if (!part.IsEmpty)
                 await socket.SendAsync(part, WebSocketMessageType.Text, endOfMessage: endsLine && text.IsEmpty, cancellationToken);
+        }
+    }
+
+    /// <summary>Resets the socket when its answer is broken off, so that half a message does not look like a whole one.</summary>
+    private sealed class PostedLifetime(HttpContext socket) : IHttpRequestLifetimeFeature
+    {
+        public CancellationToken RequestAborted { get; set; }
+
+        public void Abort()
+        {
+            // A client that has closed the socket itself waits for our closing message.
+            if (!RequestAborted.IsCancellationRequested)
+                socket.Abort();
         }
     }
 }

@@ -79,6 +79,13 @@ public sealed class ApiServer : IAsyncDisposable
         return new ApiServer(folder, member, api, host, registry);
     }
 
+    /// <summary>Puts the keys <c>k0</c>, <c>k1</c> and so on, with more bytes than the kernel holds for a client that does not read.</summary>
+    public async Task PutMuchAsync()
+    {
+        for (int i = 0; i < 20; i++)
+            Assert.True((await Client.StatusAsync(Requests.PutPath, Requests.Put($"k{i}", new string('v', 1 << 20)))).IsOk);
+    }
+
     /// <summary>Posts bytes as the message of a unary call that is refused.</summary>
     public async Task<(string Code, string Message)> PostRawAsync(string path, byte[] message)
     {

@@ -24,7 +24,7 @@ internal static class ClientListeners
         ListenerRole clients = isSplit ? ListenerRole.GrpcOnly : HttpAnd(servesGrpc: true);
         Add(options.ListenClientUrls, clients with { CertificateNamesUser = namesUsers }, ListenerKind.Client);
         Add(options.ListenClientHttpUrls, HttpAnd(servesGrpc: false) with { CertificateNamesUser = namesUsers }, ListenerKind.Client);
-        Add(options.ListenMetricsUrls, new ListenerRole(ServesGrpc: false, api.Http.HandleMetricsAsync), ListenerKind.Metrics);
+        Add(options.ListenMetricsUrls, new ListenerRole(ServesGrpc: false, api.Http.HandleMetricsAsync) { IsForMonitoring = true }, ListenerKind.Metrics);
 
         ListenerRole HttpAnd(bool servesGrpc)
         {

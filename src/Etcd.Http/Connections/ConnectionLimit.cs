@@ -14,6 +14,9 @@ public sealed class ConnectionLimit(DescriptorBudget budget, long? configured, i
     // Compat: etcd's own number (embed/etcd.go).
     public const int ReservedFromClients = 150;
 
+    /// <summary>What health checks and scrapers leave free: they come after members and before clients.</summary>
+    public const int ReservedFromMonitoring = 130;
+
     /// <summary>What other members leave free, for files: clients alone can never lock members out.</summary>
     public const int ReservedFromPeers = 75;
 

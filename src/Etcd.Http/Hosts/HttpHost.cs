@@ -9,6 +9,11 @@ namespace Etcd.Http;
 /// <param name="sockets">Has the addresses that were taken in advance; null if none were.</param>
 public sealed class HttpHost(HttpLimits limits, ListenSockets? sockets, Logger logger) : IAsyncDisposable
 {
+    private const int ClientsPerMonitor = 16, LeastMonitors = 64;
+
+    private readonly ConnectionLimit _monitors = new(
+        DescriptorBudget.OfProcess, Math.Max((limits.MaxConnections ?? long.MaxValue) / ClientsPerMonitor, LeastMonitors), ConnectionLimit.ReservedFromMonitoring, logger);
+
     private readonly KestrelHost _kestrel = new(
         logger, sockets, new ConnectionLimit(DescriptorBudget.OfProcess, limits.MaxConnections, ConnectionLimit.ReservedFromClients, logger)
         {
@@ -28,7 +33,11 @@ public sealed class HttpHost(HttpLimits limits, ListenSockets? sockets, Logger l
     {
         // Compat: only gRPC servers count pings.
         HttpLimits ownLimits = onTop is null ? limits with { MinPingInterval = TimeSpan.Zero } : limits;
-        _kestrel.Listen(endPoint, secure, listener => listener.Use(next => new ConnectionMux(next, role, onTop, ownLimits, logger, TimeProvider.System).OnConnectionAsync));
+        _kestrel.Listen(
+            endPoint,
+            secure,
+            listener => listener.Use(next => new ConnectionMux(next, role, onTop, ownLimits, logger, TimeProvider.System).OnConnectionAsync),
+            role.IsForMonitoring ? _monitors : null);
     }
 
     /// <exception cref="IOException">An address is in use, or is not an address of this machine.</exception>

@@ -25,7 +25,8 @@ public sealed class KestrelHost(Logger logger, ListenSockets? sockets = null, Co
     /// <param name="endPoint">An <see cref="IPEndPoint"/> (port 0: the kernel chooses) or a unix socket.</param>
     /// <param name="secure">Adds TLS to the listener's connections; null for clear text.</param>
     /// <param name="serve">Adds connection middleware after TLS, for example for other protocols than HTTP/1.1.</param>
-    public void Listen(EndPoint endPoint, Action<ListenOptions>? secure, Action<ListenOptions>? serve = null)
+    /// <param name="ownLimit">Takes the place of the common limit.</param>
+    public void Listen(EndPoint endPoint, Action<ListenOptions>? secure, Action<ListenOptions>? serve = null, ConnectionLimit? ownLimit = null)
     {
         _listens.Add(kestrel =>
         {
@@ -40,8 +41,8 @@ public sealed class KestrelHost(Logger logger, ListenSockets? sockets = null, Co
             listener.Protocols = HttpProtocols.Http1;
             if (logger.IsEnabled(LogLevel.Debug))
                 listener.Use(KestrelLog.Follow(logger));
-            if (limit is not null)
-                listener.Use(limit.Guard);
+            if ((ownLimit ?? limit) is { } connections)
+                listener.Use(connections.Guard);
             if (secure is null)
                 listener.Use(next => new ClearTextGuard(next, logger).OnConnectionAsync);
             else

@@ -39,6 +39,21 @@ public sealed class ListenerTests
     }
 
     [Fact]
+    public async Task Monitoring_WhileClientsAreRefused_IsAnswered()
+    {
+        await using var server = new TestHost(new HttpHost(new HttpLimits { MaxConnections = 0 }, sockets: null, Logger.None));
+        var role = new HttpRole(static _ => Task.CompletedTask);
+        server.Host.Listen(new IPEndPoint(IPAddress.Loopback, 0), role);
+        server.Host.Listen(new IPEndPoint(IPAddress.Loopback, 0), role with { IsForMonitoring = true });
+        await server.Host.StartAsync(CancellationToken.None);
+
+        using Socket client = await ConnectAsync(server.EndPoint), probe = await ConnectAsync((IPEndPoint)server.Host.EndPoints.Last());
+
+        Assert.Equal("", await ReadToEndAsync(client).WaitAsync(TimeSpan.FromSeconds(10)));
+        Assert.StartsWith("HTTP/1.1 200", await AskAsync(probe));
+    }
+
+    [Fact]
     public async Task Clients_BeyondTheLimit_AreRefusedUntilOneLeaves_AndTheLogSaysItOnce()
     {
         var lines = new MemoryStream();

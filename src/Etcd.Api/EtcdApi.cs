@@ -70,6 +70,7 @@ public sealed class EtcdApi : IDisposable
         var headers = new ResponseHeaders(_member);
         var space = new SpaceGuard(_member);
         var requests = new KvRequests(_member, callers, space, times, _options);
+        var waiters = new LargeWaiters(_options.MaxWaiterBytes);
         return
         [
             .. new KvService(_member, requests, Limits, lists, callers, headers, times, _options, _clock).Methods,
@@ -78,8 +79,8 @@ public sealed class EtcdApi : IDisposable
             .. new ClusterService(_member, callers, headers).Methods,
             .. new MaintenanceService(_member, callers, headers, metrics, _clock, _options.Log).Methods,
             .. new AuthService(_member, callers, headers).Methods,
-            .. new LockService(_member, requests, callers, headers, _clock).Methods,
-            .. new ElectionService(_member, requests, callers, headers, _clock).Methods,
+            .. new LockService(_member, requests, waiters, callers, headers, _clock).Methods,
+            .. new ElectionService(_member, requests, waiters, callers, headers, _clock).Methods,
             .. new HealthService(Health).Methods,
         ];
     }

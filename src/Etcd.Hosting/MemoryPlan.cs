@@ -57,6 +57,7 @@ internal static class MemoryPlan
         options.Grpc.MaxWaitingRequests = (int)(share / options.Grpc.RequestWindowBytes);
         options.Api.MaxWaitingJsonRequests = options.Grpc.MaxWaitingRequests / 2; // HTTP/1.1 reads further ahead.
         options.Api.MaxUnsentBytes = Math.Min(options.Api.MaxUnsentBytes, share);
+        options.Api.MaxWaiterBytes = Math.Min(options.Api.MaxWaiterBytes, share);
         options.Api.MaxListBytes = Math.Min(options.Api.MaxListBytes, share);
         options.Api.MaxLargeJsonBytes = Math.Min(options.Api.MaxLargeJsonBytes, share / JsonCopies);
         options.Member.Backend.MaxPendingBytes = Math.Min(options.Member.Backend.MaxPendingBytes, share);

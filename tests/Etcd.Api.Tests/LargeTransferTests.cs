@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using System.Net.WebSockets;
 using System.Text;
 using Etcd.Api.Tests.Support;
 using Etcd.Protocol.Errors;
@@ -35,7 +36,34 @@ public sealed class LargeTransferTests
     public async Task Clients_ThatStall_AreCutOffWhenOthersWait()
     {
         await using ApiServer server = await ApiServer.StartAsync(new ApiOptions { MaxLargeJsonBytes = 1, MaxUnsentBytes = 1 });
-        await Task.WhenAll(StallSendingAsync(server, "/v3/kv/range"), StallSendingAsync(server, "/v2/keys/queue"), StallReadingAsync(server)).WaitAsync(TimeSpan.FromMinutes(1));
+        await Task.WhenAll(
+            StallSendingAsync(server, "/v3/kv/range"),
+            StallSendingAsync(server, "/v2/keys/queue"),
+            StallReadingAsync(server),
+            StallReadingASocketAsync(),
+            StallReadingAfterALargeRequestAsync()).WaitAsync(TimeSpan.FromMinutes(1));
+    }
+
+    [Theory]
+    [InlineData("/v3/election/campaign")]
+    [InlineData("/v3/lock/lock")]
+    public async Task LargeCall_ThatWaitsForAnotherClient_LetsLargeRequestsPass(string path)
+    {
+        await using ApiServer server = await ApiServer.StartAsync(new ApiOptions { MaxLargeJsonBytes = 1, MaxWaiterBytes = 1 });
+        string call = $$"""{"name":"{{new string('A', 200_000)}}"}""";
+        var all = new RangeRequest { Key = Bytes("\0"), RangeEnd = Bytes("\0") };
+        using HttpResponseMessage owner = await PostAsync(server, path, call, isChunked: false);
+        var leave = new DeleteRangeRequest { Key = (await server.Client.CallAsync<RangeResponse>(RangePath, all)).Kvs.Single().Key };
+        Task<HttpResponseMessage> waiting = PostAsync(server, path, call, isChunked: false);
+        while (!waiting.IsCompleted && (await server.Client.CallAsync<RangeResponse>(RangePath, all)).Count < 2)
+            await Task.Delay(10);
+
+        using HttpResponseMessage other = await PostAsync(server, "/v3/kv/range", s_large, isChunked: false).WaitAsync(TimeSpan.FromSeconds(30));
+        using HttpResponseMessage oneTooMany = await PostAsync(server, path, call, isChunked: false);
+        await server.Client.CallAsync<DeleteRangeResponse>(DeletePath, leave);
+        using HttpResponseMessage next = await waiting;
+
+        Assert.Equal((HttpStatusCode.OK, HttpStatusCode.TooManyRequests, HttpStatusCode.OK), (other.StatusCode, oneTooMany.StatusCode, next.StatusCode));
     }
 
     private static async Task StallSendingAsync(ApiServer server, string path)
@@ -55,12 +83,35 @@ public sealed class LargeTransferTests
 
     private static async Task StallReadingAsync(ApiServer server)
     {
-        // More than the kernel holds for a client.
-        for (int i = 0; i < 20; i++)
-            await server.Client.CallAsync<PutResponse>(PutPath, Put($"k{i}", new string('v', 1 << 20)));
+        await server.PutMuchAsync();
         using HttpResponseMessage stalled = await PostAsync(server, "/v3/kv/range", """{"key":"AA==","range_end":"AA=="}""", isChunked: false);
 
         Assert.Single((await server.Client.CallAsync<RangeResponse>(RangePath, Get("k0"))).Kvs);
+        await Assert.ThrowsAsync<HttpRequestException>(stalled.Content.ReadAsByteArrayAsync);
+    }
+
+    private static async Task StallReadingASocketAsync()
+    {
+        await using ApiServer server = await ApiServer.StartAsync(new ApiOptions { MaxUnsentBytes = 1 });
+        await server.PutMuchAsync();
+        using var stalled = new ClientWebSocket();
+        await stalled.ConnectAsync(new Uri($"ws://{server.Http.BaseAddress!.Authority}/v3/kv/range"), CancellationToken.None);
+        await stalled.SendAsync("""{"key":"AA==","range_end":"AA=="}"""u8.ToArray(), WebSocketMessageType.Text, endOfMessage: true, CancellationToken.None);
+        await using Stream answer = WebSocketStream.CreateReadableMessageStream(stalled);
+        await answer.ReadExactlyAsync(new byte[1]);
+
+        Assert.Single((await server.Client.CallAsync<RangeResponse>(RangePath, Get("k0"))).Kvs);
+        await Assert.ThrowsAsync<WebSocketException>(() => answer.CopyToAsync(Stream.Null));
+    }
+
+    private static async Task StallReadingAfterALargeRequestAsync()
+    {
+        await using ApiServer server = await ApiServer.StartAsync(new ApiOptions { MaxLargeJsonBytes = 1 });
+        await server.PutMuchAsync();
+        using HttpResponseMessage stalled = await PostAsync(server, "/v3/kv/range", s_large[..^1] + ""","range_end":"AA=="}""", isChunked: false);
+
+        using HttpResponseMessage next = await PostAsync(server, "/v3/kv/range", s_large, isChunked: false);
+        Assert.True(next.IsSuccessStatusCode);
         await Assert.ThrowsAsync<HttpRequestException>(stalled.Content.ReadAsByteArrayAsync);
     }
 

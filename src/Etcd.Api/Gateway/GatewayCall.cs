@@ -47,6 +47,11 @@ internal sealed class GatewayCall : ServerCall, IDisposable
 
     public override ServerMethod Method => _route.Method;
 
+    public override MemoryTurn RequestTurn => _requests.Turn;
+
+    /// <summary>It is there as protobuf, as text and in the connection's buffer.</summary>
+    public override int ResponseCopies => 4;
+
     /// <summary>What to answer when the call was cut short.</summary>
     public GrpcStatus AbortStatus { get; private set; } = CallStatus.Canceled;
 
@@ -58,9 +63,6 @@ internal sealed class GatewayCall : ServerCall, IDisposable
         "grpcgateway-accept" => First("Accept") ?? "*/*",
         _ => First(MetadataPrefix + name),
     };
-
-    /// <summary>Lets the next large request in.</summary>
-    public void EndTurn() => _requests.Turn.Dispose();
 
     public override async ValueTask<bool> ReadAsync()
     {
@@ -76,14 +78,14 @@ internal sealed class GatewayCall : ServerCall, IDisposable
         {
             throw GatewayJson.NotJson(problem);
         }
-        catch (OperationCanceledException cutOff) when (_requests.Turn != MemoryTurn.None && !CancellationToken.IsCancellationRequested)
+        catch (OperationCanceledException cutOff) when (RequestTurn != MemoryTurn.None && !CancellationToken.IsCancellationRequested)
         {
             throw new RpcException(EtcdError.RequestSentTooSlowly, cutOff);
         }
         finally
         {
             if (Method.IsStreaming)
-                EndTurn();
+                RequestTurn.Dispose();
         }
     }
 

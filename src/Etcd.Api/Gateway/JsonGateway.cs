@@ -113,7 +113,7 @@ public sealed class JsonGateway
         }
         finally
         {
-            call.EndTurn();
+            call.RequestTurn.Dispose();
         }
     }
 

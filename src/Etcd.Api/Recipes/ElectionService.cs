@@ -1,3 +1,4 @@
+using Etcd.Api.Admission;
 using Etcd.Api.Services;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
@@ -12,14 +13,14 @@ namespace Etcd.Api.Recipes;
 
 /// <summary>v3electionpb.Election (docs/formats/api.md#locks-and-elections): leader election made of keys, for clients that do not bring
 /// the recipe along.</summary>
-internal sealed class ElectionService(IMember member, KvRequests requests, Callers callers, ResponseHeaders headers, TimeProvider clock)
+internal sealed class ElectionService(IMember member, KvRequests requests, LargeWaiters waiters, Callers callers, ResponseHeaders headers, TimeProvider clock)
 {
     private const string Service = "v3electionpb.Election";
     private readonly InProcessKv _kv = new(member, requests, callers);
 
     public IEnumerable<ServerMethod> Methods =>
     [
-        new(Service, "Campaign", MethodKind.Unary, RecipeErrors.Wrap(CampaignAsync)),
+        new(Service, "Campaign", MethodKind.Unary, waiters.Guard(RecipeErrors.Wrap(CampaignAsync))),
         new(Service, "Proclaim", MethodKind.Unary, RecipeErrors.Wrap(ProclaimAsync)),
         new(Service, "Leader", MethodKind.Unary, RecipeErrors.Wrap(LeaderAsync)),
         new(Service, "Observe", MethodKind.ServerStreaming, RecipeErrors.Wrap(ObserveAsync)),

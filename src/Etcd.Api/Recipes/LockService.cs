@@ -1,3 +1,4 @@
+using Etcd.Api.Admission;
 using Etcd.Api.Services;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
@@ -11,14 +12,14 @@ namespace Etcd.Api.Recipes;
 
 /// <summary>v3lockpb.Lock (docs/formats/api.md#locks-and-elections): a mutex made of keys, for clients that do not bring the recipe
 /// along.</summary>
-internal sealed class LockService(IMember member, KvRequests requests, Callers callers, ResponseHeaders headers, TimeProvider clock)
+internal sealed class LockService(IMember member, KvRequests requests, LargeWaiters waiters, Callers callers, ResponseHeaders headers, TimeProvider clock)
 {
     private const string Service = "v3lockpb.Lock";
     private readonly InProcessKv _kv = new(member, requests, callers);
 
     public IEnumerable<ServerMethod> Methods =>
     [
-        new(Service, "Lock", MethodKind.Unary, RecipeErrors.Wrap(LockAsync)),
+        new(Service, "Lock", MethodKind.Unary, waiters.Guard(RecipeErrors.Wrap(LockAsync))),
         new(Service, "Unlock", MethodKind.Unary, RecipeErrors.Wrap(UnlockAsync)),
     ];
 

@@ -1,5 +1,4 @@
 using System.Buffers;
-using Etcd.Api.Gateway;
 using Etcd.Foundation.Threading;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
@@ -22,9 +21,6 @@ internal sealed class ReplySender(long maxBytes, TimeProvider clock)
     /// <summary>Seconds that a client may take for one piece while others wait for its memory.</summary>
     private const int PatienceSeconds = 10;
 
-    /// <summary>A piece is there as protobuf, as text and in the connection's buffer.</summary>
-    private const int JsonCopies = 4;
-
     private static readonly TimeSpan s_second = TimeSpan.FromSeconds(1);
 
     // Answers of one piece do not wait behind those that take minutes.
@@ -36,7 +32,7 @@ internal sealed class ReplySender(long maxBytes, TimeProvider clock)
     {
         var sending = new Sending(call, reply, keys);
         await using ITimer timer = clock.CreateTimer(static sending => ((Sending)sending!).Look(), sending, s_second, s_second);
-        long bytes = Math.Min(reply.BodyBytes, PieceBytes) * (call is GatewayCall ? JsonCopies : 1);
+        long bytes = Math.Min(reply.BodyBytes, PieceBytes) * call.ResponseCopies;
         using MemoryTurn piece = await (reply.BodyBytes > PieceBytes ? _long : _short).TakeTurnAsync(bytes, call.CancellationToken);
         return await sending.RunAsync(begin(), piece);
     }
@@ -63,7 +59,8 @@ internal sealed class ReplySender(long maxBytes, TimeProvider clock)
 
         public void Look()
         {
-            bool holdsOthersUp = _piece is { } piece && Interlocked.Increment(ref _secondsStalled) > PatienceSeconds && (piece.HoldsOthersUp || keys is { HoldsOthersUp: true });
+            bool holdsOthersUp = _piece is { } piece && Interlocked.Increment(ref _secondsStalled) > PatienceSeconds
+                && (piece.HoldsOthersUp || keys is { HoldsOthersUp: true } || call.RequestTurn.HoldsOthersUp);
             if (!holdsOthersUp && reply.CatchUp())
                 return;
             _isGivenUp = true; // First: a disposed answer looks like one that is complete.

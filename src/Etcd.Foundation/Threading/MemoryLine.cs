@@ -35,11 +35,8 @@ public sealed class MemoryLine(long maxBytes, int smallBytes = MemoryLine.SmallB
         LinkedListNode<Waiting> place;
         lock (_lock)
         {
-            if (_line.Count == 0 && HasRoomFor(requestBytes))
-            {
-                _bytes += requestBytes;
+            if (TryEnter(requestBytes))
                 return;
-            }
             place = _line.AddLast(new Waiting(requestBytes));
         }
         await using CancellationTokenRegistration giveUp = cancellationToken.UnsafeRegister((_, token) => GiveUp(place, token), null);
@@ -55,6 +52,13 @@ public sealed class MemoryLine(long maxBytes, int smallBytes = MemoryLine.SmallB
         return new MemoryTurn(this, requestBytes);
     }
 
+    /// <returns>Null if the request would have to wait.</returns>
+    public MemoryTurn? TryTakeTurn(long requestBytes)
+    {
+        lock (_lock)
+            return TryEnter(requestBytes) ? new MemoryTurn(this, requestBytes) : null;
+    }
+
     public void Leave(long requestBytes)
     {
         lock (_lock)
@@ -62,6 +66,14 @@ public sealed class MemoryLine(long maxBytes, int smallBytes = MemoryLine.SmallB
             _bytes -= requestBytes;
             LetIn();
         }
+    }
+
+    private bool TryEnter(long requestBytes)
+    {
+        if (_line.Count > 0 || !HasRoomFor(requestBytes))
+            return false;
+        _bytes += requestBytes;
+        return true;
     }
 
     private bool HasRoomFor(long requestBytes) => _bytes == 0 || _bytes + requestBytes <= maxBytes;

@@ -1,4 +1,5 @@
 using System.Buffers;
+using Etcd.Foundation.Threading;
 using Etcd.Http;
 using Google.Protobuf;
 
@@ -30,6 +31,12 @@ public abstract class ServerCall
 
     /// <summary>Bytes of the response messages that have been begun.</summary>
     public long ResponseBytes { get; protected set; }
+
+    /// <summary>What a large request holds of the line in which it waited, until the handler returns or disposes of it.</summary>
+    public virtual MemoryTurn RequestTurn => MemoryTurn.None;
+
+    /// <summary>How many times its size a response takes in memory while it is sent.</summary>
+    public virtual int ResponseCopies => 1;
 
     /// <summary>First value of a request header; null if absent.</summary>
     /// <param name="name">Lower case.</param>

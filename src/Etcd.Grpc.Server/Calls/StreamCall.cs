@@ -50,6 +50,8 @@ internal sealed class StreamCall : ServerCall, IThreadPoolWorkItem
 
     public override CancellationToken CancellationToken => _stream.Cancellation;
 
+    public override MemoryTurn RequestTurn => _turn ?? MemoryTurn.None;
+
     /// <summary>Its message had arrived when the call began.</summary>
     public bool IsWhole => _reader is null;
 

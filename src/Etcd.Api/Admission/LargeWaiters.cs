@@ -1,0 +1,25 @@
+using Etcd.Foundation.Threading;
+using Etcd.Grpc;
+using Etcd.Grpc.Server;
+using Etcd.Protocol.Errors;
+
+namespace Etcd.Api.Admission;
+
+/// <summary>Memory for large calls that wait for another client, perhaps for hours. In the line of large requests they would hold up
+/// all others, and the owner of the lock among them.</summary>
+internal sealed class LargeWaiters(long maxBytes)
+{
+    /// <summary>A name is in the message, the parsed request, both ends of its range, a key and a watch.</summary>
+    private const int Copies = 6;
+
+    private readonly MemoryLine _memory = new(maxBytes);
+
+    public GrpcHandler Guard(GrpcHandler handler) => call => call.RequestTurn == MemoryTurn.None ? handler(call) : RunAsync(handler, call);
+
+    private async ValueTask<GrpcStatus> RunAsync(GrpcHandler handler, ServerCall call)
+    {
+        using MemoryTurn? turn = _memory.TryTakeTurn((long)Copies * call.Message.Length);
+        call.RequestTurn.Dispose();
+        return turn is null ? EtcdError.TooManyLargeRequests : await handler(call);
+    }
+}

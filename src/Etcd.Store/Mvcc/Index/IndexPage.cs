@@ -50,6 +50,9 @@ internal readonly ref struct IndexPage
     /// <summary>Bytes in use, garbage not counted.</summary>
     public int UsedBytes => HeaderBytes + (Count * SlotBytes) + (Bytes - HeapStart) - Garbage;
 
+    /// <summary>Leaf with keys: building it again would gain no room.</summary>
+    public bool IsPacked => Garbage == 0 && Suffix(0).CommonPrefixLength(Suffix(Count - 1)) == 0;
+
     public int PayloadBytes => IsLeaf ? KeyEntry.Bytes : BranchPayloadBytes;
 
     private int HeapStart

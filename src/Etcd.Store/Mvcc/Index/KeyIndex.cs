@@ -288,6 +288,11 @@ internal sealed class KeyIndex
         IndexPage left = _arena.Page(_pages[level]);
         bool leaf = left.IsLeaf;
         bool ascending = leaf && slot == left.Count && IsLastInserted(left, slot - 1);
+        if (ascending && longId == 0 && left.IsPacked && inlineKey.StartsWith(left.Prefix))
+        {
+            BeginNextLeaf(left, inlineKey, payload);
+            return;
+        }
         _scratch.Clear(leaf);
         _scratch.AddAll(left);
         _scratch.Insert(slot, inlineKey, longId, payload);
@@ -303,6 +308,18 @@ internal sealed class KeyIndex
         _scratch.Build(right, cut, _scratch.Count);
         (byte[] separator, int separatorId) = leaf ? ShortestSeparator(cut) : (_scratch.InlineKey(cut).ToArray(), _scratch.LongId(cut));
         InsertChild(level, left.CountLive(left.Count), separator, separatorId, rightPage, right.CountLive(right.Count));
+    }
+
+    // The full page stays as it is. The next one takes over its prefix: a longer one would have to be cut, key after key.
+    private void BeginNextLeaf(IndexPage full, ReadOnlySpan<byte> key, ReadOnlySpan<byte> payload)
+    {
+        int nextPage = _arena.Allocate();
+        IndexPage next = _arena.Page(nextPage);
+        ReadOnlySpan<byte> suffix = key[full.PrefixLength..];
+        next.Clear(leaf: true, full.Prefix);
+        next.Append(0, suffix, longId: 0, payload);
+        int sharedBytes = full.PrefixLength + suffix.CommonPrefixLength(full.Suffix(full.Count - 1));
+        InsertChild(_leafLevel, full.CountLive(full.Count), key[..(sharedBytes + 1)], separatorId: 0, nextPage, next.CountLive(1));
     }
 
     private int ChooseCut(int inserted, bool ascending)
@@ -339,7 +356,7 @@ internal sealed class KeyIndex
     private ReadOnlySpan<byte> WholeKey(int index) =>
         _scratch.LongId(index) == 0 ? _scratch.InlineKey(index) : _longKeys.Get(_scratch.LongId(index));
 
-    private void InsertChild(int level, int leftLive, byte[] separator, int separatorId, int rightPage, int rightLive)
+    private void InsertChild(int level, int leftLive, ReadOnlySpan<byte> separator, int separatorId, int rightPage, int rightLive)
     {
         Span<byte> payload = stackalloc byte[IndexPage.BranchPayloadBytes];
         if (level == 0)

@@ -52,7 +52,7 @@ internal sealed class Http2Connection
         _router = router;
         _limits = limits;
         _clock = clock;
-        _streams = new StreamTable(socket is null ? new PipeSink(transport.Output) : new SocketSink(socket), limits.StreamWindowBytes, OnIdle);
+        _streams = new StreamTable(socket is null ? new PipeSink(transport.Output) : new SocketSink(socket), limits.StreamWindowBytes, limits.MaxUnreadAnswers, OnIdle);
         _writer = _streams.Writer;
         _decoder = new HeaderDecoder(limits.MaxHeaderBytes);
         _block = new HeaderBlock(limits.MaxHeaderBytes);
@@ -293,7 +293,7 @@ internal sealed class Http2Connection
                 return; // GOAWAY has told the client that this one is not processed (RFC 9113 §6.8).
             _lastStreamId = id;
             // RFC 9113 §8.1.1; §5.1.2.
-            if (head is null || _streams.Count >= _limits.MaxConcurrentStreams || _writer.IsBehind(_limits.MaxUnreadAnswers))
+            if (head is null || _streams.Count >= _limits.MaxConcurrentStreams || _writer.IsBehind)
                 _writer.WriteReset(id, head is null ? ErrorCode.ProtocolError : ErrorCode.RefusedStream);
             else
                 _arrived.Add(_streams.Open(id, head, _block.EndsStream));

@@ -12,15 +12,23 @@ namespace Etcd.Http.Http2.Output;
 /// <remarks>Everything here that touches a frame needs <see cref="Gate"/>, which is also the lock of the connection's streams. Bytes are sent
 /// outside of it, by one thread at a time; frames that others write meanwhile leave with the next send.</remarks>
 /// <param name="closed">Called, under the gate, when a stream's answer has been written to its end.</param>
-internal sealed class FrameWriter(IByteSink sink, Action<Http2Stream> closed) : IBatchEnd, IThreadPoolWorkItem
+/// <param name="maxUnreadAnswers">See <see cref="HttpLimits.MaxUnreadAnswers"/>.</param>
+internal sealed class FrameWriter(IByteSink sink, Action<Http2Stream> closed, long maxUnreadAnswers) : IBatchEnd, IThreadPoolWorkItem
 {
     /// <summary>Bytes that may wait to be sent. With more, streams hold their data back, and the client's next frames are not read.</summary>
     private const int MaxWaitingBytes = 256 * 1024;
+
+    /// <summary>Data that may wait on every connection, about one block. Only some connections may have a longer queue.</summary>
+    private const int ShortQueueBytes = 14 * 1024;
+
+    /// <summary>Long queues, and what is being sent from them, take half the memory of unread answers.</summary>
+    private const int AnswersPerLongQueue = 4 * MaxWaitingBytes / FrameHeader.MaxPayloadBytes;
 
     private const int FewBlocked = 4;
 
     // Each holds a block of the pool, which is the process's, too.
     private static long s_blockedInProcess;
+    private static long s_longQueuesInProcess;
 
     /// <summary>Smaller pieces are copied, larger ones sent from where they are.</summary>
     private const int MaxCopiedBytes = Http2Stream.OwnBlockBytes;
@@ -35,6 +43,7 @@ internal sealed class FrameWriter(IByteSink sink, Action<Http2Stream> closed) : 
     private bool _isFlushComing;
     private bool _isSending;
     private bool _isOver;
+    private bool _hasLongQueue;
 
     public Lock Gate { get; } = new();
 
@@ -121,7 +130,7 @@ internal sealed class FrameWriter(IByteSink sink, Action<Http2Stream> closed) : 
         while (stream.Unsent.First is { } block)
         {
             int bytes = (int)Math.Min(Math.Min(block.Length, FrameHeader.MaxPayloadBytes), Math.Min(_window.Bytes, stream.SendWindow.Bytes));
-            if (block.Length > 0 && (bytes <= 0 || _waitingBytes > MaxWaitingBytes))
+            if (block.Length > 0 && (bytes <= 0 || !TryQueueMore()))
             {
                 if (!stream.IsBlocked)
                     HoldBack(stream);
@@ -142,8 +151,8 @@ internal sealed class FrameWriter(IByteSink sink, Action<Http2Stream> closed) : 
         return true;
     }
 
-    /// <summary>Whether more than that many answers of all connections wait for their clients, and several of them for this one.</summary>
-    public bool IsBehind(long maxUnreadAnswers) => _blocked.Count > FewBlocked && Volatile.Read(ref s_blockedInProcess) > maxUnreadAnswers;
+    /// <summary>Whether too many answers of all connections wait for their clients, and several of them for this one.</summary>
+    public bool IsBehind => _blocked.Count > FewBlocked && Volatile.Read(ref s_blockedInProcess) > maxUnreadAnswers;
 
     /// <summary>Takes a stream out of those that are held back.</summary>
     public void TakeOut(Http2Stream stream)
@@ -213,6 +222,7 @@ internal sealed class FrameWriter(IByteSink sink, Action<Http2Stream> closed) : 
                 {
                     _isOver = true;
                     _waiting.Release();
+                    EndLongQueue();
                     return;
                 }
             }
@@ -239,10 +249,31 @@ internal sealed class FrameWriter(IByteSink sink, Action<Http2Stream> closed) : 
                 PumpBlocked();
                 _isSending = TryTake(out blocks);
                 ReportProgress();
-                if (!_isSending)
-                    return;
+                if (_isSending)
+                    continue;
+                EndLongQueue();
+                return;
             }
         }
+    }
+
+    private bool TryQueueMore()
+    {
+        if (_waitingBytes <= ShortQueueBytes)
+            return true;
+        if (!_hasLongQueue && !_isOver && Volatile.Read(ref s_longQueuesInProcess) < maxUnreadAnswers / AnswersPerLongQueue)
+        {
+            _hasLongQueue = true;
+            Interlocked.Increment(ref s_longQueuesInProcess);
+        }
+        return _hasLongQueue && _waitingBytes <= MaxWaitingBytes;
+    }
+
+    private void EndLongQueue()
+    {
+        if (_hasLongQueue)
+            Interlocked.Decrement(ref s_longQueuesInProcess);
+        _hasLongQueue = false;
     }
 
     private bool TryTake(out BlockChain blocks)

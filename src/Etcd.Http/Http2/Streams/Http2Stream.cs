@@ -14,7 +14,7 @@ namespace Etcd.Http.Http2.Streams;
 public sealed class Http2Stream : IBufferWriter<byte>, IValueTaskSource
 {
     /// <summary>Answers up to this size fit into the stream's own block.</summary>
-    internal const int OwnBlockBytes = 1024;
+    public const int OwnBlockBytes = 1024;
 
     private readonly StreamTable _table;
     private readonly FrameWriter _writer;

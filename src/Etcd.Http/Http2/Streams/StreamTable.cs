@@ -25,11 +25,11 @@ internal sealed class StreamTable
 
     /// <param name="streamWindowBytes">What the client may send on a stream before its reader looks at it.</param>
     /// <param name="emptied">Called when the last open stream has ended.</param>
-    public StreamTable(IByteSink sink, int streamWindowBytes, Action emptied)
+    public StreamTable(IByteSink sink, int streamWindowBytes, long maxUnreadAnswers, Action emptied)
     {
         _streamWindowBytes = streamWindowBytes;
         _receiveWindow = new FlowWindow(ConnectionWindowBytes);
-        Writer = new FrameWriter(sink, Close);
+        Writer = new FrameWriter(sink, Close, maxUnreadAnswers);
         _emptied = emptied;
     }
 

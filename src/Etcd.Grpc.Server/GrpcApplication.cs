@@ -71,12 +71,13 @@ internal sealed class GrpcApplication(ServerMethodTable methods, ICallGate gate,
         Answer(call);
     }
 
-    /// <summary>Counts a request that is too small to wait in line as so many calls as its message and the copy in the log take.</summary>
+    /// <summary>Counts a message that has no place in the line as so many calls as it and its copy take, instead of the call's last message.</summary>
     /// <returns>False if there is no room for it.</returns>
     public bool TryWeigh(StreamCall call, long messageBytes)
     {
-        call.ExtraWeight = (int)(2 * messageBytes / GrpcServerOptions.CallBytes);
-        return call.ExtraWeight == 0 || Interlocked.Add(ref _openCalls, call.ExtraWeight) <= options.MaxCalls / 8 * 7;
+        int more = (int)(2 * messageBytes / GrpcServerOptions.CallBytes) - call.ExtraWeight;
+        call.ExtraWeight += more;
+        return more == 0 || Interlocked.Add(ref _openCalls, more) <= options.MaxCalls / 8 * 7 || more < 0;
     }
 
     /// <summary>Ends a call with what its handler returned or threw.</summary>

@@ -112,6 +112,15 @@ public sealed class LargeRequestTests
         Assert.Equal(StatusCode.Ok, (await CallAsync()).Code);
     }
 
+    [Fact]
+    public async Task Stream_CountsItsLastMessageAlone()
+    {
+        await using TestServer server = await TestServer.StartAsync([new("test.Echo", "Stream", MethodKind.BidiStreaming, TestServer.EchoStreamAsync)], new GrpcServerOptions { MaxCalls = 20 });
+        byte[] many = [.. Enumerable.Repeat(FrameOf(30_000), 10).SelectMany(static frame => frame)];
+        Assert.Equal(StatusCode.ResourceExhausted, (await Reply.PostAsync(server.Client, "/test.Echo/Stream", FrameOf(60_000))).Code);
+        Assert.Equal(many, (await Reply.PostAsync(server.Client, "/test.Echo/Stream", many)).Body);
+    }
+
     private static byte[] FrameOf(int bytes, bool isCompressed = false)
     {
         var message = new MemoryStream();

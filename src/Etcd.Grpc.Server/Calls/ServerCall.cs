@@ -29,6 +29,9 @@ public abstract class ServerCall
     /// <summary>Set by a handler that refuses the call before its first message: when the client may try again. Zero says nothing.</summary>
     public TimeSpan RetryAfter { get; set; }
 
+    /// <summary>Set by the handler of a stream: it flushes after a kilobyte at most, so a long message needs no large buffer.</summary>
+    public bool FlushesSmallParts { get; set; }
+
     /// <summary>Bytes of the response messages that have been begun.</summary>
     public long ResponseBytes { get; protected set; }
 

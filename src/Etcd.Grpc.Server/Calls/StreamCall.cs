@@ -132,7 +132,7 @@ internal sealed class StreamCall : ServerCall, IThreadPoolWorkItem
     public override IBufferWriter<byte> StartMessage(int messageBytes)
     {
         BeginAnswer();
-        _stream.Expect(FramePrefix.Size + messageBytes);
+        _stream.Expect(Math.Min(FramePrefix.Size + messageBytes, FlushesSmallParts ? Http2Stream.OwnBlockBytes : int.MaxValue));
         FramePrefix.Write(_stream, messageBytes);
         _messageEnd = _stream.WrittenBytes + messageBytes;
         ResponseBytes += messageBytes;
@@ -244,6 +244,7 @@ internal sealed class StreamCall : ServerCall, IThreadPoolWorkItem
     private async ValueTask<bool> ReadUncountedAsync()
     {
         _message = default;
+        Weigh(0);
         long bytes = await _reader!.PeekSizeAsync(_stream.Cancellation);
         if (!MemoryLine.IsLarge(bytes))
             Weigh(bytes);
@@ -258,9 +259,9 @@ internal sealed class StreamCall : ServerCall, IThreadPoolWorkItem
         try
         {
             bool hasRead = await turn.WaitForClientAsync(_reader!.ReadAsync, TimeProvider.System, _stream.Cancellation);
-            if (MemoryLine.IsLarge(_reader.Current.Length))
+            if (MemoryLine.IsLarge(_reader.Current.Length) && !Method.IsStreaming)
                 return hasRead;
-            turn.Dispose(); // It was compressed, and may be a call for a lock that waits for hours.
+            turn.Dispose(); // A stream may last for hours, and so may a small call for a lock that was compressed.
             Weigh(_reader.Current.Length);
             return hasRead;
         }
@@ -277,7 +278,7 @@ internal sealed class StreamCall : ServerCall, IThreadPoolWorkItem
 
     private void Weigh(long messageBytes)
     {
-        if (!Method.IsStreaming && !_application.TryWeigh(this, messageBytes))
+        if (!_application.TryWeigh(this, messageBytes))
             throw new RpcException(EtcdError.TooManyLargeRequests);
     }
 

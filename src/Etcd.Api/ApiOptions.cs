@@ -27,7 +27,7 @@ public sealed record ApiOptions
     /// <summary>Of the pieces of large answers that their clients have not taken yet.</summary>
     public long MaxUnsentBytes { get; set; } = 1L << 30;
 
-    /// <summary>Memory for large Lock and Campaign calls; more are refused.</summary>
+    /// <summary>Memory for large Lock, Campaign and Observe calls; more are refused.</summary>
     public long MaxWaiterBytes { get; set; } = 1L << 30;
 
     /// <summary><c>--watch-progress-notify-interval</c>.</summary>

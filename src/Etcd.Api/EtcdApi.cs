@@ -7,6 +7,7 @@ using Etcd.Api.Services;
 using Etcd.Api.V2;
 using Etcd.Api.Watching;
 using Etcd.Foundation.Metrics;
+using Etcd.Foundation.Threading;
 using Etcd.Grpc.Server;
 using Etcd.Server;
 
@@ -70,17 +71,19 @@ public sealed class EtcdApi : IDisposable
         var headers = new ResponseHeaders(_member);
         var space = new SpaceGuard(_member);
         var requests = new KvRequests(_member, callers, space, times, _options);
+        var sender = new ReplySender(_options.MaxUnsentBytes, _clock);
+        var eventMemory = new MemoryLine(_options.MaxUnsentBytes / 2);
         var waiters = new LargeWaiters(_options.MaxWaiterBytes);
         return
         [
-            .. new KvService(_member, requests, Limits, lists, callers, headers, times, _options, _clock).Methods,
-            .. new WatchService(_member, callers, headers, metrics, _options, _clock).Methods,
+            .. new KvService(_member, requests, Limits, lists, callers, headers, times, _options, sender).Methods,
+            .. new WatchService(_member, callers, headers, metrics, eventMemory, _options, _clock).Methods,
             .. new LeaseService(_member, callers, headers, space, lists, metrics).Methods,
             .. new ClusterService(_member, callers, headers).Methods,
             .. new MaintenanceService(_member, callers, headers, metrics, _clock, _options.Log).Methods,
             .. new AuthService(_member, callers, headers).Methods,
             .. new LockService(_member, requests, waiters, callers, headers, _clock).Methods,
-            .. new ElectionService(_member, requests, waiters, callers, headers, _clock).Methods,
+            .. new ElectionService(_member, requests, waiters, sender, eventMemory, callers, headers, _clock).Methods,
             .. new HealthService(Health).Methods,
         ];
     }

@@ -136,6 +136,23 @@ public sealed class RecipeTests(ServerFixture fixture) : IClassFixture<ServerFix
         Assert.Equal("three", await NextAsync(observing));
     }
 
+    [Fact]
+    public async Task LargeValues_AreShownWhole_AndWithoutTheFieldsOfARange()
+    {
+        string first = new('a', 300_000), second = new('b', 300_000);
+        LeaderKey leader = (await CampaignAsync("large", first)).Leader;
+        LeaderResponse shown = await Client.CallAsync<LeaderResponse>(LeaderPath, new LeaderRequest { Name = Bytes("large") });
+        Assert.Equal(new LeaderResponse { Header = shown.Header, Kv = shown.Kv }.ToByteArray(), shown.ToByteArray());
+        Assert.Equal(first, shown.Kv.Value.ToStringUtf8());
+
+        await using IStreamCall<IMessage, LeaderResponse> observing = await Client.OpenAsync<LeaderResponse>(ObservePath);
+        await observing.WriteAsync(new LeaderRequest { Name = Bytes("large") }, CancellationToken.None);
+        await observing.CompleteWritesAsync();
+        Assert.Equal(first, await NextAsync(observing));
+        await Client.CallAsync<ProclaimResponse>(ProclaimPath, new ProclaimRequest { Leader = leader, Value = Bytes(second) });
+        Assert.Equal(second, await NextAsync(observing));
+    }
+
     private static async Task<string> NextAsync(IStreamCall<IMessage, LeaderResponse> observing) =>
         (await observing.ReadAsync(CancellationToken.None))!.Kv.Value.ToStringUtf8();
 

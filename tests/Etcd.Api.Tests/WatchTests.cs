@@ -231,6 +231,24 @@ public sealed class WatchTests(ServerFixture fixture) : IClassFixture<ServerFixt
         Assert.All(counts, count => Assert.Equal(Writes, count));
     }
 
+    // There is memory for the large parts of one stream, and that one is never read.
+    [Fact]
+    public async Task Events_WithoutMemoryForLargeParts_ArriveWhole()
+    {
+        await using ApiServer server = await ApiServer.StartAsync(new ApiOptions { MaxUnsentBytes = 1 });
+        using HttpResponseMessage stalled = await server.Http.SendAsync(
+            new HttpRequestMessage(HttpMethod.Post, "/v3/watch") { Content = new StringContent("""{"create_request":{"key":"aw==","range_end":"bA=="}}""") }, HttpCompletionOption.ResponseHeadersRead);
+        await server.PutMuchAsync();
+        await using IStreamCall<IMessage, WatchResponse> watch = await WatchAsync(server.Client, Create("w"));
+        Assert.True((await NextAsync(watch)).Created);
+
+        string[] values = [.. Enumerable.Range(780, 100).Concat([0, 1800, 65_536, 300_000]).Select(static length => new string('v', length))];
+        foreach (string value in values)
+            await server.Client.CallAsync<PutResponse>(PutPath, Put("w", value));
+
+        Assert.Equal(values, (await EventsAsync(watch, values.Length)).Select(static happened => happened.Kv.Value.ToStringUtf8()));
+    }
+
     private static WatchCreateRequest Create(string key, bool isPrefix = false) =>
         new() { Key = Bytes(key), RangeEnd = isPrefix ? Bytes(EndOf(key)) : ByteString.Empty };
 

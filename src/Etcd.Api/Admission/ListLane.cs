@@ -17,22 +17,25 @@ internal sealed class ListLane(IMember member, long maxBytes, TimeProvider clock
     /// <summary>A list that goes alone may take this many times the memory of all.</summary>
     private const int AloneFactor = 5;
 
-    private readonly MemoryLine _line = new(maxBytes);
+    /// <summary>A list of up to this size takes less than its call does anyway.</summary>
+    private const int TinyBytes = 2048;
+
+    // Short lists and pages do not wait behind long lists.
+    private readonly MemoryLine _line = new(maxBytes), _short = new(maxBytes / 4, TinyBytes);
 
     /// <summary>Requests that wait for memory.</summary>
-    public int Waiting => _line.Count;
+    public int Waiting => _line.Count + _short.Count;
 
-    /// <returns>Null, at once, for a request that names few keys.</returns>
+    /// <param name="isLong">Finding its keys takes a while.</param>
     /// <exception cref="RpcException">There will never be enough memory.</exception>
-    public ValueTask<MemoryTurn?> EnterAsync(ServerCall call, RequestOpKind kind)
+    public ValueTask<MemoryTurn> EnterAsync(ServerCall call, RequestOpKind kind, out bool isLong)
     {
         var size = new ListSize(member);
         RequestRanges.Walk(kind, call.Message.Span, ref size);
-        if (size.Keys < ManyKeys)
-            return default;
-        if (size.Bytes / AloneFactor > maxBytes)
+        isLong = size.Keys >= ManyKeys;
+        if (isLong && size.Bytes / AloneFactor > maxBytes)
             throw new RpcException(size.Deletes ? EtcdError.DeletionTooLarge : EtcdError.AnswerTooLarge);
-        return _line.TakeTurnAsync(size.Bytes, call.CancellationToken)!;
+        return (isLong && MemoryLine.IsLarge(size.Bytes) ? _line : _short).TakeTurnAsync(size.Bytes, call.CancellationToken);
     }
 
     /// <summary>For a list that is in memory as a whole until its client has taken it.</summary>

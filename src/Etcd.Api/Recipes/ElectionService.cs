@@ -1,19 +1,25 @@
+using System.Buffers;
 using Etcd.Api.Admission;
 using Etcd.Api.Services;
+using Etcd.Api.Watching;
+using Etcd.Foundation.Threading;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
 using Etcd.Protocol.Elections;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Kv;
 using Etcd.Protocol.Rpc;
+using Etcd.Protocol.Wire;
 using Etcd.Server;
+using Etcd.Store.Mvcc;
 using Google.Protobuf;
 
 namespace Etcd.Api.Recipes;
 
 /// <summary>v3electionpb.Election (docs/formats/api.md#locks-and-elections): leader election made of keys, for clients that do not bring
 /// the recipe along.</summary>
-internal sealed class ElectionService(IMember member, KvRequests requests, LargeWaiters waiters, Callers callers, ResponseHeaders headers, TimeProvider clock)
+internal sealed class ElectionService(
+    IMember member, KvRequests requests, LargeWaiters waiters, ReplySender sender, MemoryLine eventMemory, Callers callers, ResponseHeaders headers, TimeProvider clock)
 {
     private const string Service = "v3electionpb.Election";
     private readonly InProcessKv _kv = new(member, requests, callers);
@@ -23,7 +29,7 @@ internal sealed class ElectionService(IMember member, KvRequests requests, Large
         new(Service, "Campaign", MethodKind.Unary, waiters.Guard(RecipeErrors.Wrap(CampaignAsync))),
         new(Service, "Proclaim", MethodKind.Unary, RecipeErrors.Wrap(ProclaimAsync)),
         new(Service, "Leader", MethodKind.Unary, RecipeErrors.Wrap(LeaderAsync)),
-        new(Service, "Observe", MethodKind.ServerStreaming, RecipeErrors.Wrap(ObserveAsync)),
+        new(Service, "Observe", MethodKind.ServerStreaming, waiters.Guard(RecipeErrors.Wrap(ObserveAsync))),
         new(Service, "Resign", MethodKind.Unary, RecipeErrors.Wrap(ResignAsync)),
     ];
 
@@ -81,11 +87,8 @@ internal sealed class ElectionService(IMember member, KvRequests requests, Large
     private async ValueTask<GrpcStatus> LeaderAsync(ServerCall call)
     {
         LeaderRequest request = call.Parse(LeaderRequest.Parser);
-        (KeyValue? owner, long revision) = await new KeyQueue(_kv, request.Name).FindOwnerAsync(call);
-        if (owner is null)
-            return EtcdError.ElectionNoLeader;
-        call.WriteMessage(new LeaderResponse { Header = headers.Create(revision), Kv = owner });
-        return GrpcStatus.Ok;
+        using RangeReply owner = await new KeyQueue(_kv, request.Name).OpenOwnerAsync(call);
+        return owner.Count == 0 ? EtcdError.ElectionNoLeader : await ShowAsync(call, owner);
     }
 
     private async ValueTask<GrpcStatus> ObserveAsync(ServerCall call)
@@ -94,24 +97,49 @@ internal sealed class ElectionService(IMember member, KvRequests requests, Large
         var queue = new KeyQueue(_kv, request.Name);
         while (true)
         {
-            (KeyValue? leader, long revision) = await queue.FindOwnerAsync(call);
-            if (leader is null)
-                leader = await queue.WaitForFirstAsync(call, revision + 1);
-            else
-                await ShowAsync(call, leader, revision);
-            await foreach (Event happened in _kv.WatchAsync(call, leader.Key, ByteString.Empty, revision + 1))
+            ByteString key;
+            long revision;
+            using (RangeReply owner = await queue.OpenOwnerAsync(call))
             {
-                if (happened.Type == Event.Types.EventType.Delete)
+                (key, revision) = (ByteString.CopyFrom(owner.LastKey), owner.Revision);
+                if (!key.IsEmpty && await ShowAsync(call, owner) is { IsOk: false } failure)
+                    return failure;
+            }
+            if (key.IsEmpty)
+                key = await queue.WaitForFirstAsync(call, revision + 1);
+            else
+                await call.FlushAsync();
+            await foreach (KeyEvent happened in _kv.WatchAsync(call, key, ByteString.Empty, revision + 1))
+            {
+                if (happened.IsDelete)
                     break;
-                await ShowAsync(call, happened.Kv, happened.Kv.ModRevision);
+                await ShowAsync(call, happened);
             }
         }
     }
 
-    private async ValueTask ShowAsync(ServerCall call, KeyValue leader, long revision)
+    // A LeaderResponse has its pair in the same field as a RangeResponse.
+    private async ValueTask<GrpcStatus> ShowAsync(ServerCall call, RangeReply owner)
     {
-        call.WriteMessage(new LeaderResponse { Header = headers.Create(revision), Kv = leader });
-        await call.FlushAsync();
+        owner.DropTotals();
+        if (owner.BodyBytes > ReplySender.SmallBytes)
+            return await sender.SendAsync(call, owner, keys: null, Begin);
+        owner.WriteNext(Begin(), ReplySender.PieceBytes);
+        return GrpcStatus.Ok;
+
+        IBufferWriter<byte> Begin() => headers.Start(call, owner.Revision, owner.BodyBytes);
+    }
+
+    private async ValueTask ShowAsync(ServerCall call, KeyEvent proclaimed)
+    {
+        using var output = new EventOutput(call, eventMemory);
+        int pairBytes = proclaimed.Pair.Length, lengthBytes = WireWriter.BytesFieldSize(LeaderResponse.KvFieldNumber, pairBytes) - pairBytes;
+        await output.MakeRoomAsync(pairBytes);
+        IBufferWriter<byte> message = headers.Start(call, proclaimed.Fields.ModRevision, lengthBytes + pairBytes);
+        new WireWriter(message.GetSpan(lengthBytes)[..lengthBytes]).WriteLength(LeaderResponse.KvFieldNumber, pairBytes);
+        message.Advance(lengthBytes);
+        await output.WriteAsync(message, proclaimed.Pair);
+        await output.FlushAsync();
     }
 
     private async ValueTask<GrpcStatus> ResignAsync(ServerCall call)

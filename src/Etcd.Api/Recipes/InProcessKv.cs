@@ -3,7 +3,6 @@ using Etcd.Api.Services;
 using Etcd.Api.Watching;
 using Etcd.Grpc.Server;
 using Etcd.Protocol.Errors;
-using Etcd.Protocol.Kv;
 using Etcd.Protocol.Rpc;
 using Etcd.Server;
 using Etcd.Store.Apply;
@@ -37,10 +36,7 @@ internal sealed class InProcessKv(IMember member, KvRequests requests, Callers c
     /// <returns>The answer, its header with nothing but the revision.</returns>
     public async ValueTask<RangeResponse> RangeAsync(ServerCall call, RangeRequest request)
     {
-        RangeOutcome outcome = await requests.RangeAsync(call, request.ToByteArray());
-        if (outcome.Error is { } refusal)
-            throw new EtcdException(refusal);
-        using RangeReply reply = outcome.Reply!;
+        using RangeReply reply = await OpenRangeAsync(call, request);
         var body = new ArrayBufferWriter<byte>();
         while (reply.WriteNext(body, int.MaxValue))
         {
@@ -50,10 +46,17 @@ internal sealed class InProcessKv(IMember member, KvRequests requests, Callers c
         return response;
     }
 
+    /// <returns>The answer where it lies in the store; the caller disposes of it.</returns>
+    public async ValueTask<RangeReply> OpenRangeAsync(ServerCall call, RangeRequest request)
+    {
+        RangeOutcome outcome = await requests.RangeAsync(call, request.ToByteArray());
+        return outcome.Error is { } refusal ? throw new EtcdException(refusal) : outcome.Reply!;
+    }
+
     /// <summary>All events of a key or range from a revision on, until the caller stops or its call ends.</summary>
     /// <param name="rangeEnd">Empty: only the key.</param>
     /// <exception cref="EtcdException">History from that revision on is gone, or the call's caller may not read the range (any more).</exception>
-    public async IAsyncEnumerable<Event> WatchAsync(ServerCall call, ByteString key, ByteString rangeEnd, long startRevision)
+    public async IAsyncEnumerable<KeyEvent> WatchAsync(ServerCall call, ByteString key, ByteString rangeEnd, long startRevision)
     {
         AuthView rights = await RequireReadAsync(call, key, rangeEnd);
         var wake = new WakeSignal();
@@ -69,8 +72,8 @@ internal sealed class InProcessKv(IMember member, KvRequests requests, Callers c
                 // As in WatchGuard: looked at after the piece was taken.
                 if (!ReferenceEquals(rights, member.Auth.Current))
                     rights = await RequireReadAsync(call, key, rangeEnd);
-                foreach (Event happened in EventsOf(piece))
-                    yield return happened;
+                for (int i = 0; i < piece.EventCount; i++)
+                    yield return KeyEvent.Of(piece.Event(i));
             }
             await wake.WaitAsync();
             call.CancellationToken.ThrowIfCancellationRequested();
@@ -84,13 +87,6 @@ internal sealed class InProcessKv(IMember member, KvRequests requests, Callers c
         if (view.Enabled && view.CheckRead(await callers.ResolveAsync(call), key.Span, rangeEnd.Span) is { } refusal)
             throw new EtcdException(refusal);
         return view;
-    }
-
-    private static IEnumerable<Event> EventsOf(WatchPiece piece)
-    {
-        // The stored bytes are fields of a WatchResponse, so one is parsed around them.
-        for (int i = 0; i < piece.EventCount; i++)
-            yield return WatchResponse.Parser.ParseFrom(piece.Event(i).Span).Events[0];
     }
 
     private static ApplyResult Checked(ApplyResult result) => result.Error is { } refusal ? throw new EtcdException(refusal) : result;

@@ -2,6 +2,7 @@ using System.Globalization;
 using Etcd.Grpc.Server;
 using Etcd.Protocol.Kv;
 using Etcd.Protocol.Rpc;
+using Etcd.Store.Mvcc;
 using Google.Protobuf;
 
 namespace Etcd.Api.Recipes;
@@ -25,20 +26,19 @@ internal sealed class KeyQueue
     public ByteString KeyOf(long leaseId) =>
         ByteString.CopyFrom([.. _prefix.Span, .. System.Text.Encoding.ASCII.GetBytes(leaseId.ToString("x", CultureInfo.InvariantCulture))]);
 
-    /// <summary>The owner's key, or null if the queue is empty; and the revision that the answer is of.</summary>
-    public async ValueTask<(KeyValue? Owner, long Revision)> FindOwnerAsync(ServerCall call)
-    {
-        RangeResponse found = await _kv.RangeAsync(call, OldestFirst());
-        return (found.Kvs.FirstOrDefault(), found.Header.Revision);
-    }
+    /// <summary>The owner's key without its value, or null if the queue is empty.</summary>
+    public async ValueTask<KeyValue?> FindOwnerAsync(ServerCall call) => (await _kv.RangeAsync(call, OldestFirst(keysOnly: true))).Kvs.FirstOrDefault();
+
+    /// <summary>An answer with the owner's key and value, if there is one. The caller disposes of it.</summary>
+    public ValueTask<RangeReply> OpenOwnerAsync(ServerCall call) => _kv.OpenRangeAsync(call, OldestFirst(keysOnly: false));
 
     /// <summary>Waits for the first key that is put into the queue from a revision on.</summary>
-    public async ValueTask<KeyValue> WaitForFirstAsync(ServerCall call, long startRevision)
+    public async ValueTask<ByteString> WaitForFirstAsync(ServerCall call, long startRevision)
     {
-        await foreach (Event happened in _kv.WatchAsync(call, _prefix, _prefixEnd, startRevision))
+        await foreach (KeyEvent happened in _kv.WatchAsync(call, _prefix, _prefixEnd, startRevision))
         {
-            if (happened.Type == Event.Types.EventType.Put)
-                return happened.Kv;
+            if (!happened.IsDelete)
+                return ByteString.CopyFrom(happened.Fields.Key);
         }
         throw new OperationCanceledException(call.CancellationToken);
     }
@@ -67,19 +67,20 @@ internal sealed class KeyQueue
 
     private async ValueTask WaitForDeletionAsync(ServerCall call, ByteString key, long seenAtRevision)
     {
-        await foreach (Event happened in _kv.WatchAsync(call, key, ByteString.Empty, seenAtRevision + 1))
+        await foreach (KeyEvent happened in _kv.WatchAsync(call, key, ByteString.Empty, seenAtRevision + 1))
         {
-            if (happened.Type == Event.Types.EventType.Delete)
+            if (happened.IsDelete)
                 return;
         }
     }
 
-    private RangeRequest OldestFirst() => new()
+    private RangeRequest OldestFirst(bool keysOnly) => new()
     {
         Key = _prefix,
         RangeEnd = _prefixEnd,
         SortOrder = RangeRequest.Types.SortOrder.Ascend,
         SortTarget = RangeRequest.Types.SortTarget.Create,
         Limit = 1,
+        KeysOnly = keysOnly,
     };
 }

@@ -32,7 +32,7 @@ internal sealed class LockService(IMember member, KvRequests requests, LargeWait
         (long createRevision, long revision) = await EnqueueAsync(call, key, session.LeaseId);
         try
         {
-            (KeyValue? owner, _) = await queue.FindOwnerAsync(call);
+            KeyValue? owner = await queue.FindOwnerAsync(call);
             if (owner?.CreateRevision != createRevision)
                 revision = await WaitAsync(call, queue, key, createRevision);
         }
@@ -51,7 +51,7 @@ internal sealed class LockService(IMember member, KvRequests requests, LargeWait
         TxnResponse response = await _kv.TxnAsync(call, RecipeTxns.IfAbsent(
             key,
             then: new RequestOp { RequestPut = new PutRequest { Key = key, Lease = leaseId } },
-            otherwise: new RequestOp { RequestRange = new RangeRequest { Key = key } }));
+            otherwise: new RequestOp { RequestRange = new RangeRequest { Key = key, KeysOnly = true } }));
         long revision = response.Header.Revision;
         return (response.Succeeded ? revision : response.Responses[0].ResponseRange.Kvs[0].CreateRevision, revision);
     }
@@ -59,7 +59,7 @@ internal sealed class LockService(IMember member, KvRequests requests, LargeWait
     private async ValueTask<long> WaitAsync(ServerCall call, KeyQueue queue, ByteString key, long createRevision)
     {
         await queue.WaitForOlderAsync(call, createRevision);
-        RangeResponse own = await _kv.RangeAsync(call, new RangeRequest { Key = key });
+        RangeResponse own = await _kv.RangeAsync(call, new RangeRequest { Key = key, KeysOnly = true });
         // The lease may have run out while its holder waited.
         return own.Kvs.Count > 0 ? own.Header.Revision : throw new RpcException(RecipeErrors.SessionExpired);
     }

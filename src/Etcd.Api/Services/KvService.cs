@@ -12,16 +12,14 @@ namespace Etcd.Api.Services;
 
 /// <summary>etcdserverpb.KV (docs/formats/api.md#keys). Requests are checked on their bytes and never decoded into objects.</summary>
 internal sealed class KvService(
-    IMember member, KvRequests requests, RateLimiter limits, ListLane lists, Callers callers, ResponseHeaders headers, ReadTimes times, ApiOptions options, TimeProvider clock)
+    IMember member, KvRequests requests, RateLimiter limits, ListLane lists, Callers callers, ResponseHeaders headers, ReadTimes times, ApiOptions options, ReplySender sender)
 {
     private const string Service = "etcdserverpb.KV";
-
-    private readonly ReplySender _sender = new(options.MaxUnsentBytes, clock);
 
     public IEnumerable<ServerMethod> Methods =>
     [
         new(Service, "Range", MethodKind.Unary, limits.Guard(RequestOpKind.Range, RangeAsync)) { IsQuick = KvRequests.IsOfOneKey },
-        new(Service, "RangeStream", MethodKind.ServerStreaming, limits.Guard(RequestOpKind.Range, new RangeStreamHandler(member, callers, headers, options, _sender).HandleAsync)),
+        new(Service, "RangeStream", MethodKind.ServerStreaming, limits.Guard(RequestOpKind.Range, new RangeStreamHandler(member, callers, headers, options, sender).HandleAsync)),
         new(Service, "Put", MethodKind.Unary, limits.Guard(RequestOpKind.Put, PutAsync)) { IsQuick = static _ => true },
         new(Service, "DeleteRange", MethodKind.Unary, limits.Guard(RequestOpKind.DeleteRange, DeleteRangeAsync)) { IsQuick = static _ => true },
         new(Service, "Txn", MethodKind.Unary, limits.Guard(RequestOpKind.Txn, TxnAsync)) { IsQuick = static _ => true },
@@ -38,7 +36,7 @@ internal sealed class KvService(
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<GrpcStatus> DeleteRangeAsync(ServerCall call)
     {
-        using MemoryTurn? turn = await lists.EnterAsync(call, RequestOpKind.DeleteRange);
+        using MemoryTurn turn = await lists.EnterAsync(call, RequestOpKind.DeleteRange, out _);
         ApplyResult result = await requests.DeleteRangeAsync(call, call.Message);
         return result.Large is null ? headers.Reply(call, result) : await SendAsync(call, result, turn);
     }
@@ -46,8 +44,8 @@ internal sealed class KvService(
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<GrpcStatus> TxnAsync(ServerCall call)
     {
-        using MemoryTurn? turn = await lists.EnterAsync(call, RequestOpKind.Txn);
-        ApplyResult result = await requests.TxnAsync(call, call.Message, isLong: turn is not null);
+        using MemoryTurn turn = await lists.EnterAsync(call, RequestOpKind.Txn, out bool isLong);
+        ApplyResult result = await requests.TxnAsync(call, call.Message, isLong);
         return result.Large is null ? headers.Reply(call, result) : await SendAsync(call, result, turn);
     }
 
@@ -65,8 +63,9 @@ internal sealed class KvService(
         RangeOutcome outcome = default;
         try
         {
-            using MemoryTurn? turn = KvRequests.IsOfOneKey(call.Message.Span) ? null : await lists.EnterAsync(call, RequestOpKind.Range);
-            outcome = await requests.RangeAsync(call, call.Message, isLong: turn is not null);
+            bool isLong = false;
+            using MemoryTurn? turn = KvRequests.IsOfOneKey(call.Message.Span) ? null : await lists.EnterAsync(call, RequestOpKind.Range, out isLong);
+            outcome = await requests.RangeAsync(call, call.Message, isLong);
             if (outcome.Error is { } refusal)
                 return refusal;
             using RangeReply reply = outcome.Reply!;
@@ -93,6 +92,6 @@ internal sealed class KvService(
         // Compat: as in Go's server, writes of such a request are done all the same.
         if (reply.BodyBytes > int.MaxValue - ResponseHeaders.MaxBytes)
             return CallStatus.ResponseTooLarge(reply.BodyBytes);
-        return await _sender.SendAsync(call, reply, turn, () => headers.Start(call, revision, reply.BodyBytes));
+        return await sender.SendAsync(call, reply, turn, () => headers.Start(call, revision, reply.BodyBytes));
     }
 }

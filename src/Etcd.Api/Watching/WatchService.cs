@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Etcd.Api.Services;
+using Etcd.Foundation.Threading;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
 using Etcd.Server;
@@ -13,13 +14,14 @@ public sealed class WatchService
     private readonly Callers _callers;
     private readonly ResponseHeaders _headers;
     private readonly ApiMetrics _metrics;
+    private readonly MemoryLine _eventMemory;
     private readonly ApiOptions _options;
     private readonly TimeProvider _clock;
     private readonly ConcurrentDictionary<WatchSession, bool> _sessions = new();
 
-    public WatchService(IMember member, Callers callers, ResponseHeaders headers, ApiMetrics metrics, ApiOptions options, TimeProvider clock)
+    public WatchService(IMember member, Callers callers, ResponseHeaders headers, ApiMetrics metrics, MemoryLine eventMemory, ApiOptions options, TimeProvider clock)
     {
-        (_member, _callers, _headers, _metrics, _options, _clock) = (member, callers, headers, metrics, options, clock);
+        (_member, _callers, _headers, _metrics, _eventMemory, _options, _clock) = (member, callers, headers, metrics, eventMemory, options, clock);
         member.Auth.Changed += WakeAll;
     }
 
@@ -27,7 +29,7 @@ public sealed class WatchService
 
     private async ValueTask<GrpcStatus> WatchAsync(ServerCall call)
     {
-        await using var session = new WatchSession(_member, _callers, _headers, _metrics.WatchSends, call, _options, _clock);
+        await using var session = new WatchSession(_member, _callers, _headers, _metrics.WatchSends, call, _eventMemory, _options, _clock);
         _sessions.TryAdd(session, true);
         try
         {

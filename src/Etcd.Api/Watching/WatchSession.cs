@@ -1,3 +1,4 @@
+using System.Buffers;
 using Etcd.Api.Services;
 using Etcd.Foundation.Threading;
 using Etcd.Grpc.Server;
@@ -11,9 +12,6 @@ namespace Etcd.Api.Watching;
 /// <remarks>Two loops, one per direction. The reader only touches the store's stream, the writer alone writes responses.</remarks>
 internal sealed class WatchSession : IAsyncDisposable
 {
-    /// <summary>Responses are collected up to this size before they are sent.</summary>
-    private const int FlushBytes = 64 * 1024;
-
     /// <summary>etcd spreads the progress ticks of its streams by up to a tenth.</summary>
     private const double ProgressJitter = 0.1;
 
@@ -30,6 +28,7 @@ internal sealed class WatchSession : IAsyncDisposable
     private readonly ResponseHeaders _headers;
     private readonly WatchSendTimes _times;
     private readonly ServerCall _call;
+    private readonly EventOutput _output;
     private readonly TimeSpan _progressInterval;
     private readonly TimeProvider _clock;
     private readonly WakeSignal _wake = new();
@@ -41,11 +40,12 @@ internal sealed class WatchSession : IAsyncDisposable
     private Task _reading = Task.CompletedTask;
 
     public WatchSession(
-        IMember member, Callers callers, ResponseHeaders headers, WatchSendTimes times, ServerCall call, ApiOptions options, TimeProvider clock)
+        IMember member, Callers callers, ResponseHeaders headers, WatchSendTimes times, ServerCall call, MemoryLine eventMemory, ApiOptions options, TimeProvider clock)
     {
         _headers = headers;
         _times = times;
         _call = call;
+        _output = new EventOutput(call, eventMemory);
         _progressInterval = options.WatchProgressInterval;
         _clock = clock;
         _stream = member.Kv.Watches.OpenStream(_wake.Set, options.WatchFragmentBytes);
@@ -79,6 +79,7 @@ internal sealed class WatchSession : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
+        _output.Dispose();
         // The reader may be waiting for the client; the call must outlive it.
         if (!_reading.IsCompleted)
             _call.Abort(CallStatus.Canceled);
@@ -91,7 +92,7 @@ internal sealed class WatchSession : IAsyncDisposable
 
     private async ValueTask SendQueuedAsync()
     {
-        long unsentBytes = 0, began = 0;
+        long began = 0;
         WatchSendCounts sent = default;
         while (_stream.TryRead(out WatchPiece piece))
         {
@@ -101,16 +102,16 @@ internal sealed class WatchSession : IAsyncDisposable
                 continue;
             if (began == 0)
                 began = _clock.GetTimestamp();
-            unsentBytes += await WatchResponseWriter.WriteAsync(_call, _headers, piece);
+            long eventBytes = piece.EventBytes;
+            await _output.MakeRoomAsync(eventBytes);
+            IBufferWriter<byte> message = WatchResponseWriter.Begin(_call, _headers, piece, eventBytes);
+            for (int i = 0; i < piece.EventCount; i++)
+                await _output.WriteAsync(message, piece.Event(i));
             sent.Add(piece);
-            if (unsentBytes < FlushBytes)
-                continue;
-            await _call.FlushAsync();
-            unsentBytes = 0;
         }
         if (sent.Responses > 0)
         {
-            await _call.FlushAsync();
+            await _output.FlushAsync();
             _times.Sent(sent, _clock.GetElapsedTime(began));
         }
         _drained.Set();

@@ -7,6 +7,7 @@ public sealed class RangeReply : StoredReply
 {
     private readonly MvccStore _store;
     private RangeRecords? _records;
+    private bool _hasTotals = true;
 
     internal RangeReply(MvccStore store, RangeRecords records, long revision, long count, bool more)
     {
@@ -27,13 +28,20 @@ public sealed class RangeReply : StoredReply
     /// <summary>More keys are in the range than the limit let through.</summary>
     public bool More { get; }
 
+    /// <summary>Of the last pair, until the answer is written; empty if there is none.</summary>
+    public ReadOnlySpan<byte> LastKey => _records is null ? [] : _records.LastKey;
+
+    /// <summary>Leaves <see cref="Count"/> and <see cref="More"/> out of the body, for a message that has only pairs. Before anything is written.</summary>
+    public void DropTotals() => (_hasTotals, BodyBytes) = (false, _records!.Bytes);
+
     private protected override bool Write(IBufferWriter<byte> output, int wantedBytes)
     {
         if (_records is null)
             return false;
         if (_records.WriteNext(output, wantedBytes))
             return true;
-        RangeQuery.WriteTotals(More, Count, output);
+        if (_hasTotals)
+            RangeQuery.WriteTotals(More, Count, output);
         Release();
         return false;
     }

@@ -20,7 +20,7 @@ public abstract class StoredReply : IDisposable
     private bool _isOver;
 
     /// <summary>Bytes of the whole response without its header field.</summary>
-    public long BodyBytes { get; private protected init; }
+    public long BodyBytes { get; private protected set; }
 
     /// <summary>Writes the next part of the body: about <paramref name="wantedBytes"/>, at most twice as much.</summary>
     /// <returns>True if something is left to write.</returns>

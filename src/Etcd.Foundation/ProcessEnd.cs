@@ -37,11 +37,14 @@ public static unsafe partial class ProcessEnd
         s_write = (delegate* unmanaged<int, byte*, nint, nint>)NativeLibrary.GetExport(program, "write");
         s_exit = (delegate* unmanaged<int, void>)NativeLibrary.GetExport(program, "_exit");
         s_deadlineMoved = new AutoResetEvent(initialState: false);
-        s_fullHeapBytes = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 4 * 3;
+        ReadHeapLimit();
         AppDomain.CurrentDomain.FirstChanceException += static (_, thrown) => EndIfHeapIsFull(thrown);
         // A thread that exists already: a process that is out of memory or threads cannot start one.
         new Thread(EndAtDeadline) { Name = "etcd-end", IsBackground = true }.Start();
     }
+
+    /// <summary>Call it after the limit of the heap has changed.</summary>
+    public static void ReadHeapLimit() => s_fullHeapBytes = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 4 * 3;
 
     /// <summary>The process cannot go on. Returns at once, so that the caller can stop in order; after four seconds the process is gone, with
     /// <see cref="BrokenStatus"/>. Out of memory, it is gone before this returns. Callable from any thread, any number of times.</summary>
@@ -125,12 +128,15 @@ public static unsafe partial class ProcessEnd
 
     private static void EndAtDeadline()
     {
+        const int FeedMilliseconds = 1000;
+        HeapWatchdog? watchdog = HeapWatchdog.TryCreate((nint)s_exit, BrokenStatus, leastSeconds: 10 + (2 * Environment.ProcessorCount));
         while (true)
         {
+            watchdog?.Feed();
             long left = Volatile.Read(ref s_deadline) - Environment.TickCount64;
             if (left <= 0)
                 break;
-            s_deadlineMoved!.WaitOne(left > int.MaxValue ? Timeout.Infinite : (int)left);
+            s_deadlineMoved!.WaitOne((int)Math.Min(left, FeedMilliseconds));
         }
         Write("{\"level\":\"fatal\",\"caller\":\"etcd\",\"msg\":\"the process did not stop in time and is ended\"}\n"u8);
         s_exit(BrokenStatus);

@@ -1,3 +1,4 @@
+using Etcd.Foundation;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Threading;
 using Etcd.Grpc.Server;
@@ -43,6 +44,7 @@ internal static class MemoryPlan
         {
             AppContext.SetData("GCHeapHardLimit", (ulong)(options.MemoryLimitBytes * HeapShare));
             GC.RefreshMemoryLimit();
+            ProcessEnd.ReadHeapLimit();
         }
         long share = HeapBytes / QueueShare;
         options.Member.MaxLogBytes = Math.Min(options.Member.MaxLogBytes, 2 * share);

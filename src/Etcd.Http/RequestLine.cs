@@ -9,7 +9,14 @@ namespace Etcd.Http;
 /// <param name="maxWaiting">Each of them holds what its client may send ahead.</param>
 public sealed class RequestLine(long maxBytes, int maxWaiting)
 {
-    private readonly MemoryLine _line = new(maxBytes);
+    /// <summary>A body of up to this size takes less than its request does anyway.</summary>
+    public const int TinyBytes = 2048;
+
+    private readonly MemoryLine _line = new(maxBytes), _arrived = new(maxBytes / 2, TinyBytes);
+
+    /// <summary>For a small request that has arrived whole, before it is copied and parsed. It does not wait behind large ones, whose pace
+    /// their clients set.</summary>
+    public ValueTask<MemoryTurn> TakeSmallTurnAsync(long bytes, CancellationToken cancellationToken) => _arrived.TakeTurnAsync(bytes, cancellationToken);
 
     /// <returns>Null if too many wait.</returns>
     public ValueTask<MemoryTurn?> TakeTurnAsync(HttpRequest request, long bytes, CancellationToken cancellationToken) =>

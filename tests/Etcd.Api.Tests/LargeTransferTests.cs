@@ -31,6 +31,17 @@ public sealed class LargeTransferTests
         Assert.True(small.IsSuccessStatusCode);
     }
 
+    [Theory]
+    [InlineData("/v3/kv/put")]
+    [InlineData("/v2/keys/queue")]
+    public async Task SmallBodies_MoreThanFit_AreAllAnswered(string path)
+    {
+        await using ApiServer server = await ApiServer.StartAsync(new ApiOptions { MaxLargeJsonBytes = 1, MaxWaitingJsonRequests = 0 });
+        string body = $$"""{"key":"{{new string('A', 40_000)}}"}""";
+        HttpResponseMessage[] answers = await Task.WhenAll(Enumerable.Range(0, 20).Select(i => PostAsync(server, path, body, isChunked: i % 2 == 0))).WaitAsync(TimeSpan.FromMinutes(1));
+        Assert.All(answers, static answer => Assert.True(answer.IsSuccessStatusCode));
+    }
+
     // In one test, because each takes ten seconds.
     [Fact]
     public async Task Clients_ThatStall_AreCutOffWhenOthersWait()

@@ -28,13 +28,14 @@ internal sealed class JsonObjectReader(HttpRequest request, long? bodyBytes, int
     /// <exception cref="RpcException">The object is too large, or too many large ones wait.</exception>
     public async ValueTask<byte[]?> ReadAsync(CancellationToken cancellationToken)
     {
-        if (!MemoryLine.IsLarge(bodyBytes ?? 0) && await ReadUpToAsync(MemoryLine.SmallBytes, cancellationToken) is (var text, IsLonger: false))
+        if (!MemoryLine.IsLarge(bodyBytes ?? 0) && await ReadObjectAsync(hasTurn: false, cancellationToken) is (var text, IsLonger: false))
             return text;
         Turn = await large.TakeTurnAsync(request, Math.Min(bodyBytes ?? maxBytes, maxBytes), cancellationToken) ?? throw new RpcException(EtcdError.TooManyLargeRequests);
-        return (await Turn.WaitForClientAsync(token => ReadUpToAsync(long.MaxValue, token), TimeProvider.System, cancellationToken)).Text;
+        return (await Turn.WaitForClientAsync(token => ReadObjectAsync(hasTurn: true, token), TimeProvider.System, cancellationToken)).Text;
     }
 
-    private async ValueTask<(byte[]? Text, bool IsLonger)> ReadUpToAsync(long bytes, CancellationToken cancellationToken)
+    /// <param name="hasTurn">Without the turn of a large object, it reads only a small one.</param>
+    private async ValueTask<(byte[]? Text, bool IsLonger)> ReadObjectAsync(bool hasTurn, CancellationToken cancellationToken)
     {
         PipeReader input = request.BodyReader;
         var state = new JsonReaderState(s_options);
@@ -42,7 +43,7 @@ internal sealed class JsonObjectReader(HttpRequest request, long? bodyBytes, int
         while (true)
         {
             ReadResult read = await input.ReadAsync(cancellationToken);
-            if (read.Buffer.Length > bytes && !EndsWithin(read.Buffer.Slice(0, bytes)))
+            if (!hasTurn && MemoryLine.IsLarge(read.Buffer.Length) && !EndsWithin(read.Buffer.Slice(0, MemoryLine.SmallBytes)))
             {
                 input.AdvanceTo(read.Buffer.Start, read.Buffer.GetPosition(seenBytes));
                 return (null, true);
@@ -54,6 +55,8 @@ internal sealed class JsonObjectReader(HttpRequest request, long? bodyBytes, int
                 if (ScanOrExplain(read, ref state, ref scannedBytes))
                 {
                     consumed = read.Buffer.GetPosition(scannedBytes);
+                    if (!hasTurn)
+                        Turn = await large.TakeSmallTurnAsync(scannedBytes, cancellationToken);
                     byte[] text = read.Buffer.Slice(0, scannedBytes).ToArray();
                     return (Utf8.IsValid(text) ? text : Encoding.UTF8.GetBytes(Encoding.UTF8.GetString(text)), false);
                 }

@@ -9,7 +9,7 @@ using Etcd.Store.V2;
 
 namespace Etcd.Api.V2;
 
-/// <summary>Nearly all requests to <c>/v2/keys</c>, answered as <see cref="KeysEndpoint"/> does, which gets the rest: watches, large answers, paths that need a
+/// <summary>Nearly all requests to <c>/v2/keys</c>, answered as <see cref="KeysEndpoint"/> does, which gets the rest: watches, long bodies, large answers, paths that need a
 /// closer look, and everything while authentication of the v2 API is on.</summary>
 /// <param name="headers">What all answers carry besides the v2 API's own headers.</param>
 internal sealed class QuickKeys(IMember member, V2Reply reply, KeyCalls calls, AuthDocuments documents, TimeProvider clock, IReadOnlyList<(string Name, string Value)> headers) : IQuickHandler
@@ -24,7 +24,7 @@ internal sealed class QuickKeys(IMember member, V2Reply reply, KeyCalls calls, A
     public bool TryAnswer(in QuickRequest request, QuickReply answer, out ValueTask answering)
     {
         answering = default;
-        if (!member.IsReady)
+        if (!member.IsReady || request.Body.Length > RequestLine.TinyBytes)
             return false;
         int question = request.Target.IndexOf('?', StringComparison.Ordinal);
         ReadOnlySpan<char> path = question < 0 ? request.Target : request.Target.AsSpan(0, question);

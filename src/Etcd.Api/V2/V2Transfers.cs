@@ -19,14 +19,14 @@ internal sealed class V2Transfers(ApiOptions options, TimeProvider clock)
     public async ValueTask<V2Body> ReceiveAsync(HttpContext context, int maxBytes)
     {
         (PipeReader input, long? length) = (context.Request.BodyReader, context.Request.ContentLength);
-        var body = new ArrayBufferWriter<byte>();
         MemoryTurn turn = MemoryTurn.None;
         try
         {
-            if (!MemoryLine.IsLarge(length ?? 0) && await CollectAsync(input, body, MemoryLine.SmallBytes, context.RequestAborted))
-                return new V2Body(body.WrittenMemory, IsTooLarge: false, turn);
+            if (!MemoryLine.IsLarge(length ?? 0) && await ReceiveSmallAsync(input, context.RequestAborted) is { } small)
+                return small;
             turn = await _bodies.TakeTurnAsync(context.Request, Math.Min(length ?? maxBytes, maxBytes), context.RequestAborted)
                 ?? throw new V2StoreException(new V2Error(V2ErrorCode.RaftInternal, EtcdError.TooManyLargeRequests.Message, Index: 0));
+            var body = new ArrayBufferWriter<byte>();
             bool isWhole = await WaitForClientAsync(context, turn, token => CollectAsync(input, body, maxBytes, token));
             return new V2Body(body.WrittenMemory, IsTooLarge: !isWhole, turn);
         }
@@ -47,6 +47,35 @@ internal sealed class V2Transfers(ApiOptions options, TimeProvider clock)
     /// <summary>Waits until what was written has left our memory.</summary>
     /// <exception cref="OperationCanceledException">The client has left or is cut off.</exception>
     public ValueTask<FlushResult> SendAsync(HttpContext context, MemoryTurn turn) => WaitForClientAsync(context, turn, context.Response.BodyWriter.FlushAsync);
+
+    /// <summary>Leaves the body with its connection, where its memory counts, until it is whole and has its turn.</summary>
+    /// <returns>Null if it is large.</returns>
+    private async ValueTask<V2Body?> ReceiveSmallAsync(PipeReader input, CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            ReadResult read = await input.ReadAsync(cancellationToken);
+            if (MemoryLine.IsLarge(read.Buffer.Length))
+            {
+                input.AdvanceTo(read.Buffer.Start, read.Buffer.GetPosition(MemoryLine.SmallBytes));
+                return null;
+            }
+            if (!read.IsCompleted)
+            {
+                input.AdvanceTo(read.Buffer.Start, read.Buffer.End);
+                continue;
+            }
+            try
+            {
+                MemoryTurn turn = await _bodies.TakeSmallTurnAsync(read.Buffer.Length, cancellationToken);
+                return new V2Body(read.Buffer.ToArray(), IsTooLarge: false, turn);
+            }
+            finally
+            {
+                input.AdvanceTo(read.Buffer.End);
+            }
+        }
+    }
 
     /// <returns>False if the body is longer.</returns>
     private static async ValueTask<bool> CollectAsync(PipeReader input, ArrayBufferWriter<byte> body, int maxBytes, CancellationToken cancellationToken)

@@ -60,6 +60,9 @@ public sealed record GrpcServerOptions
     /// <inheritdoc cref="HttpLimits.MaxUnreadAnswers"/>
     public long MaxUnreadAnswers { get; set; } = long.MaxValue;
 
+    /// <inheritdoc cref="HttpLimits.MaxBufferedBytes"/>
+    public long? MaxBufferedBytes { get; set; }
+
     /// <summary>Has the addresses of the listeners; null if they were not taken in advance.</summary>
     public ListenSockets? Sockets { get; init; }
 
@@ -75,6 +78,7 @@ public sealed record GrpcServerOptions
         ConnectionsClaim = ConnectionsClaim,
         MaxConcurrentStreams = (int)Math.Min(MaxConcurrentStreams, int.MaxValue),
         MaxUnreadAnswers = MaxUnreadAnswers,
+        MaxBufferedBytes = MaxBufferedBytes,
         MaxHeaderBytes = MaxHeaderBytes,
         StreamWindowBytes = RequestWindowBytes,
         HeaderTimeout = HeaderTimeout,

@@ -26,7 +26,7 @@ internal static class MemoryPlan
 
     private const int LeastWindowBytes = 64 << 10;
 
-    /// <summary>Shares for each of: watches, open calls, connections.</summary>
+    /// <summary>Shares for each of: watches, open calls, connections, the connections' buffers.</summary>
     private const int ClientShares = 3;
 
     /// <summary>Shares that those three and the data may take together before clients, and before writes, are refused.</summary>
@@ -54,6 +54,7 @@ internal static class MemoryPlan
         options.Grpc.MaxCalls = Math.Min(options.Grpc.MaxCalls, ClientShares * share / CallBytes);
         options.Grpc.MaxConnections ??= ClientShares * share / ConnectionBytes;
         options.Grpc.MaxUnreadAnswers = 2 * share / UnreadAnswerBytes;
+        options.Grpc.MaxBufferedBytes = ClientShares * share;
         options.Grpc.MaxLargeRequestBytes = Math.Min(options.Grpc.MaxLargeRequestBytes, share);
         options.Grpc.RequestWindowBytes = (int)Math.Clamp(share / WaitingClients, LeastWindowBytes, options.Grpc.RequestWindowBytes);
         options.Grpc.MaxWaitingRequests = (int)(share / options.Grpc.RequestWindowBytes);

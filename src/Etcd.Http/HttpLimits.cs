@@ -17,6 +17,9 @@ public sealed record HttpLimits
     /// <summary>Answers that wait for their HTTP/2 clients, in the whole process. Beyond that, new streams of those clients are refused.</summary>
     public long MaxUnreadAnswers { get; init; } = long.MaxValue;
 
+    /// <summary>Unfinished requests and unread answers of all connections; beyond that, those that hold most are cut off. Null for no limit.</summary>
+    public long? MaxBufferedBytes { get; init; }
+
     /// <summary>Bytes that a client may send on an HTTP/2 stream before its reader looks at them; on all streams of a connection, four times as much.</summary>
     public int StreamWindowBytes { get; init; } = 1024 * 1024;
 

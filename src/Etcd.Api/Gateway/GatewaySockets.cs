@@ -3,6 +3,7 @@ using System.IO.Pipelines;
 using System.Net.WebSockets;
 using Etcd.Http;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.WebSockets;
@@ -51,8 +52,10 @@ internal sealed class GatewaySockets
         // Cancelling a send resets the connection, so one that is under way when the client closes gets time to end.
         using var givingUp = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
         await using CancellationTokenRegistration countdown = ending.Token.Register(() => givingUp.CancelAfter(s_patience));
-        var request = new Pipe();
-        var response = new Pipe();
+        // The connection's own memory, so that it counts.
+        var options = new PipeOptions(context.Features.Get<IMemoryPoolFeature>()?.MemoryPool, pauseWriterThreshold: 4096, resumeWriterThreshold: 2048);
+        var request = new Pipe(options);
+        var response = new Pipe(options);
         Task receiving = ReceiveAsync(socket, request.Writer, ending);
         Task answering = AnswerAsync(context, request.Reader, response.Writer, ending.Token);
         try
@@ -124,7 +127,10 @@ internal sealed class GatewaySockets
         {
             while (true)
             {
-                ValueWebSocketReceiveResult part = await socket.ReceiveAsync(request.GetMemory(), ending.Token);
+                // An idle socket holds no block.
+                ValueWebSocketReceiveResult part = await socket.ReceiveAsync(Memory<byte>.Empty, ending.Token);
+                if (!part.EndOfMessage)
+                    part = await socket.ReceiveAsync(request.GetMemory(), ending.Token);
                 if (part.MessageType == WebSocketMessageType.Close)
                     break;
                 request.Advance(part.Count);

@@ -42,6 +42,9 @@ internal sealed class Block : IMemoryOwner<byte>
 
     public Block? Next { get; set; }
 
+    /// <summary>The connection for which it counts until its release.</summary>
+    public ConnectionMemory? Holder { get; set; }
+
     /// <summary>False from its release until its next use.</summary>
     public bool IsInUse => _isInUse;
 
@@ -69,7 +72,8 @@ internal sealed class Block : IMemoryOwner<byte>
     {
         if (!_isInUse)
             return;
-        (Start, End, Next) = (0, 0, null);
+        Holder?.Add(-Capacity);
+        (Start, End, Next, Holder) = (0, 0, null, null);
         _isInUse = false; // Last, because from here on the block may have another owner.
         if (_isPooled && s_kept.Count < MaxKept)
             s_kept.Enqueue(this);

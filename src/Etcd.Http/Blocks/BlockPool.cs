@@ -6,7 +6,7 @@ namespace Etcd.Http.Blocks;
 /// <summary>Gives the connections' pipes blocks of the common pool.</summary>
 /// <remarks>Kestrel's own blocks have 4 KB. A busy connection brings dozens of requests per read and takes answers of megabytes, so
 /// larger ones mean fewer system calls, fewer segments and less garbage per send.</remarks>
-internal sealed class BlockPool : MemoryPool<byte>, IMemoryPoolFactory<byte>
+internal class BlockPool : MemoryPool<byte>, IMemoryPoolFactory<byte>
 {
     public static BlockPool Instance { get; } = new();
 
@@ -16,8 +16,10 @@ internal sealed class BlockPool : MemoryPool<byte>, IMemoryPoolFactory<byte>
     public override IMemoryOwner<byte> Rent(int minBufferSize = -1)
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThan(minBufferSize, Block.Capacity);
-        return Block.Rent();
+        return RentBlock();
     }
+
+    public virtual Block RentBlock() => Block.Rent();
 
     /// <summary>Every part of Kestrel that asks for a pool gets this one.</summary>
     public MemoryPool<byte> Create(MemoryPoolOptions? options = null) => this;

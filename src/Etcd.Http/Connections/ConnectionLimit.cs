@@ -20,6 +20,8 @@ public sealed class ConnectionLimit(DescriptorBudget budget, long? configured, i
     /// <summary>What other members leave free, for files: clients alone can never lock members out.</summary>
     public const int ReservedFromPeers = 75;
 
+    internal const string MoreMemory = "give the member more memory: raise the container's limit or --memory-limit";
+
     private readonly long _mostInProcess = budget.MostConnections(reservedDescriptors);
     private readonly long _most = configured ?? long.MaxValue;
     private long _open;
@@ -41,24 +43,37 @@ public sealed class ConnectionLimit(DescriptorBudget budget, long? configured, i
     }
 
     /// <summary>The first connection middleware of a listener.</summary>
-    public ConnectionDelegate Guard(ConnectionDelegate next) => connection => ServeAsync(connection, next);
+    /// <param name="isSecure">With TLS a connection takes twice the memory, and counts as two where memory sets the limit.</param>
+    public ConnectionDelegate Guard(ConnectionDelegate next, bool isSecure = false) => connection => ServeAsync(connection, next, isSecure && Claim is not null ? 2 : 1);
 
-    private async Task ServeAsync(ConnectionContext connection, ConnectionDelegate next)
+    /// <summary>A plain HTTP request on an HTTP/2 connection takes as much memory as a connection, and counts as one until <see cref="EndRequest"/>.</summary>
+    internal bool TryBeginRequest()
     {
-        long inProcess = budget.Add(), open = Interlocked.Increment(ref _open);
+        // A quarter stays for new connections.
+        if (Interlocked.Increment(ref _open) <= _most - (_most / 4) && Claim is not { IsExhausted: true })
+            return true;
+        EndRequest();
+        return false;
+    }
+
+    internal void EndRequest() => Interlocked.Decrement(ref _open);
+
+    private async Task ServeAsync(ConnectionContext connection, ConnectionDelegate next, int weight)
+    {
+        long inProcess = budget.Add(), open = Interlocked.Add(ref _open, weight);
         try
         {
             if (inProcess > _mostInProcess || open > _most)
-                Refuse(connection, Math.Min(_most, _mostInProcess));
+                Refuse(connection, Math.Min(_most / weight, _mostInProcess));
             else if (Claim is { IsExhausted: true })
-                Refuse(connection, open - 1);
+                Refuse(connection, (open / weight) - 1);
             else
                 await next(connection);
         }
         finally
         {
             // The warning comes again only after half of the connections have ended.
-            (inProcess, open) = (budget.Remove(), Interlocked.Decrement(ref _open));
+            (inProcess, open) = (budget.Remove(), Interlocked.Add(ref _open, -weight));
             if (inProcess < _mostInProcess / 2 && open < Volatile.Read(ref _warnedAt) / 2)
                 _hasWarned = false;
         }

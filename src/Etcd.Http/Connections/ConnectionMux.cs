@@ -3,6 +3,7 @@ using System.IO.Pipelines;
 using System.Net.Security;
 using System.Net.Sockets;
 using Etcd.Foundation.Logging;
+using Etcd.Http.Blocks;
 using Etcd.Http.Http2;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
@@ -16,7 +17,7 @@ namespace Etcd.Http;
 /// connections are accepted meanwhile.</remarks>
 /// <param name="next">Kestrel.</param>
 /// <param name="onTop">A protocol on top of HTTP/2; null if the listener serves only HTTP.</param>
-internal sealed class ConnectionMux(ConnectionDelegate next, HttpRole role, IProtocolOnHttp2? onTop, HttpLimits limits, Logger logger, TimeProvider clock)
+internal sealed class ConnectionMux(ConnectionDelegate next, HttpRole role, IProtocolOnHttp2? onTop, HttpLimits limits, ConnectionLimit connections, Logger logger, TimeProvider clock)
 {
     // No HTTP/1.1 method begins like this.
     private static ReadOnlySpan<byte> PrefaceStart => "PRI "u8;
@@ -50,15 +51,16 @@ internal sealed class ConnectionMux(ConnectionDelegate next, HttpRole role, IPro
         // Sending on the socket itself saves a copy.
         Socket? socket = isSecure ? null : connection.Features.Get<IConnectionSocketFeature>()?.Socket;
         CancellationToken closing = connection.Features.Get<IConnectionLifetimeNotificationFeature>()?.ConnectionClosedRequested ?? CancellationToken.None;
+        var memory = (ConnectionMemory)connection.Features.GetRequiredFeature<IMemoryPoolFeature>().MemoryPool;
         if (!isHttp2)
         {
-            if (role.Quick is null || await new QuickHttp1(connection.Transport, socket, role.Quick, limits.HeaderTimeout, log).ServeAsync(closing))
+            if (role.Quick is null || await new QuickHttp1(connection.Transport, socket, memory, role.Quick, limits.HeaderTimeout, log).ServeAsync(closing))
                 await next(connection);
             return;
         }
-        HttpRouter? http = role.Http is null ? null : new HttpRouter(role, connection.Features, log);
+        HttpRouter? http = role.Http is null ? null : new HttpRouter(role, connection.Features, connections, log);
         IRequestRouter router = onTop?.Open(client, http) ?? http ?? throw new InvalidOperationException("the listener has nothing to serve");
-        await new Http2Connection(connection.Transport, socket, connection.Abort, router, limits, clock, log).RunAsync(closing);
+        await new Http2Connection(connection.Transport, socket, memory, connection.Abort, router, limits, clock, log).RunAsync(closing);
     }
 
     /// <summary>Looks at the first bytes and leaves them where they are.</summary>

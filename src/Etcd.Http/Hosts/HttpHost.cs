@@ -1,25 +1,34 @@
 using System.Net;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Sockets;
+using Etcd.Http.Blocks;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 
 namespace Etcd.Http;
 
 /// <summary>Listens, and answers HTTP/1.1 and HTTP/2 requests. Add listeners, then start it once.</summary>
-/// <param name="sockets">Has the addresses that were taken in advance; null if none were.</param>
-public sealed class HttpHost(HttpLimits limits, ListenSockets? sockets, Logger logger) : IAsyncDisposable
+public sealed class HttpHost : IAsyncDisposable
 {
     private const int ClientsPerMonitor = 16, LeastMonitors = 64;
 
-    private readonly ConnectionLimit _monitors = new(
-        DescriptorBudget.OfProcess, Math.Max((limits.MaxConnections ?? long.MaxValue) / ClientsPerMonitor, LeastMonitors), ConnectionLimit.ReservedFromMonitoring, logger);
+    private readonly HttpLimits _limits;
+    private readonly Logger _logger;
+    private readonly ConnectionLimit _clients, _monitors;
+    private readonly KestrelHost _kestrel;
 
-    private readonly KestrelHost _kestrel = new(
-        logger, sockets, new ConnectionLimit(DescriptorBudget.OfProcess, limits.MaxConnections, ConnectionLimit.ReservedFromClients, logger)
+    /// <param name="sockets">Has the addresses that were taken in advance; null if none were.</param>
+    public HttpHost(HttpLimits limits, ListenSockets? sockets, Logger logger)
+    {
+        (_limits, _logger) = (limits, logger);
+        _clients = new ConnectionLimit(DescriptorBudget.OfProcess, limits.MaxConnections, ConnectionLimit.ReservedFromClients, logger)
         {
             Claim = limits.ConnectionsClaim,
-            Cure = "give the member more memory: raise the container's limit or --memory-limit",
-        });
+            Cure = ConnectionLimit.MoreMemory,
+        };
+        long mostMonitors = Math.Max((limits.MaxConnections ?? long.MaxValue) / ClientsPerMonitor, LeastMonitors);
+        _monitors = new ConnectionLimit(DescriptorBudget.OfProcess, mostMonitors, ConnectionLimit.ReservedFromMonitoring, logger);
+        _kestrel = new KestrelHost(logger, sockets) { Buffers = limits.MaxBufferedBytes is { } bytes ? new BufferBudget(bytes, logger) : null };
+    }
 
     /// <summary>The addresses on which the server listens, in the order of the <see cref="Listen"/> calls; empty before the start.</summary>
     public IEnumerable<EndPoint> EndPoints => _kestrel.EndPoints;
@@ -32,17 +41,18 @@ public sealed class HttpHost(HttpLimits limits, ListenSockets? sockets, Logger l
     public void Listen(EndPoint endPoint, HttpRole role, IProtocolOnHttp2? onTop = null, Action<ListenOptions>? secure = null)
     {
         // Compat: only gRPC servers count pings.
-        HttpLimits ownLimits = onTop is null ? limits with { MinPingInterval = TimeSpan.Zero } : limits;
+        HttpLimits ownLimits = onTop is null ? _limits with { MinPingInterval = TimeSpan.Zero } : _limits;
+        ConnectionLimit connections = role.IsForMonitoring ? _monitors : _clients;
         _kestrel.Listen(
             endPoint,
             secure,
-            listener => listener.Use(next => new ConnectionMux(next, role, onTop, ownLimits, logger, TimeProvider.System).OnConnectionAsync),
-            role.IsForMonitoring ? _monitors : null);
+            listener => listener.Use(next => new ConnectionMux(next, role, onTop, ownLimits, connections, _logger, TimeProvider.System).OnConnectionAsync),
+            connections);
     }
 
     /// <exception cref="IOException">An address is in use, or is not an address of this machine.</exception>
     public Task StartAsync(CancellationToken cancellationToken) =>
-        _kestrel.StartAsync(new HttpApplication(), kestrel => KestrelLimits.Apply(kestrel, limits), cancellationToken);
+        _kestrel.StartAsync(new HttpApplication(), kestrel => KestrelLimits.Apply(kestrel, _limits), cancellationToken);
 
     /// <summary>Stops accepting and waits for open requests.</summary>
     /// <param name="cancellationToken">When it fires, connections that are still open are cut off.</param>

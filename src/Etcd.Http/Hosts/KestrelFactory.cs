@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Etcd.Foundation.Sockets;
 using Etcd.Http.Blocks;
 using Etcd.Http.Sockets;
 using Microsoft.AspNetCore.Connections;
@@ -16,7 +15,7 @@ namespace Etcd.Http;
 /// does it take a pool of pinned blocks.</remarks>
 internal static class KestrelFactory
 {
-    public static ServiceProvider CreateServices(Action<KestrelServerOptions> configure, ILoggerFactory log, ListenSockets sockets)
+    public static ServiceProvider CreateServices(Action<KestrelServerOptions> configure, ILoggerFactory log, SocketListeners listeners)
     {
         var services = new ServiceCollection();
         services.AddSingleton(log);
@@ -26,7 +25,7 @@ internal static class KestrelFactory
         services.AddSingleton<DiagnosticSource>(new DiagnosticListener("Microsoft.AspNetCore"));
         new ServicesOnly(services).UseKestrelCore();
         services.AddSingleton<IMemoryPoolFactory<byte>>(BlockPool.Instance); // Kestrel takes the last one registered.
-        services.AddSingleton<IConnectionListenerFactory>(new SocketListeners(sockets)); // Likewise.
+        services.AddSingleton<IConnectionListenerFactory>(listeners); // Likewise.
         services.Configure(configure);
         return services.BuildServiceProvider();
     }

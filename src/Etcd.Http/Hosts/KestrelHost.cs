@@ -1,6 +1,8 @@
 using System.Net;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Sockets;
+using Etcd.Http.Blocks;
+using Etcd.Http.Sockets;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
@@ -20,6 +22,9 @@ public sealed class KestrelHost(Logger logger, ListenSockets? sockets = null, Co
 
     /// <summary>The addresses on which the server listens, in the order of the <see cref="Listen"/> calls; empty before the start.</summary>
     public IEnumerable<EndPoint> EndPoints => _listeners.Select(static listener => listener.EndPoint);
+
+    /// <summary>Limits the buffers of all connections together; null for no limit.</summary>
+    internal BufferBudget? Buffers { get; init; }
 
     /// <summary>Adds a listener.</summary>
     /// <param name="endPoint">An <see cref="IPEndPoint"/> (port 0: the kernel chooses) or a unix socket.</param>
@@ -42,7 +47,7 @@ public sealed class KestrelHost(Logger logger, ListenSockets? sockets = null, Co
             if (logger.IsEnabled(LogLevel.Debug))
                 listener.Use(KestrelLog.Follow(logger));
             if ((ownLimit ?? limit) is { } connections)
-                listener.Use(connections.Guard);
+                listener.Use(next => connections.Guard(next, isSecure: secure is not null));
             if (secure is null)
                 listener.Use(next => new ClearTextGuard(next, logger).OnConnectionAsync);
             else
@@ -65,7 +70,7 @@ public sealed class KestrelHost(Logger logger, ListenSockets? sockets = null, Co
                 _listens.ForEach(listen => listen(kestrel));
             },
             new KestrelLog(logger),
-            sockets ?? new ListenSockets());
+            new SocketListeners(sockets ?? new ListenSockets(), Buffers));
         _server = _services.GetRequiredService<IServer>();
         return _server.StartAsync(application, cancellationToken);
     }

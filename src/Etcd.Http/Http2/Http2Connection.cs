@@ -3,6 +3,7 @@ using System.Buffers.Binary;
 using System.IO.Pipelines;
 using System.Net.Sockets;
 using Etcd.Foundation.Threading;
+using Etcd.Http.Blocks;
 using Etcd.Http.Http2.Frames;
 using Etcd.Http.Http2.Headers;
 using Etcd.Http.Http2.Output;
@@ -45,14 +46,14 @@ internal sealed class Http2Connection
 
     /// <param name="socket">Where the transport's output goes, if it only passes it on; null if it does more, such as TLS.</param>
     /// <param name="abort">Cuts the transport off at once, also where it waits for the client. Callable from any thread.</param>
-    public Http2Connection(IDuplexPipe transport, Socket? socket, Action abort, IRequestRouter router, HttpLimits limits, TimeProvider clock, ConnectionLog log)
+    public Http2Connection(IDuplexPipe transport, Socket? socket, ConnectionMemory memory, Action abort, IRequestRouter router, HttpLimits limits, TimeProvider clock, ConnectionLog log)
     {
         (_abort, _log) = (abort, log);
         _input = transport.Input;
         _router = router;
         _limits = limits;
         _clock = clock;
-        _streams = new StreamTable(socket is null ? new PipeSink(transport.Output) : new SocketSink(socket), limits.StreamWindowBytes, limits.MaxUnreadAnswers, OnIdle);
+        _streams = new StreamTable(socket is null ? new PipeSink(transport.Output) : new SocketSink(socket), memory, limits.StreamWindowBytes, limits.MaxUnreadAnswers, OnIdle);
         _writer = _streams.Writer;
         _decoder = new HeaderDecoder(limits.MaxHeaderBytes);
         _block = new HeaderBlock(limits.MaxHeaderBytes);

@@ -21,6 +21,7 @@ internal sealed class HttpExchange : HttpResponseFeature,
 
     private readonly Http2Stream _stream;
     private readonly ConnectionLog _log;
+    private readonly ConnectionLimit _limit;
     private readonly RequestDelegate _handler;
     private readonly ResponseWriter _writer;
     private readonly RequestFeature _request = new();
@@ -30,12 +31,11 @@ internal sealed class HttpExchange : HttpResponseFeature,
     private MinDataRate? _minDataRate;
     private bool _hasStarted;
 
-    /// <param name="connection">Features that all requests of the connection share.</param>
-    public HttpExchange(Http2Stream stream, RequestDelegate handler, IFeatureCollection connection, ConnectionLog log)
+    public HttpExchange(Http2Stream stream, HttpRouter connection)
     {
-        (_stream, _handler, _log) = (stream, handler, log);
+        (_stream, _handler, _log, _limit) = (stream, connection.Role.Http!, connection.Log, connection.Limit);
         _writer = new ResponseWriter(this, stream);
-        _features = new FeatureCollection(connection);
+        _features = new FeatureCollection(connection.Features);
         _features.Set<IHttpRequestFeature>(_request);
         _features.Set<IHttpResponseFeature>(this);
         _features.Set<IHttpRequestLifetimeFeature>(this);
@@ -146,6 +146,7 @@ internal sealed class HttpExchange : HttpResponseFeature,
     {
         Start();
         _context.Uninitialize();
+        _limit.EndRequest();
         _stream.End();
     }
 

@@ -11,9 +11,15 @@ internal sealed class HttpRequests(Http2Stream stream, HttpRouter connection) : 
     /// <summary>Begins to answer the request that has just arrived.</summary>
     public void Start(bool mayBeQuick, bool hasForm)
     {
-        if (mayBeQuick && connection.Role.Quick is { } handler && (_quick ??= new QuickHttp2(stream, connection.Log)).TryServe(handler, hasForm))
+        if (!connection.Limit.TryBeginRequest())
+        {
+            stream.Fail(ErrorCode.RefusedStream);
+            stream.End();
             return;
-        _exchange ??= new HttpExchange(stream, connection.Role.Http!, connection.Features, connection.Log);
+        }
+        if (mayBeQuick && connection.Role.Quick is { } handler && (_quick ??= new QuickHttp2(stream, connection)).TryServe(handler, hasForm))
+            return;
+        _exchange ??= new HttpExchange(stream, connection);
         _exchange.Open();
         stream.RunInPool();
     }

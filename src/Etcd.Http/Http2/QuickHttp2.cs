@@ -10,15 +10,16 @@ internal sealed class QuickHttp2 : QuickReply
 {
     private readonly Http2Stream _stream;
     private readonly ConnectionLog _log;
+    private readonly ConnectionLimit _limit;
     private readonly Action _goOn;
     private ConfiguredValueTaskAwaitable.ConfiguredValueTaskAwaiter _answering;
     private QuickHead? _head;
     private HeaderField[] _fields = [];
     private int _bodyBytes;
 
-    public QuickHttp2(Http2Stream stream, ConnectionLog log)
+    public QuickHttp2(Http2Stream stream, HttpRouter connection)
     {
-        (_stream, _log) = (stream, log);
+        (_stream, _log, _limit) = (stream, connection.Log, connection.Limit);
         _goOn = End;
     }
 
@@ -73,6 +74,7 @@ internal sealed class QuickHttp2 : QuickReply
             _log.RequestFailed(problem);
             _stream.Fail();
         }
+        _limit.EndRequest();
         _stream.End();
     }
 }

@@ -1,13 +1,14 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using System.Net.Sockets;
+using Etcd.Http.Blocks;
 
 namespace Etcd.Http;
 
 /// <summary>Serves an HTTP/1.1 connection as long as all its requests are quick ones.</summary>
 /// <param name="socket">Where the transport's output goes, if it only passes it on; null if it does more, such as TLS.</param>
 /// <param name="patience">Longest wait for the rest of a request.</param>
-internal sealed class QuickHttp1(IDuplexPipe transport, Socket? socket, IQuickHandler handler, TimeSpan patience, ConnectionLog log)
+internal sealed class QuickHttp1(IDuplexPipe transport, Socket? socket, ConnectionMemory memory, IQuickHandler handler, TimeSpan patience, ConnectionLog log)
 {
     private readonly Http1Reply _reply = new();
     private Timer? _timer;
@@ -121,7 +122,9 @@ internal sealed class QuickHttp1(IDuplexPipe transport, Socket? socket, IQuickHa
             await transport.Output.WriteAsync(bytes);
             return;
         }
-        while (!bytes.IsEmpty)
-            bytes = bytes[await socket.SendAsync(bytes, SocketFlags.None)..];
+        memory.Add(bytes.Length);
+        for (ReadOnlyMemory<byte> rest = bytes; !rest.IsEmpty;)
+            rest = rest[await socket.SendAsync(rest, SocketFlags.None)..];
+        memory.Add(-bytes.Length); // A failure ends the connection, and its count.
     }
 }

@@ -17,7 +17,7 @@ namespace Etcd.Http.Sockets;
 internal sealed class SocketConnection : ConnectionContext, IDuplexPipe, IConnectionSocketFeature, IMemoryPoolFeature
 {
     /// <summary>Read from a connection before anybody asks for it: what an HTTP/1.1 request costs while it waits for its turn.</summary>
-    private const int ReadAheadBytes = 256 * 1024;
+    private const int ReadAheadBytes = 32 * 1024;
 
     /// <summary>The handshake, the greeting and the first request.</summary>
     private const int OpeningReads = 3;
@@ -25,24 +25,28 @@ internal sealed class SocketConnection : ConnectionContext, IDuplexPipe, IConnec
     /// <summary>Kestrel's, those of TLS and ours.</summary>
     private const int UsualFeatures = 11;
 
-    private static readonly PipeOptions s_inputOptions = new(
-        BlockPool.Instance, new ReaderScheduler(), PipeScheduler.ThreadPool, ReadAheadBytes, ReadAheadBytes / 2, useSynchronizationContext: false);
+    private static readonly ReaderScheduler s_readers = new();
 
     private static long s_count;
 
-    private readonly Pipe _input = new(s_inputOptions);
+    private readonly ConnectionMemory _memory;
+    private readonly Pipe _input;
     private readonly CancellationTokenSource _closed = new();
     private readonly Task _receiving;
     private SocketOutput? _output;
     private volatile ConnectionAbortedException? _abortReason;
 
     /// <param name="openings">Opening or ending a connection takes as long as dozens of requests, and clients often come and leave together.</param>
-    public SocketConnection(Socket socket, SlowLane openings, SlowLane ends)
+    /// <param name="buffers">Null for no limit.</param>
+    public SocketConnection(Socket socket, SlowLane openings, SlowLane ends, BufferBudget? buffers)
     {
         (Socket, LocalEndPoint, RemoteEndPoint) = (socket, socket.LocalEndPoint, socket.RemoteEndPoint);
         socket.Blocking = false;
         if (LocalEndPoint is IPEndPoint)
             socket.NoDelay = true;
+        _memory = new ConnectionMemory(buffers);
+        _input = new Pipe(new PipeOptions(_memory, s_readers, PipeScheduler.ThreadPool, ReadAheadBytes, ReadAheadBytes / 2, useSynchronizationContext: false));
+        buffers?.Join(_memory, () => Abort(new ConnectionAbortedException("the connection holds too much memory")));
         Transport = this;
         ConnectionClosed = _closed.Token;
         Features.Set<IConnectionSocketFeature>(this);
@@ -52,12 +56,12 @@ internal sealed class SocketConnection : ConnectionContext, IDuplexPipe, IConnec
 
     public Socket Socket { get; }
 
-    public MemoryPool<byte> MemoryPool => BlockPool.Instance;
+    public MemoryPool<byte> MemoryPool => _memory;
 
     public PipeReader Input => _input.Reader;
 
     /// <summary>Made at its first use: HTTP/2 in clear text sends on the socket itself.</summary>
-    public PipeWriter Output => (_output ??= new SocketOutput(Socket, Close)).Writer;
+    public PipeWriter Output => (_output ??= new SocketOutput(Socket, _memory, Close)).Writer;
 
     public override IDuplexPipe Transport { get; set; }
 
@@ -85,6 +89,7 @@ internal sealed class SocketConnection : ConnectionContext, IDuplexPipe, IConnec
         Close();
         await _receiving;
         _closed.Dispose();
+        _memory.Dispose();
         await base.DisposeAsync();
     }
 
@@ -102,6 +107,8 @@ internal sealed class SocketConnection : ConnectionContext, IDuplexPipe, IConnec
                     await openings;
                     await Task.Yield(); // A lane is one thread, and handshakes need all cores.
                 }
+                while (_abortReason is null && _memory.MustWait)
+                    await Task.Delay(1);
                 if (!TryReceive(out error) || (await ReaderScheduler.HandOverAsync(_input.Writer)).IsCompleted)
                     break;
             }
@@ -118,7 +125,10 @@ internal sealed class SocketConnection : ConnectionContext, IDuplexPipe, IConnec
         {
             problem = other;
         }
-        await _input.Writer.CompleteAsync(_abortReason ?? problem);
+        problem = _abortReason ?? problem;
+        if (problem is not null)
+            await _closed.CancelAsync(); // First, or Kestrel logs the failed read as a fault of the handler.
+        await _input.Writer.CompleteAsync(problem);
         await _closed.CancelAsync();
     }
 

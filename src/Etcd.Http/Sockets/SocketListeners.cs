@@ -2,13 +2,14 @@ using System.Net;
 using System.Net.Sockets;
 using Etcd.Foundation.Sockets;
 using Etcd.Foundation.Threading;
+using Etcd.Http.Blocks;
 using Microsoft.AspNetCore.Connections;
 
 namespace Etcd.Http.Sockets;
 
 /// <summary>Accepts connections no faster than the server sets them up. In a storm they wait in the kernel, not in front of the requests
 /// of clients that are connected already.</summary>
-internal sealed class SocketListeners(ListenSockets sockets) : IConnectionListenerFactory
+internal sealed class SocketListeners(ListenSockets sockets, BufferBudget? buffers) : IConnectionListenerFactory
 {
     public ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default)
     {
@@ -16,7 +17,7 @@ internal sealed class SocketListeners(ListenSockets sockets) : IConnectionListen
         {
             Socket socket = sockets.Take(endpoint);
             socket.Listen(int.MaxValue); // The kernel lowers it to net.core.somaxconn, which Go asks for, too.
-            return ValueTask.FromResult<IConnectionListener>(new Listener(socket));
+            return ValueTask.FromResult<IConnectionListener>(new Listener(socket, buffers));
         }
         catch (SocketException taken) when (taken.SocketErrorCode == SocketError.AddressAlreadyInUse)
         {
@@ -24,7 +25,7 @@ internal sealed class SocketListeners(ListenSockets sockets) : IConnectionListen
         }
     }
 
-    private sealed class Listener(Socket socket) : IConnectionListener
+    private sealed class Listener(Socket socket, BufferBudget? buffers) : IConnectionListener
     {
         // Of this listener alone: other members, and health checks at the metrics URL, do not wait behind a storm of clients.
         private readonly SlowLane _accepts = new(), _openings = new(), _ends = new();
@@ -40,7 +41,7 @@ internal sealed class SocketListeners(ListenSockets sockets) : IConnectionListen
                 try
                 {
                     accepted = await socket.AcceptAsync(cancellationToken);
-                    return new SocketConnection(accepted, _openings, _ends);
+                    return new SocketConnection(accepted, _openings, _ends, buffers);
                 }
                 catch (SocketException)
                 {

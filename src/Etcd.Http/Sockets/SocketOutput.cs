@@ -2,23 +2,24 @@ using System.Buffers;
 using System.IO.Pipelines;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
-using Etcd.Http.Blocks;
 
 namespace Etcd.Http.Sockets;
 
 /// <summary>Sends what is flushed to a pipe. A flush waits while the client leaves too much unread.</summary>
 internal sealed class SocketOutput
 {
-    private const int MaxUnsentBytes = 64 * 1024;
+    /// <summary>Bytes wait here only when the kernel's own buffer is full.</summary>
+    private const int MaxUnsentBytes = 4 * 1024;
 
-    private static readonly PipeOptions s_options = new(
-        BlockPool.Instance, PipeScheduler.Inline, PipeScheduler.ThreadPool, MaxUnsentBytes, MaxUnsentBytes / 2, useSynchronizationContext: false);
-
-    private readonly Pipe _pipe = new(s_options);
+    private readonly Pipe _pipe;
     private readonly Task _sending;
 
     /// <param name="ended">Called when everything is sent, or nothing more can be.</param>
-    public SocketOutput(Socket socket, Action ended) => _sending = SendAsync(socket, ended);
+    public SocketOutput(Socket socket, MemoryPool<byte> memory, Action ended)
+    {
+        _pipe = new Pipe(new PipeOptions(memory, PipeScheduler.Inline, PipeScheduler.ThreadPool, MaxUnsentBytes, MaxUnsentBytes / 2, useSynchronizationContext: false));
+        _sending = SendAsync(socket, ended);
+    }
 
     public PipeWriter Writer => _pipe.Writer;
 

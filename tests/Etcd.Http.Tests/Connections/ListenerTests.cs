@@ -54,6 +54,19 @@ public sealed class ListenerTests
     }
 
     [Fact]
+    public async Task Http2Requests_BeyondTheLimitOfConnections_AreRefusedUntilOneEnds()
+    {
+        TaskCompletionSource begun = new(), goOn = new();
+        await using TestHost server = await TestHost.StartAsync(_ => begun.TrySetResult() ? goOn.Task : Task.CompletedTask, new HttpLimits { MaxConnections = 2 });
+        Task<string> first = server.Client.GetStringAsync("/");
+        await begun.Task;
+        await Assert.ThrowsAsync<HttpRequestException>(() => server.Client.GetStringAsync("/"));
+        goOn.SetResult();
+        await first;
+        Assert.Equal("", await server.Client.GetStringAsync("/"));
+    }
+
+    [Fact]
     public async Task Clients_BeyondTheLimit_AreRefusedUntilOneLeaves_AndTheLogSaysItOnce()
     {
         var lines = new MemoryStream();

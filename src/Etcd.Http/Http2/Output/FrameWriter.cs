@@ -13,7 +13,7 @@ namespace Etcd.Http.Http2.Output;
 /// outside of it, by one thread at a time; frames that others write meanwhile leave with the next send.</remarks>
 /// <param name="closed">Called, under the gate, when a stream's answer has been written to its end.</param>
 /// <param name="maxUnreadAnswers">See <see cref="HttpLimits.MaxUnreadAnswers"/>.</param>
-internal sealed class FrameWriter(IByteSink sink, Action<Http2Stream> closed, long maxUnreadAnswers) : IBatchEnd, IThreadPoolWorkItem
+internal sealed class FrameWriter(IByteSink sink, ConnectionMemory memory, Action<Http2Stream> closed, long maxUnreadAnswers) : IBatchEnd, IThreadPoolWorkItem
 {
     /// <summary>Bytes that may wait to be sent. With more, streams hold their data back, and the client's next frames are not read.</summary>
     private const int MaxWaitingBytes = 256 * 1024;
@@ -259,6 +259,8 @@ internal sealed class FrameWriter(IByteSink sink, Action<Http2Stream> closed, lo
 
     private bool TryQueueMore()
     {
+        if ((_isSending || _waitingBytes > 0) && memory.MustWait)
+            return false; // The end of that send asks again.
         if (_waitingBytes <= ShortQueueBytes)
             return true;
         if (!_hasLongQueue && !_isOver && Volatile.Read(ref s_longQueuesInProcess) < maxUnreadAnswers / AnswersPerLongQueue)
@@ -352,7 +354,7 @@ internal sealed class FrameWriter(IByteSink sink, Action<Http2Stream> closed, lo
     {
         int bytes = FrameHeader.Size + header.PayloadBytes;
         if (_waiting.Last is not { } block || block.FreeBytes < bytes)
-            _waiting.Append(block = Block.Rent());
+            _waiting.Append(block = memory.RentBlock());
         Span<byte> frame = block.Bytes.AsSpan(block.End, bytes);
         block.End += bytes;
         _waitingBytes += bytes;

@@ -337,7 +337,7 @@ public sealed class Http2Stream : IBufferWriter<byte>, IValueTaskSource
         if (_written.IsEmpty && bytes <= OwnBlockBytes && _own is not { IsInUse: true })
             block = _own?.Bytes.Length >= FrameHeader.Size + bytes ? _own.Reuse() : _own = Block.Create(FrameHeader.Size + OwnSizeFor(bytes));
         else
-            block = bytes <= FrameHeader.MaxPayloadBytes ? Block.Rent() : Block.Create(FrameHeader.Size + bytes);
+            block = bytes <= FrameHeader.MaxPayloadBytes ? _table.Memory.RentBlock() : Block.Create(FrameHeader.Size + bytes);
         // Room for the frame's header.
         block.Start = block.End = FrameHeader.Size;
         _written.Append(block);

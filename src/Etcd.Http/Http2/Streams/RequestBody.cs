@@ -17,6 +17,8 @@ internal sealed class RequestBody(Http2Stream stream, StreamTable table) : PipeR
     // Bytes at the beginning of the buffer that were examined in an earlier read, and not consumed.
     private long _examinedBytes;
     private bool _isOver;
+    // Received and not consumed; negative once the reader has completed.
+    private long _keptBytes;
 
     public Http2Stream Stream => stream;
 
@@ -28,6 +30,7 @@ internal sealed class RequestBody(Http2Stream stream, StreamTable table) : PipeR
     {
         if (_isOver)
             return;
+        Count(data.Length);
         data.CopyTo(_pipe.Writer.GetSpan(data.Length));
         _pipe.Writer.Advance(data.Length);
         _ = _pipe.Writer.FlushAsync(); // Never waits: it has no threshold.
@@ -58,7 +61,9 @@ internal sealed class RequestBody(Http2Stream stream, StreamTable table) : PipeR
     {
         long seen = _buffer.Slice(0, examined).Length;
         int more = (int)Math.Max(seen - _examinedBytes, 0);
-        _examinedBytes = Math.Max(seen, _examinedBytes) - _buffer.Slice(0, consumed).Length;
+        long taken = _buffer.Slice(0, consumed).Length;
+        _examinedBytes = Math.Max(seen, _examinedBytes) - taken;
+        Count(-taken);
         _buffer = default;
         _pipe.Reader.AdvanceTo(consumed, examined);
         if (more > 0)
@@ -67,7 +72,17 @@ internal sealed class RequestBody(Http2Stream stream, StreamTable table) : PipeR
 
     public override void CancelPendingRead() => _pipe.Reader.CancelPendingRead();
 
-    public override void Complete(Exception? exception = null) => _pipe.Reader.Complete(exception);
+    public override void Complete(Exception? exception = null)
+    {
+        _pipe.Reader.Complete(exception);
+        table.Memory.Add(-Math.Max(Interlocked.Exchange(ref _keptBytes, long.MinValue / 2), 0));
+    }
+
+    private void Count(long bytes)
+    {
+        if (bytes != 0 && Interlocked.Add(ref _keptBytes, bytes) >= 0)
+            table.Memory.Add(bytes);
+    }
 
     private ReadResult Remember(ReadResult result)
     {

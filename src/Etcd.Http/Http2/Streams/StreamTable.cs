@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using Etcd.Http.Blocks;
 using Etcd.Http.Http2.Headers;
 using Etcd.Http.Http2.Output;
 
@@ -25,15 +26,18 @@ internal sealed class StreamTable
 
     /// <param name="streamWindowBytes">What the client may send on a stream before its reader looks at it.</param>
     /// <param name="emptied">Called when the last open stream has ended.</param>
-    public StreamTable(IByteSink sink, int streamWindowBytes, long maxUnreadAnswers, Action emptied)
+    public StreamTable(IByteSink sink, ConnectionMemory memory, int streamWindowBytes, long maxUnreadAnswers, Action emptied)
     {
         _streamWindowBytes = streamWindowBytes;
         _receiveWindow = new FlowWindow(ConnectionWindowBytes);
-        Writer = new FrameWriter(sink, Close, maxUnreadAnswers);
+        Memory = memory;
+        Writer = new FrameWriter(sink, memory, Close, maxUnreadAnswers);
         _emptied = emptied;
     }
 
     public FrameWriter Writer { get; }
+
+    public ConnectionMemory Memory { get; }
 
     /// <summary>What the client may send on all streams together.</summary>
     public int ConnectionWindowBytes => StreamsPerConnection * _streamWindowBytes;

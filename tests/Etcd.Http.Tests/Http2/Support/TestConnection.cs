@@ -4,6 +4,7 @@ using System.IO.Pipelines;
 using System.Net;
 using System.Text;
 using Etcd.Foundation.Logging;
+using Etcd.Http.Blocks;
 using Etcd.Http.Http2;
 using Etcd.Http.Http2.Frames;
 using Etcd.Http.Http2.Headers;
@@ -29,7 +30,7 @@ internal sealed class TestConnection : IRequestRouter, IAsyncDisposable
     {
         _application = application;
         _toClient = new Pipe(new PipeOptions(pauseWriterThreshold: unreadBytes, resumeWriterThreshold: unreadBytes / 2));
-        Running = RunAsync(new Http2Connection(new Ends(_toServer.Reader, _toClient.Writer), socket: null, Abort, this, limits ?? new HttpLimits(), TimeProvider.System, new ConnectionLog(new Logger(Log, LogLevel.Debug, TimeProvider.System), new IPEndPoint(IPAddress.Loopback, 7))));
+        Running = RunAsync(new Http2Connection(new Ends(_toServer.Reader, _toClient.Writer), socket: null, new ConnectionMemory(budget: null), Abort, this, limits ?? new HttpLimits(), TimeProvider.System, new ConnectionLog(new Logger(Log, LogLevel.Debug, TimeProvider.System), new IPEndPoint(IPAddress.Loopback, 7))));
     }
 
     /// <summary>What the server logs of this connection.</summary>

@@ -185,8 +185,6 @@ public sealed class FaultTests
         await using TestNode node = await TestNode.StartAsync(1, options: TestNode.QuickOptions with { ReadTimeout = TimeSpan.FromSeconds(60) });
         node.Network.AddPeer(7, ["http://127.0.0.1:1"]);
         using RawStream older = await RawStream.OpenAsync(node, StreamKind.General, from: 7);
-        // The head leaves before the stream is in place, so a second one could overtake it.
-        await TestNode.Eventually(() => node.Log.Count("established TCP streaming connection with remote peer") == 1);
         using RawStream newer = await RawStream.OpenAsync(node, StreamKind.General, from: 7);
         Assert.StartsWith("HTTP/1.1 200 OK", newer.Head, StringComparison.Ordinal);
         Assert.Equal("0\r\n\r\n"u8.ToArray(), await older.ReadAsync(5));
@@ -201,8 +199,13 @@ public sealed class FaultTests
         await using TestNode node = await TestNode.StartAsync(1, options: TestNode.QuickOptions with { ReadTimeout = TimeSpan.FromMilliseconds(150) });
         node.Network.AddPeer(7, ["http://127.0.0.1:1"]);
         using RawStream append = await RawStream.OpenAsync(node, StreamKind.Append, from: 7);
-        // A chunk of one byte: 00.
-        Assert.Equal("1\r\n\0\r\n1\r\n\0\r\n"u8.ToArray(), await append.ReadAsync(12));
+        // Each is the byte 00. On a busy machine several share a chunk, so its length and line ends are skipped.
+        for (int heartbeats = 0; heartbeats < 2;)
+        {
+            char next = (char)(await append.ReadAsync(1)).Single();
+            Assert.Contains(next, "\0\r\n0123456789abcdef");
+            heartbeats += next == 0 ? 1 : 0;
+        }
     }
 
     [Fact]

@@ -18,6 +18,8 @@ internal sealed class RawStream : IDisposable
     /// <param name="from">Id of the member that opens the stream.</param>
     public static async Task<RawStream> OpenAsync(TestNode node, StreamKind kind, ulong from, int receiveBufferBytes = 0)
     {
+        int Established() => node.Log.Count("established TCP streaming connection with remote peer", "stream-writer-type", $"remote-peer-id={from:x};");
+        int before = Established();
         var client = new TcpClient { NoDelay = true };
         if (receiveBufferBytes > 0)
             client.ReceiveBufferSize = receiveBufferBytes;
@@ -31,6 +33,8 @@ internal sealed class RawStream : IDisposable
         while (!head.ToString().EndsWith("\r\n\r\n", StringComparison.Ordinal) && await raw._stream.ReadAsync(one) == 1)
             head.Append((char)one[0]);
         raw.Head = head.ToString();
+        // The head leaves before the stream is in place. Until then messages are dropped, and a second stream could overtake it.
+        await TestNode.Eventually(() => Established() > before);
         return raw;
     }
 

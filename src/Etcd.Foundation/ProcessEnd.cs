@@ -54,7 +54,8 @@ public static unsafe partial class ProcessEnd
         if (IsOutOfMemory(cause) && s_exit != null)
         {
             // Nothing is allocated from here on.
-            Write("{\"level\":\"fatal\",\"caller\":\"etcd\",\"msg\":\"out of memory; the process ends at once, so that its supervisor can start it again\"}\n"u8);
+            Write("{\"level\":\"fatal\",\"caller\":\"etcd\",\"msg\":\"out of memory; the process ends at once, so that its supervisor can start it again\","u8
+                + "\"cure\":\"raise --memory-limit, the container's limit or MemoryMax= in the unit file\"}\n"u8);
             s_exit(BrokenStatus);
         }
         Within(s_patience);

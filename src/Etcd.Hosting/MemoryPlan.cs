@@ -58,7 +58,7 @@ internal static class MemoryPlan
         options.Grpc.MaxLargeRequestBytes = Math.Min(options.Grpc.MaxLargeRequestBytes, share);
         options.Grpc.RequestWindowBytes = (int)Math.Clamp(share / WaitingClients, LeastWindowBytes, options.Grpc.RequestWindowBytes);
         options.Grpc.MaxWaitingRequests = (int)(share / options.Grpc.RequestWindowBytes);
-        options.Api.MaxWaitingJsonRequests = options.Grpc.MaxWaitingRequests / 2; // HTTP/1.1 reads further ahead.
+        options.Api.MaxWaitingJsonRequests = options.Grpc.MaxWaitingRequests / 2; // The gateway and the v2 API have a line each.
         options.Api.MaxUnsentBytes = Math.Min(options.Api.MaxUnsentBytes, share);
         options.Api.MaxWaiterBytes = Math.Min(options.Api.MaxWaiterBytes, share);
         options.Api.MaxListBytes = Math.Min(options.Api.MaxListBytes, share);

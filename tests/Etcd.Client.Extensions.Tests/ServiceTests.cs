@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using Etcd.Testing;
+using Etcd.TestKit;
 using Medallion.Threading;
 using Microsoft.AspNetCore.DataProtection;
 using Microsoft.Extensions.Configuration;
@@ -34,7 +35,9 @@ public sealed class ServiceTests(SharedServer server)
         Assert.Equal(HealthStatus.Healthy, (await new EtcdHealthCheck(client).CheckHealthAsync(context, Cancellation)).Status);
 
         await own.StopMemberAsync(0);
-        HealthCheckResult result = await new EtcdHealthCheck(client, TimeSpan.FromMilliseconds(300)).CheckHealthAsync(context, Cancellation);
+        HealthCheckResult result = await ShortDeadline.GrowUntilAsync(
+            limit => new EtcdHealthCheck(client, limit).CheckHealthAsync(context, Cancellation),
+            result => result.Description!.Contains("refused", StringComparison.Ordinal));
 
         Assert.Equal(HealthStatus.Unhealthy, result.Status);
         Assert.Contains($"{new Uri(own.Endpoint).Authority}: connect: connection refused", result.Description, StringComparison.Ordinal);

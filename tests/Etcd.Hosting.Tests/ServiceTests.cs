@@ -26,12 +26,14 @@ public sealed class ServiceTests
         Assert.Equal("b", await etcd.Kv.GetStringAsync("a", Cancellation));
         await program.StopAsync(Cancellation);
 
-        EtcdClientException stopped = await Assert.ThrowsAsync<EtcdClientException>(async () =>
-        {
-            using var late = new EtcdClient(new EtcdClientOptions { Endpoints = [client], RequestTimeout = TimeSpan.FromMilliseconds(200) });
-            await late.Kv.GetStringAsync("a", Cancellation);
-        });
+        EtcdClientException stopped = await ShortDeadline.GrowUntilAsync(FailToGetAsync, failure => failure.Fault is not null);
         Assert.Equal("connection refused", stopped.Cause);
+
+        async Task<EtcdClientException> FailToGetAsync(TimeSpan limit)
+        {
+            using var late = new EtcdClient(new EtcdClientOptions { Endpoints = [client], RequestTimeout = limit });
+            return await Assert.ThrowsAsync<EtcdClientException>(() => late.Kv.GetStringAsync("a", Cancellation));
+        }
     }
 
     [Fact]

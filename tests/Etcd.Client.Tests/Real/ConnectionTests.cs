@@ -72,7 +72,7 @@ public class ConnectionTests(RealEtcdFixture fixture)
                 await peer.GetStream().WriteAsync("HTTP/1.1 400 Bad Request\r\n\r\n"u8.ToArray(), Cancelled);
             }
         }, Cancelled);
-        using var client = new EtcdClient(new EtcdClientOptions { Endpoints = [$"127.0.0.1:{port}"], RequestTimeout = TimeSpan.FromMilliseconds(300) });
+        using var client = new EtcdClient(new EtcdClientOptions { Endpoints = [$"127.0.0.1:{port}"], RequestTimeout = TimeSpan.FromMinutes(1) });
 
         EtcdClientException refused = await Assert.ThrowsAsync<EtcdClientException>(() => client.Kv.PutAsync("x", "y", Cancelled));
 

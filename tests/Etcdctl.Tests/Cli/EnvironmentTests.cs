@@ -1,3 +1,5 @@
+using Etcd.TestKit;
+
 namespace Etcdctl.Tests.Cli;
 
 public class EnvironmentTests
@@ -16,7 +18,9 @@ public class EnvironmentTests
     [Fact]
     public async Task Variable_AndFlag_TheFlagCounts()
     {
-        ToolResult result = await RunAsync(["get", "a", "--endpoints", Dead, "--command-timeout", "100ms"], ("ETCDCTL_ENDPOINTS", "127.0.0.2:1"));
+        ToolResult result = await ShortDeadline.GrowUntilAsync(
+            limit => RunAsync(["get", "a", "--endpoints", Dead, "--command-timeout", $"{limit.TotalMilliseconds}ms"], ("ETCDCTL_ENDPOINTS", "127.0.0.2:1")),
+            result => result.Error.Contains("refused", StringComparison.Ordinal));
 
         Assert.StartsWith("Error: context deadline exceeded (code = DeadlineExceeded): 127.0.0.1:1: connect: connection refused; ", result.Error, StringComparison.Ordinal);
     }

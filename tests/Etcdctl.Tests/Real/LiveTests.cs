@@ -251,12 +251,9 @@ public class LiveTests(RealEtcdFixture fixture)
     {
         const string Text = "context deadline exceeded (code = DeadlineExceeded): 127.0.0.1:1: connect: connection refused";
 
-        ToolResult result;
-        int limitMs = 300;
-        // On a busy machine a short time may pass before the first attempt to connect has failed.
-        do
-            result = await Tool.RunAsync(["--endpoints", Dead, "--command-timeout", $"{limitMs}ms", .. line.Split(' ')]);
-        while (!result.Complaint.Contains("refused", StringComparison.Ordinal) && (limitMs *= 2) < 20_000);
+        ToolResult result = await ShortDeadline.GrowUntilAsync(
+            limit => Tool.RunAsync(["--endpoints", Dead, "--command-timeout", $"{limit.TotalMilliseconds}ms", .. line.Split(' ')]),
+            result => result.Complaint.Contains("refused", StringComparison.Ordinal));
 
         Assert.Equal(complaint.Replace("{0}", Text, StringComparison.Ordinal).Replace("{1}", "start etcd there, or correct --endpoints", StringComparison.Ordinal), result.Complaint);
         Assert.Equal(code, result.Code);

@@ -1,12 +1,18 @@
 using System.Buffers;
 using System.Buffers.Text;
 using System.Text;
+using System.Text.Unicode;
 
 namespace Etcd.Foundation;
 
 /// <summary>Pieces of JSON text spelled as Go's encoding/json spells them, for documents that must be equal byte for byte.</summary>
 public static class GoJson
 {
+    private const int MaxCharacterBytes = 4;
+
+    /// <summary>Longest string that is written at once. A writer that is asked for more than a block takes memory from outside its pool.</summary>
+    private const int PieceLength = 4096;
+
     private static readonly SearchValues<char> s_special = SearchValues.Create(
         "\"\\<>&\u2028\u2029\0\x01\x02\x03\x04\x05\x06\x07\b\t\n\v\f\r\x0e\x0f\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1a\x1b\x1c\x1d\x1e\x1f");
 
@@ -67,7 +73,7 @@ public static class GoJson
     /// <summary>Nearly all strings have nothing to escape: they go out in one piece, quotes included.</summary>
     private static bool TryWritePlainAscii(IBufferWriter<byte> output, ReadOnlySpan<char> value)
     {
-        if (value.ContainsAny(s_special))
+        if (value.Length > PieceLength || value.ContainsAny(s_special))
             return false;
         Span<byte> quoted = output.GetSpan(value.Length + 2)[..(value.Length + 2)];
         if (Ascii.FromUtf16(value, quoted[1..], out _) != OperationStatus.Done)
@@ -83,7 +89,11 @@ public static class GoJson
         {
             int lone = IndexOfLoneSurrogate(value);
             ReadOnlySpan<char> whole = lone < 0 ? value : value[..lone];
-            Encoding.UTF8.GetBytes(whole, output);
+            for (int taken; !whole.IsEmpty; whole = whole[taken..])
+            {
+                Utf8.FromUtf16(whole, output.GetSpan(MaxCharacterBytes), out taken, out int bytes);
+                output.Advance(bytes);
+            }
             if (lone < 0)
                 return;
             WriteAscii(output, @"\ufffd"u8);

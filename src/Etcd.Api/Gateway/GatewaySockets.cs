@@ -17,6 +17,13 @@ namespace Etcd.Api.Gateway;
 internal sealed class GatewaySockets
 {
     private const int LongLineBytes = 16 * 1024;
+
+    /// <summary>A frame is copied into a buffer of the WebSocket's own, which does not count for the connection.</summary>
+    private const int MaxFrameBytes = 4000;
+
+    /// <summary>Its pipes, streams and tasks take as much as two more connections.</summary>
+    private const int MoreConnections = 2;
+
     private const string Bearer = "Bearer", TokenCookie = "token";
 
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(5);
@@ -45,6 +52,24 @@ internal sealed class GatewaySockets
             await _answer(context);
             return;
         }
+        ClientConnection connection = context.Features.GetRequiredFeature<ClientConnection>();
+        if (!connection.TryWeigh(MoreConnections))
+        {
+            context.Response.StatusCode = StatusCodes.Status429TooManyRequests;
+            return;
+        }
+        try
+        {
+            await ServeSocketAsync(context);
+        }
+        finally
+        {
+            connection.EndWeighing(MoreConnections);
+        }
+    }
+
+    private async Task ServeSocketAsync(HttpContext context)
+    {
         // Compat: a token may come in this header, because browsers let a page set no other. The answer then has to name the protocol.
         string? protocol = context.WebSockets.WebSocketRequestedProtocols.Contains(Bearer) ? Bearer : null;
         using WebSocket socket = await context.WebSockets.AcceptWebSocketAsync(protocol);
@@ -175,9 +200,12 @@ internal sealed class GatewaySockets
     {
         foreach (ReadOnlyMemory<byte> part in text)
         {
-            text = text.Slice(part.Length);
-            if (!part.IsEmpty)
-                await socket.SendAsync(part, WebSocketMessageType.Text, endOfMessage: endsLine && text.IsEmpty, cancellationToken);
+            for (int start = 0; start < part.Length; start += MaxFrameBytes)
+            {
+                ReadOnlyMemory<byte> frame = part[start..Math.Min(start + MaxFrameBytes, part.Length)];
+                text = text.Slice(frame.Length);
+                await socket.SendAsync(frame, WebSocketMessageType.Text, endOfMessage: endsLine && text.IsEmpty, cancellationToken);
+            }
         }
     }
 

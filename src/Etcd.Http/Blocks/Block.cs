@@ -72,7 +72,7 @@ internal sealed class Block : IMemoryOwner<byte>
     {
         if (!_isInUse)
             return;
-        Holder?.Add(-Capacity);
+        Holder?.Add(-Bytes.Length);
         (Start, End, Next, Holder) = (0, 0, null, null);
         _isInUse = false; // Last, because from here on the block may have another owner.
         if (_isPooled && s_kept.Count < MaxKept)

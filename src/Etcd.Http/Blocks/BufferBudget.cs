@@ -12,8 +12,8 @@ internal sealed class BufferBudget(long maxBytes, Logger logger) : IThreadPoolWo
     private const long MillisecondsBetweenWarnings = 10_000;
 
     private readonly Lock _lock = new();
-    // How to cut each one off; null once that is done.
-    private readonly Dictionary<ConnectionMemory, Action?> _connections = [];
+    // How to cut each one off.
+    private readonly Dictionary<ConnectionMemory, Action> _connections = [];
     private long _bytes;
     private bool _isMakingRoom;
     private long _nextWarningAt;
@@ -71,18 +71,18 @@ internal sealed class BufferBudget(long maxBytes, Logger logger) : IThreadPoolWo
         List<Action> chosen = [];
         lock (_lock)
         {
-            long kept = _connections.Sum(static each => each.Value is null ? 0 : each.Key.Bytes), stalledAt = Environment.TickCount64 - StalledMilliseconds;
+            long kept = _connections.Sum(static each => each.Key.IsCutOff ? 0 : each.Key.Bytes), stalledAt = Environment.TickCount64 - StalledMilliseconds;
             // An eighth more than needed, so that the next block does not start this again.
             long wanted = maxBytes / 8 * 7;
             if (kept <= wanted)
                 return chosen;
-            var holders = _connections.Where(static each => each.Value is not null && each.Key.Bytes > 0)
+            var holders = _connections.Where(static each => !each.Key.IsCutOff && each.Key.Bytes > 0)
                 .OrderBy(each => each.Key.ChangedAt > stalledAt).ThenByDescending(static each => each.Key.Bytes).ToList();
             for (int i = 0; i < holders.Count && kept > wanted; i++)
             {
                 kept -= holders[i].Key.Bytes;
-                chosen.Add(holders[i].Value!);
-                _connections[holders[i].Key] = null;
+                chosen.Add(holders[i].Value);
+                holders[i].Key.IsCutOff = true;
             }
         }
         return chosen;

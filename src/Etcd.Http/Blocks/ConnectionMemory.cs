@@ -7,6 +7,8 @@ internal sealed class ConnectionMemory(BufferBudget? budget) : BlockPool
     // So far below zero that what is given back or taken after the end never looks like a count.
     private const long Ended = long.MinValue / 2;
 
+    private const int MillisecondsBetweenLooks = 10;
+
     private long _bytes;
 
     public long Bytes => Math.Max(Volatile.Read(ref _bytes), 0);
@@ -14,16 +16,28 @@ internal sealed class ConnectionMemory(BufferBudget? budget) : BlockPool
     /// <summary>When its memory last grew or shrank, as <see cref="Environment.TickCount64"/>.</summary>
     public long ChangedAt { get; private set; }
 
-    /// <summary>Connections that were cut off have not given their memory back yet. One that holds nothing may always go on.</summary>
+    /// <summary>The budget has chosen it to end. Its work must not wait any more, so that its memory comes back.</summary>
+    public bool IsCutOff { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
+    /// <summary>Connections that were cut off have not given their memory back yet. One that holds nothing may always read.</summary>
     public bool MustWait => Bytes > 0 && budget!.CheckExceeded();
 
-    public override Block RentBlock()
+    /// <summary>Before an answer of several blocks is made: thousands of them would be there before the first connection is cut off.</summary>
+    public async ValueTask WaitForRoomAsync()
     {
-        Block block = Block.Rent();
+        while (budget is not null && !IsCutOff && budget.CheckExceeded())
+            await Task.Delay(MillisecondsBetweenLooks);
+    }
+
+    public override Block RentBlock() => Count(Block.Rent());
+
+    /// <summary>Counts a block until its release.</summary>
+    public Block Count(Block block)
+    {
         if (budget is null)
             return block;
         block.Holder = this;
-        Add(Block.Capacity);
+        Add(block.Bytes.Length);
         return block;
     }
 

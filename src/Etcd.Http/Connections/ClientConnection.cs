@@ -1,6 +1,7 @@
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
 using Etcd.Foundation.Certificates;
+using Etcd.Http.Blocks;
 
 namespace Etcd.Http;
 
@@ -23,4 +24,22 @@ public sealed class ClientConnection
 
     /// <summary>Whether that common name is the user of the client's calls; else the certificate only permits the connection.</summary>
     public bool CertificateNamesUser { get; init; }
+
+    /// <summary>Null for a call from inside the process, as <see cref="Limit"/>.</summary>
+    internal ConnectionMemory? Memory { get; init; }
+
+    internal ConnectionLimit? Limit { get; init; }
+
+    /// <summary>Before a long answer is written as a whole: waits while the buffers of all connections are full.</summary>
+    public ValueTask WaitForBuffersAsync() => Memory?.WaitForRoomAsync() ?? default;
+
+    /// <summary>Counts the connection as several until <see cref="EndWeighing"/>, because what it begins takes more memory.</summary>
+    /// <returns>False if there is none.</returns>
+    public bool TryWeigh(int moreConnections) => Limit is not { Claim: not null } || Limit.TryBeginRequest(moreConnections);
+
+    public void EndWeighing(int moreConnections)
+    {
+        if (Limit is { Claim: not null })
+            Limit.EndRequest(moreConnections);
+    }
 }

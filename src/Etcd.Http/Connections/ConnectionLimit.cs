@@ -47,16 +47,16 @@ public sealed class ConnectionLimit(DescriptorBudget budget, long? configured, i
     public ConnectionDelegate Guard(ConnectionDelegate next, bool isSecure = false) => connection => ServeAsync(connection, next, isSecure && Claim is not null ? 2 : 1);
 
     /// <summary>A plain HTTP request on an HTTP/2 connection takes as much memory as a connection, and counts as one until <see cref="EndRequest"/>.</summary>
-    internal bool TryBeginRequest()
+    internal bool TryBeginRequest(int weight = 1)
     {
         // A quarter stays for new connections.
-        if (Interlocked.Increment(ref _open) <= _most - (_most / 4) && Claim is not { IsExhausted: true })
+        if (Interlocked.Add(ref _open, weight) <= _most - (_most / 4) && Claim is not { IsExhausted: true })
             return true;
-        EndRequest();
+        EndRequest(weight);
         return false;
     }
 
-    internal void EndRequest() => Interlocked.Decrement(ref _open);
+    internal void EndRequest(int weight = 1) => Interlocked.Add(ref _open, -weight);
 
     private async Task ServeAsync(ConnectionContext connection, ConnectionDelegate next, int weight)
     {

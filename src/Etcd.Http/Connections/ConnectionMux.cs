@@ -39,10 +39,13 @@ internal sealed class ConnectionMux(ConnectionDelegate next, HttpRole role, IPro
         // A connection may be idle between requests, but not before the first one.
         if (await PeekAsync(input, log, buffer => buffer.Length >= (isHttp2 ? PrefaceBytes : 1) ? true : null) is null)
             return;
+        var memory = (ConnectionMemory)connection.Features.GetRequiredFeature<IMemoryPoolFeature>().MemoryPool;
         var client = new ClientConnection
         {
             RemoteEndPoint = connection.RemoteEndPoint,
             IsSecure = isSecure,
+            Memory = memory,
+            Limit = connections,
             CertificateNamesUser = role.CertificateNamesUser,
             ClientCertificate = isSecure ? connection.Features.Get<ITlsConnectionFeature>()?.ClientCertificate : null,
         };
@@ -51,11 +54,14 @@ internal sealed class ConnectionMux(ConnectionDelegate next, HttpRole role, IPro
         // Sending on the socket itself saves a copy.
         Socket? socket = isSecure ? null : connection.Features.Get<IConnectionSocketFeature>()?.Socket;
         CancellationToken closing = connection.Features.Get<IConnectionLifetimeNotificationFeature>()?.ConnectionClosedRequested ?? CancellationToken.None;
-        var memory = (ConnectionMemory)connection.Features.GetRequiredFeature<IMemoryPoolFeature>().MemoryPool;
         if (!isHttp2)
         {
-            if (role.Quick is null || await new QuickHttp1(connection.Transport, socket, memory, role.Quick, limits.HeaderTimeout, log).ServeAsync(closing))
-                await next(connection);
+            if (role.Quick is not null && !await new QuickHttp1(connection.Transport, socket, memory, role.Quick, limits.HeaderTimeout, log).ServeAsync(closing))
+                return;
+            var heads = new HeadCounter(connection.Transport, memory, limits.MaxHeaderBytes);
+            connection.Features.Set(heads);
+            connection.Transport = heads;
+            await next(connection);
             return;
         }
         HttpRouter? http = role.Http is null ? null : new HttpRouter(role, connection.Features, connections, log);

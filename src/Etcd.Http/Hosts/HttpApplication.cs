@@ -22,6 +22,8 @@ internal sealed class HttpApplication : IHttpApplication<DefaultHttpContext>
     /// that counts as a fault of this program, and any client could fill the log with its stack.</remarks>
     public async Task ProcessRequestAsync(DefaultHttpContext context)
     {
+        HeadCounter? heads = context.Features.Get<HeadCounter>();
+        heads?.IsInRequest = true;
         try
         {
             if (context.Features.Get<HttpRole>()?.Http is { } handler)
@@ -32,6 +34,10 @@ internal sealed class HttpApplication : IHttpApplication<DefaultHttpContext>
         catch (InvalidOperationException) when (!context.Response.HasStarted && IsBroken(context.Request.BodyReader))
         {
             context.Response.StatusCode = StatusCodes.Status400BadRequest;
+        }
+        finally
+        {
+            heads?.IsInRequest = false;
         }
     }
 

@@ -56,7 +56,7 @@ internal sealed class Http2Connection
         _streams = new StreamTable(socket is null ? new PipeSink(transport.Output) : new SocketSink(socket), memory, limits.StreamWindowBytes, limits.MaxUnreadAnswers, OnIdle);
         _writer = _streams.Writer;
         _decoder = new HeaderDecoder(limits.MaxHeaderBytes);
-        _block = new HeaderBlock(limits.MaxHeaderBytes);
+        _block = new HeaderBlock(limits.MaxHeaderBytes, memory);
         _pings = new PingPolicy(limits.MinPingInterval, clock);
         _watch = new ConnectionWatch(limits, clock, AskWhetherAlive, Abort);
         _take = Take;

@@ -87,6 +87,9 @@ internal sealed class HttpExchange : HttpResponseFeature,
     {
         try
         {
+            // One read can bring hundreds of requests for a large page.
+            if (_stream.Memory.MustWait)
+                await _stream.Memory.WaitForRoomAsync();
             await HandleAsync();
             await TakeRestAsync();
         }

@@ -49,6 +49,8 @@ internal sealed class QuickHttp2 : QuickReply
         _fields[^2] = new HeaderField("date", HttpDate.Now.Text);
     }
 
+    public override ValueTask WaitForBuffersAsync() => _stream.Memory.WaitForRoomAsync();
+
     public override Memory<byte> GetMemory(int sizeHint = 0) => _stream.GetMemory(sizeHint);
 
     public override Span<byte> GetSpan(int sizeHint = 0) => _stream.GetSpan(sizeHint);

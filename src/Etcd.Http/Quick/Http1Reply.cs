@@ -1,4 +1,6 @@
+using System.Buffers;
 using System.Buffers.Text;
+using Etcd.Http.Blocks;
 
 namespace Etcd.Http;
 
@@ -7,9 +9,9 @@ namespace Etcd.Http;
 /// <code>
 /// [unused][status line, fields, numbers, date, "Content-Length: "][digits, CR LF CR LF][body]
 /// </code></remarks>
-internal sealed class Http1Reply : QuickReply
+internal sealed class Http1Reply(ConnectionMemory memory) : QuickReply
 {
-    private const int MostKeptBytes = 64 * 1024, MaxDigits = 20;
+    private const int OwnBytes = 2048, MaxDigits = 20;
 
     /// <summary>The answer after an error in the handler.</summary>
     public static ReadOnlyMemory<byte> ServerError { get; } = "HTTP/1.1 500 Internal Server Error\r\nContent-Length: 0\r\nConnection: close\r\n\r\n"u8.ToArray();
@@ -17,10 +19,14 @@ internal sealed class Http1Reply : QuickReply
     /// <summary>The answer if the rest of a request did not arrive in time.</summary>
     public static ReadOnlyMemory<byte> Timeout { get; } = "HTTP/1.1 408 Request Timeout\r\nContent-Length: 0\r\nConnection: close\r\n\r\n"u8.ToArray();
 
-    private byte[] _bytes = new byte[2048];
+    private readonly byte[] _own = new byte[OwnBytes];
+    // For a longer answer, until it is sent.
+    private byte[]? _rented;
     private int _headEnd;
     private int _bodyStart;
     private int _end;
+
+    private byte[] Bytes => _rented ?? _own;
 
     private static ReadOnlySpan<byte> HeadEnd => "\r\n\r\n"u8;
 
@@ -44,12 +50,20 @@ internal sealed class Http1Reply : QuickReply
         _bodyStart = _end;
     }
 
+    public override ValueTask WaitForBuffersAsync() => memory.WaitForRoomAsync();
+
     public override Memory<byte> GetMemory(int sizeHint = 0)
     {
         int needed = _end + Math.Max(sizeHint, 256);
-        if (needed > _bytes.Length)
-            Array.Resize(ref _bytes, Math.Max(needed, _bytes.Length * 2));
-        return _bytes.AsMemory(_end);
+        if (needed > Bytes.Length)
+        {
+            byte[] larger = ArrayPool<byte>.Shared.Rent(needed);
+            memory.Add(larger.Length);
+            Bytes.AsSpan(0, _end).CopyTo(larger);
+            Shrink();
+            _rented = larger;
+        }
+        return Bytes.AsMemory(_end);
     }
 
     public override Span<byte> GetSpan(int sizeHint = 0) => GetMemory(sizeHint).Span;
@@ -63,17 +77,20 @@ internal sealed class Http1Reply : QuickReply
         Span<byte> digits = stackalloc byte[MaxDigits];
         Utf8Formatter.TryFormat(_end - _bodyStart, digits, out int count);
         int start = _bodyStart - HeadEnd.Length - count - _headEnd;
-        _bytes.AsSpan(0, _headEnd).CopyTo(_bytes.AsSpan(start));
-        digits[..count].CopyTo(_bytes.AsSpan(start + _headEnd));
-        HeadEnd.CopyTo(_bytes.AsSpan(start + _headEnd + count));
-        return _bytes.AsMemory(start, _end - start);
+        Bytes.AsSpan(0, _headEnd).CopyTo(Bytes.AsSpan(start));
+        digits[..count].CopyTo(Bytes.AsSpan(start + _headEnd));
+        HeadEnd.CopyTo(Bytes.AsSpan(start + _headEnd + count));
+        return Bytes.AsMemory(start, _end - start);
     }
 
-    /// <summary>Frees the memory of an unusually long answer.</summary>
+    /// <summary>Frees the memory of a long answer.</summary>
     public void Shrink()
     {
-        if (_bytes.Length > MostKeptBytes)
-            _bytes = new byte[2048];
+        if (_rented is null)
+            return;
+        memory.Add(-_rented.Length);
+        ArrayPool<byte>.Shared.Return(_rented);
+        _rented = null;
     }
 
     private void Write(ReadOnlySpan<byte> part)

@@ -10,7 +10,7 @@ namespace Etcd.Http;
 /// <param name="patience">Longest wait for the rest of a request.</param>
 internal sealed class QuickHttp1(IDuplexPipe transport, Socket? socket, ConnectionMemory memory, IQuickHandler handler, TimeSpan patience, ConnectionLog log)
 {
-    private readonly Http1Reply _reply = new();
+    private readonly Http1Reply _reply = new(memory);
     private Timer? _timer;
     private bool _isTimed;
     private volatile bool _isLate;
@@ -122,9 +122,7 @@ internal sealed class QuickHttp1(IDuplexPipe transport, Socket? socket, Connecti
             await transport.Output.WriteAsync(bytes);
             return;
         }
-        memory.Add(bytes.Length);
         for (ReadOnlyMemory<byte> rest = bytes; !rest.IsEmpty;)
             rest = rest[await socket.SendAsync(rest, SocketFlags.None)..];
-        memory.Add(-bytes.Length); // A failure ends the connection, and its count.
     }
 }

@@ -8,6 +8,9 @@ public abstract class QuickReply : IBufferWriter<byte>
     /// <param name="numbers">One for each of the head's <see cref="QuickHead.NumberNames"/>.</param>
     public abstract void Begin(QuickHead head, params ReadOnlySpan<ulong> numbers);
 
+    /// <summary>See <see cref="ClientConnection.WaitForBuffersAsync"/>.</summary>
+    public abstract ValueTask WaitForBuffersAsync();
+
     public abstract Memory<byte> GetMemory(int sizeHint = 0);
 
     public abstract Span<byte> GetSpan(int sizeHint = 0);

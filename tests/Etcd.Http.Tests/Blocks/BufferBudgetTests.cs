@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.IO.Pipelines;
 using System.Net;
 using System.Threading.Channels;
@@ -26,7 +27,11 @@ public sealed class BufferBudgetTests
 
         Assert.Same(large, await cutOff.Reader.ReadAsync().AsTask().WaitAsync(s_limit));
         Assert.Equal((false, true), (idle.MustWait, small.MustWait));
+        Task answering = idle.WaitForRoomAsync().AsTask();
+        await large.WaitForRoomAsync().AsTask().WaitAsync(s_limit);
+        Assert.False(answering.IsCompleted);
         large.Dispose();
+        await answering.WaitAsync(s_limit);
         large.Add(-700); // A block that comes back late.
         Assert.Equal((200, false, 0), (budget.Bytes, small.MustWait, cutOff.Reader.Count));
     }
@@ -59,6 +64,33 @@ public sealed class BufferBudgetTests
         using HttpResponseMessage next = await server.Client.PostAsync("/", new ByteArrayContent(new byte[50_000])).WaitAsync(s_limit);
         Assert.Equal(HttpStatusCode.OK, next.StatusCode);
         Assert.Contains("closed the connections that hold most", Assert.Single(lines.All), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(1, 1)]
+    [InlineData(2, 0)]
+    public async Task LongHeaders_Count(int major, int minor)
+    {
+        await using TestHost server = await TestHost.StartAsync(static context => Task.Delay(Timeout.Infinite, context.RequestAborted), new HttpLimits { MaxBufferedBytes = 100_000 });
+        server.Client.DefaultRequestVersion = new Version(major, minor);
+        for (int i = 0; i < 50; i++)
+            server.Client.DefaultRequestHeaders.Add($"x-{i}", new string('v', 1000));
+
+        await Assert.ThrowsAsync<HttpRequestException>(() => server.Client.GetAsync("/").WaitAsync(s_limit));
+    }
+
+    [Fact]
+    public void QuickAnswer_CountsUntilItIsSent()
+    {
+        using var memory = new ConnectionMemory(new BufferBudget(1 << 20, Logger.None));
+        var reply = new Http1Reply(memory);
+        reply.Begin(new QuickHead(200, []));
+
+        reply.Write(new byte[30_000]);
+        Assert.InRange(memory.Bytes, reply.Finish().Length, 65_536);
+
+        reply.Shrink();
+        Assert.Equal(0, memory.Bytes);
     }
 
     /// <summary>Leaves the body with the connection until it is whole.</summary>

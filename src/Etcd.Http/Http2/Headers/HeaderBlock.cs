@@ -1,10 +1,17 @@
+using Etcd.Http.Blocks;
 using Etcd.Http.Http2.Frames;
 
 namespace Etcd.Http.Http2.Headers;
 
 /// <summary>Joins the frames of a header block: one HEADERS frame and any CONTINUATION frames (RFC 9113 §4.3).</summary>
-internal sealed class HeaderBlock(int maxBytes)
+internal sealed class HeaderBlock(int maxBytes, ConnectionMemory memory)
 {
+    /// <summary>Part of what every connection takes.</summary>
+    private const int UsualBytes = 4096;
+
+    /// <summary>The decoder, too, keeps its buffer and the fields of the last block.</summary>
+    private const int Copies = 5;
+
     private byte[] _bytes = new byte[256];
     private int _length;
     // Payloads and frame headers: empty frames count, because a client could send them for ever.
@@ -44,7 +51,12 @@ internal sealed class HeaderBlock(int maxBytes)
         if (_charged > maxBytes)
             throw new ConnectionError(ErrorCode.EnhanceYourCalm, $"a header block has more than {maxBytes} bytes");
         if (_length + payload.Length > _bytes.Length)
+        {
+            int countedBytes = Math.Max(_bytes.Length, UsualBytes);
             Array.Resize(ref _bytes, Math.Max(_length + payload.Length, _bytes.Length * 2));
+            if (_bytes.Length > countedBytes)
+                memory.Add(Copies * (_bytes.Length - countedBytes));
+        }
         payload.CopyTo(_bytes.AsSpan(_length));
         _length += payload.Length;
         IsOpen = !frame.Has(FrameFlags.EndHeaders);

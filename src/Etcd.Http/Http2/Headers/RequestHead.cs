@@ -3,12 +3,19 @@ namespace Etcd.Http.Http2.Headers;
 /// <summary>The headers of a request. Immutable, and shared by requests that are alike.</summary>
 public sealed class RequestHead
 {
+    /// <summary>Part of what every request takes.</summary>
+    private const int UsualBytes = 2048;
+
     private readonly HeaderField[] _fields;
 
     private RequestHead(string method, string scheme, string path, string authority, HeaderField[] fields)
     {
         (Method, Scheme, Path, Authority) = (method, scheme, path, authority);
         _fields = fields;
+        int bytes = method.Length + scheme.Length + path.Length + authority.Length;
+        foreach (HeaderField field in fields)
+            bytes += field.TableBytes;
+        ExtraBytes = sizeof(char) * Math.Max(bytes - UsualBytes, 0);
     }
 
     public string Method { get; }
@@ -23,6 +30,9 @@ public sealed class RequestHead
 
     /// <summary>All others, in the order sent.</summary>
     public IReadOnlyList<HeaderField> Fields => _fields;
+
+    /// <summary>Memory that a long head takes beyond the usual.</summary>
+    internal int ExtraBytes { get; }
 
     /// <summary>What answers requests with this head; null before the first one. Belongs to the thread that reads the connection.</summary>
     internal RequestRoute? Route { get; set; }

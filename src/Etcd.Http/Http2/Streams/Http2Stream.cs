@@ -66,6 +66,8 @@ public sealed class Http2Stream : IBufferWriter<byte>, IValueTaskSource
     /// <summary>Bytes of the answer's body so far, sent or not.</summary>
     public long WrittenBytes { get; private set; }
 
+    internal ConnectionMemory Memory => _table.Memory;
+
     internal int Id { get; private set; }
 
     /// <summary>The request has begun: the rest of its body goes through a pipe.</summary>
@@ -90,7 +92,7 @@ public sealed class Http2Stream : IBufferWriter<byte>, IValueTaskSource
 
     internal bool IsBlocked => TurnToSend.List is not null;
 
-    internal bool IsReusable => !IsReset && !IsHeld && _body is null;
+    internal bool IsReusable => !IsReset && !IsHeld && _body is null && Head.ExtraBytes == 0;
 
     private CancellationTokenSource Source
     {
@@ -337,7 +339,7 @@ public sealed class Http2Stream : IBufferWriter<byte>, IValueTaskSource
         if (_written.IsEmpty && bytes <= OwnBlockBytes && _own is not { IsInUse: true })
             block = _own?.Bytes.Length >= FrameHeader.Size + bytes ? _own.Reuse() : _own = Block.Create(FrameHeader.Size + OwnSizeFor(bytes));
         else
-            block = bytes <= FrameHeader.MaxPayloadBytes ? _table.Memory.RentBlock() : Block.Create(FrameHeader.Size + bytes);
+            block = bytes <= FrameHeader.MaxPayloadBytes ? _table.Memory.RentBlock() : _table.Memory.Count(Block.Create(FrameHeader.Size + bytes));
         // Room for the frame's header.
         block.Start = block.End = FrameHeader.Size;
         _written.Append(block);

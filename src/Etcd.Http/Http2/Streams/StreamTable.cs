@@ -58,6 +58,8 @@ internal sealed class StreamTable
             stream = new Http2Stream(this);
         stream.Open(id, head, Writer.StreamWindowBytes, _streamWindowBytes, isRequestOver);
         _open.Add(id, stream);
+        if (head.ExtraBytes > 0)
+            Memory.Add(head.ExtraBytes);
         return stream;
     }
 
@@ -155,7 +157,8 @@ internal sealed class StreamTable
 
     private void Forget(Http2Stream stream)
     {
-        _open.Remove(stream.Id);
+        if (_open.Remove(stream.Id) && stream.Head.ExtraBytes > 0)
+            Memory.Add(-stream.Head.ExtraBytes);
         Writer.TakeOut(stream);
         ReturnCredit(stream.Release(int.MaxValue));
         if (_open.Count == 0)

@@ -46,16 +46,24 @@ internal sealed class KeyWatches(IMember member, V2Reply reply, V2Transfers tran
 
     public void Dispose() => _ending.Dispose();
 
+    private static void WriteNext(HttpContext context, V2Watcher watcher)
+    {
+        if (watcher.TryRead(out V2Event? happened))
+            V2Reply.WriteLine(context.Response.BodyWriter, happened, withNodes: true);
+    }
+
     private async Task SendAsync(HttpContext context, V2Watcher watcher, WakeSignal wake)
     {
         while (!context.RequestAborted.IsCancellationRequested && !_ending.IsCancellationRequested)
         {
             long unsentBytes = 0;
-            while (watcher.TryRead(out V2Event? happened))
+            // An event stays with its watcher, where it counts, until it can be written.
+            while (watcher.NextBytes is > 0 and var bytes)
             {
-                long bytes = V2Sizes.OfAnswer(happened);
                 using MemoryTurn turn = await transfers.TakeAnswerTurnAsync(context, bytes);
-                V2Reply.WriteLine(context.Response.BodyWriter, happened, withNodes: true);
+                if (unsentBytes + bytes > V2Reply.ShortBytes)
+                    await V2Transfers.WaitForBuffersAsync(context);
+                WriteNext(context, watcher);
                 unsentBytes += bytes;
                 if (!MemoryLine.IsLarge(unsentBytes))
                     continue;

@@ -43,6 +43,8 @@ internal sealed class KeysEndpoint(V2Reply reply, KeyCalls calls, V2Callers call
         long answerBytes = calls.AnswerBytes(request);
         using MemoryTurn answerTurn = await transfers.TakeAnswerTurnAsync(context, answerBytes);
         V2Result result = await calls.RunAsync(request, context.RequestAborted);
+        if (V2Reply.IsLong(result))
+            await V2Transfers.WaitForBuffersAsync(context);
         if (result.Event is { } done)
             reply.WriteEvent(context, done, parsed.ShowsNodes(done));
         else

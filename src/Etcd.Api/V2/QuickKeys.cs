@@ -53,6 +53,8 @@ internal sealed class QuickKeys(IMember member, V2Reply reply, KeyCalls calls, A
     {
         // The call does not end when the client leaves: a write is carried out in any case.
         V2Result result = await calls.RunAsync(request.Request, CancellationToken.None);
+        if (V2Reply.IsLong(result))
+            await answer.WaitForBuffersAsync();
         if (result.Event is { } done)
             Show(answer, done, request.ShowsNodes(done));
         else

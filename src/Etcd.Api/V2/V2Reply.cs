@@ -10,6 +10,8 @@ namespace Etcd.Api.V2;
 /// <summary>Answers of the v2 API: headers, events, refusals (docs/formats/v2.md#answers, #errors).</summary>
 internal sealed class V2Reply(IMember member)
 {
+    public const int ShortBytes = 4096;
+
     private const string Json = "application/json", ClusterIdName = "X-Etcd-Cluster-Id";
     private const int LargestKeptBuffer = 1024 * 1024;
 
@@ -25,6 +27,11 @@ internal sealed class V2Reply(IMember member)
     public IReadOnlyList<(string Name, string Value)> CommonHeaders => [("Content-Type", Json), (ClusterIdName, _clusterId)];
 
     public static int StatusOf(V2Event shown) => shown.IsCreation ? StatusCodes.Status201Created : StatusCodes.Status200OK;
+
+    /// <summary>Whether an answer must wait while the buffers of all connections are full. Those about locks and leaders need not.</summary>
+    public static bool IsLong(V2Result result) => result.Event is { } shown
+        ? shown.Node.Nodes.Count > 0 || V2Sizes.OfAnswer(shown) > ShortBytes
+        : result.Error?.Cause.Length > ShortBytes;
 
     public void SetClusterId(HttpContext context) => context.Response.Headers[ClusterIdName] = _clusterId;
 

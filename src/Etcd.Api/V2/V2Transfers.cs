@@ -44,6 +44,9 @@ internal sealed class V2Transfers(ApiOptions options, TimeProvider clock)
     /// <summary>Before an answer is made.</summary>
     public ValueTask<MemoryTurn> TakeAnswerTurnAsync(HttpContext context, long answerBytes) => _answers.TakeTurnAsync(answerBytes, context.RequestAborted);
 
+    /// <summary>Right before an answer is written.</summary>
+    public static ValueTask WaitForBuffersAsync(HttpContext context) => context.Features.Get<ClientConnection>()?.WaitForBuffersAsync() ?? default;
+
     /// <summary>Waits until what was written has left our memory.</summary>
     /// <exception cref="OperationCanceledException">The client has left or is cut off.</exception>
     public ValueTask<FlushResult> SendAsync(HttpContext context, MemoryTurn turn) => WaitForClientAsync(context, turn, context.Response.BodyWriter.FlushAsync);

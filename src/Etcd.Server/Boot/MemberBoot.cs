@@ -295,7 +295,7 @@ internal sealed class MemberBoot(
 
     private StoreRooms OpenRooms(BatchingBackend backend, ReadOnlyMemory<byte>? v2Json, MembershipSource source)
     {
-        var v2 = new V2Store();
+        var v2 = new V2Store(options.AllWatchQueuesBytes);
         if (v2Json is { } json)
             v2.Recover(json);
         long minimumTtl = (long)Math.Ceiling(1.5 * options.ElectionTimeout.TotalSeconds);

@@ -7,12 +7,14 @@ namespace Etcd.Store.V2;
 /// <remarks>Thread-safe: the apply thread changes it, any thread gets and watches. Knows no clock: <c>now</c> is Unix
 /// time in nanoseconds and only serves to show remaining TTLs; what expires is decided by
 /// <see cref="DeleteExpired"/>, whose time comes from the log.</remarks>
-public sealed class V2Store
+/// <param name="maxUnreadBytes">Of the events that only slow watchers keep in memory.</param>
+public sealed class V2Store(long maxUnreadBytes = long.MaxValue)
 {
     // Expirations before the year 2000 mean none: JavaScript clients used to send such times.
     private const long EarliestExpiration = 946_684_800_000_000_000;
 
     private readonly Lock _lock = new();
+    private readonly V2UnreadEvents _unread = new(maxUnreadBytes);
     private V2StoreState _state = new();
 
     /// <summary>Number of changes so far.</summary>
@@ -97,7 +99,7 @@ public sealed class V2Store
             if (result.Error is { } refusal)
                 return Count(V2Counter.CreateFail, refusal);
             _state.Stats[V2Counter.CreateSuccess]++;
-            _state.Publish(result.Event!);
+            Publish(result.Event!);
             return result;
         }
     }
@@ -115,7 +117,7 @@ public sealed class V2Store
             if (result.Error is { } refusal)
                 return Count(V2Counter.SetsFail, refusal);
             _state.Stats[V2Counter.SetsSuccess]++;
-            return _state.Publish(result.Event! with { PrevNode = previousView, IsRefresh = expiry.Refresh });
+            return Publish(result.Event! with { PrevNode = previousView, IsRefresh = expiry.Refresh });
         }
     }
 
@@ -226,7 +228,8 @@ public sealed class V2Store
             ulong since = sinceIndex == 0 ? _state.Index + 1 : sinceIndex;
             if (!_state.History.TryFind(path, recursive, since, out V2Event? past))
                 return Refusal(V2ErrorCode.EventIndexCleared, $"the requested history has been cleared [{_state.History.StartIndex}/{since}]");
-            watcher = new V2Watcher(_lock, path, recursive, stream, since, _state.Index, readable);
+            watcher = new V2Watcher(_lock, _unread, path, recursive, stream, since, _state.Index, readable);
+            _unread.Watchers.Add(watcher);
             // Compat: a watch that is answered from history gets no further events, even if it is a stream.
             if (past is not null)
                 watcher.Deliver(past with { EtcdIndex = _state.Index, IsRefresh = false });
@@ -347,7 +350,7 @@ public sealed class V2Store
             EtcdIndex = nextIndex,
             IsRefresh = expiry.Refresh,
         };
-        return _state.Publish(changed);
+        return Publish(changed);
     }
 
     private V2Event Remove(V2Action action, V2Node node, long now)
@@ -371,7 +374,16 @@ public sealed class V2Store
             _state.TreeBytes -= V2Sizes.Of(subtree[i]);
             _state.Watchers.NotifyAt(subtree[i].Path, removed, removed: true);
         }
-        return _state.Publish(removed);
+        return Publish(removed);
+    }
+
+    private V2Event Publish(V2Event happened)
+    {
+        _state.History.Add(happened);
+        if (!happened.IsRefresh)
+            _state.Watchers.Notify(happened);
+        _unread.Count(happened, _state.History.StartIndex);
+        return happened;
     }
 
     // What does not match, in the words that clients get; null if everything matches.

@@ -87,13 +87,4 @@ internal sealed class V2StoreState
         parent = directory;
         return null;
     }
-
-    /// <summary>Enters an event into the history and, unless it is a mere refresh, tells watchers.</summary>
-    public V2Event Publish(V2Event happened)
-    {
-        History.Add(happened);
-        if (!happened.IsRefresh)
-            Watchers.Notify(happened);
-        return happened;
-    }
 }

@@ -9,15 +9,17 @@ public sealed class V2Watcher
     public const int QueueCapacity = 100;
 
     private readonly Lock _lock;
+    private readonly V2UnreadEvents _all;
     private readonly Queue<V2Event> _queue = new();
     private readonly Action _readable;
     private readonly bool _recursive;
     private readonly ulong _sinceIndex;
     private bool _finished;
 
-    internal V2Watcher(Lock storeLock, string path, bool recursive, bool stream, ulong sinceIndex, ulong startIndex, Action readable)
+    internal V2Watcher(Lock storeLock, V2UnreadEvents all, string path, bool recursive, bool stream, ulong sinceIndex, ulong startIndex, Action readable)
     {
         _lock = storeLock;
+        _all = all;
         Path = path;
         _recursive = recursive;
         IsStream = stream;
@@ -39,6 +41,20 @@ public sealed class V2Watcher
         }
     }
 
+    /// <summary>Of the JSON of the event that <see cref="TryRead"/> has next, about; 0 if there is none.</summary>
+    public long NextBytes
+    {
+        get
+        {
+            V2Event? next;
+            lock (_lock)
+                _queue.TryPeek(out next);
+            return next is null ? 0 : V2Sizes.OfAnswer(next);
+        }
+    }
+
+    internal IEnumerable<V2Event> Unread => _queue;
+
     internal string Path { get; }
 
     internal bool IsStream { get; }
@@ -54,14 +70,23 @@ public sealed class V2Watcher
             return _queue.TryDequeue(out next);
     }
 
-    /// <summary>Ends the watch; what is queued may still be read.</summary>
+    /// <summary>Ends the watch, and must follow every one; what is queued may still be read.</summary>
     public void Remove()
     {
         lock (_lock)
         {
             Finish();
             Hub?.Remove(this);
+            _all.Watchers.Remove(this);
         }
+    }
+
+    /// <summary>Ends the watch without its unread events.</summary>
+    internal void GiveUp()
+    {
+        _queue.Clear();
+        Finish();
+        Hub?.Remove(this);
     }
 
     /// <summary>Queues an event if the watch wants it.</summary>

@@ -188,6 +188,26 @@ public sealed class V2WatchTests
         Assert.True(watcher.IsFinished);
     }
 
+    [Fact]
+    public void Watchers_FarBehindTheHistory_LoseTheirEventsWhenThoseTakeTooMuch()
+    {
+        var store = new V2Store(maxUnreadBytes: 200_000);
+        V2Watcher[] watchers = [.. Enumerable.Range(0, 5).Select(WatchAndWrite)];
+
+        for (int i = 0; i < 1200; i++)
+            store.Set("/1/other", directory: false, "x", V2Expiry.Never, now: 0);
+
+        Assert.Equal([true, true, true, false, false], watchers.Select(static watcher => watcher.IsFinished));
+        Assert.Equal([0, 0, 0, 1, 1], watchers.Select(static watcher => V2StoreTests.Drain(watcher).Count));
+
+        V2Watcher WatchAndWrite(int number)
+        {
+            store.Watch($"/1/{number}", recursive: false, stream: true, sinceIndex: 0, static () => { }, out V2Watcher? watcher);
+            store.Set($"/1/{number}", directory: false, new string('v', 9000), V2Expiry.Never, now: 0);
+            return watcher!;
+        }
+    }
+
     private V2Watcher Watch(string path, bool recursive = false, bool stream = false, ulong since = 0)
     {
         Assert.Null(_store.Watch(path, recursive, stream, since, () => _wakeUps++, out V2Watcher? watcher));

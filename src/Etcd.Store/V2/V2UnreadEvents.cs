@@ -1,0 +1,26 @@
+namespace Etcd.Store.V2;
+
+/// <summary>Bounds the events that have left the history and stay in memory for slow watchers alone. Guarded by the store's lock.</summary>
+internal sealed class V2UnreadEvents(long maxBytes)
+{
+    private long _bytesInRound;
+
+    /// <summary>Also those that have finished, and whose reader is not done.</summary>
+    public HashSet<V2Watcher> Watchers { get; } = [];
+
+    /// <summary>After each change. From time to time, the watchers that are furthest behind lose their events and end.</summary>
+    public void Count(V2Event happened, ulong historyStart)
+    {
+        if (Watchers.Count == 0 || (_bytesInRound += V2Sizes.Of(happened)) <= maxBytes / 2)
+            return;
+        _bytesInRound = 0;
+        var kept = new HashSet<V2Event>(ReferenceEqualityComparer.Instance);
+        long bytes = 0;
+        foreach (V2Watcher watcher in Watchers.Where(watcher => watcher.Unread.FirstOrDefault()?.Index < historyStart).OrderByDescending(static watcher => watcher.Unread.First().Index))
+        {
+            bytes += watcher.Unread.Where(unread => unread.Index < historyStart && kept.Add(unread)).Sum(V2Sizes.Of);
+            if (bytes > maxBytes / 2)
+                watcher.GiveUp();
+        }
+    }
+}

@@ -16,6 +16,8 @@ internal sealed class BackendView
         pages.AddReference();
         _pages = pages;
         Batches = batches;
+        foreach (PendingBatch batch in batches)
+            batch.Lasting.AddReference();
     }
 
     public CommittedPages Pages => _pages;
@@ -28,8 +30,11 @@ internal sealed class BackendView
 
     public void Unpin()
     {
-        if (_pins.Unpin())
-            _pages.Release();
+        if (!_pins.Unpin())
+            return;
+        _pages.Release();
+        foreach (PendingBatch batch in Batches)
+            batch.Lasting.Release();
     }
 
     /// <summary>The record of a put.</summary>
@@ -42,8 +47,7 @@ internal sealed class BackendView
             value = found ? Batches[batch].Records[index].Value.Span : default;
             return found;
         }
-        Span<byte> key = stackalloc byte[RevisionKey.TombstoneBytes];
-        return _pages.Records.TryGet(RevisionKey.Write(key, revision), out value);
+        return _pages.TryGetRecord(revision, out value);
     }
 
     /// <summary>The record at a place that was found in this view.</summary>
@@ -111,6 +115,12 @@ internal sealed class CommittedPages(BoltReadTransaction transaction)
     public BoltBucket Records { get; } = transaction.Bucket(BucketNames.Of(Backend.Bucket.Key));
 
     public BoltBucket Bucket(Bucket bucket) => transaction.Bucket(BucketNames.Of(bucket));
+
+    public bool TryGetRecord(Revision revision, out ReadOnlySpan<byte> value)
+    {
+        Span<byte> key = stackalloc byte[RevisionKey.TombstoneBytes];
+        return Records.TryGet(RevisionKey.Write(key, revision), out value);
+    }
 
     public void AddReference() => Interlocked.Increment(ref _references);
 

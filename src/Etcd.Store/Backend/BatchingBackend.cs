@@ -329,11 +329,17 @@ public sealed class BatchingBackend : IBackend, IDisposable
 
     /// <summary>Commits everything pending and, in the same transaction, deletes what the judge does not want to keep.</summary>
     /// <returns>False if the disk has no room: nothing was deleted.</returns>
-    internal bool Sweep(RecordSweep sweep, IRecordJudge judge) => Commit(force: true, transaction =>
+    internal bool Sweep(RecordSweep sweep, IRecordJudge judge)
     {
-        sweep.Run(transaction, judge);
-        return sweep.Deleted;
-    });
+        lock (_committing)
+            return CommitLocked(force: true, Delete, sweep.LastMain);
+
+        int Delete(BoltWriteTransaction transaction)
+        {
+            sweep.Run(transaction, judge);
+            return sweep.Deleted;
+        }
+    }
 
     /// <summary>Looks for pages to move; see <see cref="BoltPacker"/>. Nobody waits meanwhile.</summary>
     internal bool FindPages(BoltPacker packer, int maxPages) => Read(view => packer.Find(view.Pages.Transaction, maxPages));
@@ -388,15 +394,16 @@ public sealed class BatchingBackend : IBackend, IDisposable
 
     // ---- committing ----
 
-    private bool Commit(bool force, Func<BoltWriteTransaction, int>? also = null)
+    private bool Commit(bool force)
     {
         lock (_committing)
-            return CommitLocked(force, also);
+            return CommitLocked(force);
     }
 
     /// <param name="force">Also if nothing is pending.</param>
     /// <param name="also">Does more in the same transaction, after the pending writes, and says how many records it deleted.</param>
-    private bool CommitLocked(bool force, Func<BoltWriteTransaction, int>? also = null)
+    /// <param name="lastDeletedMain">It deletes no record of a later revision.</param>
+    private bool CommitLocked(bool force, Func<BoltWriteTransaction, int>? also = null, long lastDeletedMain = 0)
     {
         if (_health == BackendHealth.Failed)
             throw new IOException("the database refuses commits after one failed");
@@ -408,7 +415,7 @@ public sealed class BatchingBackend : IBackend, IDisposable
         {
             CommitReport report = WriteTransaction(batches, position, confState, also);
             _options.Observer?.Committed(report);
-            ShowCommitted(batches.Length, confState);
+            ShowCommitted(batches, confState, lastDeletedMain);
             _health = BackendHealth.Ok;
             return true;
         }
@@ -475,13 +482,18 @@ public sealed class BatchingBackend : IBackend, IDisposable
         }
     }
 
-    private void ShowCommitted(int batches, ConfState? confState)
+    private void ShowCommitted(PendingBatch[] batches, ConfState? confState, long lastDeletedMain)
     {
         var pages = new CommittedPages(_database.BeginRead());
         FailPoint.Reach("beforeWritebackBuf");
         lock (_gate)
         {
-            _sealed.RemoveRange(0, batches);
+            foreach (PendingBatch batch in batches)
+            {
+                if (batch.Records.Count > 0 && batch.Records[0].Revision.Main > lastDeletedMain)
+                    batch.Lasting.MoveTo(pages);
+            }
+            _sealed.RemoveRange(0, batches.Length);
             if (ReferenceEquals(confState, _confState))
                 _confStateIsNew = false;
             ShowView(pages);

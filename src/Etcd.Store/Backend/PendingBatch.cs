@@ -10,7 +10,11 @@ internal sealed class PendingBatch
     private readonly Dictionary<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>?>?[] _changes =
         new Dictionary<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>?>?[BucketNames.Count];
 
+    public PendingBatch() => Lasting = new LastingRecords(Records);
+
     public RecordLog Records { get; } = new();
+
+    public LastingRecords Lasting { get; }
 
     /// <summary>Puts and deletes so far.</summary>
     public int Operations { get; private set; }

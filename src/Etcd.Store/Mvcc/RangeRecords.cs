@@ -12,13 +12,19 @@ namespace Etcd.Store.Mvcc;
 /// <param name="field">Number of the field that each pair becomes.</param>
 internal sealed class RangeRecords(BackendView view, bool keysOnly, int field) : IDisposable
 {
-    /// <summary>In a <see cref="RecordPlace"/>: the record is in <see cref="_kept"/>.</summary>
-    private const int IsKept = -2;
+    /// <summary>Records that take more wait for their client; smaller ones are copied into its answer at once.</summary>
+    public const int MaxCopiedBytes = 16 * 1024;
+
+    /// <summary>In a <see cref="RecordPlace"/>: the record is in <see cref="_kept"/>, or in <see cref="_uncommitted"/>.</summary>
+    private const int IsKept = -2, IsUncommitted = -3;
 
     private BackendView _view = view;
     private RecordPlace[] _places = [];
     // Records that the store does not have any more.
     private List<byte[]>? _kept;
+    // Records that are not in the view's pages, and their batches.
+    private List<(Revision Revision, int Batch)>? _uncommitted;
+    private LastingRecords[] _batches = [];
     private int _count;
     private int _next;
     // Of the next record, which a piece has ended in.
@@ -49,6 +55,23 @@ internal sealed class RangeRecords(BackendView view, bool keysOnly, int field) :
         return true;
     }
 
+    /// <summary>Before the records wait for a client: from here on, a commit frees the memory of the view's batches.</summary>
+    public void LeaveBatches()
+    {
+        foreach (ref RecordPlace place in _places.AsSpan(_next, _count - _next))
+        {
+            if (place.Batch < 0)
+                continue;
+            (_uncommitted ??= []).Add((RevisionAt(place), place.Batch));
+            place = new RecordPlace(IsUncommitted, _uncommitted.Count - 1, place.Bytes);
+        }
+        _batches = _uncommitted is null ? [] : Array.ConvertAll(_view.Batches, static batch => batch.Lasting);
+        Array.ForEach(_batches, static batch => batch.AddReference());
+        BackendView withBatches = _view;
+        _view = new BackendView(withBatches.Pages, []);
+        withBatches.Unpin();
+    }
+
     /// <summary>Writes further pairs until about <paramref name="wantedBytes"/> are written or none is left.</summary>
     /// <returns>True if some are left.</returns>
     public bool WriteNext(IBufferWriter<byte> output, long wantedBytes)
@@ -67,35 +90,34 @@ internal sealed class RangeRecords(BackendView view, bool keysOnly, int field) :
         return _next < _count;
     }
 
-    /// <summary>Goes on with the same records in a newer view and unpins the old one, so that what was deleted since can be freed. Only records
+    /// <summary>After <see cref="LeaveBatches"/>: goes on with the same records in a newer view and unpins the old one, so that what was deleted since can be freed. Only records
     /// that a compaction has removed are copied.</summary>
     /// <param name="newer">Pinned; belongs to this object from here on.</param>
     /// <param name="maxCopiedBytes">Of all copies together.</param>
     /// <returns>False if more would have to be copied: it stays in the old view.</returns>
     public bool TryMoveTo(BackendView newer, long maxCopiedBytes)
     {
-        if (newer != _view)
+        bool isThere = newer.Pages == _view.Pages;
+        if (isThere || (Bytes > maxCopiedBytes && BytesMissingIn(newer) > maxCopiedBytes))
         {
-            if (Bytes > maxCopiedBytes && BytesMissingIn(newer) > maxCopiedBytes)
-            {
-                newer.Unpin();
-                return false;
-            }
-            var finder = new RecordFinder(newer);
-            foreach (ref RecordPlace place in _places.AsSpan(_next, _count - _next))
-            {
-                if (place.Batch == IsKept)
-                    continue;
-                if (!finder.TryFind(RevisionAt(place), out RecordPlace found))
-                {
-                    (_kept ??= []).Add(RecordAt(place).ToArray());
-                    found = new RecordPlace(IsKept, _kept.Count - 1, place.Bytes);
-                }
-                place = found;
-            }
+            newer.Unpin();
+            return isThere;
         }
-        _view.Unpin();
+        var finder = new RecordFinder(newer);
+        foreach (ref RecordPlace place in _places.AsSpan(_next, _count - _next))
+        {
+            if (place.Batch == IsKept)
+                continue;
+            if (!finder.TryFind(RevisionAt(place), out RecordPlace found))
+            {
+                (_kept ??= []).Add(RecordAt(place).ToArray());
+                found = new RecordPlace(IsKept, _kept.Count - 1, place.Bytes);
+            }
+            place = found;
+        }
+        Unpin();
         _view = newer;
+        LeaveBatches();
         return true;
     }
 
@@ -103,7 +125,15 @@ internal sealed class RangeRecords(BackendView view, bool keysOnly, int field) :
     {
         ListMemory.Return(_places);
         _places = [];
+        Unpin();
+    }
+
+    private void Unpin()
+    {
         _view.Unpin();
+        foreach (LastingRecords batch in _batches)
+            batch.Release();
+        (_batches, _uncommitted) = ([], null);
     }
 
     /// <returns>True if that was the end of the record.</returns>
@@ -129,10 +159,17 @@ internal sealed class RangeRecords(BackendView view, bool keysOnly, int field) :
         return bytes;
     }
 
-    private ReadOnlySpan<byte> RecordAt(in RecordPlace place) => place.Batch == IsKept ? _kept![place.Index] : _view.RecordAt(place);
+    private ReadOnlySpan<byte> RecordAt(in RecordPlace place) => place.Batch switch
+    {
+        IsKept => _kept![place.Index],
+        IsUncommitted => _batches[_uncommitted![place.Index].Batch].Get(RevisionAt(place)),
+        _ => _view.RecordAt(place),
+    };
 
     private Revision RevisionAt(in RecordPlace place)
     {
+        if (place.Batch == IsUncommitted)
+            return _uncommitted![place.Index].Revision;
         if (place.Batch != RecordPlace.InPages)
             return _view.Batches[place.Batch].Records[place.Index].Revision;
         // On a page, the key lies right before its value.

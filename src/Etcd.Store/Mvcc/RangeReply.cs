@@ -17,6 +17,8 @@ public sealed class RangeReply : StoredReply
         Count = count;
         More = more;
         BodyBytes = records.Bytes + RangeQuery.TotalsSize(more, count);
+        if (BodyBytes > RangeRecords.MaxCopiedBytes)
+            records.LeaveBatches();
     }
 
     /// <summary>For the response header: the store's revision when the view was taken.</summary>

@@ -11,9 +11,6 @@ namespace Etcd.Store.Mvcc;
 /// thread-safe.</remarks>
 internal sealed class ResponseBuffer : IBufferWriter<byte>
 {
-    /// <summary>Records that would make the response larger stay in the store until the client takes them.</summary>
-    private const int MaxCopiedBytes = 16 * 1024;
-
     private const int KeptBytes = 64 * 1024;
     private byte[] _bytes = new byte[256];
     private List<StoredPart>? _parts;
@@ -33,7 +30,7 @@ internal sealed class ResponseBuffer : IBufferWriter<byte>
     }
 
     /// <summary>Whether records of that size are copied into the response.</summary>
-    public bool HasRoomFor(long recordBytes) => Length + recordBytes <= MaxCopiedBytes;
+    public bool HasRoomFor(long recordBytes) => Length + recordBytes <= RangeRecords.MaxCopiedBytes;
 
     public void Advance(int count) => Length += count;
 
@@ -66,6 +63,7 @@ internal sealed class ResponseBuffer : IBufferWriter<byte>
         bool hasAll = records.TryLocate(revisions);
         if (hasAll && !HasRoomFor(records.Bytes))
         {
+            records.LeaveBatches();
             (_parts ??= []).Add(new StoredPart(Length, records));
             return true;
         }

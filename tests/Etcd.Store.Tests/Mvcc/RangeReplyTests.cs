@@ -1,5 +1,7 @@
 using System.Buffers;
+using System.Runtime.CompilerServices;
 using Etcd.Protocol.Rpc;
+using Etcd.Store.Backend;
 using Etcd.Store.Mvcc;
 using Google.Protobuf;
 
@@ -105,6 +107,31 @@ public class RangeReplyTests
         {
         }
         Assert.Equal("stuvwxyz", string.Concat(Finish(reply, body).Kvs.Select(static pair => (char)pair.Value.Distinct().Single())));
+    }
+
+    [Fact]
+    public void Commit_WhileAnAnswerWaits_FreesTheBatch()
+    {
+        using var fixture = NewStore(out List<string> expected);
+        RangeReply reply = Open(fixture, keysOnly: false);
+        WeakReference pending = PendingRecords(fixture);
+        var body = new ArrayBufferWriter<byte>();
+        reply.WriteNext(body, 5000);
+
+        fixture.Backend.CommitNow();
+        GC.Collect();
+
+        Assert.False(pending.IsAlive);
+        reply.WriteNext(body, int.MaxValue);
+        Assert.Equal(expected, Finish(reply, body).Kvs.Select(static pair => pair.Value.ToStringUtf8()));
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static WeakReference PendingRecords(StoreFixture fixture)
+    {
+        BackendView view = fixture.Backend.Pin();
+        view.Unpin();
+        return new WeakReference(view.Batches[^1].Records);
     }
 
     private static void AssertAllocatesLittle(Action work)

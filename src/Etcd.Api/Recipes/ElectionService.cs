@@ -88,7 +88,7 @@ internal sealed class ElectionService(
     {
         LeaderRequest request = call.Parse(LeaderRequest.Parser);
         using RangeReply owner = await new KeyQueue(_kv, request.Name).OpenOwnerAsync(call);
-        return owner.Count == 0 ? EtcdError.ElectionNoLeader : await ShowAsync(call, owner);
+        return owner.Count == 0 ? EtcdError.ElectionNoLeader : await ShowAsync(call, owner, owner.Revision);
     }
 
     private async ValueTask<GrpcStatus> ObserveAsync(ServerCall call)
@@ -102,7 +102,7 @@ internal sealed class ElectionService(
             using (RangeReply owner = await queue.OpenOwnerAsync(call))
             {
                 (key, revision) = (ByteString.CopyFrom(owner.LastKey), owner.Revision);
-                if (!key.IsEmpty && await ShowAsync(call, owner) is { IsOk: false } failure)
+                if (!key.IsEmpty && await ShowAsync(call, owner, revision) is { IsOk: false } failure)
                     return failure;
             }
             if (key.IsEmpty)
@@ -113,13 +113,16 @@ internal sealed class ElectionService(
             {
                 if (happened.IsDelete)
                     break;
-                await ShowAsync(call, happened);
+                if (happened.IsWhole)
+                    await ShowAsync(call, happened);
+                else if (await ShowStoredAsync(call, key, happened.Fields.ModRevision) is { IsOk: false } failure)
+                    return failure;
             }
         }
     }
 
     // A LeaderResponse has its pair in the same field as a RangeResponse.
-    private async ValueTask<GrpcStatus> ShowAsync(ServerCall call, RangeReply owner)
+    private async ValueTask<GrpcStatus> ShowAsync(ServerCall call, RangeReply owner, long revision)
     {
         owner.DropTotals();
         if (owner.BodyBytes > ReplySender.SmallBytes)
@@ -127,7 +130,16 @@ internal sealed class ElectionService(
         owner.WriteNext(Begin(), ReplySender.PieceBytes);
         return GrpcStatus.Ok;
 
-        IBufferWriter<byte> Begin() => headers.Start(call, owner.Revision, owner.BodyBytes);
+        IBufferWriter<byte> Begin() => headers.Start(call, revision, owner.BodyBytes);
+    }
+
+    private async ValueTask<GrpcStatus> ShowStoredAsync(ServerCall call, ByteString key, long revision)
+    {
+        using RangeReply proclaimed = await _kv.OpenRangeAsync(call, new RangeRequest { Key = key, Revision = revision, Serializable = true });
+        GrpcStatus status = await ShowAsync(call, proclaimed, revision);
+        if (status.IsOk)
+            await call.FlushAsync();
+        return status;
     }
 
     private async ValueTask ShowAsync(ServerCall call, KeyEvent proclaimed)

@@ -61,6 +61,8 @@ internal sealed class InProcessKv(IMember member, KvRequests requests, Callers c
         AuthView rights = await RequireReadAsync(call, key, rangeEnd);
         var wake = new WakeSignal();
         using WatchStream stream = member.Kv.Watches.OpenStream(wake.Set);
+        if (call.Method.IsStreaming)
+            stream.CutOff = () => call.Abort(EtcdError.EventsReadTooSlowly);
         await using CancellationTokenRegistration ending = call.CancellationToken.UnsafeRegister(static wake => ((WakeSignal)wake!).Set(), wake);
         stream.Create(new WatchCreate(key.Memory, rangeEnd.Memory, startRevision, WatchId: 0, WatchFlags.None));
         while (true)
@@ -73,7 +75,7 @@ internal sealed class InProcessKv(IMember member, KvRequests requests, Callers c
                 if (!ReferenceEquals(rights, member.Auth.Current))
                     rights = await RequireReadAsync(call, key, rangeEnd);
                 for (int i = 0; i < piece.EventCount; i++)
-                    yield return KeyEvent.Of(piece.Event(i));
+                    yield return piece.Stored is { } stored ? KeyEvent.NextOf(stored) : KeyEvent.Of(piece.Event(i));
             }
             await wake.WaitAsync();
             call.CancellationToken.ThrowIfCancellationRequested();

@@ -2,6 +2,7 @@ using System.Buffers;
 using Etcd.Api.Services;
 using Etcd.Foundation.Threading;
 using Etcd.Grpc.Server;
+using Etcd.Store.Watch;
 
 namespace Etcd.Api.Watching;
 
@@ -21,7 +22,7 @@ internal sealed class EventOutput(ServerCall call, MemoryLine memory) : IDisposa
     private int PartBytes => _turn is null ? SmallPartBytes : LargePartBytes;
 
     /// <summary>Before each message.</summary>
-    /// <param name="bytes">What <see cref="WriteAsync"/> will get for it.</param>
+    /// <param name="bytes">What will be written for it.</param>
     public ValueTask MakeRoomAsync(long bytes)
     {
         bool isFirst = _unsentBytes == 0;
@@ -42,6 +43,16 @@ internal sealed class EventOutput(ServerCall call, MemoryLine memory) : IDisposa
         message.Write(bytes.Span);
         _unsentBytes += bytes.Length;
         return default;
+    }
+
+    public async ValueTask WriteAsync(IBufferWriter<byte> message, StoredEvents events)
+    {
+        _unsentBytes += events.WriteNext(message, PartBytes - _unsentBytes);
+        while (events.BytesLeft > 0)
+        {
+            await call.FlushAsync();
+            _unsentBytes = events.WriteNext(message, PartBytes);
+        }
     }
 
     /// <summary>Sends the rest and gives the memory back, before the call waits for more events.</summary>

@@ -1,7 +1,9 @@
 using System.Buffers;
 using Etcd.Api.Services;
 using Etcd.Foundation.Threading;
+using Etcd.Grpc;
 using Etcd.Grpc.Server;
+using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
 using Etcd.Server;
 using Etcd.Store.Watch;
@@ -15,10 +17,10 @@ internal sealed class WatchSession : IAsyncDisposable
     /// <summary>etcd spreads the progress ticks of its streams by up to a tenth.</summary>
     private const double ProgressJitter = 0.1;
 
-    /// <summary>Answers to a client's requests are never dropped, so with this many unsent no further request is read.</summary>
-    private const int MaxQueuedPieces = 10_000;
-
     private const int RequestsPerTurn = 128;
+
+    /// <summary>A message has at most 2 GB, with its header and its other fields.</summary>
+    private const int MaxEventBytes = int.MaxValue - (2 * ResponseHeaders.MaxBytes);
 
     private static readonly byte[] s_zeroKey = [0];
 
@@ -50,6 +52,7 @@ internal sealed class WatchSession : IAsyncDisposable
         _clock = clock;
         _stream = member.Kv.Watches.OpenStream(_wake.Set, options.WatchFragmentBytes);
         _stream.Client = new WatchClient(call.Connection.RemoteEndPoint?.ToString() ?? "", User: "", call.GetHeader("user-agent") ?? "");
+        _stream.CutOff = () => call.Abort(EtcdError.EventsReadTooSlowly);
         _guard = new WatchGuard(member, callers, call, _stream);
     }
 
@@ -96,6 +99,8 @@ internal sealed class WatchSession : IAsyncDisposable
         WatchSendCounts sent = default;
         while (_stream.TryRead(out WatchPiece piece))
         {
+            if (piece.EventCount == 0)
+                _drained.Set();
             if (!_guard.IsCurrent)
                 await _guard.RecheckAsync();
             if (!_guard.Lets(piece))
@@ -103,9 +108,13 @@ internal sealed class WatchSession : IAsyncDisposable
             if (began == 0)
                 began = _clock.GetTimestamp();
             long eventBytes = piece.EventBytes;
+            if (eventBytes > MaxEventBytes)
+                throw new RpcException(CallStatus.ResponseTooLarge(eventBytes));
             await _output.MakeRoomAsync(eventBytes);
             IBufferWriter<byte> message = WatchResponseWriter.Begin(_call, _headers, piece, eventBytes);
-            for (int i = 0; i < piece.EventCount; i++)
+            if (piece.Stored is { } stored)
+                await _output.WriteAsync(message, stored);
+            for (int i = 0; piece.Stored is null && i < piece.EventCount; i++)
                 await _output.WriteAsync(message, piece.Event(i));
             sent.Add(piece);
         }
@@ -129,7 +138,7 @@ internal sealed class WatchSession : IAsyncDisposable
                 if (request.ProgressRequest is null && changes++ % RequestsPerTurn == 0)
                     await s_lane;
                 await HandleAsync(request);
-                while (_stream.QueuedPieces > MaxQueuedPieces)
+                while (_stream.IsBacklogged)
                 {
                     await _drained.WaitAsync();
                     _call.CancellationToken.ThrowIfCancellationRequested();

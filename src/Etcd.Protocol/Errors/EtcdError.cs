@@ -99,10 +99,13 @@ public sealed record EtcdError(StatusCode Code, string Message)
 
     // Only this server has these five (docs/limits.md#memory).
     public static readonly EtcdError AnswerTooLarge = new(StatusCode.ResourceExhausted, Prefix + "the answer has too many keys for this member's memory; read the range in pages, with a limit and in key order");
+    public static readonly EtcdError KeptValuesTooLarge = new(StatusCode.ResourceExhausted, Prefix + "the values that this transaction writes again (ignore_value) are too large for this member's memory; put fewer keys at once");
+    public static readonly EtcdError EventsCompacted = new(StatusCode.Unavailable, Prefix + "a compaction has removed events before this client had read them; watch again from the last revision that arrived");
+    public static readonly EtcdError EventsReadTooSlowly = new(StatusCode.Unavailable, Prefix + "unread events take too much of this member's memory; watch again from the last revision that arrived");
     public static readonly EtcdError DeletionTooLarge = new(StatusCode.ResourceExhausted, Prefix + "the deletion has too many keys for this member's memory; delete the range in parts");
     public static readonly EtcdError V2MemoryFull = new(StatusCode.ResourceExhausted, Prefix + "this member's memory has no room for the write; the v2 store keeps all its keys and its last 1000 changes there; give the member more memory");
     public static readonly EtcdError V2StoreFull = new(StatusCode.ResourceExhausted, Prefix + "with this write the v2 store would be too large to be saved; it holds all its keys and its last 1000 changes; delete keys, and write smaller values");
-    public static readonly EtcdError MemoryFull = new(StatusCode.ResourceExhausted, Prefix + "keys, revisions and leases fill this member's memory; delete some and compact, or give the member more memory");
+    public static readonly EtcdError MemoryFull = new(StatusCode.ResourceExhausted, Prefix + "keys, revisions, leases, users and roles fill this member's memory; delete some and compact, or give the member more memory");
     public static readonly EtcdError TooManyLargeRequests = new(StatusCode.ResourceExhausted, Prefix + "too many large requests at once for this member's memory; try again with fewer, or give the member more memory");
     public static readonly EtcdError TooManyCalls = new(StatusCode.ResourceExhausted, Prefix + "too many open calls for this member's memory; end some, or give the member more memory");
     public static readonly EtcdError RequestSentTooSlowly = new(StatusCode.ResourceExhausted, Prefix + "the client sent its large request too slowly while others waited for the memory; try again");

@@ -12,10 +12,12 @@ internal readonly record struct Change(Revision Revision, bool IsDelete, ReadOnl
 /// <summary>Changes since the last publication, in revision order. Apply thread only.</summary>
 /// <remarks>Bounded: a request that deletes a million keys is not listed one by one; watchers then read what they missed from
 /// the database.</remarks>
-internal sealed class ChangeLog
+/// <param name="maxBytes">Of the records, which a commit cannot free while they are listed. A small put can write a large one, with <c>ignore_value</c>.</param>
+internal sealed class ChangeLog(long maxBytes)
 {
     private const int MaxChanges = 50_000;
     private readonly List<Change> _changes = [];
+    private long _bytes;
 
     /// <summary>There were more changes than are kept; the list is empty.</summary>
     public bool IsOverflown { get; private set; }
@@ -26,7 +28,7 @@ internal sealed class ChangeLog
     {
         if (IsOverflown)
             return;
-        if (_changes.Count == MaxChanges)
+        if (_changes.Count == MaxChanges || (_bytes += change.Record.Length) > maxBytes)
         {
             _changes.Clear();
             IsOverflown = true;
@@ -38,6 +40,6 @@ internal sealed class ChangeLog
     public void Clear()
     {
         _changes.Clear();
-        IsOverflown = false;
+        (IsOverflown, _bytes) = (false, 0);
     }
 }

@@ -18,7 +18,7 @@ public sealed class MvccStore : IDisposable
     private readonly BatchingBackend _backend;
     private readonly ILeaseKeys _leases;
     private readonly MvccOptions _options;
-    private readonly ChangeLog _changes = new();
+    private readonly ChangeLog _changes;
     private readonly ResponseBuffer _response = new();
     private KeyIndex _index;
     private StoreWriter _writer;
@@ -31,6 +31,7 @@ public sealed class MvccStore : IDisposable
         _backend = backend;
         _leases = leases;
         _options = options;
+        _changes = new ChangeLog(options.AllWatchQueuesBytes);
         (_index, _writer, _compactor) = Load();
         Watches = new WatchHub(this, options);
     }
@@ -260,6 +261,22 @@ public sealed class MvccStore : IDisposable
         finally
         {
             snapshot.Unpin();
+        }
+    }
+
+    /// <summary>How large a key's pair is at present; 0 if there is none.</summary>
+    public int PairBytes(ReadOnlySpan<byte> key)
+    {
+        IndexSnapshot index = PinIndex();
+        BackendView records = PinRecords();
+        try
+        {
+            return index.View.TryFind(key, out KeyEntry entry) && records.TryGetRecord(entry.Mod, out ReadOnlySpan<byte> record) ? record.Length : 0;
+        }
+        finally
+        {
+            index.Unpin();
+            records.Unpin();
         }
     }
 

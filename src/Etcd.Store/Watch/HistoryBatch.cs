@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Etcd.Store.Backend;
 using Etcd.Store.Mvcc;
 using Etcd.Store.Mvcc.Index;
@@ -13,17 +14,23 @@ internal sealed class HistoryBatch
     /// <summary>Bytes of events that are collected in one batch, about.</summary>
     private const long MaxBytes = 4 << 20;
 
-    private readonly Dictionary<Watcher, List<(long Revision, ReadOnlyMemory<byte> Event)>> _events = [];
-    private readonly SharedEvents _encoder;
+    private readonly Dictionary<Watcher, List<FoundEvent>> _events = [];
+    private readonly long _maxCopiedBytes;
+    // An event counts once for each of its watchers.
+    private long _listedBytes;
     private long _nextRevision;
 
-    private HistoryBatch(SharedEvents encoder, long compactedRevision) => (_encoder, CompactedRevision) = (encoder, compactedRevision);
+    private HistoryBatch(long maxCopiedBytes, long compactedRevision) => (_maxCopiedBytes, CompactedRevision) = (maxCopiedBytes, compactedRevision);
 
     /// <summary>History below this revision is gone; -1 if all is there.</summary>
     public long CompactedRevision { get; }
 
+    /// <summary>Of its copies of events.</summary>
+    public long Bytes { get; private set; }
+
     /// <summary>Reads from the smallest next revision of the watchers up to <paramref name="target"/>, or less if that is too much.</summary>
-    public static HistoryBatch Read(MvccStore store, List<Watcher> watchers, long target)
+    /// <param name="maxCopiedBytes">Further events stay in the database.</param>
+    public static HistoryBatch Read(MvccStore store, List<Watcher> watchers, long target, long maxCopiedBytes)
     {
         while (true)
         {
@@ -34,7 +41,7 @@ internal sealed class HistoryBatch
                 // A compaction may have removed records that this index still lists.
                 if (store.CompactedRevision != index.CompactedRevision)
                     continue;
-                var batch = new HistoryBatch(store.Watches.Events, index.CompactedRevision);
+                var batch = new HistoryBatch(maxCopiedBytes, index.CompactedRevision);
                 batch.Collect(index, records, watchers, target);
                 return batch;
             }
@@ -53,17 +60,23 @@ internal sealed class HistoryBatch
         if (!_events.TryGetValue(watcher, out var events))
             return Math.Max(watcher.NextRevision, _nextRevision);
         watcher.HadEvent = true;
-        List<ReadOnlyMemory<byte>> together = [];
-        for (int i = 0; i < events.Count;)
+        for (int end = 0; end < events.Count;)
         {
-            long revision = events[i].Revision;
-            together.Clear();
-            for (; i < events.Count && events[i].Revision == revision; i++)
-                together.Add(events[i].Event);
-            if (!watcher.Stream.Queue.TryAdd(watcher, revision, System.Runtime.InteropServices.CollectionsMarshal.AsSpan(together)))
+            (int first, long revision) = (end, events[end].Revision.Main);
+            while (end < events.Count && events[end].Revision.Main == revision)
+                end++;
+            if (!watcher.Stream.Queue.TryAdd(watcher, CollectionsMarshal.AsSpan(events)[first..end]))
                 return revision;
         }
         return Math.Max(watcher.NextRevision, _nextRevision);
+    }
+
+    /// <summary>The pair that a change replaced; empty if there was none, or a compaction has removed it.</summary>
+    public static ReadOnlySpan<byte> Previous(ReadOnlySpan<byte> key, Revision revision, IndexSnapshot index, BackendView records)
+    {
+        if (!index.View.TryFind(key, out KeyEntry entry) || !index.View.TryResolve(entry, revision.Main - 1, out Revision previous))
+            return default;
+        return records.TryGetRecord(previous, out ReadOnlySpan<byte> record) ? record : default;
     }
 
     private void Collect(IndexSnapshot index, BackendView records, List<Watcher> watchers, long target)
@@ -81,13 +94,12 @@ internal sealed class HistoryBatch
         if (from > target)
             return;
         List<Watcher> found = [];
-        long bytes = 0;
         long revisions = 0;
         long last = 0;
         RecordCursor cursor = records.Scan(new Revision(from, 0));
         while (cursor.MoveNext() && cursor.Revision.Main <= target)
         {
-            if (cursor.Revision.Main != last && (++revisions > MaxRevisions || bytes > MaxBytes))
+            if (cursor.Revision.Main != last && (++revisions > MaxRevisions || _listedBytes > MaxBytes))
             {
                 _nextRevision = cursor.Revision.Main;
                 return;
@@ -97,37 +109,32 @@ internal sealed class HistoryBatch
             ReadOnlySpan<byte> key = ChangeEncoder.KeyOf(cursor.Value);
             interested.Find(key, found);
             if (found.Count > 0)
-                bytes += Add(cursor, key, found, index, records);
+                Add(cursor, key, found, index, records);
         }
     }
 
-    private long Add(in RecordCursor cursor, ReadOnlySpan<byte> key, List<Watcher> found, IndexSnapshot index, BackendView records)
+    private void Add(in RecordCursor cursor, ReadOnlySpan<byte> key, List<Watcher> found, IndexSnapshot index, BackendView records)
     {
         byte[]? plain = null;
         byte[]? withPrevious = null;
-        long bytes = 0;
         foreach (Watcher watcher in found)
         {
             if (cursor.Revision.Main < watcher.NextRevision || watcher.Filters(cursor.IsTombstone))
                 continue;
-            byte[] encoded = watcher.WantsPrevious
-                ? withPrevious ??= Encode(cursor, Previous(key, cursor.Revision, index, records))
+            byte[]? encoded = _listedBytes > _maxCopiedBytes ? null
+                : watcher.WantsPrevious ? withPrevious ??= Encode(cursor, Previous(key, cursor.Revision, index, records))
                 : plain ??= Encode(cursor, previous: default);
             if (!_events.TryGetValue(watcher, out var events))
                 _events[watcher] = events = [];
-            events.Add((cursor.Revision.Main, encoded));
-            bytes += encoded.Length;
+            new FoundEvent(cursor.Revision, encoded).AddTo(events);
+            _listedBytes += FoundEvent.ListedBytes + (encoded?.Length ?? 0);
         }
-        return bytes;
     }
 
-    private byte[] Encode(in RecordCursor cursor, ReadOnlySpan<byte> previous) =>
-        _encoder.Encode(cursor.IsTombstone, cursor.Value, cursor.Revision, previous);
-
-    private static ReadOnlySpan<byte> Previous(ReadOnlySpan<byte> key, Revision revision, IndexSnapshot index, BackendView records)
+    private byte[] Encode(in RecordCursor cursor, ReadOnlySpan<byte> previous)
     {
-        if (!index.View.TryFind(key, out KeyEntry entry) || !index.View.TryResolve(entry, revision.Main - 1, out Revision previous))
-            return default;
-        return records.TryGetRecord(previous, out ReadOnlySpan<byte> record) ? record : default;
+        byte[] encoded = new EventParts(cursor.IsTombstone, cursor.Value, cursor.Revision.Main, previous).ToArray();
+        Bytes += encoded.Length;
+        return encoded;
     }
 }

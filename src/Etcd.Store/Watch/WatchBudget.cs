@@ -11,6 +11,19 @@ internal sealed class WatchBudget(MvccOptions options)
     /// <summary>A watcher with its places in the tables; a range has a node of the tree besides.</summary>
     private const int WatchBytes = 240, RangeBytes = 96;
 
+    private const long MostCopiedAtOnce = 64 << 20;
+
+    private long _bytesInRound;
+
+    /// <summary>Of the events that are encoded for one batch of writes or of history.</summary>
+    public long MaxCopiedBytes => Math.Min(options.AllWatchQueuesBytes / 2, MostCopiedAtOnce);
+
+    /// <summary>Responses without events that may wait in one stream. Any thread.</summary>
+    public long MaxAnswers => Math.Max(QueueBytes, LeastBytes) >> 10;
+
+    /// <summary>Stands in for time: it grows whenever many events have been copied. Any thread.</summary>
+    public long Round { get; private set; }
+
     /// <summary>Of all watches. Any thread.</summary>
     public long UsedBytes { get; private set; }
 
@@ -30,6 +43,36 @@ internal sealed class WatchBudget(MvccOptions options)
     }
 
     public void RemoveWatch(byte[] key, byte[]? end) => UsedBytes -= BytesOf(key, end);
+
+    /// <summary>After events were queued. Equal parts alone do not bound the sum: a stream always has some kilobytes, and keeps what it got while
+    /// there were fewer streams. Under the hub's lock.</summary>
+    public void CountCopies(long bytes, IReadOnlyCollection<WatchStream> streams)
+    {
+        if ((_bytesInRound += bytes) <= options.AllWatchQueuesBytes / 4)
+            return;
+        (_bytesInRound, Round) = (0, Round + 1);
+        if (streams.Sum(static stream => stream.Queue.Bytes) / 2 > options.AllWatchQueuesBytes)
+            CutOffSlowest(streams, keptBytes: 2 * options.AllWatchQueuesBytes);
+    }
+
+    private static void CutOffSlowest(IEnumerable<WatchStream> streams, long keptBytes)
+    {
+        HashSet<byte[]> kept = [];
+        foreach (WatchStream stream in streams.OrderByDescending(static stream => stream.Queue.KeptUpIn))
+        {
+            List<byte[]> copies = stream.Queue.ListCopies();
+            copies.RemoveAll(kept.Contains);
+            long bytes = copies.Distinct().Sum(static copy => (long)copy.Length);
+            if (bytes > Math.Max(keptBytes, 0) && stream.CutOff is { } cutOff)
+            {
+                stream.Queue.Close();
+                cutOff();
+                continue;
+            }
+            kept.UnionWith(copies);
+            keptBytes -= bytes;
+        }
+    }
 
     private static long BytesOf(byte[] key, byte[]? end) => WatchBytes + key.Length + (end is null ? 0 : RangeBytes + end.Length);
 }

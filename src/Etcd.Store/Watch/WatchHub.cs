@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Etcd.Foundation.FailPoints;
 using Etcd.Protocol.Errors;
 using Etcd.Store.Mvcc;
@@ -18,7 +19,6 @@ public sealed class WatchHub : IDisposable
 {
     private const int MaxWatchersPerStep = 512, MaxClosedPerStep = 64;
     private const long DefaultFragmentBytes = 2 << 20;
-    private readonly MvccStore _store;
     private readonly WatchBudget _budget;
     private readonly Lock _lock = new();
     private readonly WatcherSet _synced = new(tables: 256);
@@ -32,7 +32,7 @@ public sealed class WatchHub : IDisposable
 
     internal WatchHub(MvccStore store, MvccOptions options)
     {
-        _store = store;
+        Store = store;
         _budget = new WatchBudget(options);
         options.WatchesClaim?.Count = () => _budget.UsedBytes;
         _revision = store.CurrentRevision;
@@ -87,7 +87,7 @@ public sealed class WatchHub : IDisposable
         }
     }
 
-    internal SharedEvents Events { get; } = new();
+    internal MvccStore Store { get; }
 
     internal void CountTaken(int events) => Interlocked.Add(ref _takenEvents, events);
 
@@ -97,7 +97,7 @@ public sealed class WatchHub : IDisposable
     /// <param name="fragmentBytes">Size above which responses are split for watches that allow it.</param>
     public WatchStream OpenStream(Action readable, long fragmentBytes = DefaultFragmentBytes)
     {
-        var stream = new WatchStream(this, new WatchQueue(readable, _budget, fragmentBytes));
+        var stream = new WatchStream(this, new WatchQueue(readable, _budget, fragmentBytes), fragmentBytes);
         lock (_lock)
         {
             _streams.Add(stream);
@@ -114,14 +114,14 @@ public sealed class WatchHub : IDisposable
         List<Watcher> chosen = Choose(out long target);
         if (chosen.Count == 0)
             return false;
-        HistoryBatch history = HistoryBatch.Read(_store, chosen, target);
+        HistoryBatch history = HistoryBatch.Read(Store, chosen, target, _budget.MaxCopiedBytes);
         lock (_lock)
         {
             HandOut(chosen, history);
             // What was applied meanwhile is little: read it under the lock, so that nothing can come after it.
             List<Watcher> almost = chosen.FindAll(watcher => watcher.State == WatcherState.CatchingUp && watcher.NextRevision > target);
             if (almost.Count > 0 && _revision > target && _revision - target <= HistoryBatch.MaxRevisions)
-                HandOut(almost, HistoryBatch.Read(_store, almost, _revision));
+                HandOut(almost, HistoryBatch.Read(Store, almost, _revision, _budget.MaxCopiedBytes));
             foreach (Watcher watcher in chosen)
                 Settle(watcher);
             return _behind.Any(static watcher => watcher.Stream.Queue.HasRoom);
@@ -371,7 +371,7 @@ public sealed class WatchHub : IDisposable
 
     private void HandOutChanges(IReadOnlyList<Change> changes)
     {
-        using var encoder = new ChangeEncoder(_store);
+        using var encoder = new ChangeEncoder(Store, _budget.MaxCopiedBytes);
         for (int first = 0; first < changes.Count;)
         {
             long revision = changes[first].Revision.Main;
@@ -384,6 +384,7 @@ public sealed class WatchHub : IDisposable
                 HandOutSeveral(changes, first, end, encoder);
             first = end;
         }
+        _budget.CountCopies(encoder.Bytes, _streams);
     }
 
     private void HandOutOne(in Change change, ChangeEncoder encoder)
@@ -393,8 +394,7 @@ public sealed class WatchHub : IDisposable
         {
             if (change.Revision.Main < watcher.NextRevision || watcher.Filters(change.IsDelete))
                 continue;
-            ReadOnlyMemory<byte> encoded = encoder.Encode(change, watcher.WantsPrevious);
-            Queue(watcher, change.Revision.Main, new ReadOnlySpan<ReadOnlyMemory<byte>>(in encoded));
+            Queue(watcher, [encoder.Encode(change, watcher.WantsPrevious)]);
         }
     }
 
@@ -402,6 +402,7 @@ public sealed class WatchHub : IDisposable
     private void HandOutSeveral(IReadOnlyList<Change> changes, int first, int end, ChangeEncoder encoder)
     {
         _gathering.Clear();
+        long listedBytes = 0;
         for (int i = first; i < end; i++)
         {
             Change change = changes[i];
@@ -412,12 +413,12 @@ public sealed class WatchHub : IDisposable
                     continue;
                 if (watcher.Gathered is null)
                     _gathering.Add(watcher);
-                (watcher.Gathered ??= []).Add(encoder.Encode(change, watcher.WantsPrevious));
+                encoder.Encode(change, watcher.WantsPrevious, listedBytes += FoundEvent.ListedBytes).AddTo(watcher.Gathered ??= []);
             }
         }
         foreach (Watcher watcher in _gathering)
         {
-            Queue(watcher, changes[first].Revision.Main, System.Runtime.InteropServices.CollectionsMarshal.AsSpan(watcher.Gathered));
+            Queue(watcher, CollectionsMarshal.AsSpan(watcher.Gathered));
             watcher.Gathered = null;
         }
     }
@@ -428,12 +429,12 @@ public sealed class WatchHub : IDisposable
         _synced.Find(ChangeEncoder.KeyOf(change.Record.Span), _found);
     }
 
-    private void Queue(Watcher watcher, long revision, ReadOnlySpan<ReadOnlyMemory<byte>> events)
+    private void Queue(Watcher watcher, ReadOnlySpan<FoundEvent> events)
     {
         watcher.HadEvent = true;
-        if (watcher.Stream.Queue.TryAdd(watcher, revision, events))
+        if (watcher.Stream.Queue.TryAdd(watcher, events))
             return;
-        FallBehind(watcher, revision);
+        FallBehind(watcher, events[0].Revision.Main);
         Tell(WatchChange.QueueFull, watcher);
     }
 
@@ -462,7 +463,7 @@ public sealed class WatchHub : IDisposable
         return chosen;
     }
 
-    private static void HandOut(List<Watcher> watchers, HistoryBatch history)
+    private void HandOut(List<Watcher> watchers, HistoryBatch history)
     {
         foreach (Watcher watcher in watchers)
         {
@@ -479,6 +480,7 @@ public sealed class WatchHub : IDisposable
             }
             watcher.NextRevision = history.QueueFor(watcher);
         }
+        _budget.CountCopies(history.Bytes, _streams);
     }
 
     private void Settle(Watcher watcher)

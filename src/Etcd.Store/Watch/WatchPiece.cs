@@ -1,19 +1,22 @@
+using Etcd.Store.Backend;
+
 namespace Etcd.Store.Watch;
 
 /// <summary>One WatchResponse without its header: the sender writes field 1 (cluster, member, revision, term), then these
 /// fields, then the events as they are.</summary>
 public readonly struct WatchPiece
 {
-    private readonly QueuedPiece? _queued;
     private readonly int _firstEvent;
 
     internal WatchPiece(QueuedPiece queued, int firstEvent, int eventCount)
     {
-        _queued = queued;
+        Queued = queued;
         _firstEvent = firstEvent;
         EventCount = eventCount;
         WatchId = queued.Watcher!.Id;
     }
+
+    internal WatchPiece(StoredEvents stored, int eventCount) => (Stored, EventCount) = (stored, eventCount);
 
     /// <summary>For the header; 0 in a cancellation by compaction.</summary>
     public long HeaderRevision { get; init; }
@@ -34,11 +37,16 @@ public readonly struct WatchPiece
 
     public int EventCount { get; }
 
-    /// <summary>Bytes of all events.</summary>
+    /// <summary>Has the events instead of <see cref="Event"/>, if they were too large to be queued. Valid until the next piece is taken.</summary>
+    public StoredEvents? Stored { get; }
+
+    /// <summary>Bytes of all events, before any is written.</summary>
     public long EventBytes
     {
         get
         {
+            if (Stored is not null)
+                return Stored.BytesLeft;
             long bytes = 0;
             for (int i = 0; i < EventCount; i++)
                 bytes += Event(i).Length;
@@ -47,14 +55,19 @@ public readonly struct WatchPiece
     }
 
     /// <summary>An encoded <c>events</c> field (11), tag and length included, shared with other watchers.</summary>
-    public ReadOnlyMemory<byte> Event(int index) => _queued!.Event(_firstEvent + index);
+    public ReadOnlyMemory<byte> Event(int index) => Queued!.Event(_firstEvent + index);
+
+    internal QueuedPiece? Queued { get; }
 }
 
 /// <summary>A response in a stream's queue; one with events may grow until it is taken.</summary>
 internal sealed class QueuedPiece
 {
-    private ReadOnlyMemory<byte> _first;
-    private List<ReadOnlyMemory<byte>>? _more;
+    /// <summary>What a piece without copies counts, so that a queue has few of them.</summary>
+    private const int StoredBytes = 1024;
+
+    private byte[]? _first;
+    private List<byte[]>? _more;
 
     /// <summary>Null in a control piece.</summary>
     public Watcher? Watcher { get; private init; }
@@ -62,8 +75,11 @@ internal sealed class QueuedPiece
     /// <summary>A response without events, complete.</summary>
     public WatchPiece Control { get; private init; }
 
-    /// <summary>Revision of the first event.</summary>
-    public long FirstRevision { get; private set; }
+    /// <summary>Of the first event.</summary>
+    public Revision First { get; private set; }
+
+    /// <summary>Its events have stayed in the database.</summary>
+    public bool IsStored => EventCount > 0 && _first is null;
 
     /// <summary>Revision of the last event.</summary>
     public long Revision { get; private set; }
@@ -76,16 +92,25 @@ internal sealed class QueuedPiece
 
     public static QueuedPiece For(Watcher watcher) => new() { Watcher = watcher };
 
-    public void Add(ReadOnlyMemory<byte> encoded, long revision)
+    public static QueuedPiece Stored(Watcher watcher, ReadOnlySpan<FoundEvent> events) => new()
+    {
+        Watcher = watcher,
+        First = events[0].Revision,
+        Revision = events[0].Revision.Main,
+        EventCount = events.Length - 1 + events[^1].Count,
+        Bytes = StoredBytes,
+    };
+
+    public void Add(byte[] encoded, Revision revision)
     {
         if (EventCount == 0)
-            (_first, FirstRevision) = (encoded, revision);
+            (_first, First) = (encoded, revision);
         else
             (_more ??= []).Add(encoded);
         EventCount++;
         Bytes += encoded.Length;
-        Revision = revision;
+        Revision = revision.Main;
     }
 
-    public ReadOnlyMemory<byte> Event(int index) => index == 0 ? _first : _more![index - 1];
+    public byte[] Event(int index) => index == 0 ? _first! : _more![index - 1];
 }

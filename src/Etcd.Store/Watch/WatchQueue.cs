@@ -15,6 +15,7 @@ internal sealed class WatchQueue(Action readable, WatchBudget budget, long fragm
     private readonly Lock _lock = new();
     private readonly Queue<QueuedPiece> _pieces = new();
     private QueuedPiece? _fragmented; // Partly taken already.
+    private QueuedPiece? _taken; // Being sent.
     private int _nextEvent;
     private long _bytes;
     private long _headerRevision;
@@ -35,17 +36,30 @@ internal sealed class WatchQueue(Action readable, WatchBudget budget, long fragm
 
     private bool IsHalfEmpty => _eventPieces <= MaxPieces / 2 && _bytes <= budget.QueueBytes / 2;
 
-    /// <summary>Responses that wait.</summary>
-    public int Count
+    /// <summary>When its reader last took a piece or had none to take, as <see cref="WatchBudget.Round"/>.</summary>
+    public long KeptUpIn { get; private set; }
+
+    /// <summary>Of the events that wait or are being sent, whether other streams share them or not.</summary>
+    public long Bytes
     {
         get
         {
             lock (_lock)
-                return _pieces.Count + (_fragmented is null ? 0 : 1);
+                return _bytes + (_taken?.Bytes ?? 0);
         }
     }
 
-    /// <summary>Events in them.</summary>
+    /// <summary>Too many responses without events wait.</summary>
+    public bool IsBacklogged
+    {
+        get
+        {
+            lock (_lock)
+                return _pieces.Count - _eventPieces > budget.MaxAnswers;
+        }
+    }
+
+    /// <summary>Events that wait.</summary>
     public long EventCount
     {
         get
@@ -59,19 +73,23 @@ internal sealed class WatchQueue(Action readable, WatchBudget budget, long fragm
     public long? OldestRevisionOf(Watcher watcher)
     {
         lock (_lock)
-            return _eventPieces == 0 ? null : _pieces.FirstOrDefault(piece => piece.Watcher == watcher)?.FirstRevision;
+            return _eventPieces == 0 ? null : _pieces.FirstOrDefault(piece => piece.Watcher == watcher)?.First.Main;
     }
 
     /// <summary>Queues all events of one revision for one watcher, or none.</summary>
     /// <returns>False if it is full.</returns>
-    public bool TryAdd(Watcher watcher, long revision, ReadOnlySpan<ReadOnlyMemory<byte>> events)
+    public bool TryAdd(Watcher watcher, ReadOnlySpan<FoundEvent> events)
     {
+        long bytes = 0;
+        foreach (FoundEvent found in events)
+            bytes += found.Encoded?.Length ?? 0;
+        bool isStored = events[^1].Encoded is null || bytes > budget.QueueBytes;
         lock (_lock)
         {
             if (_isClosed)
                 return true; // Nobody will read it, so nobody has to wait.
             QueuedPiece? open = watcher.OpenPiece;
-            bool joins = open is not null && open.Bytes < MaxPieceBytes && _bytes < budget.QueueBytes;
+            bool joins = !isStored && open is not null && open.Bytes < MaxPieceBytes && _bytes < budget.QueueBytes;
             if (!joins && _eventPieces > 0 && (_eventPieces >= MaxPieces || _bytes >= budget.QueueBytes))
             {
                 _somebodyWaits = true;
@@ -79,19 +97,32 @@ internal sealed class WatchQueue(Action readable, WatchBudget budget, long fragm
             }
             if (!joins)
             {
-                open = QueuedPiece.For(watcher);
-                watcher.OpenPiece = open;
+                open = isStored ? QueuedPiece.Stored(watcher, events) : QueuedPiece.For(watcher);
+                watcher.OpenPiece = isStored ? null : open;
                 _eventPieces++;
             }
-            foreach (ReadOnlyMemory<byte> encoded in events)
-            {
-                open!.Add(encoded, revision);
-                _bytes += encoded.Length;
-            }
+            foreach (FoundEvent found in isStored ? [] : events)
+                open!.Add(found.Encoded!, found.Revision);
+            _bytes += isStored ? open!.Bytes : bytes;
             if (!joins)
                 Enqueue(open!);
             return true;
         }
+    }
+
+    /// <summary>The copies of events that wait or are being sent.</summary>
+    public List<byte[]> ListCopies()
+    {
+        List<byte[]> copies = [];
+        lock (_lock)
+        {
+            foreach (QueuedPiece? piece in _pieces.Append(_taken))
+            {
+                for (int i = 0; piece is { IsStored: false } && i < piece.EventCount; i++)
+                    copies.Add(piece.Event(i));
+            }
+        }
+        return copies;
     }
 
     /// <summary>As <see cref="HasRoom"/>; if there is none, the reader will tell when there is.</summary>
@@ -132,6 +163,7 @@ internal sealed class WatchQueue(Action readable, WatchBudget budget, long fragm
         lock (_lock)
         {
             madeRoom = false;
+            (_taken, KeptUpIn) = (_fragmented, budget.Round);
             if (_fragmented is { } rest)
             {
                 piece = TakeFragment(rest);
@@ -149,10 +181,11 @@ internal sealed class WatchQueue(Action readable, WatchBudget budget, long fragm
             }
             if (watcher.OpenPiece == next)
                 watcher.OpenPiece = null;
+            _taken = next;
             _bytes -= next.Bytes;
             _eventPieces--;
             _headerRevision = Math.Max(_headerRevision, next.Revision);
-            bool fragments = watcher.WantsFragments && next.Bytes >= fragmentBytes && next.EventCount > 1;
+            bool fragments = watcher.WantsFragments && !next.IsStored && next.Bytes >= fragmentBytes && next.EventCount > 1;
             _nextEvent = 0;
             piece = fragments ? TakeFragment(next) : new WatchPiece(next, 0, next.EventCount) { HeaderRevision = _headerRevision };
             madeRoom = _somebodyWaits && IsHalfEmpty;
@@ -167,8 +200,10 @@ internal sealed class WatchQueue(Action readable, WatchBudget budget, long fragm
         lock (_lock)
         {
             _isClosed = true;
+            foreach (QueuedPiece piece in _pieces)
+                piece.Watcher?.OpenPiece = null;
             _pieces.Clear();
-            _fragmented = null;
+            _fragmented = _taken = null;
             _bytes = 0;
         }
     }
@@ -187,7 +222,10 @@ internal sealed class WatchQueue(Action readable, WatchBudget budget, long fragm
     private void Enqueue(QueuedPiece piece)
     {
         _pieces.Enqueue(piece);
-        if (_pieces.Count == 1 && _fragmented is null)
-            readable();
+        if (_pieces.Count > 1 || _fragmented is not null)
+            return;
+        if (_taken is null)
+            KeptUpIn = budget.Round;
+        readable();
     }
 }

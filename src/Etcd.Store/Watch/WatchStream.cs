@@ -5,21 +5,27 @@ namespace Etcd.Store.Watch;
 public sealed class WatchStream : IDisposable
 {
     private readonly WatchHub _hub;
+    private readonly long _fragmentBytes;
+    // More fragments of these follow, with the same header. Reader only.
+    private (StoredEvents Events, long HeaderRevision)? _unfinished;
 
-    internal WatchStream(WatchHub hub, WatchQueue queue)
+    internal WatchStream(WatchHub hub, WatchQueue queue, long fragmentBytes)
     {
-        _hub = hub;
+        (_hub, _fragmentBytes) = (hub, fragmentBytes);
         Queue = queue;
     }
 
-    /// <summary>Responses that wait to be sent. Whoever reads the client's requests should stop while there are very many:
-    /// answers to requests are never refused.</summary>
-    public int QueuedPieces => Queue.Count;
+    /// <summary>Many answers wait to be sent. Whoever reads the client's requests should stop meanwhile: answers are never refused.</summary>
+    public bool IsBacklogged => Queue.IsBacklogged;
 
     public int WatchCount => _hub.CountOf(this);
 
     /// <summary>For <see cref="WatchHub.Report"/>.</summary>
     public WatchClient Client { get; set; } = WatchClient.Member;
+
+    /// <summary>Must end the client's call without blocking: the stream has lost its events, because unread ones took too much memory. Called under
+    /// the hub's lock. A stream without it is never cut off.</summary>
+    public Action? CutOff { get; set; }
 
     internal WatchQueue Queue { get; }
 
@@ -47,18 +53,30 @@ public sealed class WatchStream : IDisposable
     public void RequestProgress() => _hub.RequestProgress(this);
 
     /// <summary>Timer tick: queues an empty response for every watch with progress_notify that is in sync and had no
-    /// event since the last tick.</summary>
-    public void NotifyProgress() => _hub.NotifyProgress(this);
+    /// event since the last tick. Does nothing while the stream is backlogged.</summary>
+    public void NotifyProgress()
+    {
+        if (!IsBacklogged)
+            _hub.NotifyProgress(this);
+    }
 
     /// <summary>Takes the next response to send.</summary>
     /// <returns>False if none waits; the callback given to <see cref="WatchHub.OpenStream"/> tells when one does.</returns>
+    /// <exception cref="Protocol.Errors.EtcdException">A compaction has removed events that were too large to be queued: the stream must end.</exception>
     public bool TryRead(out WatchPiece piece)
     {
+        if (_unfinished is { } rest)
+        {
+            piece = TakeStored(rest.Events, rest.HeaderRevision);
+            return true;
+        }
         bool found = Queue.TryTake(out piece, out bool madeRoom);
         if (madeRoom)
             _hub.Wake();
-        if (found && piece.EventCount > 0)
+        if (piece.EventCount > 0)
             _hub.CountTaken(piece.EventCount);
+        if (piece.Queued is { IsStored: true } stored)
+            piece = TakeStored(new StoredEvents(_hub.Store, stored.Watcher!, stored.First, stored.EventCount), piece.HeaderRevision);
         return found;
     }
 
@@ -74,6 +92,13 @@ public sealed class WatchStream : IDisposable
         while (CloseStep())
         {
         }
+    }
+
+    private WatchPiece TakeStored(StoredEvents events, long headerRevision)
+    {
+        WatchPiece piece = events.BeginResponse(_fragmentBytes) with { HeaderRevision = headerRevision };
+        _unfinished = piece.Fragment ? (events, headerRevision) : null;
+        return piece;
     }
 }
 

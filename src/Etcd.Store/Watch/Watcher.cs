@@ -58,7 +58,10 @@ internal sealed class Watcher(WatchStream stream, long id, byte[] key, byte[]? e
     public QueuedPiece? OpenPiece { get; set; }
 
     /// <summary>Events of the revision that is being handed out, if it has several changes.</summary>
-    public List<ReadOnlyMemory<byte>>? Gathered { get; set; }
+    public List<FoundEvent>? Gathered { get; set; }
+
+    public bool Covers(ReadOnlySpan<byte> changed) =>
+        isSingle ? changed.SequenceEqual(key) : changed.SequenceCompareTo(key) >= 0 && (end is null || changed.SequenceCompareTo(end) < 0);
 
     public bool Filters(bool isDelete) => (flags & (isDelete ? WatchFlags.NoDelete : WatchFlags.NoPut)) != WatchFlags.None;
 }

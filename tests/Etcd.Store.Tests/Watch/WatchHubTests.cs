@@ -52,27 +52,6 @@ public class WatchHubTests
     }
 
     [Fact]
-    public void LargeEvent_ReadFromHistoryTwice_IsInMemoryOnce()
-    {
-        using var fixture = new StoreFixture();
-        fixture.Put("a", "old");
-        fixture.Put("a", new string('v', 100_000));
-        ReadOnlyMemory<byte> Read(WatchFlags flags)
-        {
-            using WatchStream stream = fixture.Store.Watches.OpenStream(static () => { });
-            stream.Create(new WatchCreate("a"u8.ToArray(), default, 3, WatchId: 0, flags));
-            fixture.Store.Watches.CatchUpStep();
-            Assert.True(stream.TryRead(out _));
-            Assert.True(stream.TryRead(out WatchPiece piece));
-            return piece.Event(0);
-        }
-
-        ReadOnlyMemory<byte> first = Read(WatchFlags.None);
-        Assert.Equal("old", WatchResponse.Parser.ParseFrom(Read(WatchFlags.PreviousKeyValue).Span).Events[0].PrevKv.Value.ToStringUtf8());
-        Assert.True(first.Span.Overlaps(Read(WatchFlags.None).Span));
-    }
-
-    [Fact]
     public void Streams_ShareOneBudget()
     {
         using var fixture = new StoreFixture(options: new MvccOptions { AllWatchQueuesBytes = 100_000 });

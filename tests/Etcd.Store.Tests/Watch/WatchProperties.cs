@@ -1,4 +1,5 @@
 using System.Text;
+using Etcd.Protocol.Errors;
 using Etcd.Protocol.Kv;
 using Etcd.Protocol.Rpc;
 using Etcd.Store.Backend;
@@ -14,14 +15,17 @@ namespace Etcd.Store.Tests.Watch;
 public class WatchProperties
 {
     [Theory]
-    [InlineData(1)]
-    [InlineData(2)]
-    [InlineData(3)]
-    [InlineData(4)]
-    [InlineData(5)]
-    public void AnyWatchers_GetWhatHappened(int seed)
+    [InlineData(1, long.MaxValue)]
+    [InlineData(2, long.MaxValue)]
+    [InlineData(3, long.MaxValue)]
+    [InlineData(4, long.MaxValue)]
+    [InlineData(5, long.MaxValue)]
+    [InlineData(6, 200)]
+    [InlineData(7, 1000)]
+    [InlineData(8, 12_000)]
+    public void AnyWatchers_GetWhatHappened(int seed, long allQueuesBytes)
     {
-        var run = new Run(seed);
+        var run = new Run(seed, allQueuesBytes);
         for (int step = 0; step < 1500; step++)
         {
             try
@@ -36,13 +40,13 @@ public class WatchProperties
         run.Finish();
     }
 
-    private sealed class Run(int seed)
+    private sealed class Run(int seed, long allQueuesBytes)
     {
         private readonly Random _random = new(seed);
-        private readonly StoreFixture _fixture = new(options: new MvccOptions { WatchQueueBytes = 40_000 });
+        private readonly StoreFixture _fixture = new(options: new MvccOptions { WatchQueueBytes = 40_000, AllWatchQueuesBytes = allQueuesBytes });
         private readonly NaiveStore _twin = new();
         private readonly List<Client> _clients = [];
-        private int _fellBehind;
+        private int _fellBehind, _storedPieces;
 
         public void Step()
         {
@@ -74,7 +78,7 @@ public class WatchProperties
                     Pick().CancelOne(_random);
                     break;
                 case 16 or 17 when _clients.Count > 0:
-                    Pick().Read(_twin);
+                    Read(Pick());
                     break;
                 case 18 or 19:
                     _fixture.Store.Watches.CatchUpStep();
@@ -109,8 +113,8 @@ public class WatchProperties
             {
                 while (_fixture.Store.Watches.CatchUpStep())
                     quiet = 0;
-                foreach (Client client in _clients)
-                    quiet = client.Read(_twin) ? 0 : quiet;
+                foreach (Client client in _clients.ToArray())
+                    quiet = Read(client) ? 0 : quiet;
             }
             Assert.Equal(_clients.Sum(client => client.CompactedCount), _fixture.Store.Watches.WatcherCount - _clients.Sum(client => client.OpenCount));
             foreach (Client client in _clients)
@@ -119,9 +123,25 @@ public class WatchProperties
                 client.Reader.Dispose();
             }
             Assert.True(_fellBehind > 0, "no watcher ever fell behind");
+            Assert.Equal(allQueuesBytes < long.MaxValue, _storedPieces > 0);
             Assert.Equal(0, _fixture.Store.Watches.WatcherCount);
             Assert.Equal(0, _fixture.Store.Watches.SlowWatcherCount);
             _fixture.Dispose();
+        }
+
+        private bool Read(Client client)
+        {
+            try
+            {
+                bool hasRead = client.Read(_twin);
+                _storedPieces = Math.Max(_storedPieces, client.Reader.StoredPieces);
+                return hasRead;
+            }
+            catch (EtcdException) when (client.ReadUpTo + 1 < _twin.Compacted)
+            {
+                client.Reader.Dispose();
+                return _clients.Remove(client);
+            }
         }
 
         private Client Pick() => _clients[_random.Next(_clients.Count)];
@@ -159,6 +179,9 @@ public class WatchProperties
 
         public WatchReader Reader => reader;
 
+        /// <summary>No event up to this revision is still to come.</summary>
+        public long ReadUpTo { get; private set; }
+
         public int OpenCount => _open.Count;
 
         public int CompactedCount => _compacted.Count;
@@ -172,6 +195,7 @@ public class WatchProperties
             if (random.Next(2) == 0)
                 flags |= WatchFlags.ProgressNotify;
             long id = reader.Stream.Create(new WatchCreate(Encoding.UTF8.GetBytes(key), Encoding.UTF8.GetBytes(end), start, 0, flags));
+            ReadUpTo = start == 0 ? ReadUpTo : Math.Min(ReadUpTo, start - 1);
             _open.Add(id, new Watched(key, end, start == 0 ? current + 1 : start, flags));
         }
 
@@ -192,6 +216,7 @@ public class WatchProperties
             List<WatchResponse> responses = reader.ReadAll();
             foreach (WatchResponse response in responses)
                 Take(response, twin);
+            ReadUpTo = _open.Values.Select(static watched => watched.Next - 1).Append(twin.Current).Min();
             return responses.Count > 0;
         }
 

@@ -1,7 +1,8 @@
+using System.Buffers;
 using Etcd.Protocol.Kv;
 using Etcd.Protocol.Rpc;
-using Etcd.Protocol.Wire;
 using Etcd.Store.Watch;
+using Google.Protobuf;
 
 namespace Etcd.Store.Tests.Watch;
 
@@ -15,11 +16,17 @@ internal sealed class WatchReader : IDisposable
     /// <summary>How often the stream said that it can be read.</summary>
     public int Wakes { get; private set; }
 
+    /// <summary>Responses whose events were read from the database.</summary>
+    public int StoredPieces { get; private set; }
+
     public List<WatchResponse> ReadAll()
     {
         List<WatchResponse> responses = [];
         while (Stream.TryRead(out WatchPiece piece))
+        {
+            StoredPieces += piece.Stored is null ? 0 : 1;
             responses.Add(ToMessage(piece));
+        }
         return responses;
     }
 
@@ -30,7 +37,6 @@ internal sealed class WatchReader : IDisposable
 
     private static WatchResponse ToMessage(WatchPiece piece)
     {
-        long total = 0;
         var response = new WatchResponse
         {
             Header = new ResponseHeader { Revision = piece.HeaderRevision },
@@ -41,17 +47,15 @@ internal sealed class WatchReader : IDisposable
             CancelReason = piece.CancelReason ?? "",
             Fragment = piece.Fragment,
         };
-        for (int i = 0; i < piece.EventCount; i++)
-        {
-            ReadOnlyMemory<byte> encoded = piece.Event(i);
-            total += encoded.Length;
-            var reader = new WireReader(encoded.Span);
-            Assert.True(reader.TryReadTag(out int field, out WireType type));
-            Assert.Equal(WatchResponse.EventsFieldNumber, field);
-            response.Events.Add(Event.Parser.ParseFrom(reader.ReadBytes(type)));
-            Assert.False(reader.HasMore);
-        }
-        Assert.Equal(total, piece.EventBytes);
+        var events = new ArrayBufferWriter<byte>();
+        long promisedBytes = piece.EventBytes;
+        for (int i = 0; piece.Stored is null && i < piece.EventCount; i++)
+            events.Write(piece.Event(i).Span);
+        // In parts of many sizes, which end in every kind of place.
+        for (int bytes = 1; piece.Stored is { BytesLeft: > 0 } stored; bytes++)
+            Assert.InRange(stored.WriteNext(events, bytes), 1, bytes);
+        response.MergeFrom(events.WrittenSpan);
+        Assert.Equal((promisedBytes, piece.EventCount), (events.WrittenCount, response.Events.Count));
         return response;
     }
 }

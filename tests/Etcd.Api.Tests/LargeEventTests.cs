@@ -1,0 +1,76 @@
+using System.Net.Http.Json;
+using System.Text.Json;
+using Etcd.Api.Tests.Support;
+using Etcd.Grpc.Client;
+using Etcd.Protocol.Elections;
+using Etcd.Protocol.Rpc;
+using Google.Protobuf;
+using static Etcd.Api.Tests.Support.Requests;
+
+namespace Etcd.Api.Tests;
+
+/// <summary>Events on a member that has no memory for copies of them, with and without memory for large parts.</summary>
+public sealed class LargeEventTests
+{
+    private static readonly string[] s_values = [.. Enumerable.Range(0, 5).Select(static i => new string((char)('a' + i), 70_000))];
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(1 << 20)]
+    public async Task Deletion_ShowsAllOldValues_InGrpcAndInJson(long maxUnsentBytes)
+    {
+        await using ApiServer server = await StartAsync(maxUnsentBytes);
+        for (int i = 0; i < s_values.Length; i++)
+            await server.Client.CallAsync<PutResponse>(PutPath, Put($"k{i}", s_values[i]));
+        long deletedAt = (await server.Client.CallAsync<DeleteRangeResponse>(DeletePath, new DeleteRangeRequest { Key = Bytes("k"), RangeEnd = Bytes("l") })).Header.Revision;
+        var create = new WatchRequest { CreateRequest = new WatchCreateRequest { Key = Bytes("k"), RangeEnd = Bytes("l"), PrevKv = true, StartRevision = deletedAt } };
+        var ask = new WatchRequest { CreateRequest = new WatchCreateRequest { Key = Bytes("other") } };
+
+        await using IStreamCall<IMessage, WatchResponse> watch = await server.Client.OpenAsync<WatchResponse>(WatchPath);
+        await watch.WriteAsync(create, CancellationToken.None);
+        Assert.True((await watch.ReadAsync(CancellationToken.None))!.Created);
+        Assert.Equal(s_values, (await watch.ReadAsync(CancellationToken.None))!.Events.Select(static change => change.PrevKv.Value.ToStringUtf8()));
+        await watch.WriteAsync(ask, CancellationToken.None);
+        Assert.True((await watch.ReadAsync(CancellationToken.None))!.Created);
+
+        using var request = new HttpRequestMessage(HttpMethod.Post, "/v3/watch")
+        {
+            Content = JsonContent.Create(new { create_request = new { key = "aw==", range_end = "bA==", prev_kv = true, start_revision = deletedAt } }),
+        };
+        using HttpResponseMessage answer = await server.Http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
+        using var lines = new StreamReader(await answer.Content.ReadAsStreamAsync());
+        await lines.ReadLineAsync();
+        using JsonDocument line = JsonDocument.Parse((await lines.ReadLineAsync())!);
+        Assert.Equal(
+            s_values.Select(static value => Bytes(value).ToBase64()),
+            line.RootElement.GetProperty("result").GetProperty("events").EnumerateArray().Select(static change => change.GetProperty("prev_kv").GetProperty("value").GetString()));
+    }
+
+    [Fact]
+    public async Task Observer_SeesEachValue_AndTheNextLeader()
+    {
+        const string Election = "/v3electionpb.Election/";
+        await using ApiServer server = await StartAsync(maxUnsentBytes: 1 << 20);
+        var campaign = new CampaignRequest { Name = Bytes("e"), Value = Bytes("first") };
+        LeaderKey leader = (await server.Client.CallAsync<CampaignResponse>(Election + "Campaign", campaign)).Leader;
+        await using IStreamCall<IMessage, LeaderResponse> observing = await server.Client.OpenAsync<LeaderResponse>(Election + "Observe");
+        await observing.WriteAsync(new LeaderRequest { Name = campaign.Name }, CancellationToken.None);
+        await observing.CompleteWritesAsync();
+        await observing.ReadAsync(CancellationToken.None);
+
+        foreach (string value in s_values)
+            await server.Client.CallAsync<ProclaimResponse>(Election + "Proclaim", new ProclaimRequest { Leader = leader, Value = Bytes(value) });
+        await server.Client.CallAsync<ResignResponse>(Election + "Resign", new ResignRequest { Leader = leader });
+        await server.Client.CallAsync<CampaignResponse>(Election + "Campaign", campaign);
+
+        foreach (string value in s_values)
+        {
+            LeaderResponse shown = (await observing.ReadAsync(CancellationToken.None))!;
+            Assert.Equal((value, shown.Kv.ModRevision), (shown.Kv.Value.ToStringUtf8(), shown.Header.Revision));
+        }
+        Assert.Equal(campaign.Value, (await observing.ReadAsync(CancellationToken.None))!.Kv.Value);
+    }
+
+    private static Task<ApiServer> StartAsync(long maxUnsentBytes) =>
+        ApiServer.StartAsync(new ApiOptions { MaxUnsentBytes = maxUnsentBytes }, static options => options with { AllWatchQueuesBytes = 20_000 });
+}

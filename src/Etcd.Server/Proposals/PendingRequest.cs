@@ -29,7 +29,6 @@ internal sealed class PendingRequest(ProposalTable table) : IValueTaskSource<App
     /// <summary>Makes a pooled request wait again, under a new id.</summary>
     public ValueTask<ApplyResult> Begin(ulong id, RequestKind? kind, long startedAt)
     {
-        _source.Reset();
         (Kind, StartedAt) = (kind, startedAt);
         Volatile.Write(ref _waitingId, id);
         return new ValueTask<ApplyResult>(this, _source.Version);
@@ -102,6 +101,8 @@ internal sealed class PendingRequest(ProposalTable table) : IValueTaskSource<App
         }
         finally
         {
+            // Not at its next use: the pool would keep thousands of answers in memory.
+            _source.Reset();
             _result = default;
             table.Return(this);
         }

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Etcd.Protocol.Errors;
 using Etcd.Server.Proposals;
 using Etcd.Server.Tests.Crashes;
@@ -34,6 +35,24 @@ public sealed class ProposalTableTests
         request.Complete();
         Assert.Equal(42, (await answer).Revision);
         Assert.Equal(0, _table.Waiting);
+    }
+
+    [Fact]
+    public void Answer_ThatWasRead_IsNotKeptByThePool()
+    {
+        WeakReference body = AnswerOne();
+        GC.Collect();
+        Assert.False(body.IsAlive);
+
+        [MethodImpl(MethodImplOptions.NoInlining)]
+        WeakReference AnswerOne()
+        {
+            byte[] bytes = new byte[100];
+            ValueTask<ApplyResult> answer = _table.Wait(7, kind: null, 0, CancellationToken.None);
+            _table.Claim(7, ApplyResult.Done(1, bytes))!.Complete();
+            Assert.True(answer.AsTask().IsCompletedSuccessfully);
+            return new WeakReference(bytes);
+        }
     }
 
     [Fact]

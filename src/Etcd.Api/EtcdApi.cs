@@ -81,7 +81,7 @@ public sealed class EtcdApi : IDisposable
             .. new LeaseService(_member, callers, headers, space, lists, metrics).Methods,
             .. new ClusterService(_member, callers, headers).Methods,
             .. new MaintenanceService(_member, callers, headers, metrics, _clock, _options.Log).Methods,
-            .. new AuthService(_member, callers, headers).Methods,
+            .. new AuthService(_member, callers, headers, lists).Methods,
             .. new LockService(_member, requests, waiters, callers, headers, _clock).Methods,
             .. new ElectionService(_member, requests, waiters, sender, eventMemory, callers, headers, _clock).Methods,
             .. new HealthService(Health).Methods,

@@ -1,5 +1,6 @@
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
+using Etcd.Store.Auth;
 using Etcd.Store.Lease;
 using Etcd.Store.Mvcc;
 using Etcd.Store.V2;
@@ -14,19 +15,20 @@ internal sealed class DataMemory
 
     private readonly MvccStore _kv;
     private readonly Lessor _leases;
+    private readonly AuthStore _auth;
     private readonly V2Store _v2;
     private readonly MemberOptions _options;
 
-    public DataMemory(MvccStore kv, Lessor leases, V2Store v2, MemberOptions options)
+    public DataMemory(MvccStore kv, Lessor leases, AuthStore auth, V2Store v2, MemberOptions options)
     {
-        (_kv, _leases, _v2, _options) = (kv, leases, v2, options);
+        (_kv, _leases, _auth, _v2, _options) = (kv, leases, auth, v2, options);
         options.DataClaim?.Count = () => Bytes;
     }
 
     public bool IsFull => Bytes > _options.MaxDataBytes || _options.DataClaim is { IsExhausted: true };
 
     // Without the history of the v2 store, which grows by deleting.
-    private long Bytes => _kv.IndexBytes + _leases.Bytes + _v2.TreeBytes;
+    private long Bytes => _kv.IndexBytes + _leases.Bytes + _auth.Bytes + _v2.TreeBytes;
 
     /// <returns>Null if there is room for it.</returns>
     public EtcdError? RefusalOf(Request v2Request)

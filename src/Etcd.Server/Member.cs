@@ -153,7 +153,7 @@ public sealed class Member : IMember, IAsyncDisposable
         _membership = new MembershipCalls(MemberId, cluster, _view, _inbox, _proposer, _barrier, connections, peers.Calls, options, observer, clock);
         _downgrades = new DowngradeCalls(cluster, _proposer, ReadBarrierAsync);
         _leaseCalls = new LeaseCalls(MemberId, _rooms.Leases, cluster, _view, peers.Calls, _proposer, ReadBarrierAsync, () => uptime.Now, clock, options.RequestTimeout);
-        _memory = new DataMemory(Kv, Leases, V2, options);
+        _memory = new DataMemory(Kv, Leases, _rooms.Auth, V2, options);
         _v2Calls = new V2Calls(_rooms.V2, _memory, new V2Support(MemberId, cluster, connections, peers.Calls, clock), _proposer, _ids, _view, _inbox, clock);
         _logins = new Logins(_rooms.Auth, _proposer, tokens, ReadBarrierAsync, options.BcryptCost, log.For("auth"));
         _defragmenter = new Defragmenter(_rooms.Backend, reserve, options, observer, _end, clock, log.For("server/defragmentation"), stopping);

@@ -55,6 +55,50 @@ public sealed class ListLaneTests
     }
 
     [Fact]
+    public async Task Txn_ThatWritesTooMuchAgain_IsRefusedBeforeItWrites()
+    {
+        await using ApiServer server = await ApiServer.StartAsync(new ApiOptions { MaxListBytes = 100_000 });
+        string[] keys = ["a", "b", "c", "d"];
+        foreach (string key in keys)
+            await server.Client.CallAsync<PutResponse>(PutPath, Put(key, new string('v', 90_000)));
+        RequestOp[] again = [.. keys.Select(static key => Op(new PutRequest { Key = Bytes(key), IgnoreValue = true }))];
+
+        await server.Client.AssertRefusedAsync(EtcdError.KeptValuesTooLarge, TxnPath, Txn(again));
+
+        Assert.Equal(2 + keys.Length, (await server.Client.CallAsync<TxnResponse>(TxnPath, Txn(again[..2]))).Header.Revision);
+    }
+
+    [Fact]
+    public async Task Txn_OfTooManyNestedReads_IsRefused()
+    {
+        await using ApiServer server = await ApiServer.StartAsync(new ApiOptions { MaxListBytes = 100_000 });
+        static TxnRequest Reads(int each) => Txn([.. Enumerable.Repeat(Op(Txn([.. Enumerable.Repeat(Op(Get("k")), each)])), each)]);
+
+        await server.Client.AssertRefusedAsync(EtcdError.AnswerTooLarge, TxnPath, Reads(40));
+
+        Assert.Equal(20, (await server.Client.CallAsync<TxnResponse>(TxnPath, Reads(20))).Responses.Count);
+    }
+
+    [Fact]
+    public async Task Roles_CountAsData_AndLargeOnesAreListedInTurn()
+    {
+        const string Auth = "/etcdserverpb.Auth/";
+        await using ApiServer server = await ApiServer.StartAsync(new ApiOptions { MaxListBytes = 1 }, static options => options with { MaxDataBytes = 1_000_000 });
+        var grant = new AuthRoleGrantPermissionRequest { Name = "r", Perm = new() { Key = Bytes(new string('k', 200_000)) } };
+        await server.Client.CallAsync<AuthRoleAddResponse>(Auth + "RoleAdd", new AuthRoleAddRequest { Name = "r" });
+        await server.Client.CallAsync<AuthRoleGrantPermissionResponse>(Auth + "RoleGrantPermission", grant);
+
+        await server.Client.AssertRefusedAsync(EtcdError.MemoryFull, Auth + "RoleGrantPermission", grant);
+        await server.Client.AssertRefusedAsync(EtcdError.MemoryFull, Auth + "UserAdd", new AuthUserAddRequest { Name = "u", Password = "p" });
+        AuthRoleGetResponse[] answers = await Task.WhenAll(
+            Enumerable.Range(0, 8).Select(_ => server.Client.CallAsync<AuthRoleGetResponse>(Auth + "RoleGet", new AuthRoleGetRequest { Role = "r" })));
+        Assert.All(answers, answer => Assert.Equal([grant.Perm], answer.Perm));
+
+        await server.Client.CallAsync<AuthRoleDeleteResponse>(Auth + "RoleDelete", new AuthRoleDeleteRequest { Role = "r" });
+        Assert.False(server.Member.IsMemoryFull);
+    }
+
+    [Fact]
     public async Task Client_ThatDoesNotRead_LosesItsAnswerWhenAnotherListWaits()
     {
         await using ApiServer server = await StartAsync();

@@ -19,6 +19,12 @@ internal readonly ref struct NamedRange(ReadOnlySpan<byte> key, ReadOnlySpan<byt
 
     public bool IsDeleted { get; init; }
 
+    /// <summary>The answer shows its pairs.</summary>
+    public bool IsShown { get; init; }
+
+    /// <summary>A put writes its present value again.</summary>
+    public bool KeepsValue { get; init; }
+
     /// <summary>It is read at a given revision.</summary>
     public bool IsPast { get; init; }
 }
@@ -59,11 +65,17 @@ internal static class RequestRanges
                 visitor.Visit(RangeOf(RangeRequestFields.Parse(request)));
                 break;
             case RequestOpKind.Put:
-                visitor.Visit(new NamedRange(PutRequestFields.Parse(request).Key, []));
+                var put = PutRequestFields.Parse(request);
+                visitor.Visit(new NamedRange(put.Key, []) { KeepsValue = put.IgnoreValue, IsShown = put.PreviousKeyValue });
                 break;
             case RequestOpKind.DeleteRange:
                 var delete = DeleteRangeRequestFields.Parse(request);
-                visitor.Visit(new NamedRange(delete.Key, delete.RangeEnd) { BytesPerKey = DeletedBytes + (delete.PreviousKeyValues ? ListedBytes : 0), IsDeleted = true });
+                visitor.Visit(new NamedRange(delete.Key, delete.RangeEnd)
+                {
+                    BytesPerKey = DeletedBytes + (delete.PreviousKeyValues ? ListedBytes : 0),
+                    IsDeleted = true,
+                    IsShown = delete.PreviousKeyValues,
+                });
                 break;
             case RequestOpKind.Txn when depthLeft > 0:
                 var txn = TxnRequestFields.Parse(request);
@@ -92,6 +104,7 @@ internal static class RequestRanges
     {
         MaxKeys = range.CountOnly ? 0 : range.StopsAtLimit ? range.Limit : long.MaxValue,
         BytesPerKey = range.SortTarget is SortTarget.Key or SortTarget.Mod ? ListedBytes : SortedBytes,
+        IsShown = true,
         IsPast = range.Revision > 0,
     };
 }

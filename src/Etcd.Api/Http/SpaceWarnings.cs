@@ -11,7 +11,7 @@ internal static class SpaceWarnings
         if (member.IsDiskFull)
             yield return "no space left on device: writes are refused until the disk of the database has room";
         if (member.IsMemoryFull)
-            yield return "keys, revisions and leases fill the memory: writes are refused; delete some and compact, or give the member more memory";
+            yield return "keys, revisions, leases, users and roles fill the memory: writes are refused; delete some and compact, or give the member more memory";
         foreach (AlarmMember alarm in member.Alarms.Get(AlarmType.Nospace))
             yield return $"alarm NOSPACE of member {alarm.MemberID:x}: writes are refused until there is room; delete keys that are not needed, and compact";
         if (member.Backend.IsNearQuota)

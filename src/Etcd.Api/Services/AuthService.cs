@@ -1,4 +1,6 @@
 using System.Runtime.CompilerServices;
+using Etcd.Api.Admission;
+using Etcd.Foundation.Threading;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
 using Etcd.Http;
@@ -15,9 +17,15 @@ namespace Etcd.Api.Services;
 
 /// <summary>etcdserverpb.Auth (docs/formats/api.md#users-and-roles). All but logging in and the status go through the log, reads too, as in
 /// etcd.</summary>
-public sealed class AuthService(IMember member, Callers callers, ResponseHeaders headers)
+internal sealed class AuthService(IMember member, Callers callers, ResponseHeaders headers, ListLane lists)
 {
     private const string Service = "etcdserverpb.Auth";
+
+    /// <summary>A password can be changed on a full member, too, unless its hash is absurdly long.</summary>
+    private const int UsualChangeBytes = 1024;
+
+    // Few are in the log at once: changes that are ahead of them there can make each answer much larger than it was measured.
+    private readonly MemoryLine _listings = new(maxBytes: 4, smallBytes: 0);
 
     // Weak, so that what was remembered goes with the connection.
     private readonly ConditionalWeakTable<ClientConnection, LoginMemory> _memories = [];
@@ -29,15 +37,15 @@ public sealed class AuthService(IMember member, Callers callers, ResponseHeaders
         new(Service, "AuthStatus", MethodKind.Unary, StatusAsync),
         new(Service, "Authenticate", MethodKind.Unary, AuthenticateAsync),
         new(Service, "UserAdd", MethodKind.Unary, UserAddAsync),
-        Replicated("UserGet", RequestKind.AuthUserGet),
-        Replicated("UserList", RequestKind.AuthUserList),
+        Listing("UserGet", RequestKind.AuthUserGet, static (call, view) => view.Users.GetValueOrDefault(call.Parse(AuthUserGetRequest.Parser).Name)?.CalculateSize() ?? 0),
+        Listing("UserList", RequestKind.AuthUserList, static (_, view) => BytesOf(view.Users.Keys)),
         Replicated("UserDelete", RequestKind.AuthUserDelete),
         new(Service, "UserChangePassword", MethodKind.Unary, ChangePasswordAsync),
         Replicated("UserGrantRole", RequestKind.AuthUserGrantRole),
         Replicated("UserRevokeRole", RequestKind.AuthUserRevokeRole),
         Replicated("RoleAdd", RequestKind.AuthRoleAdd),
-        Replicated("RoleGet", RequestKind.AuthRoleGet),
-        Replicated("RoleList", RequestKind.AuthRoleList),
+        Listing("RoleGet", RequestKind.AuthRoleGet, static (call, view) => view.Roles.GetValueOrDefault(call.Parse(AuthRoleGetRequest.Parser).Role)?.CalculateSize() ?? 0),
+        Listing("RoleList", RequestKind.AuthRoleList, static (_, view) => BytesOf(view.Roles.Keys)),
         Replicated("RoleDelete", RequestKind.AuthRoleDelete),
         Replicated("RoleGrantPermission", RequestKind.AuthRoleGrantPermission),
         Replicated("RoleRevokePermission", RequestKind.AuthRoleRevokePermission),
@@ -46,12 +54,32 @@ public sealed class AuthService(IMember member, Callers callers, ResponseHeaders
     /// <summary>Etcd 3.4 does not know the field for a hash: it hashes where it applies.</summary>
     private bool ClusterKnowsHashes => member.Cluster.Current.Version is not { } version || version >= ClusterVersion.V35;
 
+    private static long BytesOf(IEnumerable<string> names) => names.Sum(static name => 1L + CodedOutputStream.ComputeStringSize(name));
+
     private ServerMethod Replicated(string name, RequestKind kind) =>
-        new(Service, name, MethodKind.Unary, async call =>
+        new(Service, name, MethodKind.Unary, call =>
         {
             AuthRequests.Check(kind, call.Message.Span);
-            return headers.Reply(call, await callers.ProposeAsync(call, kind, call.Message));
+            bool adds = kind is RequestKind.AuthUserGrantRole or RequestKind.AuthRoleAdd or RequestKind.AuthRoleGrantPermission;
+            return adds && member.IsMemoryFull ? new ValueTask<GrpcStatus>(EtcdError.MemoryFull) : ProposeAsync(call, kind);
         });
+
+    /// <param name="answerBytes">At present. The answer is in memory where it is applied, and again on its way out.</param>
+    private ServerMethod Listing(string name, RequestKind kind, Func<ServerCall, AuthView, long> answerBytes) =>
+        new(Service, name, MethodKind.Unary, call =>
+        {
+            AuthRequests.Check(kind, call.Message.Span);
+            return lists.AnswerWholeAsync(call, () => answerBytes(call, member.Auth.Current) * (1 + call.ResponseCopies), () => ListAsync(call, kind));
+        });
+
+    private async ValueTask<GrpcStatus> ListAsync(ServerCall call, RequestKind kind)
+    {
+        using MemoryTurn place = await _listings.TakeTurnAsync(1, call.CancellationToken);
+        await call.Connection.WaitForBuffersAsync();
+        return await ProposeAsync(call, kind);
+    }
+
+    private async ValueTask<GrpcStatus> ProposeAsync(ServerCall call, RequestKind kind) => headers.Reply(call, await callers.ProposeAsync(call, kind, call.Message));
 
     private ValueTask<GrpcStatus> StatusAsync(ServerCall call)
     {
@@ -75,6 +103,8 @@ public sealed class AuthService(IMember member, Callers callers, ResponseHeaders
         if (request.Name.Length == 0)
             return EtcdError.UserEmpty;
         await callers.RequireAdminAsync(call);
+        if (member.IsMemoryFull)
+            return EtcdError.MemoryFull;
         if (request.Options is not { NoPassword: true } && ClusterKnowsHashes)
         {
             request.HashedPassword = await member.HashPasswordAsync(request.Password, call.CancellationToken);
@@ -87,6 +117,8 @@ public sealed class AuthService(IMember member, Callers callers, ResponseHeaders
     {
         AuthUserChangePasswordRequest request = call.Parse(AuthUserChangePasswordRequest.Parser);
         await callers.RequireAdminAsync(call);
+        if (call.Message.Length > UsualChangeBytes && member.IsMemoryFull)
+            return EtcdError.MemoryFull;
         if (request.Password.Length > 0 && ClusterKnowsHashes)
         {
             request.HashedPassword = await member.HashPasswordAsync(request.Password, call.CancellationToken);

@@ -80,7 +80,7 @@ internal sealed class LeaseService(IMember member, Callers callers, ResponseHead
     {
         LeaseTimeToLiveRequest request = call.Parse(LeaseTimeToLiveRequest.Parser);
         Identity identity = await callers.RequireUserAsync(call);
-        return await lists.AnswerWholeAsync(call, request.Keys ? member.Leases.KeyBytesOf(request.ID) : 0, () => ShowAsync(call, request, identity));
+        return await lists.AnswerWholeAsync(call, () => request.Keys ? member.Leases.KeyBytesOf(request.ID) : 0, () => ShowAsync(call, request, identity));
     }
 
     private async ValueTask<GrpcStatus> ShowAsync(ServerCall call, LeaseTimeToLiveRequest request, Identity identity)
@@ -104,7 +104,7 @@ internal sealed class LeaseService(IMember member, Callers callers, ResponseHead
     private async ValueTask<GrpcStatus> ListAsync(ServerCall call)
     {
         Identity identity = await callers.RequireUserAsync(call);
-        return await lists.AnswerWholeAsync(call, member.Leases.Count * ListedLeaseBytes, () => new(ShowAll(call, identity)));
+        return await lists.AnswerWholeAsync(call, () => member.Leases.Count * ListedLeaseBytes, () => new(ShowAll(call, identity)));
     }
 
     private GrpcStatus ShowAll(ServerCall call, Identity identity)

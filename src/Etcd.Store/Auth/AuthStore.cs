@@ -11,6 +11,8 @@ namespace Etcd.Store.Auth;
 /// <see cref="Current"/>. Who may call an operation is checked by Apply, not here.</remarks>
 public sealed class AuthStore
 {
+    private const long RecordBytes = 400, RecordCopies = 8;
+
     private readonly IBackend _backend;
     private readonly IAuthTokens _tokens;
     private readonly int _bcryptCost;
@@ -32,6 +34,9 @@ public sealed class AuthStore
 
     public AuthView Current => _current;
 
+    /// <summary>Memory that users and roles take, with the copies that a change makes, about. Any thread.</summary>
+    public long Bytes { get; private set; }
+
     /// <summary>Fires on the apply thread, after <see cref="Current"/> was replaced. Must not block.</summary>
     public event Action? Changed;
 
@@ -50,6 +55,7 @@ public sealed class AuthStore
     private AuthView Load()
     {
         AuthView stored = AuthRecords.Load(_backend);
+        Bytes = stored.Users.Values.Sum(BytesOf) + stored.Roles.Values.Sum(BytesOf);
         _isRevisionStored = stored.Revision > 0;
         return _isRevisionStored ? stored : stored.With(revision: 1);
     }
@@ -119,6 +125,7 @@ public sealed class AuthStore
         if (!_current.Users.TryGetValue(name, out User? user))
             return EtcdError.UserNotFound;
         AuthRecords.Delete(_backend, user);
+        Bytes -= BytesOf(user);
         Commit(_current.With(users: _current.Users.Remove(name)));
         _tokens.InvalidateUser(name);
         return null;
@@ -180,11 +187,13 @@ public sealed class AuthStore
         if (!_current.Roles.TryGetValue(name, out Role? role))
             return EtcdError.RoleNotFound;
         AuthRecords.Delete(_backend, role);
+        Bytes -= BytesOf(role);
         AuthView next = _current.With(roles: _current.Roles.Remove(name));
         foreach (User user in _current.Users.Values.Where(user => user.Roles.Contains(name)))
         {
             User without = WithRoles(user, user.Roles.Where(other => other != name));
             AuthRecords.Store(_backend, without);
+            Bytes += BytesOf(without) - BytesOf(user);
             next = next.With(users: next.Users.SetItem(without.Name.ToStringUtf8(), without));
         }
         Commit(next);
@@ -274,16 +283,22 @@ public sealed class AuthStore
     private static bool IsValidRange(ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd) =>
         !key.IsEmpty && (rangeEnd.IsEmpty || rangeEnd.SequenceEqual("\0"u8) || key.SequenceCompareTo(rangeEnd) < 0);
 
+    private static long BytesOf(IMessage? record) => record is null ? 0 : RecordBytes + (RecordCopies * record.CalculateSize());
+
     private void CommitUser(User user)
     {
         AuthRecords.Store(_backend, user);
-        Commit(_current.With(users: _current.Users.SetItem(user.Name.ToStringUtf8(), user)));
+        string name = user.Name.ToStringUtf8();
+        Bytes += BytesOf(user) - BytesOf(_current.Users.GetValueOrDefault(name));
+        Commit(_current.With(users: _current.Users.SetItem(name, user)));
     }
 
     private void CommitRole(Role role)
     {
         AuthRecords.Store(_backend, role);
-        Commit(_current.With(roles: _current.Roles.SetItem(role.Name.ToStringUtf8(), role)));
+        string name = role.Name.ToStringUtf8();
+        Bytes += BytesOf(role) - BytesOf(_current.Roles.GetValueOrDefault(name));
+        Commit(_current.With(roles: _current.Roles.SetItem(name, role)));
     }
 
     private void Commit(AuthView next)

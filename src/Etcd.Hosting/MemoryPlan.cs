@@ -50,6 +50,7 @@ internal static class MemoryPlan
         options.Member.MaxLogBytes = Math.Min(options.Member.MaxLogBytes, 2 * share);
         options.Member.AllWatchQueuesBytes = Math.Min(options.Member.AllWatchQueuesBytes, share);
         options.Member.AllWatchesBytes = Math.Min(options.Member.AllWatchesBytes, ClientShares * share);
+        options.Member.MaxTokenBytes = Math.Min(options.Member.MaxTokenBytes, share);
         options.Member.MaxDataBytes = Math.Min(options.Member.MaxDataBytes, HeapBytes / 2);
         options.Grpc.MaxCalls = Math.Min(options.Grpc.MaxCalls, ClientShares * share / CallBytes);
         options.Grpc.MaxConnections ??= ClientShares * share / ConnectionBytes;

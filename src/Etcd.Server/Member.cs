@@ -207,7 +207,7 @@ public sealed class Member : IMember, IAsyncDisposable
         IFileSystem files, MemberOptions options, PeerLinks peers, IMemberObserver observer, TimeProvider clock, Logger log, CancellationToken cancellationToken)
     {
         options = options with { BcryptCost = CostOf(options.BcryptCost, log.For("auth")) };
-        var tokens = TokenProvider.Open(options.AuthToken, options.TokenTtl, clock, log.For("auth"));
+        var tokens = TokenProvider.Open(options.AuthToken, options.TokenTtl, clock, log.For("auth"), options.MaxTokenBytes);
         var reserve = new DiskReserve(files, options, log.For("server/storage"));
         var commits = new CommitRelay(observer, reserve, options.DatabasePath, log.For("server/storage"));
         var boot = new MemberBoot(files, options, peers.Calls, observer, commits, tokens, clock, log.For("server/boot"));

@@ -91,7 +91,10 @@ public sealed record MemberOptions
     /// <summary>Lowers that limit while other things take much memory.</summary>
     public MemoryClaim? WatchesClaim { get; set; }
 
-    /// <summary>Memory of the key index and the leases; beyond it this member refuses puts and new leases.</summary>
+    /// <summary>Memory of simple tokens; beyond it, users with very many lose some.</summary>
+    public long MaxTokenBytes { get; set; } = 32 << 20;
+
+    /// <summary>Memory of the key index, leases, users and roles; beyond it this member refuses more of them.</summary>
     public long MaxDataBytes { get; set; } = long.MaxValue;
 
     /// <summary>Lowers that limit while other things take much memory.</summary>

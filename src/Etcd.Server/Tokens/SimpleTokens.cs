@@ -9,9 +9,10 @@ namespace Etcd.Server.Tokens;
 /// tokens in memory; one that is not used for the TTL expires.</summary>
 /// <remarks>Thread-safe. Tokens exist only while authentication is on.</remarks>
 /// <param name="ttl">Zero or less: etcd's default.</param>
-internal sealed class SimpleTokens(TimeProvider clock, TimeSpan ttl) : TokenProvider
+/// <param name="maxBytes">Of all tokens. Beyond that, the users with most lose those that have been idle longest, and log in again.</param>
+internal sealed class SimpleTokens(TimeProvider clock, TimeSpan ttl, long maxBytes = long.MaxValue) : TokenProvider
 {
-    private const int PrefixLength = 16;
+    private const int PrefixLength = 16, TokenBytes = 256;
     private const string Letters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
     private static readonly TimeSpan s_defaultTtl = TimeSpan.FromSeconds(300);
 
@@ -91,6 +92,19 @@ internal sealed class SimpleTokens(TimeProvider clock, TimeSpan ttl) : TokenProv
             if (IsExpired(use, now))
                 _tokens.TryRemove(token, out _);
         }
+        // A quarter more than needed, so that the next log-ins do not start this again.
+        if (_tokens.Count is var count && count > maxBytes / TokenBytes)
+            Forget(count - (int)(maxBytes / TokenBytes / 4 * 3));
+    }
+
+    private void Forget(int count)
+    {
+        // A token's place is the number of its user's tokens that were used more recently.
+        IEnumerable<string> doomed = _tokens.GroupBy(static token => token.Value.UserName)
+            .SelectMany(static ofUser => ofUser.OrderByDescending(static token => token.Value.At).Select(static (token, place) => (token.Key, Place: place)))
+            .OrderByDescending(static token => token.Place).Take(count).Select(static token => token.Key);
+        foreach (string token in doomed)
+            _tokens.TryRemove(token, out _);
     }
 
     private bool IsExpired(Use use, long now) => clock.GetElapsedTime(use.At, now) > _ttl;

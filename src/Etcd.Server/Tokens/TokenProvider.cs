@@ -11,8 +11,9 @@ internal abstract class TokenProvider : IAuthTokens
 {
     /// <param name="specification">Value of <c>--auth-token</c>: <c>simple</c>, <c>jwt,option=value,…</c>, or empty for no tokens.</param>
     /// <param name="simpleTtl">Idle time that ends a simple token.</param>
+    /// <param name="maxSimpleBytes">Memory of all simple tokens.</param>
     /// <exception cref="BootException">The options make no sense, or a key cannot be used.</exception>
-    public static TokenProvider Open(string specification, TimeSpan simpleTtl, TimeProvider clock, Logger log)
+    public static TokenProvider Open(string specification, TimeSpan simpleTtl, TimeProvider clock, Logger log, long maxSimpleBytes = long.MaxValue)
     {
         if (specification.Length == 0)
             return new NoTokens();
@@ -21,7 +22,7 @@ internal abstract class TokenProvider : IAuthTokens
         {
             case "simple":
                 log.Warn("simple token is not cryptographically signed");
-                return new SimpleTokens(clock, simpleTtl);
+                return new SimpleTokens(clock, simpleTtl, maxSimpleBytes);
             case "jwt":
                 return JwtSettings.Read(options, log).Open(clock, log);
             default:

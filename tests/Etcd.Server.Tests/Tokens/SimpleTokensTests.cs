@@ -50,6 +50,24 @@ public sealed class SimpleTokensTests
     }
 
     [Fact]
+    public void Sweep_MoreTokensThanFit_ForgetsTheOldestOfTheUserWithMost()
+    {
+        var tokens = new SimpleTokens(_clock, s_ttl, maxBytes: 100 * 256);
+        tokens.Enable();
+        tokens.Assign("alice", "a", 0, 1, out string oldest);
+        for (ulong index = 1; index <= 1000; index++)
+        {
+            _clock.Advance(TimeSpan.FromMilliseconds(1));
+            tokens.Assign("bob", "b", index, 1, out _);
+        }
+
+        tokens.Sweep();
+
+        Assert.Equal("alice", tokens.Find(oldest));
+        Assert.Equal(Enumerable.Range(927, 74), Enumerable.Range(1, 1000).Where(index => tokens.Find($"b.{index}") is not null));
+    }
+
+    [Fact]
     public void InvalidateUser_SeveralUsers_EndsOnlyHisTokens()
     {
         _tokens.Assign("alice", "a", 1, 1, out string first);

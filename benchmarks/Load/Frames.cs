@@ -3,7 +3,7 @@ using System.Text;
 
 namespace Etcd.Benchmarks.Load;
 
-/// <summary>What <see cref="CallConnection"/> and <see cref="StreamConnection"/> need of HTTP/2.</summary>
+/// <summary>What the loads that speak HTTP/2 themselves need of it.</summary>
 internal static class Frames
 {
     public const byte Data = 0, Headers = 1, Reset = 3, Settings = 4, Ping = 6, GoAway = 7, WindowUpdate = 8;
@@ -33,6 +33,24 @@ internal static class Frames
     {
         block.WriteByte((byte)text.Length);
         block.Write(Encoding.ASCII.GetBytes(text));
+    }
+
+    /// <summary>HPACK without dynamic table and Huffman code: indexed fields, and literals that are not remembered.</summary>
+    public static byte[] CallHeaders(string authority, string path)
+    {
+        const byte MethodPost = 0x83, SchemeHttp = 0x86, AuthorityName = 0x01, PathName = 0x04;
+        var block = new MemoryStream();
+        block.Write([MethodPost, SchemeHttp, PathName]);
+        WriteText(block, path);
+        block.WriteByte(AuthorityName);
+        WriteText(block, authority);
+        foreach ((string name, string value) in (ReadOnlySpan<(string, string)>)[("content-type", "application/grpc"), ("te", "trailers")])
+        {
+            block.WriteByte(0);
+            WriteText(block, name);
+            WriteText(block, value);
+        }
+        return block.ToArray();
     }
 
     public static byte[] WithGrpcPrefix(byte[] message) => [0, .. BigEndian(message.Length), .. message];

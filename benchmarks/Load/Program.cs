@@ -25,6 +25,7 @@ internal static class Program
                             renew ENDPOINT SECONDS              expire ENDPOINT LEASES SECONDS      churn ENDPOINT KEYS SECONDS PUTS-PER-SECOND
                             leader ENDPOINT,…    failover ENDPOINT,… PID    add ENDPOINT PEER-URL    caught-up ENDPOINT OTHER
                             calls URL put|range|login[+token] SECONDS CONNECTIONS CALLS [CERTIFICATES]
+                            flood ENDPOINT [NAME]
                 """);
             return 2;
         }
@@ -48,6 +49,7 @@ internal static class Program
             case "connect": await Crowds.ConnectAsync(endpoint, first, second); break;
             case "expire": await Crowds.GrantAsync(endpoint, first, TimeSpan.FromSeconds(second)); break;
             case "mixed": await MixedLoad.PrintAsync(endpoint, first, TimeSpan.FromSeconds(second)); break;
+            case "flood": return await Floods.RunAsync(endpoint, arguments.ElementAtOrDefault(2));
             default: return 2;
         }
         return 0;

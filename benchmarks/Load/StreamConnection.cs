@@ -24,7 +24,7 @@ internal sealed class StreamConnection(int bufferBytes) : IDisposable
         await _socket.ConnectAsync(endpoint[..colon], int.Parse(endpoint.AsSpan(colon + 1), System.Globalization.CultureInfo.InvariantCulture));
         var output = new MemoryStream();
         WriteGreeting(output);
-        byte[] headers = HeaderBlock(endpoint, path);
+        byte[] headers = CallHeaders(endpoint, path);
         for (int i = 0; i < calls; i++)
         {
             int stream = (2 * i) + 1;
@@ -93,24 +93,6 @@ internal sealed class StreamConnection(int bufferBytes) : IDisposable
             default:
                 return 0;
         }
-    }
-
-    /// <summary>HPACK without dynamic table and Huffman code: indexed fields, and literals that are not remembered.</summary>
-    private static byte[] HeaderBlock(string authority, string path)
-    {
-        const byte MethodPost = 0x83, SchemeHttp = 0x86, AuthorityName = 0x01, PathName = 0x04;
-        var block = new MemoryStream();
-        block.Write([MethodPost, SchemeHttp, PathName]);
-        WriteText(block, path);
-        block.WriteByte(AuthorityName);
-        WriteText(block, authority);
-        foreach ((string name, string value) in (ReadOnlySpan<(string, string)>)[("content-type", "application/grpc"), ("te", "trailers")])
-        {
-            block.WriteByte(0);
-            WriteText(block, name);
-            WriteText(block, value);
-        }
-        return block.ToArray();
     }
 
     /// <summary>Counts the gRPC messages of one call, wherever frames cut them.</summary>

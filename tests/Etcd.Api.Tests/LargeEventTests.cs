@@ -1,8 +1,10 @@
 using System.Net.Http.Json;
 using System.Text.Json;
 using Etcd.Api.Tests.Support;
+using Etcd.Grpc;
 using Etcd.Grpc.Client;
 using Etcd.Protocol.Elections;
+using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
 using Google.Protobuf;
 using static Etcd.Api.Tests.Support.Requests;
@@ -44,6 +46,32 @@ public sealed class LargeEventTests
         Assert.Equal(
             s_values.Select(static value => Bytes(value).ToBase64()),
             line.RootElement.GetProperty("result").GetProperty("events").EnumerateArray().Select(static change => change.GetProperty("prev_kv").GetProperty("value").GetString()));
+    }
+
+    [Fact]
+    public async Task Compaction_OfAnEventThatWaits_EndsTheStreamAsUnavailable_AlsoWhileItsRequestsWait()
+    {
+        // More than the client's windows let through.
+        const int Kept = 20;
+        await using ApiServer server = await StartAsync(maxUnsentBytes: 1 << 20);
+        for (int i = 0; i < Kept; i++)
+            await server.Client.CallAsync<PutResponse>(PutPath, Put($"k{i}", new string('v', 1 << 20)));
+        await server.Client.CallAsync<PutResponse>(PutPath, Put("k", s_values[0]));
+        await using IStreamCall<IMessage, WatchResponse> watch = await server.Client.OpenAsync<WatchResponse>(WatchPath);
+        await watch.WriteAsync(new WatchRequest { CreateRequest = new() { Key = Bytes("k"), RangeEnd = Bytes("l"), StartRevision = 1 } }, CancellationToken.None);
+        using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        while (server.Member.Kv.Watches is var hub && hub.TakenEvents + hub.QueuedEvents <= Kept)
+            await Task.Delay(10, patience.Token);
+        for (int i = 0; i < 100; i++)
+            await watch.WriteAsync(new WatchRequest { CreateRequest = new() { Key = Bytes("other") } }, CancellationToken.None);
+
+        long revision = (await server.Client.CallAsync<PutResponse>(PutPath, Put("k"))).Header.Revision;
+        await server.Client.CallAsync<CompactionResponse>(CompactPath, new CompactionRequest { Revision = revision, Physical = true });
+
+        for (int i = 0; i <= Kept; i++)
+            Assert.NotNull(await watch.ReadAsync(patience.Token));
+        RpcException ended = await Assert.ThrowsAsync<RpcException>(async () => await watch.ReadAsync(patience.Token));
+        Assert.Equal(EtcdError.EventsCompacted, ended.Status);
     }
 
     [Fact]

@@ -1,7 +1,6 @@
 using System.Buffers;
 using Etcd.Api.Services;
 using Etcd.Foundation.Threading;
-using Etcd.Grpc;
 using Etcd.Grpc.Server;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
@@ -64,7 +63,15 @@ internal sealed class WatchSession : IAsyncDisposable
         _reading = ReadAsync();
         while (true)
         {
-            await SendQueuedAsync();
+            try
+            {
+                await SendQueuedAsync();
+            }
+            catch (EtcdException failure)
+            {
+                _call.Abort(failure.Error); // Or the client would get the status with which the reader is stopped.
+                throw;
+            }
             if (!_guard.IsCurrent)
             {
                 await _guard.RecheckAsync();
@@ -72,8 +79,8 @@ internal sealed class WatchSession : IAsyncDisposable
             }
             await _wake.WaitAsync();
             _call.CancellationToken.ThrowIfCancellationRequested();
-            if (_readFailure is { } failure)
-                throw failure;
+            if (_readFailure is { } readFailure)
+                throw readFailure;
         }
     }
 
@@ -83,9 +90,10 @@ internal sealed class WatchSession : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         _output.Dispose();
-        // The reader may be waiting for the client; the call must outlive it.
+        // The reader may be waiting for the client or for the writer; the call must outlive it.
         if (!_reading.IsCompleted)
             _call.Abort(CallStatus.Canceled);
+        _drained.Set();
         await _reading;
         if (_progressTimer is not null)
             await _progressTimer.DisposeAsync();
@@ -108,8 +116,8 @@ internal sealed class WatchSession : IAsyncDisposable
             if (began == 0)
                 began = _clock.GetTimestamp();
             long eventBytes = piece.EventBytes;
-            if (eventBytes > MaxEventBytes)
-                throw new RpcException(CallStatus.ResponseTooLarge(eventBytes));
+            if (eventBytes > MaxEventBytes && CallStatus.ResponseTooLarge(eventBytes) is var refusal)
+                throw new EtcdException(new EtcdError(refusal.Code, refusal.Message));
             await _output.MakeRoomAsync(eventBytes);
             IBufferWriter<byte> message = WatchResponseWriter.Begin(_call, _headers, piece, eventBytes);
             if (piece.Stored is { } stored)

@@ -18,7 +18,8 @@ internal sealed class FloodClients(string endpoint) : IDisposable
 
     /// <summary>Opens gRPC calls and sends a message on each, <paramref name="times"/> times.</summary>
     /// <param name="headerFields">Of a hundred bytes each, beside the usual ones.</param>
-    public Task CallAsync(string path, IMessage request, int connections, int callsEach, bool reads, int times = 1, int headerFields = 0)
+    /// <param name="windowBytes">Of each call. With none, not even the kernel takes its answers.</param>
+    public Task CallAsync(string path, IMessage request, int connections, int callsEach, bool reads, int times = 1, int headerFields = 0, int windowBytes = int.MaxValue)
     {
         var headers = new MemoryStream();
         headers.Write(CallHeaders(endpoint, path));
@@ -30,7 +31,7 @@ internal sealed class FloodClients(string endpoint) : IDisposable
         }
         byte[][] frames = [.. Enumerable.Repeat(WithGrpcPrefix(request.ToByteArray()), times).SelectMany(static message => message).Chunk(MaxFrameBytes)];
         var output = new MemoryStream();
-        WriteGreeting(output);
+        WriteGreeting(output, windowBytes);
         WriteFrame(output, Settings, Ack, 0, []);
         for (int stream = 1; stream < 2 * callsEach; stream += 2)
         {

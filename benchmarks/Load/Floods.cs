@@ -25,7 +25,7 @@ internal sealed class Floods(string endpoint) : IDisposable
         ["watchers-of-own-values"] = static flood => flood.WatchOwnValuesAsync(),
         ["watched-deletion-of-large-values"] = static flood => flood.DeleteWatchedAsync(keys: 300, Megabyte, watchers: 1),
         ["watched-deletion-of-many-keys"] = static flood => flood.DeleteWatchedAsync(keys: 200_000, valueBytes: 10, watchers: 50),
-        ["unread-watch-answers"] = static flood => flood._clients.CallAsync(Watch, WatchOf("b", "a"), 600, 1, reads: false, times: 5000),
+        ["unread-watch-answers"] = static flood => flood._clients.CallAsync(Watch, WatchOf("b", "a"), 600, 1, reads: false, times: 5000, windowBytes: 0),
         ["observers"] = static flood => flood.ObserveAsync(),
         ["short-lists"] = static flood => flood.AfterPutsAsync(1900, 200, Kv + "Range", new RangeRequest { Key = Text("k"), RangeEnd = Text("l") }, 60, 100),
         ["puts-that-keep-a-value"] = static flood => flood.AfterPutsAsync(1, Megabyte, Kv + "Put", new PutRequest { Key = Text("k0"), IgnoreValue = true, PrevKv = true }, 10, 100),
@@ -33,7 +33,7 @@ internal sealed class Floods(string endpoint) : IDisposable
         ["txns-of-many-reads"] = static flood => flood.AfterPutsAsync(1, 100, Kv + "Txn", Txn(40, static _ => new() { RequestTxn = Txn(40, static _ => new() { RequestRange = new() { Key = Text("k0") } }) }), 500, 3),
         ["reads-that-stall-amid-writes"] = static flood => flood.StallAmidWritesAsync(),
         ["large-roles"] = static flood => flood.AddRolesAsync(),
-        ["long-grpc-headers"] = static flood => flood._clients.CallAsync(Watch, WatchOf("k"), 50, 80, reads: true, headerFields: 140),
+        ["long-grpc-headers"] = static flood => flood._clients.CallAsync(Watch, WatchOf("k"), 60, 100, reads: true, headerFields: 145),
         ["unfinished-http-headers"] = static flood => flood._clients.SendAsync("GET /version HTTP/1.1\r\n" + string.Concat(Enumerable.Range(0, 50).Select(static i => $"X-{i}: {new string('v', 1000)}\r\n")), 2800, reads: true),
         ["unfinished-json-bodies"] = static flood => flood._clients.SendAsync(Http("POST /v3/kv/put", new string(' ', 60_000))[..^1], 2800, reads: true),
         ["v2-watchers-that-stall"] = static flood => flood.WatchV2Async(),
@@ -95,7 +95,7 @@ internal sealed class Floods(string endpoint) : IDisposable
     private async Task AfterPutsAsync(int keys, int valueBytes, string path, IMessage request, int connections, int callsEach)
     {
         await PutAsync(keys, valueBytes);
-        await _clients.CallAsync(path, request, connections, callsEach, reads: false);
+        await _clients.CallAsync(path, request, connections, callsEach, reads: false, windowBytes: 0);
     }
 
     private async Task WatchOwnValuesAsync()

@@ -11,12 +11,12 @@ internal static class Frames
     public const int FrameHeaderBytes = 9;
 
     /// <summary>Opens the windows as wide as they go: a connection can take 2 GB of answers.</summary>
-    public static void WriteGreeting(MemoryStream output)
+    public static void WriteGreeting(MemoryStream output, int streamWindowBytes = int.MaxValue)
     {
         const byte InitialWindowSize = 4;
         const int FirstWindow = 65_535;
         output.Write("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8);
-        WriteFrame(output, Settings, 0, 0, [0, InitialWindowSize, .. BigEndian(int.MaxValue)]);
+        WriteFrame(output, Settings, 0, 0, [0, InitialWindowSize, .. BigEndian(streamWindowBytes)]);
         WriteFrame(output, WindowUpdate, 0, 0, BigEndian(int.MaxValue - FirstWindow));
     }
 

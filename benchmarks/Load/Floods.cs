@@ -25,7 +25,7 @@ internal sealed class Floods(string endpoint) : IDisposable
         ["watchers-of-own-values"] = static flood => flood.WatchOwnValuesAsync(),
         ["watched-deletion-of-large-values"] = static flood => flood.DeleteWatchedAsync(keys: 300, Megabyte, watchers: 1),
         ["watched-deletion-of-many-keys"] = static flood => flood.DeleteWatchedAsync(keys: 200_000, valueBytes: 10, watchers: 50),
-        ["unread-watch-answers"] = static flood => flood._clients.CallAsync(Watch, WatchOf("b", "a"), 600, 1, reads: false, times: 5000, windowBytes: 0),
+        ["unread-watch-answers"] = static flood => flood._clients.CallAsync(Watch, WatchOf("b", "a"), 1200, 1, reads: false, times: 4000, windowBytes: 0),
         ["observers"] = static flood => flood.ObserveAsync(),
         ["short-lists"] = static flood => flood.AfterPutsAsync(1900, 200, Kv + "Range", new RangeRequest { Key = Text("k"), RangeEnd = Text("l") }, 60, 100),
         ["puts-that-keep-a-value"] = static flood => flood.AfterPutsAsync(1, Megabyte, Kv + "Put", new PutRequest { Key = Text("k0"), IgnoreValue = true, PrevKv = true }, 10, 100),

@@ -125,7 +125,7 @@ internal sealed class ElectionService(
     private async ValueTask<GrpcStatus> ShowAsync(ServerCall call, RangeReply owner, long revision)
     {
         owner.DropTotals();
-        if (owner.BodyBytes > ReplySender.SmallBytes)
+        if (owner.BodyBytes > StoredReply.SmallBytes)
             return await sender.SendAsync(call, owner, keys: null, Begin);
         owner.WriteNext(Begin(), ReplySender.PieceBytes);
         return GrpcStatus.Ok;

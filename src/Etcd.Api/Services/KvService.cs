@@ -69,7 +69,7 @@ internal sealed class KvService(
             if (outcome.Error is { } refusal)
                 return refusal;
             using RangeReply reply = outcome.Reply!;
-            if (reply.BodyBytes > ReplySender.SmallBytes)
+            if (reply.BodyBytes > StoredReply.SmallBytes)
                 return await SendAsync(call, reply, reply.Revision, turn);
             reply.WriteNext(headers.Start(call, reply.Revision, reply.BodyBytes), ReplySender.PieceBytes);
             return GrpcStatus.Ok;

@@ -15,16 +15,13 @@ internal sealed class ReplySender(long maxBytes, TimeProvider clock)
     /// <summary>Bytes written between two flushes.</summary>
     public const int PieceBytes = 128 * 1024;
 
-    /// <summary>An answer of one HTTP/2 frame does not wait.</summary>
-    public const int SmallBytes = 16 * 1024;
-
     /// <summary>Seconds that a client may take for one piece while others wait for its memory.</summary>
     private const int PatienceSeconds = 10;
 
     private static readonly TimeSpan s_second = TimeSpan.FromSeconds(1);
 
     // Answers of one piece do not wait behind those that take minutes.
-    private readonly MemoryLine _long = new(maxBytes), _short = new(maxBytes / 4, SmallBytes);
+    private readonly MemoryLine _long = new(maxBytes), _short = new(maxBytes / 4, StoredReply.SmallBytes);
 
     /// <param name="keys">The turn of a list; null if the answer has few keys.</param>
     /// <param name="begin">Begins the message, up to its body.</param>

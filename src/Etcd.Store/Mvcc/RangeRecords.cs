@@ -12,9 +12,6 @@ namespace Etcd.Store.Mvcc;
 /// <param name="field">Number of the field that each pair becomes.</param>
 internal sealed class RangeRecords(BackendView view, bool keysOnly, int field) : IDisposable
 {
-    /// <summary>Records that take more wait for their client; smaller ones are copied into its answer at once.</summary>
-    public const int MaxCopiedBytes = 16 * 1024;
-
     /// <summary>In a <see cref="RecordPlace"/>: the record is in <see cref="_kept"/>, or in <see cref="_uncommitted"/>.</summary>
     private const int IsKept = -2, IsUncommitted = -3;
 
@@ -90,8 +87,8 @@ internal sealed class RangeRecords(BackendView view, bool keysOnly, int field) :
         return _next < _count;
     }
 
-    /// <summary>After <see cref="LeaveBatches"/>: goes on with the same records in a newer view and unpins the old one, so that what was deleted since can be freed. Only records
-    /// that a compaction has removed are copied.</summary>
+    /// <summary>After <see cref="LeaveBatches"/>: goes on with the same records in a newer view and unpins the old one, so that what was deleted since can be
+    /// freed. Only records that a compaction has removed are copied.</summary>
     /// <param name="newer">Pinned; belongs to this object from here on.</param>
     /// <param name="maxCopiedBytes">Of all copies together.</param>
     /// <returns>False if more would have to be copied: it stays in the old view.</returns>

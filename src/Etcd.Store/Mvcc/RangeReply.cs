@@ -17,7 +17,7 @@ public sealed class RangeReply : StoredReply
         Count = count;
         More = more;
         BodyBytes = records.Bytes + RangeQuery.TotalsSize(more, count);
-        if (BodyBytes > RangeRecords.MaxCopiedBytes)
+        if (BodyBytes > SmallBytes)
             records.LeaveBatches();
     }
 

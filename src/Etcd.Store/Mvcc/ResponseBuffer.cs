@@ -30,7 +30,7 @@ internal sealed class ResponseBuffer : IBufferWriter<byte>
     }
 
     /// <summary>Whether records of that size are copied into the response.</summary>
-    public bool HasRoomFor(long recordBytes) => Length + recordBytes <= RangeRecords.MaxCopiedBytes;
+    public bool HasRoomFor(long recordBytes) => Length + recordBytes <= StoredReply.SmallBytes;
 
     public void Advance(int count) => Length += count;
 

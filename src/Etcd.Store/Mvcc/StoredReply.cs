@@ -9,6 +9,9 @@ namespace Etcd.Store.Mvcc;
 /// client, call <see cref="CatchUp"/> every second. That may happen on any thread; all else is for one thread at a time.</remarks>
 public abstract class StoredReply : IDisposable
 {
+    /// <summary>An answer of up to one HTTP/2 frame is copied at once. The records of a larger one stay in the store, and wait for its client.</summary>
+    public const int SmallBytes = 16 * 1024;
+
     /// <summary>Most calls of <see cref="CatchUp"/> between two that do something.</summary>
     private const int MostSkipped = 64;
 

@@ -261,7 +261,7 @@ public sealed class WatchHub : IDisposable
     internal WatchedRange[] RangesOf(WatchStream stream)
     {
         lock (_lock)
-            return [.. stream.Watchers.Values.Select(static watcher => new WatchedRange(watcher.Id, watcher.Key, watcher.End ?? (watcher.IsSingle ? [] : [0])))];
+            return [.. stream.Watchers.Values.Select(static watcher => new WatchedRange(watcher.Id, watcher.Key, watcher.RangeEnd))];
     }
 
     internal bool CloseStep(WatchStream stream)

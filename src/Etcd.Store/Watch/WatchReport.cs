@@ -5,14 +5,12 @@ namespace Etcd.Store.Watch;
 /// <param name="RevisionsBehind">From the oldest revision that waits to be sent up to the store's; 0 if none waits.</param>
 public readonly record struct WatchReport(WatchClient Client, ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> RangeEnd, long RevisionsBehind, bool IsCompacted)
 {
-    private static readonly byte[] s_noEnd = [0];
-
     /// <summary>Under the hub's lock.</summary>
     internal static WatchReport Of(Watcher watcher, long revision)
     {
         long next = watcher.Stream.Queue.OldestRevisionOf(watcher) ?? (watcher.State == WatcherState.Synced ? revision + 1 : watcher.NextRevision);
         return new WatchReport(
-            watcher.Stream.Client, watcher.Key, watcher.IsSingle ? [] : watcher.End ?? s_noEnd, Math.Max(0, revision + 1 - next), watcher.State == WatcherState.Compacted);
+            watcher.Stream.Client, watcher.Key, watcher.RangeEnd, Math.Max(0, revision + 1 - next), watcher.State == WatcherState.Compacted);
     }
 }
 

@@ -1,3 +1,5 @@
+using Etcd.Store.Mvcc;
+
 namespace Etcd.Store.Watch;
 
 /// <summary>Which events a watcher has.</summary>
@@ -21,6 +23,8 @@ internal enum WatcherState : byte
 /// <summary>One watch. Everything that changes is guarded by the hub's lock, except <see cref="OpenPiece"/>.</summary>
 internal sealed class Watcher(WatchStream stream, long id, byte[] key, byte[]? end, bool isSingle, WatchFlags flags, long startRevision)
 {
+    private static readonly byte[] s_noEnd = [0];
+
     public WatchStream Stream => stream;
 
     public long Id => id;
@@ -31,6 +35,9 @@ internal sealed class Watcher(WatchStream stream, long id, byte[] key, byte[]? e
     public byte[]? End => end;
 
     public bool IsSingle => isSingle;
+
+    /// <summary>As in <see cref="WatchCreate"/>.</summary>
+    public byte[] RangeEnd => isSingle ? [] : end ?? s_noEnd;
 
     public bool WantsPrevious => (flags & WatchFlags.PreviousKeyValue) != WatchFlags.None;
 
@@ -60,8 +67,7 @@ internal sealed class Watcher(WatchStream stream, long id, byte[] key, byte[]? e
     /// <summary>Events of the revision that is being handed out, if it has several changes.</summary>
     public List<FoundEvent>? Gathered { get; set; }
 
-    public bool Covers(ReadOnlySpan<byte> changed) =>
-        isSingle ? changed.SequenceEqual(key) : changed.SequenceCompareTo(key) >= 0 && (end is null || changed.SequenceCompareTo(end) < 0);
+    public bool Covers(ReadOnlySpan<byte> changed) => new KeyRange(key, RangeEnd).Contains(changed);
 
     public bool Filters(bool isDelete) => (flags & (isDelete ? WatchFlags.NoDelete : WatchFlags.NoPut)) != WatchFlags.None;
 }

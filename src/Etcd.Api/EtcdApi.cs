@@ -73,7 +73,7 @@ public sealed class EtcdApi : IDisposable
         var requests = new KvRequests(_member, callers, space, times, _options);
         var sender = new ReplySender(_options.MaxUnsentBytes, _clock);
         var eventMemory = new MemoryLine(_options.MaxUnsentBytes / 2);
-        var waiters = new LargeWaiters(_options.MaxWaiterBytes);
+        var waiters = new LargeWaiters(callers, _options.MaxWaiterBytes);
         return
         [
             .. new KvService(_member, requests, Limits, lists, callers, headers, times, _options, sender).Methods,

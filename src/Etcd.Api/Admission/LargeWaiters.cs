@@ -1,3 +1,4 @@
+using Etcd.Api.Services;
 using Etcd.Foundation.Threading;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
@@ -7,7 +8,7 @@ namespace Etcd.Api.Admission;
 
 /// <summary>Memory for large calls that wait for another client, perhaps for hours. In the line of large requests they would hold up
 /// all others, the owner of the lock among them.</summary>
-internal sealed class LargeWaiters(long maxBytes)
+internal sealed class LargeWaiters(Callers callers, long maxBytes)
 {
     /// <summary>A name is in the message, the parsed request, both ends of its range, a key and a watch.</summary>
     private const int Copies = 6;
@@ -22,6 +23,7 @@ internal sealed class LargeWaiters(long maxBytes)
 
     private async ValueTask<GrpcStatus> RunAsync(GrpcHandler handler, ServerCall call)
     {
+        await callers.RequireUserAsync(call);
         using MemoryTurn? turn = _memory.TryTakeTurn((long)Copies * call.Message.Length);
         call.RequestTurn.Dispose();
         return turn is null ? EtcdError.TooManyLargeRequests : await handler(call);

@@ -26,10 +26,10 @@ internal sealed class ElectionService(
 
     public IEnumerable<ServerMethod> Methods =>
     [
-        new(Service, "Campaign", MethodKind.Unary, waiters.Guard(RecipeErrors.Wrap(CampaignAsync))),
+        new(Service, "Campaign", MethodKind.Unary, RecipeErrors.Wrap(waiters.Guard(CampaignAsync))),
         new(Service, "Proclaim", MethodKind.Unary, RecipeErrors.Wrap(ProclaimAsync)),
         new(Service, "Leader", MethodKind.Unary, RecipeErrors.Wrap(LeaderAsync)),
-        new(Service, "Observe", MethodKind.ServerStreaming, waiters.Guard(RecipeErrors.Wrap(ObserveAsync))),
+        new(Service, "Observe", MethodKind.ServerStreaming, RecipeErrors.Wrap(waiters.Guard(ObserveAsync))),
         new(Service, "Resign", MethodKind.Unary, RecipeErrors.Wrap(ResignAsync)),
     ];
 

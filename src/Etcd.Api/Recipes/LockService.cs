@@ -19,7 +19,7 @@ internal sealed class LockService(IMember member, KvRequests requests, LargeWait
 
     public IEnumerable<ServerMethod> Methods =>
     [
-        new(Service, "Lock", MethodKind.Unary, waiters.Guard(RecipeErrors.Wrap(LockAsync))),
+        new(Service, "Lock", MethodKind.Unary, RecipeErrors.Wrap(waiters.Guard(LockAsync))),
         new(Service, "Unlock", MethodKind.Unary, RecipeErrors.Wrap(UnlockAsync)),
     ];
 

@@ -66,10 +66,11 @@ internal sealed class AuthService(IMember member, Callers callers, ResponseHeade
 
     /// <param name="answerBytes">At present. The answer is in memory where it is applied, and again on its way out.</param>
     private ServerMethod Listing(string name, RequestKind kind, Func<ServerCall, AuthView, long> answerBytes) =>
-        new(Service, name, MethodKind.Unary, call =>
+        new(Service, name, MethodKind.Unary, async call =>
         {
             AuthRequests.Check(kind, call.Message.Span);
-            return lists.AnswerWholeAsync(call, () => answerBytes(call, member.Auth.Current) * (1 + call.ResponseCopies), () => ListAsync(call, kind));
+            await callers.RequireUserAsync(call);
+            return await lists.AnswerWholeAsync(call, () => answerBytes(call, member.Auth.Current) * (1 + call.ResponseCopies), () => ListAsync(call, kind));
         });
 
     private async ValueTask<GrpcStatus> ListAsync(ServerCall call, RequestKind kind)

@@ -36,6 +36,8 @@ internal sealed class KvService(
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<GrpcStatus> DeleteRangeAsync(ServerCall call)
     {
+        if (await requests.AuthorizeAsync(call, RequestOpKind.DeleteRange) is { } denied)
+            return denied;
         using MemoryTurn turn = await lists.EnterAsync(call, RequestOpKind.DeleteRange, out _);
         ApplyResult result = await requests.DeleteRangeAsync(call, call.Message);
         return result.Large is null ? headers.Reply(call, result) : await SendAsync(call, result, turn);
@@ -44,6 +46,8 @@ internal sealed class KvService(
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<GrpcStatus> TxnAsync(ServerCall call)
     {
+        if (await requests.AuthorizeAsync(call, RequestOpKind.Txn) is { } denied)
+            return denied;
         using MemoryTurn turn = await lists.EnterAsync(call, RequestOpKind.Txn, out bool isLong);
         ApplyResult result = await requests.TxnAsync(call, call.Message, isLong);
         return result.Large is null ? headers.Reply(call, result) : await SendAsync(call, result, turn);
@@ -63,8 +67,10 @@ internal sealed class KvService(
         RangeOutcome outcome = default;
         try
         {
-            bool isLong = false;
-            using MemoryTurn? turn = KvRequests.IsOfOneKey(call.Message.Span) ? null : await lists.EnterAsync(call, RequestOpKind.Range, out isLong);
+            bool isLong = false, isOfOneKey = KvRequests.IsOfOneKey(call.Message.Span);
+            if (!isOfOneKey && await requests.AuthorizeAsync(call, RequestOpKind.Range) is { } denied)
+                return denied;
+            using MemoryTurn? turn = isOfOneKey ? null : await lists.EnterAsync(call, RequestOpKind.Range, out isLong);
             outcome = await requests.RangeAsync(call, call.Message, isLong);
             if (outcome.Error is { } refusal)
                 return refusal;

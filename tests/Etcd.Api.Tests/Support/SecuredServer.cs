@@ -26,9 +26,11 @@ internal sealed class SecuredServer : IAsyncDisposable
     /// <summary>Metadata of a call by ann.</summary>
     public (string Name, string Value) Ann { get; private set; }
 
-    public static async Task<SecuredServer> StartAsync(Func<MemberOptions, MemberOptions>? configure = null, Func<ApiClient, Task>? prepare = null, Func<IMember, IMember>? through = null)
+    public static async Task<SecuredServer> StartAsync(
+        Func<MemberOptions, MemberOptions>? configure = null, Func<ApiClient, Task>? prepare = null, Func<IMember, IMember>? through = null,
+        ApiOptions? options = null)
     {
-        var secured = new SecuredServer(await ApiServer.StartAsync(configure: configure, through: through));
+        var secured = new SecuredServer(await ApiServer.StartAsync(options, configure, through));
         ApiClient client = secured.Client;
         await client.CallAsync<AuthUserAddResponse>(Auth + "UserAdd", new AuthUserAddRequest { Name = "root", Password = "rootpw" });
         await client.CallAsync<AuthUserGrantRoleResponse>(Auth + "UserGrantRole", new AuthUserGrantRoleRequest { User = "root", Role = "root" });

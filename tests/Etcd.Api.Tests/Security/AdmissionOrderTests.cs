@@ -1,0 +1,59 @@
+using Etcd.Api.Tests.Support;
+using Etcd.Grpc;
+using Etcd.Protocol.Errors;
+using Etcd.Protocol.Locks;
+using Etcd.Protocol.Rpc;
+using Google.Protobuf;
+using static Etcd.Api.Tests.Support.Requests;
+
+namespace Etcd.Api.Tests.Security;
+
+/// <summary>Requests that are too large for the member's memory: only callers with the right to them are told so, however they encode
+/// them.</summary>
+public sealed class AdmissionOrderTests
+{
+    private static readonly ApiOptions s_small = new() { MaxListBytes = 1000, MaxWaiterBytes = 1000 };
+
+    [Fact]
+    public async Task LargeRequests_WithoutTheRight_RevealNoSize()
+    {
+        await using SecuredServer server = await SecuredServer.StartAsync(prepare: FillAsync, options: s_small);
+        var delete = new DeleteRangeRequest { Key = Bytes("k"), RangeEnd = Bytes("l") };
+        (string, IMessage)[] requests = [(RangePath, GetPrefix("k")), ("/etcdserverpb.KV/DeleteRange", delete), (TxnPath, Txn(Op(delete)))];
+        foreach ((string path, IMessage request) in requests)
+        {
+            await server.Client.AssertRefusedAsync(EtcdError.UserEmpty, path, request);
+            await server.Client.AssertRefusedAsync(EtcdError.PermissionDenied, path, request, server.Ann);
+            await server.Client.AssertRefusedAsync(EtcdError.AnswerTooLarge, path, request, server.Root);
+        }
+    }
+
+    [Theory]
+    [InlineData("0a016b" + "12016c")] // key, range_end
+    [InlineData("12016c" + "0a016b")] // range_end, key
+    [InlineData("0a016b" + "2801" + "12016c")] // key, sort_order, range_end
+    [InlineData("0a0161" + "0a016b" + "12016c")] // key twice
+    [InlineData("0a016b" + "a00601" + "12016c")] // an unknown field in between
+    [InlineData("0a016b" + "9200016c")] // the tag of range_end in two bytes
+    public async Task Range_InAnyEncoding_IsMeasured(string hex)
+    {
+        await using ApiServer server = await ApiServer.StartAsync(s_small);
+        await FillAsync(server.Client);
+        Assert.Equal(EtcdError.AnswerTooLarge.Message, (await server.PostRawAsync(RangePath, Convert.FromHexString(hex))).Message);
+    }
+
+    [Fact]
+    public async Task LargeLock_WithoutCredentials_ReservesNothing()
+    {
+        await using SecuredServer server = await SecuredServer.StartAsync(options: s_small);
+        Task<GrpcStatus>[] calls = [.. Enumerable.Range(0, 20).Select(_ =>
+            server.Client.StatusAsync("/v3lockpb.Lock/Lock", new LockRequest { Name = Bytes(new string('n', 2000)) }))];
+        Assert.All(await Task.WhenAll(calls), static status => Assert.Equal(EtcdError.UserEmpty.Message, status.Message));
+    }
+
+    private static async Task FillAsync(ApiClient client)
+    {
+        foreach (int[] keys in Enumerable.Range(0, 500).Chunk(100))
+            await client.CallAsync<TxnResponse>(TxnPath, Txn([.. keys.Select(static key => Op(Put($"k{key}")))]));
+    }
+}

@@ -51,6 +51,9 @@ public sealed record ApiOptions
     /// <summary><c>--enable-v2</c>.</summary>
     public bool EnableV2 { get; set; } = true;
 
+    /// <summary>The operator has set <c>--enable-v2</c>, so v2 keys stay open under v3's authentication, as in Go's etcd.</summary>
+    public bool IsV2Explicit { get; init; }
+
     /// <summary><c>--enable-grpc-gateway</c>.</summary>
     public bool EnableGateway { get; set; } = true;
 

@@ -20,6 +20,7 @@ public sealed class EtcdApi : IDisposable
     private readonly ApiOptions _options;
     private readonly TimeProvider _clock;
     private readonly V2Endpoints? _v2;
+    private readonly OpenKeysWarning? _openKeys;
     private readonly JsonGateway? _gateway;
 
     /// <param name="registry">Gets the API's metrics, and is what <c>/metrics</c> shows.</param>
@@ -33,9 +34,15 @@ public sealed class EtcdApi : IDisposable
         Limits = new RateLimiter(member, registry, clock);
         Methods = new ServerMethodTable(CreateMethods(metrics, registry));
         var access = new AccessPolicy(options.HostWhitelist, options.CorsOrigins);
-        _v2 = options.EnableV2 ? new V2Endpoints(member, options, clock, access.CommonHeaders) : null;
+        var root = new RootCheck(member);
+        _v2 = options.EnableV2 ? new V2Endpoints(member, options, access, root, clock) : null;
+        _openKeys = options is { EnableV2: true, IsV2Explicit: true } ? new OpenKeysWarning(member, options.Log) : null;
+        registry.AddSampledGauge(
+            "etcd_server_v2_keys_open",
+            "Whether --enable-v2 leaves v2 keys open to anybody although authentication is enabled. 1 if it does, 0 otherwise.",
+            () => _openKeys is { IsOpen: true } ? 1 : 0);
         _gateway = options.EnableGateway ? new JsonGateway(member, Gate, Methods, options) : null;
-        Http = new HttpEndpoints(member, registry, metrics, access, _v2, _gateway, options);
+        Http = new HttpEndpoints(member, registry, metrics, access, root, _v2, _gateway, options);
     }
 
     public ICallGate Gate { get; }
@@ -60,7 +67,11 @@ public sealed class EtcdApi : IDisposable
         return _v2?.EndWatchesAsync() ?? Task.CompletedTask;
     }
 
-    public void Dispose() => _v2?.Dispose();
+    public void Dispose()
+    {
+        _openKeys?.Dispose();
+        _v2?.Dispose();
+    }
 
     private IEnumerable<ServerMethod> CreateMethods(ApiMetrics metrics, MetricRegistry registry)
     {

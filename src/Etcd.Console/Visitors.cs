@@ -10,12 +10,17 @@ internal sealed class Visitors(IMember member)
 {
     private const string Bearer = "Bearer ";
 
-    /// <summary>Passes a request on, or answers 401.</summary>
+    /// <summary>Another object after every change of users, roles or the switch.</summary>
+    public AuthView Users => member.Auth.Current;
+
+    /// <summary>Passes a request on, or responds with 401; with 503 until the member has caught up and knows whether authentication is on.</summary>
     public async Task AdmitAsync(HttpContext context, Func<Identity, Task> answer)
     {
         context.Response.Headers.CacheControl = "no-store";
         context.Response.Headers.XContentTypeOptions = "nosniff";
-        if (await FindAsync(context) is { } visitor)
+        if (!member.IsReady)
+            context.Response.StatusCode = StatusCodes.Status503ServiceUnavailable;
+        else if (await FindAsync(context) is { } visitor)
             await answer(visitor);
         else
             context.Response.StatusCode = StatusCodes.Status401Unauthorized;

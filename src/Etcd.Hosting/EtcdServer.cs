@@ -163,6 +163,7 @@ public sealed class EtcdServer : IRunningServer
         ApiOptions setup = options.Api with
         {
             Log = log.For("api"),
+            IsV2Explicit = options.Explicit.Contains("enable-v2"),
             Forecast = expiry.Warnings,
             CommandLine = CommandLine.WithoutSecrets(Environment.GetCommandLineArgs()),
         };

@@ -27,7 +27,10 @@ public sealed class AccessPolicy(IEnumerable<string> hosts, IEnumerable<string> 
 
     private bool IsAnyHostAllowed => _hosts.Count == 0 || _hosts.Contains(Any);
 
-    private bool IsAnyOriginAllowed => _origins.Count == 0 || _origins.Contains(Any);
+    internal bool IsAnyOriginAllowed => _origins.Count == 0 || _origins.Contains(Any);
+
+    /// <summary>Whether <c>--cors</c> lists this very origin.</summary>
+    internal bool Names(string origin) => _origins.Contains(origin);
 
     /// <summary>Answers requests for unknown hosts, and preflight requests.</summary>
     /// <returns>False to go on.</returns>

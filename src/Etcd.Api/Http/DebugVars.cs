@@ -10,25 +10,28 @@ using Microsoft.AspNetCore.Http;
 namespace Etcd.Api.Http;
 
 /// <summary><c>/debug/vars</c>: a few numbers as JSON, under the names that Go's expvar gives them.</summary>
-internal sealed class DebugVars(IMember member, IReadOnlyList<string> commandLine)
+/// <remarks>The numbers are public, like the metrics: other members' consoles and doctor read them. The command line is not.</remarks>
+internal sealed class DebugVars(IMember member, RootCheck root, IReadOnlyList<string> commandLine)
 {
     // The page is asked when something is wrong, so it does not wait for a thread that may be stuck.
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(1);
 
     public async Task HandleAsync(HttpContext context)
     {
+        // A member that has not caught up may not know that authentication is on.
+        bool showsCommandLine = (member.IsReady && !member.Auth.Current.Enabled) || await root.IsRootAsync(context);
         RaftStatus? raft = await AskRaftAsync(context.RequestAborted);
         context.Response.ContentType = "application/json; charset=utf-8";
-        Write(context.Response.BodyWriter, raft);
+        Write(context.Response.BodyWriter, showsCommandLine ? commandLine : [], raft);
         await context.Response.BodyWriter.FlushAsync(context.RequestAborted);
     }
 
-    private void Write(IBufferWriter<byte> output, RaftStatus? raft)
+    private void Write(IBufferWriter<byte> output, IReadOnlyList<string> arguments, RaftStatus? raft)
     {
         using var json = new Utf8JsonWriter(output, new JsonWriterOptions { Indented = true });
         json.WriteStartObject();
         json.WriteStartArray("cmdline");
-        foreach (string argument in commandLine)
+        foreach (string argument in arguments)
             json.WriteStringValue(argument);
         json.WriteEndArray();
         json.WriteNumber("file_descriptor_limit", ProcessMetrics.FileLimit);

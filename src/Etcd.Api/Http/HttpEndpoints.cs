@@ -11,7 +11,6 @@ namespace Etcd.Api.Http;
 /// <summary>The HTTP side of the client and metrics listeners (docs/formats/api.md#http-endpoints).</summary>
 public sealed class HttpEndpoints
 {
-    private readonly IMember _member;
     private readonly MetricRegistry _metrics;
     private readonly ApiMetrics _api;
     private readonly HealthEndpoint _health;
@@ -25,17 +24,19 @@ public sealed class HttpEndpoints
 
     /// <param name="v2">Null if the v2 API is switched off.</param>
     /// <param name="gateway">Null if it is switched off.</param>
-    public HttpEndpoints(IMember member, MetricRegistry registry, ApiMetrics metrics, AccessPolicy access, V2Endpoints? v2, JsonGateway? gateway, ApiOptions options)
+    internal HttpEndpoints(
+        IMember member, MetricRegistry registry, ApiMetrics metrics, AccessPolicy access, RootCheck root, V2Endpoints? v2,
+        JsonGateway? gateway, ApiOptions options)
     {
-        (_member, _v2, _gateway) = (member, v2, gateway);
+        (_v2, _gateway) = (v2, gateway);
         (_metrics, _api) = (registry, metrics);
         _access = access;
         var probe = new MemberProbe(member);
         _health = new HealthEndpoint(member, probe, metrics);
         _checks = new CheckEndpoints(member, probe, metrics, () => SpaceWarnings.Of(member).Concat(options.Forecast()));
         _version = new VersionEndpoint(member);
-        _debugVars = new DebugVars(member, options.CommandLine);
-        _profiles = options.EnableProfiles ? new ProfileEndpoints(options.CommandLine, TimeProvider.System) : null;
+        _debugVars = new DebugVars(member, root, options.CommandLine);
+        _profiles = options.EnableProfiles ? new ProfileEndpoints(member, root, options.CommandLine, TimeProvider.System) : null;
     }
 
     /// <summary>What a client listener serves.</summary>
@@ -50,16 +51,8 @@ public sealed class HttpEndpoints
             "/debug/vars" => _debugVars.HandleAsync(context),
             _ when _profiles is not null && _profiles.TryHandle(context, out answering) => answering,
             _ when _gateway is not null && _gateway.TryHandle(context, out answering) => answering,
-            { } path when !_member.IsReady && path.StartsWith("/v2/", StringComparison.Ordinal) => RefuseConnection(context),
             _ => _v2 is not null && _v2.TryHandle(context, out answering) ? answering : HandleMetricsAsync(context),
         };
-
-    /// <summary>Clients of the v2 API go to the next member when a connection breaks, not when an answer is an error.</summary>
-    private static Task RefuseConnection(HttpContext context)
-    {
-        context.Abort();
-        return Task.CompletedTask;
-    }
 
     /// <summary>For metrics listeners: metrics and health, without further checks.</summary>
     public Task HandleMetricsAsync(HttpContext context) => context.Request.Path.Value switch

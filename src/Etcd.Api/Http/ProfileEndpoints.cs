@@ -2,13 +2,14 @@ using System.Globalization;
 using System.Text;
 using Etcd.Foundation.Diagnostics;
 using Etcd.Http;
+using Etcd.Server;
 using Microsoft.AspNetCore.Http;
 
 namespace Etcd.Api.Http;
 
 /// <summary><c>/debug/pprof/</c> (<c>--enable-pprof</c>): what people look up in Go's profiles, as this runtime knows it. As text, because the files that
 /// <c>go tool pprof</c> reads describe a Go program.</summary>
-internal sealed class ProfileEndpoints(IReadOnlyList<string> commandLine, TimeProvider clock)
+internal sealed class ProfileEndpoints(IMember member, RootCheck root, IReadOnlyList<string> commandLine, TimeProvider clock)
 {
     private const string Root = "/debug/pprof";
     private const int MostSeconds = 300;
@@ -27,7 +28,18 @@ internal sealed class ProfileEndpoints(IReadOnlyList<string> commandLine, TimePr
         answering = Task.CompletedTask;
         if (!context.Request.Path.StartsWithSegments(Root, StringComparison.Ordinal, out PathString name))
             return false;
-        answering = name.Value?.Trim('/') switch
+        answering = HandleAsync(context, name);
+        return true;
+    }
+
+    private async Task HandleAsync(HttpContext context, PathString name)
+    {
+        if (member.Auth.Current.Enabled && !await root.IsRootAsync(context))
+        {
+            await PlainReply.ErrorAsync(context, StatusCodes.Status401Unauthorized, "profiles need the role root: add --user root to curl");
+            return;
+        }
+        await (name.Value?.Trim('/') switch
         {
             "" or null => PlainReply.TextAsync(context, Index),
             "profile" => ProfileAsync(context),
@@ -35,8 +47,7 @@ internal sealed class ProfileEndpoints(IReadOnlyList<string> commandLine, TimePr
             "heap" or "allocs" => PlainReply.TextAsync(context, MemoryReport.Print(collectsFirst: context.Request.Query["gc"].FirstOrDefault() is not (null or "" or "0"))),
             "cmdline" => PlainReply.TextAsync(context, string.Join('\n', commandLine) + "\n"),
             _ => PlainReply.NotFoundAsync(context),
-        };
-        return true;
+        });
     }
 
     private async Task ProfileAsync(HttpContext context)

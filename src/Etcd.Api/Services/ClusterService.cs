@@ -74,6 +74,9 @@ public sealed class ClusterService(IMember member, Callers callers, ResponseHead
 
     private async ValueTask<IReadOnlyList<StoredMember>> ChangeAsync(ServerCall call, MembershipRequest request)
     {
+        // Nothing checks a change of members when it is applied, and a member that lags may not know that authentication is on.
+        if (!member.Auth.Current.Enabled && member.HasLeader)
+            await member.ReadBarrierAsync(call.CancellationToken);
         await callers.RequireAdminAsync(call);
         return await member.ChangeMembershipAsync(request, call.CancellationToken);
     }

@@ -12,12 +12,17 @@ internal sealed class KeyCalls(IMember member, TimeProvider clock)
 {
     public ValueTask<V2Result> RunAsync(Request request, CancellationToken cancellationToken)
     {
-        if (request is { Method: "GET", Quorum: false } or { Method: "HEAD" })
+        if (IsLocal(request))
             return new ValueTask<V2Result>(member.V2.Get(request.Path, request.Recursive, clock.UnixNanoseconds()));
         if (request.Method == "GET")
             request.Method = "QGET";
         return ProposeAsync(request, cancellationToken);
     }
+
+    /// <summary>Whether this member serves the request alone, without the log.</summary>
+    public static bool IsLocal(Request request) => request is { Method: "GET", Quorum: false } or { Method: "HEAD" };
+
+    public static V2Error ErrorOf(EtcdException unanswered) => new(V2ErrorCode.RaftInternal, unanswered.Error.Message, Index: 0);
 
     /// <summary>The size of the answer, about.</summary>
     /// <param name="enough">Counting may stop above this.</param>
@@ -37,7 +42,7 @@ internal sealed class KeyCalls(IMember member, TimeProvider clock)
         }
         catch (EtcdException unanswered)
         {
-            return new V2Error(V2ErrorCode.RaftInternal, unanswered.Error.Message, Index: 0);
+            return ErrorOf(unanswered);
         }
     }
 }

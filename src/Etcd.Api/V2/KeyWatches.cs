@@ -9,7 +9,7 @@ namespace Etcd.Api.V2;
 
 /// <summary>Requests that wait for changes: one event (long poll), or one after the other (<c>stream=true</c>)
 /// (docs/formats/v2.md#watches).</summary>
-internal sealed class KeyWatches(IMember member, V2Reply reply, V2Transfers transfers) : IDisposable
+internal sealed class KeyWatches(IMember member, V2Reply reply, V2Transfers transfers, V2Callers callers) : IDisposable
 {
     private readonly CancellationTokenSource _ending = new();
 
@@ -63,6 +63,9 @@ internal sealed class KeyWatches(IMember member, V2Reply reply, V2Transfers tran
                 using MemoryTurn turn = await transfers.TakeAnswerTurnAsync(context, bytes);
                 if (unsentBytes + bytes > V2Reply.ShortBytes)
                     await V2Transfers.WaitForBuffersAsync(context);
+                // A change of users is visible before any later event is. The client's next request is told why the watch ended.
+                if (!await callers.PassesV3Async(context, V2Right.Keys))
+                    return;
                 WriteNext(context, watcher);
                 unsentBytes += bytes;
                 if (!MemoryLine.IsLarge(unsentBytes))

@@ -11,6 +11,8 @@ internal sealed class KeysEndpoint(V2Reply reply, KeyCalls calls, V2Callers call
 {
     private const string Allowed = "HEAD,GET,PUT,POST,DELETE";
 
+    public static V2Error Unauthorized { get; } = new(V2ErrorCode.Unauthorized, "Insufficient credentials", Index: 0);
+
     /// <param name="key">Decoded path after <c>/v2/keys</c>.</param>
     /// <param name="query">Of the request target, without its question mark.</param>
     public async Task HandleAsync(HttpContext context, string key, string query)
@@ -32,7 +34,7 @@ internal sealed class KeysEndpoint(V2Reply reply, KeyCalls calls, V2Callers call
         Request request = parsed!.Request;
         if (!await callers.MayUseAsync(context, key, request.Recursive))
         {
-            V2Reply.WriteError(context, new V2Error(V2ErrorCode.Unauthorized, "Insufficient credentials", Index: 0));
+            V2Reply.WriteError(context, Unauthorized);
             return;
         }
         if (request is { Method: "GET", Wait: true, Quorum: false })
@@ -42,7 +44,7 @@ internal sealed class KeysEndpoint(V2Reply reply, KeyCalls calls, V2Callers call
         }
         long answerBytes = calls.AnswerBytes(request);
         using MemoryTurn answerTurn = await transfers.TakeAnswerTurnAsync(context, answerBytes);
-        V2Result result = await calls.RunAsync(request, context.RequestAborted);
+        V2Result result = await RunAsync(context, request);
         if (V2Reply.IsLong(result))
             await V2Transfers.WaitForBuffersAsync(context);
         if (result.Event is { } done)
@@ -52,5 +54,13 @@ internal sealed class KeysEndpoint(V2Reply reply, KeyCalls calls, V2Callers call
         body.Dispose(); // A client that is slow to read must not hold up those who send.
         if (MemoryLine.IsLarge(answerBytes))
             await transfers.SendAsync(context, answerTurn);
+    }
+
+    /// <summary>Authentication may have been enabled while the request waited for memory, or in entries that are not applied here.</summary>
+    private async ValueTask<V2Result> RunAsync(HttpContext context, Request request)
+    {
+        if (await callers.CatchUpAsync(request, context.RequestAborted) is { } failure)
+            return failure;
+        return await callers.PassesV3Async(context, V2Right.Keys) ? await calls.RunAsync(request, context.RequestAborted) : Unauthorized;
     }
 }

@@ -26,7 +26,7 @@ internal sealed class MembersEndpoint(IMember member, V2Reply reply, V2Transfers
             return;
         }
         if (method != "GET")
-            await callers.RequireRootAsync(context);
+            await callers.RequireRootAsync(context, V2Right.Membership);
         reply.SetClusterId(context);
         string id = rest.StartsWith('/') ? rest[1..] : rest;
         if (method == "GET")
@@ -55,6 +55,7 @@ internal sealed class MembersEndpoint(IMember member, V2Reply reply, V2Transfers
     private async Task AddAsync(HttpContext context)
     {
         IReadOnlyList<string> urls = await ReadPeerUrlsAsync(context.Request);
+        await callers.ConfirmAsync(context, V2Right.Membership);
         IReadOnlyList<StoredMember> members;
         try
         {
@@ -77,6 +78,7 @@ internal sealed class MembersEndpoint(IMember member, V2Reply reply, V2Transfers
             throw NoSuchMember(idText);
         bool isRemoval = context.Request.Method == "DELETE";
         IReadOnlyList<string> urls = isRemoval ? [] : await ReadPeerUrlsAsync(context.Request);
+        await callers.ConfirmAsync(context, V2Right.Membership);
         try
         {
             await member.ChangeMembershipAsync(new MembershipRequest(isRemoval ? MembershipAction.Remove : MembershipAction.Update, id, urls), context.RequestAborted);

@@ -10,9 +10,11 @@ using Etcd.Store.V2;
 namespace Etcd.Api.V2;
 
 /// <summary>Nearly all requests to <c>/v2/keys</c>, answered as <see cref="KeysEndpoint"/> does, which gets the rest: watches, long bodies, large answers, paths that need a
-/// closer look, and everything while authentication of the v2 API is on.</summary>
+/// closer look, and everything that authentication may reject.</summary>
 /// <param name="headers">What all answers carry besides the v2 API's own headers.</param>
-internal sealed class QuickKeys(IMember member, V2Reply reply, KeyCalls calls, AuthDocuments documents, TimeProvider clock, IReadOnlyList<(string Name, string Value)> headers) : IQuickHandler
+internal sealed class QuickKeys(
+    IMember member, V2Reply reply, KeyCalls calls, V2Callers callers, AuthDocuments documents, TimeProvider clock,
+    IReadOnlyList<(string Name, string Value)> headers) : IQuickHandler
 {
     private const string Keys = "/v2/keys";
 
@@ -24,7 +26,7 @@ internal sealed class QuickKeys(IMember member, V2Reply reply, KeyCalls calls, A
     public bool TryAnswer(in QuickRequest request, QuickReply answer, out ValueTask answering)
     {
         answering = default;
-        if (!member.IsReady || request.Body.Length > RequestLine.TinyBytes)
+        if (!member.IsReady || callers.AreKeysClosed || request.Body.Length > RequestLine.TinyBytes)
             return false;
         int question = request.Target.IndexOf('?', StringComparison.Ordinal);
         ReadOnlySpan<char> path = question < 0 ? request.Target : request.Target.AsSpan(0, question);
@@ -52,7 +54,9 @@ internal sealed class QuickKeys(IMember member, V2Reply reply, KeyCalls calls, A
     private async ValueTask AnswerAsync(KeyRequest request, QuickReply answer)
     {
         // The call does not end when the client leaves: a write is carried out in any case.
-        V2Result result = await calls.RunAsync(request.Request, CancellationToken.None);
+        V2Result result = await callers.CatchUpAsync(request.Request, CancellationToken.None) is { } failure ? failure
+            : callers.AreKeysClosed ? KeysEndpoint.Unauthorized
+            : await calls.RunAsync(request.Request, CancellationToken.None);
         if (V2Reply.IsLong(result))
             await answer.WaitForBuffersAsync();
         if (result.Event is { } done)

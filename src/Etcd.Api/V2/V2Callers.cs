@@ -1,31 +1,77 @@
-using System.Text;
+using Etcd.Api.Http;
 using Etcd.Api.V2.Auth;
 using Etcd.Http;
+using Etcd.Protocol.Errors;
+using Etcd.Protocol.Rpc;
 using Etcd.Server;
+using Etcd.Store.V2;
 using Microsoft.AspNetCore.Http;
 
 namespace Etcd.Api.V2;
 
-/// <summary>Who makes a request of the v2 API, and what they may do (docs/formats/v2.md#users-and-roles). The v3 API has users and a switch
-/// of its own.</summary>
+/// <summary>Who makes a request of the v2 API, and what they may do. The v2 API has users and a switch of its own
+/// (docs/formats/v2.md#users-and-roles), and v3's switch closes it as well (docs/security.md#routes).</summary>
 /// <remarks>Basic credentials decide if there are any; then, with <c>--client-cert-auth</c>, the common name of the client's certificate if
 /// it names a user; else it is a guest.</remarks>
-internal sealed class V2Callers(IMember member, AuthDocuments documents)
+/// <param name="isExplicit">See <see cref="ApiOptions.IsV2Explicit"/>.</param>
+internal sealed class V2Callers(IMember member, AuthDocuments documents, RootCheck root, bool isExplicit)
 {
-    private const string Basic = "Basic ";
-
     private readonly VerifiedPasswords _passwords = new(member);
 
-    /// <exception cref="V2HttpException">Authentication is on, and the caller is not root.</exception>
-    public async ValueTask RequireRootAsync(HttpContext context)
+    /// <summary>Whether v3's authentication keeps callers without credentials from the keys.</summary>
+    public bool AreKeysClosed => !isExplicit && member.Auth.Current.Enabled;
+
+    public static V2HttpException Unauthorized => new(StatusCodes.Status401Unauthorized, "Insufficient credentials");
+
+    /// <summary>Whether v3's authentication, as far as this member has applied it, lets the request pass.</summary>
+    public async ValueTask<bool> PassesV3Async(HttpContext context, V2Right right)
     {
-        if (documents.IsEnabled && await FindUserAsync(context) is not { IsRoot: true })
-            throw new V2HttpException(StatusCodes.Status401Unauthorized, "Insufficient credentials");
+        if (!member.Auth.Current.Enabled || (isExplicit && right is V2Right.Keys or V2Right.Status) || await root.IsRootAsync(context))
+            return true;
+        // Anybody can create v2's root before v3's authentication is on, and an operator who did not ask for v2 does not look there.
+        return (isExplicit || right != V2Right.Membership) && documents.IsEnabled && await FindUserAsync(context) is not null;
+    }
+
+    /// <summary>v2 entries name no user, so nothing checks them when they are applied. Before a request for keys enters the log, a member
+    /// that lags must therefore learn whether authentication is on.</summary>
+    /// <returns>Null, or why it could not.</returns>
+    public async ValueTask<V2Error?> CatchUpAsync(Request request, CancellationToken cancellationToken)
+    {
+        try
+        {
+            if (!isExplicit && !KeyCalls.IsLocal(request))
+                await member.ReadBarrierAsync(cancellationToken);
+            return null;
+        }
+        catch (EtcdException unanswered)
+        {
+            return KeyCalls.ErrorOf(unanswered);
+        }
+    }
+
+    /// <exception cref="V2HttpException">Authentication of either API is on, and the caller is not root.</exception>
+    public async ValueTask RequireRootAsync(HttpContext context, V2Right right)
+    {
+        if (!await PassesV3Async(context, right)
+            || (documents.IsEnabled && await FindUserAsync(context) is not { IsRoot: true } && !await root.IsRootAsync(context)))
+        {
+            throw Unauthorized;
+        }
+    }
+
+    /// <summary>The last step before accounts or members are changed: the member may lag, and the body may have taken long.</summary>
+    /// <inheritdoc cref="RequireRootAsync"/>
+    public async ValueTask ConfirmAsync(HttpContext context, V2Right right)
+    {
+        await member.ReadBarrierAsync(context.RequestAborted);
+        if (!await PassesV3Async(context, right))
+            throw Unauthorized;
     }
 
     /// <param name="key">As the client spelled it: patterns are compared with that.</param>
-    public ValueTask<bool> MayUseAsync(HttpContext context, string key, bool recursive) =>
-        documents.IsEnabled ? CheckAsync(context, key, recursive) : new ValueTask<bool>(true);
+    public async ValueTask<bool> MayUseAsync(HttpContext context, string key, bool recursive) =>
+        await PassesV3Async(context, V2Right.Keys)
+        && (!documents.IsEnabled || await CheckAsync(context, key, recursive) || await root.IsRootAsync(context));
 
     private async ValueTask<bool> CheckAsync(HttpContext context, string key, bool recursive)
     {
@@ -44,20 +90,8 @@ internal sealed class V2Callers(IMember member, AuthDocuments documents)
     {
         if (!HasCredentials(context))
             return context.Features.Get<ClientConnection>() is { CertificateNamesUser: true, CommonName.Length: > 0 } client ? documents.FindUser(client.CommonName) : null;
-        if (ReadBasic(context.Request.Headers.Authorization.ToString()) is not (string name, string password) || documents.FindUser(name) is not { } user)
+        if (BasicCredentials.Of(context.Request) is not (string name, string password) || documents.FindUser(name) is not { } user)
             return null;
-        return await _passwords.IsRightAsync(user, password, context.RequestAborted) ? user : null;
-    }
-
-    private static (string Name, string Password)? ReadBasic(string header)
-    {
-        if (!header.StartsWith(Basic, StringComparison.OrdinalIgnoreCase))
-            return null;
-        byte[] decoded = new byte[header.Length];
-        if (!Convert.TryFromBase64String(header[Basic.Length..], decoded, out int length))
-            return null;
-        string credentials = Encoding.UTF8.GetString(decoded, 0, length);
-        int colon = credentials.IndexOf(':', StringComparison.Ordinal);
-        return colon < 0 ? null : (credentials[..colon], credentials[(colon + 1)..]);
+        return await _passwords.IsRightAsync(user.Password, password, context.RequestAborted) ? user : null;
     }
 }

@@ -1,4 +1,5 @@
 using System.Text;
+using Etcd.Api.Http;
 using Etcd.Api.V2.Auth;
 using Etcd.Http;
 using Etcd.Protocol.Errors;
@@ -9,10 +10,15 @@ using Microsoft.AspNetCore.Http.Features;
 namespace Etcd.Api.V2;
 
 /// <summary>Everything below <c>/v2</c> on the client listeners (<c>--enable-v2</c>).</summary>
-public sealed class V2Endpoints : IDisposable
+internal sealed class V2Endpoints : IDisposable
 {
     private const string Keys = "/v2/keys", Members = "/v2/members", Machines = "/v2/machines", Stats = "/v2/stats/", Auth = "/v2/auth";
+    private const string AuthSwitch = "/v2/auth/enable";
 
+    private readonly IMember _member;
+    private readonly AccessPolicy _access;
+    private readonly ApiOptions _options;
+    private readonly V2Callers _callers;
     private readonly KeyWatches _watches;
     private readonly KeysEndpoint _keys;
     private readonly MembersEndpoint _members;
@@ -20,17 +26,17 @@ public sealed class V2Endpoints : IDisposable
     private readonly StatsEndpoint _stats;
     private readonly AuthEndpoint _auth;
 
-    /// <param name="commonHeaders">Those that all HTTP answers get; null if that depends on the request.</param>
-    public V2Endpoints(IMember member, ApiOptions options, TimeProvider clock, IReadOnlyList<(string Name, string Value)>? commonHeaders)
+    public V2Endpoints(IMember member, ApiOptions options, AccessPolicy access, RootCheck root, TimeProvider clock)
     {
+        (_member, _options, _access) = (member, options, access);
         var reply = new V2Reply(member);
         var calls = new KeyCalls(member, clock);
         var transfers = new V2Transfers(options, clock);
-        _watches = new KeyWatches(member, reply, transfers);
         var documents = new AuthDocuments(member, clock);
-        var callers = new V2Callers(member, documents);
+        V2Callers callers = _callers = new V2Callers(member, documents, root, options.IsV2Explicit);
+        _watches = new KeyWatches(member, reply, transfers, callers);
         _keys = new KeysEndpoint(reply, calls, callers, _watches, transfers, clock);
-        Quick = commonHeaders is null ? null : new QuickKeys(member, reply, calls, documents, clock, commonHeaders);
+        Quick = access.CommonHeaders is { } headers ? new QuickKeys(member, reply, calls, callers, documents, clock, headers) : null;
         _members = new MembersEndpoint(member, reply, transfers, callers);
         _machines = new MachinesEndpoint(member);
         _stats = new StatsEndpoint(member, clock);
@@ -44,7 +50,7 @@ public sealed class V2Endpoints : IDisposable
     public Task EndWatchesAsync() => _watches.EndAsync();
 
     /// <returns>False if the path does not belong to the v2 API.</returns>
-    internal bool TryHandle(HttpContext context, out Task answering)
+    public bool TryHandle(HttpContext context, out Task answering)
     {
         answering = Task.CompletedTask;
         if (context.Request.Path.Value?.Contains("/v2/", StringComparison.Ordinal) != true)
@@ -70,9 +76,24 @@ public sealed class V2Endpoints : IDisposable
 
     private async Task HandleAsync(HttpContext context, string path, string query)
     {
+        if (!_member.IsReady)
+        {
+            // Clients of the v2 API go to the next member when a connection breaks, not when a response is an error.
+            context.Abort();
+            return;
+        }
         try
         {
-            await RouteAsync(context, path, query);
+            if (Route(context, path, query) is not var (right, handle))
+                await PlainReply.NotFoundAsync(context);
+            else if (!IsOriginAllowed(context.Request))
+                throw new V2HttpException(StatusCodes.Status403Forbidden, "origin not allowed; name it in --cors, or set --enable-v2");
+            else if (await _callers.PassesV3Async(context, right))
+                await handle();
+            else if (right == V2Right.Keys)
+                V2Reply.WriteError(context, KeysEndpoint.Unauthorized);
+            else
+                throw V2Callers.Unauthorized;
         }
         catch (V2StoreException refused)
         {
@@ -89,18 +110,25 @@ public sealed class V2Endpoints : IDisposable
         }
     }
 
-    private Task RouteAsync(HttpContext context, string path, string query)
+    private (V2Right Right, Func<Task> Handle)? Route(HttpContext context, string path, string query)
     {
+        bool isGet = context.Request.Method == "GET";
         if (IsBelow(path, Keys))
-            return _keys.HandleAsync(context, path[Keys.Length..], query);
+            return (V2Right.Keys, () => _keys.HandleAsync(context, path[Keys.Length..], query));
         if (IsBelow(path, Members))
-            return _members.HandleAsync(context, path[Members.Length..]);
+            return (isGet ? V2Right.Status : V2Right.Membership, () => _members.HandleAsync(context, path[Members.Length..]));
         if (IsBelow(path, Auth))
-            return _auth.HandleAsync(context, path[Auth.Length..]);
+            return (isGet && path == AuthSwitch ? V2Right.Status : V2Right.Accounts, () => _auth.HandleAsync(context, path[Auth.Length..]));
         if (path.StartsWith(Stats, StringComparison.Ordinal))
-            return _stats.HandleAsync(context, path[Stats.Length..]);
-        return path == Machines ? _machines.HandleAsync(context) : PlainReply.NotFoundAsync(context);
+            return (V2Right.Status, () => _stats.HandleAsync(context, path[Stats.Length..]));
+        return path == Machines ? (V2Right.Status, () => _machines.HandleAsync(context)) : null;
     }
+
+    /// <summary>Browsers post forms to any site without asking it first. Unless the operator asked for the v2 API, it lets in no web page
+    /// that could not use the JSON gateway either.</summary>
+    private bool IsOriginAllowed(HttpRequest request) =>
+        _options.IsV2Explicit || request.Headers.Origin.Count == 0 || _access.Names(request.Headers.Origin.ToString())
+        || (_options.EnableGateway && _access.IsAnyOriginAllowed);
 
     /// <summary>As Go's request multiplexer answers a path that is not clean.</summary>
     private static Task RedirectAsync(HttpContext context, string cleanPath, string query)

@@ -1,8 +1,9 @@
+using Etcd.Store.Auth;
 using Microsoft.AspNetCore.Http;
 
 namespace Etcd.Console.Live;
 
-/// <summary>Server-sent events, a few per second. They end when the token of the visitor does.</summary>
+/// <summary>Server-sent events, a few per second. They end when the token of the visitor does, or authentication is enabled.</summary>
 internal sealed class EventStream(Visitors visitors, Pulse pulse)
 {
     // Often enough for a token that has ended, and rarely enough to cost nothing.
@@ -34,6 +35,7 @@ internal sealed class EventStream(Visitors visitors, Pulse pulse)
     private async Task SendAsync(HttpContext context, Beat beat, CancellationToken cancellationToken)
     {
         long checkedAt = Environment.TickCount64;
+        AuthView? checkedAgainst = null;
         await context.Response.BodyWriter.FlushAsync(cancellationToken);
         while (true)
         {
@@ -41,9 +43,9 @@ internal sealed class EventStream(Visitors visitors, Pulse pulse)
                 await context.Response.BodyWriter.WriteAsync(beat.Json, cancellationToken);
             // A slow reader misses some.
             beat = beat.Next.IsCompletedSuccessfully ? pulse.Latest : await beat.Next.WaitAsync(cancellationToken);
-            if (Environment.TickCount64 - checkedAt < s_checkUser.TotalMilliseconds)
+            if (Environment.TickCount64 - checkedAt < s_checkUser.TotalMilliseconds && ReferenceEquals(checkedAgainst, visitors.Users))
                 continue;
-            checkedAt = Environment.TickCount64;
+            (checkedAt, checkedAgainst) = (Environment.TickCount64, visitors.Users);
             if (await visitors.FindAsync(context) is null)
                 return; // The next request of the page is refused, and it asks for the password.
         }

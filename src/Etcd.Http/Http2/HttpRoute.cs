@@ -9,7 +9,8 @@ namespace Etcd.Http.Http2;
 internal sealed class HttpRoute(RequestHead head, HttpRouter connection) : RequestRoute
 {
     private readonly bool _mayBeQuick = head.Method is "GET" or "PUT" or "POST" or "DELETE" && head.Path.StartsWith('/')
-        && !head.Path.AsSpan().ContainsAnyExceptInRange('!', '~') && head.Find("authorization") is null && head.Find("expect") is null;
+        && !head.Path.AsSpan().ContainsAnyExceptInRange('!', '~') && head.Find("authorization") is null && head.Find("expect") is null
+        && head.Find("origin") is null;
 
     private readonly bool _hasForm = FormType.Matches(Encoding.Latin1.GetBytes(head.Find("content-type") ?? ""));
 

@@ -1,4 +1,3 @@
-using System.Net;
 using System.Net.Http.Headers;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Primitives;
@@ -28,10 +27,9 @@ internal static class HeaderRules
                 to.Content?.Headers.TryAddWithoutValidation(name, (IEnumerable<string?>)values);
         }
         to.Headers.Host = from.Host.Value;
-        IPAddress? caller = from.HttpContext.Connection.RemoteIpAddress;
-        IEnumerable<string?> hops = caller is null ? from.Headers[ForwardedFor] : [.. from.Headers[ForwardedFor], caller.ToString()];
-        if (hops.Any())
-            to.Headers.TryAddWithoutValidation(ForwardedFor, string.Join(", ", hops));
+        // Also for callers at a unix socket: the header tells a member not to take the proxy's certificate for the caller's.
+        string caller = from.HttpContext.Connection.RemoteIpAddress?.ToString() ?? "unknown";
+        to.Headers.TryAddWithoutValidation(ForwardedFor, string.Join(", ", from.Headers[ForwardedFor].Append(caller)));
     }
 
     public static void Copy(HttpResponseMessage from, HttpResponse to)

@@ -114,7 +114,9 @@ internal sealed class AuthEndpoint(V2Reply reply, V2Transfers transfers, V2Calle
             await PlainReply.MethodNotAllowedAsync(context, allowedMethods);
             return false;
         }
-        await callers.RequireRootAsync(context);
+        await callers.RequireRootAsync(context, V2Right.Accounts);
+        if (context.Request.Method != "GET")
+            await callers.ConfirmAsync(context, V2Right.Accounts);
         reply.SetClusterId(context);
         context.Response.ContentType = "application/json";
         return true;
@@ -141,7 +143,9 @@ internal sealed class AuthEndpoint(V2Reply reply, V2Transfers transfers, V2Calle
     {
         try
         {
-            return read(await JsonBody.ReadAsync(request, transfers));
+            T document = read(await JsonBody.ReadAsync(request, transfers));
+            await callers.ConfirmAsync(request.HttpContext, V2Right.Accounts);
+            return document;
         }
         catch (Exception malformed) when (malformed is JsonException or FormatException)
         {

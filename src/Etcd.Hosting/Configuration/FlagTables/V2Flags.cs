@@ -9,7 +9,9 @@ internal static class V2Flags
 
     public static IReadOnlyList<Setting> All { get; } =
     [
-        Bool("enable-v2", Section, true, "Serve the v2 API under /v2/.", static (o, v) => o.Api.EnableV2 = v) with { Until = "3.5" },
+        Bool("enable-v2", Section, true,
+            "Serve the v2 API under /v2/. With authentication enabled it needs the role root; giving this flag leaves v2 keys open to all.",
+            static (o, v) => o.Api.EnableV2 = v) with { Until = "3.5" },
         OneOf("v2-deprecation", Section, ["not-yet", "write-only", "write-only-skip-check", "write-only-drop-data", "gone"], "Any value other than 'not-yet' turns the v2 API off. v2 data is kept.", static (o, v) => o.V2Deprecation = v) with { Since = "3.5" },
         Text("experimental-enable-v2v3", Section, "", "Store v2 keys in the v3 store, under this prefix.", Nowhere) with
         {

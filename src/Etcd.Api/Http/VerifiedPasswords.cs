@@ -2,9 +2,9 @@ using System.Text;
 using Etcd.Foundation.Cryptography;
 using Etcd.Server;
 
-namespace Etcd.Api.V2.Auth;
+namespace Etcd.Api.Http;
 
-/// <summary>Checks passwords, which v2 clients send with every request, and remembers the last right ones: bcrypt takes 50 ms.</summary>
+/// <summary>Checks passwords, which HTTP clients send with every request, and remembers the last right ones: bcrypt takes 50 ms.</summary>
 /// <remarks>Keeps no password: a digest of it and of the stored hash, under a key that is random per process and never leaves it. A changed
 /// password has another stored hash, so its old entry is never asked for again. Thread-safe.</remarks>
 internal sealed class VerifiedPasswords(IMember member)
@@ -17,15 +17,16 @@ internal sealed class VerifiedPasswords(IMember member)
     private readonly HashSet<string> _digests = new(StringComparer.Ordinal);
     private readonly Queue<string> _order = new();
 
-    public async ValueTask<bool> IsRightAsync(V2User user, string password, CancellationToken cancellationToken)
+    /// <param name="hash">In bcrypt's text form.</param>
+    public async ValueTask<bool> IsRightAsync(string hash, string password, CancellationToken cancellationToken)
     {
-        string digest = Convert.ToBase64String(Digest.HmacSha256(s_key, Encoding.UTF8.GetBytes(user.Password + "\n" + password)));
+        string digest = Convert.ToBase64String(Digest.HmacSha256(s_key, Encoding.UTF8.GetBytes(hash + "\n" + password)));
         lock (_lock)
         {
             if (_digests.Contains(digest))
                 return true;
         }
-        if (!await member.VerifyPasswordAsync(user.Password, password, cancellationToken))
+        if (!await member.VerifyPasswordAsync(hash, password, cancellationToken))
             return false;
         lock (_lock)
             Remember(digest);

@@ -1,4 +1,5 @@
 using System.Net.Security;
+using Etcd.Foundation.Logging;
 
 namespace Etcd.Tls;
 
@@ -47,40 +48,41 @@ internal static class CipherSuiteNames
     /// <summary>What is offered when nothing is configured: Go's own choice.</summary>
     public static IReadOnlyList<CipherSuiteName> Default { get; } = [.. s_all.Where(static suite => !suite.IsWeak)];
 
-    /// <summary>Looks names up; the TLS 1.3 ones are accepted and change nothing, as in etcd.</summary>
-    /// <exception cref="TlsConfigException">A name is unknown or long broken, or the list is of no use for HTTP/2.</exception>
-    public static IReadOnlyList<CipherSuiteName> Parse(IReadOnlyList<string> names, TlsVersions versions)
+    /// <summary>Looks names up; the TLS 1.3 ones are accepted and change nothing, as in etcd. RC4 and 3DES are left out.</summary>
+    /// <returns>Empty if no suite of TLS 1.2 remains.</returns>
+    /// <exception cref="TlsConfigException">A name is unknown.</exception>
+    public static IReadOnlyList<CipherSuiteName> Parse(IReadOnlyList<string> names, TlsVersions versions, Logger log)
     {
         if (names.Count == 0)
             return Default;
         if (!versions.Allows12)
             throw new TlsConfigException(
                 "cipher suites cannot be configured when only TLS1.3 is enabled", "leave out --cipher-suites, or --tls-min-version=TLS1.3: all suites of TLS 1.3 are secure");
-        var suites = new List<CipherSuiteName>();
-        foreach (string name in names)
-        {
-            if (s_tls13.Contains(name))
-                continue;
-            suites.Add(Find(name));
-        }
-        // RFC 9113 §9.2.2: HTTP/2 needs this one, and everything of etcd's that matters is HTTP/2.
-        return suites.Exists(static suite => suite.Name is RequiredEcdsa or RequiredRsa)
-            ? suites
-            : throw new TlsConfigException(
-                $"http2: TLSConfig.CipherSuites is missing an HTTP/2-required AES_128_GCM_SHA256 cipher (need at least one of {RequiredRsa} or {RequiredEcdsa})",
-                $"--cipher-suites: {GoodCure}");
+        CipherSuiteName[] named = [.. names.Where(static name => !s_tls13.Contains(name)).Select(Find)];
+        string[] gone = [.. named.Where(static suite => suite.OpenSslName.Length == 0).Select(static suite => suite.Name)];
+        if (gone.Length > 0)
+            log.Warn("RC4 and 3DES are broken and are not offered", ("cipher-suites", gone), ("cure", "remove them from the list"));
+        return [.. named.Where(static suite => suite.OpenSslName.Length > 0)];
+    }
+
+    /// <summary>RFC 9113 §9.2.2: HTTP/2 over TLS 1.2 needs one of two suites.</summary>
+    /// <exception cref="TlsConfigException">The list has neither.</exception>
+    public static void CheckHttp2(IReadOnlyList<CipherSuiteName> suites)
+    {
+        if (suites.Any(static suite => suite.Name is RequiredEcdsa or RequiredRsa))
+            return;
+        throw new TlsConfigException(
+            "http2: TLSConfig.CipherSuites is missing an HTTP/2-required AES_128_GCM_SHA256 cipher "
+            + $"(need at least one of {RequiredRsa} or {RequiredEcdsa})",
+            $"--cipher-suites: {GoodCure}");
     }
 
     private static CipherSuiteName Find(string name)
     {
         // Two spellings of older Go releases live on in etcd.
         string known = name is "TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305" or "TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305" ? name + "_SHA256" : name;
-        CipherSuiteName suite = Array.Find(s_all, suite => suite.Name == known)
+        return Array.Find(s_all, suite => suite.Name == known)
             ?? throw new TlsConfigException($"unexpected TLS cipher suite \"{name}\"", $"--cipher-suites: {GoodCure}");
-        return suite.OpenSslName.Length > 0
-            ? suite
-            : throw new TlsConfigException(
-                $"unexpected TLS cipher suite \"{name}\": RC4 and 3DES are broken and no longer offered", $"--cipher-suites: {GoodCure}");
     }
 
     private static CipherSuiteName Good(string name, string openSslName, TlsCipherSuite suite) => new(name, openSslName, suite, IsWeak: false);

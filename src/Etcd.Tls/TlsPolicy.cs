@@ -39,8 +39,10 @@ public sealed class TlsPolicy : IDisposable
             throw new TlsConfigException($"tls: {OpenSslLibrary.Problem}", OpenSslLibrary.Cure);
         HomeFolder.Ensure();
         _versions = TlsVersions.Parse(settings.MinVersion, settings.MaxVersion);
-        _suites = CipherSuiteNames.Parse(settings.CipherSuites, _versions);
-        if (settings.AllowedCommonNames.Count > 0 && settings.AllowedHostnames.Count > 0)
+        _suites = CipherSuiteNames.Parse(settings.CipherSuites, _versions, log);
+        if (_suites.Count == 0 && _versions.Maximum == TlsVersion.Tls13)
+            _versions = _versions with { Minimum = TlsVersion.Tls13 };
+        if (settings.HasCertificate && settings.AllowedCommonNames.Count > 0 && settings.AllowedHostnames.Count > 0)
         {
             throw new TlsConfigException(
                 $"AllowedCN and AllowedHostname are mutually exclusive (cn={Quote(settings.AllowedCommonNames)}, hostname={Quote(settings.AllowedHostnames)})",
@@ -49,10 +51,9 @@ public sealed class TlsPolicy : IDisposable
         // Compat: Go says nothing, and every caller is accepted.
         if (settings is { Side: TlsSide.Client, AllowedHostnames.Count: > 0, DemandsClientCertificate: false })
             log.Warn("--client-cert-allowed-hostname has no effect: clients are not asked for a certificate", ("cure", "add --client-cert-auth and --trusted-ca-file"));
-        _authorities = settings.TrustedCaFile.Length == 0 ? null : Watch("CA bundle", AuthorityBundle.Read, new NamedFile(settings.TrustedCaFile, settings.Flag("trusted-ca-file")), log);
-        WatchedFiles<RevocationList>? revoked = settings.CrlFile.Length == 0
-            ? null
-            : Watch("revocation list", RevocationList.Read, new NamedFile(settings.CrlFile, settings.Side == TlsSide.Peer ? "--peer-crl-file" : "--client-crl-file"), log);
+        NamedFile caFile = new(settings.TrustedCaFile, settings.Flag("trusted-ca-file")), crlFile = new(settings.CrlFile, settings.CrlFlag);
+        _authorities = Watch("CA bundle", caFile, AuthorityBundle.Read, AuthorityBundle.StandIn, log);
+        WatchedFiles<RevocationList>? revoked = Watch("revocation list", crlFile, RevocationList.Read, RevocationList.StandIn, log);
         _verifier = new CertificateVerifier(settings, _authorities, revoked, clock);
         _refusals = new HandshakeLog(log, clock);
         (_identity, _dialIdentity) = ReadIdentities(settings, log, clock);
@@ -68,7 +69,7 @@ public sealed class TlsPolicy : IDisposable
         get
         {
             if (_identity is not null)
-                yield return ("own", Settings.Flag("cert-file"), _identity.Current.Certificate);
+                yield return ("own", Settings.Flag(Settings.Generated is { Renews: true } ? "auto-tls" : "cert-file"), _identity.Current.Certificate);
             if (_dialIdentity is not null && !ReferenceEquals(_dialIdentity, _identity))
                 yield return ("own", Settings.Flag("client-cert-file"), _dialIdentity.Current.Certificate);
             foreach (X509Certificate2 authority in _authorities?.Current.Certificates ?? [])
@@ -89,6 +90,10 @@ public sealed class TlsPolicy : IDisposable
     public static TlsPolicy Load(
         TlsSettings settings, Logger log, TimeProvider clock, INameLookup? lookup = null, TlsEngine engine = TlsEngine.BestAvailable) =>
         new(settings, log.For("tls/policy"), clock, lookup ?? new SystemNameLookup(DnsResolver.FromFile()), engine);
+
+    /// <summary>For a member's client listeners, where Go's etcd insists on a cipher suite that every HTTP/2 client has.</summary>
+    /// <exception cref="TlsConfigException">The chosen suites have none.</exception>
+    public void CheckHttp2Suites() => CipherSuiteNames.CheckHttp2(_suites);
 
     /// <summary>Puts TLS under a listener. The layers above find the features that Kestrel's own TLS would leave.</summary>
     /// <param name="acceptsClearText">The same address also has an http:// URL: the first byte of a connection decides.</param>
@@ -203,16 +208,20 @@ public sealed class TlsPolicy : IDisposable
         }
         bool hasDialPair = dialCert.Path.Length > 0;
         bool dialsWithOwn = settings.Side == TlsSide.Peer && settings.DemandsClientCertificate && !settings.IsSelfSigned && !hasDialPair;
-        WatchedFiles<Identity>? own = cert.Path.Length == 0 ? null : WatchPair(cert, key, OwnUse.Serve | (dialsWithOwn ? OwnUse.Dial : OwnUse.None), log, clock);
-        WatchedFiles<Identity>? dial = hasDialPair ? WatchPair(dialCert, dialKey, OwnUse.Dial, log, clock) : own;
-        return (own, dial);
+        OwnUse use = OwnUse.Serve | (dialsWithOwn ? OwnUse.Dial : OwnUse.None);
+        WatchedFiles<Identity>? own = cert.Path.Length == 0 ? null : WatchPair(cert, key, use, settings.Generated);
+        return (own, hasDialPair ? WatchPair(dialCert, dialKey, OwnUse.Dial, generated: null) : own);
+
+        WatchedFiles<Identity> WatchPair(NamedFile certFile, NamedFile keyFile, OwnUse usedFor, SelfSignedFiles? generated) =>
+            new("certificate", [certFile.Path, keyFile.Path], new IdentityReader(certFile, keyFile, usedFor, clock, log).Read, log)
+            {
+                Prepare = generated is null ? null : generated.KeepValid,
+            };
     }
 
-    private static WatchedFiles<Identity> WatchPair(NamedFile cert, NamedFile key, OwnUse use, Logger log, TimeProvider clock) =>
-        new("certificate", [cert.Path, key.Path], new IdentityReader(cert, key, use, clock).Read, log);
-
-    private static WatchedFiles<T> Watch<T>(string what, Func<NamedFile, T> read, NamedFile file, Logger log)
-        where T : class => new(what, [file.Path], () => read(file), log);
+    private static WatchedFiles<T>? Watch<T>(
+        string what, NamedFile file, Func<NamedFile, T> read, Func<TlsConfigException, Logger, T> standIn, Logger log)
+        where T : class => file.Path.Length == 0 ? null : new(what, [file.Path], () => read(file), log, problem => standIn(problem, log));
 
     private IHandshake NewHandshake(TlsEngine engine, Logger log)
     {

@@ -60,11 +60,16 @@ public sealed record TlsSettings
     /// <summary>The pair was made by <see cref="SelfSignedFiles"/>: encrypts, proves nothing, so a dialler does not verify.</summary>
     public bool IsSelfSigned { get; init; }
 
+    /// <summary>Keeps a generated pair valid while the process runs; null for files that the operator supplies.</summary>
+    public SelfSignedFiles? Generated { get; init; }
+
     /// <summary>True when there is a certificate to serve with.</summary>
     public bool HasCertificate => CertFile.Length > 0 || KeyFile.Length > 0;
 
     /// <summary>True when callers must show a certificate.</summary>
     public bool DemandsClientCertificate => ClientCertAuth || TrustedCaFile.Length > 0;
+
+    internal string CrlFlag => Side == TlsSide.Peer ? "--peer-crl-file" : "--client-crl-file";
 
     /// <summary>The flag of a setting, for texts: <c>--cert-file</c> or <c>--peer-cert-file</c>.</summary>
     public string Flag(string name) => Side == TlsSide.Peer ? "--peer-" + name : "--" + name;

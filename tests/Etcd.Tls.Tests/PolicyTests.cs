@@ -32,9 +32,9 @@ public sealed class PolicyTests : IDisposable
             Served(pair) with { CertFile = pair.Key },
             "tls: failed to find certificate PEM data in certificate input, but did find a private key; PEM inputs may have been switched", "swap it with the file of --key-file");
         Refused(Served(pair) with { KeyFile = pair.Cert }, "tls: found a certificate rather than a key in the PEM for the private key", "swap it with the file of --cert-file");
-        Refused(Served(pair) with { TrustedCaFile = _pki.Write("empty", "") }, "tls: failed to find any PEM data in certificate input", "--trusted-ca-file=");
+        Warned(Served(pair) with { TrustedCaFile = _pki.Write("empty", "") }, "tls: failed to find any PEM data in certificate input", "--trusted-ca-file=");
         Refused(Served(pair) with { TrustedCaFile = "/nowhere/ca" }, "open /nowhere/ca: no such file or directory", "--trusted-ca-file=/nowhere/ca");
-        Refused(Served(pair) with { CrlFile = garbage }, "x509: malformed crl", "--client-crl-file=");
+        Warned(Served(pair) with { CrlFile = garbage }, "x509: malformed crl", "--client-crl-file=");
         Refused(
             Served(pair) with { CertFile = _pki.Write("broken.pem", "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n") }, "x509: malformed certificate", "--cert-file=");
     }
@@ -51,14 +51,14 @@ public sealed class PolicyTests : IDisposable
     }
 
     [Fact]
-    public void Load_CertificateOfNoUse_IsRefused()
+    public void Load_CertificateThatCallersMayReject_WarnsAndStarts()
     {
-        Refused(Served(_pki.Issue(ends: TimeSpan.FromMinutes(-1))), "x509: certificate has expired or is not yet valid: current time ", "field notAfter");
-        Refused(Served(_pki.Issue(starts: TimeSpan.FromHours(1))), "x509: certificate has expired or is not yet valid: current time ", "field notBefore");
-        Refused(Served(_pki.Issue(usages: [TestPki.ClientAuth])), "x509: certificate specifies an incompatible key usage", "lacks serverAuth");
-        Refused(Served(_pki.Issue(hosts: [])), "x509: certificate relies on legacy Common Name field, use SANs instead", "field subjectAltName");
+        Warned(Served(_pki.Issue(ends: TimeSpan.FromMinutes(-1))), "x509: certificate has expired or is not yet valid: current time ", "field notAfter");
+        Warned(Served(_pki.Issue(starts: TimeSpan.FromHours(1))), "x509: certificate has expired or is not yet valid: current time ", "field notBefore");
+        Warned(Served(_pki.Issue(usages: [TestPki.ClientAuth])), "x509: certificate specifies an incompatible key usage", "lacks serverAuth");
+        Warned(Served(_pki.Issue(hosts: [])), "x509: certificate relies on legacy Common Name field, use SANs instead", "field subjectAltName");
         TestPair serverOnly = _pki.Issue(usages: [TestPki.ServerAuth]);
-        Refused(Served(serverOnly) with { Side = TlsSide.Peer, TrustedCaFile = _pki.CaFile }, "x509: certificate specifies an incompatible key usage", "lacks clientAuth");
+        Warned(Served(serverOnly) with { Side = TlsSide.Peer, TrustedCaFile = _pki.CaFile }, "x509: certificate specifies an incompatible key usage", "lacks clientAuth");
     }
 
     /// <summary>A certificate without the extension may be used for anything.</summary>
@@ -75,8 +75,11 @@ public sealed class PolicyTests : IDisposable
             good with { MinVersion = "TLS1.3", CipherSuites = ["TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256"] },
             "cipher suites cannot be configured when only TLS1.3 is enabled", "--cipher-suites");
         Refused(good with { CipherSuites = ["FOO"] }, "unexpected TLS cipher suite \"FOO\"", "a list that works everywhere");
-        Refused(good with { CipherSuites = ["TLS_RSA_WITH_AES_128_CBC_SHA"] }, "http2: TLSConfig.CipherSuites is missing an HTTP/2-required AES_128_GCM_SHA256 cipher", "works everywhere");
-        Refused(good with { CipherSuites = ["TLS_RSA_WITH_RC4_128_SHA"] }, "unexpected TLS cipher suite \"TLS_RSA_WITH_RC4_128_SHA\"", "works everywhere");
+        using TlsPolicy old = Load(good with { CipherSuites = ["TLS_RSA_WITH_AES_128_CBC_SHA"] });
+        Assert.StartsWith(
+            "http2: TLSConfig.CipherSuites is missing an HTTP/2-required AES_128_GCM_SHA256 cipher",
+            Assert.Throws<TlsConfigException>(old.CheckHttp2Suites).Message, StringComparison.Ordinal);
+        Warned(good with { CipherSuites = ["TLS_RSA_WITH_RC4_128_SHA"] }, "TLS_RSA_WITH_RC4_128_SHA", "remove them");
         Load(good with { CipherSuites = ["TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305", "TLS_AES_128_GCM_SHA256", "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256"] }).Dispose();
     }
 
@@ -108,6 +111,15 @@ public sealed class PolicyTests : IDisposable
     private static TlsSettings Served(TestPair pair) => new() { CertFile = pair.Cert, KeyFile = pair.Key };
 
     private static TlsPolicy Load(TlsSettings settings) => TlsPolicy.Load(settings, Logger.None, TimeProvider.System);
+
+    private static void Warned(TlsSettings settings, string text, string cure)
+    {
+        (Logger log, CollectingSink sink) = CollectingSink.Create();
+        TlsPolicy.Load(settings, log, TimeProvider.System).Dispose();
+        string line = Assert.Single(sink.Lines);
+        Assert.Contains(text, line, StringComparison.Ordinal);
+        Assert.Contains(cure, line, StringComparison.Ordinal);
+    }
 
     private static void Refused(TlsSettings settings, string text, string cure)
     {

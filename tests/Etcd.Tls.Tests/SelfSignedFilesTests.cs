@@ -56,6 +56,6 @@ public sealed class SelfSignedFilesTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    private (string Cert, string Key) Prepare(int years = 1) =>
+    private SelfSignedFiles Prepare(int years = 1) =>
         SelfSignedFiles.Prepare(_folder.Combine("fixtures/client"), ["127.0.0.1", "localhost", "127.0.0.1"], years, Logger.None, TimeProvider.System);
 }

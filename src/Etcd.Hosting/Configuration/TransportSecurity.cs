@@ -37,5 +37,8 @@ public sealed class TransportSecurity
     /// <summary>Serve with a pair that is made on the first start.</summary>
     public bool AutoTls { get; set; }
 
+    /// <summary>Replace the pair of <see cref="AutoTls"/> when it has expired or is damaged.</summary>
+    internal bool RenewsGeneratedPair { get; set; } = true;
+
     public bool SkipsClientSanVerification { get => Settings.SkipsClientSanVerification; set => Settings.SkipsClientSanVerification = value; }
 }

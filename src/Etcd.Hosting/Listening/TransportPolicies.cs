@@ -26,15 +26,19 @@ internal sealed class TransportPolicies : IDisposable
             TlsSettings peer = PeerSettings(options), client = options.ClientTls.Settings;
             CheckHttps(options, client, peer);
             WarnOfClearText(options, client, peer, log);
+            bool servesTls = options.ListenClientUrls.Concat(options.ListenClientHttpUrls).Any(IsSecure);
+            bool makesClientPair = MakesPair(options.ClientTls, client), makesPeerPair = MakesPair(options.PeerTls, peer);
+            if (!servesTls && !options.ListenMetricsUrls.Any(IsSecure))
+                client = WithoutFiles(client);
+            client = makesClientPair ? ForGeneratedPair(client, log) : client;
+            peer = makesPeerPair ? ForGeneratedPair(peer, log) : peer;
             // Pairs are made last, and after a look at what else their side is given: no file is written for a start that fails because of another.
-            TlsPolicy? givenClient = MakesPair(options.ClientTls, client) ? null : Load(client), givenPeer = MakesPair(options.PeerTls, peer) ? null : Load(peer);
-            if (givenClient is null)
-                Load(client).Dispose();
-            if (givenPeer is null)
-                Load(peer).Dispose();
+            TlsPolicy clientPolicy = Load(client), peerPolicy = Load(peer);
+            if (servesTls && clientPairFolder is null)
+                clientPolicy.CheckHttp2Suites();
             return new TransportPolicies(
-                givenClient ?? Load(WithPair(client, options, clientPairFolder ?? PairFolder("client"), log, clock)),
-                givenPeer ?? Load(WithPair(peer, options, PairFolder("peer"), log, clock)));
+                makesClientPair ? Load(WithPair(client, options, clientPairFolder ?? PairFolder("client"), log, clock)) : clientPolicy,
+                makesPeerPair ? Load(WithPair(peer, options, PairFolder("peer"), log, clock)) : peerPolicy);
         }
         catch (TlsConfigException refused)
         {
@@ -79,12 +83,34 @@ internal sealed class TransportPolicies : IDisposable
 
     private static bool MakesPair(TransportSecurity flags, TlsSettings settings) => flags.AutoTls && !settings.HasCertificate;
 
+    /// <summary>As in Go, the client files are not opened when no listener uses them.</summary>
+    private static TlsSettings WithoutFiles(TlsSettings settings) =>
+        new() { CipherSuites = settings.CipherSuites, MinVersion = settings.MinVersion, MaxVersion = settings.MaxVersion };
+
+    /// <summary>Go drops every other TLS flag of a side that has a generated pair. So do we, where nobody could pass the checks: peers that
+    /// show generated certificates, and clients without a CA to be verified against.</summary>
+    private static TlsSettings ForGeneratedPair(TlsSettings settings, Logger log)
+    {
+        bool canPass = settings.TrustedCaFile.Length > 0 && (settings.Side == TlsSide.Client || settings.ClientCertFile.Length > 0);
+        if (canPass)
+            return settings;
+        if (settings.DemandsClientCertificate)
+        {
+            log.For("hosting").Warn(
+                $"callers are not verified: {settings.Flag("auto-tls")} overrides {settings.Flag("client-cert-auth")} "
+                + $"and {settings.Flag("trusted-ca-file")}",
+                ("cure", $"give {settings.Flag("cert-file")} and {settings.Flag("key-file")}; etcdctl pki up writes them"));
+        }
+        return settings with { ClientCertAuth = false, TrustedCaFile = "", CrlFile = "", AllowedCommonNames = [], AllowedHostnames = [] };
+    }
+
     private static TlsSettings WithPair(TlsSettings settings, ServerOptions options, string folder, Logger log, TimeProvider clock)
     {
         IEnumerable<string> hosts = (settings.Side == TlsSide.Client ? options.ListenClientUrls.Concat(options.ListenClientHttpUrls) : options.ListenPeerUrls)
             .Select(static url => url.Host.Trim('[', ']'));
-        (string cert, string key) = SelfSignedFiles.Prepare(folder, hosts, options.SelfSignedCertValidity, log, clock);
-        return settings with { CertFile = cert, KeyFile = key, IsSelfSigned = true };
+        SelfSignedFiles files = SelfSignedFiles.Prepare(
+            folder, hosts, options.SelfSignedCertValidity, log, clock, options.ClientTls.RenewsGeneratedPair);
+        return settings with { CertFile = files.CertFile, KeyFile = files.KeyFile, IsSelfSigned = true, Generated = files };
     }
 
     private static void CheckHttps(ServerOptions options, TlsSettings client, TlsSettings peer)

@@ -117,6 +117,8 @@ public sealed class CertificateExpiry
 
     private static string Cure(InUseCertificate certificate) => certificate.Kind switch
     {
+        "own" when certificate.Flag.EndsWith("auto-tls", StringComparison.Ordinal) =>
+            "etcd makes a new one when it expires; only clients that were given a copy of it need the new file",
         "own" => "issue it again (etcdctl pki, cfssl) and replace the files; they are read without a restart",
         "ca" => "make a new CA, put its certificate beside the old one in the file on every member, then issue certificates from it (etcdctl pki rotate)",
         _ => "the caller needs a new certificate",

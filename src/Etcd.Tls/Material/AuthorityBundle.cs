@@ -1,5 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
 using Etcd.Foundation.Certificates;
+using Etcd.Foundation.Logging;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Inspection;
 
@@ -8,10 +9,23 @@ namespace Etcd.Tls.Material;
 /// <summary>The certificates of a <c>--trusted-ca-file</c>. Immutable; another state of the file is another object.</summary>
 internal sealed class AuthorityBundle(IReadOnlyList<X509Certificate2> certificates)
 {
+    private const string NoCertificate = "tls: failed to find any PEM data in certificate input";
+
     public IReadOnlyList<X509Certificate2> Certificates { get; } = certificates;
 
     /// <summary>The same, for the verifier.</summary>
     public CertificatePool Pool { get; } = new(certificates);
+
+    /// <summary>Like Go, a member starts with a file that holds no certificate, and trusts nobody until the file is filled.</summary>
+    /// <param name="problem">What <see cref="Read"/> threw.</param>
+    /// <exception cref="TlsConfigException">Any other problem, which stops Go's etcd too.</exception>
+    public static AuthorityBundle StandIn(TlsConfigException problem, Logger log)
+    {
+        if (problem.Message != NoCertificate)
+            throw problem;
+        log.Warn("no CA is trusted until the file has a certificate", LogField.Error(problem), ("cure", problem.Cure));
+        return new AuthorityBundle([]);
+    }
 
     /// <exception cref="TlsConfigException">No certificate in it, or a broken one.</exception>
     public static AuthorityBundle Read(NamedFile file)
@@ -23,9 +37,8 @@ internal sealed class AuthorityBundle(IReadOnlyList<X509Certificate2> certificat
         }
         catch (PkiException broken) when (broken.Code == (int)PkiErrorCategory.Certificate + PkiReason.DecodeFailed)
         {
-            // etcd starts with an empty pool and then refuses everybody.
             throw file.Refuse(
-                "tls: failed to find any PEM data in certificate input",
+                NoCertificate,
                 "does not contain a certificate, so every caller would be refused: name the PEM file of the CA that issues the certificates of the other side");
         }
         catch (PkiException)

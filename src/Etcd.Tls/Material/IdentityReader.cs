@@ -1,4 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Foundation.Logging;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Inspection;
 using Etcd.Pki.Keys;
@@ -16,27 +17,39 @@ internal enum OwnUse
     Dial = 2,
 }
 
-/// <summary>Reads a certificate and its key, with Go's texts for what is wrong, and refuses pairs that no client would accept.</summary>
+/// <summary>Reads a certificate and its key, with Go's texts for what is wrong.</summary>
+/// <remarks>A certificate that verifying callers would reject is used with a warning: this machine's clock may be wrong, and callers may
+/// check something else or nothing. The exception is a replacement that has expired or lacks a usage, while the one in use is sound. Not
+/// thread-safe.</remarks>
 /// <param name="certFile">The certificate's file and the flag that named it.</param>
 /// <param name="keyFile">The key's file and the flag that named it.</param>
 /// <param name="use">What the other side will demand of it.</param>
-internal sealed class IdentityReader(NamedFile certFile, NamedFile keyFile, OwnUse use, TimeProvider clock)
+internal sealed class IdentityReader(NamedFile certFile, NamedFile keyFile, OwnUse use, TimeProvider clock, Logger? log = null)
 {
+    private const string WrongUsage = "x509: certificate specifies an incompatible key usage";
+
+    private X509Certificate2? _inUse;
+
     /// <exception cref="TlsConfigException">The files are not a usable pair.</exception>
     public Identity Read()
     {
-        IReadOnlyList<X509Certificate2> chain = ReadChain();
+        var warnings = new List<TlsConfigException>();
+        List<X509Certificate2> chain = ReadChain(warnings);
         using PrivateKey key = ReadKey();
         X509Certificate2 leaf = chain[0];
         if (!key.Matches(leaf.PublicKey))
             throw Mismatch(key, leaf);
-        CheckDates(leaf);
-        CheckUsage(leaf);
-        CheckNames(leaf);
-        return new Identity(leaf, [.. chain.Skip(1)], key);
+        if (LastingFault(leaf) is { } fault)
+            warnings.Add(_inUse is not null && LastingFault(_inUse) is null ? throw fault : fault);
+        warnings.AddRange(new[] { NotYetValid(leaf), MissingNames(leaf) }.OfType<TlsConfigException>());
+        var identity = new Identity(leaf, [.. chain.Skip(1)], key);
+        foreach (TlsConfigException warning in warnings)
+            log?.Warn("using a certificate that the other side may reject", LogField.Error(warning), ("cure", warning.Cure));
+        _inUse = leaf;
+        return identity;
     }
 
-    private IReadOnlyList<X509Certificate2> ReadChain()
+    private List<X509Certificate2> ReadChain(List<TlsConfigException> warnings)
     {
         string text = certFile.ReadText();
         IReadOnlyList<PemBlock> blocks = PemBlock.ReadAll(text);
@@ -53,14 +66,21 @@ internal sealed class IdentityReader(NamedFile certFile, NamedFile keyFile, OwnU
                     $"tls: failed to find \"CERTIFICATE\" PEM block in certificate input after skipping PEM blocks of the following types: [{string.Join(' ', labels)}]",
                     "must hold a certificate");
         }
-        try
+        var chain = new List<X509Certificate2>();
+        foreach (PemBlock block in blocks.Where(static block => block.Label == "CERTIFICATE"))
         {
-            return CertificateReader.ReadAll(text);
+            try
+            {
+                chain.Add(CertificateReader.ReadDer(block.Bytes));
+            }
+            catch (PkiException broken)
+            {
+                TlsConfigException fault = certFile.Refuse("x509: malformed certificate", $"{broken.Message}; copy the certificate again");
+                // Go parses only the first certificate when it starts.
+                warnings.Add(chain.Count == 0 || _inUse is not null ? throw fault : fault);
+            }
         }
-        catch (PkiException broken)
-        {
-            throw certFile.Refuse("x509: malformed certificate", $"{broken.Message}; copy the certificate again");
-        }
+        return chain;
     }
 
     private PrivateKey ReadKey()
@@ -100,38 +120,46 @@ internal sealed class IdentityReader(NamedFile certFile, NamedFile keyFile, OwnU
             $"is not the key of {certFile.Path} (subject {SubjectName.FromDer(leaf.SubjectName)}): name the key that was made together with that certificate, or issue the certificate again for this key");
     }
 
-    private void CheckDates(X509Certificate2 leaf)
+    /// <summary>A fault that does not go away with time; null if there is none.</summary>
+    private TlsConfigException? LastingFault(X509Certificate2 leaf)
     {
         DateTime now = clock.GetUtcNow().UtcDateTime;
-        if (CertificateDates.Problem(leaf, now) is not { } problem)
-            return;
-        throw certFile.Refuse(
-            problem,
-            now < leaf.NotBefore.ToUniversalTime()
-                ? $"field notBefore is {CertificateDates.Format(leaf.NotBefore)}: set this machine's clock if it is wrong, else issue the certificate again"
-                : $"field notAfter is {CertificateDates.Format(leaf.NotAfter)}: issue the certificate again, for example with etcdctl pki or cfssl gencert");
-    }
-
-    private void CheckUsage(X509Certificate2 leaf)
-    {
-        const string Problem = "x509: certificate specifies an incompatible key usage";
-        if (use.HasFlag(OwnUse.Serve) && !KeyUsages.Allow(leaf, KeyUsages.ServerAuth))
-            throw certFile.Refuse(Problem, $"field extendedKeyUsage is {KeyUsages.Describe(leaf)} and lacks serverAuth: issue it again with the usage \"server auth\"");
-        if (use.HasFlag(OwnUse.Dial) && !KeyUsages.Allow(leaf, KeyUsages.ClientAuth))
+        if (now > leaf.NotAfter.ToUniversalTime())
         {
-            throw certFile.Refuse(
-                Problem,
-                $"field extendedKeyUsage is {KeyUsages.Describe(leaf)} and lacks clientAuth, which members that demand client certificates look for: issue it again with the usages \"server auth\" and \"client auth\", or name a second pair with --peer-client-cert-file and --peer-client-key-file");
+            return certFile.Refuse(
+                CertificateDates.Problem(leaf, now)!,
+                $"field notAfter is {CertificateDates.Format(leaf.NotAfter)}: issue the certificate again, for example with etcdctl pki "
+                + "or cfssl gencert");
         }
+        string usages = $"field extendedKeyUsage is {KeyUsages.Describe(leaf)}";
+        if (use.HasFlag(OwnUse.Serve) && !KeyUsages.Allow(leaf, KeyUsages.ServerAuth))
+            return certFile.Refuse(WrongUsage, $"{usages} and lacks serverAuth: issue it again with the usage \"server auth\"");
+        return use.HasFlag(OwnUse.Dial) && !KeyUsages.Allow(leaf, KeyUsages.ClientAuth)
+            ? certFile.Refuse(
+                WrongUsage,
+                $"{usages} and lacks clientAuth, which members that demand client certificates look for: issue it again with the usages "
+                + "\"server auth\" and \"client auth\", or name a second pair with --peer-client-cert-file and --peer-client-key-file")
+            : null;
     }
 
-    private void CheckNames(X509Certificate2 leaf)
+    private TlsConfigException? NotYetValid(X509Certificate2 leaf)
+    {
+        DateTime now = clock.GetUtcNow().UtcDateTime;
+        return now < leaf.NotBefore.ToUniversalTime()
+            ? certFile.Refuse(
+                CertificateDates.Problem(leaf, now)!,
+                $"field notBefore is {CertificateDates.Format(leaf.NotBefore)}: set this machine's clock if it is wrong, or wait")
+            : null;
+    }
+
+    private TlsConfigException? MissingNames(X509Certificate2 leaf)
     {
         AlternativeNames names = AlternativeNames.Of(leaf);
         if (!use.HasFlag(OwnUse.Serve) || names.Addresses.Count > 0 || names.Dns.Count > 0)
-            return;
-        throw certFile.Refuse(
+            return null;
+        return certFile.Refuse(
             "x509: certificate relies on legacy Common Name field, use SANs instead",
-            $"field subjectAltName is missing, and the common name \"{SubjectName.FromDer(leaf.SubjectName).CommonName}\" is not used as a host name: issue it again with the addresses and names under which this member is reached (cfssl: \"hosts\")");
+            "field subjectAltName has no address or DNS name, which clients that check the host name need: issue it again with the "
+            + "addresses and names under which this member is reached (cfssl: \"hosts\")");
     }
 }

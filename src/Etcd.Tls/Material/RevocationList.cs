@@ -2,6 +2,7 @@ using System.Formats.Asn1;
 using System.Numerics;
 using System.Security.Cryptography.X509Certificates;
 using Etcd.Foundation.Files;
+using Etcd.Foundation.Logging;
 using Etcd.Pki.Pem;
 
 namespace Etcd.Tls.Material;
@@ -20,6 +21,18 @@ internal sealed class RevocationList
     }
 
     public int Count => _serials.Count;
+
+    /// <summary>Why the file could not be read; null if it could. Any caller's certificate may be on such a list.</summary>
+    public TlsConfigException? Failure { get; private init; }
+
+    /// <summary>Like Go, a member starts with an unreadable list and rejects callers with certificates until it can be read.</summary>
+    public static RevocationList StandIn(TlsConfigException problem, Logger log)
+    {
+        log.Warn(
+            "callers with certificates are rejected until the revocation list can be read",
+            LogField.Error(problem), ("cure", problem.Cure));
+        return new RevocationList { Failure = problem };
+    }
 
     /// <exception cref="TlsConfigException">Not a revocation list.</exception>
     public static RevocationList Read(NamedFile file)

@@ -4,7 +4,8 @@ namespace Etcd.Tls.Material;
 
 /// <summary>What one or two files say, read again when one of them has changed.</summary>
 /// <remarks>Thread-safe. Looked at once per handshake: no watcher that can miss an event on a network disk, no timer. Files that
-/// have become unusable change nothing but the log: one line per state of the files.</remarks>
+/// have become unusable change nothing but the log: one line per state of the files. They are read again at every handshake until they
+/// work, because a corrected owner or mode does not change a file's time.</remarks>
 internal sealed class WatchedFiles<T>
     where T : class
 {
@@ -16,27 +17,40 @@ internal sealed class WatchedFiles<T>
     private readonly Logger _log;
     private readonly Lock _lock = new();
     private FileStamp[] _stamps;
+    private volatile bool _hasFailed;
     private volatile T _current;
 
     /// <summary>Reads for the first time.</summary>
     /// <param name="what">What the files hold, for the log.</param>
     /// <param name="paths">All files that <paramref name="read"/> reads.</param>
-    /// <exception cref="TlsConfigException">The files are unusable.</exception>
-    public WatchedFiles(string what, string[] paths, Func<T> read, Logger log)
+    /// <param name="standIn">Gives the state to start with if the files are unusable; null makes that an error.</param>
+    /// <exception cref="TlsConfigException">The files are unusable, and there is no stand-in.</exception>
+    public WatchedFiles(string what, string[] paths, Func<T> read, Logger log, Func<TlsConfigException, T>? standIn = null)
     {
         (_what, _paths, _read, _log) = (what, paths, read, log);
         _fullPaths = [.. paths.Select(Path.GetFullPath)];
         _stamps = Stamps();
-        _current = read();
+        try
+        {
+            _current = read();
+        }
+        catch (TlsConfigException broken) when (standIn is not null)
+        {
+            _current = standIn(broken);
+            _hasFailed = true;
+        }
     }
+
+    /// <summary>Runs before the files are looked at, and may write them.</summary>
+    public Action? Prepare { get; init; }
 
     /// <summary>The newest usable state.</summary>
     public T Current
     {
         get
         {
-            FileStamp[] now = Stamps();
-            if (!now.AsSpan().SequenceEqual(Volatile.Read(ref _stamps)))
+            Prepare?.Invoke();
+            if (_hasFailed || !Stamps().AsSpan().SequenceEqual(Volatile.Read(ref _stamps)))
                 Reload();
             return _current;
         }
@@ -48,15 +62,20 @@ internal sealed class WatchedFiles<T>
         {
             // Taken before reading, so that a change during the reading is seen next time.
             FileStamp[] now = Stamps();
-            if (now.AsSpan().SequenceEqual(_stamps))
+            bool hasChanged = !now.AsSpan().SequenceEqual(_stamps);
+            if (!hasChanged && !_hasFailed)
                 return;
             try
             {
                 _current = _read();
+                _hasFailed = false;
                 _log.Info($"reloaded {_what}", ("files", _paths));
             }
             catch (TlsConfigException broken)
             {
+                _hasFailed = true;
+                if (!hasChanged)
+                    return;
                 _log.Warn(
                     $"refused a changed {_what}; what was read before stays in use", ("files", _paths), LogField.Error(broken), ("cure", broken.Cure));
             }

@@ -42,7 +42,8 @@ internal sealed unsafe class ServerContext : IDisposable
         Control(SetMaxVersion, (int)versions.Maximum);
         Control(SetMode, ModeReleaseBuffers);
         Control(SetReadAhead, 1);
-        if (LibSsl.SSL_CTX_set_cipher_list(Handle, string.Join(':', suites.Select(static suite => suite.OpenSslName))) != 1
+        string tls12Suites = string.Join(':', suites.Select(static suite => suite.OpenSslName));
+        if ((versions.Allows12 && LibSsl.SSL_CTX_set_cipher_list(Handle, tls12Suites) != 1)
             || LibSsl.SSL_CTX_set_ciphersuites(Handle, Tls13Suites) != 1)
             throw new TlsConfigException($"tls: {OpenSslError.Take().Text}", "this machine's OpenSSL does not know any of the suites in --cipher-suites");
         fixed (byte* algorithms = Encoding.ASCII.GetBytes(SignatureAlgorithms + '\0'))

@@ -54,7 +54,7 @@ internal sealed class CertificateVerifier(
         {
             return new Verdict(null, Explain(new CertificateRefusal(CertificateRule.HostName, wrongHost, verified.Certificate.RawDataMemory), verified.Certificate, usage, host));
         }
-        return CheckRules(verified) is { } refusal ? new Verdict(null, refusal) : new Verdict(verified, null);
+        return CheckRules(verified, isCaller: host is null) is { } refusal ? new Verdict(null, refusal) : new Verdict(verified, null);
     }
 
     private Verdict Verify(ReadOnlySpan<byte> der, IReadOnlyList<byte[]> others, string usage, string? host, AuthorityBundle? trusted, DateTime now)
@@ -108,13 +108,17 @@ internal sealed class CertificateVerifier(
     private static SubjectName NameOf(ReadOnlyMemory<byte> certificate) => SubjectName.FromDer(X509CertificateLoader.LoadCertificate(certificate.Span).SubjectName);
 
     /// <summary>What may change without the chain changing: the revocation list, and which of the verified callers may connect.</summary>
-    private TlsRefusal? CheckRules(VerifiedCertificate verified)
+    private TlsRefusal? CheckRules(VerifiedCertificate verified, bool isCaller)
     {
         X509Certificate2 leaf = verified.Certificate;
-        if (revoked?.Current.Problem(verified.Chain) is { } isRevoked)
+        RevocationList? list = revoked?.Current;
+        if (isCaller && list?.Failure is { } unreadable)
+            return new TlsRefusal(TlsRule.Certificate, unreadable.Message, settings.CrlFlag, unreadable.Cure, leaf);
+        // Not the trusted CA at the end of the chain: it often has the same small serial number as the first certificate that it issued.
+        if (list?.Problem(verified.Chain.SkipLast(1).DefaultIfEmpty(leaf)) is { } isRevoked)
         {
             return new TlsRefusal(
-                TlsRule.Revoked, isRevoked, settings.Side == TlsSide.Peer ? "--peer-crl-file" : "--client-crl-file",
+                TlsRule.Revoked, isRevoked, settings.CrlFlag,
                 "its CA has withdrawn this certificate: the other side needs a new one. Take the serial off the list only if it is there by mistake", leaf);
         }
         if (settings.AllowedCommonNames.Count > 0 && !settings.AllowedCommonNames.Contains(SubjectName.FromDer(leaf.SubjectName).CommonName))

@@ -33,6 +33,10 @@ internal static class SecurityFlags
         Bool("peer-skip-client-san-verification", Security, false, "Skip verification of SAN field in client certificate for peer connections.", static (o, v) => o.PeerTls.SkipsClientSanVerification = v) with { Since = "3.6" },
 
         Integer("self-signed-cert-validity", Security, 1, "The validity period of the client and peer certificates that are automatically generated, in years.", static (o, v) => o.SelfSignedCertValidity = v) with { Since = "3.5" },
+        Bool(
+            "self-signed-cert-renewal", Security, true,
+            "Replace the certificates of --auto-tls and --peer-auto-tls when they have expired or are damaged.",
+            static (o, v) => o.ClientTls.RenewsGeneratedPair = o.PeerTls.RenewsGeneratedPair = v) with { Since = Setting.OnlyHere },
         List("cipher-suites", Security, "", "Comma-separated list of supported TLS cipher suites between client/server and peers (empty for the default list, which has only safe ones).", static (o, v) => o.CipherSuites = v),
         Text("tls-min-version", Security, "TLS1.2", "Minimum TLS version supported by etcd. Possible values: TLS1.2, TLS1.3.", static (o, v) => o.TlsMinVersion = v) with { Since = "3.5" },
         Text("tls-max-version", Security, "", "Maximum TLS version supported by etcd. Possible values: TLS1.2, TLS1.3 (empty for no limit).", static (o, v) => o.TlsMaxVersion = v) with { Since = "3.5" },

@@ -1,0 +1,53 @@
+using Etcd.Foundation.Logging;
+using Etcd.Hosting.Configuration;
+using Etcd.Hosting.Listening;
+using Etcd.Server.Boot;
+using Etcd.Tls.Tests.Support;
+
+namespace Etcd.Hosting.Tests;
+
+/// <summary>TLS flags with which Go's etcd 3.4 and 3.5 start.</summary>
+public sealed class TransportPoliciesTests : IDisposable
+{
+    private const string Aes256 = "TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384";
+
+    private readonly TestPki _pki = new();
+
+    [Fact]
+    public void ClientFiles_WithoutASecureListener_AreNotOpened()
+    {
+        ServerOptions options = NewOptions("http://127.0.0.1:2379");
+        options.ClientTls.CertFile = options.ClientTls.TrustedCaFile = options.ClientTls.CrlFile = "/no/such/file";
+        using TransportPolicies policies = Load(options);
+        Assert.False(policies.Client.Settings.HasCertificate);
+    }
+
+    [Fact]
+    public void SuitesWithoutTheOneOfHttp2_AreRejectedOnlyForSecureClientListeners()
+    {
+        ServerOptions plain = NewOptions("http://127.0.0.1:2379"), secure = NewOptions("https://127.0.0.1:2379");
+        plain.CipherSuites = secure.CipherSuites = [Aes256];
+        plain.PeerTls.AutoTls = secure.ClientTls.AutoTls = true;
+        Load(plain).Dispose();
+        Assert.StartsWith("http2: ", Assert.Throws<BootException>(() => Load(secure)).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void GeneratedPair_DemandsCertificatesOnlyWhereACallerCanPass()
+    {
+        ServerOptions options = NewOptions("https://127.0.0.1:2379");
+        foreach (TransportSecurity side in new[] { options.ClientTls, options.PeerTls })
+            (side.AutoTls, side.ClientCertAuth, side.TrustedCaFile) = (true, true, _pki.CaFile);
+        using TransportPolicies policies = Load(options);
+        Assert.True(policies.Client.Settings.DemandsClientCertificate);
+        Assert.False(policies.Peer.Settings.DemandsClientCertificate);
+        Assert.NotNull(policies.Peer.Settings.Generated);
+    }
+
+    public void Dispose() => _pki.Dispose();
+
+    private static TransportPolicies Load(ServerOptions options) => TransportPolicies.Load(options, Logger.None, TimeProvider.System);
+
+    private ServerOptions NewOptions(string clientUrl) =>
+        new() { DataDir = Path.Combine(_pki.Folder, "data"), ListenClientUrls = [new Uri(clientUrl)] };
+}

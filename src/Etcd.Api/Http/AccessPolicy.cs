@@ -50,7 +50,8 @@ public sealed class AccessPolicy(IEnumerable<string> hosts, IEnumerable<string> 
     private bool IsHostAllowed(HttpContext context) =>
         IsAnyHostAllowed
         || context.Features.Get<ClientConnection>() is { IsSecure: true }
-        || _hosts.Contains(context.Request.Host.Host);
+        || _hosts.Contains(context.Request.Host.Host)
+        || _hosts.Contains(context.Request.Host.Host.Trim('[', ']')); // Go lists an IPv6 address without its brackets.
 
     private static Task RefuseHostAsync(HttpContext context)
     {

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Etcd.Foundation.Sockets;
 
 namespace Etcd.Foundation.Dns;
 
@@ -48,10 +49,9 @@ public static class UrlComparison
 
     private static async Task<string> ResolveAsync(string text, CancellationToken cancellationToken)
     {
-        if (!Uri.TryCreate(text, UriKind.Absolute, out Uri? url) || url.Scheme is not ("http" or "https") || IPAddress.TryParse(url.DnsSafeHost, out _))
+        if (!Uri.TryCreate(text, UriKind.Absolute, out Uri? url) || url.Scheme is not ("http" or "https"))
             return text;
-        IPAddress[] addresses = await System.Net.Dns.GetHostAddressesAsync(url.DnsSafeHost, cancellationToken);
-        IPAddress address = Array.Find(addresses, static a => a.AddressFamily == AddressFamily.InterNetwork) ?? addresses[0];
+        IPAddress address = (await HostAddresses.ResolveAsync(url.IdnHost, cancellationToken))[0];
         return $"{url.Scheme}://{new IPEndPoint(address, url.Port)}";
     }
 

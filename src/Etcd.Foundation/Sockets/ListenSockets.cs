@@ -17,11 +17,12 @@ public sealed class ListenSockets(bool isShared = false) : IDisposable
     private readonly List<(EndPoint Address, Socket Socket)> _reserved = [];
 
     /// <summary>Takes an address for this process.</summary>
+    /// <param name="leavesIPv6"><c>0.0.0.0</c> stands for IPv4 alone, because an IPv6 address has a listener on the same port.</param>
     /// <exception cref="SocketException">The address is in use or not of this machine.</exception>
     /// <exception cref="IOException">The path of a unix socket cannot be used.</exception>
-    public void Reserve(EndPoint address)
+    public void Reserve(EndPoint address, bool leavesIPv6 = false)
     {
-        Socket socket = Bind(address);
+        Socket socket = Bind(address, leavesIPv6);
         // .NET sets SO_REUSEADDR, which lets two processes bind one address as long as neither listens.
         SetReuse(socket, ReuseAddress, isOn: false);
         lock (_gate)
@@ -44,7 +45,7 @@ public sealed class ListenSockets(bool isShared = false) : IDisposable
                 return socket;
             }
         }
-        return Bind(address);
+        return Bind(address, leavesIPv6: false);
     }
 
     /// <summary>Gives back what nobody took.</summary>
@@ -57,16 +58,18 @@ public sealed class ListenSockets(bool isShared = false) : IDisposable
         }
     }
 
-    private Socket Bind(EndPoint address)
+    private Socket Bind(EndPoint address, bool leavesIPv6)
     {
         if (address is UnixDomainSocketEndPoint unix)
             return UnixListener.Bind(unix);
+        // Compat: as in Go, either wildcard is every address of both families, or of IPv4 on a machine without IPv6.
+        if (address is IPEndPoint any && HostAddresses.IsWildcard(any.Address) && !leavesIPv6)
+            address = new IPEndPoint(Socket.OSSupportsIPv6 ? IPAddress.IPv6Any : IPAddress.Any, any.Port);
         var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
         try
         {
             if (isShared)
                 SetReuse(socket, ReusePort, isOn: true);
-            // "::" is every address, those of IPv4 as well.
             if (address is IPEndPoint { Address: var ip } && ip.Equals(IPAddress.IPv6Any))
                 socket.DualMode = true;
             KeepAlive(socket);

@@ -1,7 +1,5 @@
 using System.Globalization;
-using System.Net;
-using System.Net.NetworkInformation;
-using System.Net.Sockets;
+using Etcd.Foundation.Sockets;
 
 namespace Etcd.Hosting.Configuration;
 
@@ -36,14 +34,14 @@ internal static class DefaultHost
             .Select(static line => line.Split('\t', StringSplitOptions.TrimEntries))
             .Where(static route => route.Length > MetricColumn && route[DestinationColumn] == "00000000")
             .MinBy(static route => int.Parse(route[MetricColumn], CultureInfo.InvariantCulture))?[0];
-        return NetworkInterface.GetAllNetworkInterfaces().FirstOrDefault(card => card.Name == name)?.GetIPProperties().UnicastAddresses
-            .FirstOrDefault(static address => address.Address.AddressFamily == AddressFamily.InterNetwork)?.Address.ToString();
+        return name is null ? null : LocalAddresses.IPv4Of(name)?.ToString();
     }
 
-    private static bool IsEverywhere(IReadOnlyList<Uri> urls) =>
-        urls.Count > 0 && IPAddress.TryParse(urls[0].Host.Trim('[', ']'), out IPAddress? address) && (address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any));
+    // Compat: Go looks for this one spelling, and so keeps "localhost" for [::].
+    private static bool IsEverywhere(IReadOnlyList<Uri> urls) => urls is [{ Host: "0.0.0.0" }, ..];
 
-    private static bool IsDefault(IReadOnlyList<Uri> urls, int port) => urls is [{ Host: "localhost" } only] && only.Port == port;
+    // Not https: a certificate for "localhost" would not cover the machine's address.
+    private static bool IsDefault(IReadOnlyList<Uri> urls, int port) => urls is [{ Scheme: "http", Host: "localhost" } only] && only.Port == port;
 
     private static Uri WithHost(Uri url, string host, int port) => new(string.Create(CultureInfo.InvariantCulture, $"{url.Scheme}://{host}:{port}"));
 }

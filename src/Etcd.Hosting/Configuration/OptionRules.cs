@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Net;
 using Etcd.Hosting.Configuration.FlagTables;
 using Etcd.Hosting.Listening;
 
@@ -73,7 +72,7 @@ internal static class OptionRules
     /// <summary>A listener binds to an address, so its host must be one (or localhost).</summary>
     private static string? CheckBinding(Uri url)
     {
-        if (ListenAddress.IsUnix(url) || url.Host is "localhost" || IPAddress.TryParse(url.Host.Trim('[', ']'), out _))
+        if (ListenAddress.IsUnix(url) || ListenAddress.AddressOf(url) is not null)
             return null;
         return Refusal($"expected IP in URL for binding ({EndpointUrls.Print(url)})");
     }

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Etcd.Foundation.Dns;
 using Etcd.Foundation.Logging;
+using Etcd.Foundation.Sockets;
 using Etcd.Hosting.Configuration;
 using Etcd.Server.Boot;
 
@@ -85,9 +86,7 @@ internal sealed class SrvDiscovery(ServerOptions options, Func<string, IReadOnly
     {
         try
         {
-            IPAddress[] addresses = await Dns.GetHostAddressesAsync(host, cancellationToken);
-            // Go prefers IPv4 too.
-            return new IPEndPoint(Array.Find(addresses, static address => address.AddressFamily == AddressFamily.InterNetwork) ?? addresses[0], port);
+            return new IPEndPoint((await HostAddresses.ResolveAsync(host, cancellationToken))[0], port);
         }
         catch (SocketException)
         {

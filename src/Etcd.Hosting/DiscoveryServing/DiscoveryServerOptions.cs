@@ -108,7 +108,7 @@ public sealed class DiscoveryServerOptions
     {
         string full = "http://" + (text.StartsWith(':') ? "0.0.0.0" + text : text);
         return EndpointUrls.TryParse(full, out IReadOnlyList<Uri> urls) is { } problem ? problem
-            : System.Net.IPAddress.TryParse(urls[0].Host.Trim('[', ']'), out _) || urls[0].Host == "localhost" ? Put(() => set(urls[0]))
+            : Listening.ListenAddress.AddressOf(urls[0]) is not null ? Put(() => set(urls[0]))
             : "the host must be an IP address of this machine";
     }
 

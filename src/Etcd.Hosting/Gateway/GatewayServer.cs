@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Etcd.Foundation.Dns;
 using Etcd.Foundation.Logging;
+using Etcd.Foundation.Sockets;
 using Etcd.Hosting.Discovery;
 using Etcd.Hosting.Listening;
 using Etcd.Proxy.Gateway;
@@ -39,10 +40,8 @@ public sealed class GatewayServer : IRunningServer
             throw new BootException("no endpoints found", "name the members' client addresses in --endpoints");
         try
         {
-            // As Go does with a name that has several addresses.
-            IPAddress address = Array.Find(own, static address => address.AddressFamily == AddressFamily.InterNetwork) ?? own[0];
             TimeSpan delay = options.RetryDelay > TimeSpan.Zero ? options.RetryDelay : s_usualRetryDelay;
-            return new GatewayServer(TcpGateway.Start(new IPEndPoint(address, listen.Port), endpoints, delay, log));
+            return new GatewayServer(TcpGateway.Start(new IPEndPoint(own[0], listen.Port), endpoints, delay, log));
         }
         catch (SocketException problem)
         {
@@ -58,7 +57,7 @@ public sealed class GatewayServer : IRunningServer
     /// <summary>A gateway that connects to itself does so until no port is left.</summary>
     private static async Task CheckEndpointsAsync(GatewayEndpoint[] endpoints, string listenAddress, ushort listenPort, IPAddress[] own)
     {
-        bool isEverywhere = own.Any(static address => address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any));
+        bool isEverywhere = own.Any(HostAddresses.IsWildcard);
         foreach (HostPort place in endpoints.Select(static endpoint => endpoint.Place))
         {
             IPAddress[] addresses = await ResolveAsync(place.Host)
@@ -77,7 +76,7 @@ public sealed class GatewayServer : IRunningServer
     {
         try
         {
-            return host.Length == 0 ? null : await Dns.GetHostAddressesAsync(host);
+            return host.Length == 0 ? null : await HostAddresses.ResolveAsync(host, CancellationToken.None);
         }
         catch (SocketException)
         {

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Etcd.Foundation.Sockets;
 using Etcd.Hosting.Configuration;
 using Etcd.Hosting.Listening;
 using Etcd.Proxy.Calls;
@@ -38,8 +39,7 @@ internal static class GrpcProxyRules
             return new IPEndPoint(IPAddress.IPv6Any, listen.Port); // Compat: ":23790" is every address.
         try
         {
-            IPAddress[] addresses = await Dns.GetHostAddressesAsync(listen.Host);
-            return new IPEndPoint(Array.Find(addresses, static address => address.AddressFamily == AddressFamily.InterNetwork) ?? addresses[0], listen.Port);
+            return new IPEndPoint((await HostAddresses.ResolveAsync(listen.Host, CancellationToken.None))[0], listen.Port);
         }
         catch (SocketException unknown)
         {
@@ -49,7 +49,8 @@ internal static class GrpcProxyRules
 
     public static Uri MetricsUrl(string text, bool hasCertificate)
     {
-        if (EndpointUrls.TryParse(text, out IReadOnlyList<Uri> urls) is not null || urls.Count != 1)
+        // Compat: "http://:23791" is every address.
+        if (EndpointUrls.TryParse(text.Replace("://:", "://0.0.0.0:", StringComparison.Ordinal), out IReadOnlyList<Uri> urls) is not null || urls.Count != 1)
             throw new BootException($"cannot parse \"{text}\"", "--metrics-addr is a URL: http://127.0.0.1:23791");
         return TransportPolicies.IsSecure(urls[0]) && !hasCertificate
             ? throw new BootException($"cannot listen on TLS for {urls[0].Authority}: KeyFile and CertFile are not presented", "give --cert-file and --key-file, or --auto-tls, or write http://")

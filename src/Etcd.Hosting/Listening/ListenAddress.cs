@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
+using Etcd.Foundation.Sockets;
 
 namespace Etcd.Hosting.Listening;
 
@@ -14,15 +15,17 @@ internal static class ListenAddress
     {
         if (IsUnix(url))
             return new UnixDomainSocketEndPoint(UnixPath(url));
-        // Go binds "localhost" to the IPv4 loopback address.
-        IPAddress address = url.Host is "localhost" ? IPAddress.Loopback : IPAddress.Parse(url.Host.Trim('[', ']'));
-        return new IPEndPoint(address, url.Port);
+        return new IPEndPoint(AddressOf(url) ?? throw new FormatException($"expected IP in URL for binding ({url})"), url.Port);
     }
+
+    /// <returns>Null if the host is a name. Go binds "localhost" to the IPv4 loopback address.</returns>
+    public static IPAddress? AddressOf(Uri url) =>
+        url.Host is "localhost" ? IPAddress.Loopback : HostAddresses.TryParse(url.IdnHost, out IPAddress? address) ? address : null;
 
     public static bool IsUnix(Uri url) => url.Scheme is "unix" or "unixs";
 
     /// <summary>What a message calls the address: <c>host:port</c> or a path.</summary>
-    public static string Print(Uri url) => IsUnix(url) ? UnixPath(url) : url.Authority;
+    public static string Print(Uri url) => IsUnix(url) ? UnixPath(url) : $"{url.Host}:{url.Port}";
 
     /// <returns>Null, or why no socket can have this path.</returns>
     public static string? CheckUnixPath(Uri url)

@@ -53,7 +53,7 @@ internal sealed class PeerSide : IAsyncDisposable
     /// <summary>Other machines know this one by it; a loopback address would not reach them.</summary>
     private static IPAddress? AdvertisedAddress(ServerOptions options) =>
         options.InitialAdvertisePeerUrls
-            .Select(static url => IPAddress.TryParse(url.Host.Trim('[', ']'), out IPAddress? address) ? address : null)
+            .Select(static url => HostAddresses.TryParse(url.IdnHost, out IPAddress? address) ? address : null)
             .FirstOrDefault(static address => address is not null && !IPAddress.IsLoopback(address));
 
     /// <summary>To be called after the member has stopped.</summary>

@@ -22,10 +22,12 @@ internal static class ReservedListeners
     {
         var sockets = new ListenSockets(isShared);
         var flags = new Dictionary<EndPoint, string>();
+        (string Flag, Uri Url)[] all = [.. listeners.SelectMany(static each => each.Urls.Select(url => (each.Flag, url)))];
+        int[] portsOfIPv6 = [.. all.Where(static each => IsIPv6(each.Url)).Select(static each => each.Url.Port)];
         try
         {
-            foreach ((string flag, Uri url) in listeners.SelectMany(static each => each.Urls.Select(url => (each.Flag, url))))
-                Reserve(sockets, flags, flag, url);
+            foreach ((string flag, Uri url) in all)
+                Reserve(sockets, flags, flag, url, leavesIPv6: !IsIPv6(url) && url.Port > 0 && portsOfIPv6.Contains(url.Port));
             return sockets;
         }
         catch
@@ -35,7 +37,10 @@ internal static class ReservedListeners
         }
     }
 
-    private static void Reserve(ListenSockets sockets, Dictionary<EndPoint, string> flags, string flag, Uri url)
+    private static bool IsIPv6(Uri url) =>
+        !ListenAddress.IsUnix(url) && ListenAddress.AddressOf(url)?.AddressFamily == AddressFamily.InterNetworkV6;
+
+    private static void Reserve(ListenSockets sockets, Dictionary<EndPoint, string> flags, string flag, Uri url, bool leavesIPv6)
     {
         string name = ListenAddress.Print(url);
         if (ListenAddress.IsUnix(url) && ListenAddress.CheckUnixPath(url) is { } problem)
@@ -51,7 +56,7 @@ internal static class ReservedListeners
         }
         try
         {
-            sockets.Reserve(address);
+            sockets.Reserve(address, leavesIPv6);
             flags[address] = flag;
         }
         catch (SocketException refused) when (refused.SocketErrorCode == SocketError.AddressAlreadyInUse && FindOverlap(flags, address) is { } overlap)
@@ -69,5 +74,5 @@ internal static class ReservedListeners
         flags.Where(entry => entry.Key is IPEndPoint own && address is IPEndPoint wanted && own.Port == wanted.Port && (IsEverywhere(own) || IsEverywhere(wanted)))
             .Select(static entry => $"{entry.Key} of {entry.Value}").FirstOrDefault();
 
-    private static bool IsEverywhere(IPEndPoint address) => address.Address.Equals(IPAddress.Any) || address.Address.Equals(IPAddress.IPv6Any);
+    private static bool IsEverywhere(IPEndPoint address) => HostAddresses.IsWildcard(address.Address);
 }

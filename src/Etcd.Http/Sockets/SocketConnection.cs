@@ -3,6 +3,7 @@ using System.Globalization;
 using System.IO.Pipelines;
 using System.Net;
 using System.Net.Sockets;
+using Etcd.Foundation.Sockets;
 using Etcd.Foundation.Threading;
 using Etcd.Http.Blocks;
 using Microsoft.AspNetCore.Connections;
@@ -40,7 +41,7 @@ internal sealed class SocketConnection : ConnectionContext, IDuplexPipe, IConnec
     /// <param name="buffers">Null for no limit.</param>
     public SocketConnection(Socket socket, SlowLane openings, SlowLane ends, BufferBudget? buffers)
     {
-        (Socket, LocalEndPoint, RemoteEndPoint) = (socket, socket.LocalEndPoint, socket.RemoteEndPoint);
+        (Socket, LocalEndPoint, RemoteEndPoint) = (socket, HostAddresses.Plain(socket.LocalEndPoint), HostAddresses.Plain(socket.RemoteEndPoint));
         socket.Blocking = false;
         if (LocalEndPoint is IPEndPoint)
             socket.NoDelay = true;

@@ -17,7 +17,7 @@ internal sealed class SocketListeners(ListenSockets sockets, BufferBudget? buffe
         {
             Socket socket = sockets.Take(endpoint);
             socket.Listen(int.MaxValue); // The kernel lowers it to net.core.somaxconn, which Go asks for, too.
-            return ValueTask.FromResult<IConnectionListener>(new Listener(socket, buffers));
+            return ValueTask.FromResult<IConnectionListener>(new Listener(socket, endpoint, buffers));
         }
         catch (SocketException taken) when (taken.SocketErrorCode == SocketError.AddressAlreadyInUse)
         {
@@ -25,12 +25,15 @@ internal sealed class SocketListeners(ListenSockets sockets, BufferBudget? buffe
         }
     }
 
-    private sealed class Listener(Socket socket, BufferBudget? buffers) : IConnectionListener
+    private sealed class Listener(Socket socket, EndPoint asked, BufferBudget? buffers) : IConnectionListener
     {
         // Of this listener alone: other members, and health checks at the metrics URL, do not wait behind a storm of clients.
         private readonly SlowLane _accepts = new(), _openings = new(), _ends = new();
 
-        public EndPoint EndPoint { get; } = socket.LocalEndPoint!;
+        // The address as it was asked for: the socket of 0.0.0.0 calls itself [::].
+        public EndPoint EndPoint { get; } = (asked, socket.LocalEndPoint) is (IPEndPoint wanted, IPEndPoint bound)
+            ? new IPEndPoint(wanted.Address, bound.Port)
+            : socket.LocalEndPoint!;
 
         public async ValueTask<ConnectionContext?> AcceptAsync(CancellationToken cancellationToken = default)
         {

@@ -16,6 +16,9 @@ public static class PlainReply
         return TextAsync(context, text + "\n");
     }
 
+    /// <summary>For a response that is sent piece by piece: nginx holds such pieces back unless it is told not to.</summary>
+    public static void ForbidBuffering(HttpResponse response) => response.Headers["X-Accel-Buffering"] = "no";
+
     public static Task NotFoundAsync(HttpContext context) => ErrorAsync(context, StatusCodes.Status404NotFound, "404 page not found");
 
     /// <param name="allowed">Null for the endpoints that do not say.</param>

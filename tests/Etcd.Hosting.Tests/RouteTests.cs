@@ -182,6 +182,22 @@ public sealed partial class RouteTests : IDisposable
         Assert.Equal("denied", await OutcomeAsync(http, url, new("POST", "/v2/members", Right.Root, Body: Peer), null));
     }
 
+    [Theory]
+    [InlineData("POST", "/v3/watch", """{"create_request":{"key":"aw=="}}""")]
+    [InlineData("POST", "/v3/lease/keepalive", """{"ID":1}""")]
+    [InlineData("POST", "/v3/maintenance/snapshot", "{}")]
+    [InlineData("GET", "/v2/keys/a?wait=true&stream=true", null)]
+    [InlineData("GET", "/console/events", null)]
+    public async Task StreamedResponse_TellsNginxNotToBuffer(string method, string target, string? body)
+    {
+        await using EtcdServer server = await StartAsync();
+        using HttpClient http = NewClient();
+        using var request = new HttpRequestMessage(new HttpMethod(method), $"http://127.0.0.1:{_client}{target}");
+        request.Content = body is null ? null : new StringContent(body);
+        using HttpResponseMessage response = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
+        Assert.Equal(["no"], response.Headers.GetValues("X-Accel-Buffering"));
+    }
+
     public void Dispose() => _pki.Dispose();
 
     private static string Basic(string login) => "Basic " + Convert.ToBase64String(Encoding.UTF8.GetBytes(login));

@@ -34,6 +34,8 @@ internal sealed class GatewayCall : ServerCall, IDisposable
         _requests = new JsonObjectReader(context.Request, Method.HasSingleRequest ? context.Request.ContentLength : null, maxJsonBytes, large);
         _ending = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
         Connection = context.Features.Get<ClientConnection>() ?? new ClientConnection();
+        if (Method.IsStreaming)
+            PlainReply.ForbidBuffering(context.Response);
         // A stream may be silent for hours.
         if (!Method.HasSingleRequest && context.Features.Get<IHttpMinRequestBodyDataRateFeature>() is { } rate)
             rate.MinDataRate = null;

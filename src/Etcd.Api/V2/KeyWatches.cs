@@ -1,5 +1,6 @@
 using Etcd.Api.Watching;
 using Etcd.Foundation.Threading;
+using Etcd.Http;
 using Etcd.Protocol.Rpc;
 using Etcd.Server;
 using Etcd.Store.V2;
@@ -28,6 +29,7 @@ internal sealed class KeyWatches(IMember member, V2Reply reply, V2Transfers tran
         {
             reply.SetIndexes(context, watcher!.StartIndex);
             context.Response.ContentType = "application/json";
+            PlainReply.ForbidBuffering(context.Response);
             using CancellationTokenRegistration clientLeaves = context.RequestAborted.UnsafeRegister(static signal => ((WakeSignal)signal!).Set(), wake);
             using CancellationTokenRegistration serverStops = _ending.Token.UnsafeRegister(static signal => ((WakeSignal)signal!).Set(), wake);
             // When clients get the head, they know that the watch has begun.

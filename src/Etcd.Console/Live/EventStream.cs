@@ -20,6 +20,7 @@ internal sealed class EventStream(Visitors visitors, Pulse pulse)
         try
         {
             context.Response.ContentType = "text/event-stream";
+            context.Response.Headers["X-Accel-Buffering"] = "no"; // Or nginx holds the events back.
             await SendAsync(context, beat, ending.Token);
         }
         catch (OperationCanceledException) when (ending.IsCancellationRequested)

@@ -89,7 +89,7 @@ public sealed class GateTests
         var text = new ArrayBufferWriter<byte>();
         _registry.WriteText(text);
         string[] lines = [.. Encoding.UTF8.GetString(text.WrittenSpan).Split('\n').Where(line => line.StartsWith("etcd_server_client_requests_total{", StringComparison.Ordinal))];
-        Assert.Contains("etcd_server_client_requests_total{type=\"stream\",client_api_version=\"3.5\"} 1", lines);
+        Assert.Contains("etcd_server_client_requests_total{client_api_version=\"3.5\",type=\"stream\"} 1", lines);
         Assert.InRange(lines.Length, 3, 120);
         Assert.Equal(1_002, lines.Sum(line => int.Parse(line.Split(' ')[1])));
     }

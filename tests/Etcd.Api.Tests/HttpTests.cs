@@ -74,8 +74,8 @@ public sealed class HttpTests(ServerFixture fixture) : IClassFixture<ServerFixtu
             Assert.Contains("\netcd_server_has_leader 1\n", text, StringComparison.Ordinal);
             Assert.Contains("\netcd_cluster_version{cluster_version=\"3.7\"} 1\n", text, StringComparison.Ordinal);
             Assert.Contains("# TYPE etcd_disk_wal_write_bytes_total gauge\n", text, StringComparison.Ordinal);
-            Assert.Contains("etcd_server_client_requests_total{type=\"unary\",client_api_version=\"unknown\"}", text, StringComparison.Ordinal);
-            Assert.Contains("grpc_server_handled_total{grpc_type=\"unary\",grpc_service=\"etcdserverpb.KV\",grpc_method=\"Put\",grpc_code=\"OK\"}", text, StringComparison.Ordinal);
+            Assert.Contains("etcd_server_client_requests_total{client_api_version=\"unknown\",type=\"unary\"}", text, StringComparison.Ordinal);
+            Assert.Contains("grpc_server_handled_total{grpc_code=\"OK\",grpc_method=\"Put\",grpc_service=\"etcdserverpb.KV\",grpc_type=\"unary\"}", text, StringComparison.Ordinal);
         }
     }
 
@@ -122,13 +122,13 @@ public sealed class HttpTests(ServerFixture fixture) : IClassFixture<ServerFixtu
         string text = await server.Http.GetStringAsync("/metrics");
         foreach (string row in new[]
         {
-            "etcd_server_request_duration_seconds_count{type=\"Put\",success=\"true\"} 1",
-            "etcd_server_request_duration_seconds_count{type=\"Range\",success=\"true\"} 1",
-            "etcd_server_request_duration_seconds_count{type=\"ReadonlyTxn\",success=\"true\"} 1",
-            "etcd_server_request_duration_seconds_count{type=\"LeaseRevoke\",success=\"false\"} 1",
+            "etcd_server_request_duration_seconds_count{success=\"true\",type=\"Put\"} 1",
+            "etcd_server_request_duration_seconds_count{success=\"true\",type=\"Range\"} 1",
+            "etcd_server_request_duration_seconds_count{success=\"true\",type=\"ReadonlyTxn\"} 1",
+            "etcd_server_request_duration_seconds_count{success=\"false\",type=\"LeaseRevoke\"} 1",
             "etcd_server_range_duration_seconds_count{success=\"true\"} 1",
-            "etcd_server_apply_duration_seconds_count{version=\"v3\",op=\"ClusterVersionSet\",success=\"true\"} 1",
-            "etcd_server_apply_duration_seconds_count{version=\"v3\",op=\"ClusterMemberAttrSet\",success=\"true\"} 1",
+            "etcd_server_apply_duration_seconds_count{op=\"ClusterVersionSet\",success=\"true\",version=\"v3\"} 1",
+            "etcd_server_apply_duration_seconds_count{op=\"ClusterMemberAttrSet\",success=\"true\",version=\"v3\"} 1",
             "etcd_disk_backend_out_of_space 0",
         })
         {
@@ -153,7 +153,7 @@ public sealed class HttpTests(ServerFixture fixture) : IClassFixture<ServerFixtu
         Assert.Equal("ok\n", await server.Http.GetStringAsync("/livez"));
         string metrics = await server.Http.GetStringAsync("/metrics");
         Assert.Contains("\netcd_server_health_failures 1\n", metrics, StringComparison.Ordinal);
-        Assert.Contains("etcd_server_healthcheck{type=\"readyz\",name=\"data_corruption\"} 0\n", metrics, StringComparison.Ordinal);
+        Assert.Contains("etcd_server_healthcheck{name=\"data_corruption\",type=\"readyz\"} 0\n", metrics, StringComparison.Ordinal);
     }
 
     [Theory]

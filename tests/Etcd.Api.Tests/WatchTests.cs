@@ -34,7 +34,7 @@ public sealed class WatchTests(ServerFixture fixture) : IClassFixture<ServerFixt
     [InlineData("/etcdserverpb.Lease/LeaseKeepAlive", "lease-keepalive", new byte[] { 8 })]
     public async Task Request_ThatIsNoMessage_CountsAsAFailedStream(string path, string api, byte[] request)
     {
-        string series = $"\netcd_network_server_stream_failures_total{{Type=\"receive\",API=\"{api}\"}} ";
+        string series = $"\netcd_network_server_stream_failures_total{{API=\"{api}\",Type=\"receive\"}} ";
         Assert.Equal("13", (await fixture.Server.PostRawAsync(path, request)).Code);
         Assert.Contains(series, await fixture.Server.Http.GetStringAsync("/metrics"), StringComparison.Ordinal);
     }

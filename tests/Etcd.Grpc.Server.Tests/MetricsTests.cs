@@ -16,7 +16,7 @@ public sealed class MetricsTests
         ]);
         string before = TextOf(server);
         // Never called, never failed: still there, at zero.
-        Assert.Contains("grpc_server_handled_total{grpc_type=\"bidi_stream\",grpc_service=\"etcdserverpb.Watch\",grpc_method=\"Watch\",grpc_code=\"DataLoss\"} 0\n", before, StringComparison.Ordinal);
+        Assert.Contains("grpc_server_handled_total{grpc_code=\"DataLoss\",grpc_method=\"Watch\",grpc_service=\"etcdserverpb.Watch\",grpc_type=\"bidi_stream\"} 0\n", before, StringComparison.Ordinal);
         Assert.Equal(2 * 17, before.Split('\n').Count(line => line.StartsWith("grpc_server_handled_total{", StringComparison.Ordinal)));
 
         await Reply.PostAsync(server.Client, "/etcdserverpb.KV/Put", Reply.Frame(1, 2, 3));
@@ -24,12 +24,12 @@ public sealed class MetricsTests
         await Reply.PostAsync(server.Client, "/etcdserverpb.Watch/Watch", [.. Reply.Frame(1), .. Reply.Frame(2)]);
 
         string[] lines = TextOf(server).Split('\n');
-        const string Put = "{grpc_type=\"unary\",grpc_service=\"etcdserverpb.KV\",grpc_method=\"Put\"";
-        const string Watch = "{grpc_type=\"bidi_stream\",grpc_service=\"etcdserverpb.Watch\",grpc_method=\"Watch\"";
+        const string Put = "{grpc_method=\"Put\",grpc_service=\"etcdserverpb.KV\",grpc_type=\"unary\"";
+        const string Watch = "{grpc_method=\"Watch\",grpc_service=\"etcdserverpb.Watch\",grpc_type=\"bidi_stream\"";
         Assert.Contains($"grpc_server_started_total{Put}}} 2", lines);
         Assert.Contains($"grpc_server_msg_received_total{Put}}} 2", lines);
         Assert.Contains($"grpc_server_msg_sent_total{Put}}} 2", lines);
-        Assert.Contains($"grpc_server_handled_total{Put},grpc_code=\"OK\"}} 2", lines);
+        Assert.Contains($"grpc_server_handled_total{{grpc_code=\"OK\",{Put[1..]}}} 2", lines);
         Assert.Contains($"grpc_server_handling_seconds_count{Put}}} 2", lines);
         Assert.Contains($"grpc_server_msg_received_total{Watch}}} 2", lines);
         Assert.Contains($"grpc_server_msg_sent_total{Watch}}} 2", lines);

@@ -13,8 +13,11 @@ internal sealed class ExpositionWriter(IBufferWriter<byte> output)
         if (names.IsEmpty)
             return "";
         var text = new StringBuilder("{");
+        // Compat: Go sorts labels by name, and scripts search for whole lines.
+        string[] sortedNames = [.. names], sortedValues = [.. values];
+        Array.Sort(sortedNames, sortedValues, StringComparer.Ordinal);
         for (int i = 0; i < names.Length; i++)
-            AppendLabel(text, names[i], values[i]);
+            AppendLabel(text, sortedNames[i], sortedValues[i]);
         return text.Append('}').ToString();
     }
 

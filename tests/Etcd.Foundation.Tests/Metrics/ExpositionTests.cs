@@ -28,8 +28,8 @@ public sealed class ExpositionTests
             etcd_answer 42
             # HELP etcd_handled_total Handled.
             # TYPE etcd_handled_total counter
-            etcd_handled_total{method="Get",code="OK"} 2
-            etcd_handled_total{method="Put",code="OK"} 1
+            etcd_handled_total{code="OK",method="Get"} 2
+            etcd_handled_total{code="OK",method="Put"} 1
             # HELP etcd_has_leader Leader?
             # TYPE etcd_has_leader gauge
             etcd_has_leader 0

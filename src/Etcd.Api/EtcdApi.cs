@@ -35,7 +35,8 @@ public sealed class EtcdApi : IDisposable
         Methods = new ServerMethodTable(CreateMethods(metrics, registry));
         var access = new AccessPolicy(options.HostWhitelist, options.CorsOrigins);
         var root = new RootCheck(member);
-        _v2 = options.EnableV2 ? new V2Endpoints(member, options, access, root, clock) : null;
+        var v2Metrics = new V2Metrics(registry, member);
+        _v2 = options.EnableV2 ? new V2Endpoints(member, options, access, root, v2Metrics, clock) : null;
         _openKeys = options is { EnableV2: true, IsV2Explicit: true } ? new OpenKeysWarning(member, options.Log) : null;
         registry.AddSampledGauge(
             "etcd_server_v2_keys_open",
@@ -55,6 +56,9 @@ public sealed class EtcdApi : IDisposable
 
     /// <summary>To be set to false while the server does not want calls: stopping, or defragmenting if so configured.</summary>
     public ServiceHealth Health { get; } = new();
+
+    /// <summary>Makes the JSON gateway's calls count like those over gRPC, as in Go; before listeners start.</summary>
+    public void CountGatewayCallsIn(GrpcServerMetrics metrics) => _gateway?.Metrics = metrics;
 
     /// <summary>Ends streams that want a leader when there is none; runs until canceled.</summary>
     public Task WatchLeaderAsync(GrpcHost host, CancellationToken cancellationToken) =>

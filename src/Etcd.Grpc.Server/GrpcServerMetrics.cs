@@ -42,12 +42,12 @@ public sealed class GrpcServerMetrics
 
     public Counter SentBytes { get; }
 
-    internal MethodMetrics For(ServerMethod method) => _byPath[method.Path];
+    public MethodMetrics For(ServerMethod method) => _byPath[method.Path];
 }
 
 /// <summary>Counters of one method.</summary>
-internal sealed record MethodMetrics(Counter Started, Counter Received, Counter Sent, Counter[] HandledByCode, Histogram? Handling)
+public sealed record MethodMetrics(Counter Started, Counter Received, Counter Sent, IReadOnlyList<Counter> HandledByCode, Histogram? Handling)
 {
     public void Handled(StatusCode code) =>
-        HandledByCode[(uint)code < (uint)HandledByCode.Length ? (int)code : (int)StatusCode.Unknown].Increment();
+        HandledByCode[(uint)code < (uint)HandledByCode.Count ? (int)code : (int)StatusCode.Unknown].Increment();
 }

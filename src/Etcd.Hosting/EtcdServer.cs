@@ -177,6 +177,7 @@ public sealed class EtcdServer : IRunningServer
     {
         GrpcServerOptions grpc = options.Grpc with { Sockets = sockets, Ended = traces is null ? null : traces.Add };
         var metrics = new GrpcServerMetrics(registry, api.Methods, options.Metrics == "extensive");
+        api.CountGatewayCallsIn(metrics);
         var host = new GrpcHost(api.Methods, api.Gate, metrics, grpc, log.For("grpc/server"));
         ClientListeners.AddTo(host, api, console, options, tls);
         return host;

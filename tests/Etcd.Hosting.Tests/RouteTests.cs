@@ -198,6 +198,23 @@ public sealed partial class RouteTests : IDisposable
         Assert.Equal(["no"], response.Headers.GetValues("X-Accel-Buffering"));
     }
 
+    [Fact]
+    public async Task Metrics_AfterHttpCalls_HaveGosLines()
+    {
+        await using EtcdServer server = await StartAsync();
+        using HttpClient http = NewClient();
+        string url = $"http://127.0.0.1:{_client}";
+        await OutcomeAsync(http, url, new("POST", "/v3/kv/put", Right.Nothing, Body: """{"key":"aw=="}"""), null);
+        await OutcomeAsync(http, url, new("PUT", "/v2/keys/a?prevValue=1", Right.Nothing), null);
+        await OutcomeAsync(http, url, new("GET", "/v2/keys/?recursive=true", Right.Nothing), null);
+        await OutcomeAsync(http, url, new("GET", "/v2/keys/a?wait=true", Right.Nothing), null);
+        string[] lines = (await http.GetStringAsync(url + "/metrics")).Split('\n');
+        Assert.Contains("""grpc_server_handled_total{grpc_code="OK",grpc_method="Put",grpc_service="etcdserverpb.KV",grpc_type="unary"} 1""", lines);
+        Assert.Contains("""etcd_debugging_store_writes_total{action="compareAndSwap"} 1""", lines);
+        Assert.Contains("""etcd_debugging_store_reads_total{action="getRecursive"} 1""", lines);
+        Assert.Contains("etcd_debugging_store_watch_requests_total 1", lines);
+    }
+
     public void Dispose() => _pki.Dispose();
 
     private static string Basic(string login) => "Basic " + Convert.ToBase64String(Encoding.UTF8.GetBytes(login));

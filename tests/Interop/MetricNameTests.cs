@@ -11,7 +11,6 @@ public sealed class MetricNameTests
     [
         "go_", // Go's runtime; the few that dashboards draw are there.
         "etcd_grpc_proxy_", // Zero for ever in a server.
-        "etcd_debugging_store_", // The v2 store's.
     ];
 
     [Theory]

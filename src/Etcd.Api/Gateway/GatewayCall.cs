@@ -41,6 +41,8 @@ internal sealed class GatewayCall : ServerCall, IDisposable
             rate.MinDataRate = null;
     }
 
+    public MethodMetrics? Metrics { get; init; }
+
     public override ReadOnlyMemory<byte> Message => _message;
 
     public override ClientConnection Connection { get; }
@@ -74,6 +76,7 @@ internal sealed class GatewayCall : ServerCall, IDisposable
             if (await _requests.ReadAsync(CancellationToken) is not { } json)
                 return false;
             _message = GatewayJson.ParseRequest(json, _route.Request);
+            Metrics?.Received.Increment();
             return true;
         }
         catch (JsonException problem)
@@ -95,6 +98,7 @@ internal sealed class GatewayCall : ServerCall, IDisposable
     {
         WriteStarted();
         ResponseBytes += messageBytes;
+        Metrics?.Sent.Increment();
         var text = new ArrayBufferWriter<byte>();
         _response = new OpenResponse(new ArrayBufferWriter<byte>(), new ResponseJson(text, _route.Response, messageBytes, Method.IsStreaming), text);
         return _response.Encoded;

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Collections.Concurrent;
 using System.Collections.Frozen;
+using System.Diagnostics;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
 using Etcd.Http;
@@ -37,6 +38,8 @@ public sealed class JsonGateway
 
     /// <summary>Streaming calls now open.</summary>
     public IEnumerable<ServerCall> Streams => _streams.Keys;
+
+    internal GrpcServerMetrics? Metrics { get; set; }
 
     /// <summary>Ends all streams, also those that begin from now on; the server stops.</summary>
     public void EndStreams()
@@ -78,7 +81,7 @@ public sealed class JsonGateway
 
     private async Task CallAsync(HttpContext context, GatewayRoute route)
     {
-        using var call = new GatewayCall(context, route, _maxJsonBytes, _large);
+        using var call = new GatewayCall(context, route, _maxJsonBytes, _large) { Metrics = Metrics?.For(route.Method) };
         if (route.Method.IsStreaming)
             _streams.TryAdd(call, true);
         try
@@ -86,7 +89,12 @@ public sealed class JsonGateway
             // Checked after the stream was added: a stop that began before is seen here, a later one finds the stream.
             if (_isStopping)
                 call.Abort(EtcdError.Stopped);
-            await call.EndAsync(await AnswerAsync(call));
+            long began = Stopwatch.GetTimestamp();
+            call.Metrics?.Started.Increment();
+            GrpcStatus status = await AnswerAsync(call);
+            call.Metrics?.Handled(status.Code);
+            call.Metrics?.Handling?.Observe(Stopwatch.GetElapsedTime(began));
+            await call.EndAsync(status);
         }
         catch (OperationCanceledException) when (context.RequestAborted.IsCancellationRequested)
         {

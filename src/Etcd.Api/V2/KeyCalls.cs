@@ -8,10 +8,12 @@ using Etcd.Store.V2;
 namespace Etcd.Api.V2;
 
 /// <summary>Runs requests for keys that wait for nothing: reads here, writes and quorum reads through the log.</summary>
-internal sealed class KeyCalls(IMember member, TimeProvider clock)
+internal sealed class KeyCalls(IMember member, V2Metrics metrics, TimeProvider clock)
 {
     public ValueTask<V2Result> RunAsync(Request request, CancellationToken cancellationToken)
     {
+        if (request.Method is "GET" or "HEAD")
+            (request.Recursive ? metrics.RecursiveGets : metrics.Gets).Increment();
         if (IsLocal(request))
             return new ValueTask<V2Result>(member.V2.Get(request.Path, request.Recursive, clock.UnixNanoseconds()));
         if (request.Method == "GET")

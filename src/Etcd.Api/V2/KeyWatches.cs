@@ -10,7 +10,7 @@ namespace Etcd.Api.V2;
 
 /// <summary>Requests that wait for changes: one event (long poll), or one after the other (<c>stream=true</c>)
 /// (docs/formats/v2.md#watches).</summary>
-internal sealed class KeyWatches(IMember member, V2Reply reply, V2Transfers transfers, V2Callers callers) : IDisposable
+internal sealed class KeyWatches(IMember member, V2Reply reply, V2Transfers transfers, V2Callers callers, V2Metrics metrics) : IDisposable
 {
     private readonly CancellationTokenSource _ending = new();
 
@@ -19,6 +19,7 @@ internal sealed class KeyWatches(IMember member, V2Reply reply, V2Transfers tran
 
     public async Task ServeAsync(HttpContext context, Request request)
     {
+        metrics.WatchRequests.Increment();
         var wake = new WakeSignal();
         if (member.V2.Watch(request.Path, request.Recursive, request.Stream, request.Since, wake.Set, out V2Watcher? watcher) is { } refusal)
         {

@@ -26,15 +26,15 @@ internal sealed class V2Endpoints : IDisposable
     private readonly StatsEndpoint _stats;
     private readonly AuthEndpoint _auth;
 
-    public V2Endpoints(IMember member, ApiOptions options, AccessPolicy access, RootCheck root, TimeProvider clock)
+    public V2Endpoints(IMember member, ApiOptions options, AccessPolicy access, RootCheck root, V2Metrics metrics, TimeProvider clock)
     {
         (_member, _options, _access) = (member, options, access);
         var reply = new V2Reply(member);
-        var calls = new KeyCalls(member, clock);
+        var calls = new KeyCalls(member, metrics, clock);
         var transfers = new V2Transfers(options, clock);
         var documents = new AuthDocuments(member, clock);
         V2Callers callers = _callers = new V2Callers(member, documents, root, options.IsV2Explicit);
-        _watches = new KeyWatches(member, reply, transfers, callers);
+        _watches = new KeyWatches(member, reply, transfers, callers, metrics);
         _keys = new KeysEndpoint(reply, calls, callers, _watches, transfers, clock);
         Quick = access.CommonHeaders is { } headers ? new QuickKeys(member, reply, calls, callers, documents, clock, headers) : null;
         _members = new MembersEndpoint(member, reply, transfers, callers);

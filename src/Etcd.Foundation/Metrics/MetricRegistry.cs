@@ -50,6 +50,11 @@ public sealed class MetricRegistry
     public void AddSampledCounter(string name, string help, Func<double> sample) =>
         Register(new SampledMetric(new MetricDescription(name, "counter", help), sample));
 
+    /// <summary>Counters with one label whose values somebody else already knows.</summary>
+    /// <inheritdoc cref="AddSampledGauge"/>
+    public void AddSampledCounters(string name, string help, string labelName, Func<IEnumerable<(string Label, double Value)>> sample) =>
+        Register(new SampledCounters(new MetricDescription(name, "counter", help), labelName, sample));
+
     /// <summary>A gauge that is 1 and says something in its labels.</summary>
     /// <param name="labelNames">Of every row.</param>
     /// <param name="sample">The rows of the moment, each with a value per label. As for <see cref="AddSampledGauge"/>.</param>

@@ -1,0 +1,15 @@
+namespace Etcd.Foundation.Metrics;
+
+/// <summary>Counters with one label, whose values are asked for at each scrape.</summary>
+internal sealed class SampledCounters(MetricDescription description, string labelName, Func<IEnumerable<(string, double)>> sample)
+    : IMetricFamily
+{
+    public MetricDescription Description => description;
+
+    public void Write(ExpositionWriter output)
+    {
+        output.WriteFamily(description);
+        foreach ((string label, double value) in sample())
+            output.WriteSample(description.Name, ExpositionWriter.Labels([labelName], [label]), value);
+    }
+}

@@ -30,8 +30,11 @@ internal static class ConfigFile
         {
             content = TextFile.Read(path);
             YamlItem? document = YamlReader.Read(content);
-            if (document is null or YamlText { IsNull: true })
+            if (document is null or YamlText { IsNull: true } || (document is YamlMap map && !map.Pairs.Any()))
+            {
+                notices.Add(Notice.Warn($"{path} has no settings, so this member starts with the defaults and keeps its data in default.etcd"));
                 return null;
+            }
             if (document is not YamlMap root)
                 return FindStrayCharacter(content) is { } stray ? OptionRules.Refusal($"{path} {stray}") : Refuse(path, document, NotSettings(document));
             WarnOfRepeated(root, path, notices);

@@ -13,13 +13,16 @@ internal static class FeatureGates
     /// <param name="Get">What <paramref name="Set"/> has set.</param>
     private sealed record Gate(string Name, bool IsOn, Action<ServerOptions, bool>? Set, string? WhyFixed = null, Func<ServerOptions, bool>? Get = null);
 
+    private const string Checkpoints = "the remaining time of a lease is always saved every five minutes; "
+        + "a new leader restarts a lease from the last saved time, and a shorter lease from its full TTL";
+
     private static readonly Gate[] s_gates =
     [
         new("CompactHashCheck", IsOn: true, static (o, v) => o.CompactHashCheck = v, Get: static o => o.CompactHashCheck),
         new("InitialCorruptCheck", IsOn: true, static (o, v) => o.Member.InitialCorruptCheck = v, Get: static o => o.Member.InitialCorruptCheck),
         new("SetMemberLocalAddr", IsOn: false, static (o, v) => o.DialsFromAdvertisedAddress = v, Get: static o => o.DialsFromAdvertisedAddress),
-        new("LeaseCheckpoint", IsOn: true, null, "leases always keep their remaining time when the leader changes"),
-        new("LeaseCheckpointPersist", IsOn: true, null, "leases always keep their remaining time when the leader changes"),
+        new("LeaseCheckpoint", IsOn: true, null, Checkpoints),
+        new("LeaseCheckpointPersist", IsOn: true, null, Checkpoints),
         new("StopGRPCServiceOnDefrag", IsOn: false, null, "a defragmentation does not stop the server from serving clients"),
         new("TxnModeWriteWithSharedBuffer", IsOn: true, null, "transactions never copy the buffer"),
         new("FastLeaseKeepAlive", IsOn: true, null, "keep-alives never wait for other requests"),

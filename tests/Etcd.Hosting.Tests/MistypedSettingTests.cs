@@ -1,0 +1,53 @@
+using Etcd.Foundation.Logging;
+using Etcd.Hosting.Configuration;
+using Etcd.TestKit;
+
+namespace Etcd.Hosting.Tests;
+
+/// <summary>Slips in environment and config files that would start a member without its data.</summary>
+public sealed class MistypedSettingTests : IDisposable
+{
+    private readonly TempDirectory _folder = new();
+
+    [Theory]
+    [InlineData("ETCD_DATA_DIR", "/x  # on the fast disk", true)]
+    [InlineData("ETCD_DATA_DIR", "\"/x\"\t#note", true)]
+    [InlineData("ETCD_SNAPSHOT_COUNT", "100 # few", true)]
+    [InlineData("ETCD_DATA_DIR", "/x#1", false)]
+    public void Variable_WithAComment_IsWarnedOf(string variable, string value, bool isWarned) =>
+        Assert.Equal(isWarned, Warnings(Parse(variable, value)).Any(static text => text.Contains("comment", StringComparison.Ordinal)));
+
+    [Theory]
+    [InlineData(" ")]
+    [InlineData("\r")]
+    public void DataDirectory_ThatGoMadeWithTheStrayCharacter_IsKept(string stray)
+    {
+        string clean = _folder.Combine("data");
+        Assert.Equal(clean, Parse("ETCD_DATA_DIR", clean + stray).Options.DataDir);
+        Directory.CreateDirectory(Path.Combine(clean + stray, "member"));
+        Assert.Equal(clean + stray, Parse("ETCD_DATA_DIR", clean + stray).Options.DataDir);
+        Directory.CreateDirectory(Path.Combine(clean, "member"));
+        Assert.Equal(clean, Parse("ETCD_DATA_DIR", clean + stray).Options.DataDir);
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("# name: a\n")]
+    [InlineData("---\n")]
+    [InlineData("{}")]
+    public void ConfigFile_WithoutSettings_IsWarnedOf(string content)
+    {
+        File.WriteAllText(_folder.Combine("etcd.yml"), content);
+        ParsedCommandLine parsed = Parse("ETCD_CONFIG_FILE", _folder.Combine("etcd.yml"));
+        Assert.Null(parsed.Failure);
+        Assert.Contains("has no settings", Assert.Single(Warnings(parsed)), StringComparison.Ordinal);
+    }
+
+    public void Dispose() => _folder.Dispose();
+
+    private static IEnumerable<string> Warnings(ParsedCommandLine parsed) =>
+        parsed.Notices.Where(static notice => notice.Level == LogLevel.Warn).Select(static notice => notice.Text);
+
+    private static ParsedCommandLine Parse(string variable, string value) =>
+        CommandLine.Parse([], new Dictionary<string, string>(StringComparer.Ordinal) { [variable] = value });
+}

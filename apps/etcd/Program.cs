@@ -77,6 +77,7 @@ internal static class Program
             log.Fatal(refusal);
             return parsed.ExitCode;
         }
+        parsed.Options.OwnsProcess = true;
         return await RunLoggedAsync(stopping => ServerStart.RunAsync(parsed.Options, log, stopping), log);
     }
 

@@ -89,7 +89,8 @@ public sealed class EtcdServer : IRunningServer
             api.Health.Set(isServing: false);
             await host.StartAsync(cancellationToken);
             await WaitUntilReadyAsync(member, setup, cancellationToken);
-            MemoryPlan.Check(server._log);
+            if (options.OwnsProcess)
+                MemoryPlan.Check(server._log);
             api.Health.Set(isServing: true);
             server._log.Info("ready to serve client requests");
             foreach (Uri url in options.ListenClientUrls)

@@ -153,7 +153,7 @@ public sealed class EtcdServer : IRunningServer
             if (cause is not null)
                 ProcessEnd.Begin(cause);
             throw cause is { } broke
-                ? new BootException(broke.Message, Replacement.CureFor(setup, member.MemberId, member.Cluster.Current.Members, hasData: true), ProcessEnd.BrokenStatus, broke)
+                ? broke as BootException ?? new BootException(broke.Message, Replacement.CureFor(setup, member.MemberId, member.Cluster.Current.Members, hasData: true), ProcessEnd.BrokenStatus, broke)
                 : new BootException("the member has been permanently removed from the cluster", Replacement.CureForRemoved(setup, member.MemberId, member.Cluster.Current.Members), exitCode: 0);
         }
         await member.Ready.WaitAsync(cancellationToken);

@@ -186,6 +186,15 @@ public sealed class ConfigFileTests : IDisposable
         Assert.Equal($"error verifying flags, {path}: line 2 has the byte 0xe9, which is not UTF-8: save the file as UTF-8. See 'etcd --help'.", parsed.Failure);
     }
 
+    [Fact]
+    public void Parse_GosTlsStructs_RestrictCallers()
+    {
+        ParsedCommandLine parsed = Parse("ClientTLSInfo: {CRLFile: c.crl}\npeertlsinfo:\n  crlfile: p.crl\n  AllowedCNs: [a, b]\n");
+        Assert.DoesNotContain(parsed.Notices, static notice => notice.Level == LogLevel.Warn);
+        Assert.Equal(("c.crl", "p.crl"), (parsed.Options.ClientTls.CrlFile, parsed.Options.PeerTls.CrlFile));
+        Assert.Contains("peer-cert-allowed-cn", parsed.Options.Explicit);
+    }
+
     private ParsedCommandLine Parse(string text) =>
         CommandLine.Parse(["--config-file", Write(text)], new Dictionary<string, string>(StringComparer.Ordinal));
 

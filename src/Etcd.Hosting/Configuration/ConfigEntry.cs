@@ -81,6 +81,15 @@ internal sealed record ConfigEntry(string Key, Setting? Setting, YamlItem Value)
         {
             Client => s_security.TryGetValue(key, out var names) ? names.Client : s_plain.Contains(key) ? key : null,
             Peer => s_security.TryGetValue(key, out var names) ? names.Peer : s_plain.Contains(key) ? "peer-" + key : null,
+            // Compat: Go's reader also fills its TLS structs by field name, which is its only way to take a revocation list from a file.
+            "clienttlsinfo" or "peertlsinfo" => (key.ToLowerInvariant(), section[..^"tlsinfo".Length]) switch
+            {
+                ("crlfile", var side) => $"{side}-crl-file",
+                ("allowedcn" or "allowedcns", var side) => $"{side}-cert-allowed-cn",
+                ("allowedhostname" or "allowedhostnames", var side) => $"{side}-cert-allowed-hostname",
+                ("skipclientsanverify", "peer") => "peer-skip-client-san-verification",
+                _ => null,
+            },
             Sockets => "socket-" + key,
             Discovery => last.ToLowerInvariant() switch
             {

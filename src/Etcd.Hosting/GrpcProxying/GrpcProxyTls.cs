@@ -76,8 +76,8 @@ internal sealed class GrpcProxyTls : IDisposable
         if (!settings.AutoTls || tls.HasCertificate)
             return tls;
         string folder = Path.Combine(settings.DataDir, "fixtures", "proxy"), host = settings.ListenAddress[..settings.ListenAddress.LastIndexOf(':')].Trim('[', ']');
-        (string cert, string key) = SelfSignedFiles.Prepare(folder, [host], (int)settings.SelfSignedYears, log, TimeProvider.System);
-        return tls with { CertFile = cert, KeyFile = key, IsSelfSigned = true };
+        SelfSignedFiles files = SelfSignedFiles.Prepare(folder, [host], (int)settings.SelfSignedYears, log, TimeProvider.System);
+        return tls with { CertFile = files.CertFile, KeyFile = files.KeyFile, IsSelfSigned = true, Generated = files };
     }
 
     /// <summary>A member with <c>--client-cert-auth</c> takes the common name for a user, and every client of the proxy would be that user.</summary>

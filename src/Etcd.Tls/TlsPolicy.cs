@@ -56,12 +56,15 @@ public sealed class TlsPolicy : IDisposable
         WatchedFiles<RevocationList>? revoked = Watch("revocation list", crlFile, RevocationList.Read, RevocationList.StandIn, log);
         _verifier = new CertificateVerifier(settings, _authorities, revoked, clock);
         _refusals = new HandshakeLog(log, clock);
+        CallerTable = new CallerTable(clock);
         (_identity, _dialIdentity) = ReadIdentities(settings, log, clock);
         if (_identity is not null)
             _handshake = NewHandshake(engine, log);
     }
 
     public TlsSettings Settings { get; }
+
+    internal CallerTable CallerTable { get; }
 
     /// <summary>Our own certificates and the CAs we trust, as they are now, with the flags that named them.</summary>
     internal IEnumerable<(string Kind, string Flag, X509Certificate2 Certificate)> OwnCertificates
@@ -102,7 +105,8 @@ public sealed class TlsPolicy : IDisposable
     {
         IHandshake handshake = _handshake ?? throw new InvalidOperationException($"{Settings.Flag("cert-file")} is not given");
         RemoteAddressCheck? remoteAddress = kind == ListenerKind.Client || Settings.SkipsClientSanVerification ? null : new RemoteAddressCheck(_lookup);
-        listener.Use(next => new TlsMiddleware(next, handshake, kind, acceptsClearText, remoteAddress, _refusals, _clock).OnConnectionAsync);
+        listener.Use(next =>
+            new TlsMiddleware(next, handshake, kind, acceptsClearText, remoteAddress, _refusals, CallerTable, _clock).OnConnectionAsync);
     }
 
     /// <summary>How to dial a server of this side: with our certificate as it is now, and with our rules for the other's.</summary>

@@ -15,7 +15,8 @@ namespace Etcd.Tls.Listening;
 /// <param name="acceptsClearText">The same address also has an http:// URL: the first byte decides.</param>
 /// <param name="remoteAddress">Null where callers may come from anywhere.</param>
 internal sealed class TlsMiddleware(
-    ConnectionDelegate next, IHandshake handshake, ListenerKind kind, bool acceptsClearText, RemoteAddressCheck? remoteAddress, HandshakeLog log, TimeProvider clock)
+    ConnectionDelegate next, IHandshake handshake, ListenerKind kind, bool acceptsClearText, RemoteAddressCheck? remoteAddress,
+    HandshakeLog log, CallerTable callers, TimeProvider clock)
 {
     /// <summary>From the first moment of a connection to the end of its handshake; etcd's own limit.</summary>
     public static readonly TimeSpan HandshakeLimit = TimeSpan.FromSeconds(10);
@@ -70,6 +71,7 @@ internal sealed class TlsMiddleware(
         if (result.Refusal is { } refusal)
         {
             log.Write(kind, connection.RemoteEndPoint, result.ServerName, refusal);
+            callers.Reject(connection.RemoteEndPoint, refusal);
             await LingerAsync(connection.Transport);
             return null;
         }
@@ -77,6 +79,7 @@ internal sealed class TlsMiddleware(
         if (await RefuseAddressAsync(connection, secured, cancellationToken) is { } refused)
         {
             log.Write(kind, connection.RemoteEndPoint, secured.Features.HostName, refused);
+            callers.Reject(connection.RemoteEndPoint, refused);
             await secured.DisposeAsync();
             return null;
         }
@@ -95,12 +98,14 @@ internal sealed class TlsMiddleware(
         connection.Features.Set<ITlsApplicationProtocolFeature>(secured.Features);
         connection.Features.Set<ITlsHandshakeFeature>(secured.Features);
         connection.Transport = secured.Plaintext;
+        Action? ended = secured.Features.ClientCertificate is { } shown ? callers.Accept(connection.RemoteEndPoint, shown) : null;
         try
         {
             await next(connection);
         }
         finally
         {
+            ended?.Invoke();
             connection.Transport = transport;
             await secured.DisposeAsync();
         }

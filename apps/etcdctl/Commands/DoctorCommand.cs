@@ -60,8 +60,11 @@ internal static class DoctorCommand
         foreach (string name in new[] { "cacert", "cert", "key", "insecure-skip-tls-verify", "insecure-transport", "user" })
         {
             string variable = "ETCDCTL_" + name.Replace('-', '_').ToUpperInvariant();
-            if (invocation.Globals.IsChanged(name) && !invocation.Terminal.Environment.ContainsKey(variable))
-                words.Add($"--{name}={(name.StartsWith("insecure", StringComparison.Ordinal) ? invocation.Globals.IsOn(name) ? "true" : "false" : invocation.Globals.Text(name).Split(':')[0])}");
+            string value = name.StartsWith("insecure", StringComparison.Ordinal)
+                ? invocation.Globals.IsOn(name) ? "true" : "false"
+                : invocation.Globals.Text(name);
+            if (invocation.Globals.IsChanged(name) && invocation.Terminal.Environment.GetValueOrDefault(variable) != value)
+                words.Add($"--{name}={(name == "user" ? value.Split(':')[0] : value)}");
         }
         return [.. words];
     }

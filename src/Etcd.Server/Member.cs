@@ -49,6 +49,7 @@ public sealed class Member : IMember, IAsyncDisposable
     private readonly IPeerNetwork _network;
     private readonly PeerFront _front;
     private readonly MemberEnd _end;
+    private readonly Logger _log;
 
     private readonly IOwnerLoop _raftThread, _logThread, _applyThread;
     private readonly MemberLoop _memberLoop;
@@ -90,7 +91,8 @@ public sealed class Member : IMember, IAsyncDisposable
         (_booted, _rooms, _reserve, _options, _network) = (booted, booted.Rooms, reserve, options, peers.Network);
         Cluster cluster = _rooms.Cluster;
         CancellationToken stopping = _stopping.Token;
-        _end = new MemberEnd(log.For("server"));
+        _log = log.For("server");
+        _end = new MemberEnd(_log);
         var meter = new WorkMeter(observer, clock);
 
         // The loops that carry a write, and what waits for them.
@@ -144,7 +146,7 @@ public sealed class Member : IMember, IAsyncDisposable
         var installer = new SnapshotInstaller(files, _rooms, machine, booted.Snapshots, meter, clock, log.For("server/snapshots"));
         _noSpace = new NoSpaceAlarm(MemberId, _rooms, quota, _proposer, _view, stopping, log.For("server/space"));
         var dialect = new DialectSwitch(ClusterId, cluster, _rooms.Backend, booted.Log, log.For("server/versions"));
-        var takeover = new LeaderTakeover(_view, _inbox, _rooms.Leases, uptime, versions, options, stopping);
+        var takeover = new LeaderTakeover(_view, _inbox, _rooms.Leases, uptime, versions, options, log.For("server/versions"), stopping);
         _effects = new EntryEffects(cluster, roster, _snapshots, _noSpace, dialect, takeover, _retirement, new ChangesInLog(log.For("server/applying")));
         var applyTimes = new ApplyTimes(options, observer, meter, clock, log.For("server/applying"));
         _applyLoop = new ApplyLoop(machine, _rooms, applyInbox, _inbox, _applied, _clients, _barrier, installer, _effects, applyTimes, stalls, uptime, clock, options.Executor);
@@ -173,29 +175,29 @@ public sealed class Member : IMember, IAsyncDisposable
             log.For("server/auto-compaction"));
         _firstElection = new FirstElection(options, connections, _inbox, clock);
         _timers = new Timers(clock, log.For("server/timers"));
-        _timers.Every(options.HeartbeatInterval, () => _inbox.Tell(LoopEvent.Tick.Instance));
-        _timers.Every(options.HeartbeatInterval, stalls.Look);
-        _timers.Every(options.ElectionTimeout, new QuorumWatch(MemberId, cluster, _view, connections, options, clock, log.For("server/quorum")).Look);
-        _timers.Every(s_sweepInterval, _proposer.Sweep);
-        _timers.Every(s_sweepInterval, () => _barrier.RefuseOlderThan(options.RequestTimeout, EtcdError.Timeout));
-        _timers.Every(s_sweepInterval, tokens.Sweep);
-        _timers.Every(s_sweepInterval, _noSpace.Look);
-        _timers.Every(s_sweepInterval, new SpaceWatch(_rooms.Backend, log.For("server/space")).Look);
-        _timers.Every(s_sweepInterval, reserve.Look);
-        _timers.Every(s_sweepInterval, _defragmenter.Look);
-        _timers.Every(s_lookInterval, _watchers.Look);
-        _timers.Every(s_lookInterval, _compaction.Look);
-        _timers.Every(V2Calls.SyncInterval, () => _ = _v2Calls.SyncAsync(stopping));
-        _timers.Every(VersionMonitor.Interval, () => _ = versions.LookAsync(stopping));
-        _timers.Every(LeaseWorker.Interval, leaseWorker.Scan);
+        _timers.Every(options.HeartbeatInterval, "raft tick", () => _inbox.Tell(LoopEvent.Tick.Instance));
+        _timers.Every(options.HeartbeatInterval, "disk stalls", stalls.Look);
+        _timers.Every(options.ElectionTimeout, "quorum", new QuorumWatch(MemberId, cluster, _view, connections, options, clock, log.For("server/quorum")).Look);
+        _timers.Every(s_sweepInterval, "write timeouts", _proposer.Sweep);
+        _timers.Every(s_sweepInterval, "read timeouts", () => _barrier.RefuseOlderThan(options.RequestTimeout, EtcdError.Timeout));
+        _timers.Every(s_sweepInterval, "token expiry", tokens.Sweep);
+        _timers.Every(s_sweepInterval, "NOSPACE alarm", _noSpace.Look);
+        _timers.Every(s_sweepInterval, "quota warning", new SpaceWatch(_rooms.Backend, log.For("server/space")).Look);
+        _timers.Every(s_sweepInterval, "disk reserve", reserve.Look);
+        _timers.Every(s_sweepInterval, "database shrinking", _defragmenter.Look);
+        _timers.Every(s_lookInterval, "slow watchers", _watchers.Look);
+        _timers.Every(s_lookInterval, "compaction", _compaction.Look);
+        _timers.Every(V2Calls.SyncInterval, "v2 key expiry", () => _v2Calls.SyncAsync(stopping));
+        _timers.Every(VersionMonitor.Interval, "cluster version", () => versions.LookAsync(stopping));
+        _timers.Every(LeaseWorker.Interval, "lease expiry", leaseWorker.Scan);
         _purger = new FilePurger(files, options, _end, log.For("server/purge"), stopping);
-        _timers.Every(FilePurger.Interval, _purger.Look);
+        _timers.Every(FilePurger.Interval, "file purge", _purger.Look);
         if (options.CorruptCheckInterval > TimeSpan.Zero)
-            _timers.Every(options.CorruptCheckInterval, () => _ = _corruption.CheckAllAsync(stopping));
+            _timers.Every(options.CorruptCheckInterval, "corruption check", () => _corruption.CheckAllAsync(stopping));
         if (options.CompactHashCheckInterval > TimeSpan.Zero)
-            _timers.Every(options.CompactHashCheckInterval, () => _ = _corruption.CheckCompactionsAsync(stopping));
+            _timers.Every(options.CompactHashCheckInterval, "compaction hash check", () => _corruption.CheckCompactionsAsync(stopping));
         if (autoCompactor.Interval is { } interval)
-            _timers.Every(interval, () => _ = autoCompactor.Step());
+            _timers.Every(interval, "auto compaction", autoCompactor.Step);
 
         _end.Failing += RefuseRequests;
         _end.Failing += _rooms.Backend.Abandon;
@@ -427,7 +429,7 @@ public sealed class Member : IMember, IAsyncDisposable
         if (!_options.InitialElectionTickAdvance)
             return;
         _inbox.Tell(new LoopEvent.Campaign());
-        _ = _firstElection.WaitForPeersAsync(_stopping.Token);
+        _firstElection.WaitForPeersAsync(_stopping.Token).LogFailure("first election", _log);
     }
 
     // Once the cluster knows this member, everything that was decided before its start is applied.

@@ -3,6 +3,7 @@ using Etcd.Protocol.Rpc;
 using Etcd.Server.Applying;
 using Etcd.Server.Loop;
 using Etcd.Server.Proposals;
+using Etcd.Server.Workers;
 using Etcd.Store.Apply;
 using Etcd.Store.Lease;
 using Google.Protobuf;
@@ -34,13 +35,14 @@ internal sealed class LeaseWorker(Lessor leases, Proposer proposer, RaftView vie
         ulong term = view.Term;
         if (!leases.IsPrimary)
             return;
-        _ = RevokeExpiredAsync(Interlocked.Increment(ref _scans), term);
+        RevokeExpiredAsync(Interlocked.Increment(ref _scans), term).LogFailure("lease expiry", log);
         List<Store.Lease.LeaseCheckpoint> due = leases.DueCheckpoints(uptime.Now);
         if (due.Count == 0)
             return;
         var request = new LeaseCheckpointRequest();
         request.Checkpoints.AddRange(due.Select(static c => new LeaseCheckpoint { ID = c.LeaseId, RemainingTTL = c.RemainingSeconds }));
-        _ = ProposeAsync(RequestKind.LeaseCheckpoint, request, term, "failed to checkpoint leases", ("leases", due.Count));
+        ProposeAsync(RequestKind.LeaseCheckpoint, request, term, "failed to checkpoint leases", ("leases", due.Count))
+            .LogFailure("lease checkpoints", log);
     }
 
     private async Task RevokeExpiredAsync(int scan, ulong term)

@@ -2,46 +2,67 @@ using Etcd.Foundation.Logging;
 
 namespace Etcd.Server.Workers;
 
-/// <summary>What the member does regularly. Work that fails is logged and done again at the next interval.</summary>
+/// <summary>What the member does regularly. A job never overlaps with itself; one that fails is logged and runs again at the next
+/// interval.</summary>
 /// <remarks>Everything with the same interval shares a timer: each timer that fires wakes a thread, which is most of what a member without
-/// clients costs.</remarks>
+/// clients costs. A job that hangs is skipped until it returns, and the other jobs of its timer go on.</remarks>
 internal sealed class Timers(TimeProvider clock, Logger log) : IDisposable
 {
-    private readonly List<(TimeSpan Interval, Action Work)> _planned = [];
-    private readonly List<Ticker> _tickers = [];
+    private readonly List<Job> _jobs = [];
+    private readonly List<ITimer> _timers = [];
 
-    /// <summary>Plans some work. Before <see cref="Start"/>.</summary>
-    public void Every(TimeSpan interval, Action work) => _planned.Add((interval, work));
+    /// <summary>Plans a job. Before <see cref="Start"/>.</summary>
+    /// <param name="name">For the log.</param>
+    public void Every(TimeSpan interval, string name, Action work) => Every(interval, name, () =>
+    {
+        work();
+        return Task.CompletedTask;
+    });
+
+    /// <summary>Plans a job that counts as running until its task ends.</summary>
+    /// <inheritdoc cref="Every(TimeSpan, string, Action)"/>
+    public void Every(TimeSpan interval, string name, Func<Task> work) => _jobs.Add(new Job(interval, name, work, log));
 
     public void Start()
     {
-        foreach (IGrouping<TimeSpan, (TimeSpan Interval, Action Work)> shared in _planned.GroupBy(static plan => plan.Interval))
-        {
-            Action[] works = [.. shared.Select(static plan => plan.Work)];
-            _tickers.Add(new Ticker(clock, shared.Key, () => RunAll(works), LogFailure));
-        }
+        foreach (IGrouping<TimeSpan, Job> shared in _jobs.GroupBy(static job => job.Interval))
+            _timers.Add(clock.CreateTimer(static jobs => RunAll((Job[])jobs!), shared.ToArray(), shared.Key, shared.Key));
     }
 
     public void Dispose()
     {
-        foreach (Ticker ticker in _tickers)
-            ticker.Dispose();
+        foreach (ITimer timer in _timers)
+            timer.Dispose();
     }
 
-    private void RunAll(Action[] works)
+    private static void RunAll(Job[] jobs)
     {
-        foreach (Action work in works)
+        foreach (Job job in jobs)
+            job.Run();
+    }
+
+    private sealed class Job(TimeSpan interval, string name, Func<Task> work, Logger log)
+    {
+        private int _isRunning;
+
+        public TimeSpan Interval => interval;
+
+        public void Run()
+        {
+            if (Interlocked.Exchange(ref _isRunning, 1) == 0)
+                RunAsync().LogFailure(name, log);
+        }
+
+        private async Task RunAsync()
         {
             try
             {
-                work();
+                await work();
             }
-            catch (Exception exception)
+            finally
             {
-                LogFailure(exception);
+                Volatile.Write(ref _isRunning, 0);
             }
         }
     }
-
-    private void LogFailure(Exception exception) => log.Error("background work failed; it will be tried again", LogField.Error(exception));
 }

@@ -1,0 +1,64 @@
+using Etcd.Server.Workers;
+
+namespace Etcd.Server.Tests.Workers;
+
+public sealed class TimersTests : IDisposable
+{
+    private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(1);
+
+    private readonly HandTimer _clock = new();
+    private readonly LogLines _lines = new();
+    private readonly Timers _timers;
+
+    public TimersTests() => _timers = new Timers(_clock, _lines.Log);
+
+    public void Dispose() => _timers.Dispose();
+
+    [Fact]
+    public void Job_ThatThrows_IsLoggedWithNameAndStackAndRunsAgain()
+    {
+        _timers.Every(s_interval, "sweep", Throw);
+        _timers.Every(s_interval, "survey", static () => Task.FromException(new InvalidOperationException("in a task")));
+        _timers.Start();
+        _clock.Fire();
+        _clock.Fire();
+        Assert.Equal(2, _lines.All.Count(static line =>
+            line.Contains("job=sweep error=at once", StringComparison.Ordinal) && line.Contains("TimersTests.Throw", StringComparison.Ordinal)));
+        Assert.Equal(2, _lines.All.Count(static line => line.Contains("job=survey error=in a task", StringComparison.Ordinal)));
+    }
+
+    [Fact]
+    public void Job_StillRunningAtTheNextTick_IsSkippedWhileTheOthersRun()
+    {
+        int slow = 0, waiting = 0, quick = 0;
+        _timers.Every(s_interval, "slow", () =>
+        {
+            if (++slow == 1)
+                _clock.Fire();
+        });
+        _timers.Every(s_interval, "waiting", () =>
+        {
+            waiting++;
+            return new TaskCompletionSource().Task;
+        });
+        _timers.Every(s_interval, "quick", () => quick++);
+        _timers.Start();
+        _clock.Fire();
+        Assert.Equal((1, 1, 2), (slow, waiting, quick));
+    }
+
+    private static void Throw() => throw new InvalidOperationException("at once");
+
+    private sealed class HandTimer : TimeProvider
+    {
+        private Action? _fire;
+
+        public void Fire() => _fire!();
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+        {
+            _fire = () => callback(state);
+            return System.CreateTimer(callback, state, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        }
+    }
+}

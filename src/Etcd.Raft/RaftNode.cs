@@ -50,7 +50,7 @@ public sealed class RaftNode
         || _raft.Log.NextUnstableSnapshot is not null;
 
     /// <summary>Whether a proposal of an ordinary entry would be taken or forwarded now, and not dropped.</summary>
-    public bool TakesProposals => _raft.Lead != RaftIds.None && _raft.LeadTransferee == RaftIds.None;
+    public bool TakesProposals => _raft.Lead != RaftIds.None && _raft.LeadTransferee == RaftIds.None && !_raft.IsLogFull;
 
     /// <summary>This member leads, and one more configuration change would be replaced by an empty entry now.</summary>
     public bool HasUnappliedConfChange => _raft.Role == RaftRole.Leader && _raft.PendingConfIndex > _raft.Log.Applied;

@@ -16,6 +16,9 @@ internal sealed class LeaderSteps
         _proposals = new Proposals(raft);
     }
 
+    /// <inheritdoc cref="Proposals.IsFull"/>
+    public bool IsLogFull => _proposals.IsFull;
+
     public RaftError? Step(Message message)
     {
         switch (message.Type)

@@ -10,6 +10,10 @@ internal sealed class Proposals(RaftCore raft)
     // Payload in the log that is not yet applied; may be less than the truth after an election, never more.
     private ulong _uncommittedBytes;
 
+    /// <summary>Another message's worth of proposals would exceed the limit on uncommitted entries.</summary>
+    public bool IsFull => raft.Config.MaxUncommittedEntriesSize is not 0 and var limit
+        && _uncommittedBytes > 0 && _uncommittedBytes + raft.Config.MaxSizePerMsg > limit;
+
     public RaftError? Step(Message message)
     {
         if (message.Entries.Count == 0)

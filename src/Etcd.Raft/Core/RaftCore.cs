@@ -90,6 +90,9 @@ internal sealed class RaftCore
 
     public Progress? OwnProgress => Tracker.Progress.Find(Id);
 
+    /// <inheritdoc cref="Proposals.IsFull"/>
+    public bool IsLogFull => Role == RaftRole.Leader && _leader.IsLogFull;
+
     public void Tick()
     {
         if (Role == RaftRole.Leader)

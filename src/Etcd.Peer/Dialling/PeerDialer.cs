@@ -76,10 +76,14 @@ internal sealed class PeerDialer : IDisposable
         Socket socket = await _dialer.ConnectAsync(file is null ? target : new UnixDomainSocketEndPoint(file), cancellationToken);
         var stream = new NetworkStream(socket, ownsSocket: true);
         // No ALPN: Go's members offer only HTTP/2 there, and speak HTTP/1.1 to clients without it.
-        return _options.Tls is { } tls && IsSecure(context) ? await tls.DialAsync(stream, target.Host, [], cancellationToken) : stream;
+        return _options.Tls is { } tls && IsSecure(context) ? await tls.DialAsync(stream, NameOf(target.Host), [], cancellationToken) : stream;
     }
 
     /// <summary>Whether TLS begins on this very connection; one to a proxy is a tunnel first.</summary>
     private static bool IsSecure(SocketsHttpConnectionContext context) =>
-        context.InitialRequestMessage.RequestUri is { Scheme: "https" } uri && uri.IdnHost == context.DnsEndPoint.Host && uri.Port == context.DnsEndPoint.Port;
+        context.InitialRequestMessage.RequestUri is { Scheme: "https" } uri
+        && NameOf(uri.IdnHost) == NameOf(context.DnsEndPoint.Host) && uri.Port == context.DnsEndPoint.Port;
+
+    /// <summary>A host as certificates name it: an IPv6 address without brackets and zone.</summary>
+    private static string NameOf(string host) => host.Trim('[', ']').Split('%')[0];
 }

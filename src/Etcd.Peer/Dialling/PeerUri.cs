@@ -26,7 +26,9 @@ internal static class PeerUri
         if (scheme.Length == 0)
             return false;
         string port = peer.Port > 0 ? $":{peer.Port}" : "";
-        return Uri.TryCreate($"{scheme}://{peer.Host}{ending}{port}{path}", UriKind.Absolute, out uri);
+        // Host leaves out the zone of a link-local address.
+        string host = peer.HostNameType == UriHostNameType.IPv6 ? $"[{peer.IdnHost}]" : peer.Host;
+        return Uri.TryCreate($"{scheme}://{host}{ending}{port}{path}", UriKind.Absolute, out uri);
     }
 
     /// <summary>The socket file that stands for a host name that <see cref="TryMake"/> made; null for a real host.</summary>

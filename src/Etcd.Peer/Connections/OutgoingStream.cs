@@ -5,6 +5,7 @@ using Etcd.Foundation.Logging;
 using Etcd.Foundation.Metrics;
 using Etcd.Peer.Wire;
 using Etcd.Protocol.Raft;
+using Etcd.Server.Peers;
 
 namespace Etcd.Peer.Connections;
 
@@ -26,14 +27,13 @@ internal enum QueueOutcome
 internal sealed class OutgoingStream : IDisposable
 {
     private const int QueueMessages = 4096;
-    // Entries of App messages are in the log anyway, but proposals of a follower live only here.
-    private const long QueueBytes = 256 * 1024 * 1024;
     private const int FlushMessages = 2048;
     private const int FlushBytes = 64 * 1024;
     // One message may be much larger than the rest; its memory is not kept.
     private const int KeptBufferBytes = 2 * 1024 * 1024;
 
-    private readonly Channel<Message> _queue = Channel.CreateBounded<Message>(new BoundedChannelOptions(QueueMessages) { FullMode = BoundedChannelFullMode.Wait });
+    private readonly Channel<Message> _queue = Channel.CreateUnbounded<Message>();
+    private readonly MessageAllowance _allowance;
     private readonly CancellationTokenSource _stopping = new();
     private readonly StreamKind _kind;
     private readonly ulong _peerId;
@@ -42,26 +42,25 @@ internal sealed class OutgoingStream : IDisposable
     private readonly NetworkContext _context;
     private readonly Counter _sentBytes;
     private Connection? _current;
-    private long _queuedBytes;
 
     public OutgoingStream(StreamKind kind, ulong peerId, PeerStatus status, NetworkContext context)
     {
         (_kind, _peerId, _peer, _status, _context) = (kind, peerId, NetworkContext.Hex(peerId), status, context);
+        _allowance = new MessageAllowance(QueueMessages, context.Options.MaxQueueBytes);
         _sentBytes = context.Metrics.SentBytes.With(_peer);
         _context.Log.Info("started stream writer with remote peer", ("local-member-id", context.LocalId), ("remote-peer-id", _peer));
     }
+
+    /// <summary>Whether the member has this stream open.</summary>
+    public bool IsConnected => Volatile.Read(ref _current) is not null;
 
     private string Name => StreamKinds.Name(_kind);
 
     public QueueOutcome TrySend(Message message)
     {
-        if (Volatile.Read(ref _current) is null)
+        if (!IsConnected)
             return QueueOutcome.Closed;
-        long bytes = PayloadBytes(message);
-        if (Interlocked.Add(ref _queuedBytes, bytes) <= QueueBytes && _queue.Writer.TryWrite(message))
-            return QueueOutcome.Queued;
-        Interlocked.Add(ref _queuedBytes, -bytes);
-        return QueueOutcome.Full;
+        return _allowance.TryTake(message) && _queue.Writer.TryWrite(message) ? QueueOutcome.Queued : QueueOutcome.Full;
     }
 
     /// <summary>Writes messages to a connection that the member opened, until it breaks, a newer one comes or this one is disposed.</summary>
@@ -86,7 +85,7 @@ internal sealed class OutgoingStream : IDisposable
         IStreamEncoder encoder = _kind == StreamKind.Append ? new AppendEncoder(dialect) : new GeneralEncoder(dialect);
         string? failure = null;
         TimeSpan beat = _context.Options.ReadTimeout / 3;
-        await using (_context.Clock.CreateTimer(static queue => ((ChannelWriter<Message>)queue!).TryWrite(LinkHeartbeat.Message), _queue.Writer, beat, beat))
+        await using (_context.Clock.CreateTimer(static stream => ((OutgoingStream)stream!).TrySend(LinkHeartbeat.Message), this, beat, beat))
         {
             try
             {
@@ -144,7 +143,7 @@ internal sealed class OutgoingStream : IDisposable
             int messages = 0;
             while (queue.TryRead(out Message? message))
             {
-                Interlocked.Add(ref _queuedBytes, -PayloadBytes(message));
+                _allowance.Release(message);
                 encoder.Encode(message, batch);
                 if (++messages > FlushMessages || batch.WrittenCount >= FlushBytes)
                 {
@@ -180,21 +179,12 @@ internal sealed class OutgoingStream : IDisposable
         _context.Log.Warn("lost TCP streaming connection with remote peer", Fields());
         _context.Metrics.SentFailures.With(_peer).Increment();
         for (int waiting = _queue.Reader.Count; waiting > 0 && _queue.Reader.TryRead(out Message? message); waiting--)
-            Interlocked.Add(ref _queuedBytes, -PayloadBytes(message));
+            _allowance.Release(message);
         _context.Member.ReportUnreachable(_peerId);
     }
 
     private LogField[] Fields() =>
         [("stream-writer-type", Name), ("local-member-id", _context.LocalId), ("remote-peer-id", _peer)];
-
-    private static long PayloadBytes(Message message)
-    {
-        long bytes = message.Context.Length;
-        IReadOnlyList<Entry> entries = message.Entries;
-        for (int i = 0; i < entries.Count; i++)
-            bytes += entries[i].Data.Length;
-        return bytes;
-    }
 
     /// <summary>One response that carries the stream.</summary>
     /// <param name="output">Its body.</param>

@@ -4,6 +4,7 @@ using System.Threading.Channels;
 using Etcd.Foundation.Logging;
 using Etcd.Peer.Dialling;
 using Etcd.Protocol.Raft;
+using Etcd.Server.Peers;
 
 namespace Etcd.Peer.Connections;
 
@@ -17,7 +18,8 @@ internal sealed class Pipeline
     private const double SecondsPerByte = 1.0 / (1024 * 1024);
     private static readonly MediaTypeHeaderValue s_contentType = new("application/protobuf");
 
-    private readonly Channel<Message> _queue = Channel.CreateBounded<Message>(QueueMessages);
+    private readonly Channel<Message> _queue = Channel.CreateUnbounded<Message>();
+    private readonly MessageAllowance _allowance;
     private readonly CancellationTokenSource _stopping = new();
     private readonly ulong _peerId;
     private readonly string _peer;
@@ -33,12 +35,14 @@ internal sealed class Pipeline
     public Pipeline(ulong peerId, UrlPicker urls, PeerStatus status, RetryPace pace, Func<WireDialect> dialect, NetworkContext context)
     {
         (_peerId, _peer, _urls, _status, _pace, _dialect, _context) = (peerId, NetworkContext.Hex(peerId), urls, status, pace, dialect, context);
+        _allowance = new MessageAllowance(QueueMessages, context.Options.MaxQueueBytes);
         _refusals = new Refusals(peerId, context);
         _workers = [.. Enumerable.Range(0, Workers).Select(_ => WorkAsync())];
         context.Log.Info("started HTTP pipelining with remote peer", ("local-member-id", context.LocalId), ("remote-peer-id", _peer));
     }
 
-    public QueueOutcome TrySend(Message message) => _queue.Writer.TryWrite(message) ? QueueOutcome.Queued : QueueOutcome.Full;
+    public QueueOutcome TrySend(Message message) =>
+        _allowance.TryTake(message) && _queue.Writer.TryWrite(message) ? QueueOutcome.Queued : QueueOutcome.Full;
 
     public async Task StopAsync()
     {
@@ -53,7 +57,11 @@ internal sealed class Pipeline
         try
         {
             while (true)
-                await DeliverAsync(await _queue.Reader.ReadAsync(_stopping.Token));
+            {
+                Message message = await _queue.Reader.ReadAsync(_stopping.Token);
+                _allowance.Release(message);
+                await DeliverAsync(message);
+            }
         }
         catch (OperationCanceledException)
         {

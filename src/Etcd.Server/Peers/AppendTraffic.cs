@@ -58,7 +58,7 @@ public sealed class AppendTraffic
             return;
         lock (_lock)
         {
-            _sent.Add(BytesOf(message));
+            _sent.Add(message.PayloadBytes());
             FollowerOf(message.To).Sent(_clock.GetTimestamp());
         }
     }
@@ -70,7 +70,7 @@ public sealed class AppendTraffic
         lock (_lock)
         {
             if (message.Type == MessageType.App)
-                _received.Add(BytesOf(message));
+                _received.Add(message.PayloadBytes());
             else
                 FollowerOf(message.From).Acknowledged(_clock);
         }
@@ -93,14 +93,6 @@ public sealed class AppendTraffic
         if (!_followers.TryGetValue(id, out FollowerLatency? follower))
             _followers[id] = follower = new FollowerLatency();
         return follower;
-    }
-
-    private static long BytesOf(Message message)
-    {
-        long bytes = 0;
-        for (int i = 0; i < message.Entries.Count; i++)
-            bytes += message.Entries[i].Data.Length;
-        return bytes;
     }
 }
 

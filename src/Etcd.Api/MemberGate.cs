@@ -27,8 +27,8 @@ public sealed class MemberGate(IMember member, ApiMetrics metrics) : ICallGate
 
     public GrpcStatus Enter(ServerCall call)
     {
-        if (!member.IsReady)
-            return AnswersBeforeReady(call) ? GrpcStatus.Ok : EtcdError.NotReady;
+        if (member.Readiness is not Readiness.Ready and var readiness)
+            return readiness >= NeededFor(call) ? GrpcStatus.Ok : EtcdError.NotReady;
         if (member.Cluster.Current.Version is null)
             return EtcdError.NotCapable;
         bool isLearner = member.Cluster.Current.Find(member.MemberId) is { IsLearner: true };
@@ -54,14 +54,15 @@ public sealed class MemberGate(IMember member, ApiMetrics metrics) : ICallGate
         return refusal;
     }
 
-    /// <summary>Calls that operators make to a member that has lost its cluster, or has not found it yet.</summary>
-    private static bool AnswersBeforeReady(ServerCall call) => call.Method.Path switch
+    /// <summary>The survivor of a lost quorum can be read and backed up. Status needs a ready member: kubeadm and scripts take a response for
+    /// proof that the member has joined.</summary>
+    private static Readiness NeededFor(ServerCall call) => call.Method.Path switch
     {
-        "/etcdserverpb.Maintenance/Status" or "/etcdserverpb.Maintenance/HashKV" or "/etcdserverpb.Maintenance/Snapshot" => true,
-        "/grpc.health.v1.Health/Check" or "/grpc.health.v1.Health/List" or "/grpc.health.v1.Health/Watch" => true,
-        "/etcdserverpb.KV/Range" => IsSerializable(call),
-        "/etcdserverpb.Cluster/MemberList" => !call.Parse(MemberListRequest.Parser).Linearizable,
-        _ => false,
+        "/grpc.health.v1.Health/Check" or "/grpc.health.v1.Health/List" or "/grpc.health.v1.Health/Watch" => Readiness.Starting,
+        "/etcdserverpb.Maintenance/HashKV" or "/etcdserverpb.Maintenance/Snapshot" => Readiness.HasData,
+        "/etcdserverpb.Cluster/MemberList" when !call.Parse(MemberListRequest.Parser).Linearizable => Readiness.HasData,
+        "/etcdserverpb.KV/Range" when IsSerializable(call) => Readiness.Readable,
+        _ => Readiness.Ready,
     };
 
     /// <summary>A learner's state may be old, so it answers only what is asked of itself.</summary>

@@ -125,6 +125,12 @@ public sealed class PeerNetwork : IPeerNetwork
         return links.Remotes.TryGetValue(memberId, out RemoteLink? remote) ? remote.ActiveFor : null;
     }
 
+    public IReadOnlyList<string> UrlsOf(ulong memberId)
+    {
+        Links links = _links;
+        return links.Peers.GetValueOrDefault(memberId)?.Urls ?? links.Remotes.GetValueOrDefault(memberId)?.Urls ?? [];
+    }
+
     public async Task StopAsync()
     {
         Task[] stops;

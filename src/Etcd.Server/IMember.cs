@@ -18,8 +18,21 @@ namespace Etcd.Server;
 /// <remarks>Thread-safe. Where a method can refuse, it throws <see cref="EtcdException"/> unless its result carries the refusal.</remarks>
 public interface IMember
 {
-    /// <summary>False from the start until the member has caught up and its cluster knows it: until then it answers only for itself.</summary>
-    bool IsReady => true;
+    /// <summary>How far the member has come since its start.</summary>
+    Readiness Readiness => Readiness.Ready;
+
+    /// <summary>Whether it serves every call.</summary>
+    bool IsReady => Readiness == Readiness.Ready;
+
+    /// <summary>It does not serve because another member has other data, and no quorum confirms its own.</summary>
+    bool DiffersFromPeers => false;
+
+    /// <summary>For how long the log's disk or the state machine has been busy with one batch; zero if both are idle.</summary>
+    TimeSpan Stall => TimeSpan.Zero;
+
+    /// <summary>For health checks: returns when neither the log's disk nor the state machine is stuck.</summary>
+    /// <exception cref="EtcdException">One of them has been for longer than a client waits.</exception>
+    ValueTask WaitForProgressAsync(CancellationToken cancellationToken) => ValueTask.CompletedTask;
 
     ulong ClusterId { get; }
 

@@ -8,6 +8,7 @@ using Etcd.Raft;
 using Etcd.Server.Applying;
 using Etcd.Server.Boot;
 using Etcd.Server.Corruption;
+using Etcd.Server.Joining;
 using Etcd.Server.Leases;
 using Etcd.Server.Loop;
 using Etcd.Server.Membership;
@@ -39,6 +40,8 @@ namespace Etcd.Server;
 /// inbox, and knows the inboxes of those that it hands work to; see docs/architecture.md, "The life of a write".</remarks>
 public sealed class Member : IMember, IAsyncDisposable
 {
+    private const ulong MessageBytes = 1024 * 1024;
+
     private static readonly TimeSpan s_sweepInterval = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan s_lookInterval = TimeSpan.FromMilliseconds(100);
 
@@ -83,8 +86,10 @@ public sealed class Member : IMember, IAsyncDisposable
     private readonly CompactionWorker _compaction;
     private readonly WatcherWorker _watchers;
     private readonly Retirement _retirement;
-    private readonly CorruptionMonitor _corruption;
-    private readonly Publisher _publisher;
+    private readonly PeerRoster _roster;
+    private readonly StallWatch _stalls;
+    private readonly StartCheck _startCheck;
+    private readonly ClusterEntry _entry;
 
     private Member(BootedMember booted, IFileSystem files, DiskReserve reserve, MemberOptions options, PeerLinks peers, TokenProvider tokens, IMemberObserver observer, TimeProvider clock, Logger log)
     {
@@ -99,7 +104,7 @@ public sealed class Member : IMember, IAsyncDisposable
         _raftThread = options.Executor.NewLoop("etcd-raft", _end.Fail);
         _logThread = options.Executor.NewLoop("etcd-wal", _end.Fail);
         _applyThread = options.Executor.NewLoop("etcd-apply", _end.Fail);
-        _inbox = new LoopInbox(_raftThread.Wake);
+        _inbox = new LoopInbox(_raftThread.Wake, options.MaxUnappliedBytes / 2);
         var logInbox = new LogInbox(_logThread.Wake);
         var applyInbox = new ApplyInbox(_applyThread.Wake);
 
@@ -114,30 +119,36 @@ public sealed class Member : IMember, IAsyncDisposable
 
         // The other members.
         AppendTraffic = new AppendTraffic(clock);
-        var roster = new PeerRoster(MemberId, ClusterId, _network, log.For("server/membership"));
+        _roster = new PeerRoster(MemberId, ClusterId, _network, log.For("server/membership"));
         _retirement = new Retirement(MemberId, options, _end, clock, log.For("server/membership"));
         var heartbeats = new HeartbeatPace(options.HeartbeatInterval, clock, log.For("server/raft"));
         var snapshotSender = new SnapshotSender(_rooms, _network, applyInbox, _applied, _inbox, clock, log.For("server/snapshots"));
         var peerSender = new PeerSender(cluster, _network, snapshotSender, AppendTraffic, heartbeats, observer);
-        _front = new PeerFront(MemberId, ClusterId, options, cluster, _inbox, AppendTraffic, snapshotSender, booted.Snapshots, _retirement, log.For("server/peers"));
-        var survey = new ClusterSurvey(MemberId, cluster, peers.Calls, clock, log.For("server/versions"));
+        var questions = new PeerQuestions(peers.Calls, clock, log.For("server/peers"));
+        var guard = new EmptyLogGuard(booted, _applied, _network, questions, _inbox, options, _end, log.For("server/peers"), stopping);
+        _front = new PeerFront(MemberId, ClusterId, options, cluster, _inbox, guard, AppendTraffic, snapshotSender, booted.Snapshots, _retirement, log.For("server/peers"));
+        var survey = new ClusterSurvey(MemberId, cluster, questions);
         var versionProposals = new VersionProposals(_proposer, _ids);
         var versions = new VersionMonitor(options, cluster, survey, versionProposals, _view, clock, log.For("server/versions"));
-        _publisher = new Publisher(
+        var publisher = new Publisher(
             MemberId, ClusterId, options, versionProposals, new ClusterDialect(MemberId, cluster, survey, clock), cluster, clock, log.For("server/publisher"));
-        var hashes = new PeerHashes(MemberId, ClusterId, cluster, peers.Calls, options, clock, log.For("server/corruption"));
-        _corruption = new CorruptionMonitor(MemberId, _rooms.Mvcc, hashes, _view, _barrier, _proposer, log.For("server/corruption"));
+        var hashes = new PeerHashes(MemberId, ClusterId, cluster, questions, options, log.For("server/corruption"));
+        var corruption = new CorruptionMonitor(MemberId, _rooms.Mvcc, hashes, _view, _barrier, _proposer, log.For("server/corruption"));
+        var comparison = new PeerComparison(_rooms, hashes, ReadBarrierAsync);
+        _startCheck = new StartCheck(
+            booted, hashes, comparison, ReadBarrierAsync, corruption.RaiseUndecidedAsync, options, _end, clock, log.For("server/corruption"));
+        _entry = new ClusterEntry(booted, _applied, guard, publisher, _startCheck, options, clock, log.For("server/membership"));
 
         // The way of a write: raft, log, state machine.
         _leadership = new LeadershipCalls(MemberId, cluster, _view, _inbox, connections, options, clock, log.For("server/leadership"));
-        var stalls = new StallWatch(options, _leadership, clock, log.For("server/stalls"));
+        _stalls = new StallWatch(options, clock, log.For("server/stalls"));
         var raftLog = new RaftLogger(MemberId, log.For("raft"));
         RaftNode raft = NewRaft(raftLog, clock);
         _view.SetVoters(MemberId, raft.Status().Config);
         _view.LeaderChanged += new LeaderChanges(MemberId, _view, _rooms.Leases, heartbeats, observer, raftLog).Follow;
         _view.LeaderReplaced += () => _barrier.FailUnanswered(EtcdError.LeaderChanged);
-        _memberLoop = new MemberLoop(raft, booted.Storage, _inbox, logInbox, applyInbox, peerSender, _view, _barrier, _clients, options, observer, new LoopTrace(log.For("server/raft")));
-        _logWriter = new LogWriter(booted.Log, booted.Snapshots, logInbox, _inbox, stalls, log.For("wal"));
+        _memberLoop = new MemberLoop(raft, booted.Storage, _inbox, logInbox, applyInbox, peerSender, _view, _barrier, _clients, options, observer, log.For("server/raft"));
+        _logWriter = new LogWriter(booted.Log, booted.Snapshots, logInbox, _inbox, _stalls, log.For("wal"));
         _snapshots = new SnapshotKeeper(_rooms, booted.Storage, booted.Snapshots, logInbox, _inbox, options, _end, log.For("server/snapshots"));
         var quota = new Quota(_rooms.Backend);
         Quota = quota;
@@ -147,9 +158,9 @@ public sealed class Member : IMember, IAsyncDisposable
         _noSpace = new NoSpaceAlarm(MemberId, _rooms, quota, _proposer, _view, stopping, log.For("server/space"));
         var dialect = new DialectSwitch(ClusterId, cluster, _rooms.Backend, booted.Log, log.For("server/versions"));
         var takeover = new LeaderTakeover(_view, _inbox, _rooms.Leases, uptime, versions, options, log.For("server/versions"), stopping);
-        _effects = new EntryEffects(cluster, roster, _snapshots, _noSpace, dialect, takeover, _retirement, new ChangesInLog(log.For("server/applying")));
+        _effects = new EntryEffects(cluster, _roster, _snapshots, _noSpace, dialect, takeover, _retirement, new ChangesInLog(log.For("server/applying")));
         var applyTimes = new ApplyTimes(options, observer, meter, clock, log.For("server/applying"));
-        _applyLoop = new ApplyLoop(machine, _rooms, applyInbox, _inbox, _applied, _clients, _barrier, installer, _effects, applyTimes, stalls, uptime, clock, options.Executor);
+        _applyLoop = new ApplyLoop(machine, _rooms, applyInbox, _inbox, _applied, _clients, _barrier, installer, _effects, applyTimes, _stalls, uptime, clock, options.Executor);
 
         // What clients and other members ask for beside reads and writes.
         _membership = new MembershipCalls(MemberId, cluster, _view, _inbox, _proposer, _barrier, connections, peers.Calls, options, observer, clock);
@@ -176,7 +187,7 @@ public sealed class Member : IMember, IAsyncDisposable
         _firstElection = new FirstElection(options, connections, _inbox, clock);
         _timers = new Timers(clock, log.For("server/timers"));
         _timers.Every(options.HeartbeatInterval, "raft tick", () => _inbox.Tell(LoopEvent.Tick.Instance));
-        _timers.Every(options.HeartbeatInterval, "disk stalls", stalls.Look);
+        _timers.Every(options.HeartbeatInterval, "disk stalls", _stalls.Look);
         _timers.Every(options.ElectionTimeout, "quorum", new QuorumWatch(MemberId, cluster, _view, connections, options, clock, log.For("server/quorum")).Look);
         _timers.Every(s_sweepInterval, "write timeouts", _proposer.Sweep);
         _timers.Every(s_sweepInterval, "read timeouts", () => _barrier.RefuseOlderThan(options.RequestTimeout, EtcdError.Timeout));
@@ -193,9 +204,9 @@ public sealed class Member : IMember, IAsyncDisposable
         _purger = new FilePurger(files, options, _end, log.For("server/purge"), stopping);
         _timers.Every(FilePurger.Interval, "file purge", _purger.Look);
         if (options.CorruptCheckInterval > TimeSpan.Zero)
-            _timers.Every(options.CorruptCheckInterval, "corruption check", () => _corruption.CheckAllAsync(stopping));
+            _timers.Every(options.CorruptCheckInterval, "corruption check", () => corruption.CheckAllAsync(stopping));
         if (options.CompactHashCheckInterval > TimeSpan.Zero)
-            _timers.Every(options.CompactHashCheckInterval, "compaction hash check", () => _corruption.CheckCompactionsAsync(stopping));
+            _timers.Every(options.CompactHashCheckInterval, "compaction hash check", () => corruption.CheckCompactionsAsync(stopping));
         if (autoCompactor.Interval is { } interval)
             _timers.Every(interval, "auto compaction", autoCompactor.Step);
 
@@ -234,10 +245,18 @@ public sealed class Member : IMember, IAsyncDisposable
         }
     }
 
-    /// <summary>Completes when the cluster knows this member's name and URLs; fails if the member stops before.</summary>
+    /// <summary>Completes when the member serves every call; fails if the member stops before.</summary>
     public Task Ready { get; private set; } = Task.CompletedTask;
 
-    public bool IsReady => Ready.IsCompletedSuccessfully;
+    public Readiness Readiness => _entry.Readiness;
+
+    public bool IsReady => Readiness == Readiness.Ready;
+
+    public bool DiffersFromPeers => _startCheck.FoundDifference;
+
+    public TimeSpan Stall => _stalls.Longest;
+
+    public ValueTask WaitForProgressAsync(CancellationToken cancellationToken) => _stalls.WaitForProgressAsync(cancellationToken);
 
     /// <summary>Completes when the member stopped by itself: null, or what broke.</summary>
     public Task<Exception?> Stopped => _end.Task;
@@ -385,8 +404,10 @@ public sealed class Member : IMember, IAsyncDisposable
             ElectionTick = _options.ElectionTicks,
             HeartbeatTick = 1,
             AsyncStorageWrites = true,
-            MaxSizePerMsg = 1024 * 1024,
+            MaxSizePerMsg = MessageBytes,
             MaxInflightMsgs = 512,
+            MaxInflightBytes = Math.Max(MessageBytes, (ulong)_options.MaxUnappliedBytes / 4),
+            MaxUncommittedEntriesSize = (ulong)_options.MaxUnappliedBytes,
             CheckQuorum = true,
             PreVote = _options.PreVote,
             AskerConfirmsRead = true,
@@ -402,10 +423,10 @@ public sealed class Member : IMember, IAsyncDisposable
     /// <summary>A restarted member whose content differs from the others' must not join them again.</summary>
     private async Task CheckCorruptionAsync(CancellationToken cancellationToken)
     {
-        if (!_options.InitialCorruptCheck || _rooms.Cluster.Current.Members.Count < 2 || await _corruption.CheckInitiallyAsync(cancellationToken) is not { } refusal)
+        if (await _startCheck.BeforeJoiningAsync(cancellationToken) is not { } refusal)
             return;
         CloseFiles();
-        throw new BootException(refusal, Replacement.CureFor(_options, MemberId, _rooms.Cluster.Current.Members, hasData: true));
+        throw refusal;
     }
 
     private void Start()
@@ -413,8 +434,7 @@ public sealed class Member : IMember, IAsyncDisposable
         _applied.Publish(_booted.Start.Index);
         _applied.Term = _booted.Start.Term;
         _network.Start(_front);
-        foreach (StoredMember remote in _booted.Remotes)
-            _network.AddRemote(remote.Id, remote.PeerUrls);
+        _roster.Expect(_booted.Remotes);
         _effects.StateReplaced(_booted.Start.Index);
         _rooms.Backend.StartCommitLoop(_options.Executor);
         _applyThread.Start(_applyLoop.Step);
@@ -425,7 +445,7 @@ public sealed class Member : IMember, IAsyncDisposable
         _defragmenter.Start();
         _purger.Start();
         _timers.Start();
-        Ready = PublishAsync();
+        Ready = EnterAsync();
         if (!_options.InitialElectionTickAdvance)
             return;
         _inbox.Tell(new LoopEvent.Campaign());
@@ -433,9 +453,9 @@ public sealed class Member : IMember, IAsyncDisposable
     }
 
     // Once the cluster knows this member, everything that was decided before its start is applied.
-    private async Task PublishAsync()
+    private async Task EnterAsync()
     {
-        await _publisher.PublishAsync(_stopping.Token);
+        await _entry.RunAsync(_stopping.Token);
         _noSpace.NoteStart();
     }
 

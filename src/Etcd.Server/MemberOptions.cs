@@ -64,6 +64,12 @@ public sealed record MemberOptions
 
     public bool PreVote { get; set; } = true;
 
+    /// <summary>Followers campaign without waiting for an election timeout when the leader's machine rejects their connections.</summary>
+    public bool ElectsWhenLeaderExits { get; set; } = true;
+
+    /// <summary>A leader whose disk is much slower than those of a quorum of the others transfers leadership.</summary>
+    public bool TransfersLeadershipOnSlowDisk { get; set; } = true;
+
     /// <summary>A sole voter campaigns at once instead of waiting for an election timeout.</summary>
     public bool InitialElectionTickAdvance { get; set; } = true;
 
@@ -81,6 +87,12 @@ public sealed record MemberOptions
     /// <summary>Bytes of entries that stay in memory: half of them since the last snapshot, half of them older. With large values they fill up long
     /// before <see cref="SnapshotCount"/> and <see cref="SnapshotCatchUpEntries"/> are reached.</summary>
     public long MaxLogBytes { get; set; } = 256 << 20;
+
+    /// <summary>Takes the place of <see cref="MaxLogBytes"/> while a member is sent a snapshot and needs the entries that follow it.</summary>
+    public long MaxHeldLogBytes { get; set; } = 2L << 30;
+
+    /// <summary>Bytes of entries that may wait for their commit, the disk or the state machine.</summary>
+    public long MaxUnappliedBytes => Math.Max(MaxLogBytes, 4L * MaxRequestBytes);
 
     /// <summary>Bytes of events that wait for watchers. Those that need more read them from history later.</summary>
     public long AllWatchQueuesBytes { get; set; } = long.MaxValue;

@@ -42,17 +42,28 @@ public sealed class GateTests
             Enter(new ScriptedMember(isLearner: true), new GateCall(RangePath, MethodKind.Unary, range)));
     }
 
-    /// <summary>A member that has lost its cluster still says what it has and who is missing.</summary>
-    [Fact]
-    public void Enter_NotReady_AnswersWhatItKnowsByItself()
+    /// <summary>A member that has lost its cluster says what it has; one that has nothing says nothing.</summary>
+    [Theory]
+    [InlineData(Readiness.Starting, "")]
+    [InlineData(Readiness.HasData, "members snapshot hash")]
+    [InlineData(Readiness.Readable, "members snapshot hash local-read")]
+    public void Enter_NotReady_ServesOnlyWhatTheMemberHas(Readiness readiness, string served)
     {
-        IMember member = InterceptedMember.Wrap(new ScriptedMember(), "get_" + nameof(IMember.IsReady), static _ => false);
+        const string Members = "/etcdserverpb.Cluster/MemberList", Maintenance = "/etcdserverpb.Maintenance/";
+        IMember member = InterceptedMember.Wrap(new ScriptedMember(), "get_" + nameof(IMember.Readiness), _ => readiness);
         var gate = new MemberGate(member, new ApiMetrics(_registry));
-        Assert.Equal(GrpcStatus.Ok, gate.Enter(new GateCall(RangePath, MethodKind.Unary, new RangeRequest { Serializable = true })));
-        Assert.Equal(EtcdError.NotReady, gate.Enter(new GateCall(RangePath, MethodKind.Unary, new RangeRequest())));
-        Assert.Equal(GrpcStatus.Ok, gate.Enter(new GateCall("/etcdserverpb.Cluster/MemberList", MethodKind.Unary, new MemberListRequest())));
-        Assert.Equal(EtcdError.NotReady, gate.Enter(new GateCall("/etcdserverpb.Cluster/MemberList", MethodKind.Unary, new MemberListRequest { Linearizable = true })));
-        Assert.Equal(EtcdError.NotReady, gate.Enter(new GateCall(PutPath, MethodKind.Unary)));
+        (string Name, GateCall Call)[] calls =
+        [
+            ("members", new GateCall(Members, MethodKind.Unary, new MemberListRequest())),
+            ("snapshot", new GateCall(Maintenance + "Snapshot", MethodKind.ServerStreaming)),
+            ("hash", new GateCall(Maintenance + "HashKV", MethodKind.Unary)),
+            ("local-read", new GateCall(RangePath, MethodKind.Unary, new RangeRequest { Serializable = true })),
+            ("status", new GateCall(Maintenance + "Status", MethodKind.Unary)),
+            ("read", new GateCall(RangePath, MethodKind.Unary, new RangeRequest())),
+            ("agreed-members", new GateCall(Members, MethodKind.Unary, new MemberListRequest { Linearizable = true })),
+            ("put", new GateCall(PutPath, MethodKind.Unary)),
+        ];
+        Assert.Equal(served, string.Join(' ', calls.Where(one => gate.Enter(one.Call) != EtcdError.NotReady).Select(static one => one.Name)));
     }
 
     [Theory]

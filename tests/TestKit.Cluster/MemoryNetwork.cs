@@ -25,6 +25,9 @@ public sealed class MemoryNetwork
     /// <summary>What a member says of its versions: by the URL that was asked.</summary>
     public Func<string, PeerVersions, PeerVersions> Disguises { get; set; } = static (_, versions) => versions;
 
+    /// <summary>Whether questions to this URL fail, while raft's messages arrive.</summary>
+    public Func<string, bool> BlocksQuestions { get; set; } = static _ => false;
+
     /// <summary>The links of a member that is about to start.</summary>
     public PeerLinks NewLinks() => new(new MemoryPeer(this), new MemoryCalls(this));
 
@@ -86,7 +89,7 @@ public sealed class MemoryNetwork
     {
         lock (_lock)
         {
-            return _answers.TryGetValue(peerUrl, out var found) && !_cutOff.Contains(found.Id)
+            return _answers.TryGetValue(peerUrl, out var found) && !_cutOff.Contains(found.Id) && !BlocksQuestions(peerUrl)
                 ? found.Answers
                 : throw new PeerCallException($"{peerUrl} does not answer");
         }

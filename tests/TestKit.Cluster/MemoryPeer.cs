@@ -7,7 +7,7 @@ namespace Etcd.TestKit.Cluster;
 /// <summary>One member's side of a <see cref="MemoryNetwork"/>.</summary>
 internal sealed class MemoryPeer(MemoryNetwork network) : IPeerNetwork
 {
-    private readonly ConcurrentDictionary<ulong, bool> _known = new();
+    private readonly ConcurrentDictionary<ulong, IReadOnlyList<string>> _known = new();
     private IPeerMember? _member;
 
     private IPeerMember Member => _member ?? throw new InvalidOperationException("the network was not started");
@@ -35,11 +35,11 @@ internal sealed class MemoryPeer(MemoryNetwork network) : IPeerNetwork
 
     public void SendSnapshot(OutgoingSnapshot snapshot) => _ = Task.Run(() => SendSnapshotAsync(snapshot));
 
-    public void AddPeer(ulong memberId, IReadOnlyList<string> peerUrls) => _known[memberId] = true;
+    public void AddPeer(ulong memberId, IReadOnlyList<string> peerUrls) => _known[memberId] = peerUrls;
 
-    public void AddRemote(ulong memberId, IReadOnlyList<string> peerUrls) => _known[memberId] = true;
+    public void AddRemote(ulong memberId, IReadOnlyList<string> peerUrls) => _known.TryAdd(memberId, peerUrls);
 
-    public void UpdatePeer(ulong memberId, IReadOnlyList<string> peerUrls) => _known[memberId] = true;
+    public void UpdatePeer(ulong memberId, IReadOnlyList<string> peerUrls) => _known[memberId] = peerUrls;
 
     public void RemovePeer(ulong memberId) => _known.TryRemove(memberId, out _);
 
@@ -47,6 +47,8 @@ internal sealed class MemoryPeer(MemoryNetwork network) : IPeerNetwork
 
     public TimeSpan? ConnectedFor(ulong memberId) =>
         _known.ContainsKey(memberId) && network.Reach(Member.MemberId, memberId) is not null ? TimeSpan.FromHours(1) : null;
+
+    public IReadOnlyList<string> UrlsOf(ulong memberId) => _known.GetValueOrDefault(memberId, []);
 
     public Task StopAsync()
     {

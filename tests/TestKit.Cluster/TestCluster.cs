@@ -36,6 +36,8 @@ public sealed class TestCluster : IAsyncDisposable
 
     public static string PeerUrl(string name) => $"http://{name}:2380";
 
+    public string DataDirectory(string name) => Path.Combine(_folder.Path, name);
+
     /// <summary>Starts a new cluster of these members and waits until all serve.</summary>
     public async Task StartAsync(params string[] names)
     {
@@ -103,7 +105,7 @@ public sealed class TestCluster : IAsyncDisposable
     private MemberOptions Options(string name, string initialCluster, bool joins) => Settings(new MemberOptions
     {
         Name = name,
-        DataDirectory = Path.Combine(_folder.Path, name),
+        DataDirectory = DataDirectory(name),
         PeerUrls = [PeerUrl(name)],
         ClientUrls = [$"http://{name}:2379"],
         InitialCluster = initialCluster,

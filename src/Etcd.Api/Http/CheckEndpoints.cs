@@ -1,4 +1,5 @@
 using System.Text;
+using Etcd.Api.Health;
 using Etcd.Http;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
@@ -27,7 +28,13 @@ internal sealed class CheckEndpoints
         [
             new Check("data_corruption", _ => ValueTask.FromResult(
                 member.Alarms.HasCorrupt ? "alarm activated: " + AlarmNames.Of(AlarmType.Corrupt) : null)),
-            serializableRead,
+            // A member that is starting is alive, so only readiness asks whether clients get this read.
+            serializableRead with
+            {
+                FindProblemAsync = token => member.Readiness >= Readiness.Readable
+                    ? serializableRead.FindProblemAsync(token)
+                    : ValueTask.FromResult<string?>(ReadinessText.Of(member)),
+            },
             // Without a leader the read would only be refused after its time-out, and probes do not wait that long.
             new Check("linearizable_read", token => member.HasLeader ? TryReadAsync(probe, isSerializable: false, token) : ValueTask.FromResult<string?>(EtcdError.NoLeader.Message)),
             new Check("non_learner", _ => ValueTask.FromResult(

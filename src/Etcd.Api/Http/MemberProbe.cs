@@ -1,3 +1,4 @@
+using Etcd.Api.Health;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
 using Etcd.Server;
@@ -11,12 +12,17 @@ internal sealed class MemberProbe(IMember member)
 {
     private static readonly byte[] s_request = new RangeRequest { Key = ByteString.CopyFrom(0), KeysOnly = true, Limit = 1 }.ToByteArray();
 
-    /// <param name="isSerializable">False: needs a quorum.</param>
+    /// <param name="isSerializable">False: needs a member that serves clients, a disk that responds and a quorum.</param>
     /// <exception cref="EtcdException">The read was refused or timed out.</exception>
     public async ValueTask ReadAsync(bool isSerializable, CancellationToken cancellationToken)
     {
         if (!isSerializable)
+        {
+            if (!member.IsReady)
+                throw new EtcdException(EtcdError.NotReady with { Message = ReadinessText.Of(member) });
+            await member.WaitForProgressAsync(cancellationToken);
             await member.ReadBarrierAsync(cancellationToken);
+        }
         EtcdError? refusal = member.Kv.Range(s_request, out RangeReply? reply);
         reply?.Dispose();
         if (refusal is not null)

@@ -43,10 +43,13 @@ internal sealed class PeerLink
         _loops = Task.WhenAll(
             Incoming(StreamKind.Append).RunAsync(_stopping.Token),
             Incoming(StreamKind.General).RunAsync(_stopping.Token),
+            WarnWhileUnreachedAsync(_stopping.Token),
             new Prober(Prober.StreamClient, context.Dialer.Streams, id, _urls, context).RunAsync(_stopping.Token),
             new Prober(Prober.RequestClient, context.Dialer.Requests, id, _urls, context).RunAsync(_stopping.Token));
         context.Log.Info("started remote peer", ("remote-peer-id", _peer));
     }
+
+    public IReadOnlyList<string> Urls => _urls.Urls;
 
     public TimeSpan? ActiveFor => _status.ActiveFor;
 
@@ -91,6 +94,26 @@ internal sealed class PeerLink
 
     private IncomingStream Incoming(StreamKind kind) =>
         new(kind, _id, _urls, _status, _pace, version => _dialect = ClusterVersion.DialectOf(version), HeardAgain, _context);
+
+    /// <summary>A member dials its streams again and again, so one that responds and has none open cannot reach this member.</summary>
+    private async Task WarnWhileUnreachedAsync(CancellationToken stopping)
+    {
+        var throttle = new LogThrottle(_context.Clock, TimeSpan.FromMinutes(1));
+        TimeSpan limit = _context.Options.UnreachedTimeout;
+        for (bool wasUnreached = false; !stopping.IsCancellationRequested;)
+        {
+            bool isUnreached = _status.ActiveFor is not null && !_general.IsConnected;
+            if (isUnreached && wasUnreached && throttle.TryPass(out _))
+            {
+                _context.Log.Warn(
+                    "this member cannot be reached by a peer that it reaches itself; snapshots and forwarded lease calls will not arrive",
+                    ("local-member-id", _context.LocalId), ("remote-peer-id", _peer), ("local-peer-urls", _context.Member.PeerUrls),
+                    ("cure", "check firewalls, --listen-peer-urls and the peer certificate for those URLs"));
+            }
+            wasUnreached = isUnreached;
+            await Task.Delay(limit, _context.Clock, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
 
     private void HeardAgain(long silentSince)
     {

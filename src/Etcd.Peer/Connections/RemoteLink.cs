@@ -14,13 +14,15 @@ internal sealed class RemoteLink
 
     public RemoteLink(ulong id, IReadOnlyList<string> peerUrls, NetworkContext context)
     {
-        (_id, _context) = (id, context);
+        (_id, _context, Urls) = (id, context, peerUrls);
         _status = new PeerStatus(id, context);
         _pace = new RetryPace(context.Options.RedialInterval, context.Clock);
         // Its version is unknown; every version reads the oldest form.
         _pipeline = new Pipeline(id, new UrlPicker(peerUrls), _status, _pace, static () => WireDialect.Gogo, context);
         _full = new LogThrottle(context.Clock, PeerLink.FullLogPeriod);
     }
+
+    public IReadOnlyList<string> Urls { get; }
 
     public TimeSpan? ActiveFor => _status.ActiveFor;
 

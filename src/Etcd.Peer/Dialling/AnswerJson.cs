@@ -24,10 +24,16 @@ internal static class AnswerJson
     public static PeerHash Hash(JsonElement json)
     {
         long revision = json.TryGetProperty("header", out JsonElement header) && header.ValueKind == JsonValueKind.Object ? Number(header, "revision") : 0;
-        return new PeerHash(revision, json.TryGetProperty("hash", out JsonElement hash) ? hash.GetUInt32() : 0, Number(json, "compact_revision"), Number(json, "hash_revision"));
+        return new PeerHash(revision, json.TryGetProperty("hash", out JsonElement hash) ? hash.GetUInt32() : 0, Number(json, "compact_revision"), Number(json, "hash_revision"))
+        {
+            KeyCount = OptionalNumber(json, "key_count"),
+            AuthRevision = OptionalNumber(json, "auth_revision"),
+        };
     }
 
     private static string Text(JsonElement json, string name) => json.TryGetProperty(name, out JsonElement value) ? value.GetString() ?? "" : "";
 
-    private static long Number(JsonElement json, string name) => json.TryGetProperty(name, out JsonElement value) ? value.GetInt64() : 0;
+    private static long Number(JsonElement json, string name) => OptionalNumber(json, name) ?? 0;
+
+    private static long? OptionalNumber(JsonElement json, string name) => json.TryGetProperty(name, out JsonElement value) ? value.GetInt64() : null;
 }

@@ -187,6 +187,8 @@ internal sealed class QuestionEndpoints(IPeerAnswers answers, TimeProvider clock
             text.Append(CultureInfo.InvariantCulture, $",\"compact_revision\":{hash.CompactRevision}");
         if (hash.HashRevision != 0)
             text.Append(CultureInfo.InvariantCulture, $",\"hash_revision\":{hash.HashRevision}");
+        if (hash is { KeyCount: { } keys, AuthRevision: { } users })
+            text.Append(CultureInfo.InvariantCulture, $",\"key_count\":{keys},\"auth_revision\":{users}");
         return Encoding.ASCII.GetBytes(text.Append('}').ToString());
     }
 

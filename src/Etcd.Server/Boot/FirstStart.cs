@@ -6,6 +6,18 @@ namespace Etcd.Server.Boot;
 /// <summary>Tells a member that has begun its life from one whose first start got nowhere.</summary>
 internal static class FirstStart
 {
+    /// <summary>Term of the entries that a new or restored member writes for itself. Every leader has a later one.</summary>
+    public const ulong BootstrapTerm = 1;
+
+    /// <summary>Whether a member has neither an entry nor a term from any other: it is new, restored, or has lost its disk.</summary>
+    public static bool HadNoLeader(BootedMember booted)
+    {
+        HardState state = booted.Storage.InitialState().HardState;
+        // Without pre-votes, its own campaigns raise the term.
+        return booted.Storage.Term(booted.Storage.LastIndex, out ulong lastTerm) is null && lastTerm <= BootstrapTerm
+            && (state.Term <= BootstrapTerm || state.Vote == booted.MemberId);
+    }
+
     /// <summary>Whether a log holds nothing but what its first start wrote for itself: no vote was given, no entry was taken from or sent to
     /// anybody, so that no other member relies on it.</summary>
     public static bool MetNobody(BootedMember restarted)

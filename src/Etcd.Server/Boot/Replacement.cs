@@ -5,6 +5,17 @@ namespace Etcd.Server.Boot;
 /// <summary>The commands that give a cluster a new member in place of one whose data is lost, in their order and with the real names.</summary>
 public static class Replacement
 {
+    /// <summary>For members whose data differs while no quorum can say whose is right.</summary>
+    internal const string CureForDifferentData =
+        "delete nothing. Choose the member with the right data, run etcdctl --endpoints=URL snapshot save FILE against it, stop all members, "
+        + "and restore each from that one file with etcdutl snapshot restore";
+
+    /// <summary>For a member that has nothing but its flags, while its cluster knows it as having run.</summary>
+    /// <inheritdoc cref="CureFor"/>
+    internal static BootException DataIsLost(MemberOptions options, ulong memberId, IEnumerable<StoredMember> members, bool hasData) => new(
+        $"member {memberId:x} has already been bootstrapped",
+        $"its data is not in {options.DataDirectory}: put it back; or, if it is lost, {CureFor(options, memberId, members, hasData)}");
+
     /// <summary>For a member that broke on its data, or whose data is gone.</summary>
     /// <param name="options">Of its start.</param>
     /// <param name="memberId">Its id so far.</param>
@@ -43,7 +54,8 @@ public static class Replacement
 
     private static string Number(IEnumerable<string> steps) => string.Join("; ", steps.Select(static (step, i) => $"{i + 1}. {step}"));
 
-    private static string Etcdctl(MemberOptions options, StoredMember[] others)
+    /// <summary>The start of a command line for these members.</summary>
+    internal static string Etcdctl(MemberOptions options, StoredMember[] others)
     {
         string[] endpoints = [.. others.SelectMany(static member => member.ClientUrls)];
         bool isSecure = endpoints.Any(static url => url.StartsWith("https", StringComparison.Ordinal));

@@ -42,15 +42,12 @@ internal sealed class RunningCluster(MemberOptions options, IPeerCalls calls, Ti
         CheckNeverRan(found, self.Id);
     }
 
-    /// <summary>A member has a name and client URLs from the moment that it serves. With an empty log it could vote a second time in a term, and
-    /// the leader would send it only what comes after the entries that it once had.</summary>
+    /// <summary>With an empty log it could vote a second time in a term, and the leader would send it only what comes after the entries that it
+    /// once had.</summary>
     private void CheckNeverRan(PeerMembers found, ulong ownId)
     {
-        if (!found.Members.Any(member => member.Id == ownId && member.ClientUrls.Count > 0))
-            return;
-        throw new BootException(
-            $"member {ownId:x} has already been bootstrapped",
-            $"its data is not in {options.DataDirectory}: put it back; or, if it is lost, {Replacement.CureFor(options, ownId, found.Members, hasData: false)}");
+        if (found.HasRun(ownId))
+            throw Replacement.DataIsLost(options, ownId, found.Members, hasData: false);
     }
 
     private async Task<PeerMembers?> FetchAsync(IReadOnlyList<StoredMember> listed, StoredMember self, TimeSpan patience, CancellationToken cancellationToken)

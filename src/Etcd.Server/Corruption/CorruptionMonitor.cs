@@ -20,23 +20,8 @@ internal sealed class CorruptionMonitor(
     private long _checkedRevision;
     private bool _wasUndecided;
 
-    /// <summary>Before a restarted member serves clients.</summary>
-    /// <returns>Why it must not serve them; null if it may.</returns>
-    public async Task<string?> CheckInitiallyAsync(CancellationToken cancellationToken)
-    {
-        if (store.HashKv(0, out KeyValueHash own) is not null)
-            return null;
-        // The revision itself, for the number 0 means something else to every member.
-        int different = 0;
-        foreach ((ulong id, PeerHash hash) in await peers.AskAsync(own.Revision, cancellationToken))
-        {
-            if (hash.CompactRevision != own.CompactRevision || hash.Hash == own.Hash)
-                continue;
-            different++;
-            Report(id, own.Revision, own.Hash, hash.Hash);
-        }
-        return different == 0 ? null : $"{memberId:x} found data inconsistency with peers";
-    }
+    /// <summary>Stops writes because members differ and nobody knows whose data is right.</summary>
+    public Task RaiseUndecidedAsync(CancellationToken stopping) => ProposeAlarmAsync(0, stopping);
 
     /// <summary>The leader compares everything, at its present revision.</summary>
     public Task CheckAllAsync(CancellationToken stopping) => RunAsync(ComparePresentAsync, stopping);
@@ -77,13 +62,12 @@ internal sealed class CorruptionMonitor(
             return;
         if (after.Revision == before.Revision && after.CompactRevision == before.CompactRevision && after.Hash != before.Hash)
             await RaiseAsync(memberId, before.Revision, before.Hash, after.Hash, stopping);
-        foreach ((ulong id, PeerHash hash) in answers)
-        {
-            bool isAhead = hash.CurrentRevision > after.Revision || hash.CompactRevision > after.CompactRevision;
-            bool differs = hash.CompactRevision == before.CompactRevision && hash.Hash != before.Hash;
-            if (isAhead || differs)
-                await RaiseAsync(id, before.Revision, before.Hash, hash.Hash, stopping);
-        }
+        bool IsAhead(PeerHash hash) => hash.CurrentRevision > after.Revision || hash.CompactRevision > after.CompactRevision;
+        foreach ((ulong id, PeerHash hash) in answers.Where(answer => IsAhead(answer.Hash)))
+            await RaiseAsync(id, before.Revision, before.Hash, hash.Hash, stopping);
+        answers = [.. answers.Where(answer => !IsAhead(answer.Hash) && answer.Hash.CompactRevision == before.CompactRevision)];
+        if (answers.Any(answer => answer.Hash.Hash != before.Hash))
+            await RaiseForMinorityAsync(before, answers, mayWait: false, stopping);
     }
 
     private async Task CompareCompactionsAsync(CancellationToken stopping)
@@ -103,18 +87,20 @@ internal sealed class CorruptionMonitor(
                 _wasUndecided = false;
                 return;
             }
-            await RaiseForMinorityAsync(own, answers, stopping);
+            await RaiseForMinorityAsync(own, answers, mayWait: true, stopping);
             return;
         }
     }
 
     /// <summary>Those who differ from a majority are wrong; without a majority nobody knows who is.</summary>
-    private async Task RaiseForMinorityAsync(KeyValueHash own, IReadOnlyList<(ulong MemberId, PeerHash Hash)> answers, CancellationToken stopping)
+    /// <param name="mayWait">The next check comes soon.</param>
+    private async Task RaiseForMinorityAsync(
+        KeyValueHash own, IReadOnlyList<(ulong MemberId, PeerHash Hash)> answers, bool mayWait, CancellationToken stopping)
     {
         List<(ulong MemberId, uint Hash)> all = [(memberId, own.Hash), .. answers.Select(static answer => (answer.MemberId, answer.Hash.Hash))];
         var largest = all.GroupBy(static vote => vote.Hash).MaxBy(static group => group.Count())!;
         bool isUndecided = 2 * largest.Count() <= all.Count;
-        if (isUndecided && !_wasUndecided)
+        if (isUndecided && mayWait && !_wasUndecided)
         {
             _wasUndecided = true; // A member that compacts a little later may decide it at the next check.
             return;
@@ -146,6 +132,6 @@ internal sealed class CorruptionMonitor(
     }
 
     private void Report(ulong id, long revision, uint expected, uint found) => log.Error(
-        "members differ in content: restore the one that is wrong from the others (remove it, delete its data, add it again)",
+        "members differ in content; delete nothing before `etcdctl doctor` has shown what each of them holds",
         LogField.Hex("local-member-id", memberId), LogField.Hex("member-id", id), ("revision", revision), ("hash-expected", expected), ("hash-found", found));
 }

@@ -4,37 +4,46 @@ using Etcd.Store.Membership;
 
 namespace Etcd.Server.Corruption;
 
-/// <summary>Asks all other members for the hash of their key space.</summary>
-internal sealed class PeerHashes(ulong memberId, ulong clusterId, Store.Membership.Cluster cluster, IPeerCalls calls, MemberOptions options, TimeProvider clock, Logger log)
+/// <summary>Asks other members for the hash of their key space.</summary>
+internal sealed class PeerHashes(ulong memberId, ulong clusterId, Cluster cluster, PeerQuestions questions, MemberOptions options, Logger log)
 {
-    /// <summary>The answers of those that had one.</summary>
+    /// <summary>The responses of those that had one.</summary>
     public async Task<IReadOnlyList<(ulong MemberId, PeerHash Hash)>> AskAsync(long revision, CancellationToken cancellationToken)
     {
-        IEnumerable<StoredMember> others = cluster.Current.Members.Where(member => member.Id != memberId);
-        (ulong MemberId, PeerHash? Hash)[] answers = await Task.WhenAll(others.Select(member => AskAsync(member, revision, cancellationToken)));
-        return [.. answers.Where(static answer => answer.Hash is not null).Select(static answer => (answer.MemberId, answer.Hash!))];
+        StoredMember[] others = [.. cluster.Current.Members.Where(member => member.Id != memberId)];
+        PeerHash?[] hashes = await Task.WhenAll(others.Select(member => AskAsync(member, revision, cancellationToken)));
+        return [.. others.Zip(hashes).Where(static pair => pair.Second is not null).Select(static pair => (pair.First.Id, pair.Second!))];
     }
 
-    private async Task<(ulong MemberId, PeerHash? Hash)> AskAsync(StoredMember member, long revision, CancellationToken cancellationToken)
+    /// <param name="revision">0 for that member's current one.</param>
+    /// <returns>Null if it has none.</returns>
+    public async Task<PeerHash?> AskAsync(StoredMember member, long revision, CancellationToken cancellationToken)
     {
-        foreach (string url in member.PeerUrls)
-        {
-            using var deadline = new CancellationTokenSource(options.RequestTimeout, clock);
-            using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
-            try
-            {
-                PeerHash hash = await calls.HashKvAsync(url, clusterId, revision, either.Token);
-                if (hash.Refusal is null)
-                    return (member.Id, hash);
-                // Its revision is ahead, behind or compacted: nothing to compare this time.
-                log.Debug("failed hash kv request", LogField.Hex("remote-member-id", member.Id), ("requested-revision", revision), ("error", hash.Refusal.Message));
-                return (member.Id, null);
-            }
-            catch (Exception exception) when (exception is PeerCallException || (exception is OperationCanceledException && !cancellationToken.IsCancellationRequested))
-            {
-                log.Debug("failed to get hash kv", LogField.Hex("remote-member-id", member.Id), ("address", url), LogField.Error(exception));
-            }
-        }
-        return (member.Id, null);
+        PeerHash? hash = await questions.AskAsync(
+            "hash kv", member.Id, member.PeerUrls, options.RequestTimeout,
+            (calls, url, token) => calls.HashKvAsync(url, clusterId, revision, token), cancellationToken);
+        if (hash?.Refusal is not { } refusal)
+            return hash;
+        // Its revision is ahead, behind or compacted: nothing to compare this time.
+        log.Debug("failed hash kv request", LogField.Hex("remote-member-id", member.Id), ("requested-revision", revision), ("error", refusal.Message));
+        return null;
     }
+
+    /// <summary>Lets a member apply everything that is committed.</summary>
+    /// <returns>False if it has not, or cannot say so.</returns>
+    public async Task<bool> WaitUntilCurrentAsync(StoredMember member, CancellationToken cancellationToken) =>
+        await questions.AskAsync("a linearizable read", member.Id, member.PeerUrls, options.RequestTimeout, ReadAsync, cancellationToken) is { } found
+        && ReadsLinearizably(found);
+
+    /// <summary>The question about a downgrade is the only linearizable read of the peer protocol.</summary>
+    private static async Task<PeerVersions> ReadAsync(IPeerCalls calls, string url, CancellationToken cancellationToken)
+    {
+        PeerVersions versions = await calls.VersionAsync(url, cancellationToken);
+        if (ReadsLinearizably(versions))
+            await calls.DowngradeEnabledAsync(url, cancellationToken);
+        return versions;
+    }
+
+    private static bool ReadsLinearizably(PeerVersions versions) =>
+        ClusterVersion.TryParse(versions.Server, out ClusterVersion version) && version >= ClusterVersion.V35;
 }

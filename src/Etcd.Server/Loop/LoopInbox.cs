@@ -1,18 +1,20 @@
 using Etcd.Foundation.Threading;
 using Etcd.Protocol.Raft;
+using Etcd.Server.Peers;
 using Etcd.Server.Proposals;
 
 namespace Etcd.Server.Loop;
 
 /// <summary>What waits for <see cref="MemberLoop"/>. Any thread may add to it.</summary>
-internal sealed class LoopInbox(Action wake)
+/// <param name="maxReceivedBytes">Of the entries in other members' messages, for each of the two kinds.</param>
+internal sealed class LoopInbox(Action wake, long maxReceivedBytes = long.MaxValue)
 {
     /// <summary>Messages of other members that may wait, etcd's queue length for each of the two kinds. Proposals are counted apart, so that
     /// they never crowd out heartbeats.</summary>
     private const int MaxReceived = 4096;
 
-    private int _receivedProposals;
-    private int _receivedOthers;
+    private readonly MessageAllowance _receivedProposals = new(MaxReceived, maxReceivedBytes);
+    private readonly MessageAllowance _receivedOthers = new(MaxReceived, maxReceivedBytes);
 
     /// <summary>Entries that this member's clients propose.</summary>
     public BatchQueue<Proposal> Proposals { get; } = new(wake);
@@ -26,20 +28,12 @@ internal sealed class LoopInbox(Action wake)
     /// <summary>Leaves a message of another member, or drops it if too many wait, as the network might have done.</summary>
     public void Receive(Message message)
     {
-        ref int waiting = ref CounterOf(message);
-        if (Interlocked.Increment(ref waiting) <= MaxReceived)
+        if (AllowanceOf(message).TryTake(message))
             Tell(new LoopEvent.Received(message));
-        else
-            Interlocked.Decrement(ref waiting);
     }
 
     /// <summary>The loop has taken a message of another member.</summary>
-    public void Took(Message message) => Interlocked.Decrement(ref CounterOf(message));
+    public void Took(Message message) => AllowanceOf(message).Release(message);
 
-    private ref int CounterOf(Message message)
-    {
-        if (message.Type == MessageType.Prop)
-            return ref _receivedProposals;
-        return ref _receivedOthers;
-    }
+    private MessageAllowance AllowanceOf(Message message) => message.Type == MessageType.Prop ? _receivedProposals : _receivedOthers;
 }

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Etcd.Foundation.FailPoints;
+using Etcd.Foundation.Logging;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Raft;
 using Etcd.Raft;
@@ -48,6 +49,9 @@ internal sealed class MemberLoop
     private readonly List<ReadOnlyMemory<byte>> _batch = [];
     private readonly Answers _answers;
     private readonly LeaderEnd _leaderEnd;
+    private readonly SlowDiskTransfer _slowDisk;
+    private readonly LogBacklog _backlog;
+    private readonly long _maxHeldBytes;
     private readonly IMemberObserver _observer;
     private readonly LoopTrace _trace;
     private readonly List<Entry> _appended = [];
@@ -66,18 +70,21 @@ internal sealed class MemberLoop
     /// <param name="clients">Who waits for proposals.</param>
     /// <param name="options">Times and the executor.</param>
     /// <param name="observer">Told what should not happen often.</param>
-    /// <param name="trace">Told everything, for debug lines.</param>
+    /// <param name="log">Gets everything as debug lines.</param>
     public MemberLoop(
-        RaftNode raft, MemoryStorage storage, LoopInbox inbox, LogInbox logWriter, ApplyInbox applyLoop, PeerSender peers, RaftView view, ReadBarrier barrier, ProposalTable clients, MemberOptions options, IMemberObserver observer, LoopTrace trace)
+        RaftNode raft, MemoryStorage storage, LoopInbox inbox, LogInbox logWriter, ApplyInbox applyLoop, PeerSender peers, RaftView view, ReadBarrier barrier, ProposalTable clients, MemberOptions options, IMemberObserver observer, Logger log)
     {
         (_raft, _storage, _memberId) = (raft, storage, raft.BasicStatus().Id);
         (_inbox, _logWriter, _applyLoop, _peerSender) = (inbox, logWriter, applyLoop, peers);
-        (_view, _barrier, _clients, _observer, _trace) = (view, barrier, clients, observer, trace);
+        (_view, _barrier, _clients, _observer, _trace) = (view, barrier, clients, observer, new LoopTrace(log));
         _peers = new PeerOutbox(peers);
         _parked = new ParkedProposals(clients);
         _confChanges = new WaitingConfChanges(raft, clients);
         _answers = new Answers(options.Executor);
         _leaderEnd = new LeaderEnd(raft, _memberId);
+        _slowDisk = new SlowDiskTransfer(raft, options, log);
+        _backlog = new LogBacklog(options.MaxUnappliedBytes);
+        _maxHeldBytes = options.MaxHeldLogBytes / 2;
         _readRounds = (int)(options.RequestTimeout / options.HeartbeatInterval) / ReadIndexRetryTicks;
     }
 
@@ -129,6 +136,7 @@ internal sealed class MemberLoop
                 _trace.Tick();
                 _confChanges.Tick();
                 _leaderEnd.Tick();
+                _slowDisk.Tick(_backlog.LastIndex);
                 if (++_ticks % ReadIndexRetryTicks == 0)
                 {
                     _parked.Prune();
@@ -142,12 +150,7 @@ internal sealed class MemberLoop
                 _wantsToLead = true;
                 break;
             case LoopEvent.Received received:
-                _inbox.Took(received.Message);
-                _trace.Received(received.Message);
-                if (received.Message.Type == MessageType.Prop)
-                    TakeForwarded(received.Message);
-                else
-                    _raft.Step(received.Message);
+                Receive(received.Message);
                 break;
             case LoopEvent.PeerUnreachable lost:
                 _raft.ReportUnreachable(lost.MemberId);
@@ -159,6 +162,7 @@ internal sealed class MemberLoop
                 _raft.ReportSnapshot(sent.MemberId, sent.Succeeded ? SnapshotStatus.Finish : SnapshotStatus.Failure);
                 break;
             case LoopEvent.Appended appended:
+                _backlog.Saved();
                 Remember(appended.Message);
                 if (appended.Message.Snapshot is { IsEmpty: false } snapshot)
                 {
@@ -168,6 +172,7 @@ internal sealed class MemberLoop
                 Deliver(appended.Message.Responses);
                 break;
             case LoopEvent.Applied applied:
+                _backlog.Applied(applied.Message);
                 Deliver(applied.Message.Responses);
                 break;
             case LoopEvent.ConfChanged changed:
@@ -207,13 +212,29 @@ internal sealed class MemberLoop
         }
     }
 
-    /// <summary>A member that is being sent a snapshot will go on from there, so the entries after it are kept for that long.</summary>
+    private void Receive(Message message)
+    {
+        _inbox.Took(message);
+        _trace.Received(message);
+        if (message.Type == MessageType.TimeoutNow)
+            _slowDisk.Ordered(message);
+        if (message.Type == MessageType.Prop)
+            TakeForwarded(message);
+        else if (message.Type != MessageType.App || !_backlog.IsFull) // The leader sends again what is not acknowledged.
+            _raft.Step(message);
+    }
+
+    /// <summary>A member that is being sent a snapshot will go on from there, so more entries are kept for that long. If it needs more than
+    /// those, it gets another snapshot.</summary>
     private void KeepSnapshot(LoopEvent.SnapshotSaved saved)
     {
         if (saved.Position.Index <= _storage.LastIndex)
             _storage.CreateSnapshot(saved.Position.Index, saved.Position.ConfState, saved.Data, out _);
-        ulong compactTo = Math.Max(saved.CompactTo, _storage.IndexBefore(Math.Min(saved.Position.Index, _storage.LastIndex), saved.MaxKeptBytes));
-        if (compactTo >= _storage.FirstIndex && !_peerSender.HoldsCompaction)
+        ulong newest = Math.Min(saved.Position.Index, _storage.LastIndex);
+        ulong compactTo = _peerSender.HoldsCompaction
+            ? _storage.IndexBefore(newest, _maxHeldBytes)
+            : Math.Max(saved.CompactTo, _storage.IndexBefore(newest, saved.MaxKeptBytes));
+        if (compactTo >= _storage.FirstIndex)
             _storage.Compact(compactTo);
     }
 
@@ -313,11 +334,24 @@ internal sealed class MemberLoop
     private void Send(Message message)
     {
         if (message.To == RaftIds.AppendThread)
+        {
+            _backlog.Saving(message);
             _logWriter.Appends.Add(message);
+        }
         else if (message.To == RaftIds.ApplyThread)
+        {
+            _backlog.Applying();
             _applyLoop.Committed.Add(message);
+        }
         else
-            SendToPeer(message.Type == MessageType.Prop && message.LogTerm == 0 ? message with { LogTerm = _raft.BasicStatus().HardState.Term } : message);
+        {
+            SendToPeer(message switch
+            {
+                { Type: MessageType.Prop, LogTerm: 0 } => message with { LogTerm = _raft.BasicStatus().HardState.Term },
+                { Type: MessageType.TimeoutNow } => _slowDisk.Explain(message),
+                _ => message,
+            });
+        }
     }
 
     private void SendToPeer(Message message)

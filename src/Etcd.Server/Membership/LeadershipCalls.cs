@@ -6,7 +6,7 @@ using Etcd.Store.Membership;
 
 namespace Etcd.Server.Membership;
 
-/// <summary>Hands leadership over: when a client asks for it, when the member stops, and when its disk does not keep up.</summary>
+/// <summary>Hands leadership over: when a client asks for it, and when the member stops.</summary>
 internal sealed class LeadershipCalls(ulong memberId, Cluster cluster, RaftView view, LoopInbox inbox, Connections connections, MemberOptions options, TimeProvider clock, Logger log)
 {
     /// <summary>Returns when <paramref name="target"/> leads.</summary>
@@ -56,15 +56,5 @@ internal sealed class LeadershipCalls(ulong memberId, Cluster cluster, RaftView 
                 log.Warn("leadership transfer failed", LogField.Hex("local-member-id", memberId), LogField.Hex("transferee-member-id", successor), ("error", refusal.Error.Message));
             }
         }
-    }
-
-    /// <summary>Asks the best successor to take over and does not wait for it. Callable from any thread.</summary>
-    /// <returns>The successor; null if there is none or this member does not lead.</returns>
-    public ulong? HandOver()
-    {
-        if (!view.IsLeader || view.IsSoleVoter || connections.LongestConnectedVoter() is not { } successor)
-            return null;
-        inbox.Tell(new LoopEvent.TransferLeader(successor));
-        return successor;
     }
 }

@@ -36,7 +36,11 @@ public interface IPeerCalls
 }
 
 /// <param name="ClusterId">0 if the answer did not say.</param>
-public sealed record PeerMembers(ulong ClusterId, IReadOnlyList<StoredMember> Members);
+public sealed record PeerMembers(ulong ClusterId, IReadOnlyList<StoredMember> Members)
+{
+    /// <summary>A member has client URLs from the moment that it serves.</summary>
+    public bool HasRun(ulong memberId) => Members.Any(member => member.Id == memberId && member.ClientUrls.Count > 0);
+}
 
 /// <param name="Server">For example <c>3.5.30</c>.</param>
 /// <param name="Cluster">For example <c>3.5.0</c>, or <c>not_decided</c>.</param>
@@ -55,7 +59,14 @@ public readonly record struct PeerLease(bool Answered, LeaseStatus? Status);
 /// <param name="CurrentRevision">Of that member when it answered.</param>
 /// <param name="CompactRevision">−1 before the first compaction.</param>
 /// <param name="HashRevision">Revision the hash is about; 0 from members before 3.6, which do not say.</param>
-public sealed record PeerHash(long CurrentRevision, uint Hash, long CompactRevision, long HashRevision, EtcdError? Refusal = null);
+public sealed record PeerHash(long CurrentRevision, uint Hash, long CompactRevision, long HashRevision, EtcdError? Refusal = null)
+{
+    /// <summary>Keys that exist; null from members of Go's etcd.</summary>
+    public long? KeyCount { get; init; }
+
+    /// <summary>Revision of users and roles; null from members of Go's etcd.</summary>
+    public long? AuthRevision { get; init; }
+}
 
 /// <summary>Another member could not be asked.</summary>
 public sealed class PeerCallException : IOException

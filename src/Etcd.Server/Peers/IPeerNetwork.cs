@@ -33,6 +33,9 @@ public interface IPeerNetwork
     /// <summary>For how long the peer has answered without a failure; null if it does not, or is unknown.</summary>
     TimeSpan? ConnectedFor(ulong memberId);
 
+    /// <summary>Where a peer or a remote is reached; empty if it is unknown.</summary>
+    IReadOnlyList<string> UrlsOf(ulong memberId);
+
     /// <summary>Closes connections and waits for what runs.</summary>
     Task StopAsync();
 }

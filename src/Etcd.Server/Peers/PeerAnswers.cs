@@ -53,7 +53,11 @@ internal sealed class PeerAnswers(
     {
         MvccStore store = rooms.Mvcc;
         EtcdError? refusal = store.HashKv(revision, out KeyValueHash hash);
-        return new PeerHash(store.CurrentRevision, hash.Hash, hash.CompactRevision, hash.Revision, refusal);
+        return new PeerHash(store.CurrentRevision, hash.Hash, hash.CompactRevision, hash.Revision, refusal)
+        {
+            KeyCount = store.KeyCount,
+            AuthRevision = (long)rooms.Auth.Current.Revision,
+        };
     }
 
     private async ValueTask<EtcdError?> CheckAdminAsync(string token, CancellationToken cancellationToken)

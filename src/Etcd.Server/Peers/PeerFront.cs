@@ -1,6 +1,7 @@
 using Etcd.Foundation.Logging;
 using Etcd.Protocol.Raft;
 using Etcd.Raft;
+using Etcd.Server.Joining;
 using Etcd.Server.Loop;
 using Etcd.Server.Membership;
 using Etcd.Server.Snapshots;
@@ -11,7 +12,8 @@ namespace Etcd.Server.Peers;
 
 /// <summary>What the network sees of this member: checks what arrives and hands it to the loop.</summary>
 internal sealed class PeerFront(
-    ulong memberId, ulong clusterId, MemberOptions options, Cluster cluster, LoopInbox inbox, AppendTraffic traffic, SnapshotSender snapshots, SnapshotDirectory directory, Retirement retirement, Logger log) : IPeerMember
+    ulong memberId, ulong clusterId, MemberOptions options, Cluster cluster, LoopInbox inbox, EmptyLogGuard guard,
+    AppendTraffic traffic, SnapshotSender snapshots, SnapshotDirectory directory, Retirement retirement, Logger log) : IPeerMember
 {
     private const int CopyBytes = 128 * 1024;
 
@@ -39,7 +41,7 @@ internal sealed class PeerFront(
             return MessageRefusal.SenderRemoved;
         }
         traffic.CountReceived(message);
-        inbox.Receive(message);
+        guard.Receive(message);
         return null;
     }
 
@@ -62,7 +64,7 @@ internal sealed class PeerFront(
 
     public void ReportEnded(ulong id)
     {
-        if (options.PreVote)
+        if (options.PreVote && options.ElectsWhenLeaderExits)
             inbox.Tell(new LoopEvent.PeerEnded(id));
     }
 

@@ -38,6 +38,8 @@ internal sealed class Unconnected : IPeerNetwork, IPeerCalls
 
     public TimeSpan? ConnectedFor(ulong memberId) => null;
 
+    public IReadOnlyList<string> UrlsOf(ulong memberId) => [];
+
     public Task StopAsync() => Task.CompletedTask;
 
     public Task<PeerMembers> MembersAsync(string peerUrl, CancellationToken cancellationToken) => Unreachable<PeerMembers>(peerUrl);

@@ -70,6 +70,7 @@ internal sealed class LogWriter(WriteAheadLog log, SnapshotDirectory directory, 
             }
             if (append.Term != 0 || append.Vote != 0 || append.Commit != 0)
                 state = new HardState(append.Term, append.Vote, append.Commit);
+            Planted.Bug("VoteNotDurable", ref state, state with { Vote = 0 });
         }
         FailPoint.Reach("raftBeforeSave");
         SaveBatch(ref state);

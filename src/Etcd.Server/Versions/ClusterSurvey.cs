@@ -1,11 +1,10 @@
-using Etcd.Foundation.Logging;
 using Etcd.Server.Peers;
 using Etcd.Store.Membership;
 
 namespace Etcd.Server.Versions;
 
 /// <summary>Asks every member which version it runs.</summary>
-internal sealed class ClusterSurvey(ulong memberId, Cluster cluster, IPeerCalls calls, TimeProvider clock, Logger log)
+internal sealed class ClusterSurvey(ulong memberId, Cluster cluster, PeerQuestions questions)
 {
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(1);
 
@@ -20,28 +19,9 @@ internal sealed class ClusterSurvey(ulong memberId, Cluster cluster, IPeerCalls 
     {
         if (member.Id == memberId)
             return MemberOptions.OwnVersion;
-        foreach (string url in member.PeerUrls)
-        {
-            if (await TryAskAsync(member, url, cancellationToken) is { } version)
-                return version;
-        }
-        return null;
-    }
-
-    private async Task<ClusterVersion?> TryAskAsync(StoredMember member, string url, CancellationToken cancellationToken)
-    {
-        using var deadline = new CancellationTokenSource(s_patience, clock);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
-        try
-        {
-            PeerVersions versions = await calls.VersionAsync(url, either.Token);
-            return ClusterVersion.TryParse(versions.Server, out ClusterVersion version) ? version with { Patch = 0 } : null;
-        }
-        catch (Exception exception) when (exception is PeerCallException || (exception is OperationCanceledException && !cancellationToken.IsCancellationRequested))
-        {
-            log.Debug("failed to get version", LogField.Hex("remote-member-id", member.Id), ("address", url), LogField.Error(exception));
-            return null;
-        }
+        PeerVersions? versions = await questions.AskAsync(
+            "version", member.Id, member.PeerUrls, s_patience, static (calls, url, token) => calls.VersionAsync(url, token), cancellationToken);
+        return versions is not null && ClusterVersion.TryParse(versions.Server, out ClusterVersion version) ? version with { Patch = 0 } : null;
     }
 }
 

@@ -51,6 +51,14 @@ internal sealed class QuorumWatch(ulong memberId, Cluster cluster, RaftView view
     private void Report(StoredMember[] missing)
     {
         int voters = cluster.Current.Voters.Count();
+        if (voters == 0)
+        {
+            log.Warn(
+                "this member joins a cluster and has not received its log yet",
+                LogField.Hex("local-member-id", memberId),
+                ("cure", $"check that the cluster has a leader, and that the leader can connect to {string.Join(' ', options.PeerUrls)}"));
+            return;
+        }
         int needed = voters / 2 + 1;
         bool isNew = cluster.Current.Version is null;
         string what = isNew ? "the new cluster waits for its members" : "the cluster has no leader, so it takes no writes";

@@ -1,50 +1,82 @@
 using Etcd.Foundation.Logging;
-using Etcd.Server.Membership;
+using Etcd.Protocol.Errors;
 
 namespace Etcd.Server.Workers;
 
-/// <summary>Notices when this member's disk or state machine is stuck while it leads, and hands leadership to another
-/// member, before clients wait for long.</summary>
-/// <remarks>A leader with a stuck disk still sends heartbeats, so its followers would never replace it. Limits: half an election timeout for
-/// the log (nothing this member says is worth a quorum vote meanwhile), one for the state machine. One attempt per five election
-/// timeouts, so that leadership does not wander when all disks are slow. etcd does not do this.</remarks>
-internal sealed class StallWatch(MemberOptions options, LeadershipCalls leadership, TimeProvider clock, Logger log)
+/// <summary>Notices when the log's disk or the state machine is stuck, for the log and for health checks. Thread-safe.</summary>
+/// <remarks>Raft's loop never waits for either, so heartbeats and reads go on while no write can succeed.</remarks>
+internal sealed class StallWatch(MemberOptions options, TimeProvider clock, Logger log)
 {
-    private const int QuietTimeouts = 5;
+    private readonly Activity _logging = new("the disk of the write-ahead log", options.LogDirectory);
+    private readonly Activity _applying = new("the state machine or the disk of its database", options.DatabasePath);
 
-    // When the work under way began (TimeProvider.GetTimestamp); 0 while there is none.
-    private long _logSince;
-    private long _applySince;
-    private long _handedOverAt = long.MinValue;
+    /// <summary>For how long the oldest work under way has run.</summary>
+    public TimeSpan Longest => Age(Oldest);
 
-    public void LogBegins() => Volatile.Write(ref _logSince, clock.GetTimestamp());
+    private Activity Oldest => Age(_logging) >= Age(_applying) ? _logging : _applying;
 
-    public void LogEnds() => Volatile.Write(ref _logSince, 0);
+    public void LogBegins() => _logging.Since = clock.GetTimestamp();
 
-    public void ApplyBegins() => Volatile.Write(ref _applySince, clock.GetTimestamp());
+    public void LogEnds() => _logging.Since = 0;
 
-    public void ApplyEnds() => Volatile.Write(ref _applySince, 0);
+    public void ApplyBegins() => _applying.Since = clock.GetTimestamp();
+
+    public void ApplyEnds() => _applying.Since = 0;
+
+    /// <summary>Waits for work that takes unusually long, as a linearizable read of Go's etcd does: a slow disk delays a health check, and one
+    /// that hangs fails it.</summary>
+    /// <exception cref="EtcdException">The work has run for longer than a client waits.</exception>
+    public async ValueTask WaitForProgressAsync(CancellationToken cancellationToken)
+    {
+        Activity work = Oldest;
+        long since = work.Since;
+        while (work.Since == since && Age(work) is var age && age > options.ElectionTimeout / 2)
+        {
+            if (age > options.RequestTimeout)
+                throw new EtcdException(EtcdError.Timeout with { Message = $"{EtcdError.Timeout.Message}: {work.Name} has not responded for {age.TotalSeconds:0} s" });
+            await Task.Delay(options.HeartbeatInterval / 2, clock, cancellationToken);
+        }
+    }
 
     /// <summary>Called every heartbeat interval.</summary>
     public void Look()
     {
-        if (Stalled(ref _logSince) is { } sync && sync > options.ElectionTimeout / 2)
-            HandOver("the write-ahead log's disk", sync);
-        else if (Stalled(ref _applySince) is { } apply && apply > options.ElectionTimeout)
-            HandOver("the state machine", apply);
+        Report(_logging);
+        Report(_applying);
     }
 
-    private TimeSpan? Stalled(ref long since) => Volatile.Read(ref since) is var began and not 0 ? clock.GetElapsedTime(began) : null;
-
-    private void HandOver(string what, TimeSpan stalled)
+    private void Report(Activity work)
     {
-        if (_handedOverAt != long.MinValue && clock.GetElapsedTime(_handedOverAt) < QuietTimeouts * options.ElectionTimeout)
+        long since = work.Since;
+        if (work.ReportedSince != 0 && work.ReportedSince != since)
+        {
+            log.Info($"{work.Name} responds again", ("path", work.Path), ("stalled-for", clock.GetElapsedTime(work.ReportedSince)));
+            work.ReportedSince = 0;
+        }
+        if (work.ReportedSince != 0 || since == 0 || clock.GetElapsedTime(since) <= 2 * options.ElectionTimeout)
             return;
-        if (leadership.HandOver() is not { } successor)
-            return;
-        _handedOverAt = clock.GetTimestamp();
-        log.Warn(
-            "leader hands leadership over: its disk does not keep up",
-            ("stalled", what), ("for", stalled), LogField.Hex("transferee-member-id", successor));
+        work.ReportedSince = since;
+        log.Warn($"{work.Name} does not respond; writes through this member wait", ("path", work.Path), ("stalled-for", clock.GetElapsedTime(since)));
+    }
+
+    private TimeSpan Age(Activity work) => work.Since is var began and not 0 ? clock.GetElapsedTime(began) : TimeSpan.Zero;
+
+    private sealed class Activity(string name, string path)
+    {
+        private long _since;
+
+        public string Name => name;
+
+        public string Path => path;
+
+        /// <summary>When the work under way began (<see cref="TimeProvider.GetTimestamp"/>); 0 while there is none.</summary>
+        public long Since
+        {
+            get => Volatile.Read(ref _since);
+            set => Volatile.Write(ref _since, value);
+        }
+
+        /// <summary>The beginning of the stall that the log has been told of; 0 if none. Only for <see cref="Look"/>.</summary>
+        public long ReportedSince { get; set; }
     }
 }

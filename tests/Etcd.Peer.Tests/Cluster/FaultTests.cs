@@ -14,6 +14,18 @@ public sealed class FaultTests
     private static readonly string s_deadUrl = $"http://127.0.0.1:{Ports.Next()}";
 
     [Fact]
+    public async Task Member_ThatCannotBeDialled_HearsItsPeerAndWarns()
+    {
+        PeerOptions options = TestNode.QuickOptions with { UnreachedTimeout = TimeSpan.FromMilliseconds(100) };
+        await using TestNode leader = await TestNode.StartAsync(1), hidden = await TestNode.StartAsync(2, options: options);
+        leader.Network.AddPeer(2, [s_deadUrl]);
+        hidden.Network.AddPeer(1, [leader.Url]);
+        await leader.WaitForStreamsAsync(hidden);
+        leader.Network.Send(Append(to: 2, 1));
+        await TestNode.Eventually(() => hidden.Member.Received.Count == 1 && hidden.Log.Count("cannot be reached by a peer", hidden.Url) == 1);
+    }
+
+    [Fact]
     public async Task SlowPeer_TakesNothing_OthersGetEverything()
     {
         TestNode[] nodes = await TestNode.StartClusterAsync(2);

@@ -64,6 +64,29 @@ public sealed class CorruptionTests
         await cluster.AssertSameStateAsync();
     }
 
+    [Fact]
+    public async Task Restart_OneOtherMemberDiffers_Serves()
+    {
+        await using var cluster = new TestCluster();
+        await cluster.StartAsync("a", "b", "c");
+        await cluster["a"].PutSoonAsync("k");
+        await cluster.AssertSameStateAsync();
+        await cluster.StopAsync("b");
+        cluster.Network.Tampers = static (url, hash) => url == TestCluster.PeerUrl("c") ? hash with { Hash = hash.Hash + 1 } : hash;
+        Member restarted = await cluster.StartOneAsync("b", "");
+        await TestCluster.WaitUntilAsync(() => restarted.IsReady, "it does not serve");
+    }
+
+    [Fact]
+    public async Task Leader_ThatDiffersFromAllOthers_RaisesTheAlarmForItself()
+    {
+        await using var cluster = new TestCluster { Settings = static options => options with { CorruptCheckInterval = s_often } };
+        await cluster.StartAsync("a", "b", "c");
+        Member leader = await cluster.WaitForLeaderAsync();
+        cluster.Network.Tampers = static (_, hash) => hash with { Hash = hash.Hash + 1 };
+        await TestCluster.WaitUntilAsync(() => leader.Alarms.Get(AlarmType.Corrupt).Any(alarm => alarm.MemberID == leader.MemberId), "no alarm");
+    }
+
     private static async Task CompactAsync(Member member, long revision)
     {
         var request = new CompactionRequest { Revision = revision, Physical = true };

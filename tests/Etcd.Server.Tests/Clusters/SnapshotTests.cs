@@ -65,4 +65,24 @@ public sealed class SnapshotTests
         await cluster.AssertSameStateAsync();
         Assert.True(cluster.Network.SnapshotsDelivered > 0);
     }
+
+    /// <summary>Entries are kept for the receiver of a snapshot, but not without a bound: it needs a second snapshot.</summary>
+    [Fact]
+    public async Task Log_RightAfterASnapshotWasSent_StaysWithinItsBytes()
+    {
+        await using var cluster = new TestCluster { Settings = static options => options with { MaxLogBytes = 100_000, MaxHeldLogBytes = 100_000 } };
+        await cluster.StartAsync("a", "b", "c");
+        Member leader = await cluster.WaitForLeaderAsync();
+        Member lagging = cluster.Running.Values.First(member => member != leader);
+        for (int round = 0; round < 2; round++)
+        {
+            int delivered = cluster.Network.SnapshotsDelivered;
+            cluster.Network.CutOff(lagging.MemberId);
+            for (int i = 0; i < 100; i++)
+                await leader.PutSoonAsync("k", new string('v', 10_000));
+            cluster.Network.Reconnect(lagging.MemberId);
+            await cluster.AssertSameStateAsync();
+            await TestCluster.WaitUntilAsync(() => cluster.Network.SnapshotsDelivered > delivered, "the whole log was kept");
+        }
+    }
 }

@@ -46,7 +46,7 @@ public sealed class MemberLoopTests : IDisposable
         var heartbeats = new HeartbeatPace(options.HeartbeatInterval, TimeProvider.System, Logger.None);
         var peers = new PeerSender(cluster, _sent, snapshots, new AppendTraffic(TimeProvider.System), heartbeats, new Unobserved());
         var barrier = new ReadBarrier(static () => 1, _inbox, ThreadExecutor.Instance, TimeProvider.System);
-        _loop = new MemberLoop(raft, storage, _inbox, _log, _apply, peers, _view, barrier, _clients, options, new Unobserved(), new LoopTrace(Logger.None));
+        _loop = new MemberLoop(raft, storage, _inbox, _log, _apply, peers, _view, barrier, _clients, options, new Unobserved(), Logger.None);
     }
 
     public void Dispose() => _backend.Dispose();

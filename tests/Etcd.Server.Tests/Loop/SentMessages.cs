@@ -43,5 +43,7 @@ internal sealed class SentMessages : IPeerNetwork
 
     public TimeSpan? ConnectedFor(ulong memberId) => Connected.Contains(memberId) ? TimeSpan.FromMinutes(1) : null;
 
+    public IReadOnlyList<string> UrlsOf(ulong memberId) => [];
+
     public Task StopAsync() => Task.CompletedTask;
 }

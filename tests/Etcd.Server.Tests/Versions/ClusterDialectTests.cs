@@ -1,5 +1,6 @@
 using Etcd.Foundation.Logging;
 using Etcd.Protocol.Raft;
+using Etcd.Server.Peers;
 using Etcd.Server.Versions;
 using Etcd.Store.Backend;
 using Etcd.Store.Membership;
@@ -19,7 +20,7 @@ public sealed class ClusterDialectTests : IDisposable
     public ClusterDialectTests()
     {
         _cluster = new Cluster(_backend, new V2Store(), maxLearners: 1);
-        var survey = new ClusterSurvey(1, _cluster, _answers, TimeProvider.System, Logger.None);
+        var survey = new ClusterSurvey(1, _cluster, new PeerQuestions(_answers, TimeProvider.System, Logger.None));
         _dialect = new ClusterDialect(1, _cluster, survey, TimeProvider.System);
     }
 

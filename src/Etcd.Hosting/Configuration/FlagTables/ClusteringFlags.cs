@@ -17,6 +17,10 @@ internal static class ClusteringFlags
         Bool("strict-reconfig-check", Clustering, true, "Reject reconfiguration requests that would cause quorum loss.", static (o, v) => o.Member.StrictReconfigCheck = v),
         Integer("max-learners", Clustering, 1, "Maximum number of learners that can be in the cluster membership.", static (o, v) => o.Member.MaxLearners = v) with { Since = "3.6" },
         Bool("hold-cluster-version", Clustering, true, "Keep the cluster version that an older etcd wrote, so that you can go back to that etcd.", static (o, v) => o.Member.HoldClusterVersion = v) with { Since = Setting.OnlyHere },
+        Bool("transfer-leadership-on-slow-disk", Clustering, true, "A leader whose disk is much slower than those of the other members transfers leadership.",
+            static (o, v) => o.Member.TransfersLeadershipOnSlowDisk = v) with { Since = Setting.OnlyHere },
+        Bool("elect-on-leader-exit", Clustering, true, "Start an election at once when the leader's machine rejects connections (needs --pre-vote).",
+            static (o, v) => o.Member.ElectsWhenLeaderExits = v) with { Since = Setting.OnlyHere },
         Bool("next-cluster-version-compatible", Clustering, true, "Join clusters, and open data directories, of the next minor version.", Nowhere) with
         {
             Since = "3.4",

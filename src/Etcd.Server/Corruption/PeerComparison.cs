@@ -1,0 +1,81 @@
+using Etcd.Protocol.Errors;
+using Etcd.Server.Peers;
+using Etcd.Store.Membership;
+using Etcd.Store.Mvcc;
+
+namespace Etcd.Server.Corruption;
+
+/// <summary>How another member's data relates to this member's at the same point of the log.</summary>
+internal enum Likeness
+{
+    Unknown,
+    Same,
+
+    /// <summary>The same revision with other content.</summary>
+    Other,
+
+    /// <summary>A higher revision.</summary>
+    More,
+
+    /// <summary>A lower revision.</summary>
+    Less,
+}
+
+/// <param name="Hash">What the member reported; null if nothing.</param>
+internal sealed record ComparedPeer(StoredMember Member, Likeness Likeness, PeerHash? Hash)
+{
+    public bool Differs => Likeness is not (Likeness.Unknown or Likeness.Same);
+}
+
+/// <summary>Compares this member's data with another's while both go on applying.</summary>
+/// <remarks><code>
+/// here:   linearizable read: r1 ─────────────────────────────────────→ linearizable read: r2
+/// there:                         linearizable read ─→ revision r, hash
+/// </code>
+/// Members with the same data have r1 ≤ r ≤ r2 and the same hash at r. Without writes that is exact; with writes, a difference in the revision
+/// is a difference in the hash, because each record holds its revision. Members of Go's etcd respond to these questions, too.</remarks>
+internal sealed class PeerComparison(StoreRooms rooms, PeerHashes peers, Func<CancellationToken, ValueTask> readBarrier)
+{
+    /// <param name="withUsers">Also compare the revisions of users and roles. Releases of Go's etcd have let them drift without harm.</param>
+    /// <exception cref="EtcdException">There is no leader.</exception>
+    public async Task<ComparedPeer> CompareAsync(StoredMember member, bool withUsers, CancellationToken cancellationToken)
+    {
+        Revisions before = await ReadAsync(cancellationToken);
+        bool isCurrent = await peers.WaitUntilCurrentAsync(member, cancellationToken);
+        PeerHash? theirs = await peers.AskAsync(member, revision: 0, cancellationToken);
+        Revisions after = await ReadAsync(cancellationToken);
+        if (theirs is null)
+            return new ComparedPeer(member, Likeness.Unknown, Hash: null);
+        Likeness likeness = Place(theirs.CurrentRevision, before.Keys, after.Keys, isCurrent);
+        if (likeness == Likeness.Same && withUsers && theirs.AuthRevision is { } users)
+            likeness = Place(users, before.Users, after.Users, isCurrent);
+        if (likeness is Likeness.Same or Likeness.Unknown)
+            likeness = CompareHashes(theirs, ifEqual: likeness);
+        return new ComparedPeer(member, likeness, theirs);
+    }
+
+    private static Likeness Place(long theirs, long before, long after, bool isCurrent)
+    {
+        if (theirs > after)
+            return Likeness.More;
+        if (theirs >= before)
+            return Likeness.Same;
+        return isCurrent ? Likeness.Less : Likeness.Unknown;
+    }
+
+    private Likeness CompareHashes(PeerHash theirs, Likeness ifEqual)
+    {
+        long revision = theirs.HashRevision > 0 ? theirs.HashRevision : theirs.CurrentRevision;
+        if (rooms.Mvcc.HashKv(revision, out KeyValueHash own) is not null || own.CompactRevision != theirs.CompactRevision)
+            return Likeness.Unknown;
+        return own.Hash == theirs.Hash ? ifEqual : Likeness.Other;
+    }
+
+    private async Task<Revisions> ReadAsync(CancellationToken cancellationToken)
+    {
+        await readBarrier(cancellationToken);
+        return new Revisions(rooms.Mvcc.CurrentRevision, (long)rooms.Auth.Current.Revision);
+    }
+
+    private readonly record struct Revisions(long Keys, long Users);
+}

@@ -1,0 +1,197 @@
+using Etcd.Foundation.FailPoints;
+using Etcd.Foundation.Logging;
+using Etcd.Protocol.Errors;
+using Etcd.Server.Boot;
+using Etcd.Store.Membership;
+using Etcd.Store.Mvcc;
+
+namespace Etcd.Server.Corruption;
+
+/// <summary><c>--initial-corrupt-check</c>: a member whose data differs from the others' does not serve clients.</summary>
+/// <remarks>Raft compares logs, not databases: members restored from different snapshots, or some restored and some empty, form a cluster.
+/// <code>
+/// no voter differs, or a quorum has the same data  → serve
+/// a quorum agrees on other data                    → exit
+/// else                                             → raise CORRUPT, serve nothing, compare again later
+/// </code>
+/// When a cluster forms, a majority does not outvote a member with more data: two empty members are a majority, too.</remarks>
+internal sealed class StartCheck(
+    BootedMember booted, PeerHashes hashes, PeerComparison comparison, Func<CancellationToken, ValueTask> readBarrier,
+    Func<CancellationToken, Task> raiseAlarm, MemberOptions options, MemberEnd end, TimeProvider clock, Logger log)
+{
+    /// <summary>Rounds without a result after which a member serves all the same, as Go's etcd does at once.</summary>
+    private const int MaxSilentRounds = 3;
+
+    private const int ElectionTimeoutsBetweenRounds = 5;
+
+    // This member forms its cluster with data of its own, or with none. One that joins takes its data from the leader.
+    private readonly bool _isFounder = FirstStart.HadNoLeader(booted) && (booted.Bootstrap.Count > 0 || booted.Storage.LastIndex > 0);
+    private bool _hasPassed;
+    private volatile bool _foundDifference;
+
+    private enum Verdict
+    {
+        Unknown,
+        Serve,
+        Exit,
+        Wait,
+    }
+
+    /// <summary>Another member was found with other data, and no quorum has confirmed this member's since.</summary>
+    public bool FoundDifference => _foundDifference;
+
+    private ClusterView Cluster => booted.Rooms.Cluster.Current;
+
+    private int Quorum => Cluster.Voters.Count() / 2 + 1;
+
+    private int OwnVote => IsVoter(booted.MemberId) ? 1 : 0;
+
+    /// <summary>Before raft starts, with the members that run: one that a quorum contradicts must not get the chance to lead.</summary>
+    /// <returns>Why it must not start; null if it may.</returns>
+    public async Task<BootException?> BeforeJoiningAsync(CancellationToken cancellationToken)
+    {
+        if (!options.InitialCorruptCheck || _isFounder || Cluster.Members.Count < 2 || booted.Rooms.Mvcc.HashKv(0, out KeyValueHash own) is not null)
+            return null;
+        // The revision itself, for the number 0 means something else to every member.
+        ComparedPeer[] peers =
+        [
+            .. (await hashes.AskAsync(own.Revision, cancellationToken))
+                .Where(peer => IsVoter(peer.MemberId) && peer.Hash.CompactRevision == own.CompactRevision)
+                .Select(peer => new ComparedPeer(Cluster.Find(peer.MemberId)!, peer.Hash.Hash == own.Hash ? Likeness.Same : Likeness.Other, peer.Hash)),
+        ];
+        // Equal history up to this member's revision says little if that is all the history that two members began with.
+        _hasPassed = peers.Count(peer => peer.Likeness == Likeness.Same && peer.Hash!.CurrentRevision == own.Revision) + OwnVote >= Quorum;
+        bool isOutvoted = peers.Where(static peer => peer.Differs).GroupBy(static peer => peer.Hash!.Hash).Any(alike => alike.Count() >= Quorum);
+        return isOutvoted ? Inconsistent(peers) : null;
+    }
+
+    /// <summary>While raft runs. Returns when the member has caught up and may serve clients.</summary>
+    public async Task AfterJoiningAsync(CancellationToken stopping)
+    {
+        bool isOn = options.InitialCorruptCheck && !_hasPassed;
+        Planted.Bug("MembersAreNotCompared", ref isOn, wrong: false);
+        Verdict before = Verdict.Unknown;
+        bool hasAlarmed = false;
+        for (int silentRounds = 0; isOn; await PauseAsync(hasAlarmed, stopping))
+        {
+            if (await TryCompareAsync(stopping) is not var (peers, verdict, took))
+                continue;
+            // Peers that need longer for a hash than a client waits are not asked for more.
+            bool givesUp = verdict == Verdict.Unknown && !_foundDifference && (++silentRounds == MaxSilentRounds || took >= options.RequestTimeout);
+            _foundDifference = verdict != Verdict.Serve && (_foundDifference || verdict != Verdict.Unknown);
+            if (verdict == Verdict.Serve || givesUp)
+            {
+                Report(peers, givesUp);
+                return;
+            }
+            // Twice in a row: hashes of Go's etcd can be wrong during a compaction.
+            if (verdict == Verdict.Exit && before == Verdict.Exit)
+            {
+                end.Fail(Inconsistent(peers));
+                throw new EtcdException(EtcdError.Stopped);
+            }
+            if (verdict == Verdict.Wait && before == Verdict.Wait && !hasAlarmed)
+                hasAlarmed = await TryAlarmAsync(peers, stopping);
+            before = verdict;
+        }
+    }
+
+    private Task PauseAsync(bool isLong, CancellationToken stopping) =>
+        Task.Delay(isLong ? ElectionTimeoutsBetweenRounds * options.ElectionTimeout : options.ElectionTimeout / 2, clock, stopping);
+
+    private void Report(IReadOnlyList<ComparedPeer> peers, bool gaveUp)
+    {
+        if (gaveUp)
+            log.Warn("could not compare this member's data with a quorum; serving clients without that check");
+        else if (peers.Any(static peer => peer.Differs))
+            log.Error("another member differs in its data from a quorum that includes this one", ("members", Describe(peers)));
+    }
+
+    /// <returns>Null while the cluster has no leader.</returns>
+    private async Task<Round?> TryCompareAsync(CancellationToken stopping)
+    {
+        try
+        {
+            await readBarrier(stopping); // Only then does this member know who the voters are.
+            long began = clock.GetTimestamp(), revision = booted.Rooms.Mvcc.CurrentRevision;
+            IReadOnlyList<ComparedPeer> peers = await CompareAsync(stopping);
+            return new Round(peers, Judge(peers, wasWritten: booted.Rooms.Mvcc.CurrentRevision != revision), clock.GetElapsedTime(began));
+        }
+        catch (EtcdException failure) when (failure.Error != EtcdError.Stopped)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>Until a quorum agrees. A founding member then waits a little for the other voters.</summary>
+    private async Task<IReadOnlyList<ComparedPeer>> CompareAsync(CancellationToken stopping)
+    {
+        List<ComparedPeer> peers = [];
+        IEnumerable<StoredMember> others = Cluster.Voters.Where(voter => voter.Id != booted.MemberId);
+        List<Task> open = [.. others.Select(voter => comparison.CompareAsync(voter, withUsers: _isFounder, stopping))];
+        Task? patience = null;
+        while (open.Count > 0 && (_isFounder || !HasQuorum(peers)))
+        {
+            if (HasQuorum(peers))
+                patience ??= Task.Delay(options.ElectionTimeout, clock, stopping);
+            if (await Task.WhenAny(patience is null ? open : open.Append(patience)) is not Task<ComparedPeer> done)
+                break;
+            open.Remove(done);
+            peers.Add(await done);
+        }
+        return peers;
+    }
+
+    /// <param name="wasWritten">The cluster takes writes, so members cannot be seen at one revision; and some of them serve.</param>
+    private Verdict Judge(IReadOnlyList<ComparedPeer> peers, bool wasWritten)
+    {
+        ComparedPeer[] differing = [.. peers.Where(static peer => peer.Differs)];
+        bool Protects(Likeness likeness) => _isFounder && differing.Any(peer => peer.Likeness == likeness);
+        if (HasQuorum(peers))
+            return Protects(Likeness.More) ? Verdict.Wait : Verdict.Serve;
+        if (differing.Length == 0)
+            return Verdict.Unknown;
+        int alike = wasWritten ? differing.Length : differing.CountBy(static peer => (peer.Hash!.CurrentRevision, peer.Hash.Hash)).Max(static group => group.Value);
+        return alike >= Quorum && !Protects(Likeness.Less) ? Verdict.Exit : Verdict.Wait;
+    }
+
+    private bool HasQuorum(IReadOnlyList<ComparedPeer> peers) => peers.Count(static peer => peer.Likeness == Likeness.Same) + OwnVote >= Quorum;
+
+    private bool IsVoter(ulong id) => Cluster.Find(id) is { IsLearner: false };
+
+    private async Task<bool> TryAlarmAsync(IReadOnlyList<ComparedPeer> peers, CancellationToken stopping)
+    {
+        log.Error(
+            "the members have different data, so this one serves no clients and the cluster rejects writes",
+            ("members", Describe(peers)), ("cure", Replacement.CureForDifferentData));
+        try
+        {
+            await raiseAlarm(stopping);
+            return true;
+        }
+        catch (EtcdException failure) when (failure.Error != EtcdError.Stopped)
+        {
+            return false;
+        }
+    }
+
+    private BootException Inconsistent(IReadOnlyList<ComparedPeer> peers)
+    {
+        string replace = Replacement.CureFor(options, booted.MemberId, Cluster.Members, hasData: true);
+        string cure = peers.Any(static peer => peer.Likeness == Likeness.Less)
+            ? $"this member has data that the others lack, so keep its data directory. If that data is wanted, stop all members and restore each from {options.DatabasePath} (etcdutl snapshot restore --skip-hash-check); if it is not, {replace}"
+            : replace;
+        return new BootException($"{booted.MemberId:x} found data inconsistency with peers", $"{Describe(peers)}; {cure}");
+    }
+
+    private string Describe(IEnumerable<ComparedPeer> peers)
+    {
+        static string Line(string name, long revision, long? keys) => $"{name}: revision {revision}{(keys is null ? "" : $", {keys} keys")}";
+        MvccStore store = booted.Rooms.Mvcc;
+        IEnumerable<string> others = peers.Where(static peer => peer.Hash is not null).OrderBy(static peer => peer.Member.Name, StringComparer.Ordinal)
+            .Select(static peer => Line(peer.Member.Name, peer.Hash!.CurrentRevision, peer.Hash.KeyCount));
+        return string.Join("; ", others.Prepend(Line($"{options.Name} (this member)", store.CurrentRevision, store.KeyCount)));
+    }
+
+    private sealed record Round(IReadOnlyList<ComparedPeer> Peers, Verdict Verdict, TimeSpan Took);
+}

@@ -1,0 +1,73 @@
+using Etcd.Foundation.FailPoints;
+using Etcd.Foundation.Logging;
+using Etcd.Server.Applying;
+using Etcd.Server.Boot;
+using Etcd.Server.Corruption;
+using Etcd.Server.Publishing;
+using Etcd.Store.Membership;
+
+namespace Etcd.Server.Joining;
+
+/// <summary>A member's way from its start to serving clients, and how far it has come. Thread-safe.</summary>
+/// <remarks><code>
+/// apply an entry of a leader ─→ publish name and client URLs ─→ compare the data with the other members ─→ ready
+/// </code></remarks>
+internal sealed class ClusterEntry(
+    BootedMember booted, AppliedPosition applied, EmptyLogGuard guard, Publisher publisher, StartCheck check, MemberOptions options,
+    TimeProvider clock, Logger log)
+{
+    private const string DefaultPeerUrl = "http://localhost:2380";
+
+    private static readonly TimeSpan s_poll = TimeSpan.FromMilliseconds(2);
+    private static readonly TimeSpan s_longestPoll = TimeSpan.FromMilliseconds(50);
+
+    private readonly bool _beganEmpty = FirstStart.HadNoLeader(booted);
+    private readonly ulong _committedAtStart = booted.Storage.InitialState().HardState.Commit;
+    private readonly ulong _inDatabaseAtStart = booted.Rooms.Backend.ConsistentIndex;
+
+    // Only entries on this member's disk are applied, so nothing after this one was ever shown. The saved commit index may lag behind what was.
+    private readonly ulong _lastAtStart = booted.Storage.LastIndex;
+
+    private volatile bool _isReady;
+
+    public Readiness Readiness => _isReady ? Readiness.Ready : ReadinessByItself();
+
+    private StoredMember? Self => booted.Rooms.Cluster.Current.Find(booted.MemberId);
+
+    /// <summary>Returns when the member serves clients, however long that takes.</summary>
+    public async Task RunAsync(CancellationToken stopping)
+    {
+        for (TimeSpan pause = s_poll; guard.IsActive; pause = pause < s_longestPoll ? pause + s_poll : pause)
+            await Task.Delay(pause, clock, stopping);
+        Task publishing = publisher.PublishAsync(stopping);
+        // Publishing waits for the cluster's version, which an empty member among restored ones never learns: it is in their snapshot.
+        await Task.WhenAny(publishing, Task.Delay(options.ElectionTimeout, clock, stopping));
+        await check.AfterJoiningAsync(stopping);
+        await publishing;
+        WarnOfStalePeerUrls();
+        _isReady = true;
+    }
+
+    private Readiness ReadinessByItself()
+    {
+        ulong index = applied.Index;
+        // Its own client URLs are an entry that it proposed when it had caught up.
+        if (index < _committedAtStart || Self is not { ClientUrls.Count: > 0 })
+            return Readiness.Starting;
+        bool hasAll = Math.Max(index, _inDatabaseAtStart) >= _lastAtStart;
+        Planted.Bug("LocalReadAfterCrash", ref hasAll, wrong: true);
+        return hasAll && !_beganEmpty && !check.FoundDifference ? Readiness.Readable : Readiness.HasData;
+    }
+
+    /// <summary>A restore or a forced start can leave an address on which nobody listens. Nothing fails until the next member is added.</summary>
+    private void WarnOfStalePeerUrls()
+    {
+        if (Self is not { } self || options.PeerUrls is [] or [DefaultPeerUrl] || self.PeerUrls.Intersect(options.PeerUrls).Any())
+            return;
+        log.Warn(
+            "the cluster lists this member under other peer URLs than --initial-advertise-peer-urls; other members use the listed ones",
+            ("listed-peer-urls", self.PeerUrls),
+            ("initial-advertise-peer-urls", options.PeerUrls),
+            ("cure", $"if the flag is right: {Replacement.Etcdctl(options, [self])} member update {self.Id:x} --peer-urls={string.Join(',', options.PeerUrls)}"));
+    }
+}

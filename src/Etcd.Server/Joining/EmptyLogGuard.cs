@@ -1,0 +1,108 @@
+using Etcd.Foundation.FailPoints;
+using Etcd.Foundation.Logging;
+using Etcd.Protocol.Raft;
+using Etcd.Server.Applying;
+using Etcd.Server.Boot;
+using Etcd.Server.Loop;
+using Etcd.Server.Peers;
+using Etcd.Server.Workers;
+
+namespace Etcd.Server.Joining;
+
+/// <summary>Keeps a member that has lost its disk from acting under its old id: it has forgotten its votes and the entries that it
+/// acknowledged, and a quorum that includes it can lose writes.</summary>
+/// <remarks>A member without any entry of a leader cannot tell whether it is new or wiped; the other members can, because a member that has
+/// run is listed with client URLs. So until such a member has applied a leader's entry, raft hears a peer only after that peer has been
+/// asked for its member list. If the list shows that this member has run, it stops. Thread-safe.</remarks>
+internal sealed class EmptyLogGuard(
+    BootedMember booted, AppliedPosition applied, IPeerNetwork network, PeerQuestions questions, LoopInbox inbox, MemberOptions options,
+    MemberEnd end, Logger log, CancellationToken stopping)
+{
+    /// <summary>Failed questions after which a leader is heard all the same. Behind a firewall, a new member may be unable to dial it.</summary>
+    private const int MaxFailures = 10;
+
+    private readonly bool _beganEmpty = FirstStart.HadNoLeader(booted);
+    private readonly ulong _firstLastIndex = booted.Storage.LastIndex + (ulong)booted.Bootstrap.Count;
+    private readonly Lock _lock = new();
+    private readonly Dictionary<ulong, Peer> _peers = [];
+
+    /// <summary>The member has nothing but its first configuration. It must not publish its client URLs meanwhile.</summary>
+    public bool IsActive => _beganEmpty && applied.Term <= FirstStart.BootstrapTerm;
+
+    /// <summary>Gives a message to raft: at once, when its sender has been asked, or never.</summary>
+    public void Receive(Message message)
+    {
+        bool passes = !IsActive;
+        Planted.Bug("WipedMemberVotes", ref passes, wrong: true);
+        if (passes || Admit(message))
+            inbox.Receive(message);
+    }
+
+    private bool Admit(Message message)
+    {
+        Peer? peer;
+        lock (_lock)
+        {
+            if (!_peers.TryGetValue(message.From, out peer))
+                _peers[message.From] = peer = new Peer();
+            peer.IsTrusted |= ComesFromAnEmptyLog(message) || (peer.Failures >= MaxFailures && IsFromLeader(message));
+            if (peer.IsTrusted)
+                return true;
+            bool isBeingAsked = peer.Held is not null;
+            peer.Held = message; // Raft repeats what is lost, so the newest is enough.
+            if (isBeingAsked)
+                return false;
+        }
+        AskAsync(message.From, peer).LogFailure("check for a lost data directory", log);
+        return false;
+    }
+
+    private async Task AskAsync(ulong id, Peer peer)
+    {
+        IReadOnlyList<string> urls = network.UrlsOf(id);
+        PeerMembers? listed = await questions.AskAsync(
+            "the member list", id, urls, options.ElectionTimeout, static (calls, url, token) => calls.MembersAsync(url, token), stopping);
+        bool responded = listed?.ClusterId == booted.ClusterId;
+        Message held;
+        bool hasRun;
+        int failures;
+        lock (_lock)
+        {
+            (held, peer.Held) = (peer.Held!, null);
+            // After the response: a member that has met a leader meanwhile has published its client URLs itself.
+            hasRun = IsActive && ((responded && listed!.HasRun(booted.MemberId)) || CountsOnLostEntries(held));
+            peer.IsTrusted |= responded && !hasRun;
+            failures = responded ? 0 : ++peer.Failures;
+        }
+        if (hasRun)
+            end.Fail(Replacement.DataIsLost(options, booted.MemberId, listed?.Members ?? booted.Rooms.Cluster.Current.Members, hasData: true));
+        else if (responded)
+            inbox.Receive(held);
+        else if (failures == MaxFailures)
+            WarnOfSilence(id, urls);
+    }
+
+    private void WarnOfSilence(ulong id, IReadOnlyList<string> urls) => log.Warn(
+        "this member has no data yet and cannot ask a peer whether it has run before; it follows that peer as a leader, but does not vote for it",
+        LogField.Hex("remote-peer-id", id), ("remote-peer-urls", urls), ("cure", "check that this machine can connect to those URLs"));
+
+    /// <summary>A heartbeat commits only what its receiver has acknowledged.</summary>
+    private bool CountsOnLostEntries(Message message) => message.Type == MessageType.Heartbeat && message.Commit > _firstLastIndex;
+
+    /// <summary>Such a peer knows nobody as having run. One that grants us its vote has no more entries than we have.</summary>
+    private static bool ComesFromAnEmptyLog(Message message) => message
+        is { Type: MessageType.Vote or MessageType.PreVote, LogTerm: <= FirstStart.BootstrapTerm }
+        or { Type: MessageType.VoteResp or MessageType.PreVoteResp, Reject: false };
+
+    private static bool IsFromLeader(Message message) => message.Type is MessageType.App or MessageType.Heartbeat;
+
+    private sealed class Peer
+    {
+        public bool IsTrusted { get; set; }
+
+        /// <summary>Not null while the peer is being asked.</summary>
+        public Message? Held { get; set; }
+
+        public int Failures { get; set; }
+    }
+}

@@ -1,0 +1,72 @@
+using Etcd.Server.Tests.Clusters;
+using Etcd.TestKit.Cluster;
+
+namespace Etcd.Server.Tests.Joining;
+
+/// <summary>A member that has lost its log must not vote under its old id; one that is really new must.</summary>
+public sealed class WipedMemberTests
+{
+    [Theory]
+    [InlineData(true, false)]
+    [InlineData(false, false)]
+    [InlineData(true, true)]
+    public async Task Member_WithoutItsLogWhileNobodyRuns_ExitsWhenAPeerReturns(bool preVote, bool isRestored)
+    {
+        await using var cluster = new TestCluster { Settings = options => options with { PreVote = preVote } };
+        await cluster.StartAsync("a", "b", "c");
+        await cluster["c"].PutSoonAsync("before");
+        string backup = cluster.Save("c");
+        await cluster.StopAsync("c");
+        long precious = await cluster["a"].PutSoonAsync("precious");
+        await cluster.StopAsync("a");
+        await cluster.StopAsync("b");
+        Directory.Delete(cluster.DataDirectory("b"), recursive: true);
+        if (isRestored)
+            await cluster.RestoreAsync("b", backup);
+
+        // Its supervisor starts it again, on what the first start has written.
+        for (int start = 0; start < 2; start++)
+        {
+            Member wiped = await cluster.StartOneAsync("b", Backups.Three);
+            Member lagging = await cluster.StartOneAsync("c", "");
+            Assert.Equal($"member {wiped.MemberId:x} has already been bootstrapped", (await wiped.RefusalAsync()).Message);
+            Assert.Equal(0UL, lagging.LeaderId);
+            await cluster.StopAsync("b");
+            await cluster.StopAsync("c");
+        }
+        await cluster.StartOneAsync("a", "");
+        Member returned = await cluster.StartOneAsync("c", "");
+        await TestCluster.WaitUntilAsync(() => returned.IsReady, "no quorum");
+        Assert.Equal(precious, returned.Kv.CurrentRevision);
+    }
+
+    [Fact]
+    public async Task Member_ThatStartsLateForTheFirstTime_GivesTheVoteThatIsMissing()
+    {
+        await using TestCluster cluster = await StartTwoOfThreeAsync();
+        await cluster.StopAsync("a");
+        Member late = await cluster.StartOneAsync("c", Backups.Three);
+        await TestCluster.WaitUntilAsync(() => late.IsReady, "no quorum");
+        await cluster.AssertSameStateAsync();
+    }
+
+    [Fact]
+    public async Task Member_ThatIsNewAndCannotDialAnybody_FollowsTheLeader()
+    {
+        await using TestCluster cluster = await StartTwoOfThreeAsync();
+        cluster.Network.BlocksQuestions = static url => url != TestCluster.PeerUrl("c");
+        Member late = await cluster.StartOneAsync("c", Backups.Three);
+        await TestCluster.WaitUntilAsync(() => late.IsReady, "it does not join");
+        await cluster.AssertSameStateAsync();
+    }
+
+    private static async Task<TestCluster> StartTwoOfThreeAsync()
+    {
+        var cluster = new TestCluster();
+        Member a = await cluster.StartOneAsync("a", Backups.Three), b = await cluster.StartOneAsync("b", Backups.Three);
+        await TestCluster.WaitUntilAsync(() => a.IsReady && b.IsReady, "two of three do not serve");
+        await a.PutSoonAsync("k");
+        await cluster.AssertSameStateAsync();
+        return cluster;
+    }
+}

@@ -1,0 +1,37 @@
+using Etcd.Protocol.Raft;
+using Etcd.Server.Loop;
+
+namespace Etcd.Server.Tests.Loop;
+
+public sealed class LogBacklogTests
+{
+    private readonly LogBacklog _backlog = new(maxBytes: 100);
+
+    [Fact]
+    public void IsFull_WhileTooMuchWaitsForDiskOrStateMachine_UntilItIsApplied()
+    {
+        _backlog.Saving(Batch(1, bytes: 60));
+        Assert.False(_backlog.IsFull);
+        _backlog.Saving(Batch(2, bytes: 60));
+        Assert.True(_backlog.IsFull);
+        _backlog.Saved();
+        _backlog.Saved();
+        _backlog.Applying();
+        _backlog.Applying();
+        Assert.True(_backlog.IsFull);
+        _backlog.Applied(Batch(1, bytes: 60));
+        Assert.False(_backlog.IsFull);
+    }
+
+    /// <summary>A new leader's first entry has to get in, or what is there is never committed.</summary>
+    [Fact]
+    public void IsFull_WithUncommittedEntriesAndNothingToDo_IsFalse()
+    {
+        _backlog.Saving(Batch(1, bytes: 500));
+        _backlog.Saved();
+        Assert.False(_backlog.IsFull);
+    }
+
+    private static Message Batch(ulong index, int bytes) =>
+        new() { Type = MessageType.StorageAppend, Entries = [new Entry(1, index, EntryType.Normal, new byte[bytes])] };
+}

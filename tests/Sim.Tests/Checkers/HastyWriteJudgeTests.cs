@@ -34,6 +34,18 @@ public sealed class HastyWriteJudgeTests
         Assert.Equal(["refused write came back"], Judge((7, "k.2"), (8, "k.1")));
     }
 
+    // Both writes waited for a frozen leader, which takes them in any order.
+    [Theory]
+    [InlineData(1.5, 9, true)]
+    [InlineData(1.5, 3, false)]
+    [InlineData(6, 9, false)]
+    public void Judge_TimedOutWriteHappensAfterANewerOne_IsAcceptedOnlyAcrossAFreeze(double from, double to, bool isAccepted)
+    {
+        _old.Refuse(isCertain: false, TimeSpan.FromSeconds(2));
+        (TimeSpan, TimeSpan) freeze = (TimeSpan.FromSeconds(from), TimeSpan.FromSeconds(to));
+        Assert.Equal(isAccepted, !HastyWriteJudge.Judge([_old, _new], [(7, "k.2"), (8, "k.1")], freezes: [freeze]).Any());
+    }
+
     // Its client never heard of it again: it may happen at any time.
     [Fact]
     public void Judge_UnansweredWriteHappensAfterANewerOne_IsAccepted()

@@ -28,6 +28,11 @@ public sealed class PlantedBugTests
     [InlineData(nameof(PlantedBug.RepeatInvitedForLoggedWrite), 3)]
     [InlineData(nameof(PlantedBug.LeaderReadsWithoutQuorum), 3)]
     [InlineData(nameof(PlantedBug.ReadBeforeApplied), 3)]
+    [InlineData(nameof(PlantedBug.VoteNotDurable), 3)]
+    [InlineData(nameof(PlantedBug.LocalReadAfterCrash), 3)]
+    [InlineData(nameof(PlantedBug.WipedMemberVotes), 3)]
+    [InlineData(nameof(PlantedBug.MembersAreNotCompared), 3)]
+    [InlineData(nameof(PlantedBug.TransferWithoutEvidence), 3)]
     public void Bug_BoundedNumberOfSeeds_IsFound(string bug, int members)
     {
         for (ulong seed = 1; seed <= MostSeeds; seed++)

@@ -17,16 +17,18 @@ internal sealed class MemberReplacer(World world)
 
     private readonly SimRandom _chance = SimRandom.For(world.Plan.Seed, "replacer");
     private readonly SimProcess _process = world.NewClientProcess("replacer");
-    private bool _isBusy;
+
+    public bool IsBusy { get; private set; }
 
     /// <summary>Machines that have joined.</summary>
     public int Joined { get; private set; }
 
     public void Replace(SimMember old)
     {
-        if (_isBusy || world.Members.Count < 3)
+        // A member that has lost its disk never returns, so no other may leave before it.
+        if (IsBusy || world.Members.Count < 3 || world.Members.Exists(member => member.HasWrongData && member != old))
             return;
-        _isBusy = true;
+        IsBusy = true;
         _process.Soon("replace", () => _ = ReplaceAsync(old));
     }
 
@@ -47,7 +49,7 @@ internal sealed class MemberReplacer(World world)
 
     private async Task ReplaceAsync(SimMember old)
     {
-        if (old.Running is { MemberId: var id } && await TryAsync(Remove(old, id), view => view.All(member => member.Id != id)))
+        if (old.MemberId is not 0 and var id && await TryAsync(Remove(old, id), view => view.All(member => member.Id != id)))
         {
             old.IsWanted = false;
             world.Members.Remove(old);
@@ -62,7 +64,7 @@ internal sealed class MemberReplacer(World world)
                     await PromoteAsync(url);
             }
         }
-        _isBusy = false;
+        IsBusy = false;
     }
 
     private static Func<MembershipRequest> Remove(SimMember old, ulong id) => () =>

@@ -1,7 +1,10 @@
+using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
+using Etcd.Offline.Restore;
 using Etcd.Server;
 using Etcd.Server.Boot;
 using Etcd.Server.Peers;
+using Etcd.Simulation.Checkers;
 using Etcd.Simulation.Clock;
 using Etcd.Simulation.Disks;
 using Etcd.Simulation.Network;
@@ -31,11 +34,13 @@ internal sealed class SimMember
     private bool _hasStarted;
     private bool _diskIsFine;
     private int _lives;
+    private TimeSpan _diskLatency;
 
     public SimMember(Scheduler scheduler, VirtualNetwork network, int number, MemberOptions options, Findings findings, ulong seed)
     {
         (_scheduler, _network, _options, _findings, Number) = (scheduler, network, options, findings, number);
         network.Add(this);
+        Promises = new PromiseChecker(options.Name, findings);
         Chance = SimRandom.For(seed, $"machine {number}");
         Skew = TimeSpan.FromMilliseconds(Chance.Between(-3000, 3000));
         _disk = NewDisk(new CrashDisk((int)Chance.Next()));
@@ -78,6 +83,14 @@ internal sealed class SimMember
 
     /// <summary>A client asked for its removal: it may stop for that reason.</summary>
     public bool IsBeingRemoved { get; set; }
+
+    /// <summary>Its disk was wiped, or holds other data than those of the others: it may refuse to run.</summary>
+    public bool HasWrongData { get; set; }
+
+    /// <summary>Of the last member that ran here; 0 before the first.</summary>
+    public ulong MemberId { get; private set; }
+
+    public PromiseChecker Promises { get; private set; }
 
     public void Boot(TimeSpan after)
     {
@@ -133,6 +146,41 @@ internal sealed class SimMember
         _executor?.Stall("-commit", _scheduler.Now + time);
     }
 
+    /// <summary>Every sync takes so long, also after a restart.</summary>
+    public void SlowDisk(TimeSpan latency)
+    {
+        _diskLatency = latency;
+        _executor?.Slow("-wal", latency);
+        _executor?.Slow("-commit", latency);
+    }
+
+    /// <summary>The machine gets an empty disk, and keeps its flags.</summary>
+    public void Wipe()
+    {
+        EndLife();
+        _disk = NewDisk(new CrashDisk((int)Chance.Next()));
+        (HasWrongData, Promises) = (true, new PromiseChecker(Name, _findings));
+    }
+
+    /// <summary><c>etcdutl snapshot restore</c>, before the first start.</summary>
+    public void Restore(byte[] database)
+    {
+        const string Path = "/snapshot.db";
+        using (IFile file = _disk.OpenFile(Path, FileOpenMode.Truncate))
+            file.Write(0, database);
+        var request = new RestoreRequest
+        {
+            SnapshotPath = Path,
+            SkipsHashCheck = true,
+            DataDirectory = _options.DataDirectory,
+            Name = Name,
+            PeerUrls = _options.PeerUrls,
+            InitialCluster = _options.InitialCluster,
+            InitialClusterToken = _options.InitialClusterToken,
+        };
+        new SnapshotRestore(_disk, request, new SimClock(_machine), Logger.None).RunAsync(CancellationToken.None).GetAwaiter().GetResult();
+    }
+
     /// <summary>The disk operation after so many more fails in this way.</summary>
     public void FailDisk(int afterOperations, DiskFault fault)
     {
@@ -179,6 +227,7 @@ internal sealed class SimMember
         if (Process is { } process)
             process.PausedUntil = TimeSpan.Zero;
         _executor?.Stall("", TimeSpan.Zero);
+        SlowDisk(TimeSpan.Zero);
         Boot(TimeSpan.FromMilliseconds(10));
     }
 
@@ -202,8 +251,10 @@ internal sealed class SimMember
             var links = new PeerLinks(Port, new PeerLine(_network, this, process));
             Running = await Member.StartAsync(
                 new ForgetfulDisk(_disk), _options with { Executor = _executor }, links, _observer, _clock, log, CancellationToken.None);
-            _hasStarted = true;
+            (_hasStarted, MemberId) = (true, Running.MemberId);
+            SlowDisk(_diskLatency);
             Started?.Invoke(this);
+            await Promises.StartedAsync(Running);
         }
         catch (Exception exception) when (exception is IOException or BootException)
         {
@@ -218,7 +269,7 @@ internal sealed class SimMember
     private void BootFailed(Exception exception)
     {
         _scheduler.Trace.Event(_scheduler.Now, Name, $"does not start: {exception.Message}");
-        if (!_disk.IsOff && !_diskWasFaulty && (_hasStarted || !_options.JoinExisting))
+        if (!_disk.IsOff && !_diskWasFaulty && !HasWrongData && (_hasStarted || !_options.JoinExisting))
         {
             string cure = exception is BootException { Cure: { } text } ? $"; {text}" : "";
             _findings.Add("boot", $"{Name} does not start: {exception.Message}{cure}");
@@ -241,7 +292,7 @@ internal sealed class SimMember
         // Its removal may have been refused; only who really was removed stops without a complaint.
         if (IsBeingRemoved && reason is null && !_disk.IsOff)
             IsWanted = false;
-        else if (!_diskWasFaulty && _observer is { SawDiskTrouble: false } && reason is not null)
+        else if (!_diskWasFaulty && _observer is { SawDiskTrouble: false } && reason is not null && !(HasWrongData && reason is BootException))
             _findings.Add("member stopped", $"{Name} stopped: {reason}");
         EndOfBrokenDisk();
     }

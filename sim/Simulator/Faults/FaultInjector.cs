@@ -55,6 +55,7 @@ internal sealed class FaultInjector(World world)
                 break;
             case FaultKind.Pause:
                 target.Pause(fault.Lasts);
+                world.Freezes.Add((world.Scheduler.Now, world.Scheduler.Now + fault.Lasts));
                 break;
             case FaultKind.DiskStall:
                 target.StallDisk(fault.Lasts);
@@ -87,6 +88,13 @@ internal sealed class FaultInjector(World world)
             case FaultKind.MoveLeader:
                 MoveLeader(target);
                 break;
+            case FaultKind.SlowDisks:
+                SlowDisks(chance.Between(TimeSpan.FromMilliseconds(50), TimeSpan.FromMilliseconds(1500)));
+                world.At(world.Scheduler.Now + fault.Lasts, "disks are fast again", () => SlowDisks(TimeSpan.Zero));
+                break;
+            case FaultKind.WipedDisk:
+                new DiskWipe(world, target, chance).Begin(fault.Lasts);
+                break;
             default:
                 throw new InvalidOperationException($"unknown fault {fault.Kind}");
         }
@@ -112,6 +120,8 @@ internal sealed class FaultInjector(World world)
             }
         }
     }
+
+    private void SlowDisks(TimeSpan latency) => world.Members.ForEach(member => member.SlowDisk(latency));
 
     private void MendAfter(TimeSpan time) => world.At(world.Scheduler.Now + time, "network mended", world.Network.MendAll);
 

@@ -69,4 +69,10 @@ internal enum FaultKind
 
     /// <summary>A machine is taken out of the cluster and a new one joins in its place, sometimes as a learner first.</summary>
     Replacement,
+
+    /// <summary>The disks of all machines are slow for a while.</summary>
+    SlowDisks,
+
+    /// <summary>A machine starts with its old flags on an empty disk, while one member lags and another is down. Later it is replaced.</summary>
+    WipedDisk,
 }

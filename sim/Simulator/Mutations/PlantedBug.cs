@@ -57,6 +57,12 @@ internal enum PlantedBug
     /// <summary>A client whose deadline passes is told that its write did not happen, although it is in the log.</summary>
     RepeatInvitedForLoggedWrite,
 
+    /// <summary>A member forgets in a restart whom it has voted for.</summary>
+    VoteNotDurable,
+
+    /// <summary>After a crash a member serves serializable reads before it has applied again what it had shown.</summary>
+    LocalReadAfterCrash,
+
     // From here on only a cluster of several can show them.
 
     /// <summary>etcd before 3.4.27 (issue 15247): a leader that does not know yet that it was replaced revokes leases.</summary>
@@ -70,4 +76,13 @@ internal enum PlantedBug
 
     /// <summary>etcd 3.3 (issue 9281): watchers on a member that gets a snapshot of the leader stay where they are.</summary>
     WatchersForgottenAtSnapshot,
+
+    /// <summary>A member that starts on an empty disk votes under its old id, as in etcd.</summary>
+    WipedMemberVotes,
+
+    /// <summary>Members that begin with different data serve side by side, as in etcd.</summary>
+    MembersAreNotCompared,
+
+    /// <summary>A leader with a slow disk transfers leadership to whoever is there, and so does its successor.</summary>
+    TransferWithoutEvidence,
 }

@@ -20,6 +20,7 @@ internal sealed class PeerPort(VirtualNetwork network, SimMember self, SimProces
 
     public void Send(Message message)
     {
+        self.Promises.Sent(message);
         if (Find(message.To) is not { } target)
             return;
         byte[] bytes = MessageCodec.Encode(message, WireDialect.V37);
@@ -56,6 +57,8 @@ internal sealed class PeerPort(VirtualNetwork network, SimMember self, SimProces
 
     public TimeSpan? ConnectedFor(ulong memberId) =>
         Find(memberId) is { } target ? network.ConnectedFor(self, target) : null;
+
+    public IReadOnlyList<string> UrlsOf(ulong memberId) => _peers.GetValueOrDefault(memberId, []);
 
     public Task StopAsync() => Task.CompletedTask;
 

@@ -40,7 +40,8 @@ internal sealed class ClusterRun
         Planted.Choose(plan.Bug.ToString());
         try
         {
-            return new ClusterRun(plan, text).Run();
+            RunResult result = new ClusterRun(plan, text).Run();
+            return result.Findings.Count > 0 || plan.Members < 2 ? result : result with { Findings = new RestoreRun(plan, text).Run() };
         }
         finally
         {
@@ -57,6 +58,8 @@ internal sealed class ClusterRun
         if (!Failed())
             _scheduler.RunUntil(calmSince + s_calm, Failed);
         bool undecided = Check(calmSince);
+        if (!Failed())
+            new LeadershipChecker(_world).Check();
         return new RunResult(
             _plan,
             _world.Findings.All,
@@ -75,8 +78,7 @@ internal sealed class ClusterRun
     private void Begin()
     {
         var chance = SimRandom.For(_plan.Seed, "settings");
-        string cluster = string.Join(',', Enumerable.Range(0, _plan.Members).Select(static i => $"m{i}={World.PeerUrl(i)}"));
-        _world.Settings = Settings(chance, cluster);
+        _world.Settings = Settings(chance, World.InitialCluster(_plan.Members));
         for (int i = 0; i < _plan.Members; i++)
             _world.Add().Boot(chance.Between(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(500)));
         for (int i = 0; i < _plan.Clients; i++)
@@ -111,6 +113,9 @@ internal sealed class ClusterRun
         CompactionSleepInterval = TimeSpan.FromMilliseconds(chance.Between(1, 50)),
         MaxSnapshotFiles = chance.Between(1, 5),
         MaxWalFiles = chance.Between(1, 5),
+        MaxLogBytes = chance.Between(4, 400) << 10,
+        MaxHeldLogBytes = chance.Between(4, 400) << 10,
+        MaxRequestBytes = 1 << 10,
         PreVote = !chance.Chance(2000),
         LeastSurplusBytes = chance.Between(1, 64) << 10,
         SurplusWindow = TimeSpan.FromMilliseconds(chance.Between(100, 5000)),
@@ -123,7 +128,10 @@ internal sealed class ClusterRun
     {
         _world.Network.MendAll();
         foreach (SimMember member in _world.Members)
+        {
+            member.IsWanted &= !member.HasWrongData;
             member.Heal();
+        }
         if (Failed())
             return _scheduler.Now;
         _world.At(_scheduler.Now, "missing machines", _world.Replacer.BootMissing);
@@ -159,7 +167,7 @@ internal sealed class ClusterRun
         bool stoppedEarly = Failed();
         new RevisionChecker(_world.Log, findings).Check(_world.History);
         var values = _world.Log.Revisions.SelectMany(static r => r.Changes.Where(static c => c.Value is not null).Select(c => (r.Revision, c.Value!)));
-        foreach ((string promise, string words) in HastyWriteJudge.Judge(_world.HastyWrites, values, _world.Log.MissingUpTo))
+        foreach ((string promise, string words) in HastyWriteJudge.Judge(_world.HastyWrites, values, _world.Log.MissingUpTo, _world.Freezes))
             findings.Add(promise, words);
         HashSet<WatchRecord> open = [.. _watchers.Select(static watcher => watcher.Record)];
         foreach (WatchRecord watch in _world.Watches)

@@ -47,6 +47,9 @@ internal sealed class World
 
     public List<HastyWrite> HastyWrites { get; } = [];
 
+    /// <summary>When some member's process was stopped.</summary>
+    public List<(TimeSpan From, TimeSpan To)> Freezes { get; } = [];
+
     public HashChecker Hashes { get; }
 
     public List<SimMember> Members { get; } = [];
@@ -86,6 +89,13 @@ internal sealed class World
 
     public static string PeerUrl(int machine) => $"http://m{machine}:2380";
 
+    /// <summary><c>--initial-cluster</c> for the first machines.</summary>
+    public static string InitialCluster(int members) => string.Join(',', Enumerable.Range(0, members).Select(static i => $"m{i}={PeerUrl(i)}"));
+
+    /// <summary>Settings with a machine's name and addresses.</summary>
+    public static MemberOptions For(int machine, MemberOptions settings) =>
+        settings with { Name = $"m{machine}", PeerUrls = [PeerUrl(machine)], ClientUrls = [$"http://m{machine}:2379"] };
+
     /// <summary>Number of the machine that is added next.</summary>
     public int NextMachine => _machines;
 
@@ -93,14 +103,7 @@ internal sealed class World
     public SimMember Add(bool joins = false, string initialCluster = "")
     {
         int number = _machines++;
-        MemberOptions options = Settings! with
-        {
-            Name = $"m{number}",
-            PeerUrls = [PeerUrl(number)],
-            ClientUrls = [$"http://m{number}:2379"],
-            JoinExisting = joins,
-            InitialCluster = joins ? initialCluster : Settings.InitialCluster,
-        };
+        MemberOptions options = For(number, Settings!) with { JoinExisting = joins, InitialCluster = joins ? initialCluster : Settings!.InitialCluster };
         var member = new SimMember(Scheduler, Network, number, options, Findings, Plan.Seed);
         Members.Add(member);
         Chroniclers.Add(new Chronicler(member, Log, Scheduler));

@@ -35,6 +35,13 @@ internal sealed class SimExecutor(SimProcess process) : IExecutor
         }
     }
 
+    /// <summary>Each turn of the loops whose name ends like this takes so long.</summary>
+    public void Slow(string nameEnd, TimeSpan latency)
+    {
+        foreach (SimLoop loop in _loops.Where(loop => loop.Name.EndsWith(nameEnd, StringComparison.Ordinal)))
+            loop.Latency = latency;
+    }
+
     private sealed class SimJob(Action work) : IBackgroundJob
     {
         public bool IsFinished { get; private set; }

@@ -13,6 +13,9 @@ internal sealed class SimLoop(SimProcess process, string name, Action<Exception>
 
     public TimeSpan StalledUntil { get; set; }
 
+    /// <summary>How long each turn takes, before its effects show.</summary>
+    public TimeSpan Latency { get; set; }
+
     public void Start(Action step)
     {
         _step = step;
@@ -41,7 +44,10 @@ internal sealed class SimLoop(SimProcess process, string name, Action<Exception>
     private void Plan()
     {
         _isWoken = true;
-        process.Soon(name, Turn);
+        if (Latency > TimeSpan.Zero)
+            process.After(Latency, name, Turn);
+        else
+            process.Soon(name, Turn);
     }
 
     private void Turn()

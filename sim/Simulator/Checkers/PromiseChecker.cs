@@ -1,0 +1,42 @@
+using Etcd.Protocol.Errors;
+using Etcd.Protocol.Raft;
+using Etcd.Server;
+using Etcd.Simulation.Runs;
+
+namespace Etcd.Simulation.Checkers;
+
+/// <summary>What one machine has told others must hold in its later lives: its vote, and the revision that it showed to readers.</summary>
+internal sealed class PromiseChecker(string name, Findings findings)
+{
+    private (ulong Term, ulong Candidate) _vote;
+    private long _shown;
+
+    public void Sent(Message message)
+    {
+        if (message is { Type: MessageType.VoteResp, Reject: false })
+            _vote = (message.Term, message.To);
+    }
+
+    /// <summary>A read has seen this revision.</summary>
+    public void Shown(long revision)
+    {
+        if (revision < _shown)
+            findings.Add("local read went back", $"{name} shows revision {revision}, and has shown {_shown}");
+        _shown = revision;
+    }
+
+    public async Task StartedAsync(Member member)
+    {
+        (ulong term, ulong candidate) = _vote;
+        try
+        {
+            HardState state = (await member.RaftStatusAsync(CancellationToken.None)).Basic.HardState;
+            if (state.Term < term || (term > 0 && state.Term == term && state.Vote != candidate))
+                findings.Add("vote forgotten", $"{name} voted for {candidate:x} in term {term}, and starts with {state}");
+        }
+        catch (EtcdException)
+        {
+            // It has stopped again.
+        }
+    }
+}

@@ -1,0 +1,52 @@
+using Etcd.Simulation.Cluster;
+using Etcd.Simulation.Runs;
+using Etcd.Simulation.Scheduling;
+
+namespace Etcd.Simulation.Faults;
+
+/// <summary>A member loses its disk at the worst moment: it was part of the quorum for writes that one member lacks, and one that has them is
+/// down.</summary>
+/// <remarks><code>
+/// cut one member off ── writes go on ── wipe the target, kill another, mend the network ── that one returns ── replace the target
+/// </code></remarks>
+internal sealed class DiskWipe(World world, SimMember target, SimRandom chance)
+{
+    private static readonly TimeSpan s_lag = TimeSpan.FromSeconds(3);
+
+    /// <summary>A member that none of the others remembers as having run cannot be told from a new one. One disk is lost at a time.</summary>
+    private bool IsSurvivable =>
+        !world.LoadIsOver && !world.Replacer.IsBusy && world.Members.Count >= 3 && world.Members.Contains(target)
+        && world.Members.TrueForAll(machine => !machine.HasWrongData && machine.Running is { IsReady: true } member
+            && member.Cluster.Current.Members.Count == world.Members.Count
+            && member.Cluster.Current.Members.All(static one => !one.IsLearner && one.ClientUrls.Count > 0));
+
+    /// <param name="down">How long the member with the writes is down.</param>
+    public void Begin(TimeSpan down)
+    {
+        if (!IsSurvivable)
+            return;
+        SimMember lagging = chance.Pick([.. world.Members.Where(member => member != target)]);
+        SimMember holder = chance.Pick([.. world.Members.Where(member => member != target && member != lagging)]);
+        foreach (SimMember other in world.Members.Where(member => member != lagging))
+        {
+            world.Network.Cut(lagging, other);
+            world.Network.Cut(other, lagging);
+        }
+        world.At(world.Scheduler.Now + s_lag, "disk wiped", () => Wipe(lagging, holder, down));
+    }
+
+    private void Wipe(SimMember lagging, SimMember holder, TimeSpan down)
+    {
+        world.Network.MendAll();
+        if (!IsSurvivable)
+            return;
+        target.Wipe();
+        target.Boot(TimeSpan.FromMilliseconds(10));
+        // Nobody is there to tell the target at its start that it has run before.
+        lagging.Kill();
+        lagging.Boot(TimeSpan.FromMilliseconds(300));
+        holder.Kill();
+        holder.Boot(down);
+        world.At(world.Scheduler.Now + down + s_lag, "replace the wiped member", () => world.Replacer.Replace(target));
+    }
+}

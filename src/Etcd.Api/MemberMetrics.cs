@@ -54,6 +54,7 @@ public sealed class MemberMetrics : IMemberObserver
         SampleServer(registry, member);
         SampleStore(registry, member);
         SampleCounts(registry, member);
+        Health.ConditionMetrics.Sample(registry, member);
         string id = member.MemberId.ToString("x", CultureInfo.InvariantCulture);
         registry.AddGaugeFamily("etcd_server_id", "Set to 1 for this member's id.", "server_id").With(id).Set(1);
         SampleVersions(registry, member);

@@ -1,3 +1,4 @@
+using Etcd.Api.Health;
 using Etcd.Grpc;
 using Etcd.Protocol.Errors;
 using Etcd.Server;
@@ -15,6 +16,7 @@ internal sealed class RefusalCures(IMember member, ApiOptions options)
         [EtcdError.TooManyOps] = () => $"split the transaction, or raise the server's --max-txn-ops, which is {options.MaxTxnOps}",
         [EtcdError.Compacted] = () => $"history is compacted up to revision {member.Kv.CompactedRevision}; name a later one",
         [EtcdError.FutureRevision] = () => $"name a revision up to {member.Kv.CurrentRevision}",
+        [EtcdError.NotReady] = () => ReadinessText.Of(member),
         [EtcdError.Unhealthy] = static () => "a member is down or has just connected; try again in 5 seconds, and see `etcdctl doctor`",
         [EtcdError.NotEnoughStartedMembers] = static () => "the change would leave no quorum; start more voting members first",
         [EtcdError.LearnerNotReady] = static () => "start the learner, and try again when it has caught up",

@@ -81,6 +81,7 @@ public sealed class EtcdServer : IRunningServer
             ProcessMetrics.Register(registry);
             FeatureGates.Measure(registry, options);
             MemberMetrics.Sample(registry, member);
+            CallerMetrics.Register([policies.Client, policies.Peer], registry);
             var expiry = new CertificateExpiry([policies.Client, policies.Peer], registry, log, TimeProvider.System);
             EtcdApi api = NewApi(member, options, expiry, registry, log);
             WebConsole? console = options.Console.IsEnabled ? NewConsole(member, registry, policies.Client) : null;

@@ -67,7 +67,7 @@ internal sealed class KeyWatches(IMember member, V2Reply reply, V2Transfers tran
                 if (unsentBytes + bytes > V2Reply.ShortBytes)
                     await V2Transfers.WaitForBuffersAsync(context);
                 // A change of users is visible before any later event is. The client's next request is told why the watch ended.
-                if (!await callers.PassesV3Async(context, V2Right.Keys))
+                if (!member.IsReady || !await callers.PassesV3Async(context, V2Right.Keys))
                     return;
                 WriteNext(context, watcher);
                 unsentBytes += bytes;

@@ -51,6 +51,9 @@ public interface IMember
     /// and its successor is being elected.</summary>
     bool HasLeader { get; }
 
+    /// <summary>Since this member lost its leader: zero while it has one, null if it has had none since its start.</summary>
+    TimeSpan? TimeWithoutLeader => null;
+
     /// <summary>When this member first heard of the present leader; without one, of the last.</summary>
     DateTimeOffset LeaderSince { get; }
 

@@ -276,6 +276,8 @@ public sealed class Member : IMember, IAsyncDisposable
 
     public bool HasLeader => _view.HadLeaderWithin(_options.ElectionTimeout);
 
+    public TimeSpan? TimeWithoutLeader => _view.TimeWithoutLeader;
+
     public DateTimeOffset LeaderSince => _view.LeaderSince;
 
     public AppendTraffic AppendTraffic { get; }

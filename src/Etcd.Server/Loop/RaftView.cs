@@ -41,6 +41,10 @@ internal sealed class RaftView(TimeProvider clock)
         return lostAt != long.MinValue && clock.GetElapsedTime(lostAt) < grace;
     }
 
+    /// <inheritdoc cref="IMember.TimeWithoutLeader"/>
+    public TimeSpan? TimeWithoutLeader => LeaderId != RaftIds.None ? TimeSpan.Zero
+        : Volatile.Read(ref _leaderLostAt) is var lostAt and not long.MinValue ? clock.GetElapsedTime(lostAt) : null;
+
     /// <summary>This member leads and has applied everything that was decided before: it knows its cluster.</summary>
     public bool LeadsUpToDate => _isLeader && Volatile.Read(ref _appliedLeaderTerm) == Term;
 

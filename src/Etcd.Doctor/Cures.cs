@@ -22,7 +22,11 @@ internal sealed class Cures(IReadOnlyList<string> etcdctl, IReadOnlyList<string>
 
     private string Write(string endpoint, ReadOnlySpan<string> words)
     {
-        string[] all = [.. etcdctl, .. endpoint.Length > 0 ? [$"--endpoints={endpoint}"] : Array.Empty<string>(), .. words];
+        // Advice that names a user replaces the one that doctor was called with.
+        bool namesUser = words.ToArray().Any(IsUser);
+        string[] all = [.. etcdctl.Where(word => !namesUser || !IsUser(word)), .. endpoint.Length > 0 ? [$"--endpoints={endpoint}"] : Array.Empty<string>(), .. words];
         return string.Join(' ', all.Select(ShellWord.Quote));
     }
+
+    private static bool IsUser(string word) => word.StartsWith("--user=", StringComparison.Ordinal);
 }

@@ -11,7 +11,7 @@ public sealed record Diagnosis(string Praise, IReadOnlyList<Finding> Findings)
     private static readonly Func<ClusterFacts, Cures, IEnumerable<Finding>>[] s_checks =
     [
         QuorumCheck.Of, AlarmCheck.Of, MemberCheck.Of, DiskCheck.Of, SpaceCheck.Of, CertificateCheck.Of, ClockCheck.Of, LeaseCheck.Of, WatcherCheck.Of,
-        VersionCheck.Of, RefusalOf,
+        VersionCheck.Of, RejectedCallerCheck.Of, RefusalOf,
     ];
 
     public bool IsHealthy => Findings.Count == 0;

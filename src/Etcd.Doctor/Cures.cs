@@ -8,8 +8,14 @@ namespace Etcd.Doctor;
 /// <param name="endpoints">For commands that any member may answer.</param>
 internal sealed class Cures(IReadOnlyList<string> etcdctl, IReadOnlyList<string> endpoints)
 {
-    public const string StartService = "systemctl start etcd";
     public const string ReadLog = "journalctl --unit=etcd --lines=50";
+
+    /// <summary>Nobody can see from outside that a member has lost its data. It then refuses to start, and its log has the commands that replace it.</summary>
+    public const string StartService = "systemctl start etcd || " + ReadLog;
+
+    /// <summary>One start with <c>--force-new-cluster</c>, without a setting that stays behind.</summary>
+    public const string ForceNewCluster =
+        "systemctl set-environment ETCD_FORCE_NEW_CLUSTER=true && systemctl restart etcd; systemctl unset-environment ETCD_FORCE_NEW_CLUSTER";
 
     /// <summary>A command for whichever member answers.</summary>
     public string Anywhere(params ReadOnlySpan<string> words) => Write(string.Join(',', endpoints), words);

@@ -10,8 +10,8 @@ public sealed record Diagnosis(string Praise, IReadOnlyList<Finding> Findings)
 {
     private static readonly Func<ClusterFacts, Cures, IEnumerable<Finding>>[] s_checks =
     [
-        QuorumCheck.Of, AlarmCheck.Of, MemberCheck.Of, DiskCheck.Of, SpaceCheck.Of, CertificateCheck.Of, ClockCheck.Of, LeaseCheck.Of, WatcherCheck.Of,
-        VersionCheck.Of, RejectedCallerCheck.Of, RefusalOf,
+        QuorumCheck.Of, DataCheck.Of, AlarmCheck.Of, MemberCheck.Of, DiskCheck.Of, SpaceCheck.Of, CertificateCheck.Of, ClockCheck.Of, LeaseCheck.Of,
+        WatcherCheck.Of, VersionCheck.Of, OpenKeysCheck.Of, RejectedCallerCheck.Of, RefusalOf,
     ];
 
     public bool IsHealthy => Findings.Count == 0;
@@ -34,6 +34,8 @@ public sealed record Diagnosis(string Praise, IReadOnlyList<Finding> Findings)
         var cures = new Cures(etcdctl, endpoints);
         // Stable: among equals, the order of the checks stays.
         Finding[] findings = [.. s_checks.SelectMany(check => check(facts, cures)).OrderByDescending(static finding => finding.Severity)];
+        if (findings.FirstOrDefault(static finding => finding.Check == QuorumCheck.Name) is { } quorum)
+            findings = [.. findings.Select(finding => finding.NeedsQuorum ? AfterQuorum(finding, quorum) : finding)];
         return new Diagnosis(Healthy(facts), findings);
     }
 
@@ -63,11 +65,14 @@ public sealed record Diagnosis(string Praise, IReadOnlyList<Finding> Findings)
         json.WriteEndObject();
     }
 
+    private static Finding AfterQuorum(Finding finding, Finding quorum) =>
+        finding with { What = $"{finding.What} (the cluster needs a leader first)", Cure = quorum.Cure, Machine = quorum.Machine };
+
     private static string Healthy(ClusterFacts facts) => facts.Members.Count == 1
         ? "healthy: the only member answers"
         : $"healthy: all {facts.Members.Count} members answer, {facts.Leader?.Title} leads";
 
-    private static IEnumerable<Finding> RefusalOf(ClusterFacts facts, Cures cures) => facts.Refusal is not { } refusal
+    private static IEnumerable<Finding> RefusalOf(ClusterFacts facts, Cures cures) => facts.Refusal is not { } refusal || facts.Answering.All(static member => member.HasNoData)
         ? []
         : [new Finding("access", Severity.Warning, $"members, alarms and leases could not be read: {refusal}") { Cure = cures.Anywhere("--user=root", "doctor") }];
 }

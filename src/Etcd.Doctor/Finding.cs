@@ -27,6 +27,9 @@ public sealed record Finding(string Check, Severity Severity, string What)
     /// <summary>A command for a POSIX shell that mends it, or that names the cause where no single command can mend it.</summary>
     public required string Cure { get; init; }
 
+    /// <summary>The command goes through the log. Without a leader it would time out, so the fix for that takes its place.</summary>
+    internal bool NeedsQuorum { get; init; }
+
     /// <summary>The machine on which the command has to run; empty if it can run anywhere.</summary>
     public string Machine { get; init; } = "";
 }

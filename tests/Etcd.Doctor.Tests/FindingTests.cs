@@ -7,6 +7,7 @@ namespace Etcd.Doctor.Tests;
 /// <summary>Each fault alone: what is said, how bad it is, and what mends it.</summary>
 public sealed class FindingTests
 {
+    private const string Start = "systemctl start etcd || journalctl --unit=etcd --lines=50";
     private const string AtTheOthers = "etcdctl --endpoints=http://10.0.0.1:2379,http://10.0.0.3:2379";
 
     [Fact]
@@ -21,7 +22,7 @@ public sealed class FindingTests
     public void Members_OneDoesNotAnswer_StartsItOnItsMachine()
     {
         Finding finding = Clusters.With(Clusters.Dead).OnlyFinding();
-        Assert.Equal(("members", Severity.Error, "10.0.0.2", "systemctl start etcd"), (finding.Check, finding.Severity, finding.Machine, finding.Cure));
+        Assert.Equal(("members", Severity.Error, "10.0.0.2", Start), (finding.Check, finding.Severity, finding.Machine, finding.Cure));
         Assert.Equal("member m2 does not answer at http://10.0.0.2:2379: connection refused", finding.What);
     }
 
@@ -61,7 +62,7 @@ public sealed class FindingTests
         ClusterFacts facts = Clusters.Healthy with { Members = [Clusters.Member(1) with { LeaderId = 0 }, Clusters.Dead(Clusters.Member(2)), Clusters.Dead(Clusters.Member(3))] };
         var diagnosis = Diagnosis.Of(facts, ["etcdctl"]);
         Assert.Equal("no quorum: 1 of 3 members answer and 2 are needed, so writes are refused (and 2 more)", diagnosis.Headline);
-        Assert.Equal(("10.0.0.2 and 10.0.0.3", "systemctl start etcd"), (diagnosis.Findings[0].Machine, diagnosis.Findings[0].Cure));
+        Assert.Equal(("10.0.0.2 and 10.0.0.3", Start), (diagnosis.Findings[0].Machine, diagnosis.Findings[0].Cure));
     }
 
     [Fact]

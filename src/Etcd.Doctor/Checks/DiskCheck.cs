@@ -8,6 +8,8 @@ internal static class DiskCheck
     private const string Name = "disk", LogSyncs = "etcd_disk_wal_fsync_duration_seconds_count";
     // As the alert EtcdSlowDisk of packaging/monitoring; above a second the cluster loses its leader.
     private const double SlowSeconds = 0.1, TooSlowSeconds = 1;
+    // Longer than a client waits.
+    private const double HungSeconds = 7;
     // The slowest of fewer syncs says nothing about the disk.
     private const int FewestSyncs = 100;
 
@@ -25,17 +27,30 @@ internal static class DiskCheck
                     Machine = member.Machine,
                 };
             }
-            if (member.Metrics.Sum(LogSyncs) - (member.Earlier?.Sum(LogSyncs) ?? 0) >= FewestSyncs && member.SlowestSyncs is > SlowSeconds and var seconds)
+            if (member.Metrics.Sum("etcd_disk_stall_seconds") is > HungSeconds and var stalled)
             {
-                yield return new Finding(
-                    Name, seconds > TooSlowSeconds ? Severity.Error : Severity.Warning,
-                    $"the disk of member {member.Title} is slow: one sync of the log in a hundred takes {seconds * 1000:0} ms or more")
+                yield return new Finding(Name, Severity.Error, $"the disk of member {member.Title} has not responded for {stalled:0} s")
                 {
                     Member = member.Title,
-                    Cure = "ionice --class=best-effort --classdata=0 --pid $(pidof etcd)",
+                    Cure = "journalctl --dmesg --priority=warning --lines=50; cat /proc/pressure/io",
                     Machine = member.Machine,
                 };
             }
+            else if (member.Metrics.Sum(LogSyncs) - (member.Earlier?.Sum(LogSyncs) ?? 0) >= FewestSyncs && member.SlowestSyncs is > SlowSeconds and var seconds)
+            {
+                yield return SlowSyncs(member, seconds);
+            }
         }
+    }
+
+    /// <summary>A sync is timed by the member, so the wait for a CPU after it counts, too.</summary>
+    private static Finding SlowSyncs(MemberFacts member, double seconds)
+    {
+        string symptom = $"one sync of the log in a hundred takes {seconds * 1000:0} ms or more";
+        (string check, string what, string cure) = member.IsShortOfCpu
+            ? ("cpu", $"member {member.Title} is short of CPU: tasks on its machine wait for one {member.CpuPressure * 100:0} % of the time, and {symptom}",
+                "systemctl set-property etcd CPUWeight=1000; top -b -n 1 | head -n 15")
+            : (Name, $"the disk of member {member.Title} is slow: {symptom}", "ionice --class=best-effort --classdata=0 --pid $(pidof etcd)");
+        return new Finding(check, seconds > TooSlowSeconds ? Severity.Error : Severity.Warning, what) { Member = member.Title, Cure = cure, Machine = member.Machine };
     }
 }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Etcd.Doctor.Facts;
+using Etcd.Doctor.Reading;
 
 namespace Etcd.Doctor.Checks;
 
@@ -21,17 +22,30 @@ internal static class MemberCheck
             {
                 Member = member.Title,
                 Cure = cures.Anywhere("member", "remove", id),
+                NeedsQuorum = true,
             };
         }
         if (member.Problem is { } problem)
         {
             // The program runs there, and starting it would not help.
             bool isAboutTls = problem.Contains("certificate", StringComparison.Ordinal) || problem.Contains("tls", StringComparison.OrdinalIgnoreCase);
+            // Most likely it has lost its data and founded a cluster of its own.
+            bool isAnother = problem.StartsWith(MemberReader.AnotherMember, StringComparison.Ordinal);
             return new Finding(Name, Severity.Error, $"member {member.Title} does not answer at {member.Endpoint}: {problem}")
             {
                 Member = member.Title,
-                Cure = isAboutTls ? cures.At(member, "pki", "check", $"--endpoint={member.Endpoint}") : Cures.StartService,
+                Cure = isAboutTls ? cures.At(member, "pki", "check", $"--endpoint={member.Endpoint}") : isAnother ? Cures.ReadLog : Cures.StartService,
                 Machine = isAboutTls ? "" : member.Machine,
+            };
+        }
+        if (member.HasNoData && facts.Leader is not null)
+        {
+            return new Finding(Name, Severity.Error, $"member {member.Title} runs, but has not loaded the cluster's data yet and serves no clients")
+            {
+                Member = member.Title,
+                MayPass = true,
+                Cure = Cures.ReadLog,
+                Machine = member.Machine,
             };
         }
         if (member.Term > 0 && facts.Leader is { } leader && member.LeaderId != leader.Id)
@@ -46,7 +60,8 @@ internal static class MemberCheck
         }
         if (facts.EntriesBehind(member) is > MostEntriesBehind and var behind)
         {
-            return new Finding(Name, Severity.Warning, $"member {member.Title} is {behind} entries behind: its disk or its network is too slow")
+            string why = member.IsShortOfCpu ? "it waits for a CPU" : "its disk or its network is too slow";
+            return new Finding(Name, Severity.Warning, $"member {member.Title} is {behind} entries behind: {why}")
             {
                 Member = member.Title,
                 MayPass = true,
@@ -59,6 +74,7 @@ internal static class MemberCheck
             {
                 Member = member.Title,
                 Cure = cures.Anywhere("member", "promote", id),
+                NeedsQuorum = true,
             }
             : null;
     }

@@ -5,24 +5,50 @@ namespace Etcd.Doctor.Checks;
 /// <summary>Whether the cluster can elect a leader and take writes.</summary>
 internal static class QuorumCheck
 {
-    public static IEnumerable<Finding> Of(ClusterFacts facts, Cures cures)
+    public const string Name = "quorum";
+
+    public static IEnumerable<Finding> Of(ClusterFacts facts, Cures cures) =>
+        !facts.Voters.Any() || facts.Answering.Any(static member => member.LeaderId != 0) ? [] : [WithoutLeader(facts, cures)];
+
+    private static Finding WithoutLeader(ClusterFacts facts, Cures cures)
     {
         int voters = facts.Voters.Count(), answering = facts.Voters.Count(static member => member.Answers);
-        if (voters == 0 || facts.Answering.Any(static member => member.LeaderId != 0))
-            yield break;
-        if (answering < facts.Majority)
+        if (answering > 0 && facts.Answering.All(static member => member.HasNoData))
         {
-            MemberFacts[] missing = [.. facts.Voters.Where(static member => member.HasStarted && !member.Answers)];
-            yield return new Finding("quorum", Severity.Error, $"no quorum: {answering} of {voters} members answer and {facts.Majority} are needed, so writes are refused")
+            return new Finding(Name, Severity.Error, "no leader: no member that responds has had its cluster's data yet; its log names the members that it waits for")
             {
-                Cure = Cures.StartService,
-                Machine = string.Join(" and ", missing.Select(static member => member.Machine).Distinct(StringComparer.Ordinal)),
+                Cure = Cures.ReadLog,
+                Machine = Machines(facts.Answering),
             };
-            yield break;
         }
-        yield return new Finding("quorum", Severity.Error, "no leader: enough members answer, but they do not elect one; most likely they cannot reach each other's peer URLs")
+        if (answering >= facts.Majority)
         {
-            Cure = cures.Anywhere("member", "list", "--write-out=table"),
+            return new Finding(Name, Severity.Error, "no leader: enough members answer, but they do not elect one; most likely they cannot reach each other's peer URLs")
+            {
+                Cure = cures.Anywhere("member", "list", "--write-out=table"),
+            };
+        }
+        string what = $"no quorum: {answering} of {voters} members answer and {facts.Majority} are needed, so writes are refused";
+        MemberFacts[] started = [.. facts.Voters.Where(static member => member.HasStarted)];
+        // Only then can no other member have newer data, or go on as a second cluster.
+        if (started is [{ Answers: true } only])
+        {
+            return new Finding(
+                Name, Severity.Error,
+                $"{what}; start the added member with the settings that `member add` printed, or drop it by starting {only.Title} once with --force-new-cluster")
+            {
+                Cure = Cures.ForceNewCluster,
+                Machine = only.Machine,
+            };
+        }
+        MemberFacts[] missing = [.. started.Where(static member => !member.Answers)];
+        return new Finding(Name, Severity.Error, what)
+        {
+            Cure = Cures.StartService,
+            Machine = Machines(missing.Length > 0 ? missing : facts.Voters.Where(static member => !member.Answers)),
         };
     }
+
+    private static string Machines(IEnumerable<MemberFacts> members) =>
+        string.Join(" and ", members.Select(static member => member.Machine).Distinct(StringComparer.Ordinal));
 }

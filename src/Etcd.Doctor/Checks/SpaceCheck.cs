@@ -31,6 +31,7 @@ internal static class SpaceCheck
                 {
                     Member = member.Title,
                     Cure = Free(member, facts, cures),
+                    NeedsQuorum = true,
                 };
             }
             else if (!hasAlarm && !member.IsLearner && isFragmented && member.DatabaseBytes > FragmentedFrom)

@@ -47,6 +47,24 @@ public sealed record MemberFacts
     /// <summary>The time that one sync of the log in a hundred needs at least, in seconds; null if there were none.</summary>
     public double? SlowestSyncs => Metrics.Quantile("etcd_disk_wal_fsync_duration_seconds", 0.99, Earlier);
 
+    /// <summary>Share of the last minute in which tasks of its machine waited for a CPU.</summary>
+    public double CpuPressure => Metrics.Sum("etcd_server_cpu_pressure_ratio");
+
+    public bool IsShortOfCpu => CpuPressure >= 0.5;
+
+    public long Revision => (long)Math.Clamp(Metrics.Sum("etcd_debugging_mvcc_current_revision"), 0, long.MaxValue / 2);
+
+    public long KeyCount => (long)Math.Clamp(Metrics.Sum("etcd_debugging_mvcc_keys_total"), 0, long.MaxValue / 2);
+
+    /// <summary>It has never had its cluster's data, or is still loading it.</summary>
+    public bool HasNoData => Metrics.All("etcd_server_readiness") is [{ Value: 0 }];
+
+    /// <summary>Two looks found the same applied index and revision, so the two belong together.</summary>
+    public bool IsIdle { get; init; }
+
+    /// <summary>Of its keys, at the same revision for all members; null if it was not asked or did not tell.</summary>
+    public HashFacts? Hash { get; init; }
+
     /// <summary>How far its clock is ahead of this machine's, to within two seconds; null if it did not tell the time.</summary>
     public TimeSpan? ClockAhead { get; init; }
 
@@ -70,6 +88,9 @@ public sealed record MemberFacts
     /// <summary>How to call it in a sentence.</summary>
     public string Title => Name.Length > 0 ? Name : Endpoint.Length > 0 ? Endpoint : $"{Id:x}";
 }
+
+/// <summary>Hashes are comparable if their compacted revisions are equal.</summary>
+public sealed record HashFacts(uint Value, long CompactRevision);
 
 /// <summary>A certificate in use.</summary>
 /// <param name="Use">What it is for, such as <c>client own</c>: the side of the member and the kind of certificate.</param>

@@ -40,10 +40,11 @@ public sealed class ClusterSurvey(EtcdClient client, MemberReader reader, TimeSp
             (AlarmResponse? alarms, _) = await TryAsync(client.Maintenance.AlarmListAsync, cancellationToken);
             facts = facts with { Alarms = alarms is null ? AlarmsIn(facts) : [.. alarms.Alarms], OverdueLeases = await OverdueLeasesAsync(cancellationToken) };
         }
+        facts = await CompareAsync(facts, cancellationToken);
         if (!Diagnosis.Of(facts, []).Findings.Any(static finding => finding.MayPass))
             return facts;
         await Task.Delay(s_secondLook, clock, cancellationToken);
-        return facts with { Members = await Task.WhenAll(facts.Members.Select(member => member.Answers ? ReadAsync(member with { Metrics = MetricSamples.None }, cancellationToken) : Task.FromResult(member))) };
+        return facts with { Members = await Task.WhenAll(facts.Members.Select(member => member.Answers ? ReadAgainAsync(member, cancellationToken) : Task.FromResult(member))) };
     }
 
     /// <summary>The alarms that members report in their metrics.</summary>
@@ -85,6 +86,31 @@ public sealed class ClusterSurvey(EtcdClient client, MemberReader reader, TimeSp
                 break;
         }
         return facts;
+    }
+
+    /// <summary>Adds what shows whether the members have the same data: a hash at a revision that all have, and a second look.</summary>
+    private async Task<ClusterFacts> CompareAsync(ClusterFacts facts, CancellationToken cancellationToken)
+    {
+        MemberFacts[] comparable = [.. facts.Answering.Where(static member => member is { Revision: > 0, HasNoData: false, IsLearner: false })];
+        if (comparable.Length < 2)
+            return facts;
+        long revision = comparable.Min(static member => member.Revision);
+        async Task<MemberFacts> HashAsync(MemberFacts member)
+        {
+            if (!comparable.Contains(member))
+                return member;
+            (HashKVResponse? hash, _) = await TryAsync(token => client.Maintenance.HashKvAsync(member.Endpoint, revision, token), cancellationToken);
+            return await ReadAgainAsync(member with { Hash = hash is null ? null : new HashFacts(hash.Hash, hash.CompactRevision) }, cancellationToken);
+        }
+        return facts with { Members = await Task.WhenAll(facts.Members.Select(HashAsync)) };
+    }
+
+    private async Task<MemberFacts> ReadAgainAsync(MemberFacts before, CancellationToken cancellationToken)
+    {
+        MemberFacts now = await ReadAsync(before with { Metrics = MetricSamples.None }, cancellationToken);
+        bool isIdle = now is { Revision: > 0, HasNoData: false } && now.AppliedIndex == now.CommittedIndex
+            && (now.AppliedIndex, now.Revision) == (before.AppliedIndex, before.Revision);
+        return now with { IsIdle = isIdle };
     }
 
     private async Task<MemberFacts> ReadAsync(MemberFacts member, CancellationToken cancellationToken)

@@ -13,7 +13,7 @@ namespace Etcd.Doctor.Reading;
 /// <remarks>Thread-safe. It sends no credentials, so what it learns may be shown to everybody who reaches the member.</remarks>
 public sealed class MemberReader : IDisposable
 {
-    internal const string Refused = "connection refused";
+    internal const string Refused = "connection refused", AnotherMember = "another member answers there";
 
     // Ours are 60 KB, and those of a member with many clients a few hundred.
     private const int MostBytes = 16 << 20;
@@ -55,7 +55,7 @@ public sealed class MemberReader : IDisposable
             TimeSpan? ahead = metrics.Headers.Date - _clock.GetUtcNow();
             MemberFacts facts = With(known, MetricSamples.Parse(metrics.IsSuccessStatusCode ? await metrics.Content.ReadAsByteArrayAsync(limit.Token) : []));
             if (RaftFacts.Hex(facts.Metrics.Label("etcd_server_id", "server_id")) is not 0 and var claimed && claimed != facts.Id)
-                return known with { Problem = $"another member answers there, with the ID {claimed:x}" };
+                return known with { Problem = $"{AnotherMember}, with the ID {claimed:x}" };
             if (await ReadRaftAsync(url, limit.Token) is { } raft)
                 facts = facts with { Id = facts.Id != 0 ? facts.Id : raft.Id, Term = raft.Term, LeaderId = raft.LeaderId };
             return facts with { ClockAhead = ahead, Certificate = CertificateOf(url) };

@@ -1,0 +1,76 @@
+using Etcd.Doctor.Facts;
+using Etcd.Protocol.Rpc;
+
+namespace Etcd.Doctor.Checks;
+
+/// <summary>Members whose data differs, and the alarm CORRUPT.</summary>
+/// <remarks>A majority is not always right: two members that began empty outvote the one that was restored. So no advice removes a member
+/// that has more than the others, and none removes a member before its data is saved.</remarks>
+internal static class DataCheck
+{
+    public static IEnumerable<Finding> Of(ClusterFacts facts, Cures cures)
+    {
+        AlarmMember[] alarms = [.. facts.Alarms.Where(static alarm => alarm.Alarm == AlarmType.Corrupt)];
+        if (alarms.Length == 0 && Differ(facts))
+            return [Undecided(facts, cures)];
+        return alarms.Select(alarm => OfAlarm(alarm, alarms, facts, cures))
+            .Select(static finding => finding with { Check = "alarms", What = $"alarm CORRUPT: {finding.What}" });
+    }
+
+    private static Finding OfAlarm(AlarmMember alarm, AlarmMember[] all, ClusterFacts facts, Cures cures)
+    {
+        string id = $"{alarm.MemberID:x}";
+        MemberFacts? member = facts.Members.FirstOrDefault(one => one.Id == alarm.MemberID);
+        // Disarming ends all alarms, so it waits until no other damaged member is left.
+        bool isLast = all.All(other => other.MemberID == alarm.MemberID || (other.MemberID != 0 && facts.Members.All(one => one.Id != other.MemberID)));
+        if (alarm.MemberID == 0 && !Differ(facts))
+        {
+            return facts.Members.All(static one => one.Hash is not null) && isLast
+                ? Found("the members have the same data again, but the alarm still blocks writes", cures.Anywhere("alarm", "disarm"))
+                : Found($"the data of the members may differ{Contents(facts)}; compare their hashes", cures.Anywhere("endpoint", "hashkv", "--cluster"));
+        }
+        if (alarm.MemberID == 0 || (member is not null && HasMore(member, facts)))
+            return Undecided(facts, cures);
+        if (member is null)
+            return Found($"member {id} has been removed, but its alarm still blocks writes", cures.Anywhere("alarm", isLast ? "disarm" : "list")) with { Member = id };
+        Cures others = cures.Without(member);
+        return Found(
+            $"the data of member {member.Title} differs from the others'{Contents(facts)}; save it, remove the member, then add it again with an empty data directory",
+            (member.Answers ? $"{Save(member, cures)} && " : "") + others.Anywhere("member", "remove", id) + (isLast ? $" && {others.Anywhere("alarm", "disarm")}" : ""))
+            with { Member = member.Title };
+    }
+
+    private static Finding Undecided(ClusterFacts facts, Cures cures)
+    {
+        MemberFacts fullest = facts.Answering.MaxBy(static member => (member.Revision, member.KeyCount))!;
+        return Found(
+            $"the members have different data{Contents(facts)}. Delete nothing. If that of {fullest.Title} is the right one, save it, stop all members, "
+                + "and restore each from that one file",
+            Save(fullest, cures)) with { NeedsQuorum = false };
+    }
+
+    private static bool Differ(ClusterFacts facts) =>
+        facts.Answering.Any(static member => member.Metrics.Sum("etcd_server_differs_from_peers") > 0)
+        || Disagree(facts.Answering.Where(static member => member.IsIdle), static member => member.AppliedIndex, static member => member.Revision)
+        || Disagree(facts.Answering.Where(static member => member.Hash is not null), static member => member.Hash!.CompactRevision, static member => member.Hash!.Value);
+
+    /// <summary>Whether two members at the same point report different things.</summary>
+    private static bool Disagree<TPoint>(IEnumerable<MemberFacts> members, Func<MemberFacts, TPoint> point, Func<MemberFacts, long> report) =>
+        members.GroupBy(point).Any(alike => alike.DistinctBy(report).Count() > 1);
+
+    private static bool HasMore(MemberFacts member, ClusterFacts facts)
+    {
+        MemberFacts[] others = [.. facts.Answering.Where(other => other.Id != member.Id)];
+        return member.Revision > 0 && (others.All(other => other.Revision < member.Revision) || others.All(other => other.KeyCount < member.KeyCount));
+    }
+
+    private static string Contents(ClusterFacts facts) =>
+        facts.Answering.Where(static member => member.Revision > 0).Select(static member => $"{member.Title}: revision {member.Revision}, {member.KeyCount} keys").ToArray()
+            is { Length: > 0 } lines
+            ? $" ({string.Join("; ", lines)})"
+            : "";
+
+    private static string Save(MemberFacts member, Cures cures) => cures.At(member, "snapshot", "save", $"member-{member.Id:x}.db");
+
+    private static Finding Found(string what, string cure) => new("data", Severity.Error, what) { Cure = cure, NeedsQuorum = true };
+}

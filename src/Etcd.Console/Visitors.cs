@@ -13,7 +13,8 @@ internal sealed class Visitors(IMember member)
     /// <summary>Another object after every change of users, roles or the switch.</summary>
     public AuthView Users => member.Auth.Current;
 
-    /// <summary>Passes a request on, or responds with 401; with 503 until the member has caught up and knows whether authentication is on.</summary>
+    /// <summary>Passes a request on, or responds with 401; with 503 until the member has caught up and knows whether
+    /// authentication is on.</summary>
     public async Task AdmitAsync(HttpContext context, Func<Identity, Task> answer)
     {
         context.Response.Headers.CacheControl = "no-store";

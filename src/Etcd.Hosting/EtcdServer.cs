@@ -153,8 +153,10 @@ public sealed class EtcdServer : IRunningServer
             Exception? cause = await member.Stopped.WaitAsync(cancellationToken);
             if (cause is not null)
                 ProcessEnd.Begin(cause);
+            if (cause is BootException explained)
+                throw explained;
             throw cause is { } broke
-                ? broke as BootException ?? new BootException(broke.Message, Replacement.CureFor(setup, member.MemberId, member.Cluster.Current.Members, hasData: true), ProcessEnd.BrokenStatus, broke)
+                ? new BootException(broke.Message, Replacement.CureFor(setup, member.MemberId, member.Cluster.Current.Members, hasData: true), ProcessEnd.BrokenStatus, broke)
                 : new BootException("the member has been permanently removed from the cluster", Replacement.CureForRemoved(setup, member.MemberId, member.Cluster.Current.Members), exitCode: 0);
         }
         await member.Ready.WaitAsync(cancellationToken);

@@ -49,7 +49,8 @@ public sealed class AddressTests
     public async Task GrpcProxy_OnAWildcard_ServesBothFamilies(string host)
     {
         int port = Ports.Next(), metrics = Ports.Next();
-        string[] flags = [$"--listen-addr={host}:{port}", $"--metrics-addr=http://{host}:{metrics}", $"--endpoints=127.0.0.1:{Ports.Next()}"];
+        string[] flags =
+            [$"--listen-addr={host}:{port}", $"--metrics-addr=http://{host}:{metrics}", $"--endpoints=127.0.0.1:{Ports.Next()}"];
         GrpcProxySettings settings = GrpcProxySettings.Read(["start", .. flags]).Options!;
         await using GrpcProxyServer proxy = await GrpcProxyServer.StartAsync(settings, Logger.None, Cancellation);
         await ConnectByBothFamiliesAsync(port);
@@ -86,7 +87,8 @@ public sealed class AddressTests
     }
 
     private static void RequireIPv6() =>
-        Assert.SkipUnless(File.Exists("/proc/net/if_inet6") && File.ReadAllText("/proc/net/if_inet6").Contains(" lo", StringComparison.Ordinal), "no ::1");
+        Assert.SkipUnless(
+            File.Exists("/proc/net/if_inet6") && File.ReadAllText("/proc/net/if_inet6").Contains(" lo", StringComparison.Ordinal), "no ::1");
 
     private static async Task ConnectByBothFamiliesAsync(int port)
     {

@@ -78,7 +78,8 @@ public sealed partial class RouteTests : IDisposable
     ];
 
     private readonly TestPki _pki = new();
-    private readonly int _client = Ports.Next(), _http = Ports.Next(), _secure = Ports.Next(), _metrics = Ports.Next(), _peer = Ports.Next();
+    private readonly int _client = Ports.Next(), _http = Ports.Next(), _secure = Ports.Next();
+    private readonly int _metrics = Ports.Next(), _peer = Ports.Next();
 
     private enum Right
     {
@@ -209,7 +210,8 @@ public sealed partial class RouteTests : IDisposable
         await OutcomeAsync(http, url, new("GET", "/v2/keys/?recursive=true", Right.Nothing), null);
         await OutcomeAsync(http, url, new("GET", "/v2/keys/a?wait=true", Right.Nothing), null);
         string[] lines = (await http.GetStringAsync(url + "/metrics")).Split('\n');
-        Assert.Contains("""grpc_server_handled_total{grpc_code="OK",grpc_method="Put",grpc_service="etcdserverpb.KV",grpc_type="unary"} 1""", lines);
+        Assert.Contains(
+            """grpc_server_handled_total{grpc_code="OK",grpc_method="Put",grpc_service="etcdserverpb.KV",grpc_type="unary"} 1""", lines);
         Assert.Contains("""etcd_debugging_store_writes_total{action="compareAndSwap"} 1""", lines);
         Assert.Contains("""etcd_debugging_store_reads_total{action="getRecursive"} 1""", lines);
         Assert.Contains("etcd_debugging_store_watch_requests_total 1", lines);

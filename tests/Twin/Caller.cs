@@ -36,7 +36,8 @@ internal sealed class Caller(string name, X509Certificate2? certificate) : IDisp
             using HttpResponseMessage response = await _http.SendAsync(request);
             // Requests that would change the members name one that does not exist.
             return response.IsSuccessStatusCode || await response.Content.ReadAsStringAsync() is var text
-                && (text.Contains("No such member", StringComparison.Ordinal) || text.Contains("member not found", StringComparison.Ordinal));
+                && (text.Contains("No such member", StringComparison.Ordinal)
+                    || text.Contains("member not found", StringComparison.Ordinal));
         }
         catch (HttpRequestException)
         {

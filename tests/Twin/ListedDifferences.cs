@@ -30,7 +30,8 @@ internal static class ListedDifferences
 
     public static Listing[] All { get; } =
     [
-        new("configuration.md", "`--enable-v2`", static d => d.IsOpenOnlyHere && d.IsAbout(" /v2/") && !d.With(Authentication, V2On, V2Off)),
+        new("configuration.md", "`--enable-v2`",
+            static d => d.IsOpenOnlyHere && d.IsAbout(" /v2/") && !d.With(Authentication, V2On, V2Off)),
         new("v2.md", "v3 authentication is on, with `--enable-v2`",
             static d => d.IsOpenOnlyInGo && d.IsAbout("DELETE /v2/members", "/v2/auth/") && d.With(Authentication)),
         new("configuration.md", "flag and variable both set", static d => d.StartsOnlyHere && d.With("ETCD_BCRYPT_COST=5")),

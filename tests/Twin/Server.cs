@@ -15,7 +15,7 @@ internal sealed class Server : IDisposable
 
     public Server(string program, Plan plan)
     {
-        var start = new ProcessStartInfo(program) { RedirectStandardError = true, WorkingDirectory = plan.Folder };
+        var start = new ProcessStartInfo(program) { UseShellExecute = false, RedirectStandardError = true, WorkingDirectory = plan.Folder };
         foreach (string variable in start.Environment.Keys.Where(IsSetting).ToArray())
             start.Environment.Remove(variable);
         foreach ((string variable, string value) in plan.Variables)
@@ -43,7 +43,8 @@ internal sealed class Server : IDisposable
 
     /// <summary>Go logs the last of these lines when it has opened all its listeners, which ours does before the first.</summary>
     private bool IsServing => Log is var log && log.Contains("serving client traffic", StringComparison.Ordinal)
-        && (log.Contains("none, .NET", StringComparison.Ordinal) || log.Contains("now serving peer/client/metrics", StringComparison.Ordinal));
+        && (log.Contains("none, .NET", StringComparison.Ordinal)
+            || log.Contains("now serving peer/client/metrics", StringComparison.Ordinal));
 
     /// <returns>"yes", "no" if one has exited, or "hangs".</returns>
     public static async Task<string> WaitForAsync(Server[] servers)

@@ -10,7 +10,8 @@ internal sealed record Situation(IReadOnlyList<Choice> Choices)
 
     /// <param name="text">As <see cref="ToString"/> writes it.</param>
     public static Situation Parse(string text) =>
-        new([.. text.Split(Separator).Select(static name => Topics.All.SelectMany(static topic => topic).Single(choice => choice.Name == name))]);
+        new([.. text.Split(Separator)
+            .Select(static name => Topics.All.SelectMany(static topic => topic).Single(choice => choice.Name == name))]);
 
     /// <summary>The same for the same seed, as long as the topics are.</summary>
     public static Situation Generate(int seed)

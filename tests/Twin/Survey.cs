@@ -55,7 +55,8 @@ internal sealed class Survey(Plan plan) : IDisposable
         var all = new RangeRequest { Key = ByteString.CopyFrom(0), RangeEnd = ByteString.CopyFrom(0) };
         if (await LogInAsync() is not { } url || await _root.CallAsync(url, "KV/Range", all) is not { } keys)
             return;
-        facts["keys"] = string.Join(' ', RangeResponse.Parser.ParseFrom(keys).Kvs.Select(static kv => $"{kv.Key.ToStringUtf8()}@{kv.ModRevision}"));
+        facts["keys"] = string.Join(' ', RangeResponse.Parser.ParseFrom(keys).Kvs
+            .Select(static kv => $"{kv.Key.ToStringUtf8()}@{kv.ModRevision}"));
         byte[]? members = await _root.CallAsync(url, "Cluster/MemberList", new MemberListRequest { Linearizable = true });
         IEnumerable<string> shown = MemberListResponse.Parser.ParseFrom(members ?? []).Members
             .Select(static member => $"{member.Name}={string.Join(',', member.PeerURLs.Concat(member.ClientURLs).Select(WithoutPort))}");

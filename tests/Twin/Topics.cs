@@ -35,7 +35,8 @@ internal static class Topics
         new("auto TLS with a CA", static plan => Https(plan, null).Set(("auto-tls", true), ("trusted-ca-file", plan.Pki.CaFile))),
         new("empty CA file", static plan => Https(plan, Issue(plan)).Set(("trusted-ca-file", plan.Pki.Write("empty.pem", "")))),
         new("https without a certificate", static plan => Https(plan, null)),
-        new("expired certificate", static plan => Https(plan, plan.Pki.Issue(starts: TimeSpan.FromHours(-9), ends: TimeSpan.FromHours(-1)))),
+        new("expired certificate",
+            static plan => Https(plan, plan.Pki.Issue(starts: TimeSpan.FromHours(-9), ends: TimeSpan.FromHours(-1)))),
         new("certificate of tomorrow", static plan => Https(plan, plan.Pki.Issue(starts: TimeSpan.FromDays(1)))),
         new("certificate without names", static plan => Https(plan, plan.Pki.Issue(hosts: []))),
         new("certificate for clients only", static plan => Https(plan, plan.Pki.Issue(usages: [TestPki.ClientAuth]))),
@@ -53,8 +54,10 @@ internal static class Topics
         new("peer mutual TLS", static plan => PeerHttps(plan, Issue(plan)).Set(("peer-client-cert-auth", true))),
         new("peer https with a CA", static plan => PeerHttps(plan, Issue(plan))),
         new("peer auto TLS", static plan => (plan.PeerScheme, plan.Settings["peer-auto-tls"]) = ("https", true)),
-        new("peer certificate for servers only", static plan => PeerHttps(plan, plan.Pki.Issue(usages: [TestPki.ServerAuth])).IsAlone = true),
-        new("unused missing peer certificate", static plan => plan.Set(("peer-cert-file", "missing.pem"), ("peer-key-file", "missing.pem"))),
+        new("peer certificate for servers only",
+            static plan => PeerHttps(plan, plan.Pki.Issue(usages: [TestPki.ServerAuth])).IsAlone = true),
+        new("unused missing peer certificate",
+            static plan => plan.Set(("peer-cert-file", "missing.pem"), ("peer-key-file", "missing.pem"))),
         new("unused peer certificate", static plan => PeerHttps(plan, plan.Pki.Issue(hosts: [])).PeerScheme = "http"),
     ];
 
@@ -74,7 +77,8 @@ internal static class Topics
         new("metrics on 0.0.0.0", static plan => plan.Set(("listen-metrics-urls", $"http://0.0.0.0:{plan.ThirdPort}"))),
         new("metrics over https", static plan => plan.Set(("listen-metrics-urls", $"https://127.0.0.1:{plan.ThirdPort}"))),
         new("HTTP listener", static plan => plan.Set(("listen-client-http-urls", $"http://127.0.0.1:{plan.ThirdPort}"))),
-        Flag("enable-pprof", true), Flag("enable-grpc-gateway", false), Flag("host-whitelist", "127.0.0.1,::1"), Flag("cors", "https://a.example:8443"),
+        Flag("enable-pprof", true), Flag("enable-grpc-gateway", false), Flag("host-whitelist", "127.0.0.1,::1"),
+        Flag("cors", "https://a.example:8443"),
     ];
 
     private static Choice[] Layouts =>
@@ -82,7 +86,8 @@ internal static class Topics
         new("default data directory", static plan => plan.Settings.Remove("data-dir")),
         new("data directory with lost+found", static plan => Folder(plan, "data/lost+found")),
         new("data directory that all can read", static plan => File.SetUnixFileMode(Folder(plan, "data"), (UnixFileMode)0b111_101_101)),
-        new("data directory behind a link", static plan => Directory.CreateSymbolicLink(Path.Combine(plan.Folder, "data"), Folder(plan, "../disk-" + plan.Name))),
+        new("data directory behind a link",
+            static plan => Directory.CreateSymbolicLink(Path.Combine(plan.Folder, "data"), Folder(plan, "../disk-" + plan.Name))),
         new("data directory is a file", static plan => File.WriteAllText(Path.Combine(plan.Folder, "data"), "")),
         new("empty member folder", static plan => Folder(plan, "data/member")),
         Flag("data-dir", "deep/er/da ta/"), Flag("wal-dir", "log"), Flag("wal-dir", "data/log"), Flag("wal-dir", "data/member/wal"),
@@ -110,7 +115,8 @@ internal static class Topics
         Variable("ETCD_MAX_TXN_OPS", "\"200\""), Variable("ETCD_BCRYPT_COST", "5"), Variable("ETCD_INITIAL_CLUSTER_TOKEN", "a # comment"),
     ];
 
-    private static Choice ClientsAt(params string[] hosts) => new($"clients at '{string.Join(',', hosts)}'", plan => plan.ClientHosts = hosts);
+    private static Choice ClientsAt(params string[] hosts) =>
+        new($"clients at '{string.Join(',', hosts)}'", plan => plan.ClientHosts = hosts);
 
     private static Choice PeersAt(string listen, string advertised, string? listed = null) => new(
         $"peers at {listen} as {advertised}{(listed is null ? "" : " listed as " + listed)}",
@@ -120,8 +126,8 @@ internal static class Topics
 
     private static Choice Variable(string name, string value) => new($"{name}={value}", plan => plan.Variables[name] = value);
 
-    private static string Folder(Plan plan, string path) =>
-        Directory.CreateDirectory(Path.Combine(plan.Folder, path), UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute).FullName;
+    private static string Folder(Plan plan, string path) => Directory.CreateDirectory(
+        Path.Combine(plan.Folder, path), UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute).FullName;
 
     private static TestPair Issue(Plan plan) => plan.Pki.Issue(hosts: s_hosts);
 
@@ -133,8 +139,9 @@ internal static class Topics
 
     private static TestPair OpenSsl(Plan plan, string key, string names)
     {
-        string[] arguments = ["-newkey", key, "-subj", "/CN=server", "-addext", $"subjectAltName={names}", "-keyout", "key.pem", "-out", "cert.pem"];
-        RealTool.Run(RealTool.Require("openssl", "openssl"), ["req", "-x509", "-nodes", .. arguments], directory: plan.Folder).Succeeded();
+        string[] content = ["-newkey", key, "-subj", "/CN=server", "-addext", $"subjectAltName={names}"];
+        string[] arguments = ["req", "-x509", "-nodes", .. content, "-keyout", "key.pem", "-out", "cert.pem"];
+        RealTool.Run(RealTool.Require("openssl", "openssl"), arguments, directory: plan.Folder).Succeeded();
         return new TestPair("cert.pem", "key.pem", Serial: "");
     }
 

@@ -47,7 +47,8 @@ internal sealed class Trial : IDisposable
             await survey.ReadDataAsync(Facts);
             await survey.ProbeAsync(Facts);
             Facts["log is in"] = string.Join(' ', Directory.EnumerateFiles(_plans[0].Folder, "*.wal", SearchOption.AllDirectories)
-                .Select(file => Path.GetRelativePath(_plans[0].Folder, Path.GetDirectoryName(file)!)).Distinct().Order(StringComparer.Ordinal));
+                .Select(file => Path.GetRelativePath(_plans[0].Folder, Path.GetDirectoryName(file)!))
+                    .Distinct().Order(StringComparer.Ordinal));
             // Go's etcd reports some wrong settings only after it has said that it serves.
             if (!_servers.All(static server => server.IsRunning))
                 Facts["starts"] = "no";
@@ -67,8 +68,9 @@ internal sealed class Trial : IDisposable
         using var source = new Trial(new Situation([]), Programs.Go);
         await source.RunAsync();
         string file = source._folder.Combine("snapshot.db");
-        RealTool.Run(RealTool.RequireEtcd35("etcdctl"), [$"--endpoints=127.0.0.1:{source._plans[0].ClientPort}", "put", "saved", "v"]).Succeeded();
-        RealTool.Run(RealTool.RequireEtcd35("etcdctl"), [$"--endpoints=127.0.0.1:{source._plans[0].ClientPort}", "snapshot", "save", file]).Succeeded();
+        string etcdctl = RealTool.RequireEtcd35("etcdctl"), endpoint = $"--endpoints=127.0.0.1:{source._plans[0].ClientPort}";
+        RealTool.Run(etcdctl, [endpoint, "put", "saved", "v"]).Succeeded();
+        RealTool.Run(etcdctl, [endpoint, "snapshot", "save", file]).Succeeded();
         return await File.ReadAllBytesAsync(file);
     }
 
@@ -98,7 +100,8 @@ internal sealed class Trial : IDisposable
     {
         string[] flags = ["name", "data-dir", "wal-dir", "initial-cluster", "initial-advertise-peer-urls"];
         IEnumerable<string> arguments = flags.Where(plan.Settings.ContainsKey).Select(flag => $"--{flag}={plan.Settings[flag]}");
-        ToolResult result = RealTool.Run(maker.Etcdutl, ["snapshot", "restore", _folder.Combine("snapshot.db"), .. arguments], directory: plan.Folder);
+        ToolResult result = RealTool.Run(
+            maker.Etcdutl, ["snapshot", "restore", _folder.Combine("snapshot.db"), .. arguments], directory: plan.Folder);
         Log += result.ExitCode == 0 ? "" : result.Error;
         return result.ExitCode == 0;
     }

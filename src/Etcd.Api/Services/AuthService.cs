@@ -70,7 +70,8 @@ internal sealed class AuthService(IMember member, Callers callers, ResponseHeade
         {
             AuthRequests.Check(kind, call.Message.Span);
             await callers.RequireUserAsync(call);
-            return await lists.AnswerWholeAsync(call, () => answerBytes(call, member.Auth.Current) * (1 + call.ResponseCopies), () => ListAsync(call, kind));
+            return await lists.AnswerWholeAsync(
+                call, () => answerBytes(call, member.Auth.Current) * (1 + call.ResponseCopies), () => ListAsync(call, kind));
         });
 
     private async ValueTask<GrpcStatus> ListAsync(ServerCall call, RequestKind kind)

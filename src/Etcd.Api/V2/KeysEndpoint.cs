@@ -56,7 +56,8 @@ internal sealed class KeysEndpoint(V2Reply reply, KeyCalls calls, V2Callers call
             await transfers.SendAsync(context, answerTurn);
     }
 
-    /// <summary>Authentication may have been enabled while the request waited for memory, or in entries that are not applied here.</summary>
+    /// <summary>Authentication may have been enabled while the request waited for memory, or in entries that are not applied
+    /// here.</summary>
     private async ValueTask<V2Result> RunAsync(HttpContext context, Request request)
     {
         if (await callers.CatchUpAsync(request, context.RequestAborted) is { } failure)

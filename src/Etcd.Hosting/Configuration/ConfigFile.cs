@@ -32,7 +32,8 @@ internal static class ConfigFile
             YamlItem? document = YamlReader.Read(content);
             if (document is null or YamlText { IsNull: true } || (document is YamlMap map && !map.Pairs.Any()))
             {
-                notices.Add(Notice.Warn($"{path} has no settings, so this member starts with the defaults and keeps its data in default.etcd"));
+                notices.Add(Notice.Warn(
+                    $"{path} has no settings, so this member starts with the defaults and keeps its data in default.etcd"));
                 return null;
             }
             if (document is not YamlMap root)

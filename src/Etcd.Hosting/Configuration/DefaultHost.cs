@@ -41,7 +41,8 @@ internal static class DefaultHost
     private static bool IsEverywhere(IReadOnlyList<Uri> urls) => urls is [{ Host: "0.0.0.0" }, ..];
 
     // Not https: a certificate for "localhost" would not cover the machine's address.
-    private static bool IsDefault(IReadOnlyList<Uri> urls, int port) => urls is [{ Scheme: "http", Host: "localhost" } only] && only.Port == port;
+    private static bool IsDefault(IReadOnlyList<Uri> urls, int port) =>
+        urls is [{ Scheme: "http", Host: "localhost" } only] && only.Port == port;
 
     private static Uri WithHost(Uri url, string host, int port) => new(string.Create(CultureInfo.InvariantCulture, $"{url.Scheme}://{host}:{port}"));
 }

@@ -57,7 +57,7 @@ internal static class EnvironmentSettings
         if (!setting.IsSecret && (value.Contains(" #", StringComparison.Ordinal) || value.Contains("\t#", StringComparison.Ordinal)))
         {
             notices.Add(Notice.Warn(
-                $"{variable} seems to end with a comment, which systemd and docker keep as part of the value; move it to a line of its own"));
+                $"{variable} seems to end with a comment, which systemd and docker keep in the value; move it to a line of its own"));
         }
         return value;
     }

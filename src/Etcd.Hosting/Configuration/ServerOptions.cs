@@ -137,7 +137,8 @@ public sealed class ServerOptions
     /// <summary>Memory that the server may use; 0: what the machine or container allows.</summary>
     public long MemoryLimitBytes { get; set; }
 
-    /// <summary>The process runs nothing else, so the server may plan with its whole heap and cap it. False inside another program.</summary>
+    /// <summary>The process runs nothing else, so the server may plan with its whole heap and cap it.
+    /// False inside another program.</summary>
     internal bool OwnsProcess { get; set; }
 
     /// <summary><c>--limits-file</c>; empty for none.</summary>

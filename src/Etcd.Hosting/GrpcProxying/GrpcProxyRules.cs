@@ -50,7 +50,8 @@ internal static class GrpcProxyRules
     public static Uri MetricsUrl(string text, bool hasCertificate)
     {
         // Compat: "http://:23791" is every address.
-        if (EndpointUrls.TryParse(text.Replace("://:", "://0.0.0.0:", StringComparison.Ordinal), out IReadOnlyList<Uri> urls) is not null || urls.Count != 1)
+        if (EndpointUrls.TryParse(text.Replace("://:", "://0.0.0.0:", StringComparison.Ordinal), out IReadOnlyList<Uri> urls) is not null
+            || urls.Count != 1)
             throw new BootException($"cannot parse \"{text}\"", "--metrics-addr is a URL: http://127.0.0.1:23791");
         return TransportPolicies.IsSecure(urls[0]) && !hasCertificate
             ? throw new BootException($"cannot listen on TLS for {urls[0].Authority}: KeyFile and CertFile are not presented", "give --cert-file and --key-file, or --auto-tls, or write http://")

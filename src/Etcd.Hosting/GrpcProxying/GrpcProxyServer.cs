@@ -120,8 +120,10 @@ public sealed class GrpcProxyServer : IRunningServer
         if (_settings.MetricsUrl.Length > 0)
         {
             Uri url = GrpcProxyRules.MetricsUrl(_settings.MetricsUrl, hasCertificate: secure is not null);
-            EndPoint place = ListenAddress.IsUnix(url) ? ListenAddress.Of(url) : await GrpcProxyRules.ListenAddressAsync(ListenAddress.Print(url));
-            _host.Listen(place, new ListenerRole(ServesGrpc: false, _proxy.HandleAsync) { IsForMonitoring = true }, TransportPolicies.IsSecure(url) ? secure : null);
+            EndPoint place =
+                ListenAddress.IsUnix(url) ? ListenAddress.Of(url) : await GrpcProxyRules.ListenAddressAsync(ListenAddress.Print(url));
+            _host.Listen(place, new ListenerRole(ServesGrpc: false, _proxy.HandleAsync) { IsForMonitoring = true },
+                TransportPolicies.IsSecure(url) ? secure : null);
             _log.Info("gRPC proxy listening for metrics", ("address", EndpointUrls.Print(url)));
         }
         try

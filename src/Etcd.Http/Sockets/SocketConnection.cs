@@ -41,7 +41,8 @@ internal sealed class SocketConnection : ConnectionContext, IDuplexPipe, IConnec
     /// <param name="buffers">Null for no limit.</param>
     public SocketConnection(Socket socket, SlowLane openings, SlowLane ends, BufferBudget? buffers)
     {
-        (Socket, LocalEndPoint, RemoteEndPoint) = (socket, HostAddresses.Plain(socket.LocalEndPoint), HostAddresses.Plain(socket.RemoteEndPoint));
+        (Socket, LocalEndPoint, RemoteEndPoint) =
+            (socket, HostAddresses.Plain(socket.LocalEndPoint), HostAddresses.Plain(socket.RemoteEndPoint));
         socket.Blocking = false;
         if (LocalEndPoint is IPEndPoint)
             socket.NoDelay = true;

@@ -12,8 +12,7 @@ public sealed record WalContents
     /// <summary>The last one; empty if there is none.</summary>
     public required HardState HardState { get; init; }
 
-    /// <summary>Entries after the start snapshot, index ascending by one, superseded ones left out. Their data are slices of larger
-    /// read buffers (256 KiB at most, or one record).</summary>
+    /// <summary>Entries after the start snapshot, index ascending by one, superseded ones left out.</summary>
     public required IReadOnlyList<Entry> Entries { get; init; }
 
     /// <summary>Not null if the last segment ends in a half-written record.</summary>

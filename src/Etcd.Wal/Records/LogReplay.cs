@@ -34,7 +34,7 @@ internal sealed class LogReplay(WalSnapshot start, bool keepsEntries)
         {
             try
             {
-                Apply(record, reader);
+                Apply(record);
             }
             catch (WireFormatException e)
             {
@@ -50,7 +50,7 @@ internal sealed class LogReplay(WalSnapshot start, bool keepsEntries)
     /// <summary>The entries read so far follow one that the snapshot does not have. A later record must replace them.</summary>
     private bool FollowsAnotherLog => _terms.Count > 0 && _terms[0] < start.Term;
 
-    private void Apply(in WalRecord record, RecordReader reader)
+    private void Apply(in WalRecord record)
     {
         switch (record.Type)
         {
@@ -58,7 +58,7 @@ internal sealed class LogReplay(WalSnapshot start, bool keepsEntries)
                 SetMetadata(record);
                 break;
             case RecordType.Entry:
-                AddEntry(record, reader);
+                AddEntry(record);
                 break;
             case RecordType.State:
                 SetState(record);
@@ -73,7 +73,7 @@ internal sealed class LogReplay(WalSnapshot start, bool keepsEntries)
         }
     }
 
-    private void AddEntry(in WalRecord record, RecordReader reader)
+    private void AddEntry(in WalRecord record)
     {
         Entry entry = EntryCodec.Read(record.Data);
         LastIndex = entry.Index;
@@ -95,10 +95,9 @@ internal sealed class LogReplay(WalSnapshot start, bool keepsEntries)
         if (position == 0)
             _first = (record.Path, record.Offset);
         _terms.Add(entry.Term);
-        if (!keepsEntries)
-            return;
-        reader.KeepData();
-        _entries.Add(entry);
+        // A copy: a slice would keep the whole read buffer, with the records around it.
+        if (keepsEntries)
+            _entries.Add(entry with { Data = entry.Data.ToArray() });
     }
 
     /// <summary>An index comes again: a new leader replaced this entry and, with it, all that followed.</summary>

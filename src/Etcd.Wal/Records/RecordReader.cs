@@ -65,9 +65,6 @@ internal sealed class RecordReader
         return TryReadBody(lengthWord, out record);
     }
 
-    /// <summary>The data of the last record stays valid for as long as it is referenced.</summary>
-    public void KeepData() => _window.Keep();
-
     /// <returns>Zero at the end of the segment, or if the word itself is torn.</returns>
     private ulong ReadLengthWord()
     {

@@ -65,6 +65,7 @@ public sealed class StateMachine
     {
         if (!context.InDatabase && !_isDatabaseReady)
             PrepareDatabase();
+        _mvcc.PublishIfLarge();
         try
         {
             return entry.Type switch
@@ -242,6 +243,7 @@ public sealed class StateMachine
     {
         if (hadRoom || result.Error is not null)
             return new AppliedEntry(requestId, result);
+        result.Large?.Dispose();
         return new AppliedEntry(requestId, ApplyResult.Refused(EtcdError.NoSpace))
         {
             Effects = _alarms.HasNoSpace ? ApplyEffects.None : ApplyEffects.QuotaExceeded,
@@ -263,10 +265,9 @@ public sealed class StateMachine
 
     private ApplyResult Revoke(long leaseId)
     {
-        if (_lessor.KeysOf(leaseId) is not { } keys)
+        if (_lessor.KeysToDelete(leaseId) is not { } keys)
             return ApplyResult.Refused(EtcdError.LeaseNotFound);
-        if (keys.Count > 0)
-            _mvcc.DeleteKeys(keys);
+        _mvcc.DeleteKeys(keys);
         _lessor.Remove(leaseId);
         return ApplyResult.Done(_mvcc.AppliedRevision);
     }

@@ -27,7 +27,7 @@ public sealed class StoredKeySpace
         BoltBucket meta = transaction.Bucket(BucketNames.Of(Bucket.Meta));
         long compacted = Math.Max(RevisionIn(meta, MetaRecords.ScheduledCompaction), RevisionIn(meta, MetaRecords.FinishedCompaction));
         var index = new KeyIndex();
-        long current = new StoreLoader(index).Load(records, NoLeases.Instance, compacted);
+        long current = new StoreLoader(index, records, NoLeases.Instance).Load(compacted);
         index.Publish(current, compacted);
         return new StoredKeySpace(new ReadView(index.Current.View, records, current, compacted));
     }

@@ -336,7 +336,7 @@ public sealed class BatchingBackend : IBackend, IDisposable
 
         int Delete(BoltWriteTransaction transaction)
         {
-            sweep.Run(transaction, judge);
+            sweep.Run(transaction, judge, Math.Max(_options.MaxPendingBytes / 2, 1));
             return sweep.Deleted;
         }
     }

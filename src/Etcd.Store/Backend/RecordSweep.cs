@@ -28,7 +28,8 @@ internal sealed record RecordSweep(Revision From, long LastMain, int Limit, Buck
 
     public int Deleted { get; private set; }
 
-    public void Run(BoltWriteTransaction transaction, IRecordJudge judge)
+    /// <param name="memoryBytes">The judge may keep a copy of each key, so a batch reads no more than this.</param>
+    public void Run(BoltWriteTransaction transaction, IRecordJudge judge, long memoryBytes)
     {
         FailPoint.Reach("compactAfterAcquiredBatchTxLock");
         BoltWriteBucket records = transaction.Bucket(BucketNames.Of(Bucket.Key));
@@ -37,9 +38,9 @@ internal sealed record RecordSweep(Revision From, long LastMain, int Limit, Buck
         Span<byte> key = stackalloc byte[RevisionKey.TombstoneBytes];
         List<(Revision Revision, bool IsTombstone)> doomed = [];
         int visited = 0;
-        long bytes = 0;
+        long bytes = 0, maxBytes = Math.Min(MaxBytes, memoryBytes);
         Next = From;
-        for (bool found = cursor.Seek(RevisionKey.Write(key, From)); found && visited < Limit && bytes < MaxBytes; found = cursor.Next(), visited++)
+        for (bool found = cursor.Seek(RevisionKey.Write(key, From)); found && visited < Limit && bytes < maxBytes; found = cursor.Next(), visited++)
         {
             Revision revision = RevisionKey.Parse(cursor.Key, out bool tombstone);
             if (revision.Main > LastMain)
@@ -52,7 +53,7 @@ internal sealed record RecordSweep(Revision From, long LastMain, int Limit, Buck
         foreach ((Revision revision, bool tombstone) in doomed)
             records.Delete(RevisionKey.Write(key, revision, tombstone));
         Deleted = doomed.Count;
-        IsDone = visited < Limit && bytes < MaxBytes;
+        IsDone = visited < Limit && bytes < maxBytes;
         if (!IsDone)
             return;
         FailPoint.Reach("compactBeforeSetFinishedCompact");

@@ -33,6 +33,8 @@ internal sealed class LeaseEntry(long id, long ttlSeconds, long checkpointSecond
     /// <summary>What a new leader starts from.</summary>
     public long RemainingSeconds => CheckpointSeconds > 0 ? CheckpointSeconds : TtlSeconds;
 
+    public int KeyCount => _keys?.Count ?? (_onlyKey is null ? 0 : 1);
+
     public void Refresh(TimeSpan now, TimeSpan extend) => Expiry = now + extend + TimeSpan.FromSeconds(RemainingSeconds);
 
     public void NeverExpire() => Expiry = Forever;

@@ -20,6 +20,9 @@ public sealed class Lessor : ILeaseKeys
 
     private const int LeaseBytes = 300, AttachedKeyBytes = 200;
 
+    // Smaller leases are revoked within the memory that any batch of writes may take.
+    private const int LargeLeaseKeys = 512;
+
     private readonly Lock _lock = new();
     private readonly IBackend _backend;
     private readonly LessorOptions _options;
@@ -30,6 +33,8 @@ public sealed class Lessor : ILeaseKeys
     private readonly PriorityQueue<long, TimeSpan> _checkpoints = new();
     private LeaseCounts _counts;
     private bool _isPrimary;
+    private long _keyBytes;
+    private (long Id, int Keys) _largest;
 
     /// <summary>Reads the leases of the database. Keys are attached by Mvcc when it opens.</summary>
     /// <exception cref="Foundation.CorruptException">A record in the bucket is not a lease.</exception>
@@ -50,7 +55,10 @@ public sealed class Lessor : ILeaseKeys
     }
 
     /// <summary>Memory that leases and their keys take, about. Any thread; without the lock, because every put asks.</summary>
-    public long Bytes => ((long)_leases.Count * LeaseBytes) + ((long)_leaseOfKey.Count * AttachedKeyBytes);
+    public long Bytes => ((long)_leases.Count * LeaseBytes) + ((long)_leaseOfKey.Count * AttachedKeyBytes) + _keyBytes;
+
+    /// <summary>No lease has more keys than this; 0 if all are small. Any thread.</summary>
+    public int MostKeys => Math.Min(_largest.Keys, _leaseOfKey.Count);
 
     /// <summary>True on the leader, from <see cref="Promote"/> to <see cref="Demote"/>: only then leases expire.</summary>
     public bool IsPrimary
@@ -71,6 +79,7 @@ public sealed class Lessor : ILeaseKeys
         {
             _leases.Clear();
             _leaseOfKey.Clear();
+            (_keyBytes, _largest) = (0, default);
             _expiries.Clear();
             _checkpoints.Clear();
             Load();
@@ -117,7 +126,16 @@ public sealed class Lessor : ILeaseKeys
                 return;
             _counts = _counts with { Revoked = _counts.Revoked + 1 };
             foreach (byte[] key in lease.SortedKeys())
+            {
                 _leaseOfKey.Remove(key);
+                _keyBytes -= key.Length;
+            }
+            if (leaseId == _largest.Id)
+            {
+                _largest = default;
+                foreach (LeaseEntry other in _leases.Values)
+                    NoteSize(other);
+            }
             _expiries.Remove(lease);
             _backend.Delete(Bucket.Lease, LeaseRecord.Key(leaseId));
         }
@@ -162,11 +180,20 @@ public sealed class Lessor : ILeaseKeys
         {
             if (!_leases.TryGetValue(leaseId, out LeaseEntry? lease))
                 return;
-            byte[] owned = Own(key);
-            if (_leaseOfKey.TryGetValue(owned, out LeaseEntry? previous) && previous != lease)
+            if (_leaseOfKey.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(key.Span, out byte[]? owned, out LeaseEntry? previous))
+            {
+                if (previous == lease)
+                    return;
                 previous.RemoveKey(owned);
+            }
+            else
+            {
+                owned = Own(key);
+                _keyBytes += owned.Length;
+            }
             _leaseOfKey[owned] = lease;
             lease.AddKey(owned);
+            NoteSize(lease);
         }
     }
 
@@ -179,6 +206,7 @@ public sealed class Lessor : ILeaseKeys
             if (!byBytes.TryGetValue(key.Span, out byte[]? owned, out LeaseEntry? lease) || lease.Id != leaseId)
                 return;
             byBytes.Remove(key.Span);
+            _keyBytes -= owned.Length;
             lease.RemoveKey(owned);
         }
     }
@@ -188,6 +216,23 @@ public sealed class Lessor : ILeaseKeys
     {
         lock (_lock)
             return _leases.TryGetValue(leaseId, out LeaseEntry? lease) ? Shared(lease.SortedKeys()) : null;
+    }
+
+    /// <summary>As <see cref="KeysOf"/>, for a revocation: the list lets go of each key that it has returned. The memory of a detached
+    /// key is then free for the record of the next deletion.</summary>
+    public IEnumerable<ReadOnlyMemory<byte>>? KeysToDelete(long leaseId)
+    {
+        lock (_lock)
+            return _leases.TryGetValue(leaseId, out LeaseEntry? lease) ? Drain(lease.SortedKeys()) : null;
+
+        static IEnumerable<ReadOnlyMemory<byte>> Drain(byte[][] keys)
+        {
+            for (int i = 0; i < keys.Length; i++)
+            {
+                yield return keys[i];
+                keys[i] = [];
+            }
+        }
     }
 
     /// <summary>Memory that a list of the lease's keys takes, about.</summary>
@@ -353,6 +398,12 @@ public sealed class Lessor : ILeaseKeys
             lease.Refresh(now, delay + extend);
             Schedule(lease, now);
         }
+    }
+
+    private void NoteSize(LeaseEntry lease)
+    {
+        if (lease.KeyCount > Math.Max(_largest.Keys, LargeLeaseKeys))
+            _largest = (lease.Id, lease.KeyCount);
     }
 
     private void Schedule(LeaseEntry lease, TimeSpan now)

@@ -15,6 +15,15 @@ namespace Etcd.Store.Mvcc;
 /// visible to readers and watchers before <see cref="Publish"/>.</remarks>
 public sealed class MvccStore : IDisposable
 {
+    /// <summary>2 MB of index pages.</summary>
+    private const int MostCopiedPages = 1024;
+
+    /// <summary>Until the commit, a deleted key has a place in the batch, in its history and in the database's tree.</summary>
+    private const int DeletedKeyBytes = 200;
+
+    /// <summary>With a key of up to this length, <see cref="DeletedKeyBytes"/> and two copies of the key make 256 bytes.</summary>
+    private const int ShortKeyBytes = 28;
+
     private readonly BatchingBackend _backend;
     private readonly ILeaseKeys _leases;
     private readonly MvccOptions _options;
@@ -65,6 +74,9 @@ public sealed class MvccStore : IDisposable
 
     /// <summary>Memory that keys and their revisions take.</summary>
     public long IndexBytes => Index.UsedBytes;
+
+    /// <summary>Memory for the copies of index pages when one request changes so many keys, at most: each may lie in another page.</summary>
+    public long CopyBytesFor(long keys) => Math.Min(keys * IndexPage.Bytes, Index.UsedPageBytes);
 
     public WatchHub Watches { get; }
 
@@ -217,7 +229,7 @@ public sealed class MvccStore : IDisposable
     /// <summary>Deletes the keys of a revoked lease in one revision. Missing keys are skipped.</summary>
     /// <param name="sortedKeys">In byte-wise order, no duplicates.</param>
     /// <returns>The revision of the deletion, or the current one if no key existed.</returns>
-    public long DeleteKeys(IReadOnlyList<ReadOnlyMemory<byte>> sortedKeys)
+    public long DeleteKeys(IEnumerable<ReadOnlyMemory<byte>> sortedKeys)
     {
         _writer.Begin();
         foreach (ReadOnlyMemory<byte> key in sortedKeys)
@@ -239,7 +251,38 @@ public sealed class MvccStore : IDisposable
         _changes.Clear();
     }
 
+    /// <summary>Between two entries: publishes early if the batch has copied much of the index, as a long replay would.</summary>
+    public void PublishIfLarge()
+    {
+        if (_index.CopiedPages > MostCopiedPages)
+            Publish();
+    }
+
     // ---- any thread ----
+
+    /// <summary>Memory that deleting the keys of a range needs until the commit, about. Each key is copied into a record, and its
+    /// page of the index is copied.</summary>
+    /// <param name="rangeEnd">As in a request; not empty.</param>
+    /// <param name="enough">Counting stops above this.</param>
+    public long DeletionBytes(ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd, long enough)
+    {
+        var range = new KeyRange(key, rangeEnd);
+        IndexSnapshot snapshot = PinIndex();
+        try
+        {
+            long bytes = snapshot.View.CountLive(range.Key, range.End, range.HasEnd) * (DeletedKeyBytes + (2 * ShortKeyBytes));
+            if (bytes == 0 || Index.LongestKeyBytes <= ShortKeyBytes)
+                return bytes;
+            IndexCursor cursor = snapshot.View.Scan(range.Key, range.End, range.HasEnd);
+            while (bytes <= enough && cursor.MoveNext())
+                bytes += cursor.Entry.Live * Math.Max(cursor.KeyLength + cursor.SuffixLength - (2 * ShortKeyBytes), 0);
+            return bytes;
+        }
+        finally
+        {
+            snapshot.Unpin();
+        }
+    }
 
     /// <summary>Answers a RangeRequest from what is published.</summary>
     /// <param name="rangeRequest">Passed <see cref="RequestValidation.Range"/>.</param>
@@ -344,7 +387,7 @@ public sealed class MvccStore : IDisposable
         BackendView records = _backend.Pin();
         try
         {
-            writer.Restore(new StoreLoader(index).Load(records, _leases, Math.Max(finished, scheduled)));
+            writer.Restore(new StoreLoader(index, records, _leases).Load(Math.Max(finished, scheduled)));
         }
         finally
         {

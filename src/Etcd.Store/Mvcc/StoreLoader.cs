@@ -1,3 +1,4 @@
+using Etcd.Foundation;
 using Etcd.Protocol.Wire;
 using Etcd.Store.Backend;
 using Etcd.Store.Lease;
@@ -6,18 +7,24 @@ using Etcd.Store.Mvcc.Index;
 namespace Etcd.Store.Mvcc;
 
 /// <summary>Rebuilds the key index from the records of the database, in revision order (docs/formats/disk.md#revision-keys).</summary>
-internal sealed class StoreLoader(KeyIndex index)
+internal sealed class StoreLoader(KeyIndex index, BackendView records, ILeaseKeys leases)
 {
-    private readonly Dictionary<ReadOnlyMemory<byte>, long> _leaseOfKey = new(ByteComparer.Instance);
     private long _lastMain = 1;
 
+    /// <summary>The lease in the record of a put that the index knows; 0 if it has none.</summary>
+    public static long LeaseOf(BackendView view, Revision revision)
+    {
+        bool found = view.TryGetRecord(revision, out ReadOnlySpan<byte> record);
+        Invariant.Holds(found, $"the index knows revision {revision} but the database has no record of it");
+        return KeyValueFields.Parse(record).Lease;
+    }
+
     /// <returns>The store's revision: that of the last record, or of the last compaction if it is higher.</returns>
-    public long Load(BackendView records, ILeaseKeys leases, long compactedRevision)
+    public long Load(long compactedRevision)
     {
         RecordCursor cursor = records.Scan(new Revision(1, 0));
         while (cursor.MoveNext())
             Add(cursor.Revision, cursor.IsTombstone, KeyValueFields.Parse(cursor.Value));
-        AttachLeases(leases);
         return Math.Max(_lastMain, compactedRevision);
     }
 
@@ -25,7 +32,11 @@ internal sealed class StoreLoader(KeyIndex index)
     {
         _lastMain = revision.Main;
         bool known = index.Seek(fields.Key, out KeyEntry entry);
-        NoteLease(fields.Key, known && entry.HasLease, tombstone ? 0 : fields.Lease);
+        // Record by record, as when they were written: a table of all leased keys would need memory that the writes did not.
+        if (!tombstone && fields.Lease != 0 && leases.Exists(fields.Lease))
+            leases.Attach(fields.Lease, fields.Key.ToArray());
+        else if (known && entry.HasLease)
+            leases.Detach(LeaseOf(records, entry.Mod), fields.Key.ToArray());
         if (tombstone && known && entry.IsTombstone)
             return; // Compat: a second deletion in a row is not listed, so the next compaction removes its record.
         if (known)
@@ -41,24 +52,5 @@ internal sealed class StoreLoader(KeyIndex index)
         entry.IsTombstone = tombstone;
         entry.HasLease = !tombstone && fields.Lease != 0;
         index.Write(fields.Key, entry);
-    }
-
-    private void NoteLease(ReadOnlySpan<byte> key, bool hadLease, long lease)
-    {
-        if (lease != 0)
-            _leaseOfKey[key.ToArray()] = lease;
-        else if (hadLease)
-            _leaseOfKey.Remove(key.ToArray());
-    }
-
-    private void AttachLeases(ILeaseKeys leases)
-    {
-        KeyValuePair<ReadOnlyMemory<byte>, long>[] attachments = [.. _leaseOfKey];
-        Array.Sort(attachments, static (x, y) => ByteComparer.Instance.Compare(x.Key, y.Key));
-        foreach ((ReadOnlyMemory<byte> key, long lease) in attachments)
-        {
-            if (leases.Exists(lease))
-                leases.Attach(lease, key);
-        }
     }
 }

@@ -1,4 +1,3 @@
-using Etcd.Foundation;
 using Etcd.Protocol.Wire;
 using Etcd.Store.Backend;
 using Etcd.Store.Lease;
@@ -10,7 +9,7 @@ namespace Etcd.Store.Mvcc;
 /// <remarks>Apply thread only. Between <see cref="Begin"/> and <see cref="End"/> reads of the same request see its changes.</remarks>
 internal sealed class StoreWriter(BatchingBackend backend, KeyIndex index, ILeaseKeys leases, ChangeLog changes, StoreCounts counts)
 {
-    private const int DeleteChunkKeys = 1024;
+    private const int DeleteChunkKeys = 1024, DeleteChunkBytes = 256 << 10;
     private readonly List<byte[]> _doomed = [];
     private long _main;
     private int _sub;
@@ -85,24 +84,26 @@ internal sealed class StoreWriter(BatchingBackend backend, KeyIndex index, ILeas
         long deleted = 0;
         ReadOnlySpan<byte> from = range.Key;
         // In chunks: the index must not be walked while it is changed.
-        do
+        for (bool isFull = true; isFull;)
         {
-            _doomed.Clear();
+            isFull = false;
             IndexCursor cursor = index.View.Scan(from, range.End, range.HasEnd);
-            while (_doomed.Count < DeleteChunkKeys && cursor.MoveNext())
+            for (int bytes = 0; !isFull && cursor.MoveNext();)
             {
                 if (cursor.Entry.IsTombstone)
                     continue;
                 byte[] key = new byte[cursor.KeyLength];
                 cursor.CopyKey(key);
                 _doomed.Add(key);
+                bytes += key.Length;
+                isFull = _doomed.Count == DeleteChunkKeys || bytes >= DeleteChunkBytes;
             }
             foreach (byte[] key in _doomed)
                 Delete(key);
             deleted += _doomed.Count;
             from = _doomed.Count > 0 ? _doomed[^1] : default; // It is deleted, so it is not found again.
+            _doomed.Clear();
         }
-        while (_doomed.Count == DeleteChunkKeys);
         return deleted;
     }
 
@@ -159,9 +160,7 @@ internal sealed class StoreWriter(BatchingBackend backend, KeyIndex index, ILeas
         BackendView view = backend.Pin();
         try
         {
-            bool found = view.TryGetRecord(revision, out ReadOnlySpan<byte> record);
-            Invariant.Holds(found, $"the index knows revision {revision} but the database has no record of it");
-            return KeyValueFields.Parse(record).Lease;
+            return StoreLoader.LeaseOf(view, revision);
         }
         finally
         {

@@ -37,26 +37,19 @@ internal ref struct IndexCursor
     public readonly KeyEntry Entry => _leaf.Entry(_slot);
 
     /// <summary>Length of the key at the position.</summary>
-    public readonly int KeyLength
-    {
-        get
-        {
-            int longId = _leaf.LongId(_slot);
-            return longId == 0 ? _leaf.PrefixLength + _leaf.Suffix(_slot).Length : _view.LongKeys.Get(longId).Length;
-        }
-    }
+    public readonly int KeyLength => _leaf.PrefixLength + SuffixLength + Rest.Length;
+
+    /// <summary>The part of <see cref="KeyLength"/> that the key's page holds for it alone.</summary>
+    public readonly int SuffixLength => _leaf.Suffix(_slot).Length;
+
+    private readonly ReadOnlySpan<byte> Rest => _leaf.LongId(_slot) is var longId and not 0 ? _view.LongKeys.Get(longId) : [];
 
     /// <summary>Copies the key at the position, <see cref="KeyLength"/> bytes.</summary>
     public readonly void CopyKey(Span<byte> target)
     {
-        int longId = _leaf.LongId(_slot);
-        if (longId != 0)
-        {
-            _view.LongKeys.Get(longId).CopyTo(target);
-            return;
-        }
         _leaf.Prefix.CopyTo(target);
         _leaf.Suffix(_slot).CopyTo(target[_leaf.PrefixLength..]);
+        Rest.CopyTo(target[(_leaf.PrefixLength + SuffixLength)..]);
     }
 
     /// <returns>False at the end of the range.</returns>

@@ -12,7 +12,7 @@ namespace Etcd.Store.Mvcc.Index;
 /// slot:   one u64: bits 0..15 offset of the entry in the page, bits 16..30 length of its inline key bytes, bit 31 a long key,
 ///         bits 32..63 the first four of these bytes, big-endian, so that a search rarely has to look at the entry
 /// entry:  payload (leaf: KeyEntry, 32 bytes; branch: i32 child page, i32 live keys below it), then the inline key bytes
-///         that follow the shared prefix, then for a long key the i32 id of the whole key in LongKeys
+///         that follow the shared prefix, then for a long key the i32 id of its rest in LongKeys
 /// </code>
 /// Keys of up to <see cref="InlineKeyBytes"/> bytes are inline; of a longer one only that many bytes are. In a branch, slot 0
 /// has no key: it stands for everything below slot 1. All numbers are in the machine's byte order: pages never leave it.</remarks>
@@ -98,7 +98,7 @@ internal readonly ref struct IndexPage
     /// <summary>Inline key bytes after the prefix.</summary>
     public ReadOnlySpan<byte> Suffix(int slot) => Suffix(Slot(slot));
 
-    /// <summary>Id of the whole key in <see cref="LongKeys"/>; 0 if all of it is inline.</summary>
+    /// <summary>Id of the rest of the key in <see cref="LongKeys"/>; 0 if all of it is inline.</summary>
     public int LongId(int slot) => LongId(Slot(slot));
 
     /// <summary>Keys of this page that exist now.</summary>
@@ -134,7 +134,7 @@ internal readonly ref struct IndexPage
     /// <summary>Adds a key if the page's prefix is its beginning and there is room.</summary>
     /// <param name="slot">Where it belongs.</param>
     /// <param name="inlineKey">Its first bytes, at most <see cref="InlineKeyBytes"/>.</param>
-    /// <param name="longId">Id of the whole key, or 0.</param>
+    /// <param name="longId">Id of the rest of the key, or 0.</param>
     /// <param name="payload">Exactly <see cref="PayloadBytes"/> bytes.</param>
     public bool TryInsert(int slot, ReadOnlySpan<byte> inlineKey, int longId, ReadOnlySpan<byte> payload)
     {
@@ -217,7 +217,7 @@ internal readonly ref struct IndexPage
         if (((uint)word & LongKeyBit) == 0)
             return rest.SequenceCompareTo(suffix);
         order = rest[..Math.Min(suffix.Length, rest.Length)].SequenceCompareTo(suffix);
-        return order != 0 ? order : rest[suffix.Length..].SequenceCompareTo(longKeys.Get(LongId(word)).AsSpan(InlineKeyBytes));
+        return order != 0 ? order : rest[suffix.Length..].SequenceCompareTo(longKeys.Get(LongId(word)));
     }
 
     // Of a long key only the inline bytes count, as in its slot.

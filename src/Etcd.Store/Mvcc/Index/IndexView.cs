@@ -3,7 +3,7 @@ using Etcd.Store.Backend;
 
 namespace Etcd.Store.Mvcc.Index;
 
-/// <summary>Whole keys that are longer than what an <see cref="IndexPage"/> keeps inline.</summary>
+/// <summary>Of each long key, the bytes after those that an <see cref="IndexPage"/> keeps inline.</summary>
 internal readonly struct LongKeys(byte[]?[] items)
 {
     public byte[] Get(int id) => IdTable<byte[]>.Get(items, id);

@@ -11,8 +11,8 @@ namespace Etcd.Store.Mvcc.Index;
 /// </remarks>
 internal sealed class KeyIndex
 {
-    /// <summary>Its lease and its deletion make copies of a long key, and a deletion at the end of a lease cannot be refused.</summary>
-    private const int LongKeyCopies = 4;
+    /// <summary>The header of the array with the rest of a long key, and its place in the table.</summary>
+    private const int LongKeyOverheadBytes = 40;
 
     private readonly PageArena _arena = new();
     private readonly IdTable<byte[]> _longKeys = new();
@@ -55,6 +55,15 @@ internal sealed class KeyIndex
     /// <remarks>Without keys that were deleted at exactly the compacted revision. Only a compaction after a further write removes them, and
     /// a member whose memory is full would refuse that write. Likewise without what only readers still reach: no publication follows their end.</remarks>
     public long UsedBytes { get; private set; }
+
+    /// <summary>The part of <see cref="UsedBytes"/> that pages take. Any thread.</summary>
+    public long UsedPageBytes { get; private set; }
+
+    /// <summary>Pages that were copied since the last publication. Both copies are in memory until the next one.</summary>
+    public int CopiedPages => _retired.Pages.Count;
+
+    /// <summary>Length of the longest key that was ever written. Any thread.</summary>
+    public int LongestKeyBytes { get; private set; }
 
     public int FreePages => _arena.FreePages;
 
@@ -110,6 +119,7 @@ internal sealed class KeyIndex
             return;
         }
         AddLive(entry.Live);
+        LongestKeyBytes = Math.Max(LongestKeyBytes, key.Length);
         ReadOnlySpan<byte> inline = Inline(key);
         int longId = AddLongKey(key);
         ReadOnlySpan<byte> payload = MemoryMarshal.AsBytes(new ReadOnlySpan<KeyEntry>(in entry));
@@ -140,7 +150,7 @@ internal sealed class KeyIndex
 
     /// <summary>For <see cref="UsedBytes"/>. Pages are taken to be half full.</summary>
     public void NoteDeletion(long main, int keyBytes) =>
-        _lastDeletion = (main, (main == _lastDeletion.Main ? _lastDeletion.Bytes : 0) + BytesOfKey(keyBytes) + (2 * (KeyEntry.Bytes + IndexPage.SlotBytes)));
+        _lastDeletion = (main, (main == _lastDeletion.Main ? _lastDeletion.Bytes : 0) + keyBytes + (2 * (KeyEntry.Bytes + IndexPage.SlotBytes)));
 
     public KeyHistory HistoryOf(in KeyEntry entry) => _histories.Get(entry.History);
 
@@ -169,7 +179,8 @@ internal sealed class KeyIndex
         long unusedPages = FreePages;
         foreach (IndexSnapshot pinned in _unrecycled)
             unusedPages += pinned.Retired.Pages.Count;
-        long bytes = PageBytes - (unusedPages * IndexPage.Bytes) + _historyBytes + _longKeyBytes;
+        UsedPageBytes = PageBytes - (unusedPages * IndexPage.Bytes);
+        long bytes = UsedPageBytes + _historyBytes + _longKeyBytes;
         UsedBytes = Math.Max(bytes - (_lastDeletion.Main == compactedRevision ? _lastDeletion.Bytes : 0), 0);
     }
 
@@ -228,21 +239,20 @@ internal sealed class KeyIndex
 
     private static ReadOnlySpan<byte> Inline(ReadOnlySpan<byte> key) => key[..Math.Min(key.Length, IndexPage.InlineKeyBytes)];
 
-    private static long BytesOfKey(int length) => length <= IndexPage.InlineKeyBytes ? length : (long)LongKeyCopies * length;
-
     private int AddLongKey(ReadOnlySpan<byte> key)
     {
         if (key.Length <= IndexPage.InlineKeyBytes)
             return 0;
-        _longKeyBytes += BytesOfKey(key.Length);
-        return _longKeys.Add(key.ToArray());
+        byte[] rest = key[IndexPage.InlineKeyBytes..].ToArray();
+        _longKeyBytes += LongKeyOverheadBytes + rest.Length;
+        return _longKeys.Add(rest);
     }
 
     private void RetireLongKey(int longId)
     {
         if (longId == 0)
             return;
-        _longKeyBytes -= BytesOfKey(_longKeys.Get(longId).Length);
+        _longKeyBytes -= LongKeyOverheadBytes + _longKeys.Get(longId).Length;
         _retired.LongKeys.Add(longId);
     }
 
@@ -353,8 +363,9 @@ internal sealed class KeyIndex
         return (Inline(separator).ToArray(), AddLongKey(separator));
     }
 
-    private ReadOnlySpan<byte> WholeKey(int index) =>
-        _scratch.LongId(index) == 0 ? _scratch.InlineKey(index) : _longKeys.Get(_scratch.LongId(index));
+    private ReadOnlySpan<byte> WholeKey(int index) => _scratch.LongId(index) == 0
+        ? _scratch.InlineKey(index)
+        : (byte[])[.. _scratch.InlineKey(index), .. _longKeys.Get(_scratch.LongId(index))];
 
     private void InsertChild(int level, int leftLive, ReadOnlySpan<byte> separator, int separatorId, int rightPage, int rightLive)
     {

@@ -48,5 +48,5 @@ internal static class IndexAudit
     }
 
     private static byte[] KeyOf(IndexView view, IndexPage page, int slot) =>
-        page.LongId(slot) != 0 ? view.LongKeys.Get(page.LongId(slot)) : [.. page.Prefix, .. page.Suffix(slot)];
+        [.. page.Prefix, .. page.Suffix(slot), .. page.LongId(slot) != 0 ? view.LongKeys.Get(page.LongId(slot)) : []];
 }

@@ -16,6 +16,10 @@ public static class GoJson
     private static readonly SearchValues<char> s_special = SearchValues.Create(
         "\"\\<>&\u2028\u2029\0\x01\x02\x03\x04\x05\x06\x07\b\t\n\v\f\r\x0e\x0f\x10\x11\x12\x13\x14\x15\x16\x17\x18\x19\x1a\x1b\x1c\x1d\x1e\x1f");
 
+    // The same in UTF-8, where U+2028 and U+2029 begin with 0xE2.
+    private static readonly SearchValues<byte> s_maybeSpecial =
+        SearchValues.Create([.. "\"\\<>&"u8, 0xE2, .. Enumerable.Range(0, 0x20).Select(static control => (byte)control)]);
+
     /// <summary>Writes a quoted string. Besides what JSON demands, <c>&lt;</c>, <c>&gt;</c>, <c>&amp;</c>, U+2028 and U+2029
     /// are escaped; other characters stay UTF-8; a lone surrogate becomes <c>\ufffd</c>.</summary>
     /// <param name="hasShortEscapes">As Go 1.22 and later: backspace and form feed are <c>\b</c> and <c>\f</c>, not <c>\u0008</c> and <c>\u000c</c>.</param>
@@ -51,8 +55,30 @@ public static class GoJson
     {
         long bytes = Encoding.UTF8.GetByteCount(value);
         for (int at; (at = value.IndexOfAny(s_special)) >= 0; value = value[(at + 1)..])
-            bytes += value[at] switch { '"' or '\\' or '\n' or '\r' or '\t' => 1, '\u2028' or '\u2029' => 3, _ => 5 };
+            bytes += EscapeOverhead(value[at]);
         return bytes;
+    }
+
+    /// <summary>Writes valid UTF-8 as a quoted string, with the same escapes as for characters.</summary>
+    public static void WriteUtf8(IBufferWriter<byte> output, ReadOnlySpan<byte> text)
+    {
+        WriteAscii(output, "\""u8);
+        for (int at; (at = FindSpecial(text, out char special, out int bytes)) >= 0; text = text[(at + bytes)..])
+        {
+            output.Write(text[..at]);
+            WriteEscape(output, special, hasShortEscapes: false);
+        }
+        output.Write(text);
+        WriteAscii(output, "\""u8);
+    }
+
+    /// <summary>The bytes that <see cref="WriteUtf8"/> writes between the quotes.</summary>
+    public static long LengthOfUtf8(ReadOnlySpan<byte> text)
+    {
+        long length = text.Length;
+        for (int at; (at = FindSpecial(text, out char special, out int bytes)) >= 0; text = text[(at + bytes)..])
+            length += EscapeOverhead(special);
+        return length;
     }
 
     public static void WriteNumber(IBufferWriter<byte> output, ulong value)
@@ -69,6 +95,24 @@ public static class GoJson
 
     /// <summary>Writes text as it is: punctuation, names, literals.</summary>
     public static void WriteAscii(IBufferWriter<byte> output, ReadOnlySpan<byte> text) => output.Write(text);
+
+    private static int EscapeOverhead(char special) =>
+        special switch { '"' or '\\' or '\n' or '\r' or '\t' => 1, '\u2028' or '\u2029' => 3, _ => 5 };
+
+    /// <returns>Where the first character is that needs an escape; -1 if there is none.</returns>
+    private static int FindSpecial(ReadOnlySpan<byte> text, out char special, out int bytes)
+    {
+        for (int at = 0, skipped; (skipped = text[at..].IndexOfAny(s_maybeSpecial)) >= 0; at += bytes)
+        {
+            at += skipped;
+            Rune.DecodeFromUtf8(text[at..], out Rune found, out bytes);
+            special = (char)found.Value;
+            if (s_special.Contains(special))
+                return at;
+        }
+        (special, bytes) = (default, 0);
+        return -1;
+    }
 
     /// <summary>Nearly all strings have nothing to escape: they go out in one piece, quotes included.</summary>
     private static bool TryWritePlainAscii(IBufferWriter<byte> output, ReadOnlySpan<char> value)

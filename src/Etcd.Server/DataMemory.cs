@@ -11,7 +11,13 @@ namespace Etcd.Server;
 internal sealed class DataMemory
 {
     /// <summary>Such writes are how large values leave the history of the v2 store, so that history must not keep them out.</summary>
-    private const int SmallV2WriteBytes = 8 << 10;
+    private const int SmallV2WriteBytes = 4 << 10;
+
+    /// <summary>The sender of a snapshot has the v2 document in memory twice, and so has its receiver.</summary>
+    private const int DocumentCopies = 2;
+
+    /// <summary>Of the limit, what the data may take together with those copies.</summary>
+    private const double WithDocumentsFactor = 1.5;
 
     private readonly MvccStore _kv;
     private readonly Lessor _leases;
@@ -27,21 +33,23 @@ internal sealed class DataMemory
 
     public bool IsFull => Bytes > _options.MaxDataBytes || _options.DataClaim is { IsExhausted: true };
 
-    // Without the history of the v2 store, which grows by deleting.
-    private long Bytes => _kv.IndexBytes + _leases.Bytes + _auth.Bytes + _v2.TreeBytes;
+    // Without the history of the v2 store, which grows by deleting. With the end of the largest lease, which nobody can reject.
+    private long Bytes => _kv.IndexBytes + _leases.Bytes + _kv.CopyBytesFor(_leases.MostKeys) + _auth.Bytes + _v2.TreeBytes;
 
     /// <returns>Null if there is room for it.</returns>
     public EtcdError? RefusalOf(Request v2Request)
     {
         if (v2Request.Method is not ("PUT" or "POST"))
             return null;
-        long added = v2Request.Refresh ? V2Sizes.OfRefresh(v2Request.Path, _v2.ValueOf(v2Request.Path)) : V2Sizes.OfWrite(v2Request.Path, v2Request.Val);
-        if (added > SmallV2WriteBytes)
-            added += _v2.HistoryBytes;
-        else if (v2Request.Refresh)
+        V2Size added = v2Request.Refresh ? _v2.SizeOfRefresh(v2Request.Path) : V2Sizes.OfWrite(v2Request.Path, v2Request.Val);
+        bool isSmall = added.DocumentBytes <= SmallV2WriteBytes;
+        if (isSmall && v2Request.Refresh)
             return null; // Locks and leaders stay, also on a full member.
-        if (_v2.TreeBytes + added > V2Sizes.MaxBytes)
+        long document = added.DocumentBytes + (isSmall ? _v2.TreeDocumentBytes : _v2.DocumentBytes);
+        if (document > V2Sizes.MaxDocumentBytes)
             return EtcdError.V2StoreFull;
-        return IsFull || Bytes + added > _options.MaxDataBytes ? EtcdError.V2MemoryFull : null;
+        long bytes = Bytes + added.MemoryBytes + (isSmall ? 0 : _v2.CountHistoryBytes());
+        bool canBeSent = _v2.MemberCount <= 1 || bytes + (DocumentCopies * document) <= _options.MaxDataBytes * WithDocumentsFactor;
+        return IsFull || bytes > _options.MaxDataBytes || !canBeSent ? EtcdError.V2MemoryFull : null;
     }
 }

@@ -113,7 +113,7 @@ public sealed class GoldenLogTests
             Assert.Equal((ulong)decoded["term"]!, snapshot.Metadata.Term);
             Assert.Equal(decoded["conf_state"]!["voters"]!.AsArray().Select(static v => (ulong)v!), snapshot.Metadata.ConfState.Voters);
             Assert.Equal((int)decoded["data_len"]!, snapshot.Data.Length);
-            Assert.Equal(file.Bytes, SnapshotFileCodec.Encode(snapshot));
+            Assert.Equal(file.Bytes, SnapshotBytes.Of(snapshot));
         }
     }
 

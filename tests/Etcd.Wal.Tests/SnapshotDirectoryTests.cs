@@ -76,7 +76,7 @@ public sealed class SnapshotDirectoryTests
             Exception? error = Record.Exception(() => snapshots.Save(Sample(7, 1)));
             if (error is null)
             {
-                Assert.Equal(6, failing); // create, write, sync, rename, sync directory; the sixth never came.
+                Assert.Equal(9, failing); // create, four writes, sync, rename, sync directory; the ninth never came.
                 return;
             }
             Assert.IsAssignableFrom<IOException>(error);
@@ -145,14 +145,14 @@ public sealed class SnapshotDirectoryTests
     [Fact]
     public void Read_AnyBitFlipped_RefusedOrTheSame()
     {
-        byte[] good = SnapshotFileCodec.Encode(Sample(31, 2));
+        byte[] good = SnapshotBytes.Of(Sample(31, 2));
         for (int bit = 0; bit < good.Length * 8; bit++)
         {
             byte[] bytes = [.. good];
             bytes[bit / 8] ^= (byte)(1 << (bit % 8));
             try
             {
-                Assert.Equal(good, SnapshotFileCodec.Encode(SnapshotFileCodec.Read("f", bytes))); // Spare bits of the checksum's varint.
+                Assert.Equal(good, SnapshotBytes.Of(SnapshotFileCodec.Read("f", bytes))); // Spare bits of the checksum's varint.
             }
             catch (CorruptException e)
             {

@@ -158,7 +158,8 @@ internal sealed class MemberBoot(
     private BootedMember Restart()
     {
         IReadOnlyList<WalSnapshot> valid = WalReader.ValidSnapshots(files, options.LogDirectory);
-        Snapshot? snapshot = LoadSnapshot(valid);
+        using var document = new MappedContent();
+        Snapshot? snapshot = LoadSnapshot(valid, document);
         SnapshotMetadata start = StartOf(snapshot, valid);
         if (start.Index > 0 && !files.FileExists(options.DatabasePath) && !files.FileExists(_snapshots.DatabasePath(start.Index)))
             throw MissingDatabase($"{options.DatabasePath} is missing", start);
@@ -191,7 +192,7 @@ internal sealed class MemberBoot(
                 ClusterId = recovery.Metadata.ClusterId,
                 Log = recovery.Log,
                 Snapshots = _snapshots,
-                Storage = FillStorage(snapshot, start, recovery),
+                Storage = FillStorage(snapshot?.Metadata ?? start, recovery),
                 Rooms = rooms,
                 Start = start,
             };
@@ -204,9 +205,9 @@ internal sealed class MemberBoot(
         }
     }
 
-    private Snapshot? LoadSnapshot(IReadOnlyList<WalSnapshot> valid)
+    private Snapshot? LoadSnapshot(IReadOnlyList<WalSnapshot> valid, MappedContent document)
     {
-        SnapshotLoad load = _snapshots.LoadNewest(valid);
+        SnapshotLoad load = _snapshots.LoadNewest(valid, document);
         foreach (BrokenSnapshot broken in load.Broken)
         {
             log.Warn("failed to read a snap file", ("path", broken.Path), ("error", broken.Error));
@@ -375,11 +376,12 @@ internal sealed class MemberBoot(
             $"part of {options.LogDirectory} was lost; put it back, or restore this member from a backup (new writes would be lost otherwise)");
     }
 
-    private static MemoryStorage FillStorage(Snapshot? snapshot, SnapshotMetadata start, WalRecovery recovery)
+    private static MemoryStorage FillStorage(SnapshotMetadata start, WalRecovery recovery)
     {
         var storage = new MemoryStorage();
+        // Without the v2 document: a snapshot for another member is made of the state at that time.
         if (start.Index > 0)
-            storage.ApplySnapshot(snapshot ?? new Snapshot(start, default));
+            storage.ApplySnapshot(new Snapshot(start, default));
         storage.SetHardState(recovery.HardState);
         storage.Append([.. recovery.Entries]);
         return storage;

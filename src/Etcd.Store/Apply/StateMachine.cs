@@ -112,7 +112,7 @@ public sealed class StateMachine
         RaftRequestFields fields = RaftRequestFields.Parse(entry.Data.Span);
         bool isInV2Store = entry.Index <= _options.V2Index;
         if (fields.Form != RaftRequestForm.V3)
-            return isInV2Store ? default : ApplyV2(ReadV2(entry, fields), context);
+            return isInV2Store ? default : ApplyV2(ReadV2(entry, fields), entry.Data[fields.Body], context);
         var kind = (RequestKind)fields.Variant;
         ReadOnlyMemory<byte> body = entry.Data[fields.Body];
         if (kind is RequestKind.ClusterVersionSet or RequestKind.ClusterMemberAttrSet or RequestKind.DowngradeInfoSet)
@@ -143,9 +143,9 @@ public sealed class StateMachine
         }
     }
 
-    private AppliedEntry ApplyV2(Request request, in ApplyContext context)
+    private AppliedEntry ApplyV2(Request request, ReadOnlyMemory<byte> encoded, in ApplyContext context)
     {
-        V2Result result = _v2Requests.Apply(request, context, out ApplyEffects effects);
+        V2Result result = _v2Requests.Apply(request, V2Requests.ValueOf(request, encoded), context, out ApplyEffects effects);
         return new AppliedEntry(request.ID, ApplyResult.Done(0) with { V2 = result }) { Effects = effects };
     }
 

@@ -1,6 +1,9 @@
+using System.Runtime.InteropServices;
 using System.Text;
+using System.Text.Unicode;
 using Etcd.Foundation;
 using Etcd.Protocol.Rpc;
+using Etcd.Protocol.Wire;
 using Etcd.Store.Membership;
 using Etcd.Store.V2;
 
@@ -10,8 +13,28 @@ namespace Etcd.Store.Apply;
 /// and the cluster version.</summary>
 internal sealed class V2Requests(V2Store store, ClusterRequests cluster)
 {
+    /// <summary>The value of a request. A large one stays in the entry's memory, so that the log and the store do not hold a copy each.</summary>
+    /// <param name="encoded">The request as it is in its entry.</param>
+    public static V2Text ValueOf(Request request, ReadOnlyMemory<byte> encoded)
+    {
+        const int MostOtherBytes = 256;
+        if (request.Val.Length < V2Text.LargeBytes || !MemoryMarshal.TryGetArray(encoded, out ArraySegment<byte> memory))
+            return request.Val;
+        ReadOnlyMemory<byte> value = default;
+        var reader = new WireReader(encoded.Span);
+        while (reader.TryReadTag(out int field, out WireType type))
+        {
+            if (field == Request.ValFieldNumber && type == WireType.LengthDelimited)
+                value = encoded[reader.ReadRange(type)];
+            else
+                reader.Skip(type);
+        }
+        // The entry may be a part of a larger message.
+        return memory.Array!.Length - value.Length <= MostOtherBytes && Utf8.IsValid(value.Span) ? new V2Text(value) : request.Val;
+    }
+
     /// <exception cref="InvariantException">A method or a publication that no etcd makes.</exception>
-    public V2Result Apply(Request request, in ApplyContext context, out ApplyEffects effects)
+    public V2Result Apply(Request request, V2Text value, in ApplyContext context, out ApplyEffects effects)
     {
         effects = ApplyEffects.None;
         long now = context.UnixNanoseconds;
@@ -20,9 +43,9 @@ internal sealed class V2Requests(V2Store store, ClusterRequests cluster)
             case "QGET":
                 return store.Get(request.Path, request.Recursive, now);
             case "POST":
-                return store.Create(request.Path, request.Dir, request.Val, inOrder: true, ExpiryOf(request), now);
+                return store.Create(request.Path, request.Dir, value, inOrder: true, ExpiryOf(request), now);
             case "PUT":
-                return Put(request, context, out effects);
+                return Put(request, value, context, out effects);
             case "DELETE" when request.PrevIndex > 0 || request.PrevValue.Length > 0:
                 return store.CompareAndDelete(request.Path, request.PrevValue, request.PrevIndex, now);
             case "DELETE":
@@ -35,18 +58,18 @@ internal sealed class V2Requests(V2Store store, ClusterRequests cluster)
         }
     }
 
-    private V2Result Put(Request request, in ApplyContext context, out ApplyEffects effects)
+    private V2Result Put(Request request, V2Text value, in ApplyContext context, out ApplyEffects effects)
     {
         effects = ApplyEffects.None;
         long now = context.UnixNanoseconds;
         V2Expiry expiry = ExpiryOf(request);
         bool isCompare = request.PrevIndex > 0 || request.PrevValue.Length > 0;
         if (request.HasPrevExist && !request.PrevExist)
-            return store.Create(request.Path, request.Dir, request.Val, inOrder: false, expiry, now);
+            return store.Create(request.Path, request.Dir, value, inOrder: false, expiry, now);
         if (isCompare)
-            return store.CompareAndSwap(request.Path, request.PrevValue, request.PrevIndex, request.Val, expiry, now);
+            return store.CompareAndSwap(request.Path, request.PrevValue, request.PrevIndex, value, expiry, now);
         if (request.HasPrevExist)
-            return store.Update(request.Path, request.Val, expiry, now);
+            return store.Update(request.Path, value, expiry, now);
         if (MembershipV2.TryParseAttributesPath(request.Path, out ulong memberId))
         {
             effects = Publish(memberId, request.Val, context);
@@ -57,7 +80,7 @@ internal sealed class V2Requests(V2Store store, ClusterRequests cluster)
             effects = cluster.SetVersion(request.Val, context.InDatabase);
             return default;
         }
-        return store.Set(request.Path, request.Dir, request.Val, expiry, now);
+        return store.Set(request.Path, request.Dir, value, expiry, now);
     }
 
     private ApplyEffects Publish(ulong memberId, string json, in ApplyContext context)

@@ -9,7 +9,7 @@ namespace Etcd.Store.Membership;
 internal static class MembershipV2
 {
     public const string VersionPath = "/0/version";
-    private const string MembersPath = "/0/members";
+    private const string MembersPath = V2Path.MembersRoot;
     private const string RemovedPath = "/0/removed_members";
     private const string RaftAttributes = "raftAttributes";
     private const string Attributes = "attributes";

@@ -81,7 +81,7 @@ internal static class V2Document
         else
             GoJson.WriteAscii(output, System.Text.Encoding.ASCII.GetBytes(GoTime.Format(node.Expiration)));
         GoJson.WriteAscii(output, "\",\"Value\":"u8);
-        GoJson.WriteString(output, node.Value);
+        V2Capture.WriteValue(output, node.Value);
         GoJson.WriteAscii(output, node.IsDirectory ? ",\"Children\":{"u8 : ",\"Children\":null}"u8);
         if (node.Children is { } children)
             open.Push(children.GetEnumerator());
@@ -118,16 +118,17 @@ internal static class V2Document
     {
         V2Node? root = null;
         var parts = new V2StoreState();
+        HashSet<V2Text> large = [];
         BeginObject(ref reader);
         while (TryReadName(ref reader, out string name))
         {
             switch (name)
             {
                 case "Root":
-                    root = V2DocumentTree.Read(ref reader);
+                    root = V2DocumentTree.Read(ref reader, large);
                     break;
                 case "WatcherHub":
-                    ReadHub(ref reader, parts.History);
+                    ReadHub(ref reader, parts.History, large);
                     break;
                 case "CurrentIndex":
                     parts.Index = ReadNumber(ref reader);
@@ -149,13 +150,13 @@ internal static class V2Document
         return parts;
     }
 
-    private static void ReadHub(ref Utf8JsonReader reader, V2EventHistory history)
+    private static void ReadHub(ref Utf8JsonReader reader, V2EventHistory history, HashSet<V2Text> large)
     {
         BeginObject(ref reader);
         while (TryReadName(ref reader, out string name))
         {
             if (name == "EventHistory")
-                V2DocumentHistory.Read(ref reader, history);
+                V2DocumentHistory.Read(ref reader, history, large);
             else
                 SkipValue(ref reader);
         }
@@ -195,6 +196,20 @@ internal static class V2Document
     {
         reader.Read();
         return reader.GetString() ?? "";
+    }
+
+    /// <param name="large">The large values read so far. The document repeats a value in each event; memory must not.</param>
+    internal static V2Text ReadValue(ref Utf8JsonReader reader, HashSet<V2Text> large)
+    {
+        reader.Read();
+        if (reader.TokenType == JsonTokenType.Null)
+            return default;
+        byte[] utf8 = new byte[reader.ValueSpan.Length];
+        Array.Resize(ref utf8, reader.CopyString(utf8));
+        var value = new V2Text(utf8);
+        if (value.IsLarge && !large.Add(value))
+            large.TryGetValue(value, out value);
+        return value;
     }
 
     internal static void SkipValue(ref Utf8JsonReader reader)

@@ -6,7 +6,7 @@ namespace Etcd.Store.V2;
 internal static class V2DocumentHistory
 {
     /// <exception cref="FormatException">Not a ring of 1000 events.</exception>
-    public static void Read(ref Utf8JsonReader reader, V2EventHistory history)
+    public static void Read(ref Utf8JsonReader reader, V2EventHistory history, HashSet<V2Text> large)
     {
         V2Document.BeginObject(ref reader);
         while (V2Document.TryReadName(ref reader, out string name))
@@ -14,7 +14,7 @@ internal static class V2DocumentHistory
             switch (name)
             {
                 case "Queue":
-                    ReadQueue(ref reader, history);
+                    ReadQueue(ref reader, history, large);
                     break;
                 case "StartIndex":
                     history.StartIndex = V2Document.ReadNumber(ref reader);
@@ -30,7 +30,7 @@ internal static class V2DocumentHistory
         Check(history);
     }
 
-    private static void ReadQueue(ref Utf8JsonReader reader, V2EventHistory history)
+    private static void ReadQueue(ref Utf8JsonReader reader, V2EventHistory history, HashSet<V2Text> large)
     {
         V2Document.BeginObject(ref reader);
         while (V2Document.TryReadName(ref reader, out string name))
@@ -38,7 +38,7 @@ internal static class V2DocumentHistory
             switch (name)
             {
                 case "Events":
-                    ReadSlots(ref reader, history.Slots);
+                    ReadSlots(ref reader, history.Slots, large);
                     break;
                 case "Size":
                     history.Size = ReadSlotNumber(ref reader, V2EventHistory.Capacity);
@@ -60,7 +60,7 @@ internal static class V2DocumentHistory
         }
     }
 
-    private static void ReadSlots(ref Utf8JsonReader reader, V2Event?[] slots)
+    private static void ReadSlots(ref Utf8JsonReader reader, V2Event?[] slots, HashSet<V2Text> large)
     {
         reader.Read();
         if (reader.TokenType != JsonTokenType.StartArray)
@@ -73,13 +73,13 @@ internal static class V2DocumentHistory
             if (slot == slots.Length)
                 throw new FormatException($"the event history has more than {slots.Length} slots");
             if (reader.TokenType == JsonTokenType.StartObject)
-                slots[slot] = ReadEvent(ref reader);
+                slots[slot] = ReadEvent(ref reader, large);
             else if (reader.TokenType != JsonTokenType.Null)
                 throw new FormatException($"slot {slot} of the event history is not an event");
         }
     }
 
-    private static V2Event ReadEvent(ref Utf8JsonReader reader)
+    private static V2Event ReadEvent(ref Utf8JsonReader reader, HashSet<V2Text> large)
     {
         V2Action action = V2Action.Get;
         V2NodeView? node = null;
@@ -93,10 +93,10 @@ internal static class V2DocumentHistory
                     action = V2Json.ParseAction(V2Document.ReadString(ref reader));
                     break;
                 case "node":
-                    node = ReadNode(ref reader);
+                    node = ReadNode(ref reader, large);
                     break;
                 case "prevNode":
-                    prevNode = ReadNode(ref reader);
+                    prevNode = ReadNode(ref reader, large);
                     break;
                 case "refresh":
                     reader.Read();
@@ -111,7 +111,7 @@ internal static class V2DocumentHistory
     }
 
     // Events of the history never have children in their nodes.
-    private static V2NodeView ReadNode(ref Utf8JsonReader reader)
+    private static V2NodeView ReadNode(ref Utf8JsonReader reader, HashSet<V2Text> large)
     {
         var node = new V2NodeView("");
         V2Document.BeginObject(ref reader);
@@ -123,7 +123,7 @@ internal static class V2DocumentHistory
                     node = node with { Key = V2Document.ReadString(ref reader) };
                     break;
                 case "value":
-                    node = node with { Value = V2Document.ReadString(ref reader) };
+                    node = node with { Text = V2Document.ReadValue(ref reader, large) };
                     break;
                 case "dir":
                     reader.Read();

@@ -7,7 +7,7 @@ internal static class V2DocumentTree
 {
     /// <summary>Reads one node object and everything in it.</summary>
     /// <exception cref="FormatException">The tree is not one that a store can have.</exception>
-    public static V2Node Read(ref Utf8JsonReader reader)
+    public static V2Node Read(ref Utf8JsonReader reader, HashSet<V2Text> large)
     {
         V2Document.BeginObject(ref reader);
         V2Node root = V2Node.NewDirectory("/", null, 0, 0);
@@ -18,12 +18,12 @@ internal static class V2DocumentTree
             if (frame.IsInChildren)
                 ReadChildName(ref reader, frame, open);
             else
-                ReadField(ref reader, frame, open);
+                ReadField(ref reader, frame, open, large);
         }
         return root;
     }
 
-    private static void ReadField(ref Utf8JsonReader reader, Frame frame, Stack<Frame> open)
+    private static void ReadField(ref Utf8JsonReader reader, Frame frame, Stack<Frame> open, HashSet<V2Text> large)
     {
         V2Node node = frame.Node;
         if (!V2Document.TryReadName(ref reader, out string name))
@@ -49,7 +49,7 @@ internal static class V2DocumentTree
                 node.Expiration = V2Document.ReadTime(ref reader);
                 break;
             case "Value":
-                node.Value = V2Document.ReadString(ref reader);
+                node.Value = V2Document.ReadValue(ref reader, large);
                 break;
             case "Children":
                 BeginChildren(ref reader, frame);

@@ -36,7 +36,11 @@ public enum V2Action
 public sealed record V2NodeView(string Key)
 {
     /// <summary>Null for directories, and in the event that removed a node.</summary>
-    public string? Value { get; init; }
+    public string? Value
+    {
+        get => Text?.ToString();
+        init => Text = value is null ? default(V2Text?) : V2Text.Of(value);
+    }
 
     public bool IsDirectory { get; init; }
 
@@ -52,6 +56,9 @@ public sealed record V2NodeView(string Key)
     public ulong ModifiedIndex { get; init; }
 
     public ulong CreatedIndex { get; init; }
+
+    /// <summary><see cref="Value"/> as the store keeps it.</summary>
+    internal V2Text? Text { get; init; }
 }
 
 /// <summary>The answer to one v2 operation: an event or an error. Neither: it is done, and there is nothing to show.</summary>

@@ -22,11 +22,11 @@ internal sealed class V2EventHistory
     public ulong LastIndex { get; set; }
 
     /// <summary>By <see cref="V2Sizes"/>.</summary>
-    public long Bytes { get; set; }
+    public long DocumentBytes { get; set; }
 
     public void Add(V2Event added)
     {
-        Bytes += V2Sizes.Of(added) - V2Sizes.Of(Slots[Back]);
+        DocumentBytes += (V2Sizes.Of(added) - V2Sizes.Of(Slots[Back])).DocumentBytes;
         Slots[Back] = added;
         Back = (Back + 1) % Capacity;
         if (Size == Capacity)

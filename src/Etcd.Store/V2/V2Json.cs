@@ -86,10 +86,10 @@ public static class V2Json
             WriteName(output, "\"key\":"u8, ref any);
             GoJson.WriteString(output, key);
         }
-        if (node.Value is { } value)
+        if (node.Text is { } value)
         {
             WriteName(output, "\"value\":"u8, ref any);
-            GoJson.WriteString(output, value);
+            V2Capture.WriteValue(output, value);
         }
         if (node.IsDirectory)
             WriteName(output, "\"dir\":true"u8, ref any);

@@ -27,7 +27,7 @@ internal sealed class V2Node
     public long Expiration { get; set; }
 
     /// <summary>Empty for directories.</summary>
-    public string Value { get; set; } = "";
+    public V2Text Value { get; set; }
 
     /// <summary>By name, in byte-wise order; null for a value.</summary>
     public SortedDictionary<string, V2Node>? Children { get; private set; }
@@ -36,7 +36,7 @@ internal sealed class V2Node
 
     public bool IsPermanent => Expiration == 0;
 
-    public static V2Node NewValue(string path, V2Node? parent, ulong index, long expiration, string value) =>
+    public static V2Node NewValue(string path, V2Node? parent, ulong index, long expiration, V2Text value) =>
         new(path, parent, index, expiration) { Value = value };
 
     public static V2Node NewDirectory(string path, V2Node? parent, ulong index, long expiration) =>
@@ -101,7 +101,7 @@ internal sealed class V2Node
 
     private V2NodeView View(string key, long now, IReadOnlyList<V2NodeView> nodes) => new(key)
     {
-        Value = IsDirectory ? null : Value,
+        Text = IsDirectory ? default(V2Text?) : Value,
         IsDirectory = IsDirectory,
         Expiration = Expiration,
         TtlSeconds = TtlSeconds(now),

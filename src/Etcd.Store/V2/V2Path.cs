@@ -6,6 +6,9 @@ public static class V2Path
     /// <summary>Members, removed ids and cluster version.</summary>
     public const string ClusterRoot = "/0";
 
+    /// <summary>Has a directory for each member.</summary>
+    public const string MembersRoot = ClusterRoot + "/members";
+
     /// <summary>What clients see as "/".</summary>
     public const string KeysRoot = "/1";
 

@@ -37,11 +37,27 @@ public sealed class V2Store(long maxUnreadBytes = long.MaxValue)
         }
     }
 
-    /// <summary>Memory of the keys, by <see cref="V2Sizes"/>. Without the lock, because every put asks.</summary>
-    public long TreeBytes => _state.TreeBytes;
+    /// <summary>Whether clients have stored anything.</summary>
+    public bool HasKeys => CountChildren(V2Path.KeysRoot) > 0;
 
-    /// <summary>Likewise, of the last events.</summary>
-    public long HistoryBytes => _state.History.Bytes;
+    /// <summary>Members of the cluster: each of them may need a copy of this store.</summary>
+    public int MemberCount => CountChildren(V2Path.MembersRoot);
+
+    /// <summary>Memory of the keys, by <see cref="V2Sizes"/>. Without the lock, because every put asks.</summary>
+    public long TreeBytes => _state.TreeSize.MemoryBytes;
+
+    /// <summary>Likewise, the length of the saved document: the keys and the last events.</summary>
+    public long DocumentBytes => TreeDocumentBytes + _state.History.DocumentBytes;
+
+    /// <summary>The part of <see cref="DocumentBytes"/> that the keys take.</summary>
+    public long TreeDocumentBytes => _state.TreeSize.DocumentBytes;
+
+    /// <summary>Memory that the last events take beside the keys. Looks at each of them.</summary>
+    public long CountHistoryBytes()
+    {
+        lock (_lock)
+            return _state.CountHistoryMemory();
+    }
 
     /// <summary>Reads a value or lists a directory, always in byte-wise order.</summary>
     public V2Result Get(string path, bool recursive, long now)
@@ -59,8 +75,8 @@ public sealed class V2Store(long maxUnreadBytes = long.MaxValue)
     /// <param name="enough">Counting stops above this.</param>
     public long AnswerBytes(string path, bool recursive, long enough)
     {
-        const long SmallTreeBytes = 256 << 10;
-        if (TreeBytes <= SmallTreeBytes)
+        const long SmallTreeBytes = 64 << 10;
+        if (TreeDocumentBytes <= SmallTreeBytes)
             return 0;
         lock (_lock)
         {
@@ -84,12 +100,19 @@ public sealed class V2Store(long maxUnreadBytes = long.MaxValue)
     public string ValueOf(string path)
     {
         lock (_lock)
-            return _state.Find(path, out V2Node? node) is null ? node!.Value : "";
+            return _state.Find(path, out V2Node? node) is null ? node!.Value.ToString() : "";
+    }
+
+    /// <summary>What a refresh of a key adds: an event that shows the value twice, and shares it with the key.</summary>
+    public V2Size SizeOfRefresh(string path)
+    {
+        lock (_lock)
+            return _state.Find(path, out V2Node? node) is null ? new V2Size(0, 2 * V2Sizes.Of(node!).DocumentBytes) : default;
     }
 
     /// <summary>Creates a node that must not exist.</summary>
     /// <param name="inOrder">Make a new name below the path: the new index with 20 digits.</param>
-    public V2Result Create(string path, bool directory, string value, bool inOrder, V2Expiry expiry, long now)
+    public V2Result Create(string path, bool directory, V2Text value, bool inOrder, V2Expiry expiry, long now)
     {
         lock (_lock)
         {
@@ -105,7 +128,7 @@ public sealed class V2Store(long maxUnreadBytes = long.MaxValue)
     }
 
     /// <summary>Creates a node or replaces a value.</summary>
-    public V2Result Set(string path, bool directory, string value, V2Expiry expiry, long now)
+    public V2Result Set(string path, bool directory, V2Text value, V2Expiry expiry, long now)
     {
         lock (_lock)
         {
@@ -113,7 +136,8 @@ public sealed class V2Store(long maxUnreadBytes = long.MaxValue)
             if (missing is not null && (expiry.Refresh || missing.Code != V2ErrorCode.KeyNotFound))
                 return Count(V2Counter.SetsFail, missing);
             V2NodeView? previousView = previous is { IsDirectory: false } ? previous.ViewTree(path, recursive: false, now) : null;
-            V2Result result = Put(V2Action.Set, path, directory, expiry.Refresh ? previous!.Value : value, replace: true, expiry.UnixNanoseconds, now);
+            V2Text text = expiry.Refresh ? previous!.Value : value;
+            V2Result result = Put(V2Action.Set, path, directory, text, replace: true, expiry.UnixNanoseconds, now);
             if (result.Error is { } refusal)
                 return Count(V2Counter.SetsFail, refusal);
             _state.Stats[V2Counter.SetsSuccess]++;
@@ -122,7 +146,7 @@ public sealed class V2Store(long maxUnreadBytes = long.MaxValue)
     }
 
     /// <summary>Changes a value and its TTL, or the TTL of a directory.</summary>
-    public V2Result Update(string path, string value, V2Expiry expiry, long now)
+    public V2Result Update(string path, V2Text value, V2Expiry expiry, long now)
     {
         path = V2Path.Clean(path);
         lock (_lock)
@@ -132,7 +156,7 @@ public sealed class V2Store(long maxUnreadBytes = long.MaxValue)
                 return Count(V2Counter.UpdateSuccess, ReadOnlyRoot());
             if (_state.Find(path, out V2Node? node) is { } refusal)
                 return Count(V2Counter.UpdateFail, refusal);
-            if (node!.IsDirectory && value.Length > 0)
+            if (node!.IsDirectory && !value.Utf8.IsEmpty)
                 return Count(V2Counter.UpdateSuccess, Refusal(V2ErrorCode.NotFile, path));
             _state.Stats[V2Counter.UpdateSuccess]++;
             return Rewrite(V2Action.Update, node, value, expiry, now);
@@ -142,7 +166,7 @@ public sealed class V2Store(long maxUnreadBytes = long.MaxValue)
     /// <summary>Changes a value if it is the expected one.</summary>
     /// <param name="prevValue">Empty: any.</param>
     /// <param name="prevIndex">0: any.</param>
-    public V2Result CompareAndSwap(string path, string prevValue, ulong prevIndex, string value, V2Expiry expiry, long now)
+    public V2Result CompareAndSwap(string path, string prevValue, ulong prevIndex, V2Text value, V2Expiry expiry, long now)
     {
         path = V2Path.Clean(path);
         lock (_lock)
@@ -257,12 +281,13 @@ public sealed class V2Store(long maxUnreadBytes = long.MaxValue)
     }
 
     /// <summary>The document that etcd keeps in .snap files (docs/formats/disk.md#v2-document).</summary>
-    public byte[] Save()
+    public byte[] Save() => Capture().ToArray();
+
+    /// <summary>The same document, to be written out in pieces.</summary>
+    public V2Capture Capture()
     {
-        var output = new ArrayBufferWriter<byte>(16 * 1024);
         lock (_lock)
-            V2Document.Write(output, _state);
-        return output.WrittenSpan.ToArray();
+            return new V2Capture(_state);
     }
 
     /// <summary>Replaces everything by what <see cref="Save"/> or etcd wrote. Expired nodes go with the next SYNC.</summary>
@@ -290,6 +315,12 @@ public sealed class V2Store(long maxUnreadBytes = long.MaxValue)
             return _state.Find(path, out V2Node? node) is null ? node!.ViewTree(path, recursive: true, now: 0) : null;
     }
 
+    private int CountChildren(string path)
+    {
+        lock (_lock)
+            return _state.Find(path, out V2Node? node) is null ? node!.Children?.Count ?? 0 : 0;
+    }
+
     /// <summary>Watches continue in the new state, and get the events in between.</summary>
     private void Replace(V2StoreState state)
     {
@@ -302,7 +333,7 @@ public sealed class V2Store(long maxUnreadBytes = long.MaxValue)
         }
     }
 
-    private V2Result Put(V2Action action, string path, bool directory, string value, bool replace, long expiration, long now)
+    private V2Result Put(V2Action action, string path, bool directory, V2Text value, bool replace, long expiration, long now)
     {
         path = V2Path.Clean(path);
         ulong nextIndex = _state.Index + 1;
@@ -318,29 +349,29 @@ public sealed class V2Store(long maxUnreadBytes = long.MaxValue)
             if (!replace || existing.IsDirectory)
                 return Refusal(replace ? V2ErrorCode.NotFile : V2ErrorCode.NodeExists, path);
             _state.Ttls.Remove(existing);
-            _state.TreeBytes -= V2Sizes.Of(existing);
+            _state.TreeSize -= V2Sizes.Of(existing);
         }
         V2Node node = directory
             ? V2Node.NewDirectory(path, parent, nextIndex, expiration)
             : V2Node.NewValue(path, parent, nextIndex, expiration, value);
         parent.Children[name] = node;
         _state.Ttls.Add(node);
-        _state.TreeBytes += V2Sizes.Of(node);
+        _state.TreeSize += V2Sizes.Of(node);
         _state.Index = nextIndex;
         return new V2Event(action, node.View(now)) { EtcdIndex = nextIndex };
     }
 
-    private V2Result Rewrite(V2Action action, V2Node node, string value, V2Expiry expiry, long now)
+    private V2Result Rewrite(V2Action action, V2Node node, V2Text value, V2Expiry expiry, long now)
     {
         ulong nextIndex = ++_state.Index;
         V2NodeView previous = node.View(now);
         // Compat: a directory keeps its modified index, although the event shows a new one.
         if (!node.IsDirectory)
         {
-            long before = V2Sizes.Of(node);
+            V2Size before = V2Sizes.Of(node);
             if (!expiry.Refresh)
                 node.Value = value;
-            _state.TreeBytes += V2Sizes.Of(node) - before;
+            _state.TreeSize += V2Sizes.Of(node) - before;
             node.ModifiedIndex = nextIndex;
         }
         _state.Ttls.Move(node, expiry.UnixNanoseconds);
@@ -371,7 +402,7 @@ public sealed class V2Store(long maxUnreadBytes = long.MaxValue)
         for (int i = subtree.Count - 1; i >= 0; i--)
         {
             _state.Ttls.Remove(subtree[i]);
-            _state.TreeBytes -= V2Sizes.Of(subtree[i]);
+            _state.TreeSize -= V2Sizes.Of(subtree[i]);
             _state.Watchers.NotifyAt(subtree[i].Path, removed, removed: true);
         }
         return Publish(removed);
@@ -389,7 +420,7 @@ public sealed class V2Store(long maxUnreadBytes = long.MaxValue)
     // What does not match, in the words that clients get; null if everything matches.
     private static string? Compare(V2Node node, string prevValue, ulong prevIndex)
     {
-        bool isValueEqual = prevValue.Length == 0 || prevValue == node.Value;
+        bool isValueEqual = prevValue.Length == 0 || node.Value.Equals(V2Text.Of(prevValue));
         bool isIndexEqual = prevIndex == 0 || prevIndex == node.ModifiedIndex;
         string values = $"[{prevValue} != {node.Value}]";
         string indexes = $"[{prevIndex} != {node.ModifiedIndex}]";

@@ -26,11 +26,33 @@ internal sealed class V2StoreState
     public V2TtlIndex Ttls { get; } = new();
 
     /// <summary>By <see cref="V2Sizes"/>.</summary>
-    public long TreeBytes { get; set; }
+    public V2Size TreeSize { get; set; }
 
     public static bool IsReadOnly(string cleanPath) => cleanPath is "/" or V2Path.ClusterRoot or V2Path.KeysRoot;
 
-    public void CountBytes() => (TreeBytes, History.Bytes) = (Root.Subtree().Sum(V2Sizes.Of), History.Slots.Sum(V2Sizes.Of));
+    public void CountBytes()
+    {
+        TreeSize = Root.Subtree().Aggregate(default(V2Size), static (sum, node) => sum + V2Sizes.Of(node));
+        History.DocumentBytes = History.Slots.Sum(static change => V2Sizes.Of(change).DocumentBytes);
+    }
+
+    /// <summary>Memory that only the history takes. A large value counts once, and not at all while the tree has it.</summary>
+    public long CountHistoryMemory()
+    {
+        HashSet<ReadOnlyMemory<byte>> counted = [];
+        return History.Slots.Sum(change => BytesOf(change?.Node) + BytesOf(change?.PrevNode));
+
+        long BytesOf(V2NodeView? shown)
+        {
+            if (shown is null)
+                return 0;
+            long bytes = V2Sizes.WithoutLargeValue(shown);
+            if (shown.Text is not { IsLarge: true, Utf8: var value })
+                return bytes;
+            bool isInTree = Find(shown.Key, out V2Node? node) is null && node!.Value.Utf8.Equals(value);
+            return !isInTree && counted.Add(value) ? bytes + value.Length : bytes;
+        }
+    }
 
     /// <summary>Takes over a whole tree. A directory that every store has is added if the tree lacks it.</summary>
     public void ReplaceRoot(V2Node root)
@@ -78,7 +100,7 @@ internal sealed class V2StoreState
             if (!directory.Children!.TryGetValue(name, out V2Node? child))
             {
                 directory.Children[name] = child = V2Node.NewDirectory(V2Path.Join(directory.Path, name), directory, nextIndex, 0);
-                TreeBytes += V2Sizes.Of(child);
+                TreeSize += V2Sizes.Of(child);
             }
             if (!child.IsDirectory)
                 return new V2Error(V2ErrorCode.NotDirectory, child.Path, Index);

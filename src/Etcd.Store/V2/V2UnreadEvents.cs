@@ -11,14 +11,15 @@ internal sealed class V2UnreadEvents(long maxBytes)
     /// <summary>After each change. From time to time, the watchers that are furthest behind lose their events and end.</summary>
     public void Count(V2Event happened, ulong historyStart)
     {
-        if (Watchers.Count == 0 || (_bytesInRound += V2Sizes.Of(happened)) <= maxBytes / 2)
+        if (Watchers.Count == 0 || (_bytesInRound += V2Sizes.Of(happened).MemoryBytes) <= maxBytes / 2)
             return;
         _bytesInRound = 0;
         var kept = new HashSet<V2Event>(ReferenceEqualityComparer.Instance);
         long bytes = 0;
         foreach (V2Watcher watcher in Watchers.Where(watcher => watcher.Unread.FirstOrDefault()?.Index < historyStart).OrderByDescending(static watcher => watcher.Unread.First().Index))
         {
-            bytes += watcher.Unread.Where(unread => unread.Index < historyStart && kept.Add(unread)).Sum(V2Sizes.Of);
+            bytes += watcher.Unread.Where(unread => unread.Index < historyStart && kept.Add(unread))
+                .Sum(static unread => V2Sizes.Of(unread).MemoryBytes);
             if (bytes > maxBytes / 2)
                 watcher.GiveUp();
         }

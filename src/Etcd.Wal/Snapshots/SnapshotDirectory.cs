@@ -58,20 +58,27 @@ public sealed class SnapshotDirectory(IFileSystem files, string directory, Snaps
     /// is never chosen.</summary>
     /// <returns>The path; null for an empty snapshot, of which none is kept.</returns>
     /// <exception cref="IOException">The disk refused; no half file is left under the final name.</exception>
-    public string? Save(Snapshot snapshot)
+    public string? Save(Snapshot snapshot) => snapshot.IsEmpty ? null : Save(snapshot.Metadata, snapshot.Data.Length, [snapshot.Data]);
+
+    /// <summary>As <see cref="Save(Snapshot)"/>, for data that is not in memory as a whole.</summary>
+    /// <param name="data">Its pieces; read twice.</param>
+    public string Save(SnapshotMetadata metadata, long dataBytes, IEnumerable<ReadOnlyMemory<byte>> data)
     {
-        if (snapshot.IsEmpty)
-            return null;
         long began = times.Begin();
-        byte[] bytes = SnapshotFileCodec.Encode(snapshot);
+        IEnumerable<ReadOnlyMemory<byte>> pieces = SnapshotFileCodec.Encode(metadata, checked((int)dataBytes), data);
         times.End(SnapshotWork.Encode, began);
-        string path = Path.Combine(directory, $"{snapshot.Metadata.Term:x16}-{snapshot.Metadata.Index:x16}{SnapSuffix}");
+        string path = Path.Combine(directory, $"{metadata.Term:x16}-{metadata.Index:x16}{SnapSuffix}");
         string temporary = NextTemporaryPath();
         try
         {
             using (IFile file = files.OpenFile(temporary, FileOpenMode.Truncate, FilePermissions.Shared))
             {
-                file.Write(0, bytes);
+                long offset = 0;
+                foreach (ReadOnlyMemory<byte> piece in pieces.Where(static piece => !piece.IsEmpty))
+                {
+                    file.Write(offset, piece.Span);
+                    offset += piece.Length;
+                }
                 long written = times.Begin();
                 file.Sync();
                 times.End(SnapshotWork.Sync, written);
@@ -91,7 +98,8 @@ public sealed class SnapshotDirectory(IFileSystem files, string directory, Snaps
     /// <summary>Reads the newest snapshot that the log vouches for. Files that cannot be read are renamed to <c>….broken</c>, and the
     /// next one is tried.</summary>
     /// <param name="valid">From <see cref="WalReader.ValidSnapshots"/>; null accepts every readable file.</param>
-    public SnapshotLoad LoadNewest(IReadOnlyList<WalSnapshot>? valid)
+    /// <param name="content">Maps a large file; the data is then valid until it is disposed. Null reads into an array.</param>
+    public SnapshotLoad LoadNewest(IReadOnlyList<WalSnapshot>? valid, MappedContent? content = null)
     {
         List<BrokenSnapshot> broken = [];
         List<string> unexpected = [];
@@ -109,7 +117,7 @@ public sealed class SnapshotDirectory(IFileSystem files, string directory, Snaps
             string path = Path.Combine(directory, names[i]);
             try
             {
-                Snapshot snapshot = SnapshotFileCodec.Read(path, ReadFile(path));
+                Snapshot snapshot = SnapshotFileCodec.Read(path, ReadFile(path, content));
                 if (valid is null || valid.Any(v => v.Index == snapshot.Metadata.Index && v.Term == snapshot.Metadata.Term))
                     return new SnapshotLoad(snapshot, broken, unexpected);
             }
@@ -156,12 +164,14 @@ public sealed class SnapshotDirectory(IFileSystem files, string directory, Snaps
 
     private string NextTemporaryPath() => Path.Combine(directory, $"{TemporaryPrefix}{Interlocked.Increment(ref _temporaryNames)}");
 
-    private byte[] ReadFile(string path)
+    private ReadOnlyMemory<byte> ReadFile(string path, MappedContent? content)
     {
         using IFile file = files.OpenFile(path, FileOpenMode.Read);
         long length = file.Length;
         if (length > Array.MaxLength)
             throw new CorruptException(path, -1, $"snap: the file is {length} bytes long");
+        if (content is not null && length >= MappedContent.WorthwhileBytes)
+            return content.Map(file, (int)length);
         byte[] bytes = new byte[length];
         int read = file.Read(0, bytes);
         return read == bytes.Length ? bytes : throw new CorruptException(path, read, "snap: the file shrank while it was read");

@@ -9,15 +9,22 @@ internal static class SnapshotFileCodec
 {
     private const int CrcField = 1, DataField = 2;
 
-    public static byte[] Encode(Snapshot snapshot)
+    /// <summary>The file in pieces, so that a large document is never copied.</summary>
+    /// <param name="data">Read once at the call, for the checksum, and once more with the result.</param>
+    public static IEnumerable<ReadOnlyMemory<byte>> Encode(SnapshotMetadata metadata, int dataBytes, IEnumerable<ReadOnlyMemory<byte>> data)
     {
-        byte[] data = SnapshotCodec.Encode(snapshot);
-        uint crc = Crc32C.Compute(data);
-        byte[] bytes = new byte[WireWriter.VarintFieldSize(CrcField, crc) + WireWriter.BytesFieldSize(DataField, data.Length)];
-        var writer = new WireWriter(bytes);
-        writer.WriteField(CrcField, crc);
-        writer.WriteField(DataField, data);
-        return bytes;
+        const int SnapshotDataField = 1, MostHeaderBytes = 16;
+        byte[] before = new byte[MostHeaderBytes], after = SnapshotCodec.Encode(new Snapshot(metadata, default));
+        var writer = new WireWriter(before);
+        if (dataBytes > 0)
+            writer.WriteLength(SnapshotDataField, dataBytes);
+        IEnumerable<ReadOnlyMemory<byte>> snapshot = data.Prepend(before.AsMemory(0, writer.BytesWritten)).Append(after);
+        int snapshotBytes = checked(writer.BytesWritten + dataBytes + after.Length);
+        byte[] envelope = new byte[MostHeaderBytes];
+        writer = new WireWriter(envelope);
+        writer.WriteField(CrcField, snapshot.Aggregate(0u, static (crc, piece) => Crc32C.Update(crc, piece.Span)));
+        writer.WriteLength(DataField, snapshotBytes);
+        return snapshot.Prepend(envelope.AsMemory(0, writer.BytesWritten));
     }
 
     /// <exception cref="CorruptException">The file is damaged; the reason begins with etcd's text.</exception>

@@ -12,36 +12,24 @@ public sealed class V2MemoryTests
     public async Task Values_MoreThanFit_AreRefusedUntilTheyHaveLeftTheHistory()
     {
         await using ApiServer server = await StartAsync();
-        for (int i = 0; i < 10; i++)
-            await server.SendAsync("PUT", $"/v2/keys/large/{i}", s_large);
+        for (int i = 0; i < 38; i++)
+            Assert.Equal(201, (await server.SendAsync("PUT", $"/v2/keys/large/{i}", s_large)).Status);
+        await server.SendAsync("PUT", "/v2/keys/large/last", s_large);
         AssertRefused(await server.SendAsync("PUT", "/v2/keys/more", s_large));
         Assert.Equal(200, (await server.SendAsync("DELETE", "/v2/keys/large?recursive=true")).Status);
 
-        for (int i = 0; i < 10; i++)
-            await server.SendAsync("PUT", "/v2/keys/same", s_large);
         AssertRefused(await server.SendAsync("PUT", "/v2/keys/same", s_large));
         await Parallel.ForAsync(0, 1001, new ParallelOptions { MaxDegreeOfParallelism = 20 }, async (_, _) => await server.SendAsync("PUT", "/v2/keys/same", "value=small"));
         Assert.Equal(200, (await server.SendAsync("PUT", "/v2/keys/same", s_large)).Status);
     }
 
     [Fact]
-    public async Task Refreshes_OfALargeValue_CountWhatTheyAddToTheHistory()
+    public async Task Refreshes_OfALargeValue_TakeNoMemory()
     {
         await using ApiServer server = await StartAsync();
-        await server.SendAsync("PUT", "/v2/keys/lock?ttl=600", "value=mine");
         await server.SendAsync("PUT", "/v2/keys/large?ttl=600", s_large);
-        for (int i = 0; i < 5; i++)
-            await server.SendAsync("PUT", "/v2/keys/large", "ttl=600&refresh=true");
-        AssertRefused(await server.SendAsync("PUT", "/v2/keys/large", "ttl=600&refresh=true"));
-        Assert.Equal(200, (await server.SendAsync("PUT", "/v2/keys/lock", "ttl=600&refresh=true")).Status);
-    }
-
-    [Fact]
-    public async Task Value_ThatGrowsInJson_CountsWithItsEscapes()
-    {
-        await using ApiServer server = await StartAsync();
-        AssertRefused(await server.SendAsync("PUT", "/v2/keys/k", "value=" + new string('<', 300_000)));
-        Assert.Equal(201, (await server.SendAsync("PUT", "/v2/keys/k", "value=" + new string('x', 300_000))).Status);
+        for (int i = 0; i < 50; i++)
+            Assert.Equal(200, (await server.SendAsync("PUT", "/v2/keys/large", "ttl=600&refresh=true")).Status);
     }
 
     [Fact]

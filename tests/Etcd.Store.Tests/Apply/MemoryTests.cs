@@ -1,5 +1,7 @@
 using Etcd.Protocol.Errors;
+using Etcd.Protocol.Raft;
 using Etcd.Protocol.Rpc;
+using Etcd.Store.Apply;
 using Etcd.Store.Lease;
 using Etcd.Store.Mvcc;
 using Google.Protobuf;
@@ -122,6 +124,21 @@ public sealed class MemoryTests : IDisposable
 
         _rooms.Backend.CommitNow();
         Assert.Equal(1, _rooms.Backend.OpenReaders);
+    }
+
+    [Theory]
+    [InlineData(0, true)]
+    [InlineData(5000, false)]
+    public void LargeV2Value_SharesTheMemoryOfItsEntry_UnlessThatHoldsMuchElse(int otherBytes, bool isShared)
+    {
+        string value = new('ä', 50_000);
+        byte[] request = new Request { ID = 1, Method = "PUT", Path = "/1/k", Val = value }.ToByteArray();
+        byte[] message = [.. request, .. new byte[otherBytes]];
+
+        AppliedEntry applied = _rooms.Apply(new Entry(1, 1, EntryType.Normal, message.AsMemory(0, request.Length)));
+
+        Assert.Equal(value, _rooms.V2.ValueOf("/1/k"));
+        Assert.Equal(isShared, applied.Result.V2.Event!.Node.Text!.Value.Utf8.Span.Overlaps(message));
     }
 
     public void Dispose() => _rooms.Dispose();

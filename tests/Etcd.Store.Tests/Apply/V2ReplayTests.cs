@@ -32,7 +32,11 @@ public sealed class V2ReplayTests
             if (entry.GetProperty("type").GetInt32() == 1)
                 requests.Apply(ConfChangeCodec.Read(data), inDatabase: false);
             else if (data.Length > 0 && RaftRequestFields.Parse(data).Form == RaftRequestForm.V2)
-                compared += Compare(index, v2.Apply(Request.Parser.ParseFrom(data), default, out _), entry.GetProperty("answer").GetString());
+            {
+                Request request = Request.Parser.ParseFrom(data);
+                V2Result result = v2.Apply(request, V2Requests.ValueOf(request, data), default, out _);
+                compared += Compare(index, result, entry.GetProperty("answer").GetString());
+            }
             if (snaps.TryGetValue(index, out string? document))
                 Assert.Equal(WithoutTtls(document), WithoutTtls(Encoding.UTF8.GetString(store.Save())));
         }

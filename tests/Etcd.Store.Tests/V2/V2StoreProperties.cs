@@ -150,9 +150,9 @@ public sealed class V2StoreProperties
                 Assert.Equal(twin.Dump(), Dump(store));
             if (step % 500 == 0)
             {
-                (long, long) counted = (store.TreeBytes, store.HistoryBytes);
+                (long, long) counted = (store.TreeBytes, store.DocumentBytes);
                 store.Recover(store.Save());
-                Assert.Equal((store.TreeBytes, store.HistoryBytes), counted);
+                Assert.Equal((store.TreeBytes, store.DocumentBytes), counted);
             }
         }
     }

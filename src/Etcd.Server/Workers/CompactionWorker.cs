@@ -9,6 +9,9 @@ namespace Etcd.Server.Workers;
 /// <summary>Removes compacted revisions from the database, in batches with pauses between them. A loop of its own.</summary>
 internal sealed class CompactionWorker : IDisposable
 {
+    /// <summary>Between two looks at something that the next batch waits for.</summary>
+    private static readonly TimeSpan s_wait = TimeSpan.FromMilliseconds(10);
+
     private readonly MvccStore _store;
     private readonly ApplyInbox _apply;
     private readonly BatchingBackend _backend;
@@ -19,14 +22,14 @@ internal sealed class CompactionWorker : IDisposable
     private readonly Logger _log;
     private readonly CancellationToken _stopping;
     private readonly IOwnerLoop _loop;
-    private readonly ITimer _pause;
+    private readonly Pause _pause;
     private long? _began;
 
     public CompactionWorker(StoreRooms rooms, ApplyInbox apply, MemberOptions options, IMemberObserver observer, WorkMeter meter, MemberEnd end, TimeProvider clock, Logger log, CancellationToken stopping)
     {
         (_store, _apply, _backend, _options, _observer, _meter, _clock, _log, _stopping) = (rooms.Mvcc, apply, rooms.Backend, options, observer, meter, clock, log, stopping);
         _loop = options.Executor.NewLoop("etcd-compaction", end.Fail);
-        _pause = clock.CreateTimer(static loop => ((IOwnerLoop)loop!).Wake(), _loop, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _pause = new Pause(_loop, clock);
     }
 
     public void Start()
@@ -62,12 +65,12 @@ internal sealed class CompactionWorker : IDisposable
 
     private void Step()
     {
-        if (_stopping.IsCancellationRequested || !_store.HasCompactionWork)
+        if (_stopping.IsCancellationRequested || _pause.IsOn || !_store.HasCompactionWork)
             return;
-        if (_store.HasIndexWork)
+        if (_store.HasIndexWork || _backend.KeepsRecords)
         {
-            // The index follows batch by batch. Its backlog would be memory that only a long collection frees.
-            _pause.Change(_options.CompactionSleepInterval, Timeout.InfiniteTimeSpan);
+            // The index follows batch by batch: its backlog would be memory that only a long collection frees. A defragmentation goes first.
+            _pause.Begin(s_wait);
             return;
         }
         _began ??= _clock.GetTimestamp();
@@ -76,7 +79,7 @@ internal sealed class CompactionWorker : IDisposable
         CompactIndexSoon();
         if (more)
         {
-            _pause.Change(_options.CompactionSleepInterval, Timeout.InfiniteTimeSpan);
+            _pause.Begin(_options.CompactionSleepInterval);
             return;
         }
         TimeSpan took = _clock.GetElapsedTime(_began.Value);

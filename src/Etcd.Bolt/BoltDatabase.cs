@@ -62,8 +62,8 @@ public sealed class BoltDatabase : IDisposable
 
     public int PageSizeBytes => _file.Meta.PageSizeBytes;
 
-    /// <summary>High water mark times page size, as of the last commit.</summary>
-    public long SizeBytes => _views.Current.Meta.SizeBytes;
+    /// <summary>High water mark times page size, as of the last commit; also when the database is closed.</summary>
+    public long SizeBytes => _views.Last.Meta.SizeBytes;
 
     /// <summary><see cref="SizeBytes"/> without the free pages, at the cost of two reads.</summary>
     public long InUseBytes => SizeBytes - ((_writer?.FreePageCount ?? 0) * PageSizeBytes);
@@ -78,7 +78,7 @@ public sealed class BoltDatabase : IDisposable
     {
         get
         {
-            Format.Meta meta = _views.Current.Meta;
+            Format.Meta meta = _views.Last.Meta;
             long free = _writer?.FreePageCount ?? 0;
             return new BoltStatistics(
                 meta.SizeBytes,
@@ -97,9 +97,8 @@ public sealed class BoltDatabase : IDisposable
     /// <exception cref="BoltException">The database is read-only, closed, or refuses writes after a failed sync.</exception>
     public BoltWriteTransaction BeginWrite()
     {
-        DatabaseWriter writer = _writer ?? throw new BoltException(BoltError.DatabaseReadOnly);
-        writer.Begin();
-        return new BoltWriteTransaction(writer);
+        Writer.Begin();
+        return new BoltWriteTransaction(Writer);
     }
 
     /// <summary>Gives the part of the file after the last page back to the file system, as far as no open read transaction sees it.</summary>
@@ -130,20 +129,33 @@ public sealed class BoltDatabase : IDisposable
     public void CompactTo(string path, double fillPercent = 0.9, int recordsPerCommit = 10_000, CancellationToken cancellation = default)
     {
         using BoltReadTransaction source = BeginRead();
-        var options = new BoltOptions
-        {
-            NoSync = true, // Synced once, at the end: half a copy is worth nothing anyway.
-            NoFreelistSync = _options.NoFreelistSync,
-            PageSizeBytes = PageSizeBytes,
-            InitialMapBytes = source.SizeBytes,
-        };
-        FailPoint.FailDisk("defragOpenFileError");
-        using BoltDatabase target = Open(_files, path, options, cancellation);
-        FailPoint.Reach("defragBeforeCopy");
-        FailPoint.FailDisk("defragdbFail");
+        _ = FreePages.Reachable(source.View); // No page is used twice, so no bucket contains itself.
+        // Synced once, at the end: half a copy is worth nothing anyway.
+        using BoltDatabase target = OpenCopy(path, noSync: true, cancellation);
         new Compaction(source, target, fillPercent, recordsPerCommit, cancellation).Run();
         target._file.File.Sync();
     }
+
+    /// <summary>As <see cref="CompactTo"/>, in steps between which this database is written.</summary>
+    /// <param name="path">A file that does not exist yet or is empty.</param>
+    /// <param name="growingBucket">A top-level bucket without buckets in it, which only grows at its end until the copy is done.</param>
+    public BoltRewrite BeginRewrite(string path, ReadOnlySpan<byte> growingBucket) =>
+        new(OpenCopy(path, _options.NoSync, CancellationToken.None), growingBucket.ToArray());
+
+    /// <summary>Starts a copy of the state of the last commit. Waits for an open write transaction.</summary>
+    /// <exception cref="BoltException">The database is read-only or closed.</exception>
+    public BoltSnapshot BeginSnapshot() => Writer.Between(_ => new BoltSnapshot(BeginRead(), Writer.Freelist.CopyUnused()));
+
+    /// <summary>Overwrites free pages, and those after the last page, with zeros, and syncs. Pages that were given up stay as they are
+    /// until a write transaction has begun without a reader that sees them.</summary>
+    /// <param name="offset">Where to begin: 0, or what the last call returned.</param>
+    /// <param name="maxBytes">Of the file, to look at.</param>
+    /// <returns>Where to go on; null at the end of the file.</returns>
+    /// <exception cref="IOException">The disk refuses.</exception>
+    public long? EraseFreePages(long offset, long maxBytes) => Writer.EraseFreePages(offset, maxBytes);
+
+    /// <summary>Whether a read transaction is open on a state before that of a commit.</summary>
+    public bool HasReadersBefore(ulong transactionId) => _views.HasReadersBefore(transactionId);
 
     /// <summary>Waits for the write transaction, then gives up file and lock. Open read transactions stay readable.</summary>
     public void Dispose()
@@ -153,5 +165,31 @@ public sealed class BoltDatabase : IDisposable
         _writer?.Dispose();
         _views.Close();
         _file.Dispose();
+    }
+
+    private DatabaseWriter Writer => _writer ?? throw new BoltException(BoltError.DatabaseReadOnly);
+
+    private BoltDatabase OpenCopy(string path, bool noSync, CancellationToken cancellation)
+    {
+        var options = new BoltOptions
+        {
+            NoSync = noSync,
+            NoFreelistSync = _options.NoFreelistSync,
+            PageSizeBytes = PageSizeBytes,
+            InitialMapBytes = SizeBytes,
+        };
+        FailPoint.FailDisk("defragOpenFileError");
+        BoltDatabase copy = Open(_files, path, options, cancellation);
+        try
+        {
+            FailPoint.Reach("defragBeforeCopy");
+            FailPoint.FailDisk("defragdbFail");
+            return copy;
+        }
+        catch
+        {
+            copy.Dispose();
+            throw;
+        }
     }
 }

@@ -150,6 +150,33 @@ internal sealed unsafe class DatabaseWriter : IDisposable
         }
     }
 
+    /// <inheritdoc cref="BoltDatabase.EraseFreePages"/>
+    public long? EraseFreePages(long offset, long maxBytes) => Between<long?>(view =>
+    {
+        if (_isPoisoned)
+            throw new BoltException(BoltError.DatabasePoisoned);
+        int pageSize = view.Meta.PageSizeBytes;
+        long length = _file.File.Length, end = Math.Min(length, offset + maxBytes);
+        byte[] page = new byte[pageSize];
+        bool hasWritten = false;
+        for (; offset < end; offset += pageSize)
+        {
+            ulong id = (ulong)(offset / pageSize);
+            if (id < view.Meta.HighWater && !_freelist.IsFree(id))
+                continue;
+            // Read first: zeros written into a hole would take space on a disk that is nearly full.
+            Span<byte> found = page.AsSpan(0, _file.File.Read(offset, page));
+            if (!found.ContainsAnyExcept((byte)0))
+                continue;
+            found.Clear();
+            _file.File.Write(offset, found);
+            hasWritten = true;
+        }
+        if (hasWritten)
+            Sync();
+        return offset < length ? offset : null;
+    });
+
     /// <summary>Runs something between two write transactions.</summary>
     public T Between<T>(Func<DatabaseView, T> action)
     {

@@ -1,25 +1,37 @@
 using System.Runtime.CompilerServices;
-using Etcd.Bolt.Pages;
 
 namespace Etcd.Bolt.Audit;
 
 /// <summary>Copies all records of a database into an empty one, in order, so that pages come out full.</summary>
 internal sealed class Compaction(BoltReadTransaction source, BoltDatabase target, double fillPercent, int recordsPerCommit, CancellationToken cancellation)
 {
+    /// <summary>As etcd fills pages when it copies a database.</summary>
+    public const double FillPercent = 0.9;
+
+    /// <summary>A transaction keeps a copy of its records in memory.</summary>
+    public const int BytesPerCommit = 8 << 20;
+
     // Names of the buckets from the root to the one being copied: a commit ends all bucket objects, so they are found again.
     private readonly List<byte[]> _path = [];
     private BoltWriteTransaction? _transaction;
     private int _records;
+    private long _bytes;
 
-    public void Run()
+    /// <summary>Memory that a record takes in a transaction, about.</summary>
+    public static long BytesOf(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) => 64L + key.Length + value.Length;
+
+    /// <param name="except">A top-level bucket that is left out.</param>
+    public void Run(ReadOnlySpan<byte> except = default)
     {
-        _ = FreePages.Reachable(source.View); // No page is used twice, so no bucket contains itself.
         _transaction = target.BeginWrite();
         try
         {
             BoltCursor names = source.Cursor();
             for (bool isAt = names.First(); isAt; isAt = names.Next())
-                CopyNested(names.Key, source.Bucket(names.Key));
+            {
+                if (!names.Key.SequenceEqual(except))
+                    CopyNested(names.Key, source.Bucket(names.Key));
+            }
             _transaction.Commit();
         }
         finally
@@ -52,11 +64,12 @@ internal sealed class Compaction(BoltReadTransaction source, BoltDatabase target
                 to = Here();
                 continue;
             }
-            if (_records++ == recordsPerCommit)
+            if (_records++ == recordsPerCommit || _bytes >= BytesPerCommit)
             {
                 to = CommitAndGoOn();
-                _records = 1;
+                (_records, _bytes) = (1, 0);
             }
+            _bytes += BytesOf(records.Key, records.Value);
             to.Put(records.Key, records.Value);
         }
     }

@@ -8,8 +8,7 @@ namespace Etcd.Bolt.Packing;
 /// <remarks>Between two parts the tree may change in any way: the walk goes on from a key, not from a page.</remarks>
 internal sealed class PackingSurvey : IDisposable
 {
-    /// <summary>As etcd fills pages when it copies a database.</summary>
-    public const double FillPercent = 0.9;
+    public const double FillPercent = Audit.Compaction.FillPercent;
 
     // Less is not worth the writes: of four pages at least one must become free.
     private const double WorthwhileShare = 0.75;

@@ -48,6 +48,9 @@ internal sealed class Freelist
 
     public bool IsPending(ulong page) => _pending.Contains(page);
 
+    /// <summary>Between two transactions: the pages that the current state does not use.</summary>
+    public PageBitmap CopyUnused() => PageBitmap.Union(_free, _pending);
+
     /// <summary>Adds a page found free at open.</summary>
     /// <returns>False if it was known already.</returns>
     public bool AddFree(ulong page) => _free.Add(page);

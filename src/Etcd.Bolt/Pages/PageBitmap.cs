@@ -46,6 +46,17 @@ internal sealed class PageBitmap
         Count--;
     }
 
+    /// <summary>A new set with the members of two that have none in common.</summary>
+    public static PageBitmap Union(PageBitmap first, PageBitmap second)
+    {
+        if (first._words.Length < second._words.Length)
+            return Union(second, first);
+        var union = new PageBitmap { _words = [.. first._words], Count = first.Count + second.Count };
+        for (int word = 0; word < second._words.Length; word++)
+            union._words[word] |= second._words[word];
+        return union;
+    }
+
     public void Clear()
     {
         _words.AsSpan().Clear();

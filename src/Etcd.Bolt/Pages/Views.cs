@@ -10,6 +10,10 @@ internal sealed class Views(DatabaseView first)
     private readonly List<DatabaseView> _older = [];
     private readonly List<ulong> _olderIds = [];
     private DatabaseView? _current = first;
+    private volatile DatabaseView _last = first;
+
+    /// <summary>As <see cref="Current"/>, also after the end. Only for its meta page.</summary>
+    public DatabaseView Last => _last;
 
     /// <summary>The state of the last commit.</summary>
     /// <exception cref="BoltException">The database is closed.</exception>
@@ -35,7 +39,17 @@ internal sealed class Views(DatabaseView first)
         }
     }
 
-    public void Publish(DatabaseView next) => Replace(next);
+    public void Publish(DatabaseView next)
+    {
+        _last = next;
+        Replace(next);
+    }
+
+    public bool HasReadersBefore(ulong transactionId)
+    {
+        lock (_lock)
+            return _older.Any(view => view.Readers > 0 && view.Meta.TransactionId < transactionId);
+    }
 
     /// <summary>Ids of the older states with open readers, ascending. Only for the writer.</summary>
     public ReadOnlySpan<ulong> OlderReaders()

@@ -26,12 +26,15 @@ internal sealed class DiskReserve(IFileSystem files, MemberOptions options, Logg
 
     private bool HasRoom => files.FreeBytes(options.SnapDirectory) >= 2 * _bytes;
 
+    /// <summary>Whether the database's disk has so much room; true if that is unknown.</summary>
+    public bool HasFree(long bytes) => !(files.FreeBytes(options.SnapDirectory) < bytes);
+
     /// <summary>Called regularly: makes the file if there is room for it.</summary>
     public void Look()
     {
         lock (_lock)
         {
-            if (_state is State.Held or State.Closed || !HasRoom)
+            if (_state is State.Held or State.Closed || !options.Backend.KeepsDiskReserve || !HasRoom)
                 return;
             try
             {

@@ -1,14 +1,16 @@
 using Etcd.Foundation;
+using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Threading;
 using Etcd.Protocol.Errors;
 using Etcd.Server.Storage;
 using Etcd.Store.Backend;
+using Etcd.Store.Mvcc;
 
 namespace Etcd.Server.Workers;
 
 /// <summary>Gives free space in the database file back to the file system: by itself when it is not needed for a while, and all of it when a
-/// client asks. A loop of its own, in small steps with pauses, so that nobody waits for it.</summary>
+/// client asks; then no deleted byte stays in the file. A loop of its own, in small steps, so that nobody waits for it.</summary>
 internal sealed class Defragmenter : IDisposable
 {
     // Pages of 4 KiB: half a megabyte, so that a sync of the log waits for little.
@@ -16,6 +18,11 @@ internal sealed class Defragmenter : IDisposable
 
     // Of the time, when nobody waits for the result, the loop works this part.
     private const int RestPerWork = 9;
+
+    private static readonly TimeSpan s_wait = TimeSpan.FromMilliseconds(10);
+
+    // Scripts compact and defragment at once, and a short compaction should be done by then. etcdctl waits 5 s for the response.
+    private static readonly TimeSpan s_waitForCompaction = TimeSpan.FromSeconds(1);
 
     private readonly BatchingBackend _backend;
     private readonly DiskReserve _reserve;
@@ -25,13 +32,13 @@ internal sealed class Defragmenter : IDisposable
     private readonly Logger _log;
     private readonly CancellationToken _stopping;
     private readonly IOwnerLoop _loop;
-    private readonly ITimer _pause;
+    private readonly Pause _pause;
     private readonly Surplus _surplus;
     private readonly Lock _lock = new();
     private List<TaskCompletionSource> _waiting = [];
 
     // Of the loop alone.
-    private Defragmentation? _running;
+    private IEnumerator<TimeSpan>? _running; // Each element is a step, and the pause after it.
     private List<TaskCompletionSource> _served = [];
     private long _began, _sizeBefore;
     private bool _isDamaged;
@@ -41,19 +48,19 @@ internal sealed class Defragmenter : IDisposable
         (_backend, _reserve, _options, _observer, _clock, _log, _stopping) = (backend, reserve, options, observer, clock, log, stopping);
         _surplus = new Surplus(options.SurplusWindow, clock);
         _loop = options.Executor.NewLoop("etcd-defragmentation", end.Fail);
-        _pause = clock.CreateTimer(static loop => ((IOwnerLoop)loop!).Wake(), _loop, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _pause = new Pause(_loop, clock);
     }
 
     public void Start() => _loop.Start(Step);
 
-    /// <summary>Completes when nothing is left to gain.</summary>
+    /// <summary>Completes when the file is packed and has nothing that was deleted before the call.</summary>
     public Task RunAsync(CancellationToken cancellationToken)
     {
         // The loop completes it; the caller goes on elsewhere, if there are other threads.
         var done = new TaskCompletionSource(_options.Executor.HasThreads ? TaskCreationOptions.RunContinuationsAsynchronously : TaskCreationOptions.None);
         lock (_lock)
             _waiting.Add(done);
-        _loop.Wake();
+        _pause.End();
         if (_stopping.IsCancellationRequested)
             done.TrySetException(new EtcdException(EtcdError.Stopped)); // Perhaps after the last step.
         return done.Task.WaitAsync(cancellationToken);
@@ -78,7 +85,8 @@ internal sealed class Defragmenter : IDisposable
     private long FreeBytes => _backend.SizeBytes - _backend.SizeInUseBytes + _backend.PendingPageBytes;
 
     private bool IsSurplusWorthwhile() =>
-        _options.LeastSurplusBytes > 0 && _surplus.Bytes >= Math.Max(_options.LeastSurplusBytes, _reserve.IsSpent ? 0 : _backend.SizeBytes / 4);
+        _options.Backend.ShrinksAutomatically && _options.LeastSurplusBytes > 0
+        && _surplus.Bytes >= Math.Max(_options.LeastSurplusBytes, _reserve.IsSpent ? 0 : _backend.SizeBytes / 4);
 
     private void Step()
     {
@@ -88,35 +96,87 @@ internal sealed class Defragmenter : IDisposable
             Answer(new EtcdException(EtcdError.Stopped));
             return;
         }
-        if (TakeRequests())
-            Begin(Defragmentation.Thorough(_backend, PagesPerStep));
+        if (_pause.IsOn)
+            return;
+        // A request that arrives during a requested run gets the next one: this one may have copied what was deleted since.
+        if (_served.Count == 0 && TakeRequests())
+            Begin(Clean());
         else if (_running is null && !_isDamaged && IsSurplusWorthwhile())
-            Begin(Defragmentation.Quick(_backend, PagesPerStep, FreeBytes - _surplus.Bytes));
+            Begin(MovePages(Defragmentation.Quick(_backend, PagesPerStep, FreeBytes - _surplus.Bytes), RestPerWork));
         if (_running is null)
             return;
-        long began = _clock.GetTimestamp();
         if (TryStep())
-            _pause.Change(_clock.GetElapsedTime(began) * (_served.Count > 0 ? 1 : RestPerWork), Timeout.InfiniteTimeSpan);
+            _pause.Begin(_running.Current);
         else
             End();
     }
 
-    /// <returns>True if there are requests that the present run, if there is one, would not satisfy.</returns>
+    private IEnumerable<TimeSpan> Clean()
+    {
+        while (MvccStore.IsCompacting(_backend) && _clock.GetElapsedTime(_began) < s_waitForCompaction)
+            yield return s_wait;
+        if (!HasRoomForCopy)
+        {
+            foreach (TimeSpan pause in MovePages(Defragmentation.Thorough(_backend, PagesPerStep), restPerWork: 0))
+                yield return pause;
+        }
+        bool hasRoom = HasRoomForCopy;
+        if (hasRoom)
+        {
+            using IEnumerator<long> steps = FileCleaning.Rewrite(_backend, FileCleaning.StepBytes).GetEnumerator();
+            while (TryCopy(steps, out hasRoom))
+                yield return TimeSpan.Zero;
+        }
+        if (hasRoom)
+            yield break;
+        _log.Info("the disk has no room for a copy of the database; it is packed in place, and its free pages are overwritten");
+        foreach (TimeSpan pause in MovePages(Defragmentation.Thorough(_backend, PagesPerStep), restPerWork: 0))
+            yield return pause;
+        foreach (bool hasWorked in FileCleaning.Erase(_backend, FileCleaning.StepBytes))
+            yield return hasWorked ? TimeSpan.Zero : s_wait;
+    }
+
+    // The copy must not take the room that the log needs for its next segment.
+    private bool HasRoomForCopy => _reserve.HasFree(_backend.NeededBytes + (2 * _options.WalSegmentBytes));
+
+    /// <param name="hasRoom">False if the disk is full after all: other programs write to it, or a quota applies.</param>
+    private bool TryCopy(IEnumerator<long> steps, out bool hasRoom)
+    {
+        try
+        {
+            hasRoom = _reserve.HasFree(_options.WalSegmentBytes);
+            return hasRoom && steps.MoveNext();
+        }
+        catch (IOException full) when (DiskErrors.IsNoSpace(full))
+        {
+            return hasRoom = false;
+        }
+    }
+
+    private IEnumerable<TimeSpan> MovePages(Defragmentation run, int restPerWork)
+    {
+        using (run)
+        {
+            for (long began = _clock.GetTimestamp(); run.Step(); began = _clock.GetTimestamp())
+                yield return _clock.GetElapsedTime(began) * restPerWork;
+        }
+    }
+
+    /// <returns>True if there are any.</returns>
     private bool TakeRequests()
     {
-        bool isServing = _served.Count > 0;
         lock (_lock)
         {
             _served.AddRange(_waiting);
             _waiting = [];
         }
-        return !isServing && _served.Count > 0;
+        return _served.Count > 0;
     }
 
-    private void Begin(Defragmentation next)
+    private void Begin(IEnumerable<TimeSpan> next)
     {
         _running?.Dispose();
-        _running = next;
+        _running = next.GetEnumerator();
         (_began, _sizeBefore) = (_clock.GetTimestamp(), _backend.SizeBytes);
         if (_served.Count == 0)
             return;
@@ -129,7 +189,7 @@ internal sealed class Defragmenter : IDisposable
     {
         try
         {
-            return _running!.Step();
+            return _running!.MoveNext();
         }
         catch (CorruptException damage)
         {
@@ -137,7 +197,7 @@ internal sealed class Defragmenter : IDisposable
             _log.Error("defragmentation met a damaged page; restore this member from a healthy one", LogField.Error(damage));
             Answer(damage);
         }
-        catch (IOException problem)
+        catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
         {
             _log.Warn("defragmentation ended early", LogField.Error(problem));
             Answer(problem);
@@ -162,6 +222,7 @@ internal sealed class Defragmenter : IDisposable
             _log.Info("gave free space of the database back", ("current-db-size-bytes-diff", size - _sizeBefore), ("current-db-size-bytes", size), ("took", took));
         }
         Answer(null);
+        _loop.Wake(); // For requests that arrived meanwhile.
     }
 
     private void Answer(Exception? problem)

@@ -25,6 +25,15 @@ public sealed record BackendOptions
     /// <summary><see cref="QuotaBackendBytes"/>, or the default that 0 stands for.</summary>
     public long EffectiveQuotaBytes => QuotaBackendBytes == 0 ? DefaultQuotaBytes : QuotaBackendBytes;
 
+    /// <summary>The member gives free space of the file back without being asked (<c>--auto-defrag</c>).</summary>
+    public bool ShrinksAutomatically { get; set; } = true;
+
+    /// <summary>The member ends a NOSPACE alarm when there is room again (<c>--auto-disarm-nospace</c>).</summary>
+    public bool DisarmsNoSpace { get; set; } = true;
+
+    /// <summary>The member keeps a file that it deletes when the disk is full (<c>--disk-reserve</c>).</summary>
+    public bool KeepsDiskReserve { get; set; } = true;
+
     /// <summary>Told about every commit; null if nobody wants to know.</summary>
     public ICommitObserver? Observer { get; init; }
 }

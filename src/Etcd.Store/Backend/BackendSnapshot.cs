@@ -3,18 +3,18 @@ using Etcd.Bolt;
 
 namespace Etcd.Store.Backend;
 
-/// <summary>The bytes of the database at one moment, readable while writes go on. Single reader.</summary>
+/// <summary>The bytes of the database at one moment, without those that were deleted. Writes go on. Single reader.</summary>
 /// <remarks>Pages that it sees are not reused until it is disposed, so the file grows under a slow receiver.</remarks>
 public sealed class BackendSnapshot : IDisposable
 {
-    private readonly BoltReadTransaction _transaction;
+    private readonly BoltSnapshot _copy;
     private readonly Action _closed;
-    private long _position;
 
-    internal BackendSnapshot(BoltReadTransaction transaction, Action closed)
+    internal BackendSnapshot(BoltSnapshot copy, Action closed)
     {
         _closed = closed;
-        _transaction = transaction;
+        _copy = copy;
+        BoltReadTransaction transaction = copy.Transaction;
         Length = transaction.SizeBytes;
         if (transaction.Bucket(BucketNames.Of(Bucket.Meta)).TryGet(BucketNames.ConsistentIndex, out ReadOnlySpan<byte> index))
             ConsistentIndex = BinaryPrimitives.ReadUInt64BigEndian(index);
@@ -28,16 +28,11 @@ public sealed class BackendSnapshot : IDisposable
 
     /// <summary>Copies the next bytes.</summary>
     /// <returns>Bytes copied; 0 at the end.</returns>
-    public int Read(Span<byte> buffer)
-    {
-        int read = _transaction.ReadCopy(_position, buffer);
-        _position += read;
-        return read;
-    }
+    public int Read(Span<byte> buffer) => _copy.Read(buffer);
 
     public void Dispose()
     {
-        _transaction.Dispose();
+        _copy.Dispose();
         _closed();
     }
 }

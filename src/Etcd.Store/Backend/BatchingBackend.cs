@@ -30,7 +30,7 @@ public sealed class BatchingBackend : IBackend, IDisposable
     private readonly Lock _committing = new();
     private readonly object _gate = new();
     private readonly List<PendingBatch> _sealed = [];
-    private BoltDatabase _database;
+    private volatile BoltDatabase _database;
     private PendingBatch _active = new();
     private CommittedPages _pages;
     private BackendView _view;
@@ -91,6 +91,9 @@ public sealed class BatchingBackend : IBackend, IDisposable
 
     public BackendHealth Health => _health;
 
+    /// <summary>A defragmentation is copying the records, so a compaction deletes none.</summary>
+    public bool KeepsRecords { get; internal set; }
+
     /// <summary>Size of the database as etcd reports it: allocated pages × page size.</summary>
     public long SizeBytes => _database.SizeBytes;
 
@@ -111,6 +114,9 @@ public sealed class BatchingBackend : IBackend, IDisposable
 
     /// <summary>Effective quota in bytes (2 GiB by default); <see cref="long.MaxValue"/> if switched off.</summary>
     public long QuotaBytes => _options.EffectiveQuotaBytes < 0 ? long.MaxValue : _options.EffectiveQuotaBytes;
+
+    /// <inheritdoc cref="BackendOptions.DisarmsNoSpace"/>
+    public bool DisarmsNoSpace => _options.DisarmsNoSpace;
 
     /// <summary>Read transactions open on the database file.</summary>
     public int OpenReaders => _database.Statistics.OpenReaders;
@@ -215,19 +221,12 @@ public sealed class BatchingBackend : IBackend, IDisposable
         return Read(static view => BackendHash.Compute(view.Pages.Transaction));
     }
 
-    /// <summary>Rewrites the file at once, for a member that does not serve yet; see <see cref="Defragmentation"/>. Reads and applying go on meanwhile; what is applied stays pending, so applying
-    /// waits only if that becomes too much.</summary>
+    /// <summary>Does all steps of <see cref="FileCleaning.Rewrite"/>.</summary>
     /// <exception cref="IOException">The disk refuses, for example because it has no room for the copy; nothing changed then.</exception>
     public void Defragment()
     {
-        lock (_committing)
+        foreach (long _ in FileCleaning.Rewrite(this, FileCleaning.StepBytes))
         {
-            Planted.Bug("DefragmentationDropsPending", DropPending);
-            if (!CommitLocked(force: true))
-                throw new IOException("defragmentation needs a commit, for which the disk has no room");
-            string copy = WriteDefragmentedCopy();
-            FailPoint.Reach("defragBeforeRename");
-            ReplaceFile(copy);
         }
     }
 
@@ -258,7 +257,7 @@ public sealed class BatchingBackend : IBackend, IDisposable
             if (!CommitLocked(force: true))
                 throw new IOException("a snapshot needs a commit, for which the disk has no room");
             long opened = _time.GetTimestamp();
-            return new BackendSnapshot(_database.BeginRead(), () => _options.Observer?.SnapshotRead(_time.GetElapsedTime(opened)));
+            return new BackendSnapshot(_database.BeginSnapshot(), () => _options.Observer?.SnapshotRead(_time.GetElapsedTime(opened)));
         }
     }
 
@@ -328,11 +327,11 @@ public sealed class BatchingBackend : IBackend, IDisposable
     }
 
     /// <summary>Commits everything pending and, in the same transaction, deletes what the judge does not want to keep.</summary>
-    /// <returns>False if the disk has no room: nothing was deleted.</returns>
+    /// <returns>False if the disk has no room, or a defragmentation is copying the records: nothing was deleted.</returns>
     internal bool Sweep(RecordSweep sweep, IRecordJudge judge)
     {
         lock (_committing)
-            return CommitLocked(force: true, Delete, sweep.LastMain);
+            return !KeepsRecords && CommitLocked(force: true, Delete, sweep.LastMain);
 
         int Delete(BoltWriteTransaction transaction)
         {
@@ -374,6 +373,16 @@ public sealed class BatchingBackend : IBackend, IDisposable
     {
         lock (_committing)
             return _database.CutFile(maxBytes);
+    }
+
+    /// <summary>The disk, and the file on it.</summary>
+    internal (IFileSystem Files, string Path) Location => (_files, _path);
+
+    /// <summary>Runs something while no other thread commits or replaces the database.</summary>
+    internal T BetweenCommits<T>(Func<BoltDatabase, T> work)
+    {
+        lock (_committing)
+            return work(_database);
     }
 
     /// <summary>Asks the commit loop not to wait for the interval.</summary>
@@ -450,7 +459,7 @@ public sealed class BatchingBackend : IBackend, IDisposable
         return new CommitReport(operations, _time.GetElapsedTime(started), times.Rebalance, times.Spill, times.Write);
     }
 
-    private void DropPending()
+    internal void DropPending()
     {
         lock (_gate)
         {
@@ -560,24 +569,8 @@ public sealed class BatchingBackend : IBackend, IDisposable
 
     private void ReadPosition() => (_position, _confState) = DatabaseSchema.ReadPosition(_pages, _path);
 
-    private string WriteDefragmentedCopy()
-    {
-        string copy = _path + ".tmp.defrag";
-        try
-        {
-            _files.DeleteFile(copy);
-            _database.CompactTo(copy);
-            return copy;
-        }
-        catch
-        {
-            _files.DeleteFile(copy);
-            throw;
-        }
-    }
-
-    // The old file's pages stay readable for those who pinned a view of it.
-    private void ReplaceFile(string newFile)
+    /// <summary>The old file's pages stay readable for those who pinned a view of it. Inside <see cref="BetweenCommits"/>.</summary>
+    internal void ReplaceFile(string newFile)
     {
         try
         {

@@ -98,6 +98,10 @@ public sealed class MvccStore : IDisposable
     /// <exception cref="WireFormatException">A record is not a key-value pair.</exception>
     public static MvccStore Open(BatchingBackend backend, ILeaseKeys leases, MvccOptions options) => new(backend, leases, options);
 
+    /// <summary>Whether the database has records that a compaction is about to remove. Any thread.</summary>
+    public static bool IsCompacting(BatchingBackend backend) =>
+        (MetaRecords.Read(backend, MetaRecords.ScheduledCompaction) ?? -1) > (MetaRecords.Read(backend, MetaRecords.FinishedCompaction) ?? -1);
+
     // ---- apply thread ----
 
     /// <summary>As <see cref="Open"/>, after the database was replaced by another one. Watchers stay, and get the events that they missed.</summary>

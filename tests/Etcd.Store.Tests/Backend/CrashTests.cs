@@ -43,7 +43,8 @@ public class CrashTests
                     durable = index;
                     break;
                 case 2 when index % 10 == 0:
-                    backend.Defragment();
+                    foreach (long _ in FileCleaning.Rewrite(backend, stepBytes: 30_000))
+                        durable = index;
                     durable = index;
                     break;
                 case 3 when index % 5 == 0:

@@ -1,0 +1,90 @@
+using Etcd.Bolt;
+using Etcd.Foundation.FailPoints;
+
+namespace Etcd.Store.Backend;
+
+/// <summary>Two ways to remove every deleted byte from the database file while it is in use (ADR 0033). Both are sequences of steps,
+/// between which reads, writes and commits go on. One at a time.</summary>
+/// <remarks>A step throws <see cref="IOException"/> if the disk refuses, for example because it is full; nothing is lost.</remarks>
+public static class FileCleaning
+{
+    /// <summary>Few syncs for a large file, and none that keeps a sync of the log waiting for long.</summary>
+    public const int StepBytes = 4 << 20;
+
+    /// <summary>Replaces the file by a packed copy. Compactions wait meanwhile; only the last step holds commits back.</summary>
+    /// <param name="stepBytes">How much a step copies, about.</param>
+    /// <returns>After each step, the length of the copy. Ending early deletes the copy.</returns>
+    public static IEnumerable<long> Rewrite(BatchingBackend backend, long stepBytes)
+    {
+        // Every etcd, in Go too, deletes files with the prefix db.tmp at its start.
+        string path = backend.Location.Path + ".tmp.defrag";
+        try
+        {
+            // Again if a snapshot from the leader replaces the database meanwhile.
+            for (bool isDone = false; !isDone;)
+            {
+                Commit(backend);
+                BoltDatabase source = KeepRecords(backend, keeps: true);
+                backend.Location.Files.DeleteFile(path);
+                using BoltRewrite copy = source.BeginRewrite(path, BucketNames.Of(Bucket.Key));
+                // Writers that are faster than the copy would keep it from ending.
+                long mostBytes = 2 * source.InUseBytes;
+                while (copy.SizeBytes <= mostBytes && CopyNext(backend, source, copy, stepBytes))
+                    yield return copy.SizeBytes;
+                isDone = backend.BetweenCommits(current => current == source && Finish(backend, source, copy, path));
+            }
+        }
+        finally
+        {
+            KeepRecords(backend, keeps: false);
+            backend.Location.Files.DeleteFile(path);
+        }
+    }
+
+    /// <summary>Overwrites with zeros what was deleted before this call. It needs no room on the disk.</summary>
+    /// <param name="stepBytes">How much of the file a step looks at.</param>
+    /// <returns>After each step: true if it did something, false if it waits for a reader that still sees old pages.</returns>
+    public static IEnumerable<bool> Erase(BatchingBackend backend, long stepBytes)
+    {
+        Commit(backend);
+        (BoltDatabase erased, ulong transaction) = backend.BetweenCommits(static current => (current, current.Statistics.TransactionId));
+        while (erased.HasReadersBefore(transaction))
+            yield return false;
+        Commit(backend); // Frees the pages that those readers saw.
+        for (long? offset = 0; offset is { } next;)
+        {
+            (erased, offset) = backend.BetweenCommits(current => (current, current.EraseFreePages(current == erased ? next : 0, stepBytes)));
+            yield return true;
+        }
+    }
+
+    private static BoltDatabase KeepRecords(BatchingBackend backend, bool keeps) => backend.BetweenCommits(current =>
+    {
+        backend.KeepsRecords = keeps;
+        return current;
+    });
+
+    private static bool CopyNext(BatchingBackend backend, BoltDatabase source, BoltRewrite copy, long maxBytes)
+    {
+        using BoltReadTransaction? reading = backend.BetweenCommits(current => current == source ? source.BeginRead() : null);
+        return reading is not null && copy.CopyNext(reading, maxBytes);
+    }
+
+    private static bool Finish(BatchingBackend backend, BoltDatabase source, BoltRewrite copy, string path)
+    {
+        Planted.Bug("DefragmentationDropsPending", backend.DropPending);
+        Commit(backend);
+        using (BoltReadTransaction reading = source.BeginRead())
+            copy.Finish(reading);
+        FailPoint.Reach("defragBeforeRename");
+        backend.ReplaceFile(path);
+        backend.ReleasePages();
+        return true;
+    }
+
+    private static void Commit(BatchingBackend backend)
+    {
+        if (!backend.CommitNow())
+            throw new IOException("defragmentation needs a commit, for which the disk has no room");
+    }
+}

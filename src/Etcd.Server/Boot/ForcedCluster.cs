@@ -11,7 +11,7 @@ internal sealed class ForcedCluster(Logger log)
 {
     private const string DefaultPeerUrl = "http://localhost:2380";
 
-    /// <summary>Appends the removal of everybody else, and commits the log.</summary>
+    /// <summary>Appends the removal of everybody else, promotes this member if it is a learner, and commits the log.</summary>
     /// <returns>The log as it is now.</returns>
     public WalRecovery Take(WalRecovery recovery, SnapshotMetadata start, ulong consistentIndex)
     {
@@ -26,7 +26,8 @@ internal sealed class ForcedCluster(Logger log)
         ulong self = recovery.Metadata.NodeId;
         ulong last = entries.Count > 0 ? entries[^1].Index : start.Index;
         commit = Math.Max(commit, last);
-        List<Entry> forged = [.. Forge(self, Members(start.ConfState, entries), recovery.HardState.Term, last)];
+        bool isLearner = IsLearner(self, start.ConfState, entries);
+        List<Entry> forged = [.. Forge(self, Members(start.ConfState, entries), isLearner, recovery.HardState.Term, last)];
         if (forged.Count > 0)
         {
             recovery.Log.Save(default, System.Runtime.InteropServices.CollectionsMarshal.AsSpan(forged));
@@ -38,16 +39,29 @@ internal sealed class ForcedCluster(Logger log)
         return recovery with { Contents = recovery.Contents with { HardState = state, Entries = entries } };
     }
 
-    private static IEnumerable<Entry> Forge(ulong self, SortedSet<ulong> members, ulong term, ulong last)
+    private static IEnumerable<Entry> Forge(ulong self, SortedSet<ulong> members, bool isLearner, ulong term, ulong last)
     {
         if (!members.Contains(self))
         {
             var member = new StoredMember(self) { PeerUrls = [DefaultPeerUrl] };
             yield return EntryOf(new ConfChange(0, ConfChangeType.AddNode, self, MemberJson.Encode(member)), term, ++last);
         }
+        else if (isLearner)
+        {
+            // First: a cluster cannot lose its last voter.
+            byte[] promotion = MemberJson.Encode(new StoredMember(self), isPromote: true);
+            yield return EntryOf(new ConfChange(0, ConfChangeType.AddNode, self, promotion), term, ++last);
+        }
         foreach (ulong other in members.Where(id => id != self))
             yield return EntryOf(new ConfChange(0, ConfChangeType.RemoveNode, other, default), term, ++last);
     }
+
+    private static bool IsLearner(ulong id, ConfState atStart, IEnumerable<Entry> entries) => entries
+        .Where(static entry => entry.Type == EntryType.ConfChange)
+        .Select(static entry => ConfChangeCodec.Read(entry.Data))
+        .Where(change => change.NodeId == id && change.Type is ConfChangeType.AddNode or ConfChangeType.AddLearnerNode)
+        .Select(static change => change.Type == ConfChangeType.AddLearnerNode)
+        .LastOrDefault(atStart.Learners.Contains(id));
 
     private static Entry EntryOf(ConfChange change, ulong term, ulong index) =>
         new(term, index, EntryType.ConfChange, ConfChangeCodec.Encode(change, WireDialect.Gogo));

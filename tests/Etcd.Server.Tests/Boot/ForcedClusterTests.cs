@@ -1,5 +1,7 @@
 using Etcd.Server.Tests.Clusters;
 using Etcd.Server.Tests.Crashes;
+using Etcd.Store.Membership;
+using Etcd.TestKit.Cluster;
 using Etcd.TestKit.Disks;
 
 namespace Etcd.Server.Tests.Boot;
@@ -20,5 +22,32 @@ public sealed class ForcedClusterTests
         await forced.Ready;
 
         Assert.Equal(revision, forced.Kv.CurrentRevision);
+    }
+
+    /// <param name="snapshotCount">With a small one, the snapshot says that it is a learner; otherwise an entry does.</param>
+    [Theory]
+    [InlineData(2ul)]
+    [InlineData(10_000ul)]
+    public async Task ForceNewCluster_OnALearner_MakesItTheOnlyVoter(ulong snapshotCount)
+    {
+        await using var cluster = new TestCluster { Settings = options => options with { SnapshotCount = snapshotCount } };
+        await cluster.StartAsync("a");
+        await cluster["a"].ChangeMembershipAsync(new MembershipRequest(MembershipAction.AddLearner, 0, [TestCluster.PeerUrl("l")]), default);
+        await (await cluster.StartOneAsync("l", TestCluster.InitialCluster("a", "l"), joins: true)).Ready;
+        long revision = 0;
+        for (int i = 0; i < 10; i++)
+            revision = await cluster["a"].PutAsync("k");
+        await cluster.AssertSameStateAsync();
+        await cluster.StopAsync("l");
+        await cluster.StopAsync("a");
+
+        foreach (bool forces in (bool[])[true, true, false])
+        {
+            Member alone = await cluster.StartOneAsync("l", "", settings: options => options with { ForceNewCluster = forces });
+            await alone.Ready.WaitAsync(TimeSpan.FromSeconds(30), TestContext.Current.CancellationToken);
+            Assert.False(Assert.Single(alone.Cluster.Current.Members).IsLearner);
+            Assert.Equal(++revision, await alone.PutAsync("after"));
+            await cluster.StopAsync("l");
+        }
     }
 }

@@ -8,12 +8,16 @@ namespace Etcd.Foundation.Files;
 /// <param name="Mode">Type and permissions, as <c>stat</c> gives them.</param>
 public readonly unsafe partial record struct FileStatus(uint UserId, int Mode)
 {
-    private const int TypeMask = 0xF000, Socket = 0xC000;
+    private const int TypeMask = 0xF000, Socket = 0xC000, Pipe = 0x1000, CharacterDevice = 0x2000;
     private const int CurrentDirectory = -100; // AT_FDCWD
+    private const int OfDescriptor = 0x1000; // AT_EMPTY_PATH
     private const uint BasicFields = 0x7FF; // STATX_BASIC_STATS
     private const int StatusBytes = 256, UserOffset = 20, ModeOffset = 28;
 
     public bool IsSocket => (Mode & TypeMask) == Socket;
+
+    /// <summary>A pipe, a socket or a device like a terminal: it has no length and no positions.</summary>
+    public bool IsStream => (Mode & TypeMask) is Socket or Pipe or CharacterDevice;
 
     public UnixFileMode Permissions => (UnixFileMode)(Mode & 0xFFF);
 
@@ -35,9 +39,19 @@ public readonly unsafe partial record struct FileStatus(uint UserId, int Mode)
     /// <summary>Whether the last link to an open file is gone; false if the system does not say.</summary>
     internal static bool HasNoName(SafeHandle file)
     {
-        const int OfDescriptor = 0x1000, LinksOffset = 16; // AT_EMPTY_PATH
+        const int LinksOffset = 16;
         byte* status = stackalloc byte[StatusBytes];
         return OperatingSystem.IsLinux() && statx((int)file.DangerousGetHandle(), "", OfDescriptor, BasicFields, status) == 0 && *(uint*)(status + LinksOffset) == 0;
+    }
+
+    /// <summary>Whether a path leads to an open file; true if the system does not say.</summary>
+    internal static bool IsAt(SafeHandle file, string path)
+    {
+        const int InodeOffset = 32;
+        byte* open = stackalloc byte[StatusBytes], named = stackalloc byte[StatusBytes];
+        if (!OperatingSystem.IsLinux() || statx((int)file.DangerousGetHandle(), "", OfDescriptor, BasicFields, open) != 0)
+            return true;
+        return statx(CurrentDirectory, path, 0, BasicFields, named) == 0 && *(ulong*)(open + InodeOffset) == *(ulong*)(named + InodeOffset);
     }
 
     private static string UserName(uint id)

@@ -28,6 +28,9 @@ public interface IFileSystem
     /// <summary>Bytes that this process can still write where an existing directory is; null if that is unknown.</summary>
     long? FreeBytes(string directory) => null;
 
+    /// <summary>The absolute path without symbolic links, so that two names of one place compare equal. It need not exist.</summary>
+    string ResolvePath(string path) => Path.TrimEndingDirectorySeparator(Path.GetFullPath(path));
+
     /// <summary>Creates one directory; its parent must exist. Does nothing if it is there already.</summary>
     void CreateDirectory(string path, UnixFileMode permissions = FilePermissions.PrivateDirectory);
 

@@ -130,6 +130,15 @@ internal static unsafe partial class Posix
             throw Failure("fsync", path);
     }
 
+    /// <returns>Null if the path does not exist or cannot be followed.</returns>
+    public static string? RealPath(string path)
+    {
+        byte* resolved = realpath(path, null);
+        string? text = Marshal.PtrToStringUTF8((nint)resolved);
+        NativeMemory.Free(resolved);
+        return text;
+    }
+
     private static IOException Failure(string call, string path)
     {
         int error = Marshal.GetLastPInvokeError();
@@ -162,4 +171,7 @@ internal static unsafe partial class Posix
 
     [LibraryImport("libc", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     private static partial int open(string path, int flags, int mode);
+
+    [LibraryImport("libc", StringMarshalling = StringMarshalling.Utf8)]
+    private static partial byte* realpath(string path, byte* resolved);
 }

@@ -11,6 +11,9 @@ internal sealed class RealFile(string path, SafeFileHandle handle) : IFile
 
     public long Length => RandomAccess.GetLength(_handle);
 
+    /// <summary>Whether <see cref="Path"/> still leads to this file; true if the system does not say.</summary>
+    public bool HasItsName => FileStatus.IsAt(_handle, Path);
+
     public int Read(long offset, Span<byte> buffer)
     {
         int total = 0;

@@ -31,6 +31,8 @@ public sealed class RealFileSystem : IFileSystem
 
     public long? FreeBytes(string directory)
     {
+        if (OperatingSystem.IsLinux() && Environment.Is64BitProcess)
+            return FreeSpace.Of(directory);
         try
         {
             return new DriveInfo(Path.GetFullPath(directory)).AvailableFreeSpace;
@@ -39,6 +41,32 @@ public sealed class RealFileSystem : IFileSystem
         {
             return null;
         }
+    }
+
+    public string ResolvePath(string path)
+    {
+        path = Path.TrimEndingDirectorySeparator(Path.GetFullPath(path));
+        if (OperatingSystem.IsWindows() || Path.GetDirectoryName(path) is not { } parent)
+            return path;
+        return Posix.RealPath(path) ?? Path.Combine(ResolvePath(parent), Path.GetFileName(path));
+    }
+
+    /// <summary>Opens or creates a file, and takes its <see cref="FileLockKind.FlockExclusive"/> where the file system has locks.</summary>
+    /// <returns>Null if another process has the lock, or had it and has renamed the file meanwhile.</returns>
+    public IFile? TryOpenLocked(string path)
+    {
+        var file = (RealFile)OpenFile(path, FileOpenMode.OpenOrCreate);
+        try
+        {
+            if (file.TryLock(FileLockKind.FlockExclusive) && file.HasItsName)
+                return file;
+        }
+        catch (IOException)
+        {
+            return file; // Some network file systems have no locks.
+        }
+        file.Dispose();
+        return null;
     }
 
     public void CreateDirectory(string path, UnixFileMode permissions = FilePermissions.PrivateDirectory)

@@ -17,8 +17,32 @@ public sealed class OfflineDatabase(IFileSystem files, TimeSpan? lockTimeout, Ca
     /// <exception cref="OfflineException">It is missing, in use or damaged.</exception>
     public BoltDatabase Read(string path) => Open(path, new BoltOptions { ReadOnly = true, LockTimeout = lockTimeout, InitialMapBytes = 0 }); // It will not grow.
 
+    /// <summary>Opens a snapshot for reading. One from a pipe or a compressed file is first copied to the folder for temporary files.</summary>
+    /// <param name="checksum">Of such a copy; null for a plain file, which stays unread.</param>
+    /// <inheritdoc cref="Read(string)"/>
+    public BoltDatabase Read(string path, Stream standardInput, out SnapshotChecksum? checksum)
+    {
+        checksum = null;
+        if (path != SnapshotFile.Standard && !files.FileExists(path))
+            return Read(path); // Says what is missing.
+        using SnapshotFile snapshot = SnapshotFile.Open(files, path, standardInput);
+        if (snapshot.IsPlain)
+            return Read(path);
+        string copy = Path.GetTempFileName();
+        try
+        {
+            using (IFile target = files.OpenFile(copy, FileOpenMode.ReadWrite))
+                checksum = snapshot.ReadInto(target, cancellation);
+            return Read(copy);
+        }
+        finally
+        {
+            files.DeleteFile(copy); // It stays readable until the database is closed.
+        }
+    }
+
     /// <summary>Opens a file that must exist, for changes.</summary>
-    /// <inheritdoc cref="Read"/>
+    /// <inheritdoc cref="Read(string)"/>
     public BoltDatabase Write(string path, long initialMapBytes = 0)
     {
         Read(path).Dispose(); // Opened for changes, an empty file would become an empty database.
@@ -30,6 +54,8 @@ public sealed class OfflineDatabase(IFileSystem files, TimeSpan? lockTimeout, Ca
     {
         if (!files.FileExists(path))
             throw new OfflineException(files.DirectoryExists(path) ? $"open {path}: is a directory" : $"open {path}: no such file or directory");
+        if (FileStatus.Read(path) is { IsStream: true })
+            throw new OfflineException($"open {path}: not a regular file", "this command cannot read a pipe: save it to a file first");
         try
         {
             return BoltDatabase.Open(files, path, options, cancellation);

@@ -1,61 +1,117 @@
-using Etcd.Foundation.Cryptography;
+using System.IO.Compression;
 using Etcd.Foundation.Files;
 
 namespace Etcd.Offline;
 
-/// <summary>A file as <c>etcdctl snapshot save</c> leaves it: a database, then the SHA-256 of it.</summary>
-/// <remarks>A database has whole pages, so 32 bytes more than a multiple of 512 mean that there is a checksum.</remarks>
+/// <summary>A snapshot as <c>etcdctl snapshot save</c> leaves it, in a file or a pipe, perhaps compressed with gzip. It is read once.</summary>
 public sealed class SnapshotFile : IDisposable
 {
-    private const int ChecksumBytes = 32, SectorBytes = 512, ChunkBytes = 1024 * 1024;
+    /// <summary>The path that stands for standard input or output.</summary>
+    public const string Standard = "-";
 
-    private readonly IFile _file;
-    private readonly long _length;
+    private const int ChunkBytes = 1024 * 1024;
 
-    private SnapshotFile(IFile file)
+    // A database begins with zeros.
+    private static readonly (byte[] Magic, string Tool)[] s_otherFormats = [([0x28, 0xb5], "zstd"), ([0xfd, 0x37], "xz"), ([0x42, 0x5a], "bzip2")];
+
+    private readonly string _path;
+    private readonly IDisposable? _source;
+    private readonly Stream _content;
+
+    private SnapshotFile(string path, Reader reader, IDisposable? source)
     {
-        _file = file;
-        _length = file.Length;
+        (_path, _source) = (path, source);
+        byte[] magic = reader.Peek();
+        if (Array.Find(s_otherFormats, format => magic.AsSpan().SequenceEqual(format.Magic)).Tool is { } tool)
+        {
+            source?.Dispose();
+            throw new OfflineException($"read {path}: it is compressed with {tool}", $"pipe it in, and give - as its name: {tool} -dc {path} | etcdutl …");
+        }
+        _content = magic is [0x1f, 0x8b] ? new GZipStream(reader, CompressionMode.Decompress) : reader;
+        IsPlain = source is IFile && _content == reader;
     }
 
-    public bool HasChecksum => _length % SectorBytes == ChecksumBytes;
+    private delegate int ReadNext(Span<byte> buffer, long position);
 
-    /// <summary>Length without the checksum.</summary>
-    public long DatabaseBytes => HasChecksum ? _length - ChecksumBytes : _length;
+    /// <summary>It is a regular file and not compressed, so it can be opened as a database where it is.</summary>
+    public bool IsPlain { get; }
 
-    /// <exception cref="OfflineException">There is no such file.</exception>
-    public static SnapshotFile Open(IFileSystem files, string path)
+    /// <param name="standardInput">Read if the path is <see cref="Standard"/>.</param>
+    /// <exception cref="OfflineException">There is no such file, or it has a format that cannot be read.</exception>
+    public static SnapshotFile Open(IFileSystem files, string path, Stream? standardInput = null)
     {
+        if (standardInput is not null && path == Standard && !files.FileExists(path))
+            return new SnapshotFile(path, new Reader((buffer, _) => standardInput.Read(buffer)), source: null);
         if (!files.FileExists(path))
             throw new OfflineException(files.DirectoryExists(path) ? $"read {path}: is a directory" : $"open {path}: no such file or directory");
-        return new SnapshotFile(files.OpenFile(path, FileOpenMode.Read));
-    }
-
-    /// <summary>Copies the database, if anywhere, and compares its checksum.</summary>
-    /// <param name="target">Null only compares.</param>
-    /// <returns>Null if the checksum is right, or there is none; otherwise etcd's text.</returns>
-    public string? Verify(IFile? target, CancellationToken cancellationToken)
-    {
-        Digest hash = Digest.StartSha256();
-        byte[] chunk = new byte[ChunkBytes];
-        for (long offset = 0; offset < DatabaseBytes; offset += chunk.Length)
+        if (FileStatus.Read(path) is { IsStream: true })
         {
-            cancellationToken.ThrowIfCancellationRequested();
-            Span<byte> piece = chunk.AsSpan(0, (int)Math.Min(chunk.Length, DatabaseBytes - offset));
-            if (_file.Read(offset, piece) < piece.Length)
-                return "the file shrank while it was read";
-            hash.Append(piece);
-            target?.Write(offset, piece);
+            var pipe = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite, bufferSize: 0);
+            return new SnapshotFile(path, new Reader((buffer, _) => pipe.Read(buffer)), pipe);
         }
-        if (!HasChecksum)
-            return null;
-        byte[] stored = new byte[ChecksumBytes], computed = hash.Finish();
-        _ = _file.Read(DatabaseBytes, stored);
-        return stored.AsSpan().SequenceEqual(computed) ? null : $"expected sha256 {Print(stored)}, got {Print(computed)}";
+        IFile file = files.OpenFile(path, FileOpenMode.Read);
+        return new SnapshotFile(path, new Reader((buffer, position) => file.Read(position, buffer)), file);
     }
 
-    public void Dispose() => _file.Dispose();
+    /// <summary>Reads to the end.</summary>
+    /// <param name="target">Gets the database, without the checksum; null if only the checksum is of interest.</param>
+    /// <exception cref="OfflineException">The compressed data is damaged.</exception>
+    public SnapshotChecksum ReadInto(IFile? target, CancellationToken cancellationToken)
+    {
+        var checksum = new SnapshotChecksum();
+        byte[] chunk = new byte[ChunkBytes];
+        try
+        {
+            for (int read; (read = _content.ReadAtLeast(chunk, chunk.Length, throwOnEndOfStream: false)) > 0;)
+            {
+                cancellationToken.ThrowIfCancellationRequested();
+                target?.Write(checksum.Length, chunk.AsSpan(0, read));
+                checksum.Append(chunk.AsSpan(0, read));
+            }
+        }
+        catch (InvalidDataException damage)
+        {
+            throw new OfflineException($"read {_path}: gzip: invalid data", "the file is damaged: copy it again, or use another snapshot", damage);
+        }
+        target?.SetLength(checksum.DatabaseBytes);
+        return checksum;
+    }
 
-    // As Go prints a list of bytes.
-    private static string Print(byte[] bytes) => $"[{string.Join(' ', bytes)}]";
+    public void Dispose()
+    {
+        _content.Dispose();
+        _source?.Dispose();
+    }
+
+    private sealed class Reader(ReadNext next) : SequentialStream
+    {
+        private ReadOnlyMemory<byte> _peeked;
+        private long _position;
+
+        public override bool CanRead => true;
+
+        /// <summary>The first two bytes; the next reads return them again.</summary>
+        public byte[] Peek()
+        {
+            byte[] first = new byte[2];
+            _peeked = first.AsMemory(0, ReadAtLeast(first, first.Length, throwOnEndOfStream: false));
+            return first;
+        }
+
+        public override int Read(byte[] buffer, int offset, int count) => Read(buffer.AsSpan(offset, count));
+
+        public override int Read(Span<byte> buffer)
+        {
+            int count = Math.Min(_peeked.Length, buffer.Length);
+            if (count > 0)
+            {
+                _peeked.Span[..count].CopyTo(buffer);
+                _peeked = _peeked[count..];
+                return count;
+            }
+            count = next(buffer, _position);
+            _position += count;
+            return count;
+        }
+    }
 }

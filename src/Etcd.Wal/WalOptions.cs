@@ -21,7 +21,7 @@ public sealed record WalOptions
     /// prepares its own.</summary>
     public bool PreparesSegmentsInBackground { get; init; } = true;
 
-    /// <summary>Measures syncs and stamps the name of a directory that is set aside.</summary>
+    /// <summary>Measures writes and syncs.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
     /// <summary>Told how long each fdatasync took (etcd_disk_wal_fsync_duration_seconds). Runs on the saving thread under the log's
@@ -30,6 +30,9 @@ public sealed record WalOptions
 
     /// <summary>Told how many bytes each write had and how long it took (etcd_disk_wal_write_…). As <see cref="Synced"/>.</summary>
     public Action<int, TimeSpan>? Written { get; init; }
+
+    /// <summary>Told that a write found the disk full; the write is then tried once more. As <see cref="Synced"/>.</summary>
+    public Action<IOException>? MakeRoom { get; init; }
 
     /// <summary>Told the path of each segment that a cut begins. As <see cref="Synced"/>.</summary>
     public Action<string>? SegmentCreated { get; init; }

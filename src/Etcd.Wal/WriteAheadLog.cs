@@ -1,4 +1,3 @@
-using System.Globalization;
 using Etcd.Foundation.FailPoints;
 using Etcd.Foundation;
 using Etcd.Foundation.Files;
@@ -16,6 +15,8 @@ public sealed class WriteAheadLog : IDisposable
 {
     // Larger batches go to the file in pieces, so that the buffer stays small.
     private const int WriteBytes = 1024 * 1024;
+
+    private const string DraftFolder = "first" + SegmentPipeline.Suffix;
 
     private readonly Lock _gate = new();
     private readonly IFileSystem _files;
@@ -56,7 +57,8 @@ public sealed class WriteAheadLog : IDisposable
 
     /// <summary>Creates an empty log: it is there completely or not at all.</summary>
     /// <param name="files">The disk.</param>
-    /// <param name="directory">Created together with its parents. A directory without a log in it is replaced.</param>
+    /// <param name="directory">Created together with its parents. One that exists stays, with all that is in it: it may be a
+    /// mount point, a link, or the data directory.</param>
     /// <param name="metadata">Repeated in every segment, normally <see cref="MemberMetadata.Encode"/>.</param>
     /// <param name="options">How to write.</param>
     /// <exception cref="WalException"><see cref="WalError.AlreadyExists"/>.</exception>
@@ -66,38 +68,54 @@ public sealed class WriteAheadLog : IDisposable
         directory = Path.TrimEndingDirectorySeparator(Path.GetFullPath(directory));
         if (Exists(files, directory))
             throw new WalException(WalError.AlreadyExists, $"file already exists: {directory} holds a WAL");
-        string parent = Path.GetDirectoryName(directory) ?? directory;
-        string temporary = directory + ".tmp";
-        CreateDirectories(files, parent);
-        files.DeleteDirectory(temporary);
-        files.CreateDirectory(temporary);
         var name = new SegmentName(0, 0);
-        IFile file = CreateFirst(files, temporary, name);
+        IFile file = BeginSegment(files, directory, name);
         var segments = new SegmentSet();
         segments.Add(new Segment(file, name, Path.Combine(directory, name.ToString())));
         WriteAheadLog log = new(files, directory, metadata.ToArray(), options, segments, crc: 0, tailOffset: 0);
         try
         {
-            if (!file.TryLock(FileLockKind.OpenFileDescription))
-                throw new WalException(WalError.Locked, $"fileutil: file already locked: another process is creating {directory}");
             file.Preallocate(options.SegmentBytes);
             log.AppendHeader();
             log._records.AppendSnapshot(new WalSnapshot(0, 0));
             log.WritePending();
             log.SyncTail();
-            files.SyncDirectory(temporary);
-            files.DeleteDirectory(directory);
-            files.Rename(temporary, directory);
-            SyncParent(files, directory, parent, options.Time);
+            FinishSegment(files, directory, name, file);
             log._pipeline.Prepare();
             return log;
         }
         catch
         {
             log.Dispose();
-            files.DeleteDirectory(temporary);
+            files.DeleteDirectory(Path.Combine(directory, DraftFolder));
             throw;
         }
+    }
+
+    /// <summary>Copies a log of one segment to a directory without a log, which may be on another disk: completely or not at all.</summary>
+    /// <exception cref="IOException">The disk refused.</exception>
+    public static void Copy(IFileSystem files, string from, string to)
+    {
+        SegmentName name = new SegmentDirectory(files, from).List().Names.Single();
+        to = Path.TrimEndingDirectorySeparator(Path.GetFullPath(to));
+        using IFile source = files.OpenFile(Path.Combine(from, name.ToString()), FileOpenMode.Read), copy = BeginSegment(files, to, name);
+        copy.Preallocate(source.Length);
+        byte[] piece = new byte[WriteBytes];
+        for (long offset = 0, read; (read = source.Read(offset, piece)) > 0; offset += read)
+        {
+            if (piece.AsSpan(0, (int)read).ContainsAnyExcept((byte)0))
+                copy.Write(offset, piece.AsSpan(0, (int)read));
+        }
+        copy.Sync();
+        FinishSegment(files, to, name, copy);
+    }
+
+    /// <summary>Deletes the segments of a log, and nothing else in its directory. Durable when this returns.</summary>
+    public static void Delete(IFileSystem files, string directory)
+    {
+        foreach (SegmentName name in new SegmentDirectory(files, directory).List().Names)
+            files.DeleteFile(Path.Combine(directory, name.ToString()));
+        files.SyncDirectory(directory);
     }
 
     /// <summary>Opens a log for appending: locks it, reads it from a snapshot on, repairs a torn tail.</summary>
@@ -336,7 +354,7 @@ public sealed class WriteAheadLog : IDisposable
         long started = _options.Time.GetTimestamp();
         try
         {
-            _segments.Tail.File.Write(_tailOffset, pending);
+            WriteAtTail(pending);
         }
         catch (IOException)
         {
@@ -346,6 +364,21 @@ public sealed class WriteAheadLog : IDisposable
         _tailOffset += bytes;
         _records.Clear();
         _options.Written?.Invoke(bytes, _options.Time.GetElapsedTime(started));
+    }
+
+    // A file system that copies on write, like btrfs, needs new blocks even inside a preallocated segment. Unlike a sync, a write
+    // may be repeated.
+    private void WriteAtTail(ReadOnlySpan<byte> bytes)
+    {
+        try
+        {
+            _segments.Tail.File.Write(_tailOffset, bytes);
+        }
+        catch (IOException full) when (DiskErrors.IsNoSpace(full) && _options.MakeRoom is not null)
+        {
+            _options.MakeRoom(full);
+            _segments.Tail.File.Write(_tailOffset, bytes);
+        }
     }
 
     // So that the next start need not repair, which takes room for a copy: the disk is probably full.
@@ -388,39 +421,56 @@ public sealed class WriteAheadLog : IDisposable
             $"writing the WAL failed in {_segments.Tail.Path} at offset {_tailOffset}{advice}: {cause.Message}", isNoSpace, cause);
     }
 
-    private static IFile CreateFirst(IFileSystem files, string temporary, SegmentName name)
+    /// <summary>The first segment of a log, empty and locked, in a folder where no etcd looks for it.</summary>
+    private static IFile BeginSegment(IFileSystem files, string directory, SegmentName name)
     {
+        CreateDirectories(files, directory);
+        files.CreateDirectory(Path.Combine(directory, DraftFolder));
+        IFile file = files.OpenFile(Path.Combine(directory, DraftFolder, name.ToString()), FileOpenMode.OpenOrCreate);
         try
         {
-            return files.OpenFile(Path.Combine(temporary, name.ToString()), FileOpenMode.OpenOrCreate);
+            if (!file.TryLock(FileLockKind.OpenFileDescription) || Exists(files, directory))
+                throw new WalException(WalError.Locked, $"fileutil: file already locked: another process is creating {directory}");
+            file.SetLength(0);
+            return file;
         }
         catch
         {
-            files.DeleteDirectory(temporary);
+            file.Dispose();
+            throw;
+        }
+    }
+
+    private static void FinishSegment(IFileSystem files, string directory, SegmentName name, IFile file)
+    {
+        string path = Path.Combine(directory, name.ToString());
+        files.Rename(file.Path, path);
+        try
+        {
+            files.DeleteDirectory(Path.Combine(directory, DraftFolder));
+            files.SyncDirectory(directory);
+        }
+        catch (IOException)
+        {
+            // Without a durable name the log is not there after a power cut, while other members may already count on it.
+            files.DeleteFile(path);
             throw;
         }
     }
 
     private static void CreateDirectories(IFileSystem files, string directory)
     {
-        if (files.DirectoryExists(directory))
+        if (files.DirectoryExists(directory) || Path.GetDirectoryName(directory) is not { } parent)
             return;
-        if (Path.GetDirectoryName(directory) is { } parent)
-            CreateDirectories(files, parent);
+        CreateDirectories(files, parent);
         files.CreateDirectory(directory);
-    }
-
-    // Without a durable name the log is not there after a power cut, while other members may already count on it: set it aside.
-    private static void SyncParent(IFileSystem files, string directory, string parent, TimeProvider time)
-    {
         try
         {
             files.SyncDirectory(parent);
         }
         catch (IOException)
         {
-            string stamp = time.GetLocalNow().ToString("yyyyMMdd.HHmmss.ffffff", CultureInfo.InvariantCulture);
-            files.Rename(directory, $"{directory}.broken.{stamp}");
+            files.DeleteDirectory(directory); // It is empty, and the next attempt would take its name for durable.
             throw;
         }
     }

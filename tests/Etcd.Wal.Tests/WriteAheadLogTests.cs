@@ -33,10 +33,11 @@ public sealed class WriteAheadLogTests
     [Fact]
     public void Create_LeftoverOfAnInterruptedCreate_Replaced()
     {
-        _disk.CreateDirectory(SmallLog.Directory + ".tmp");
-        _disk.Install(SmallLog.Directory + ".tmp/0000000000000000-0000000000000000.wal", [1, 2, 3]);
+        _disk.CreateDirectory(SmallLog.Directory);
+        _disk.CreateDirectory(SmallLog.Directory + "/first.tmp");
+        _disk.Install($"{SmallLog.Directory}/first.tmp/{Path.GetFileName(SmallLog.FirstSegment)}", [.. Enumerable.Repeat((byte)7, 5000)]);
         SmallLog.Create(_disk).Dispose();
-        Assert.False(_disk.DirectoryExists(SmallLog.Directory + ".tmp"));
+        Assert.Equal([Path.GetFileName(SmallLog.FirstSegment)], _disk.List(SmallLog.Directory));
         SmallLog.Open(_disk).Log.Dispose();
     }
 
@@ -47,13 +48,26 @@ public sealed class WriteAheadLogTests
         Assert.True(WriteAheadLog.Exists(_disk, "/mnt/fast/wal"));
     }
 
-    [Fact]
-    public void Create_ParentCannotBeSynced_SetAside()
+    [Theory]
+    [InlineData("/member")]
+    [InlineData("/member/wal")]
+    public void Create_NameCannotBeSynced_LeavesNoLog(string directory)
     {
-        _disk.Fault = static op => op is { Kind: DiskOperationKind.SyncDirectory, Path: "/member" } ? DiskFault.Error : DiskFault.None;
+        _disk.Fault = op => op.Kind == DiskOperationKind.SyncDirectory && op.Path == directory ? DiskFault.Error : DiskFault.None;
         Assert.ThrowsAny<IOException>(() => SmallLog.Create(_disk));
         Assert.False(WriteAheadLog.Exists(_disk, SmallLog.Directory));
-        Assert.StartsWith("wal.broken.", Assert.Single(_disk.List("/member")), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Save_DiskFullUntilRoomIsMade_IsWritten()
+    {
+        WalOptions options = SmallLog.Options with { MakeRoom = _ => _disk.Fault = null };
+        using (WriteAheadLog log = WriteAheadLog.Create(_disk, SmallLog.Directory, SmallLog.Metadata.Encode(), options))
+        {
+            _disk.Fault = static op => op.Kind == DiskOperationKind.Write ? DiskFault.NoSpace : DiskFault.None;
+            log.Save(new HardState(2, 1, 0), [SmallLog.Entry(1)]);
+        }
+        Assert.Single(WalReader.Read(_disk, SmallLog.Directory, default).Entries);
     }
 
     [Fact]

@@ -10,12 +10,14 @@ internal static class Tool
     /// <summary>Tests that start servers run one after the other: a small machine is too slow for all at once.</summary>
     public const string Servers = "servers";
 
-    public static async Task<ToolResult> RunAsync(params string[] arguments)
+    public static Task<ToolResult> RunAsync(params string[] arguments) => RunAsync(Stream.Null, arguments);
+
+    public static async Task<ToolResult> RunAsync(Stream input, params string[] arguments)
     {
         using var output = new MemoryStream();
         using var error = new MemoryStream();
         using var interruption = new Interruption();
-        var terminal = new Terminal(Stream.Null, new ByteWriter(output), new ByteWriter(error), new Dictionary<string, string>());
+        var terminal = new Terminal(input, new ByteWriter(output), new ByteWriter(error), new Dictionary<string, string>());
         int code = await Program.RunAsync(arguments, terminal, interruption);
         return new ToolResult(code, GoString.Decode(output.ToArray()), GoString.Decode(error.ToArray()));
     }

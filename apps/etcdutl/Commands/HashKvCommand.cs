@@ -21,7 +21,7 @@ internal static class HashKvCommand
     private static Task RunAsync(Invocation invocation)
     {
         Report.CheckFormat(invocation.Flags.Text("write-out"));
-        using BoltDatabase database = invocation.Databases.Read(invocation.Arguments[0]);
+        using BoltDatabase database = invocation.Databases.Read(invocation.Arguments[0], invocation.Terminal.In, out _);
         using BoltReadTransaction transaction = database.BeginRead();
         if (StoredKeySpace.Read(transaction).Hash(invocation.Flags.Number("rev"), out KeyValueHash hash) is { } refusal)
             throw new OfflineException(Describe(refusal));

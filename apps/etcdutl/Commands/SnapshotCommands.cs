@@ -63,6 +63,7 @@ internal static class SnapshotCommands
         var request = new RestoreRequest
         {
             SnapshotPath = invocation.Arguments[0],
+            StandardInput = invocation.Terminal.In,
             DataDirectory = flags.Text("data-dir") is { Length: > 0 } directory ? directory : flags.Text("name") + ".etcd",
             WalDirectory = flags.Text("wal-dir"),
             Name = flags.Text("name"),
@@ -82,9 +83,9 @@ internal static class SnapshotCommands
             throw CommandRun.BadArguments("snapshot status requires exactly one argument");
         Report.CheckFormat(invocation.Flags.Text("write-out"));
         string path = invocation.Arguments[0];
-        if (!Path.Exists(path))
+        if (path != SnapshotFile.Standard && !Path.Exists(path))
             throw new OfflineException($"stat {path}: no such file or directory");
-        using BoltDatabase database = invocation.Databases.Read(path);
+        using BoltDatabase database = invocation.Databases.Read(path, invocation.Terminal.In, out SnapshotChecksum? checksum);
         if (database.Check() is { Count: > 0 } faults)
         {
             throw new OfflineException(
@@ -92,7 +93,7 @@ internal static class SnapshotCommands
         }
         using BoltReadTransaction transaction = database.BeginRead();
         invocation.Print(Describe(DatabaseSummary.Read(transaction)));
-        WarnOfChecksum(invocation, path);
+        WarnOfChecksum(invocation, checksum ?? ReadChecksum(path));
         return Task.CompletedTask;
     }
 
@@ -105,10 +106,15 @@ internal static class SnapshotCommands
 
     /// <summary>Checks the file's hash, because people use the status to find out whether a backup is good. Go's etcdutl does not check it
     /// here.</summary>
-    private static void WarnOfChecksum(Invocation invocation, string path)
+    private static void WarnOfChecksum(Invocation invocation, SnapshotChecksum checksum)
+    {
+        if (checksum.FindMismatch() is { } mismatch)
+            invocation.Terminal.Error.Write($"hint: the file has changed since it was saved, and `snapshot restore` will refuse it: {mismatch}\n");
+    }
+
+    private static SnapshotChecksum ReadChecksum(string path)
     {
         using SnapshotFile snapshot = SnapshotFile.Open(Invocation.Files, path);
-        if (snapshot.HasChecksum && snapshot.Verify(target: null, CancellationToken.None) is { } mismatch)
-            invocation.Terminal.Error.Write($"hint: the file has changed since it was saved, and `snapshot restore` will refuse it: {mismatch}\n");
+        return snapshot.ReadInto(target: null, CancellationToken.None);
     }
 }

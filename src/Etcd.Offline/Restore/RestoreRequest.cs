@@ -6,6 +6,9 @@ public sealed record RestoreRequest
     /// <summary>The snapshot, or a copy of a member's database.</summary>
     public required string SnapshotPath { get; init; }
 
+    /// <summary>Read if <see cref="SnapshotPath"/> is <c>-</c>.</summary>
+    public Stream? StandardInput { get; init; }
+
     /// <summary>Missing or empty.</summary>
     public required string DataDirectory { get; init; }
 

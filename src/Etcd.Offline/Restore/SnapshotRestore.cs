@@ -34,7 +34,7 @@ public sealed class SnapshotRestore(IFileSystem files, RestoreRequest request, T
         IReadOnlyList<StoredMember> members = await FindMembersAsync(cancellationToken);
         CheckTarget();
         log.Info("restoring snapshot", Places());
-        using SnapshotFile snapshot = SnapshotFile.Open(files, request.SnapshotPath);
+        using SnapshotFile snapshot = SnapshotFile.Open(files, request.SnapshotPath, request.StandardInput);
         using var draft = new DraftFolder(files, request.DataDirectory);
         CopyDatabase(snapshot, draft.Folders.Database, cancellationToken);
         var cluster = new NewCluster(members);
@@ -78,15 +78,16 @@ public sealed class SnapshotRestore(IFileSystem files, RestoreRequest request, T
 
     private void CopyDatabase(SnapshotFile snapshot, string path, CancellationToken cancellationToken)
     {
-        if (!snapshot.HasChecksum && !request.SkipsHashCheck)
+        using IFile target = files.OpenFile(path, FileOpenMode.Truncate);
+        SnapshotChecksum checksum = snapshot.ReadInto(target, cancellationToken);
+        if (!checksum.IsPresent && !request.SkipsHashCheck)
         {
             throw new OfflineException(
                 "snapshot missing hash but --skip-hash-check=false",
                 "the file does not end in a checksum. If it is the database of a member that was stopped when it was copied, add --skip-hash-check; "
                 + "if it came from `etcdctl snapshot save`, it was cut off: copy it again");
         }
-        using IFile target = files.OpenFile(path, FileOpenMode.Truncate);
-        if (snapshot.Verify(target, cancellationToken) is { } mismatch && !request.SkipsHashCheck)
+        if (checksum.FindMismatch() is { } mismatch && !request.SkipsHashCheck)
             throw new OfflineException(mismatch, "the file has changed since it was saved: copy it again, or use another snapshot");
     }
 
@@ -115,15 +116,23 @@ public sealed class SnapshotRestore(IFileSystem files, RestoreRequest request, T
 
     private void Finish(DraftFolder draft, IReadOnlyList<StoredMember> members, SnapshotMetadata position)
     {
-        string elsewhere = request.WalDirectory;
+        string member = files.ResolvePath(Path.Combine(request.DataDirectory, "member"));
+        string wanted = files.ResolvePath(MemberFolders.Of(request.DataDirectory, request.WalDirectory).Wal);
+        bool isInMember = (wanted + Path.DirectorySeparatorChar).StartsWith(member + Path.DirectorySeparatorChar, StringComparison.Ordinal);
+        string directory = isInMember ? draft.Member + wanted[member.Length..] : wanted;
+        // It may be the data directory or lie above it; then it belongs to the draft.
+        bool isNew = !isInMember && !files.DirectoryExists(directory);
+        // A log in the usual place tells the server by itself that no member has run on this database.
+        if (directory != draft.Folders.Wal)
+            files.OpenFile(Path.Combine(draft.Folders.Snap, SnapshotDirectory.RestoredMark), FileOpenMode.Truncate).Dispose();
         try
         {
-            WriteLog(elsewhere.Length > 0 ? elsewhere : draft.Folders.Wal, members, position);
+            WriteLog(directory, members, position);
             draft.Complete();
         }
-        catch when (elsewhere.Length > 0)
+        catch when (isNew)
         {
-            files.DeleteDirectory(elsewhere);
+            files.DeleteDirectory(directory);
             throw;
         }
     }

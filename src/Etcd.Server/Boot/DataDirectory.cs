@@ -26,7 +26,7 @@ internal static class DataDirectory
     }
 
     /// <summary>For a member that is about to begin its life.</summary>
-    /// <exception cref="BootException">The disk is too full, or the folder for the log holds something else, which the new log would replace.</exception>
+    /// <exception cref="BootException">The disk is too full.</exception>
     public static void CheckForNewMember(IFileSystem files, MemberOptions options)
     {
         string folder = NearestExisting(files, options.LogDirectory);
@@ -37,14 +37,6 @@ internal static class DataDirectory
                 $"no space left on device: {folder} has room for {free / 1_000_000} MB, and a new member needs {needed / 1_000_000 + 1} MB",
                 $"free some space there, or choose another disk with {FolderFlag(options.LogDirectory, options)}");
         }
-        if (options.WalDirectory.Length == 0 || !files.DirectoryExists(options.WalDirectory) || files.List(options.WalDirectory) is not [var first, ..])
-            return;
-        string below = Path.Combine(options.WalDirectory, "wal");
-        throw new BootException(
-            $"the folder of --wal-dir, {options.WalDirectory}, is not empty ({first}) and has no write-ahead log",
-            first == RecoveryFolder
-                ? $"it is the root of a file system: name a folder below it, --wal-dir={below}"
-                : $"name a folder that is empty or does not exist yet, for example --wal-dir={below}; everything in it is replaced");
     }
 
     /// <exception cref="BootException">The disk refused.</exception>
@@ -140,6 +132,8 @@ internal static class DataDirectory
         if (parent is not null)
             Create(files, parent);
         files.CreateDirectory(path);
+        if (parent is not null && files.FindAccessProblem(parent) is null)
+            files.SyncDirectory(parent);
     }
 
     private static void CheckLayout(IFileSystem files, string dataDirectory, Logger log)

@@ -15,13 +15,14 @@ internal static class LogBelonging
     public static void CheckThatNoneIsMissing(IFileSystem files, MemberOptions options)
     {
         StoredPosition position = StoredPosition.Read(files, options.DatabasePath);
-        if (position.Index == 0)
-            return;
         string usual = Path.Combine(options.MemberDirectory, "wal");
         bool isInUsualPlace = options.WalDirectory.Length > 0 && WriteAheadLog.Exists(files, usual);
-        string cure = isInUsualPlace ? $"its log is in {usual}: start without --wal-dir"
+        if (position.Index == 0 && !isInUsualPlace)
+            return;
+        string cure = isInUsualPlace
+            ? $"its log is in {usual}: start without --wal-dir, or move it (mkdir -p {options.WalDirectory} && mv {usual}/*.wal {options.WalDirectory})"
             : options.WalDirectory.Length > 0 ? "name the folder that holds this member's *.wal files in --wal-dir"
-            : "start it with the --wal-dir (or ETCD_WAL_DIR) of its earlier starts";
+            : "start it with the --wal-dir (or ETCD_WAL_DIR) of its earlier starts, or of its restore";
         throw new BootException(
             $"{options.DatabasePath} belongs to a member that has run before, and {options.LogDirectory} has no write-ahead log",
             isInUsualPlace ? cure : $"{cure}; if the log is lost, restore this member from a backup");
@@ -30,11 +31,18 @@ internal static class LogBelonging
     /// <summary>The log and the database must tell one history: the entry that the database applied last has the same term in both, and both
     /// name members of one cluster.</summary>
     /// <exception cref="BootException">They do not.</exception>
-    public static void CheckSameHistory(WalRecovery recovery, SnapshotMetadata start, BatchingBackend backend, MemberOptions options)
+    public static void CheckSameHistory(WalRecovery recovery, SnapshotMetadata start, StoreRooms rooms, MemberOptions options)
     {
+        BatchingBackend backend = rooms.Backend;
         ulong index = backend.ConsistentIndex;
         if (index == 0)
             return;
+        // Keys cannot come from entries that only add members, so they were restored, and the requests in this log are older.
+        if (start.Index == 0 && rooms.Mvcc.CurrentRevision > 1 && recovery.Entries.FirstOrDefault(IsRequest).Index > index)
+        {
+            recovery.Log.Dispose();
+            throw RestoredLog.OldLog(options, "restore once more before that, or give the member the --wal-dir that the restore was given");
+        }
         // At the index of the snapshot the term proves nothing: etcdctl 3.4 restores databases without setting it.
         ulong? term = index != start.Index && recovery.Entries.FirstOrDefault(entry => entry.Index == index) is { Index: > 0 } entry ? entry.Term : null;
         // A lower term proves nothing: some releases of etcd 3.5 did not store it with every index.
@@ -52,6 +60,8 @@ internal static class LogBelonging
                 ? "give this member its own folder in --wal-dir"
                 : $"put the log that belongs to the database into {options.LogDirectory}, or name its folder in --wal-dir");
     }
+
+    private static bool IsRequest(Entry entry) => entry is { Type: EntryType.Normal, Data.IsEmpty: false };
 
     private static ulong MemberId(ReadOnlyMemory<byte> key) => ulong.Parse(key.Span, NumberStyles.HexNumber, CultureInfo.InvariantCulture);
 }

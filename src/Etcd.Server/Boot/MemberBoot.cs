@@ -41,6 +41,7 @@ internal sealed class MemberBoot(
         {
             DataDirectory.Check(files, options, log);
             await new DirectoryOwner(files, options, clock, log).WaitForEndAsync(cancellationToken);
+            new RestoredLog(files, options, log).PutInPlace();
             if (WriteAheadLog.Exists(files, options.LogDirectory))
                 return await RestartOrBeginAgainAsync(cancellationToken);
             LogBelonging.CheckThatNoneIsMissing(files, options);
@@ -92,7 +93,7 @@ internal sealed class MemberBoot(
         log.Info(
             "the first start of this member reached no other member; it begins again with the current settings",
             LogField.Hex("local-member-id", self.MemberId), LogField.Hex("former-member-id", restarted.MemberId));
-        files.DeleteDirectory(options.LogDirectory);
+        WriteAheadLog.Delete(files, options.LogDirectory);
         files.DeleteFile(options.DatabasePath);
         return StartNew(self);
     }
@@ -181,7 +182,7 @@ internal sealed class MemberBoot(
             CheckVersion(rooms.Cluster.Current.Version);
             WalRecovery recovery = WriteAheadLog.Open(files, options.LogDirectory, new WalSnapshot(start.Index, start.Term), WalOptions(rooms.Cluster.Current.Version));
             LogRecovery(recovery);
-            LogBelonging.CheckSameHistory(recovery, start, backend, options);
+            LogBelonging.CheckSameHistory(recovery, start, rooms, options);
             CheckOwner(recovery, rooms.Cluster.Current);
             if (options.ForceNewCluster)
                 recovery = new ForcedCluster(log).Take(recovery, start, backend.ConsistentIndex);
@@ -242,6 +243,7 @@ internal sealed class MemberBoot(
         PreparesSegmentsInBackground = options.Executor.HasThreads,
         Time = clock,
         Synced = NoteSync,
+        MakeRoom = commits.OutOfSpace,
         Written = observer.WalWritten,
         SegmentCreated = path => _walLog.Info("created a new WAL segment", ("path", path)),
     };
@@ -290,7 +292,15 @@ internal sealed class MemberBoot(
         if (options.BootDefragmentationBytes == 0 || free < options.BootDefragmentationBytes)
             return;
         long before = backend.SizeBytes, started = clock.GetTimestamp();
-        backend.Defragment();
+        try
+        {
+            backend.Defragment();
+        }
+        catch (IOException problem) when (backend.Health != BackendHealth.Failed)
+        {
+            log.Warn("failed to defragment the database; the member starts with it as it is", LogField.Error(problem));
+            return;
+        }
         log.Info("defragmented the database", ("bytes-before", before), ("bytes-after", backend.SizeBytes), ("took", clock.GetElapsedTime(started)));
     }
 

@@ -22,11 +22,15 @@ public sealed record SnapshotLoad(Snapshot? Snapshot, IReadOnlyList<BrokenSnapsh
 /// %016x-%016x.snap    term, index    the state as raft's snapshot sees it
 /// %016x.snap.db       index          a whole database received from the leader
 /// tmp…                               one of the two while it is being written; removed at start
+/// db.tmp.restored                    no member has run on this restored database; removed at start
 /// db.tmp.…                           left by an interrupted defragmentation; removed at start
 /// </code>
 /// Thread-safe as long as one thread at a time saves.</remarks>
 public sealed class SnapshotDirectory(IFileSystem files, string directory, SnapshotTimes times)
 {
+    /// <summary>An empty file. Every etcd, in Go too, deletes files with its prefix when it starts.</summary>
+    public const string RestoredMark = DefragmentPrefix + ".restored";
+
     private const string SnapSuffix = ".snap", DatabaseSuffix = ".snap.db", BrokenSuffix = ".broken";
     private const string TemporaryPrefix = "tmp", DefragmentPrefix = "db.tmp", Database = "db";
 
@@ -49,7 +53,10 @@ public sealed class SnapshotDirectory(IFileSystem files, string directory, Snaps
                 continue;
             string path = Path.Combine(directory, name);
             files.DeleteFile(path);
-            removed.Add(path);
+            if (name == RestoredMark)
+                SyncDirectory(); // It must not come back once the log has grown.
+            else
+                removed.Add(path);
         }
         return removed;
     }

@@ -91,18 +91,6 @@ public sealed class StartFailureTests : IDisposable
         Assert.Equal("k\nv\n", again.Ctl.Run("get", "k"));
     }
 
-    /// <summary>A folder that is not empty would be replaced by the log.</summary>
-    [Fact]
-    public void WalDirWithOtherFiles_IsRefused()
-    {
-        Directory.CreateDirectory(_folder.Combine("photos"));
-        File.WriteAllText(_folder.Combine("photos/cat.png"), "cat");
-        (string error, _) = Fail($"--wal-dir={_folder.Combine("photos")}");
-        Assert.Contains("is not empty (cat.png)", error, StringComparison.Ordinal);
-        Assert.True(File.Exists(_folder.Combine("photos/cat.png")));
-        Assert.False(Directory.Exists(_data));
-    }
-
     [Theory]
     [InlineData("--max-txn-ops=x", "invalid value \"x\" for flag -max-txn-ops: parse error. See 'etcd --help'.\n")]
     [InlineData("--nonsense", "flag provided but not defined: -nonsense. See 'etcd --help'.\n")]

@@ -12,11 +12,15 @@ namespace Etcd.Client.Extensions;
 /// value of a key:  1 byte: kind    8 bytes: end of the entry, milliseconds since 1970, big-endian; 0: none    the entry
 ///                  0 fixed, 1 sliding
 /// </code>
-/// A lease ends up to some seconds late. The end in the value is exact, as far as the clocks of the machines agree.</remarks>
+/// Each entry has its own lease, which is revoked when the entry is replaced or removed. A lease ends up to some seconds late.
+/// The end in the value is exact, as far as the clocks of the machines agree.</remarks>
 public sealed class EtcdCache(EtcdClient client, string prefix, TimeProvider clock) : IDistributedCache
 {
     private const int HeaderBytes = 9;
     private const byte Fixed = 0, Sliding = 1;
+
+    // A longer life needs no lease: etcd rejects leases of more than 285 years.
+    private static readonly TimeSpan s_longestLease = TimeSpan.FromDays(100 * 365);
 
     /// <inheritdoc/>
     public async Task<byte[]?> GetAsync(string key, CancellationToken token = default) =>
@@ -25,25 +29,43 @@ public sealed class EtcdCache(EtcdClient client, string prefix, TimeProvider clo
     /// <inheritdoc/>
     public async Task SetAsync(string key, byte[] value, DistributedCacheEntryOptions options, CancellationToken token = default)
     {
+        ArgumentNullException.ThrowIfNull(value);
+        ArgumentNullException.ThrowIfNull(options);
+        ByteString name = KeyOf(key);
         DateTimeOffset now = clock.GetUtcNow();
-        DateTimeOffset? end = options.AbsoluteExpirationRelativeToNow is { } span ? now + span : options.AbsoluteExpiration;
+        DateTimeOffset? end = EndOf(options, now);
         if (end <= now)
             throw new ArgumentOutOfRangeException(nameof(options), end, "The absolute expiration is in the past.");
         TimeSpan? lifetime = options.SlidingExpiration is { } sliding && !(end - now < sliding) ? sliding : end - now;
-        long lease = lifetime is { } time ? (await client.Lease.GrantAsync(time, token)).ID : 0;
 
         byte[] entry = new byte[HeaderBytes + value.Length];
         entry[0] = options.SlidingExpiration is null ? Fixed : Sliding;
         BinaryPrimitives.WriteInt64BigEndian(entry.AsSpan(1), end?.ToUnixTimeMilliseconds() ?? 0);
         value.CopyTo(entry, HeaderBytes);
-        await client.Kv.PutAsync(new PutRequest { Key = KeyOf(key), Value = UnsafeByteOperations.UnsafeWrap(entry), Lease = lease }, token);
+        var put = new PutRequest { Key = name, Value = UnsafeByteOperations.UnsafeWrap(entry), PrevKv = true };
+        if (lifetime <= s_longestLease)
+            put.Lease = (await TimeLimit.RunAsync(client, limit => client.Lease.GrantAsync(lifetime.Value, limit), token)).ID;
+        try
+        {
+            await RevokeAsync(LeaseOf((await TimeLimit.RunAsync(client, limit => client.Kv.PutAsync(put, limit), token)).PrevKv));
+        }
+        catch (EtcdClientException problem) when (!problem.MayHaveBeenCarriedOut && problem.Code != StatusCode.DeadlineExceeded)
+        {
+            await RevokeAsync(put.Lease);
+            throw;
+        }
     }
 
     /// <inheritdoc/>
     public Task RefreshAsync(string key, CancellationToken token = default) => FindAsync(key, token);
 
     /// <inheritdoc/>
-    public Task RemoveAsync(string key, CancellationToken token = default) => client.Kv.DeleteAsync(KeyRange.One(KeyOf(key)), token);
+    public async Task RemoveAsync(string key, CancellationToken token = default)
+    {
+        var delete = new DeleteRangeRequest { Key = KeyOf(key), PrevKv = true };
+        DeleteRangeResponse deleted = await TimeLimit.RunAsync(client, limit => client.Kv.DeleteAsync(delete, limit), token);
+        await RevokeAsync(LeaseOf(deleted.PrevKvs.FirstOrDefault()));
+    }
 
     /// <inheritdoc/>
     public byte[]? Get(string key) => Blocking.Wait(() => GetAsync(key));
@@ -57,28 +79,64 @@ public sealed class EtcdCache(EtcdClient client, string prefix, TimeProvider clo
     /// <inheritdoc/>
     public void Remove(string key) => Blocking.Wait(() => RemoveAsync(key));
 
-    private async Task<KeyValue?> FindAsync(string key, CancellationToken token)
+    /// <summary>The earlier of the two absolute expirations.</summary>
+    private static DateTimeOffset? EndOf(DistributedCacheEntryOptions options, DateTimeOffset now)
     {
-        RangeResponse response = await client.Kv.RangeAsync(KeyRange.One(KeyOf(key)), token);
-        // A key that something else has written is not an entry.
-        if (response.Kvs is not [{ Value.Length: >= HeaderBytes } found])
-            return null;
-        long end = BinaryPrimitives.ReadInt64BigEndian(found.Value.Span[1..]);
-        if (end != 0 && end <= clock.GetUtcNow().ToUnixTimeMilliseconds())
-            return null;
-        if (found.Value[0] == Sliding && found.Lease != 0)
+        if (options.AbsoluteExpirationRelativeToNow is not { } span)
+            return options.AbsoluteExpiration;
+        DateTimeOffset end = span < DateTimeOffset.MaxValue - now ? now + span : DateTimeOffset.MaxValue;
+        return options.AbsoluteExpiration < end ? options.AbsoluteExpiration : end;
+    }
+
+    // A key that something else has written is not an entry, and its lease may have other keys.
+    private static bool IsEntry(KeyValue pair) => pair.Value.Length >= HeaderBytes && pair.Value[0] is Fixed or Sliding;
+
+    private static long LeaseOf(KeyValue? former) => former is not null && IsEntry(former) ? former.Lease : 0;
+
+    private async Task RevokeAsync(long lease)
+    {
+        try
         {
+            if (lease != 0)
+                await TimeLimit.RunAsync(client, limit => client.Lease.RevokeAsync(lease, limit), CancellationToken.None);
+        }
+        catch (EtcdClientException)
+        {
+            // It has no key, and it expires by itself.
+        }
+    }
+
+    private Task<KeyValue?> FindAsync(string key, CancellationToken token)
+    {
+        ByteString name = KeyOf(key);
+        return TimeLimit.RunAsync(client, limit => FindAsync(name, limit), token);
+    }
+
+    private async Task<KeyValue?> FindAsync(ByteString key, CancellationToken token)
+    {
+        for (long endedLease = 0; ;)
+        {
+            RangeResponse response = await client.Kv.RangeAsync(KeyRange.One(key), token);
+            if (response.Kvs is not [var found] || !IsEntry(found))
+                return null;
+            long end = BinaryPrimitives.ReadInt64BigEndian(found.Value.Span[1..]);
+            if (end != 0 && end <= clock.GetUtcNow().ToUnixTimeMilliseconds())
+                return null;
+            if (found.Value[0] != Sliding || found.Lease == 0)
+                return found;
+            if (found.Lease == endedLease)
+                return null;
             try
             {
                 await client.Lease.KeepAliveOnceAsync(found.Lease, token);
+                return found;
             }
             catch (EtcdClientException problem) when (problem.Is(EtcdError.LeaseNotFound))
             {
-                return null; // It has ended in the meantime.
+                endedLease = found.Lease; // The entry has expired, or has been replaced by another one.
             }
         }
-        return found;
     }
 
-    private ByteString KeyOf(string key) => ByteString.CopyFromUtf8(prefix + key);
+    private ByteString KeyOf(string key) => ByteString.CopyFromUtf8(prefix + (key ?? throw new ArgumentNullException(nameof(key))));
 }

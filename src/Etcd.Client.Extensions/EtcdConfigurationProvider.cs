@@ -1,17 +1,25 @@
 using Etcd.Protocol.Kv;
 using Etcd.Protocol.Rpc;
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Logging;
 
 namespace Etcd.Client.Extensions;
 
 /// <summary>Settings that are the keys below a prefix.</summary>
 /// <remarks>While etcd cannot be reached, the last settings stay.</remarks>
-internal sealed class EtcdConfigurationProvider(EtcdClient client, string prefix, bool isOptional) : ConfigurationProvider, IDisposable
+internal sealed class EtcdConfigurationProvider(EtcdClient client, string prefix, bool isOptional, ILogger? log)
+    : ConfigurationProvider, IDisposable
 {
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(30), s_patienceIfOptional = TimeSpan.FromSeconds(3), s_pause = TimeSpan.FromSeconds(1);
 
+    private static readonly Action<ILogger, string, Exception?> s_logProblem =
+        LoggerMessage.Define<string>(LogLevel.Error, new EventId(1, "EtcdSettings"), "{Problem}");
+
     private readonly CancellationTokenSource _stopping = new();
+    // By key: two keys can have one name, such as /app/a and /app/A.
+    private SortedDictionary<string, string> _values = new(StringComparer.Ordinal);
     private Task? _following;
+    private int _isDisposed;
 
     /// <exception cref="EtcdClientException">The settings are not optional, and no member answers.</exception>
     public override void Load()
@@ -41,43 +49,56 @@ internal sealed class EtcdConfigurationProvider(EtcdClient client, string prefix
 
     public void Dispose()
     {
+        if (Interlocked.Exchange(ref _isDisposed, 1) != 0)
+            return;
+        // Without waiting for the end of the watch: this may be called from the callback of a change.
         _stopping.Cancel();
-        _following?.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing).GetAwaiter().GetResult();
         client.Dispose();
-        _stopping.Dispose();
     }
 
     /// <param name="revision">The settings are those of this revision; 0: they have not been read.</param>
     private async Task FollowAsync(long revision)
     {
-        while (true)
+        for (bool hasFailed = false; !_stopping.IsCancellationRequested; revision = 0)
         {
             try
             {
                 if (revision == 0)
                 {
                     revision = await ReadAsync(_stopping.Token);
-                    OnReload();
+                    Announce();
                 }
-                await foreach (WatchResponse response in client.Watch.WatchAsync(KeyRange.Prefix(prefix), new WatchOptions { StartRevision = revision + 1 }, _stopping.Token))
+                var options = new WatchOptions { StartRevision = revision + 1 };
+                await foreach (WatchResponse response in client.Watch.WatchAsync(KeyRange.Prefix(prefix), options, _stopping.Token))
+                {
+                    hasFailed = false;
                     Apply(response);
+                }
             }
-            catch (EtcdClientException)
+            catch (Exception problem) when (!_stopping.IsCancellationRequested)
             {
                 // The history has been compacted, or the right to read it was taken away: only a new read helps.
-                revision = 0;
-                await Task.Delay(s_pause, _stopping.Token);
+                if (!hasFailed && problem is not WatchCanceledException { CompactRevision: > 0 })
+                {
+                    Report($"cannot follow the settings below {prefix} in etcd; the last ones stay, and it is tried again", problem);
+                    hasFailed = true;
+                }
             }
+            catch (Exception problem) when (problem is OperationCanceledException or EtcdClientException or ObjectDisposedException)
+            {
+                return;
+            }
+            await Task.Delay(s_pause, _stopping.Token);
         }
     }
 
     private async Task<long> ReadAsync(CancellationToken cancellationToken)
     {
         RangeResponse found = await client.Kv.RangeAsync(KeyRange.Prefix(prefix), cancellationToken);
-        Dictionary<string, string?> settings = new(StringComparer.OrdinalIgnoreCase);
+        _values = new SortedDictionary<string, string>(StringComparer.Ordinal);
         foreach (KeyValue pair in found.Kvs)
-            settings[NameOf(pair)] = pair.Value.ToStringUtf8();
-        Data = settings;
+            _values[pair.Key.ToStringUtf8()] = pair.Value.ToStringUtf8();
+        Show();
         return found.Header.Revision;
     }
 
@@ -85,18 +106,45 @@ internal sealed class EtcdConfigurationProvider(EtcdClient client, string prefix
     {
         if (response.Events.Count == 0)
             return;
-        // Readers may be in the old one.
-        Dictionary<string, string?> settings = new(Data, StringComparer.OrdinalIgnoreCase);
         foreach (Event change in response.Events)
         {
             if (change.Type == Event.Types.EventType.Delete)
-                settings.Remove(NameOf(change.Kv));
+                _values.Remove(change.Kv.Key.ToStringUtf8());
             else
-                settings[NameOf(change.Kv)] = change.Kv.Value.ToStringUtf8();
+                _values[change.Kv.Key.ToStringUtf8()] = change.Kv.Value.ToStringUtf8();
         }
-        Data = settings;
-        OnReload();
+        Show();
+        Announce();
     }
 
-    private string NameOf(KeyValue pair) => pair.Key.ToStringUtf8()[prefix.Length..].Trim('/').Replace("/", ConfigurationPath.KeyDelimiter, StringComparison.Ordinal);
+    // A new dictionary: readers may be in the old one.
+    private void Show()
+    {
+        Dictionary<string, string?> settings = new(StringComparer.OrdinalIgnoreCase);
+        foreach ((string key, string value) in _values)
+            settings[key[prefix.Length..].Trim('/').Replace("/", ConfigurationPath.KeyDelimiter, StringComparison.Ordinal)] = value;
+        Data = settings;
+    }
+
+    // The program's callbacks run here, and bind its options.
+    private void Announce()
+    {
+        try
+        {
+            OnReload();
+        }
+        catch (Exception problem)
+        {
+            Report($"the program could not apply the changed settings below {prefix} in etcd; later changes still arrive", problem);
+        }
+    }
+
+    // A program's configuration is built before its logging.
+    private void Report(string text, Exception problem)
+    {
+        if (log is not null)
+            s_logProblem(log, text, problem);
+        else
+            Console.Error.WriteLine($"{text}: {problem.Message}");
+    }
 }

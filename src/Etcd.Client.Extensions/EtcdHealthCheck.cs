@@ -29,7 +29,7 @@ public sealed class EtcdHealthCheck(EtcdClient client, TimeSpan? timeout = null)
         }
         catch (EtcdClientException problem)
         {
-            return new HealthCheckResult(context.Registration.FailureStatus, problem.Message, problem);
+            return new HealthCheckResult(context.Registration?.FailureStatus ?? HealthStatus.Unhealthy, problem.Message, problem);
         }
     }
 }

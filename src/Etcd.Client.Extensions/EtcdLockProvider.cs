@@ -1,19 +1,30 @@
+using Etcd.Client.Connections;
+using Etcd.Protocol.Errors;
+using Etcd.Protocol.Kv;
+using Etcd.Protocol.Rpc;
+using Google.Protobuf;
 using Medallion.Threading;
 
 namespace Etcd.Client.Extensions;
 
 /// <summary>Locks for programs that use the interfaces of <c>DistributedLock.Core</c>.</summary>
-/// <remarks>They are those of <see cref="EtcdMutex"/>, so clients in other languages can share them.</remarks>
+/// <remarks>They have the keys of <see cref="EtcdMutex"/>, so clients in other languages can share them. Unlike there,
+/// <c>orders</c> does not wait for <c>orders/42</c>.</remarks>
 public sealed class EtcdLockProvider(EtcdClient client, string prefix = "") : IDistributedLockProvider
 {
     /// <inheritdoc/>
-    public IDistributedLock CreateLock(string name) => new EtcdDistributedLock(client, name, prefix + name);
+    public IDistributedLock CreateLock(string name) =>
+        new EtcdDistributedLock(client, name ?? throw new ArgumentNullException(nameof(name)), prefix + name);
 }
 
 /// <summary>One lock. Each acquisition has a session of its own, which ends 15 s after its process has disappeared.</summary>
 internal sealed class EtcdDistributedLock(EtcdClient client, string name, string key) : IDistributedLock
 {
     private const long SessionSeconds = 15;
+
+    private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(500);
+
+    private readonly ByteString _queue = ByteString.CopyFromUtf8(key + "/");
 
     public string Name => name;
 
@@ -29,56 +40,81 @@ internal sealed class EtcdDistributedLock(EtcdClient client, string name, string
 
     public async ValueTask<IDistributedSynchronizationHandle?> TryAcquireAsync(TimeSpan timeout = default, CancellationToken cancellationToken = default)
     {
-        Session session = await Session.StartAsync(client, SessionSeconds, cancellationToken);
-        bool isTaken = false;
-        try
+        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        patience.CancelAfter(timeout);
+        while (true)
         {
-            var mutex = new EtcdMutex(session, key);
-            isTaken = await TryLockAsync(mutex, timeout, cancellationToken);
-            return isTaken ? new Handle(session, mutex) : null;
-        }
-        finally
-        {
-            if (!isTaken)
-                await session.DisposeAsync();
+            Session session = await TimeLimit.RunAsync(client, limit => Session.StartAsync(client, SessionSeconds, limit), cancellationToken);
+            EtcdLockHandle? handle = null;
+            try
+            {
+                // The timeout is for other holders. A free lock is taken however long the round trips take.
+                QueueKey place = await TimeLimit.RunAsync(
+                    client, limit => QueueKey.EnterAsync(session, key + "/", ByteString.Empty, isQueued: false, limit), cancellationToken);
+                if (place.IsFirst || await WaitForOlderAsync(place, patience.Token, cancellationToken))
+                    return handle = new EtcdLockHandle(session, place);
+                await place.LeaveAsync(session);
+                return null;
+            }
+            catch (SessionExpiredException)
+            {
+                // Its key was deleted while it waited: it queues again.
+            }
+            finally
+            {
+                if (handle is null)
+                    await session.DisposeAsync();
+            }
         }
     }
 
-    private static async Task<bool> TryLockAsync(EtcdMutex mutex, TimeSpan timeout, CancellationToken cancellationToken)
+    /// <returns>False if the patience ended first.</returns>
+    /// <exception cref="SessionExpiredException">The waiting key is gone.</exception>
+    private async Task<bool> WaitForOlderAsync(QueueKey place, CancellationToken patience, CancellationToken cancellationToken)
     {
-        if (timeout == TimeSpan.Zero)
-            return await mutex.TryLockAsync(cancellationToken);
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        limit.CancelAfter(timeout);
         try
         {
-            await mutex.LockAsync(limit.Token);
-            return true;
+            for (bool isFirstLook = true; ; isFirstLook = false)
+            {
+                try
+                {
+                    (KeyValue? older, long revision) = isFirstLook
+                        ? await TimeLimit.RunAsync(client, limit => FindOlderAsync(place, limit), cancellationToken)
+                        : await FindOlderAsync(place, patience);
+                    if (older is null)
+                        return true;
+                    patience.ThrowIfCancellationRequested();
+                    await client.Watch.WaitForDeleteAsync(older.Key, revision, patience);
+                }
+                catch (EtcdClientException problem) when (MayPass(problem))
+                {
+                    await Task.Delay(s_pause, patience);
+                }
+            }
         }
-        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        catch (OperationCanceledException)
         {
+            cancellationToken.ThrowIfCancellationRequested();
             return false;
         }
     }
 
-    private sealed class Handle(Session session, EtcdMutex mutex) : IDistributedSynchronizationHandle
+    private bool MayPass(EtcdClientException problem) =>
+        RetryPolicy.IsTemporary(problem.Code) || problem.Is(EtcdError.Compacted) || problem.Code == StatusCode.ResourceExhausted
+        || (client.HasCredentials && TokenSource.IsAboutToken(problem.Description));
+
+    /// <summary>The key just before this one in the queue. Keys with another slash belong to locks with longer names.</summary>
+    private async Task<(KeyValue? Older, long Revision)> FindOlderAsync(QueueKey place, CancellationToken cancellationToken)
     {
-        public CancellationToken HandleLostToken { get; } = session.Lost;
-
-        public void Dispose() => Blocking.Wait(() => DisposeAsync().AsTask());
-
-        public async ValueTask DisposeAsync()
-        {
-            if (mutex.Key.IsEmpty)
-                return;
-            try
-            {
-                await mutex.UnlockAsync();
-            }
-            finally
-            {
-                await session.DisposeAsync();
-            }
-        }
+        KeyRange all = KeyRange.Prefix(_queue);
+        var older = new RangeRequest { Key = all.Key, RangeEnd = all.End, KeysOnly = true, MaxCreateRevision = place.Revision - 1 };
+        TxnResponse response = await client.Kv.Txn()
+            .If(Condition.CreateRevision(place.Key, Compare.Types.CompareResult.Equal, place.Revision))
+            .Then(Operation.Range(older))
+            .CommitAsync(cancellationToken);
+        if (!response.Succeeded)
+            throw new SessionExpiredException();
+        IEnumerable<KeyValue> queue = response.Responses[0].ResponseRange.Kvs.Where(pair => !pair.Key.Span[_queue.Length..].Contains((byte)'/'));
+        return (queue.MaxBy(static pair => pair.CreateRevision), response.Header.Revision);
     }
 }

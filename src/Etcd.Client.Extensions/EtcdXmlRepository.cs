@@ -10,11 +10,19 @@ public sealed class EtcdXmlRepository(EtcdClient client, string prefix) : IXmlRe
     /// <inheritdoc/>
     public IReadOnlyCollection<XElement> GetAllElements()
     {
-        RangeResponse found = Blocking.Wait(() => client.Kv.RangeAsync(KeyRange.Prefix(prefix)));
+        RangeResponse found = Blocking.Wait(() =>
+            TimeLimit.RunAsync(client, limit => client.Kv.RangeAsync(KeyRange.Prefix(prefix), limit), CancellationToken.None));
         return [.. found.Kvs.Select(static pair => XElement.Parse(pair.Value.ToStringUtf8()))];
     }
 
     /// <inheritdoc/>
-    public void StoreElement(XElement element, string friendlyName) =>
-        Blocking.Wait(() => client.Kv.PutAsync(prefix + friendlyName, element.ToString(SaveOptions.DisableFormatting)));
+    /// <remarks>No element replaces another one: without a name, or with one that is taken, its key gets a random name.</remarks>
+    public void StoreElement(XElement element, string? friendlyName)
+    {
+        ArgumentNullException.ThrowIfNull(element);
+        string xml = element.ToString(SaveOptions.DisableFormatting), unique = $"{prefix}{friendlyName}{Guid.NewGuid()}";
+        string named = string.IsNullOrEmpty(friendlyName) ? unique : prefix + friendlyName;
+        Transaction store = client.Kv.Txn().If(Condition.Missing(named)).Then(Operation.Put(named, xml)).Else(Operation.Put(unique, xml));
+        Blocking.Wait(() => TimeLimit.RunAsync(client, store.CommitAsync, CancellationToken.None));
+    }
 }

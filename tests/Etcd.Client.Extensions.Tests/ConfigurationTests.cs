@@ -1,5 +1,6 @@
 using Etcd.Testing;
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Primitives;
 
 namespace Etcd.Client.Extensions.Tests;
@@ -40,11 +41,53 @@ public sealed class ConfigurationTests(SharedServer server)
         await UntilAsync(settings, () => settings["Color"] == "red");
     }
 
+    [Fact]
+    public async Task Value_ThatTheProgramRejects_IsLoggedAndLaterOnesArrive()
+    {
+        using EtcdClient client = server.Etcd.CreateClient();
+        var log = new FirstProblem();
+        EtcdClientOptions options = EtcdClientOptions.Parse(server.Etcd.ConnectionString);
+        using var settings = (ConfigurationRoot)new ConfigurationBuilder().AddEtcd(options, "/mail/", isOptional: false, log).Build();
+        using IDisposable binding = ChangeToken.OnChange(settings.GetReloadToken, () => settings.GetValue<int>("Port"));
+
+        await client.Kv.PutAsync("/mail/Port", "58y", Cancellation);
+        Assert.Contains("Port", (await log.Seen.Task.WaitAsync(s_patience, Cancellation))!.Message, StringComparison.Ordinal);
+        await client.Kv.PutAsync("/mail/Port", "587", Cancellation);
+
+        await UntilAsync(settings, () => settings["Port"] == "587");
+    }
+
+    [Fact]
+    public async Task Dispose_InACallbackAndAgain_Returns()
+    {
+        using EtcdClient client = server.Etcd.CreateClient();
+        using var settings = (ConfigurationRoot)new ConfigurationBuilder().AddEtcd(server.Etcd.ConnectionString, "/disposed/").Build();
+        var disposed = new TaskCompletionSource();
+        settings.GetReloadToken().RegisterChangeCallback(_ => { settings.Dispose(); disposed.SetResult(); }, null);
+
+        await client.Kv.PutAsync("/disposed/a", "b", Cancellation);
+
+        await disposed.Task.WaitAsync(s_patience, Cancellation);
+    }
+
     private static async Task UntilAsync(IConfiguration settings, Func<bool> isSo)
     {
         var reloaded = new SemaphoreSlim(0);
         using IDisposable following = ChangeToken.OnChange(settings.GetReloadToken, () => reloaded.Release());
         while (!isSo())
             Assert.True(await reloaded.WaitAsync(s_patience, Cancellation), "the settings have not changed");
+    }
+
+    private sealed class FirstProblem : ILogger
+    {
+        public TaskCompletionSource<Exception?> Seen { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public IDisposable? BeginScope<TState>(TState state)
+            where TState : notnull => null;
+
+        public bool IsEnabled(LogLevel logLevel) => true;
+
+        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
+            Seen.TrySetResult(exception);
     }
 }

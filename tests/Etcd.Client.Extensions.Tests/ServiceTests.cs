@@ -82,6 +82,16 @@ public sealed class ServiceTests(SharedServer server)
     }
 
     [Fact]
+    public void DataProtection_ElementsWithoutANameOrWithTheSame_AreAllKept()
+    {
+        using EtcdClient client = server.Etcd.CreateClient();
+        var keys = new EtcdXmlRepository(client, "elements/");
+        foreach (string? name in (string?[])[null, null, "", "", "same", "same"])
+            keys.StoreElement(new System.Xml.Linq.XElement("key"), name);
+        Assert.Equal(6, keys.GetAllElements().Count);
+    }
+
+    [Fact]
     public async Task Calls_OfAnAddedClient_AreTracedAndMeasured()
     {
         var activities = new List<Activity>();

@@ -129,6 +129,18 @@ public sealed class MaintenanceTests
     }
 
     [Fact]
+    public async Task Snapshot_BesideV2Keys_Warns()
+    {
+        await using ApiServer server = await ApiServer.StartAsync();
+        Assert.Empty(await WarningsAsync());
+        await server.Member.ProposeV2Async(new Request { Method = "PUT", Path = "/1/k", Val = "v" }, CancellationToken.None);
+        Assert.Contains("v2 API", Assert.Single(await WarningsAsync()), StringComparison.Ordinal);
+
+        async Task<List<string>> WarningsAsync() => Protocol.Wire.SnapshotWarnings.Of(
+            (await server.Client.ReadAllAsync<SnapshotResponse>(Maintenance + "Snapshot", new SnapshotRequest()))[^1]);
+    }
+
+    [Fact]
     public async Task Defragment_Member_AnswersEmptyAndKeepsData()
     {
         await using ApiServer server = await ApiServer.StartAsync();

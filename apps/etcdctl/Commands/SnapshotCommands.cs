@@ -3,7 +3,9 @@ using Etcd.Cli;
 using Etcd.Cli.Text;
 using Etcd.Client;
 using Etcd.Foundation.Logging;
+using Etcd.Offline;
 using Etcd.Protocol.Rpc;
+using Etcd.Protocol.Wire;
 using Etcdctl.Cli;
 using Etcdctl.Globals;
 
@@ -15,9 +17,7 @@ internal static class SnapshotCommands
     // The client has the same limit for the connection, and knows why there is none. It must be the first to end the call.
     private static readonly TimeSpan s_timeToExplain = TimeSpan.FromMilliseconds(500);
 
-    // The SHA-256 hash at the end of a snapshot. A database has whole pages of 512 bytes or more, so the remainder shows that the hash is there.
-    private const int ChecksumBytes = 32;
-    private const int PageBytes = 512;
+    private static readonly TimeSpan s_timeForStatus = TimeSpan.FromSeconds(1);
 
     public static Command Create() => new Command
     {
@@ -73,10 +73,11 @@ internal static class SnapshotCommands
         if (invocation.Globals.IsChanged("command-timeout"))
             limit.CancelAfter(invocation.Globals.Duration("command-timeout") + s_timeToExplain);
         EtcdClient client = await invocation.ConnectAsync(settings);
-        string version;
+        using SnapshotTarget target = SnapshotTarget.Open(path, invocation.Terminal.Out);
+        SnapshotResponse last;
         try
         {
-            version = await DownloadAsync(client, path, settings.Endpoints[0], ClientLog.For(invocation.Terminal), limit.Token);
+            last = await DownloadAsync(client, target, settings.Endpoints[0], ClientLog.For(invocation.Terminal), limit.Token);
         }
         catch (OperationCanceledException) when (!invocation.Interrupted.IsCancellationRequested)
         {
@@ -86,71 +87,57 @@ internal static class SnapshotCommands
         {
             throw new ExitException(ExitCode.Interrupted, Failure.Describe(refused));
         }
-        invocation.Terminal.Out.WriteLine($"Snapshot saved at {path}");
-        if (version.Length > 0)
-            invocation.Terminal.Out.WriteLine($"Server version {version}");
+        // Standard output may be the snapshot itself.
+        ByteWriter report = target.PartPath is null ? invocation.Terminal.Error : invocation.Terminal.Out;
+        report.WriteLine($"Snapshot saved at {path}");
+        if (last.Version.Length > 0)
+            report.WriteLine($"Server version {last.Version}");
+        foreach (string warning in await FindWarningsAsync(client, last, settings.Endpoints[0], invocation.Interrupted))
+            invocation.Terminal.Error.WriteLine($"warning: {warning}");
     }
 
-    /// <summary>Writes <c>path.part</c>, syncs it and renames it, so that an incomplete file never has the name of the snapshot.</summary>
-    /// <returns>The storage version that the server sent; empty if it sent none.</returns>
-    private static async Task<string> DownloadAsync(EtcdClient client, string path, string endpoint, Logger log, CancellationToken cancellationToken)
+    /// <returns>The last response.</returns>
+    private static async Task<SnapshotResponse> DownloadAsync(
+        EtcdClient client, SnapshotTarget target, string endpoint, Logger log, CancellationToken cancellationToken)
     {
-        string part = path + ".part";
-        string version = "";
+        var last = new SnapshotResponse();
         long started = Stopwatch.GetTimestamp();
-        await using FileStream file = Create(part);
-        try
-        {
+        if (target.PartPath is { } part)
             log.Info("created temporary db file", ("path", part));
-            log.Info("fetching snapshot", ("endpoint", endpoint));
-            await foreach (SnapshotResponse piece in client.Maintenance.SnapshotAsync(cancellationToken))
-            {
-                await file.WriteAsync(piece.Blob.Memory, cancellationToken);
-                version = piece.Version;
-            }
-            if (file.Length % PageBytes != ChecksumBytes)
-                throw new ExitException(ExitCode.Interrupted, $"sha256 checksum not found [bytes: {file.Length}]");
-            file.Flush(flushToDisk: true);
-            log.Info("fetched snapshot", ("endpoint", endpoint), ("size", ByteCount.Format((ulong)file.Length)),
-                ("took", Stopwatch.GetElapsedTime(started)), ("etcd-version", version));
-        }
-        catch
+        log.Info("fetching snapshot", ("endpoint", endpoint));
+        await foreach (SnapshotResponse piece in client.Maintenance.SnapshotAsync(cancellationToken))
         {
-            file.Close();
-            File.Delete(part);
-            throw;
+            target.Write(piece.Blob.Span);
+            last = piece;
         }
-        file.Close();
-        Rename(part, path);
-        log.Info("saved", ("path", path));
-        return version;
+        SnapshotChecksum checksum = target.Flush(cancellationToken);
+        if (!checksum.IsPresent)
+            throw new ExitException(ExitCode.Interrupted, $"sha256 checksum not found [bytes: {checksum.Length}]");
+        if (checksum.FindMismatch() is { } mismatch)
+            throw new ExitException(ExitCode.Interrupted, $"the snapshot was damaged on its way and is not saved: {mismatch}");
+        log.Info("fetched snapshot", ("endpoint", endpoint), ("size", ByteCount.Format((ulong)checksum.Length)),
+            ("took", Stopwatch.GetElapsedTime(started)), ("etcd-version", last.Version));
+        target.Keep();
+        log.Info("saved", ("path", target.Path));
+        return last;
     }
 
-    private static FileStream Create(string part)
+    /// <summary>A member in Go sends no warnings, but its status tells whether it has a leader.</summary>
+    private static async Task<List<string>> FindWarningsAsync(
+        EtcdClient client, SnapshotResponse last, string endpoint, CancellationToken cancellationToken)
     {
+        List<string> warnings = SnapshotWarnings.Of(last);
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        limit.CancelAfter(s_timeForStatus);
         try
         {
-            var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write, Options = FileOptions.Asynchronous };
-            // The file has the whole database, including secrets.
-            if (!OperatingSystem.IsWindows())
-                options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-            return new FileStream(part, options);
+            if (warnings.Count == 0 && await client.Maintenance.StatusAsync(endpoint, limit.Token) is { Leader: 0 })
+                warnings.Add("this member has no leader, so the snapshot may lack all writes since it lost its leader");
         }
-        catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
+        catch (Exception problem) when (problem is EtcdClientException or OperationCanceledException)
         {
-            throw new ExitException(ExitCode.Interrupted, $"could not open {part} ({FileProblem.Describe("open", part, problem)})");
+            // The snapshot is saved all the same.
         }
-    }
-
-    private static void Rename(string part, string path)
-    {
-        try
-        {
-            File.Move(part, path, overwrite: true);
-        }
-        catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
-        {
-            throw new ExitException(ExitCode.Interrupted, $"could not rename {part} to {path} ({problem.Message})");
-        }
+        return warnings;
     }
 }

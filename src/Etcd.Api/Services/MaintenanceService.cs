@@ -1,9 +1,11 @@
+using Etcd.Foundation;
 using Etcd.Foundation.Cryptography;
 using Etcd.Foundation.Logging;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
+using Etcd.Protocol.Wire;
 using Etcd.Server;
 using Etcd.Store.Apply;
 using Etcd.Store.Backend;
@@ -120,6 +122,7 @@ public sealed class MaintenanceService(IMember member, Callers callers, Response
     {
         await callers.RequireAdminAsync(call);
         using BackendSnapshot snapshot = await Task.Run(member.Backend.OpenSnapshot);
+        List<string> warnings = FindSnapshotWarnings();
         Digest sha = Digest.StartSha256();
         byte[] chunk = new byte[SnapshotChunkBytes];
         string version = MemberVersions.Storage(member);
@@ -132,9 +135,30 @@ public sealed class MaintenanceService(IMember member, Callers callers, Response
             call.WriteMessage(new SnapshotResponse { RemainingBytes = (ulong)remaining, Blob = ByteString.CopyFrom(chunk, 0, read), Version = version });
             await call.FlushAsync();
         }
-        call.WriteMessage(new SnapshotResponse { Blob = ByteString.CopyFrom(sha.Finish()), Version = version });
+        var last = new SnapshotResponse { Blob = ByteString.CopyFrom(sha.Finish()), Version = version };
+        foreach (string warning in warnings)
+        {
+            log.Warn(warning);
+            SnapshotWarnings.Add(last, warning);
+        }
+        call.WriteMessage(last);
         log.Info("successfully sent database snapshot to client", ("total-bytes", snapshot.Length), ("took", clock.GetElapsedTime(began)));
         return GrpcStatus.Ok;
+    }
+
+    private List<string> FindSnapshotWarnings()
+    {
+        List<string> warnings = [];
+        if (member.LeaderId == 0)
+        {
+            string since = member.TimeWithoutLeader is { } time
+                ? $"for {GoDuration.Format(TimeSpan.FromSeconds(Math.Ceiling(time.TotalSeconds)))}, so the snapshot may lack the writes of that time"
+                : "since it started, so the snapshot may lack all writes since it last ran";
+            warnings.Add($"this member has had no leader {since}; if another member has a leader, save a snapshot from that one");
+        }
+        if (member.V2.HasKeys)
+            warnings.Add("this cluster has keys of the v2 API, and a snapshot does not contain them; `etcdutl backup` copies them");
+        return warnings;
     }
 
     private async ValueTask<GrpcStatus> MoveLeaderAsync(ServerCall call)

@@ -1,0 +1,131 @@
+using Etcd.Cli;
+using Etcd.Foundation.Files;
+using Etcd.Offline;
+using Etcdctl.Cli;
+
+namespace Etcdctl.Commands;
+
+/// <summary>Where <c>snapshot save</c> writes: standard output, a pipe, or a file that gets its name when it is complete and verified.</summary>
+/// <remarks>Failures of the disk are thrown as <see cref="ExitException"/>.</remarks>
+internal sealed class SnapshotTarget : IDisposable
+{
+    private const int MostParts = 100;
+
+    private static readonly RealFileSystem s_files = RealFileSystem.Instance;
+
+    private readonly IFile? _part;
+    private readonly Stream? _pipe;
+    private readonly ByteWriter? _output;
+    private readonly SnapshotChecksum _streamed = new();
+    private long _length;
+    private bool _isKept;
+
+    private SnapshotTarget(string path, IFile? part, Stream? pipe, ByteWriter? output) => (Path, _part, _pipe, _output) = (path, part, pipe, output);
+
+    public string Path { get; }
+
+    /// <summary>The file that is written first; null for a stream.</summary>
+    public string? PartPath => _part?.Path;
+
+    public static SnapshotTarget Open(string path, ByteWriter standardOutput)
+    {
+        if (path is SnapshotFile.Standard or "/dev/stdout" or "/dev/fd/1")
+            return new SnapshotTarget(path, part: null, pipe: null, standardOutput);
+        string name = path;
+        try
+        {
+            // Renaming a file over a device or a named pipe would remove it.
+            if (FileStatus.Read(path) is { IsStream: true })
+            {
+                var pipe = new FileStream(path, FileMode.Open, FileAccess.Write, FileShare.ReadWrite, bufferSize: 0);
+                return new SnapshotTarget(path, part: null, pipe, new ByteWriter(pipe));
+            }
+            // Each save that runs has a locked file of its own. One that was killed leaves a file that the next one reuses.
+            for (int number = 0; number < MostParts; number++)
+            {
+                name = number == 0 ? $"{path}.part" : $"{path}.{number}.part";
+                if (s_files.TryOpenLocked(name) is { } part)
+                    return new SnapshotTarget(path, part, pipe: null, output: null);
+            }
+            throw new ExitException(ExitCode.Interrupted, $"could not open {name} ({MostParts} other saves to this name are running)");
+        }
+        catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
+        {
+            throw new ExitException(ExitCode.Interrupted, $"could not open {name} ({FileProblem.Describe("open", name, problem)})");
+        }
+    }
+
+    public void Write(ReadOnlySpan<byte> bytes)
+    {
+        try
+        {
+            _part?.Write(_length, bytes);
+            _output?.Write(bytes);
+        }
+        catch (IOException problem)
+        {
+            throw CannotWrite(problem);
+        }
+        _length += bytes.Length;
+        if (_part is null)
+            _streamed.Append(bytes);
+    }
+
+    /// <summary>Makes all that was written durable.</summary>
+    /// <returns>Of a file, as it reads back: Go's etcdctl writes to the same name without a lock.</returns>
+    public SnapshotChecksum Flush(CancellationToken cancellationToken)
+    {
+        try
+        {
+            _output?.Flush();
+            if (_part is null)
+                return _streamed;
+            _part.SetLength(_length);
+            _part.Sync();
+            var checksum = new SnapshotChecksum();
+            byte[] chunk = new byte[1 << 20];
+            for (int read; (read = _part.Read(checksum.Length, chunk)) > 0; cancellationToken.ThrowIfCancellationRequested())
+                checksum.Append(chunk.AsSpan(0, read));
+            return checksum;
+        }
+        catch (IOException problem)
+        {
+            throw CannotWrite(problem);
+        }
+    }
+
+    /// <summary>Gives the file its name, while it is still locked.</summary>
+    public void Keep()
+    {
+        if (_part is null)
+            return;
+        _isKept = true; // Also if the rename fails: it is a good snapshot, and the message names it.
+        try
+        {
+            s_files.Rename(_part.Path, Path);
+        }
+        catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
+        {
+            throw new ExitException(ExitCode.Interrupted, $"could not rename {_part.Path} to {Path} ({problem.Message})");
+        }
+        try
+        {
+            s_files.SyncDirectory(System.IO.Path.GetDirectoryName(System.IO.Path.GetFullPath(Path))!);
+        }
+        catch (IOException)
+        {
+            // Some network file systems cannot sync a directory.
+        }
+    }
+
+    public void Dispose()
+    {
+        if (_part is not null && !_isKept)
+            s_files.DeleteFile(_part.Path);
+        _part?.Dispose();
+        _pipe?.Dispose();
+    }
+
+    private ExitException CannotWrite(IOException problem) =>
+        new(ExitCode.Interrupted, $"could not write snapshot: {FileProblem.Describe("write", PartPath ?? Path, problem)}");
+}

@@ -21,8 +21,7 @@ public static class RequestValidation
         EtcdError? refusal = Check(range);
         if (refusal is not null)
             return refusal;
-        // Compat: etcd accepts any sort target without an order.
-        if (range.SortOrder != SortOrder.None && (range.SortTarget != SortTarget.Key || range.SortOrder == SortOrder.Descend))
+        if (range.SortTarget != SortTarget.Key || range.SortOrder == SortOrder.Descend)
             return EtcdError.RangeStreamCustomSort;
         return range.HasFilter ? EtcdError.RangeStreamRevisionFilter : null;
     });

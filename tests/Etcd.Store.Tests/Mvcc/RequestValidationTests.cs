@@ -29,7 +29,9 @@ public class RequestValidationTests
         Assert.Equal(
             EtcdError.RangeStreamCustomSort,
             RequestValidation.RangeStream(new RangeRequest { Key = Key("a"), SortTarget = RangeRequest.Types.SortTarget.Mod, SortOrder = RangeRequest.Types.SortOrder.Ascend }.ToByteArray()));
-        Assert.Null(RequestValidation.RangeStream(new RangeRequest { Key = Key("a"), SortTarget = RangeRequest.Types.SortTarget.Mod }.ToByteArray()));
+        Assert.Equal(
+            EtcdError.RangeStreamCustomSort,
+            RequestValidation.RangeStream(new RangeRequest { Key = Key("a"), SortTarget = RangeRequest.Types.SortTarget.Mod }.ToByteArray()));
         Assert.Equal(
             EtcdError.RangeStreamRevisionFilter,
             RequestValidation.RangeStream(new RangeRequest { Key = Key("a"), MinModRevision = 1 }.ToByteArray()));

@@ -40,18 +40,21 @@ internal static class MemoryPlan
     {
         if (options.MemoryLimitBytes is > 0 and < LeastBytes or < 0)
             throw new BootException($"--memory-limit={options.MemoryLimitBytes} is less than a server needs", $"set at least {LeastBytes} bytes, or 0 for what the machine or container allows");
-        if (options.MemoryLimitBytes > 0)
+        if (options.MemoryLimitBytes > 0 && options.OwnsProcess)
         {
             AppContext.SetData("GCHeapHardLimit", (ulong)(options.MemoryLimitBytes * HeapShare));
             GC.RefreshMemoryLimit();
             ProcessEnd.ReadHeapLimit();
         }
-        long share = HeapBytes / QueueShare;
+        // A member inside another program bounds only itself, and leaves that program room.
+        long heap = options.MemoryLimitBytes > 0 ? Math.Min((long)(options.MemoryLimitBytes * HeapShare), HeapBytes)
+            : options.OwnsProcess ? HeapBytes : HeapBytes / 2;
+        long share = heap / QueueShare;
         options.Member.MaxLogBytes = Math.Min(options.Member.MaxLogBytes, 2 * share);
         options.Member.AllWatchQueuesBytes = Math.Min(options.Member.AllWatchQueuesBytes, share);
         options.Member.AllWatchesBytes = Math.Min(options.Member.AllWatchesBytes, ClientShares * share);
         options.Member.MaxTokenBytes = Math.Min(options.Member.MaxTokenBytes, share);
-        options.Member.MaxDataBytes = Math.Min(options.Member.MaxDataBytes, HeapBytes / 2);
+        options.Member.MaxDataBytes = Math.Min(options.Member.MaxDataBytes, heap / 2);
         options.Grpc.MaxCalls = Math.Min(options.Grpc.MaxCalls, ClientShares * share / CallBytes);
         options.Grpc.MaxConnections ??= ClientShares * share / ConnectionBytes;
         options.Grpc.MaxUnreadAnswers = 2 * share / UnreadAnswerBytes;

@@ -16,12 +16,23 @@ public sealed class MemoryPlanTests
     }
 
     [Fact]
-    public void NoLimit_SharesWhatTheMachineAllows()
+    public void EmbeddedMember_WithALimit_BoundsOnlyItself()
     {
-        var options = new ServerOptions();
+        long heap = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
+        var options = new ServerOptions { MemoryLimitBytes = 128 << 20 };
         MemoryPlan.Apply(options);
-        Assert.InRange(options.Member.MaxLogBytes, 1, 256 << 20);
-        Assert.InRange(options.Grpc.RequestWindowBytes, 64 << 10, 1 << 20);
-        Assert.InRange(options.Grpc.MaxLargeRequestBytes, 1, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 8);
+        GC.Collect(0);
+        Assert.Equal(heap, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
+        Assert.Equal((48 << 20, 16 << 20), (options.Member.MaxDataBytes, options.Member.MaxLogBytes));
+    }
+
+    [Theory]
+    [InlineData(true, 2)]
+    [InlineData(false, 4)]
+    public void NoLimit_GivesTheDataAPartOfTheHeap(bool ownsProcess, int parts)
+    {
+        var options = new ServerOptions { OwnsProcess = ownsProcess };
+        MemoryPlan.Apply(options);
+        Assert.Equal(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / parts, options.Member.MaxDataBytes);
     }
 }

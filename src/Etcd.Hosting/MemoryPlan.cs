@@ -81,6 +81,11 @@ internal static class MemoryPlan
     {
         long used = GC.GetTotalMemory(forceFullCollection: false);
         if (used > HeapBytes / 2)
+        {
+            GC.Collect(); // Reading the log leaves much garbage.
+            used = GC.GetTotalMemory(forceFullCollection: false);
+        }
+        if (used > HeapBytes / 2)
             log.Warn("the data needs more than half of the memory; raise the container's limit or --memory-limit, or requests will be slow or fail", ("data-bytes", used), ("limit-bytes", HeapBytes));
     }
 

@@ -51,6 +51,8 @@ internal static class MemoryPlan
             : options.OwnsProcess ? HeapBytes : HeapBytes / 2;
         long share = heap / QueueShare;
         options.Member.MaxLogBytes = Math.Min(options.Member.MaxLogBytes, 2 * share);
+        options.Member.MaxHeldLogBytes = 2 * share;
+        options.Peer.MaxQueueBytes = Math.Min(options.Peer.MaxQueueBytes, 2 * share);
         options.Member.AllWatchQueuesBytes = Math.Min(options.Member.AllWatchQueuesBytes, share);
         options.Member.AllWatchesBytes = Math.Min(options.Member.AllWatchesBytes, ClientShares * share);
         options.Member.MaxTokenBytes = Math.Min(options.Member.MaxTokenBytes, share);

@@ -86,7 +86,7 @@ public sealed partial class V2ComparisonTests : IDisposable
     // Ids and moments are of different length; whether an expiry was seen live or in the history is chance.
     private static bool IsComparable(string header, string body) => header switch
     {
-        "Date" or "Connection" => false,
+        "Date" or "Connection" or "X-Accel-Buffering" => false,
         "Content-Length" => !Identity().IsMatch(body),
         "X-Etcd-Index" => !body.Contains("\"expire\"", StringComparison.Ordinal),
         _ => true,

@@ -125,7 +125,7 @@ public sealed class Member : IMember, IAsyncDisposable
         var snapshotSender = new SnapshotSender(_rooms, _network, applyInbox, _applied, _inbox, clock, log.For("server/snapshots"));
         var peerSender = new PeerSender(cluster, _network, snapshotSender, AppendTraffic, heartbeats, observer);
         var questions = new PeerQuestions(peers.Calls, clock, log.For("server/peers"));
-        var guard = new EmptyLogGuard(booted, _applied, _network, questions, _inbox, options, _end, log.For("server/peers"), stopping);
+        var guard = new EmptyLogGuard(booted, _applied, _view, _network, questions, _inbox, options, _end, log.For("server/peers"), stopping);
         _front = new PeerFront(MemberId, ClusterId, options, cluster, _inbox, guard, AppendTraffic, snapshotSender, booted.Snapshots, _retirement, log.For("server/peers"));
         var survey = new ClusterSurvey(MemberId, cluster, questions);
         var versionProposals = new VersionProposals(_proposer, _ids);

@@ -29,6 +29,7 @@ internal sealed class MemoryPeer(MemoryNetwork network) : IPeerNetwork
                 Member.ReportEnded(message.To);
             return;
         }
+        target.AddRemote(Member.MemberId, Member.PeerUrls); // Over HTTP, a header of each request has them.
         if (target.Member.Receive(message) == MessageRefusal.SenderRemoved)
             Member.RemovedFromCluster($"member {message.To:x}");
     }

@@ -13,10 +13,12 @@ namespace Etcd.Server.Joining;
 /// acknowledged, and a quorum that includes it can lose writes.</summary>
 /// <remarks>A member without any entry of a leader cannot tell whether it is new or wiped; the other members can, because a member that has
 /// run is listed with client URLs. So until such a member has applied a leader's entry, raft hears a peer only after that peer has been
-/// asked for its member list. If the list shows that this member has run, it stops. Thread-safe.</remarks>
+/// asked for its member list. If the list shows that this member has run, it stops.
+/// <para>The first member of a cluster that grew lists only itself in its flags. Wiped, it elects itself under the old ids, and learns of
+/// its mistake only when a member that it has never heard of calls. That caller is asked in the same way.</para> Thread-safe.</remarks>
 internal sealed class EmptyLogGuard(
-    BootedMember booted, AppliedPosition applied, IPeerNetwork network, PeerQuestions questions, LoopInbox inbox, MemberOptions options,
-    MemberEnd end, Logger log, CancellationToken stopping)
+    BootedMember booted, AppliedPosition applied, RaftView view, IPeerNetwork network, PeerQuestions questions, LoopInbox inbox,
+    MemberOptions options, MemberEnd end, Logger log, CancellationToken stopping)
 {
     /// <summary>Failed questions after which a leader is heard all the same. Behind a firewall, a new member may be unable to dial it.</summary>
     private const int MaxFailures = 10;
@@ -32,11 +34,18 @@ internal sealed class EmptyLogGuard(
     /// <summary>Gives a message to raft: at once, when its sender has been asked, or never.</summary>
     public void Receive(Message message)
     {
-        bool passes = !IsActive;
+        bool passes = !MustAsk(message);
         Planted.Bug("WipedMemberVotes", ref passes, wrong: true);
         if (passes || Admit(message))
             inbox.Receive(message);
     }
+
+    private bool MustAsk(Message message) => IsActive || IsFromAFormerLife(message);
+
+    /// <summary>A member that was restored alone has left its former peers on purpose: only a leader among them shows that they go on.</summary>
+    private bool IsFromAFormerLife(Message message) =>
+        booted.Rooms.Cluster.Current is { Members: [var only], Removed.Count: 0 } && only.Id == booted.MemberId
+        && (booted.Start.Index == 0 || IsFromLeader(message));
 
     private bool Admit(Message message)
     {
@@ -63,20 +72,20 @@ internal sealed class EmptyLogGuard(
         PeerMembers? listed = await questions.AskAsync(
             "the member list", id, urls, options.ElectionTimeout, static (calls, url, token) => calls.MembersAsync(url, token), stopping);
         bool responded = listed?.ClusterId == booted.ClusterId;
+        bool isKnown = responded && listed!.HasRun(booted.MemberId);
         Message held;
-        bool hasRun;
         int failures;
         lock (_lock)
         {
             (held, peer.Held) = (peer.Held!, null);
-            // After the response: a member that has met a leader meanwhile has published its client URLs itself.
-            hasRun = IsActive && ((responded && listed!.HasRun(booted.MemberId)) || CountsOnLostEntries(held));
-            peer.IsTrusted |= responded && !hasRun;
+            peer.IsTrusted |= responded && !isKnown;
             failures = responded ? 0 : ++peer.Failures;
         }
-        if (hasRun)
+        // Decided after the response: a member that has met a leader meanwhile has published its client URLs itself, and one that was
+        // replaying its log knows its peers.
+        if (IsActive ? isKnown || CountsOnLostEntries(held) : isKnown && view.LeadsUpToDate && IsFromAFormerLife(held))
             end.Fail(Replacement.DataIsLost(options, booted.MemberId, listed?.Members ?? booted.Rooms.Cluster.Current.Members, hasData: true));
-        else if (responded)
+        else if (responded && !isKnown)
             inbox.Receive(held);
         else if (failures == MaxFailures)
             WarnOfSilence(id, urls);

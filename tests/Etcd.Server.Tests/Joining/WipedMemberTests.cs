@@ -41,6 +41,27 @@ public sealed class WipedMemberTests
     }
 
     [Fact]
+    public async Task FirstMember_OfAClusterThatGrew_ExitsWhenAFormerPeerCalls()
+    {
+        await using var cluster = new TestCluster();
+        await cluster.StartAsync("a");
+        await cluster["a"].ChangeMembershipAsync(new MembershipRequest(MembershipAction.Add, 0, [TestCluster.PeerUrl("b")]), CancellationToken.None);
+        Member second = await cluster.StartOneAsync("b", TestCluster.InitialCluster("a", "b"), joins: true);
+        await TestCluster.WaitUntilAsync(() => second.IsReady, "it does not join");
+        await cluster.StopAsync("b");
+        await cluster.StopAsync("a");
+        Directory.Delete(cluster.DataDirectory("a"), recursive: true);
+        await cluster.StartAsync("a");
+        await cluster.StartOneAsync("b", "");
+        for (int start = 0; start < 2; start++)
+        {
+            Assert.EndsWith("has already been bootstrapped", (await cluster["a"].RefusalAsync()).Message, StringComparison.Ordinal);
+            await cluster.StopAsync("a");
+            await cluster.StartOneAsync("a", "");
+        }
+    }
+
+    [Fact]
     public async Task Member_ThatStartsLateForTheFirstTime_GivesTheVoteThatIsMissing()
     {
         await using TestCluster cluster = await StartTwoOfThreeAsync();

@@ -1,9 +1,11 @@
+using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Threading;
 using Etcd.Protocol.Raft;
 using Etcd.Raft;
 using Etcd.Server.Loop;
 using Etcd.Server.Storage;
+using Etcd.Store.V2;
 using Etcd.Wal;
 using Etcd.Wal.Snapshots;
 
@@ -16,6 +18,8 @@ namespace Etcd.Server.Snapshots;
 internal sealed class SnapshotKeeper(
     StoreRooms rooms, MemoryStorage storage, SnapshotDirectory directory, LogInbox logWriter, LoopInbox raft, MemberOptions options, MemberEnd end, Logger log)
 {
+    // The entries read at the start were appended at once. A snapshot before their end would count their bytes and not free them.
+    private readonly ulong _replayEnd = storage.LastIndex;
     private ulong _lastIndex;
     private long _lastBytes;
     private bool _dueAtOnce;
@@ -36,21 +40,24 @@ internal sealed class SnapshotKeeper(
         // While entries that the database has are replayed, the membership may be ahead of them, and a snapshot would mix two states.
         if (appliedIndex < rooms.Backend.ConsistentIndex)
             return;
-        if (_writing is { IsFinished: false } || appliedIndex <= _lastIndex || (!_dueAtOnce && appliedIndex - _lastIndex <= options.SnapshotCount && storage.AppendedBytes - _lastBytes <= HalfLogBytes))
+        bool isLogLarge = appliedIndex >= _replayEnd && storage.AppendedBytes - _lastBytes > HalfLogBytes;
+        bool isDue = _dueAtOnce || appliedIndex - _lastIndex > options.SnapshotCount || isLogLarge;
+        if (_writing is { IsFinished: false } || appliedIndex <= _lastIndex || !isDue)
             return;
         _dueAtOnce = false;
         log.Info("triggering snapshot", ("local-member-applied-index", appliedIndex), ("local-member-snapshot-index", _lastIndex), ("local-member-snapshot-count", options.SnapshotCount));
         _lastIndex = appliedIndex;
-        _lastBytes = storage.AppendedBytes;
+        if (appliedIndex >= _replayEnd)
+            _lastBytes = storage.AppendedBytes;
         var position = new SnapshotMetadata(rooms.Cluster.Current.ConfState, appliedIndex, appliedTerm);
-        var snapshot = new Snapshot(position, rooms.V2.Save());
-        _writing = options.Executor.Start(() => Write(snapshot));
+        V2Capture document = rooms.V2.Capture();
+        _writing = options.Executor.Start(() => Write(position, document));
     }
 
     /// <summary>Waits for a snapshot that is being written.</summary>
     public void Finish() => _writing?.Finish();
 
-    private void Write(Snapshot snapshot)
+    private void Write(SnapshotMetadata position, V2Capture document)
     {
         try
         {
@@ -59,16 +66,19 @@ internal sealed class SnapshotKeeper(
                 log.Warn("skipped a snapshot: the disk has no room for the database commit");
                 return;
             }
-            directory.Save(snapshot);
-            SnapshotMetadata position = snapshot.Metadata;
+            directory.Save(position, document.Length, document.Pieces());
             logWriter.Snapshots.Add(new SnapshotRecord(
                 new WalSnapshot(position.Index, position.Term, position.ConfState),
                 () =>
                 {
-                    raft.Tell(new LoopEvent.SnapshotSaved(position, snapshot.Data, position.Index > options.SnapshotCatchUpEntries ? position.Index - options.SnapshotCatchUpEntries : 0, HalfLogBytes));
+                    raft.Tell(new LoopEvent.SnapshotSaved(position, default, position.Index > options.SnapshotCatchUpEntries ? position.Index - options.SnapshotCatchUpEntries : 0, HalfLogBytes));
                     directory.ReleaseDatabases(position.Index);
                     log.Info("saved snapshot", ("snapshot-index", position.Index));
                 }));
+        }
+        catch (IOException full) when (DiskErrors.IsNoSpace(full))
+        {
+            log.Warn("skipped a snapshot: the disk has no room for its file", LogField.Error(full));
         }
         catch (IOException exception)
         {

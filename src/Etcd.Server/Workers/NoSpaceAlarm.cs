@@ -35,7 +35,7 @@ internal sealed class NoSpaceAlarm(ulong memberId, StoreRooms rooms, Quota quota
     /// <summary>Called regularly: ends an alarm whose reason is gone.</summary>
     public void Look()
     {
-        if (!rooms.Alarms.HasNoSpace)
+        if (!rooms.Alarms.HasNoSpace || !rooms.Backend.DisarmsNoSpace)
             return;
         if (quota.NeedsCommit)
             rooms.Backend.RequestEmptyCommit();

@@ -25,6 +25,18 @@ public sealed class ListLaneTests
     }
 
     [Fact]
+    public async Task Deletion_OfFewLongKeys_CountsTheirLength()
+    {
+        await using ApiServer server = await ApiServer.StartAsync(new ApiOptions { MaxListBytes = 100_000 });
+        foreach (int[] keys in Enumerable.Range(0, 300).Chunk(100))
+            await server.Client.CallAsync<TxnResponse>(TxnPath, Txn([.. keys.Select(static key => Op(Put($"k{key:000}".PadRight(3000))))]));
+        static TxnRequest DeleteUpTo(string end) => Txn(Op(new DeleteRangeRequest { Key = Bytes("k"), RangeEnd = Bytes(end) }));
+        await server.Client.AssertRefusedAsync(EtcdError.DeletionTooLarge, TxnPath, DeleteUpTo("l"));
+        await server.Client.CallAsync<TxnResponse>(TxnPath, DeleteUpTo("k020"));
+        Assert.Equal(280, server.Member.Kv.KeyCount);
+    }
+
+    [Fact]
     public async Task Lists_OfAnOlderRevision_CountKeysThatAreDeleted()
     {
         await using ApiServer server = await StartAsync();

@@ -17,6 +17,12 @@ internal sealed class ListLane(IMember member, long maxBytes, TimeProvider clock
     /// <summary>A list that goes alone may take this many times the memory of all.</summary>
     private const int AloneFactor = 5;
 
+    /// <summary>The same for a deletion together with the data, which keeps the deleted keys until a compaction.</summary>
+    private const int WithDataFactor = 9;
+
+    /// <summary>What a server without data takes of its heap.</summary>
+    private const long EmptyServerBytes = 8 << 20;
+
     /// <summary>The same for the values that a transaction writes again: its commit copies them once more.</summary>
     private const int KeptValuesFactor = 2;
 
@@ -97,19 +103,25 @@ internal sealed class ListLane(IMember member, long maxBytes, TimeProvider clock
 
     private Need Measure(ServerCall call, RequestOpKind kind)
     {
-        var size = new ListSize(member, kind == RequestOpKind.Txn);
+        var size = new ListSize(member, kind == RequestOpKind.Txn, maxBytes);
         RequestRanges.Walk(kind, call.Message.Span, ref size);
         if (size.KeptValueBytes / KeptValuesFactor > maxBytes)
             throw new RpcException(EtcdError.KeptValuesTooLarge);
-        if (size.Bytes / AloneFactor > maxBytes)
+        if (size.Bytes / AloneFactor > maxBytes || (size.Deletes && !FitsBesideData(size.Bytes)))
             throw new RpcException(size.Deletes ? EtcdError.DeletionTooLarge : EtcdError.AnswerTooLarge);
         bool isLong = size.Keys >= ManyKeys, isLarge = (isLong && MemoryLine.IsLarge(size.Bytes)) || size.Bytes > maxBytes / 4;
         return new Need(isLarge ? _line : _short, size.Bytes, isLong);
     }
 
+    private bool FitsBesideData(long bytes)
+    {
+        long data = member.Kv.IndexBytes + member.Leases.Bytes + member.Auth.Bytes + member.V2.TreeBytes;
+        return (bytes + data + (2 * Math.Min(EmptyServerBytes / 2, maxBytes))) / WithDataFactor <= maxBytes;
+    }
+
     private readonly record struct Need(MemoryLine Line, long Bytes, bool IsLong);
 
-    private struct ListSize(IMember member, bool isTxn) : IRangeVisitor
+    private struct ListSize(IMember member, bool isTxn, long maxBytes) : IRangeVisitor
     {
         /// <summary>For each operation whose pairs stay in the store until they are sent. Nested transactions can have 100,000.</summary>
         private const int OperationBytes = 800;
@@ -132,8 +144,9 @@ internal sealed class ListLane(IMember member, long maxBytes, TimeProvider clock
                 return;
             long keys = member.Kv.CountKeys(range.Key, range.RangeEnd, withDeleted: range.IsPast && range.MaxKeys >= ManyKeys);
             Keys += keys;
-            Deletes |= range.IsDeleted && keys >= ManyKeys;
-            Bytes += Math.Min(keys, range.MaxKeys) * range.BytesPerKey;
+            long deletedBytes = range.IsDeleted ? member.Kv.DeletionBytes(range.Key, range.RangeEnd, (maxBytes * AloneFactor) - Bytes) : 0;
+            Deletes |= range.IsDeleted && (keys >= ManyKeys || deletedBytes > maxBytes);
+            Bytes += deletedBytes + Math.Min(keys, range.MaxKeys) * range.BytesPerKey;
         }
     }
 }

@@ -40,9 +40,6 @@ internal static class RequestRanges
     // A revision and a record's place; to sort by more than the key, an element of the array that is sorted besides.
     private const int ListedBytes = 32, SortedBytes = 80;
 
-    // Until the commit: a record with the key, its place in the batch and in the database's tree, and a copy of its entry in the index.
-    private const int DeletedBytes = 256;
-
     public static void Walk<TVisitor>(RequestOpKind kind, ReadOnlySpan<byte> request, ref TVisitor visitor)
         where TVisitor : struct, IRangeVisitor
     {
@@ -72,7 +69,7 @@ internal static class RequestRanges
                 var delete = DeleteRangeRequestFields.Parse(request);
                 visitor.Visit(new NamedRange(delete.Key, delete.RangeEnd)
                 {
-                    BytesPerKey = DeletedBytes + (delete.PreviousKeyValues ? ListedBytes : 0),
+                    BytesPerKey = delete.PreviousKeyValues ? ListedBytes : 0,
                     IsDeleted = true,
                     IsShown = delete.PreviousKeyValues,
                 });

@@ -24,7 +24,7 @@ public sealed class AdmissionOrderTests
         {
             await server.Client.AssertRefusedAsync(EtcdError.UserEmpty, path, request);
             await server.Client.AssertRefusedAsync(EtcdError.PermissionDenied, path, request, server.Ann);
-            await server.Client.AssertRefusedAsync(EtcdError.AnswerTooLarge, path, request, server.Root);
+            Assert.Equal(StatusCode.ResourceExhausted, (await server.Client.StatusAsync(path, request, server.Root)).Code);
         }
     }
 

@@ -42,7 +42,7 @@ internal sealed class PeerComparison(StoreRooms rooms, PeerHashes peers, Func<Ca
     {
         Revisions before = await ReadAsync(cancellationToken);
         bool isCurrent = await peers.WaitUntilCurrentAsync(member, cancellationToken);
-        PeerHash? theirs = await peers.AskAsync(member, revision: 0, cancellationToken);
+        PeerHash? theirs = await peers.AskAsync(member, cancellationToken);
         Revisions after = await ReadAsync(cancellationToken);
         if (theirs is null)
             return new ComparedPeer(member, Likeness.Unknown, Hash: null);

@@ -8,19 +8,25 @@ namespace Etcd.Server.Corruption;
 internal sealed class PeerHashes(ulong memberId, ulong clusterId, Cluster cluster, PeerQuestions questions, MemberOptions options, Logger log)
 {
     /// <summary>The responses of those that had one.</summary>
-    public async Task<IReadOnlyList<(ulong MemberId, PeerHash Hash)>> AskAsync(long revision, CancellationToken cancellationToken)
+    public Task<IReadOnlyList<(ulong MemberId, PeerHash Hash)>> AskAsync(long revision, CancellationToken cancellationToken) =>
+        AskAsync(revision, options.RequestTimeout, cancellationToken);
+
+    /// <summary>The responses of those that had one in time.</summary>
+    public async Task<IReadOnlyList<(ulong MemberId, PeerHash Hash)>> AskAsync(long revision, TimeSpan limit, CancellationToken cancellationToken)
     {
         StoredMember[] others = [.. cluster.Current.Members.Where(member => member.Id != memberId)];
-        PeerHash?[] hashes = await Task.WhenAll(others.Select(member => AskAsync(member, revision, cancellationToken)));
+        PeerHash?[] hashes = await Task.WhenAll(others.Select(member => AskAsync(member, revision, limit, cancellationToken)));
         return [.. others.Zip(hashes).Where(static pair => pair.Second is not null).Select(static pair => (pair.First.Id, pair.Second!))];
     }
 
-    /// <param name="revision">0 for that member's current one.</param>
-    /// <returns>Null if it has none.</returns>
-    public async Task<PeerHash?> AskAsync(StoredMember member, long revision, CancellationToken cancellationToken)
+    /// <summary>The hash at that member's current revision; null if it has none.</summary>
+    public Task<PeerHash?> AskAsync(StoredMember member, CancellationToken cancellationToken) =>
+        AskAsync(member, revision: 0, options.RequestTimeout, cancellationToken);
+
+    private async Task<PeerHash?> AskAsync(StoredMember member, long revision, TimeSpan limit, CancellationToken cancellationToken)
     {
         PeerHash? hash = await questions.AskAsync(
-            "hash kv", member.Id, member.PeerUrls, options.RequestTimeout,
+            "hash kv", member.Id, member.PeerUrls, limit,
             (calls, url, token) => calls.HashKvAsync(url, clusterId, revision, token), cancellationToken);
         if (hash?.Refusal is not { } refusal)
             return hash;

@@ -2,6 +2,7 @@ using Etcd.Foundation.FailPoints;
 using Etcd.Foundation.Logging;
 using Etcd.Protocol.Errors;
 using Etcd.Server.Boot;
+using Etcd.Server.Peers;
 using Etcd.Store.Membership;
 using Etcd.Store.Mvcc;
 
@@ -12,9 +13,10 @@ namespace Etcd.Server.Corruption;
 /// <code>
 /// no voter differs, or a quorum has the same data  → serve
 /// a quorum agrees on other data                    → exit
-/// else                                             → raise CORRUPT, serve nothing, compare again later
+/// else                                             → serve nothing, compare again later
 /// </code>
-/// When a cluster forms, a majority does not outvote a member with more data: two empty members are a majority, too.</remarks>
+/// When a cluster forms, a majority does not outvote a member with more data: two empty members are a majority, too. Only then does a
+/// difference raise CORRUPT: the restart of one member must not stop the writes of a cluster that runs.</remarks>
 internal sealed class StartCheck(
     BootedMember booted, PeerHashes hashes, PeerComparison comparison, Func<CancellationToken, ValueTask> readBarrier,
     Func<CancellationToken, Task> raiseAlarm, MemberOptions options, MemberEnd end, TimeProvider clock, Logger log)
@@ -50,12 +52,16 @@ internal sealed class StartCheck(
     /// <returns>Why it must not start; null if it may.</returns>
     public async Task<BootException?> BeforeJoiningAsync(CancellationToken cancellationToken)
     {
-        if (!options.InitialCorruptCheck || _isFounder || Cluster.Members.Count < 2 || booted.Rooms.Mvcc.HashKv(0, out KeyValueHash own) is not null)
+        if (!options.InitialCorruptCheck || _isFounder || Cluster.Members.Count < 2)
             return null;
-        // The revision itself, for the number 0 means something else to every member.
+        // The revision itself, for the number 0 means something else to every member. Not for long: the quorum may need this member.
+        IReadOnlyList<(ulong MemberId, PeerHash Hash)> responses =
+            await hashes.AskAsync(booted.Rooms.Mvcc.CurrentRevision, options.ElectionTimeout, cancellationToken);
+        if (responses.Count == 0 || booted.Rooms.Mvcc.HashKv(0, out KeyValueHash own) is not null)
+            return null;
         ComparedPeer[] peers =
         [
-            .. (await hashes.AskAsync(own.Revision, cancellationToken))
+            .. responses
                 .Where(peer => IsVoter(peer.MemberId) && peer.Hash.CompactRevision == own.CompactRevision)
                 .Select(peer => new ComparedPeer(Cluster.Find(peer.MemberId)!, peer.Hash.Hash == own.Hash ? Likeness.Same : Likeness.Other, peer.Hash)),
         ];
@@ -71,8 +77,8 @@ internal sealed class StartCheck(
         bool isOn = options.InitialCorruptCheck && !_hasPassed;
         Planted.Bug("MembersAreNotCompared", ref isOn, wrong: false);
         Verdict before = Verdict.Unknown;
-        bool hasAlarmed = false;
-        for (int silentRounds = 0; isOn; await PauseAsync(hasAlarmed, stopping))
+        bool hasAlerted = false;
+        for (int silentRounds = 0; isOn; await PauseAsync(hasAlerted, stopping))
         {
             if (await TryCompareAsync(stopping) is not var (peers, verdict, took))
                 continue;
@@ -90,8 +96,8 @@ internal sealed class StartCheck(
                 end.Fail(Inconsistent(peers));
                 throw new EtcdException(EtcdError.Stopped);
             }
-            if (verdict == Verdict.Wait && before == Verdict.Wait && !hasAlarmed)
-                hasAlarmed = await TryAlarmAsync(peers, stopping);
+            if (verdict == Verdict.Wait && before == Verdict.Wait && !hasAlerted)
+                hasAlerted = await TryAlertAsync(peers, stopping);
             before = verdict;
         }
     }
@@ -159,14 +165,15 @@ internal sealed class StartCheck(
 
     private bool IsVoter(ulong id) => Cluster.Find(id) is { IsLearner: false };
 
-    private async Task<bool> TryAlarmAsync(IReadOnlyList<ComparedPeer> peers, CancellationToken stopping)
+    private async Task<bool> TryAlertAsync(IReadOnlyList<ComparedPeer> peers, CancellationToken stopping)
     {
         log.Error(
-            "the members have different data, so this one serves no clients and the cluster rejects writes",
+            "the members have different data, so this one serves no clients",
             ("members", Describe(peers)), ("cure", Replacement.CureForDifferentData));
         try
         {
-            await raiseAlarm(stopping);
+            if (_isFounder)
+                await raiseAlarm(stopping);
             return true;
         }
         catch (EtcdException failure) when (failure.Error != EtcdError.Stopped)

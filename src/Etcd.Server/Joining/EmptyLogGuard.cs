@@ -23,6 +23,9 @@ internal sealed class EmptyLogGuard(
     /// <summary>Failed questions after which a leader is heard all the same. Behind a firewall, a new member may be unable to dial it.</summary>
     private const int MaxFailures = 10;
 
+    /// <summary>A caller chooses its id itself.</summary>
+    private const int MaxPeers = 256;
+
     private readonly bool _beganEmpty = FirstStart.HadNoLeader(booted);
     private readonly ulong _firstLastIndex = booted.Storage.LastIndex + (ulong)booted.Bootstrap.Count;
     private readonly Lock _lock = new();
@@ -53,7 +56,11 @@ internal sealed class EmptyLogGuard(
         lock (_lock)
         {
             if (!_peers.TryGetValue(message.From, out peer))
+            {
+                if (_peers.Count == MaxPeers)
+                    _peers.Clear();
                 _peers[message.From] = peer = new Peer();
+            }
             peer.IsTrusted |= ComesFromAnEmptyLog(message) || (peer.Failures >= MaxFailures && IsFromLeader(message));
             if (peer.IsTrusted)
                 return true;

@@ -77,6 +77,22 @@ public sealed class CorruptionTests
         await TestCluster.WaitUntilAsync(() => restarted.IsReady, "it does not serve");
     }
 
+    /// <summary>The cluster may have run like this for years under Go's etcd.</summary>
+    [Fact]
+    public async Task Restart_AllMembersDiffer_ServesNothingAndLeavesTheOthersWritable()
+    {
+        var lines = new LogLines();
+        await using var cluster = new TestCluster { Log = lines.Log };
+        await cluster.StartAsync("a", "b", "c");
+        await cluster.StopAsync("b");
+        await cluster.WaitForLeaderAsync();
+        cluster.Network.Tampers = static (url, hash) => hash with { Hash = hash.Hash + (url == TestCluster.PeerUrl("a") ? 1u : 2u) };
+        Member restarted = await cluster.StartOneAsync("b", "");
+        await TestCluster.WaitUntilAsync(() => lines.All.Any(static line => line.Contains("serves no clients", StringComparison.Ordinal)), "no error");
+        Assert.False(restarted.IsReady);
+        await cluster["a"].PutSoonAsync("k");
+    }
+
     [Fact]
     public async Task Leader_ThatDiffersFromAllOthers_RaisesTheAlarmForItself()
     {

@@ -115,15 +115,18 @@ public sealed class TlsPolicy : IDisposable
     public SslClientAuthenticationOptions ClientOptions(string host) => ClientOptions(host, static _ => { });
 
     /// <summary>Options that may be kept: certificate and rules are asked for anew at each handshake.</summary>
-    /// <remarks>A server that is refused makes the handshake throw an <see cref="AuthenticationException"/> with etcd's text. Intermediates of
-    /// our own certificate are not sent this way; <see cref="DialAsync"/> sends them.</remarks>
+    /// <remarks>A server that is refused makes the handshake throw an <see cref="AuthenticationException"/> with etcd's text. The framework
+    /// takes an Ed25519 key or intermediates only up front, so such a certificate stays as it is now; <see cref="DialAsync"/> has no such
+    /// limit.</remarks>
     public SslClientAuthenticationOptions ClientOptions()
     {
         SslClientAuthenticationOptions options = ClientOptions("");
         options.TargetHost = Settings.ServerName.Length > 0 ? Settings.ServerName : null;
-        options.ClientCertificateContext = null;
-        if (_dialIdentity is not null)
+        if (_dialIdentity is not null && !NeedsContext(_dialIdentity.Current))
+        {
+            options.ClientCertificateContext = null;
             options.LocalCertificateSelectionCallback = (_, _, _, _, _) => _dialIdentity.Current.Context.TargetCertificate;
+        }
         options.RemoteCertificateValidationCallback = (sender, certificate, chain, _) =>
         {
             string expected = Settings.ServerName.Length > 0 ? Settings.ServerName : ((SslStream)sender).TargetHostName;
@@ -187,6 +190,10 @@ public sealed class TlsPolicy : IDisposable
         }
         return options;
     }
+
+    /// <summary>Intermediates need not be sent if the issuer is among the trusted CAs, which the other side is taken to have too.</summary>
+    private bool NeedsContext(Identity own) => Ed25519Identity.IsFor(own.Certificate) || (own.Intermediates.Count > 0
+        && !(_authorities?.Current.Certificates ?? []).Any(ca => ca.SubjectName.RawData.AsSpan().SequenceEqual(own.Certificate.IssuerName.RawData)));
 
     private TlsRefusal? JudgeServer(X509Certificate? certificate, X509Chain? chain, string host)
     {

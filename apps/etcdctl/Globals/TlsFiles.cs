@@ -66,12 +66,7 @@ internal sealed record TlsFiles(string Cert, string Key, string CaCert, string S
         CheckPair(certificate, key);
         try
         {
-            X509Certificate2Collection chain = [];
-            chain.ImportFromPem(certificate);
-            X509Certificate2 own = X509Certificate2.CreateFromPem(certificate, key);
-            if (chain.Count > 0)
-                chain.RemoveAt(0);
-            return SslStreamCertificateContext.Create(own, chain, offline: true);
+            return OwnCertificate.FromPem(certificate, key);
         }
         catch (Exception problem) when (problem is CryptographicException or ArgumentException)
         {

@@ -24,6 +24,9 @@ internal sealed class TlsFiles
         {
             CertificateChainPolicy = _current.CertificateChainPolicy,
             ClientCertificateContext = _current.ClientCertificateContext,
+            EncryptionPolicy = _current.EncryptionPolicy,
+            CipherSuitesPolicy = _current.CipherSuitesPolicy,
+            EnabledSslProtocols = _current.EnabledSslProtocols,
             RemoteCertificateValidationCallback = (sender, certificate, chain, errors) =>
                 Volatile.Read(ref _current).RemoteCertificateValidationCallback!(sender, certificate, chain, errors),
         };

@@ -27,10 +27,9 @@ internal static class TlsSettings
         };
         if (certificateFile is not null)
         {
-            X509Certificate2Collection intermediates = ReadCertificates(certificateFile);
-            intermediates.RemoveAt(0);
-            X509Certificate2 own = X509Certificate2.CreateFromPem(Read(certificateFile), Read(keyFile!));
-            tls.ClientCertificateContext = SslStreamCertificateContext.Create(own, intermediates, offline: true);
+            X509Certificate2Collection chain = ReadCertificates(certificateFile);
+            tls.ClientCertificateContext = OwnCertificate.FromPem(Read(certificateFile), Read(keyFile!));
+            WeakIdentity.Allow(tls, chain);
         }
         return tls;
     }

@@ -73,6 +73,13 @@ public sealed unsafe partial class Ed25519Key : IDisposable
             return EVP_DigestVerify(context, bytes, (nuint)signature.Length, text, (nuint)message.Length) == 1;
     }
 
+    /// <summary>The <c>EVP_PKEY</c>, with a reference that the caller owns.</summary>
+    internal nint TakeReference()
+    {
+        Require(EVP_PKEY_up_ref(_handle) == 1);
+        return _handle.DangerousGetHandle();
+    }
+
     public void Dispose() => _handle.Dispose();
 
     private static KeyHandle Checked(KeyHandle handle)
@@ -97,7 +104,10 @@ public sealed unsafe partial class Ed25519Key : IDisposable
     private static partial int EVP_PKEY_get_raw_public_key(KeyHandle key, byte* output, ref nuint length);
 
     [LibraryImport(Crypto)]
-    private static partial void EVP_PKEY_free(nint key);
+    private static partial int EVP_PKEY_up_ref(KeyHandle key);
+
+    [LibraryImport(Crypto)]
+    internal static partial void EVP_PKEY_free(nint key);
 
     [LibraryImport(Crypto)]
     private static partial ContextHandle EVP_MD_CTX_new();

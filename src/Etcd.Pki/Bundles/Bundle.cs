@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Foundation.Certificates;
 using Etcd.Pki.Inspection;
 using Etcd.Pki.Keys;
 using Etcd.Pki.Names;
@@ -47,6 +48,8 @@ public sealed record Bundle(IReadOnlyList<X509Certificate2> Chain, X509Certifica
 
     private (string Type, int Bits) DescribeKey()
     {
+        if (Ed25519Identity.IsFor(Certificate))
+            return ("Ed25519", 256);
         using RSA? rsa = Certificate.GetRSAPublicKey();
         if (rsa is not null)
             return ($"{rsa.KeySize.ToString(CultureInfo.InvariantCulture)}-bit RSA", rsa.KeySize);

@@ -72,7 +72,11 @@ internal sealed class EndpointCheck(
     {
         EndPoint address = tcp.Client.RemoteEndPoint!;
         (LeafFile File, KeyFile Key)? identity = FindIdentity();
-        using X509Certificate2? own = identity?.Key.Key.Attach(identity.Value.File.Certificate);
+        // An Ed25519 key goes only through a context, which takes the place of the callback below.
+        SslStreamCertificateContext? context = identity is var (file, key) && Ed25519Identity.IsFor(file.Certificate)
+            ? key.Key.CreateTlsContext(file.Certificate, [])
+            : null;
+        using X509Certificate2? own = context is null ? identity?.Key.Key.Attach(identity.Value.File.Certificate) : null;
         var shown = new List<byte[]>();
         bool isClientAsked = false;
         await using var tls = new SslStream(tcp.GetStream());
@@ -82,6 +86,7 @@ internal sealed class EndpointCheck(
                 new SslClientAuthenticationOptions
                 {
                     TargetHost = host,
+                    ClientCertificateContext = context,
                     // Accepts anything on purpose: what the server shows is judged below, with a sentence for each fault.
                     RemoteCertificateValidationCallback = (_, certificate, chain, _) => Collect(shown, certificate, chain),
                     // Called once before anything is said, without a remote certificate, and again when the server asks for ours.
@@ -109,6 +114,7 @@ internal sealed class EndpointCheck(
         {
             Add(FindingLevel.Error, "shows a damaged certificate", "copy the member's certificate file again, byte for byte");
         }
+        isClientAsked |= context is not null && (!tls.IsAuthenticated || tls.IsMutuallyAuthenticated);
         string? answer = tls.IsAuthenticated ? await AskHealthAsync(tls, limit) : null;
         if (answer is null)
             ReportRefusal(identity?.File, isClientAsked);

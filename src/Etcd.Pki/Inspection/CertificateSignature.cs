@@ -1,6 +1,8 @@
 using System.Formats.Asn1;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Foundation.Cryptography;
+using Etcd.Pki.Keys;
 
 namespace Etcd.Pki.Inspection;
 
@@ -8,14 +10,17 @@ namespace Etcd.Pki.Inspection;
 public static class CertificateSignature
 {
     /// <summary>True if the issuer's key made the certificate's signature; names, dates and usages are not looked at.</summary>
-    public static bool IsSignedBy(X509Certificate2 certificate, X509Certificate2 issuer)
+    public static bool IsSignedBy(X509Certificate2 certificate, X509Certificate2 issuer) => IsSignedBy(certificate.RawDataMemory, issuer.PublicKey);
+
+    /// <param name="der">A certificate or a signing request, which have the same outer form.</param>
+    internal static bool IsSignedBy(ReadOnlyMemory<byte> der, PublicKey key)
     {
         try
         {
-            AsnReader reader = new AsnReader(certificate.RawDataMemory, AsnEncodingRules.BER).ReadSequence();
+            AsnReader reader = new AsnReader(der, AsnEncodingRules.BER).ReadSequence();
             ReadOnlyMemory<byte> signedPart = reader.ReadEncodedValue();
             string algorithm = reader.ReadSequence().ReadObjectIdentifier();
-            return Verify(algorithm, signedPart.Span, reader.ReadBitString(out _), issuer.PublicKey);
+            return Verify(algorithm, signedPart.Span, reader.ReadBitString(out _), key);
         }
         catch (Exception error) when (error is AsnContentException or CryptographicException)
         {
@@ -28,6 +33,8 @@ public static class CertificateSignature
 
     internal static bool Verify(string algorithmOid, ReadOnlySpan<byte> data, byte[] signature, PublicKey key)
     {
+        if (algorithmOid == Ed25519Encoding.Oid)
+            return Ed25519Algorithm.Verify(key, data, signature);
         HashAlgorithmName? hash = algorithmOid switch
         {
             "1.2.840.113549.1.1.5" or "1.2.840.10045.4.1" => HashAlgorithmName.SHA1,

@@ -3,6 +3,7 @@ using System.Net;
 using System.Numerics;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Foundation.Cryptography;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Names;
 using Etcd.Pki.Requests;
@@ -58,7 +59,14 @@ public static class CsrDescription
     {
         using RSA? rsa = publicKey.GetRSAPublicKey();
         using ECDsa? ecdsa = rsa is null ? publicKey.GetECDsaPublicKey() : null;
-        json.Name("PublicKeyAlgorithm").Number(rsa is not null ? 1 : ecdsa is not null ? 3 : 0).Name("PublicKey");
+        bool isEd25519 = publicKey.Oid.Value == Ed25519Encoding.Oid;
+        json.Name("PublicKeyAlgorithm").Number(rsa is not null ? 1 : ecdsa is not null ? 3 : isEd25519 ? 4 : 0);
+        if (isEd25519)
+        {
+            json.Member("PublicKey", Convert.ToBase64String(publicKey.EncodedKeyValue.RawData));
+            return;
+        }
+        json.Name("PublicKey");
         if (rsa is not null)
         {
             RSAParameters key = rsa.ExportParameters(includePrivateParameters: false);

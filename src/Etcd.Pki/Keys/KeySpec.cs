@@ -3,8 +3,8 @@ using Etcd.Pki.Errors;
 namespace Etcd.Pki.Keys;
 
 /// <summary>Which key a request wants.</summary>
-/// <param name="Algorithm"><c>rsa</c> or <c>ecdsa</c>; not checked before <see cref="Check"/>.</param>
-/// <param name="Bits">RSA: modulus bits, 2048 to 8192. ECDSA: 256, 384 or 521.</param>
+/// <param name="Algorithm"><c>rsa</c>, <c>ecdsa</c> or <c>ed25519</c>; not checked before <see cref="Check"/>.</param>
+/// <param name="Bits">RSA: modulus bits, 2048 to 8192. ECDSA: 256, 384 or 521. Ignored for Ed25519.</param>
 public sealed record KeySpec(string Algorithm, int Bits)
 {
     public const int SmallestRsaBits = 2048;
@@ -24,12 +24,10 @@ public sealed record KeySpec(string Algorithm, int Bits)
                 throw Refused("RSA key size too large", $"key.size {Bits} is too large: 8192 is the limit, 4096 is plenty");
             case "ecdsa" when Bits is not (256 or 384 or 521):
                 throw Refused("invalid curve", $"key.size {Bits} is not an ECDSA curve: write 256, 384 or 521");
-            case "rsa" or "ecdsa":
+            case "rsa" or "ecdsa" or "ed25519":
                 return;
-            case "ed25519":
-                throw Refused("invalid algorithm", "ed25519 keys are not supported here: write \"ecdsa\" with size 256");
             default:
-                throw Refused("invalid algorithm", $"key.algo \"{Algorithm}\" is unknown: write \"rsa\" or \"ecdsa\"");
+                throw Refused("invalid algorithm", $"key.algo \"{Algorithm}\" is unknown: write \"rsa\", \"ecdsa\" or \"ed25519\"");
         }
     }
 

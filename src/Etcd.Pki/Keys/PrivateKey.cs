@@ -1,27 +1,34 @@
+using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Etcd.Pki.Pem;
+using Etcd.Foundation.Certificates;
+using Etcd.Foundation.Cryptography;
 using Etcd.Pki.Errors;
+using Etcd.Pki.Pem;
 
 namespace Etcd.Pki.Keys;
 
-/// <summary>A private key that can sign: RSA or ECDSA, in memory or in a token behind the same framework types.</summary>
+/// <summary>A private key that can sign: RSA or ECDSA, in memory or in a token behind the same framework types, or Ed25519.</summary>
 /// <remarks>Owns the key it was given. Not thread-safe: a server guards it or gives each request its own.</remarks>
 public sealed class PrivateKey : IDisposable
 {
-    private readonly RSA? _rsa;
-    private readonly ECDsa? _ecdsa;
+    public PrivateKey(RSA rsa) => Key = rsa;
 
-    public PrivateKey(RSA rsa) => _rsa = rsa;
+    public PrivateKey(ECDsa ecdsa) => Key = ecdsa;
 
-    public PrivateKey(ECDsa ecdsa) => _ecdsa = ecdsa;
+    internal PrivateKey(Ed25519Algorithm ed25519) => Key = ed25519;
 
-    /// <summary><c>rsa</c> or <c>ecdsa</c>.</summary>
-    public string Algorithm => _rsa is null ? "ecdsa" : "rsa";
+    /// <summary><c>rsa</c>, <c>ecdsa</c> or <c>ed25519</c>.</summary>
+    public string Algorithm => Key switch
+    {
+        RSA => "rsa",
+        ECDsa => "ecdsa",
+        _ => "ed25519",
+    };
 
-    public int Bits => _rsa?.KeySize ?? _ecdsa!.KeySize;
+    public int Bits => Key.KeySize;
 
-    public AsymmetricAlgorithm Key => (AsymmetricAlgorithm?)_rsa ?? _ecdsa!;
+    public AsymmetricAlgorithm Key { get; }
 
     /// <summary>The hash that cfssl signs with for a key of this kind and size.</summary>
     public HashAlgorithmName SignatureHash => (Algorithm, Bits) switch
@@ -29,7 +36,7 @@ public sealed class PrivateKey : IDisposable
         ("rsa", >= 4096) => HashAlgorithmName.SHA512,
         ("rsa", >= 3072) => HashAlgorithmName.SHA384,
         ("rsa", >= 2048) => HashAlgorithmName.SHA256,
-        ("ecdsa", 521) => HashAlgorithmName.SHA512,
+        ("ecdsa", 521) or ("ed25519", _) => HashAlgorithmName.SHA512,
         ("ecdsa", 384) => HashAlgorithmName.SHA384,
         ("ecdsa", 256) => HashAlgorithmName.SHA256,
         _ => HashAlgorithmName.SHA1,
@@ -41,6 +48,8 @@ public sealed class PrivateKey : IDisposable
     public static PrivateKey Generate(KeySpec spec)
     {
         spec.Check();
+        if (spec.Algorithm == "ed25519")
+            return new PrivateKey(new Ed25519Algorithm(RandomNumberGenerator.GetBytes(Ed25519Key.KeyBytes)));
         if (spec.Algorithm == "rsa")
         {
             if (spec.Bits % 8 != 0)
@@ -58,23 +67,30 @@ public sealed class PrivateKey : IDisposable
         }));
     }
 
-    public X509SignatureGenerator CreateSignatureGenerator() =>
-        _rsa is null ? X509SignatureGenerator.CreateForECDsa(_ecdsa!) : X509SignatureGenerator.CreateForRSA(_rsa, RSASignaturePadding.Pkcs1);
+    public X509SignatureGenerator CreateSignatureGenerator() => Key switch
+    {
+        RSA rsa => X509SignatureGenerator.CreateForRSA(rsa, RSASignaturePadding.Pkcs1),
+        ECDsa ecdsa => X509SignatureGenerator.CreateForECDsa(ecdsa),
+        _ => ((Ed25519Algorithm)Key).CreateSignatureGenerator(),
+    };
 
     /// <summary>The SubjectPublicKeyInfo, DER.</summary>
-    public byte[] ExportPublicKey() => _rsa?.ExportSubjectPublicKeyInfo() ?? _ecdsa!.ExportSubjectPublicKeyInfo();
+    public byte[] ExportPublicKey() => Key.ExportSubjectPublicKeyInfo();
 
     public bool Matches(PublicKey publicKey) => ExportPublicKey().AsSpan().SequenceEqual(publicKey.ExportSubjectPublicKeyInfo());
 
-    /// <summary>PEM with a final newline: PKCS#1 for RSA, SEC 1 for EC.</summary>
+    /// <summary>PEM with a final newline: PKCS#1 for RSA, SEC 1 for EC, PKCS#8 for Ed25519.</summary>
     /// <exception cref="PkiException">2500: the key is in a token that does not give it away.</exception>
     public string ToPem()
     {
         try
         {
-            return _rsa is null
-                ? PemBlock.Write("EC PRIVATE KEY", _ecdsa!.ExportECPrivateKey())
-                : PemBlock.Write("RSA PRIVATE KEY", _rsa.ExportRSAPrivateKey());
+            return Key switch
+            {
+                RSA rsa => PemBlock.Write("RSA PRIVATE KEY", rsa.ExportRSAPrivateKey()),
+                ECDsa ecdsa => PemBlock.Write("EC PRIVATE KEY", ecdsa.ExportECPrivateKey()),
+                _ => PemBlock.Write("PRIVATE KEY", Key.ExportPkcs8PrivateKey()),
+            };
         }
         catch (CryptographicException)
         {
@@ -83,14 +99,28 @@ public sealed class PrivateKey : IDisposable
     }
 
     /// <summary>The certificate together with this key, usable for TLS.</summary>
-    public X509Certificate2 Attach(X509Certificate2 certificate) =>
-        _rsa is null ? certificate.CopyWithPrivateKey(_ecdsa!) : certificate.CopyWithPrivateKey(_rsa);
+    /// <exception cref="PkiException">The key is Ed25519, which the framework's certificates cannot hold.</exception>
+    public X509Certificate2 Attach(X509Certificate2 certificate) => Key switch
+    {
+        RSA rsa => certificate.CopyWithPrivateKey(rsa),
+        ECDsa ecdsa => certificate.CopyWithPrivateKey(ecdsa),
+        _ => throw new PkiException("tls: an Ed25519 key cannot be used for this connection", "use an ECDSA or RSA key for it"),
+    };
 
-    /// <summary>Signs with <see cref="SignatureHash"/>: PKCS#1 v1.5 for RSA, a DER sequence for ECDSA.</summary>
-    public byte[] Sign(ReadOnlySpan<byte> data) =>
-        _rsa is null
-            ? _ecdsa!.SignData(data, SignatureHash, DSASignatureFormat.Rfc3279DerSequence)
-            : _rsa.SignData(data, SignatureHash, RSASignaturePadding.Pkcs1);
+    /// <summary>The certificate and its intermediates together with this key, for the framework's TLS; takes every kind of key.</summary>
+    /// <exception cref="CryptographicException">This machine cannot use the key for TLS.</exception>
+    public SslStreamCertificateContext CreateTlsContext(X509Certificate2 certificate, X509Certificate2Collection intermediates) =>
+        Key is Ed25519Algorithm ed25519
+            ? Ed25519Identity.Create(certificate, intermediates, ed25519.Seed)
+            : SslStreamCertificateContext.Create(Attach(certificate), intermediates, offline: true);
+
+    /// <summary>Signs with <see cref="SignatureHash"/>: PKCS#1 v1.5 for RSA, a DER sequence for ECDSA. Ed25519 takes no hash.</summary>
+    public byte[] Sign(ReadOnlySpan<byte> data) => Key switch
+    {
+        RSA rsa => rsa.SignData(data, SignatureHash, RSASignaturePadding.Pkcs1),
+        ECDsa ecdsa => ecdsa.SignData(data, SignatureHash, DSASignatureFormat.Rfc3279DerSequence),
+        _ => ((Ed25519Algorithm)Key).Sign(data),
+    };
 
     public void Dispose() => Key.Dispose();
 }

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
-using Etcd.Pki.Pem;
+using Etcd.Foundation.Cryptography;
 using Etcd.Pki.Errors;
+using Etcd.Pki.Pem;
 
 namespace Etcd.Pki.Keys;
 
@@ -34,11 +35,13 @@ public static class PrivateKeyReader
     /// <exception cref="PkiException">2003.</exception>
     public static PrivateKey ReadDer(ReadOnlySpan<byte> der)
     {
+        if (Ed25519Encoding.ReadSeed(der) is { } seed)
+            return new PrivateKey(new Ed25519Algorithm(seed));
         return TryImportRsa(der, static (RSA rsa, ReadOnlySpan<byte> bytes) => { rsa.ImportPkcs8PrivateKey(bytes, out _); })
             ?? TryImportEc(der, static (ECDsa ec, ReadOnlySpan<byte> bytes) => { ec.ImportPkcs8PrivateKey(bytes, out _); })
             ?? TryImportRsa(der, static (RSA rsa, ReadOnlySpan<byte> bytes) => { rsa.ImportRSAPrivateKey(bytes, out _); })
             ?? TryImportEc(der, static (ECDsa ec, ReadOnlySpan<byte> bytes) => { ec.ImportECPrivateKey(bytes, out _); })
-            ?? throw ParseFailed("only RSA and ECDSA keys (P-256, P-384, P-521) in PKCS#1, PKCS#8 or SEC 1 form can be read");
+            ?? throw ParseFailed("only RSA, ECDSA (P-256, P-384, P-521) and Ed25519 keys in PKCS#1, PKCS#8 or SEC 1 form can be read");
     }
 
     private static PrivateKey ReadEncryptedPkcs8(ReadOnlySpan<byte> der, string? password)

@@ -17,8 +17,11 @@ internal sealed class Identity
         Certificate = certificate;
         Intermediates = intermediates;
         _keyDer = key.Key.ExportPkcs8PrivateKey();
-        X509Certificate2 withKey = key.Attach(certificate);
-        _context = new(() => SslStreamCertificateContext.Create(withKey, [.. intermediates], offline: true));
+        _context = new(() =>
+        {
+            using PrivateKey own = PrivateKeyReader.ReadDer(_keyDer);
+            return own.CreateTlsContext(certificate, [.. intermediates]);
+        });
     }
 
     public X509Certificate2 Certificate { get; }

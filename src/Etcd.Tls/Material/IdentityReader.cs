@@ -114,7 +114,7 @@ internal sealed class IdentityReader(NamedFile certFile, NamedFile keyFile, OwnU
 
     private TlsConfigException Mismatch(PrivateKey key, X509Certificate2 leaf)
     {
-        bool isSameKind = (key.Algorithm == "rsa") == (leaf.GetRSAPublicKey() is not null);
+        bool isSameKind = PublicKey.CreateFromSubjectPublicKeyInfo(key.ExportPublicKey(), out _).Oid.Value == leaf.PublicKey.Oid.Value;
         return keyFile.Refuse(
             isSameKind ? "tls: private key does not match public key" : "tls: private key type does not match public key type",
             $"is not the key of {certFile.Path} (subject {SubjectName.FromDer(leaf.SubjectName)}): name the key that was made together with that certificate, or issue the certificate again for this key");

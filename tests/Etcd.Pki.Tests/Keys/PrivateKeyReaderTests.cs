@@ -55,7 +55,7 @@ public sealed class PrivateKeyReaderTests
     [InlineData("rsa", -1)]
     [InlineData("ecdsa", 0)]
     [InlineData("ecdsa", 512)]
-    [InlineData("ed25519", 0)]
+    [InlineData("ed448", 0)]
     [InlineData("", 0)]
     public void Generate_WishNotGranted_TypedError(string algorithm, int bits)
     {

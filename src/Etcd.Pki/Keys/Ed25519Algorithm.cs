@@ -1,0 +1,70 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using Etcd.Foundation.Cryptography;
+using Etcd.Pki.Errors;
+
+namespace Etcd.Pki.Keys;
+
+/// <summary>An Ed25519 private key of OpenSSL's, in the shape of the framework's keys.</summary>
+internal sealed class Ed25519Algorithm : AsymmetricAlgorithm
+{
+    private readonly byte[] _seed;
+    private readonly Ed25519Key _key;
+
+    /// <exception cref="PkiException">This machine has no OpenSSL 3.</exception>
+    public Ed25519Algorithm(byte[] seed)
+    {
+        _seed = seed;
+        KeySizeValue = Ed25519Key.KeyBytes * 8;
+        try
+        {
+            _key = Ed25519Key.FromPrivate(seed);
+        }
+        catch (Exception missing) when (missing is DllNotFoundException or CryptographicException)
+        {
+            throw new PkiException(PkiErrorCategory.PrivateKey, PkiReason.Unavailable).WithCure("Ed25519 keys need Linux with OpenSSL 3");
+        }
+    }
+
+    public ReadOnlySpan<byte> Seed => _seed;
+
+    public static bool Verify(PublicKey publicKey, ReadOnlySpan<byte> data, ReadOnlySpan<byte> signature)
+    {
+        if (publicKey.Oid.Value != Ed25519Encoding.Oid)
+            return false;
+        try
+        {
+            using var key = Ed25519Key.FromPublic(publicKey.EncodedKeyValue.RawData);
+            return key.Verify(data, signature);
+        }
+        catch (Exception unusable) when (unusable is DllNotFoundException or CryptographicException)
+        {
+            return false;
+        }
+    }
+
+    public byte[] Sign(ReadOnlySpan<byte> data) => _key.Sign(data);
+
+    public X509SignatureGenerator CreateSignatureGenerator() => new Generator(this);
+
+    public override byte[] ExportPkcs8PrivateKey() => Ed25519Encoding.WritePkcs8(_seed);
+
+    public override byte[] ExportSubjectPublicKeyInfo() => Ed25519Encoding.WriteSubjectPublicKeyInfo(_key.ExportPublic());
+
+    protected override void Dispose(bool disposing)
+    {
+        _key.Dispose();
+        CryptographicOperations.ZeroMemory(_seed);
+        base.Dispose(disposing);
+    }
+
+    /// <summary>Ed25519 signs the data itself, so the hash that is asked for does not matter.</summary>
+    private sealed class Generator(Ed25519Algorithm key) : X509SignatureGenerator
+    {
+        public override byte[] GetSignatureAlgorithmIdentifier(HashAlgorithmName hashAlgorithm) => Ed25519Encoding.Algorithm.ToArray();
+
+        public override byte[] SignData(byte[] data, HashAlgorithmName hashAlgorithm) => key.Sign(data);
+
+        protected override PublicKey BuildPublicKey() => PublicKey.CreateFromSubjectPublicKeyInfo(key.ExportSubjectPublicKeyInfo(), out _);
+    }
+}

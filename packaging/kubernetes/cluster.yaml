@@ -66,7 +66,7 @@ spec:
             - --client-cert-auth=true
             - --peer-cert-file=/tls/peer.pem
             - --peer-key-file=/tls/peer-key.pem
-            - --peer-trusted-ca-file=/tls/ca.pem
+            - --peer-trusted-ca-file=/tls/peer-ca.pem
             - --peer-client-cert-auth=true
             # A pod's address changes faster than DNS. The certificate's issuer is still checked.
             - --peer-skip-client-san-verification=true

@@ -17,6 +17,19 @@ internal sealed class ServerMetric(string name)
     /// <exception cref="ExitException">The page cannot be read.</exception>
     public async Task<double?> ReadAsync(string endpoint, SslClientAuthenticationOptions? tls, CancellationToken cancellationToken)
     {
+        string page = await ReadPageAsync(endpoint, tls, cancellationToken) ?? "";
+        foreach (ReadOnlySpan<char> line in page.AsSpan().EnumerateLines())
+        {
+            if (line.StartsWith(name) && double.TryParse(line[name.Length..], NumberStyles.Float, CultureInfo.InvariantCulture, out double value))
+                return value;
+        }
+        return null;
+    }
+
+    /// <returns>Null if the endpoint is a unix socket.</returns>
+    /// <exception cref="ExitException">The page cannot be read.</exception>
+    public static async Task<string?> ReadPageAsync(string endpoint, SslClientAuthenticationOptions? tls, CancellationToken cancellationToken)
+    {
         string address = endpoint.Contains("://", StringComparison.Ordinal) ? endpoint : $"{(tls is null ? "http" : "https")}://{endpoint}";
         if (!Uri.TryCreate(address, UriKind.Absolute, out Uri? server) || server is not { Scheme: "http" or "https", Host: not ("unix" or "unixs") })
             return null;
@@ -28,17 +41,11 @@ internal sealed class ServerMetric(string name)
         });
         try
         {
-            string page = await http.GetStringAsync(new Uri(server, "/metrics"), cancellationToken);
-            foreach (ReadOnlySpan<char> line in page.AsSpan().EnumerateLines())
-            {
-                if (line.StartsWith(name) && double.TryParse(line[name.Length..], NumberStyles.Float, CultureInfo.InvariantCulture, out double value))
-                    return value;
-            }
+            return await http.GetStringAsync(new Uri(server, "/metrics"), cancellationToken);
         }
         catch (HttpRequestException problem)
         {
             throw new ExitException(ExitCode.Error, $"GET {address}/metrics: {problem.GetBaseException().Message}");
         }
-        return null;
     }
 }

@@ -1,5 +1,7 @@
 using Etcd.Cli;
 using Etcd.Pki.Cluster;
+using Etcd.Pki.Keys;
+using Etcd.Pki.Text;
 using Etcdctl.Cli;
 
 namespace Etcdctl.Pki;
@@ -7,21 +9,23 @@ namespace Etcdctl.Pki;
 /// <summary><c>pki rotate</c>: a new CA for a running cluster, in three stages.</summary>
 internal static class RotateCommand
 {
-    private const string NoRestart = "restart nothing: members read it at the next handshake (only members that run Go's etcd need: systemctl restart etcd, one after the other)";
+    private const string CopyMembers = "copy every NAME/ssl to its member; members read the files at the next handshake";
+    private const string CopyClients = "copy client/ and every clients/NAME to the clients";
+    private const string RestartGo = "restart members that run Go's etcd, one after the other: they read CAs only when they start";
 
     public static Command Create() => new Command
     {
-        Use = "rotate --out <dir> [--stage 1|2|3]",
+        Use = "rotate --out <dir> [--stage 1|2|3] [--peers]",
         Short = "Replaces the CA of a running cluster in three stages",
         Long = """
-            Replaces the CA that pki up made, without an outage:
+            Replaces the CAs that pki up made, without an outage. Copy the files after each stage.
 
-              --stage 1  a new CA; everybody trusts both. Copy ca.pem everywhere.
-              --stage 2  every certificate again, from the new CA, for the same key. Copy them.
-              --stage 3  everybody forgets the old CA. Copy ca.pem everywhere.
+              --stage 1  new CAs; everybody trusts old and new. Restart clients, and members that run Go's etcd.
+              --stage 2  every certificate again, from the new CAs, for the same key. Restart clients.
+              --stage 3  everybody forgets the old CAs. Restart members that run Go's etcd.
 
-            Members read the files at the next handshake: nothing is restarted. Only members that run Go's etcd read ca.pem at their
-            start; restart those one after the other after stages 1 and 3.
+            Members read the files at the next handshake. Most clients (CoreDNS, Traefik, an API server) read them only when they
+            start. After stage 2, the command asks the members which callers still use the old CA, and names them.
 
             Every stage may be interrupted and repeated. Without --stage it tells how far the rotation has come.
             """,
@@ -29,52 +33,85 @@ internal static class RotateCommand
     }.With(
         Flag.Text("out", "", "folder that pki up has written"),
         Flag.Number("stage", 0, "stage to carry out"),
+        Flag.Bool("peers", value: false, "with --stage 1: replace only the CA of the peers, or give them their own; clients are not affected"),
         Flag.Text("key-type", "ecdsa-256", "kind of the new CA's key"),
         Flag.Duration("ca-life", TimeSpan.FromHours(87600), "life of the new CA"),
         Flag.Duration("life", TimeSpan.FromHours(43800), "life of the new certificates"));
 
-    private static Task RunAsync(Invocation invocation)
+    private static async Task RunAsync(Invocation invocation)
     {
         FlagSet flags = invocation.Globals;
         string directory = flags.Text("out");
         if (directory.Length == 0 || invocation.Arguments.Count > 0)
             throw Invocation.BadArguments("pki rotate needs --out, and no arguments");
+        long stage = flags.Number("stage");
+        var layout = new ClusterLayout(directory);
+        var rotation = new CaRotation(directory, TimeProvider.System, PkiCommands.LogOf(invocation.Terminal));
+        // Asked before stage 3 writes: members that run from this folder forget the old CA at once.
+        bool asks = stage is 0 or 3 && rotation.ReplacesClientAuthority && PkiCommands.Guard(() => rotation.Completed) == RotationStage.Reissued;
+        IReadOnlyList<string> warnings = asks ? await OldCallers.FindAsync(invocation, layout) : [];
         PkiCommands.Guard(() =>
         {
-            var rotation = new CaRotation(directory, TimeProvider.System, PkiCommands.LogOf(invocation.Terminal));
-            IReadOnlyList<SetupAction> actions = flags.Number("stage") switch
+            bool hadClients = rotation.ReplacesClientAuthority, wasShared = layout.SharesAuthority;
+            IReadOnlyList<SetupAction> actions = stage switch
             {
                 0 => [],
-                1 => rotation.TrustBoth(UpCommand.ParseKey(flags.Text("key-type")), flags.Duration("ca-life")),
+                1 => Begin(rotation, flags),
                 2 => rotation.Reissue(flags.Duration("life")),
                 3 => rotation.DropOld(),
                 _ => throw Invocation.BadArguments("--stage is 1, 2 or 3"),
             };
-            SetupReport.Print(invocation, actions, Next(rotation, (int)flags.Number("stage"), directory));
+            string command = $"etcdctl pki rotate --out {ShellWord.Quote(directory)}";
+            SetupReport.Print(
+                invocation, actions, stage == 3 ? Last(hadClients, wasShared && !layout.SharesAuthority) : Next(rotation, command), warnings);
             return 0;
         });
-        return Task.CompletedTask;
     }
 
-    private static IReadOnlyList<string> Next(CaRotation rotation, int ran, string directory) => (rotation.Completed, ran) switch
+    private static IReadOnlyList<SetupAction> Begin(CaRotation rotation, FlagSet flags)
     {
-        (RotationStage.None, 3) =>
-        [
-            "copy every NAME/ssl/ca.pem to its member and client/ca.pem to the clients",
-            $"{NoRestart}; the rotation is complete then",
-        ],
-        (RotationStage.None, _) when rotation.IsUnderWay => [$"stage 1 was interrupted; repeat it: etcdctl pki rotate --out {directory} --stage 1"],
-        (RotationStage.None, _) => [$"no rotation is under way; begin one: etcdctl pki rotate --out {directory} --stage 1"],
-        (RotationStage.TrustBoth, _) =>
-        [
-            "copy every NAME/ssl/ca.pem to its member and client/ca.pem to the clients",
-            NoRestart,
-            $"then: etcdctl pki rotate --out {directory} --stage 2",
-        ],
-        _ =>
-        [
-            "copy every NAME/ssl/*.pem to its member and client/*.pem to the clients; members read them at the next handshake",
-            $"then: etcdctl pki rotate --out {directory} --stage 3",
-        ],
-    };
+        (KeySpec key, TimeSpan life) = (UpCommand.ParseKey(flags.Text("key-type")), flags.Duration("ca-life"));
+        return flags.IsOn("peers") ? rotation.TrustNewPeerAuthority(key, life) : rotation.TrustBoth(key, life);
+    }
+
+    private static string[] Next(CaRotation rotation, string command)
+    {
+        bool hasClients = rotation.ReplacesClientAuthority;
+        return rotation.Completed switch
+        {
+            RotationStage.None when rotation.IsUnderWay =>
+                [$"stage 1 was interrupted; repeat it: {command} --stage 1{(hasClients ? "" : " --peers")}"],
+            RotationStage.None => [$"no rotation is under way; begin one: {command} --stage 1"],
+            RotationStage.TrustBoth =>
+            [
+                CopyMembers, RestartGo,
+                .. Clients(hasClients, "restart every client that keeps running: with the old ca.pem it rejects the members after stage 2"),
+                $"then: {command} --stage 2",
+            ],
+            _ =>
+            [
+                $"{CopyMembers}, and none needs a restart",
+                .. Clients(
+                    hasClients,
+                    "restart every client that keeps running (CoreDNS, Traefik, an API server): with the old certificate it is rejected "
+                    + "when it reconnects after stage 3",
+                    $"see which callers still use the old CA: {command}"),
+                $"then: {command} --stage 3",
+            ],
+        };
+    }
+
+    private static string[] Last(bool hadClients, bool hasNewSettings) =>
+    [
+        .. hasNewSettings
+            ? (string[])[
+                "copy every folder NAME to its member, with etcd.conf and etcd.yaml, which name the CA of the peers",
+                "restart every member, one after the other: only then are clients rejected at its peer port"]
+            : [CopyMembers, RestartGo],
+        .. Clients(hadClients, "clients that have the certificate of stage 2 need no restart"),
+        "the rotation is complete then",
+    ];
+
+    private static string[] Clients(bool areAffected, params string[] steps) =>
+        areAffected ? [CopyClients, .. steps] : ["clients need no new files and no restart"];
 }

@@ -7,13 +7,20 @@ namespace Etcdctl.Pki;
 /// <summary>Prints what was done to which file, and what to do next.</summary>
 internal static class SetupReport
 {
-    public static void Print(Invocation invocation, IReadOnlyList<SetupAction> actions, IReadOnlyList<string> next)
+    /// <param name="warnings">Go to standard error, where scripts that read the commands do not meet them.</param>
+    public static void Print(
+        Invocation invocation, IReadOnlyList<SetupAction> actions, IReadOnlyList<string> next, IReadOnlyList<string> warnings)
     {
         if (PkiCommands.WritesJson(invocation))
-        {
             invocation.Terminal.Out.Write(ToJson(actions, next));
-            return;
-        }
+        else
+            PrintText(invocation, actions, next);
+        foreach (string warning in warnings)
+            invocation.Terminal.Error.WriteLine($"warning: {warning}");
+    }
+
+    private static void PrintText(Invocation invocation, IReadOnlyList<SetupAction> actions, IReadOnlyList<string> next)
+    {
         foreach (SetupAction action in actions)
         {
             string reason = action.Reason.Length > 0 ? $" ({action.Reason})" : "";
@@ -39,6 +46,7 @@ internal static class SetupReport
         SetupOutcome.Created => "created",
         SetupOutcome.Renewed => "renewed",
         SetupOutcome.Replaced => "replaced",
+        SetupOutcome.Revoked => "revoked",
         _ => "kept",
     };
 }

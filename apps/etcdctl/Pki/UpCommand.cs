@@ -11,12 +11,13 @@ internal static class UpCommand
     public static Command Create() => new Command
     {
         Use = "up --members a=10.0.0.1,b=10.0.0.2,c=10.0.0.3 --out <dir>",
-        Short = "Writes CA, certificates, keys, unit, environment and config files of a whole cluster",
+        Short = "Writes CA, certificates, keys, environment and config files of a whole cluster",
         Long = """
-            Writes into one folder everything that a cluster with mutual TLS needs: a CA; server, peer and client
-            certificates with the right names and usages; a unit file, an environment file and a config file per
-            member; and prints the commands that bring it to life. Run again, it renews only what is near its end
-            or no longer fits the plan. Keys are never replaced without --force.
+            Writes into one folder everything that a cluster with mutual TLS needs: a CA for servers and clients and one for
+            peers; certificates with the right names and usages; an environment file for the packaged unit and a config
+            file per member; and prints the commands that bring it to life. Run again, it renews only what is near its end
+            or no longer fits the plan, and revokes members that --members no longer names. Keys of members and clients
+            are replaced only with --force, or when a revoked member returns.
             """,
         Run = RunAsync,
     }.With(
@@ -25,11 +26,11 @@ internal static class UpCommand
         Flag.Number("client-port", 2379, "port for clients"),
         Flag.Number("peer-port", 2380, "port for members"),
         Flag.Text("install-dir", "/etc/etcd", "where a member's folder will lie on its machine"),
-        Flag.Text("data-dir", "/var/lib/etcd", "data directory of a member"),
+        Flag.Text("data-dir", "/var/lib/etcd/default", "data directory of a member; the default is that of the packaged unit"),
         Flag.Bool("in-place", value: false, "run the members from the written folders (to try it on one machine)"),
         Flag.Text("token", "etcd-cluster", "initial cluster token"),
-        Flag.Text("client-name", "root", "common name of the client certificate, i.e. the user it stands for"),
-        Flag.Text("key-type", "ecdsa-256", "kind of new keys: ecdsa-256, ecdsa-384, ecdsa-521, rsa-2048 … rsa-8192"),
+        Flag.Text("client-name", "root", "common name of the client certificate, i.e. the user it stands for; further names go to clients/NAME"),
+        Flag.Text("key-type", "ecdsa-256", "kind of new keys: ecdsa-256, ecdsa-384, ecdsa-521, ed25519, rsa-2048 … rsa-8192"),
         Flag.Duration("ca-life", TimeSpan.FromHours(87600), "life of the CA"),
         Flag.Duration("life", TimeSpan.FromHours(43800), "life of certificates"),
         Flag.Duration("renew-before", TimeSpan.FromHours(720), "renew certificates with less left than this"),
@@ -39,10 +40,12 @@ internal static class UpCommand
     /// <exception cref="ExitException">The text does not have that form.</exception>
     public static KeySpec ParseKey(string text)
     {
+        if (text == "ed25519")
+            return new KeySpec(text, 256);
         string[] parts = text.Split('-');
         return parts.Length == 2 && int.TryParse(parts[1], out int bits)
             ? new KeySpec(parts[0], bits)
-            : throw Invocation.BadArguments($"--key-type {text}: write it like ecdsa-256 or rsa-2048");
+            : throw Invocation.BadArguments($"--key-type {text}: write it like ecdsa-256, rsa-2048 or ed25519");
     }
 
     private static Task RunAsync(Invocation invocation)
@@ -70,7 +73,7 @@ internal static class UpCommand
                 IsForced = flags.IsOn("force"),
             };
             IReadOnlyList<SetupAction> actions = new ClusterSetup(TimeProvider.System, PkiCommands.LogOf(invocation.Terminal)).Apply(plan);
-            SetupReport.Print(invocation, actions, ClusterSetup.NextCommands(plan));
+            SetupReport.Print(invocation, actions, ClusterSetup.NextCommands(plan), ClusterSetup.Warnings(plan));
             return 0;
         });
         return Task.CompletedTask;

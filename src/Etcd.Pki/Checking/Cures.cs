@@ -25,7 +25,7 @@ internal sealed class Cures
     {
         string basePath = ShellWord.Quote(WithoutExtension(path));
         return $"cfssl gencsr -key {ShellWord.Quote(KeyPathOf(path))} -cert {ShellWord.Quote(path)} | cfssljson -bare {basePath} && "
-            + $"cfssl sign {Authority(role, certificate, moreHosts)} {ShellWord.Quote(WithoutExtension(path) + ".csr")} | cfssljson -bare {basePath}"
+            + $"cfssl sign {Authority(path, role, certificate, moreHosts)} {ShellWord.Quote(WithoutExtension(path) + ".csr")} | cfssljson -bare {basePath}"
             + Move(WithoutExtension(path) + ".pem", path);
     }
 
@@ -34,7 +34,7 @@ internal sealed class Cures
     {
         var request = new GoJsonWriter();
         request.BeginObject().Member("CN", SubjectName.FromDer(certificate.SubjectName).CommonName).EndObject();
-        return $"echo {ShellWord.Quote(request.ToString())} | cfssl gencert {Authority(role, certificate, [])} - | cfssljson -bare {ShellWord.Quote(WithoutExtension(path))}"
+        return $"echo {ShellWord.Quote(request.ToString())} | cfssl gencert {Authority(path, role, certificate, [])} - | cfssljson -bare {ShellWord.Quote(WithoutExtension(path))}"
             + Move(WithoutExtension(path) + ".pem", path) + Move(WithoutExtension(path) + "-key.pem", KeyPathOf(path));
     }
 
@@ -57,13 +57,15 @@ internal sealed class Cures
     // cfssljson chooses the endings of its files, and kubeadm, for one, has others.
     private static string Move(string written, string wanted) => written == wanted ? "" : $" && mv {ShellWord.Quote(written)} {ShellWord.Quote(wanted)}";
 
-    private string Authority(EtcdRole role, X509Certificate2 certificate, IEnumerable<string> moreHosts)
+    private string Authority(string path, EtcdRole role, X509Certificate2 certificate, IEnumerable<string> moreHosts)
     {
         string hosts = string.Join(',', AlternativeNames.Of(certificate).ToHosts().Concat(moreHosts).Distinct(StringComparer.OrdinalIgnoreCase));
         string hostFlag = hosts.Length > 0 ? $" -hostname={ShellWord.Quote(hosts)}" : "";
         // Without profiles cfssl issues for a year, for servers and clients alike.
         string configFlag = File.Exists(_profiles) ? $" -config={ShellWord.Quote(_profiles)}" : "";
-        return $"-ca={ShellWord.Quote(_authority)} -ca-key={ShellWord.Quote(KeyPathOf(_authority))}{configFlag} -profile={ProfileOf(role)}{hostFlag}";
+        string peerAuthority = Path.Combine(Path.GetDirectoryName(_authority) ?? "", "peer-ca.pem");
+        string ca = Path.GetFileName(path) == "peer.pem" && File.Exists(peerAuthority) ? peerAuthority : _authority;
+        return $"-ca={ShellWord.Quote(ca)} -ca-key={ShellWord.Quote(KeyPathOf(ca))}{configFlag} -profile={ProfileOf(role)}{hostFlag}";
     }
 
     // Members and clients of a set-up have copies of ca.pem; the key and the profiles are in its folder ca/ (see ClusterLayout).
@@ -71,12 +73,13 @@ internal sealed class Cures
     {
         string folder = Path.GetDirectoryName(authorityPath) is { Length: > 0 } named ? named : ".";
         return new[] { folder, Path.Combine(folder, "..", "ca"), Path.Combine(folder, "..", "..", "ca") }
-            .Where(home => File.Exists(new PairPath(Path.Combine(home, "ca")).Key) && IsSame(authorityPath, Path.Combine(home, "ca.pem")))
+            .Where(home => File.Exists(new PairPath(Path.Combine(home, "ca")).Key) && BeginsWith(authorityPath, Path.Combine(home, "ca.pem")))
             .Select(static home => home.Contains("..", StringComparison.Ordinal) ? Path.GetRelativePath(".", home) : home)
             .FirstOrDefault();
     }
 
-    private static bool IsSame(string one, string other) => File.Exists(other) && InputFile.Read(one).AsSpan().SequenceEqual(InputFile.Read(other));
+    private static bool BeginsWith(string bundle, string other) =>
+        File.Exists(other) && InputFile.Read(bundle).AsSpan().StartsWith(InputFile.Read(other));
 
     private static string WithoutExtension(string path) =>
         path.EndsWith(".pem", StringComparison.Ordinal) ? path[..^".pem".Length] : Path.ChangeExtension(path, null);

@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Etcd.Foundation;
@@ -39,8 +40,9 @@ internal static class Authorities
         using PrivateKey key = PrivateKeyReader.Read(InputFile.ReadText(path.Key));
         var request = new RequestSpec
         {
-            // The date tells authorities apart that follow each other.
-            CommonName = $"etcd CA {clock.GetUtcNow():yyyy-MM-dd HH:mm:ss}",
+            // The date tells authorities apart for people, and the key's hash those that are made within one second.
+            CommonName = $"etcd {(Path.GetFileName(path.BasePath).Contains("peer", StringComparison.Ordinal) ? "peer CA" : "CA")} "
+                + $"{clock.GetUtcNow():yyyy-MM-dd HH:mm:ss} {Convert.ToHexStringLower(SHA256.HashData(key.ExportPublicKey()), 0, 3)}",
             Names = [new RequestName { Organization = "etcd" }],
             Ca = new CaOptions(0, IsPathLengthZero: true, GoDuration.From(life).ToString(), Backdate: ""),
         };

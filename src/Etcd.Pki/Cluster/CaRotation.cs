@@ -1,11 +1,8 @@
 using System.Security.Cryptography.X509Certificates;
-using System.Text;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Files;
 using Etcd.Pki.Inspection;
 using Etcd.Pki.Keys;
-using Etcd.Pki.Names;
-using Etcd.Pki.Pem;
 using Etcd.Pki.Text;
 
 namespace Etcd.Pki.Cluster;
@@ -31,13 +28,19 @@ public enum RotationStage
 /// 3 drop     new     new           ca.pem
 /// </code>
 /// Members read both at the next handshake. Go's etcd reads certificates so, but ca.pem only when it starts.
-/// What marks a rotation is the file <c>ca/next.pem</c>: it is written last in stage 1 and renamed last in stage 3.</remarks>
+/// What marks a rotation is the file <c>ca/next.pem</c>, or <c>ca/next-peer.pem</c> for the CA of the peers: it is renamed last in stage 3.
+/// Rotating the peer CA of a set-up that has none gives it one.</remarks>
 public sealed class CaRotation(string directory, TimeProvider clock, PkiLog log)
 {
     private readonly ClusterLayout _layout = new(directory);
 
     /// <summary>A new authority exists that has not taken the old one's place yet.</summary>
-    public bool IsUnderWay => File.Exists(_layout.NextAuthority.Certificate);
+    public bool IsUnderWay => ReplacesClientAuthority || ReplacesPeerAuthority;
+
+    /// <summary>The rotation that is under way includes the CA of servers and clients.</summary>
+    public bool ReplacesClientAuthority => File.Exists(_layout.NextAuthority.Certificate);
+
+    private bool ReplacesPeerAuthority => File.Exists(_layout.NextPeerAuthority.Certificate);
 
     /// <summary>The last stage that is complete.</summary>
     /// <exception cref="PkiException">The folder has no set-up, or a file is broken.</exception>
@@ -46,44 +49,29 @@ public sealed class CaRotation(string directory, TimeProvider clock, PkiLog log)
         get
         {
             CheckLayout();
-            if (!IsUnderWay)
+            IReadOnlyList<string> members = _layout.FindMembers();
+            IEnumerable<string> peerFiles = members.Select(_layout.MemberTrustFile)
+                .Concat(_layout.SharesAuthority ? [] : members.Select(_layout.PeerTrustFile));
+            if (!IsUnderWay || !AllTrust(_layout.TrustFiles(), _layout.NextAuthority) || !AllTrust(peerFiles, _layout.NextPeerAuthority))
                 return RotationStage.None;
-            using X509Certificate2 next = ReadCertificate(_layout.NextAuthority.Certificate);
-            if (_layout.TrustFiles().Any(file => !Trusts(file, next)))
-                return RotationStage.None;
-            return FindForeign(next).Count == 0 ? RotationStage.Reissued : RotationStage.TrustBoth;
+            return FindForeign() is null ? RotationStage.Reissued : RotationStage.TrustBoth;
         }
     }
 
-    /// <summary>Makes a new authority if there is none yet, and makes everybody trust both.</summary>
+    /// <summary>Makes new authorities if there are none yet, and makes everybody trust old and new.</summary>
     /// <exception cref="PkiException">A file cannot be read or written.</exception>
     public IReadOnlyList<SetupAction> TrustBoth(KeySpec key, TimeSpan life)
     {
         CheckLayout();
-        key.Check();
-        Authorities.CheckLife(life, "--ca-life");
-        if (!File.Exists(_layout.Authority.Certificate) && File.Exists(_layout.NextAuthority.Certificate))
-            throw new PkiException("a rotation is almost over: stage 3 was interrupted", "finish it: --stage 3; then begin another");
-        _layout.RemoveLeftovers(_layout.FindMembers());
-        var actions = new List<SetupAction>();
-        PairPath next = _layout.NextAuthority;
-        if (!File.Exists(next.Certificate))
-        {
-            // A key alone is what an interruption leaves behind: it is used.
-            if (File.Exists(next.Key))
-                Authorities.CertifyKey(next, life, clock).Dispose();
-            else
-                Authorities.Create(next, key, life, clock, log).Dispose();
-            actions.Add(new SetupAction(next.Certificate, SetupOutcome.Created));
-        }
-        else
-        {
-            actions.Add(new SetupAction(next.Certificate, SetupOutcome.Kept));
-        }
-        using X509Certificate2 oldCa = ReadCertificate(_layout.Authority.Certificate);
-        using X509Certificate2 newCa = ReadCertificate(next.Certificate);
-        WriteTrust(PemBlock.Write("CERTIFICATE", oldCa.RawData) + PemBlock.Write("CERTIFICATE", newCa.RawData), actions);
-        return actions;
+        return Begin(_layout.SharesAuthority ? [_layout.NextAuthority] : [_layout.NextAuthority, _layout.NextPeerAuthority], key, life);
+    }
+
+    /// <summary>As <see cref="TrustBoth"/>, for the CA of the peers alone. Clients are not affected.</summary>
+    /// <exception cref="PkiException">A file cannot be read or written.</exception>
+    public IReadOnlyList<SetupAction> TrustNewPeerAuthority(KeySpec key, TimeSpan life)
+    {
+        CheckLayout();
+        return Begin([_layout.NextPeerAuthority], key, life);
     }
 
     /// <summary>Issues every certificate again, for the same keys, names and usages, from the new authority.</summary>
@@ -94,15 +82,16 @@ public sealed class CaRotation(string directory, TimeProvider clock, PkiLog log)
         if (Completed == RotationStage.None)
             throw new PkiException("stage 1 is not complete", "run it first: --stage 1; members would refuse a certificate from an authority that they do not trust yet");
         _layout.RemoveLeftovers(_layout.FindMembers());
-        (X509Certificate2 ca, PrivateKey key) = Authorities.Read(_layout.NextAuthority);
-        using var issuer = new PairIssuer(ca, key, life, renewBefore: TimeSpan.Zero, KeySpec.Default, isForced: false, clock, log);
+        var records = new IssueRecords(_layout);
+        records.Update();
         var actions = new List<SetupAction>();
-        foreach (string member in _layout.FindMembers())
+        foreach ((PairPath pair, EtcdRole role, PairPath next) in PairsToMove())
         {
-            actions.Add(Reissue(issuer, _layout.Server(member), EtcdRole.Server));
-            actions.Add(Reissue(issuer, _layout.Peer(member), EtcdRole.Peer));
+            (X509Certificate2 ca, PrivateKey key) = Authorities.Read(next);
+            using var issuer = new PairIssuer(ca, key, life, renewBefore: TimeSpan.Zero, KeySpec.Default, clock, log);
+            actions.Add(issuer.Renew(pair, role));
         }
-        actions.Add(Reissue(issuer, _layout.Client, EtcdRole.Client));
+        records.Update();
         return actions;
     }
 
@@ -111,26 +100,87 @@ public sealed class CaRotation(string directory, TimeProvider clock, PkiLog log)
     public IReadOnlyList<SetupAction> DropOld()
     {
         CheckLayout();
-        PairPath next = _layout.NextAuthority;
-        if (!File.Exists(next.Certificate))
+        if (!IsUnderWay)
             throw new PkiException("no rotation is under way", "begin with --stage 1");
-        using X509Certificate2 newCa = ReadCertificate(next.Certificate);
-        if (FindForeign(newCa) is [var first, ..])
+        if (FindForeign() is { } first)
             throw new PkiException($"{first} is still from the old authority", "run stage 2 first: --stage 2");
         _layout.RemoveLeftovers(_layout.FindMembers());
         var actions = new List<SetupAction>();
-        WriteTrust(PemBlock.Write("CERTIFICATE", newCa.RawData), actions);
-        ArchiveOld(actions);
-        Promote(next.Key, _layout.Authority.Key);
-        Promote(next.Certificate, _layout.Authority.Certificate);
-        actions.Add(new SetupAction(_layout.Authority.Certificate, SetupOutcome.Replaced));
+        WriteTrust(
+            TrustedFiles.Bundle(ReplacesClientAuthority ? _layout.NextAuthority : _layout.Authority),
+            TrustedFiles.Bundle(ReplacesPeerAuthority ? _layout.NextPeerAuthority : _layout.PeerAuthority),
+            hasPeerFile: ReplacesPeerAuthority || !_layout.SharesAuthority, actions);
+        if (ReplacesPeerAuthority && _layout.SharesAuthority)
+            UsePeerAuthority(actions);
+        Replace(_layout.PeerAuthority, _layout.NextPeerAuthority, actions);
+        Replace(_layout.Authority, _layout.NextAuthority, actions);
         return actions;
     }
 
-    // The key goes first: its new name has the certificate's serial number, which is gone once the certificate has moved.
-    private void ArchiveOld(List<SetupAction> actions)
+    private List<SetupAction> Begin(PairPath[] successors, KeySpec key, TimeSpan life)
     {
-        PairPath old = _layout.Authority;
+        key.Check();
+        Authorities.CheckLife(life, "--ca-life");
+        bool isPeerHalfMoved = ReplacesPeerAuthority && !File.Exists(_layout.PeerAuthority.Certificate)
+            && File.Exists(_layout.PeerTrustFile(_layout.FindMembers()[0]));
+        if (isPeerHalfMoved || (!File.Exists(_layout.Authority.Certificate) && ReplacesClientAuthority))
+            throw new PkiException("a rotation is almost over: stage 3 was interrupted", "finish it: --stage 3; then begin another");
+        _layout.RemoveLeftovers(_layout.FindMembers());
+        var actions = new List<SetupAction>();
+        foreach (PairPath next in successors)
+        {
+            bool exists = File.Exists(next.Certificate);
+            // A key alone is what an interruption leaves behind: it is used.
+            if (!exists)
+                (File.Exists(next.Key) ? Authorities.CertifyKey(next, life, clock) : Authorities.Create(next, key, life, clock, log)).Dispose();
+            actions.Add(new SetupAction(next.Certificate, exists ? SetupOutcome.Kept : SetupOutcome.Created));
+        }
+        WriteTrust(
+            TrustedFiles.Bundle(_layout.Authority, _layout.NextAuthority), TrustedFiles.Bundle(_layout.PeerAuthority, _layout.NextPeerAuthority),
+            hasPeerFile: !_layout.SharesAuthority, actions);
+        return actions;
+    }
+
+    /// <summary>Every pair whose authority is being replaced, with its new authority.</summary>
+    private List<(PairPath Pair, EtcdRole Role, PairPath Next)> PairsToMove()
+    {
+        PairPath main = _layout.NextAuthority, peer = ReplacesPeerAuthority || !_layout.SharesAuthority ? _layout.NextPeerAuthority : main;
+        var pairs = new List<(PairPath Pair, EtcdRole Role, PairPath Next)>();
+        foreach (string member in _layout.FindMembers())
+            pairs.AddRange((_layout.Server(member), EtcdRole.Server, main), (_layout.Peer(member), EtcdRole.Peer, peer));
+        pairs.AddRange(_layout.Clients().Select(client => (client, EtcdRole.Client, main)));
+        return pairs.FindAll(static each => File.Exists(each.Next.Certificate) && File.Exists(each.Pair.Certificate));
+    }
+
+    private void UsePeerAuthority(List<SetupAction> actions)
+    {
+        (X509Certificate2 ca, PrivateKey key) = Authorities.Read(_layout.Authority);
+        using (ca)
+        using (key)
+            actions.AddRange(_layout.FindMembers().Select(member => TrustedFiles.WriteRevocationList(_layout, member, ca, key, clock)));
+        IEnumerable<string> files = _layout.FindMembers().Select(_layout.MemberFolder)
+            .SelectMany(static folder => new[] { Path.Combine(folder, "etcd.conf"), Path.Combine(folder, "etcd.yaml") });
+        foreach (string file in files.Where(File.Exists))
+        {
+            actions.Add(MemberFiles.WithPeerAuthority(InputFile.ReadText(file), file.EndsWith(".yaml", StringComparison.Ordinal)) is { } text
+                ? ClusterSetup.EnsureText(file, text, isForced: true)
+                : new SetupAction(file, SetupOutcome.Kept, "it was edited: set peer-trusted-ca-file to ssl/peer-ca.pem yourself"));
+        }
+    }
+
+    private void Replace(PairPath old, PairPath next, List<SetupAction> actions)
+    {
+        if (!File.Exists(next.Certificate))
+            return;
+        ArchiveOld(old, actions);
+        Promote(next.Key, old.Key);
+        Promote(next.Certificate, old.Certificate);
+        actions.Add(new SetupAction(old.Certificate, SetupOutcome.Replaced));
+    }
+
+    // The key goes first: its new name has the certificate's serial number, which is gone once the certificate has moved.
+    private void ArchiveOld(PairPath old, List<SetupAction> actions)
+    {
         if (!File.Exists(old.Certificate))
             return; // An interrupted run got this far.
         using X509Certificate2 certificate = ReadCertificate(old.Certificate);
@@ -141,35 +191,31 @@ public sealed class CaRotation(string directory, TimeProvider clock, PkiLog log)
         actions.Add(new SetupAction(archive.Certificate, SetupOutcome.Created, "the old authority, kept for the record; its key can be destroyed"));
     }
 
-    private SetupAction Reissue(PairIssuer issuer, PairPath pair, EtcdRole role)
+    private void WriteTrust(string main, string peer, bool hasPeerFile, List<SetupAction> actions)
     {
-        using X509Certificate2 certificate = ReadCertificate(pair.Certificate);
-        string commonName = SubjectName.FromDer(certificate.SubjectName).CommonName;
-        return issuer.Ensure(pair, role, commonName, [.. AlternativeNames.Of(certificate).ToHosts()]);
+        foreach (string member in _layout.FindMembers())
+            actions.AddRange(TrustedFiles.WriteForMember(_layout, member, main, peer, hasPeerFile));
+        actions.AddRange(_layout.Clients().Select(client => ClusterSetup.EnsureText(ClusterLayout.TrustFileOf(client), main, isForced: true)));
     }
 
-    private void WriteTrust(string pem, List<SetupAction> actions)
+    /// <summary>A certificate that is still from an old authority; null if there is none.</summary>
+    private string? FindForeign()
     {
-        byte[] bytes = Encoding.ASCII.GetBytes(pem);
-        foreach (string file in _layout.TrustFiles())
+        foreach ((PairPath pair, _, PairPath next) in PairsToMove())
         {
-            bool isCurrent = File.Exists(file) && InputFile.Read(file).AsSpan().SequenceEqual(bytes);
-            if (!isCurrent)
-                AtomicFile.Write(file, bytes, AtomicFile.PublicMode);
-            actions.Add(new SetupAction(file, isCurrent ? SetupOutcome.Kept : SetupOutcome.Replaced));
-        }
-    }
-
-    private List<string> FindForeign(X509Certificate2 ca)
-    {
-        var foreign = new List<string>();
-        foreach (PairPath pair in _layout.IssuedPairs().Where(static pair => File.Exists(pair.Certificate)))
-        {
-            using X509Certificate2 certificate = ReadCertificate(pair.Certificate);
+            using X509Certificate2 certificate = ReadCertificate(pair.Certificate), ca = ReadCertificate(next.Certificate);
             if (!CertificateSignature.IsSignedBy(certificate, ca))
-                foreign.Add(pair.Certificate);
+                return pair.Certificate;
         }
-        return foreign;
+        return null;
+    }
+
+    private static bool AllTrust(IEnumerable<string> files, PairPath next)
+    {
+        if (!File.Exists(next.Certificate))
+            return true;
+        using X509Certificate2 ca = ReadCertificate(next.Certificate);
+        return files.All(file => Trusts(file, ca));
     }
 
     private static bool Trusts(string file, X509Certificate2 ca) =>

@@ -4,13 +4,17 @@ namespace Etcd.Pki.Cluster;
 
 /// <summary>Where the files of a cluster's set-up lie.</summary>
 /// <remarks><code>
-/// DIR/ca/        ca.pem ca-key.pem config.json      the authority; config.json is for cfssl
-///                next.pem next-key.pem              its successor, while a rotation is under way
-///                old-SERIAL.pem …-key.pem           predecessors
-/// DIR/client/    ca.pem client.pem client-key.pem   for etcdctl
-/// DIR/NAME/ssl/  ca.pem server.pem server-key.pem peer.pem peer-key.pem
-/// DIR/NAME/      etcd.conf etcd.yaml etcd.service
-/// </code></remarks>
+/// DIR/ca/            ca.pem ca-key.pem config.json      the CA of servers and clients; config.json is for cfssl
+///                    peer-ca.pem peer-ca-key.pem        the CA of peer certificates
+///                    next.pem, next-peer.pem, keys      their successors, while a rotation is under way
+///                    old-SERIAL.pem …-key.pem           predecessors
+///                    issued/NAME.pem revoked.pem        see <see cref="IssueRecords"/>
+/// DIR/client/        ca.pem client.pem client-key.pem   the first client
+/// DIR/clients/NAME/  the same                           further clients
+/// DIR/NAME/ssl/      ca.pem peer-ca.pem revoked.crl server.pem server-key.pem peer.pem peer-key.pem
+/// DIR/NAME/          etcd.conf etcd.yaml prepare.sh
+/// </code>
+/// A set-up without <c>ca/peer-ca.pem</c> has one CA for everything.</remarks>
 /// <param name="directory">DIR.</param>
 public sealed class ClusterLayout(string directory)
 {
@@ -22,6 +26,21 @@ public sealed class ClusterLayout(string directory)
 
     /// <summary>The new authority of a rotation that is under way.</summary>
     public PairPath NextAuthority => new(Path.Combine(AuthorityFolder, "next"));
+
+    /// <summary>Signs nothing but peer certificates, so that a peer listener that trusts only this CA accepts only members.</summary>
+    public PairPath PeerAuthority => new(Path.Combine(AuthorityFolder, "peer-ca"));
+
+    internal PairPath NextPeerAuthority => new(Path.Combine(AuthorityFolder, "next-peer"));
+
+    /// <summary>The peer certificates are from the CA of the clients, so every client passes at the peer port.</summary>
+    public bool SharesAuthority =>
+        !File.Exists(PeerAuthority.Certificate) && MemberFolders().Any(member => File.Exists(Peer(member).Certificate));
+
+    internal string IssuedFolder => Path.Combine(AuthorityFolder, "issued");
+
+    internal string RevokedFile => Path.Combine(AuthorityFolder, "revoked.pem");
+
+    internal string FurtherClientsFolder => Path.Combine(Root, "clients");
 
     public string ProfilesFile => Path.Combine(AuthorityFolder, "config.json");
 
@@ -39,29 +58,60 @@ public sealed class ClusterLayout(string directory)
 
     public string MemberTrustFile(string member) => Path.Combine(MemberFolder(member), "ssl", "ca.pem");
 
-    /// <summary>Every member that has a folder here, by name.</summary>
-    public IReadOnlyList<string> FindMembers() => !Directory.Exists(Root) ? [] :
-    [
-        .. Directory.GetDirectories(Root)
-            .Where(static folder => File.Exists(Path.Combine(folder, "ssl", "ca.pem")))
-            .Select(static folder => Path.GetFileName(folder))
-            .Order(StringComparer.Ordinal),
-    ];
+    /// <summary>Whom a member trusts at its peer port.</summary>
+    public string PeerTrustFile(string member) => Path.Combine(MemberFolder(member), "ssl", "peer-ca.pem");
 
-    /// <summary>Every file that says whom to trust.</summary>
-    public IEnumerable<string> TrustFiles() => [.. FindMembers().Select(MemberTrustFile), ClientTrustFile];
+    internal string RevocationListFile(string member) => Path.Combine(MemberFolder(member), "ssl", "revoked.crl");
+
+    /// <summary>Every member that has a folder here and was not removed, by name.</summary>
+    public IReadOnlyList<string> FindMembers()
+    {
+        var records = new IssueRecords(this);
+        return [.. MemberFolders().Where(member => !records.IsRevoked(Peer(member)))];
+    }
+
+    /// <summary>Every <c>ca.pem</c> of members and clients.</summary>
+    public IEnumerable<string> TrustFiles() => [.. FindMembers().Select(MemberTrustFile), .. Clients().Select(TrustFileOf)];
 
     /// <summary>Removes what an interrupted run has left behind.</summary>
     public void RemoveLeftovers(IEnumerable<string> members)
     {
         foreach (string folder in members.SelectMany(member => new[] { MemberFolder(member), Path.Combine(MemberFolder(member), "ssl") }))
             AtomicFile.RemoveLeftovers(folder);
-        AtomicFile.RemoveLeftovers(AuthorityFolder);
-        AtomicFile.RemoveLeftovers(ClientFolder);
+        foreach (string folder in Subfolders(FurtherClientsFolder).Concat([AuthorityFolder, IssuedFolder, ClientFolder]))
+            AtomicFile.RemoveLeftovers(folder);
     }
 
-    /// <summary>Every certificate that the authority issued.</summary>
-    public IEnumerable<PairPath> IssuedPairs() => [.. FindMembers().SelectMany(member => new[] { Server(member), Peer(member) }), Client];
+    /// <summary>Every certificate of members and clients.</summary>
+    public IEnumerable<PairPath> IssuedPairs() =>
+        [.. FindMembers().SelectMany(member => new[] { Server(member), Peer(member) }), .. Clients()];
+
+    internal static string TrustFileOf(PairPath client) => Path.Combine(Path.GetDirectoryName(client.BasePath)!, "ca.pem");
+
+    internal IEnumerable<PairPath> Clients() => Subfolders(FurtherClientsFolder)
+        .Select(static folder => new PairPath(Path.Combine(folder, "client")))
+        .Where(static pair => File.Exists(pair.Certificate))
+        .Prepend(Client);
+
+    /// <summary>Where the pair of a common name is: <c>client/</c> belongs to the name that had it first.</summary>
+    internal PairPath ClientOf(string name)
+    {
+        // A common name may have slashes, or consist of dots.
+        string folder = name.Trim('.').Length == 0 ? "%" + name : Uri.EscapeDataString(name);
+        var further = new PairPath(Path.Combine(FurtherClientsFolder, folder, "client"));
+        string? owner = new IssueRecords(this).FirstClientName();
+        // Set-ups with one CA may have no record. There, a key without a certificate is taken for root's.
+        bool isFree = owner is null && !File.Exists(further.Key) && (name == "root" || !SharesAuthority || !File.Exists(Client.Key));
+        return owner == name || isFree ? Client : further;
+    }
+
+    /// <summary>Also those of removed members.</summary>
+    internal IEnumerable<string> MemberFolders() => Subfolders(Root)
+        .Where(static folder => File.Exists(Path.Combine(folder, "ssl", "ca.pem")))
+        .Select(static folder => Path.GetFileName(folder));
+
+    private static string[] Subfolders(string folder) =>
+        Directory.Exists(folder) ? [.. Directory.GetDirectories(folder).Order(StringComparer.Ordinal)] : [];
 }
 
 /// <summary>A certificate file and its key file.</summary>

@@ -18,7 +18,8 @@ public sealed record ClusterPlan
     public string? InstallDirectory { get; init; } = "/etc/etcd";
 
     /// <summary>The data directory in the written files; null for one below a member's folder.</summary>
-    public string? DataDirectory { get; init; } = "/var/lib/etcd";
+    /// <remarks>The default is that of the packaged unit. With it, a member that was set up with <c>/var/lib/etcd</c> keeps that.</remarks>
+    public string? DataDirectory { get; init; } = MemberFiles.PackagedDataDirectory;
 
     public string Token { get; init; } = "etcd-cluster";
 

@@ -1,10 +1,8 @@
-using System.Globalization;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Files;
 using Etcd.Pki.Keys;
-using Etcd.Pki.Pem;
 using Etcd.Pki.Signing;
 using Etcd.Pki.Text;
 
@@ -15,6 +13,8 @@ namespace Etcd.Pki.Cluster;
 /// <param name="log">Shows that long work goes on.</param>
 public sealed class ClusterSetup(TimeProvider clock, PkiLog log)
 {
+    private const string Forced = "forced";
+
     /// <summary>Makes, renews or keeps every file of the plan.</summary>
     /// <exception cref="PkiException">The plan contradicts what is there, or a file cannot be read or written.</exception>
     public IReadOnlyList<SetupAction> Apply(ClusterPlan plan)
@@ -23,69 +23,91 @@ public sealed class ClusterSetup(TimeProvider clock, PkiLog log)
         Authorities.CheckLife(plan.AuthorityLife, "--ca-life");
         Authorities.CheckLife(plan.CertificateLife, "--life");
         var layout = new ClusterLayout(plan.Directory);
-        if (File.Exists(layout.NextAuthority.Certificate))
+        if (new CaRotation(plan.Directory, clock, log).IsUnderWay)
             throw new PkiException(
                 $"{layout.Root}: the authority is being rotated", $"finish it first: etcdctl pki rotate --out {plan.Directory}");
-        CreateFolders(plan, layout);
+        PairPath client = layout.ClientOf(plan.ClientName);
+        if (plan.Members.Any(static member => member.Name == "clients") && (client != layout.Client || layout.Clients().Skip(1).Any()))
+            throw new PkiException("a member cannot be called \"clients\"", "that folder holds the keys of clients: choose another name");
+        bool isShared = layout.SharesAuthority;
+        CreateFolders(plan, layout, client);
         layout.RemoveLeftovers(plan.Members.Select(static member => member.Name));
         var actions = new List<SetupAction>();
-        (X509Certificate2 ca, PrivateKey caKey) = EnsureAuthority(plan, layout, actions);
-        string trust = PemBlock.Write("CERTIFICATE", ca.RawData);
-        using var issuer = new PairIssuer(ca, caKey, plan.CertificateLife, plan.RenewBefore, plan.Key, plan.IsForced, clock, log);
+        (X509Certificate2 ca, PrivateKey caKey) = EnsureAuthority(plan, layout.Authority, actions);
+        using PairIssuer issuer = NewIssuer(plan, (ca, caKey));
+        using PairIssuer? peerIssuer = isShared ? null : NewIssuer(plan, EnsureAuthority(plan, layout.PeerAuthority, actions));
+        var records = new IssueRecords(layout);
+        records.Update();
+        RevokeRemoved(plan, layout, records, actions);
+        string trust = TrustedFiles.Bundle(layout.Authority), peerTrust = TrustedFiles.Bundle(layout.PeerAuthority);
         foreach (ClusterMember member in plan.Members)
-            EnsureMember(plan, layout, member, issuer, trust, actions);
-        actions.Add(issuer.Ensure(layout.Client, EtcdRole.Client, plan.ClientName, []));
-        actions.Add(EnsureText(layout.ClientTrustFile, trust, isForced: true));
+        {
+            actions.AddRange(TrustedFiles.WriteForMember(layout, member.Name, trust, peerTrust, hasPeerFile: !isShared));
+            if (!isShared)
+                actions.Add(TrustedFiles.WriteRevocationList(layout, member.Name, ca, caKey, clock));
+            EnsureMember(plan, layout, member, issuer, peerIssuer, actions);
+        }
+        actions.Add(issuer.Ensure(client, EtcdRole.Client, plan.ClientName, [], plan.IsForced ? Forced : null));
+        // One command from cron keeps every client alive. Another name's key is never touched.
+        foreach (PairPath other in layout.Clients().Where(other => other != client && File.Exists(other.Certificate) && File.Exists(other.Key)))
+            actions.Add(issuer.Renew(other, EtcdRole.Client));
+        actions.AddRange(layout.Clients().Select(pair => EnsureText(ClusterLayout.TrustFileOf(pair), trust, isForced: true)));
         actions.Add(EnsureText(layout.ProfilesFile, ClusterProfiles.ToJson(plan.CertificateLife), plan.IsForced));
+        records.Update();
         return actions;
     }
 
     /// <summary>The commands that bring the files to the members and start them, one per line.</summary>
-    public static IReadOnlyList<string> NextCommands(ClusterPlan plan)
-    {
-        var layout = new ClusterLayout(plan.Directory);
-        var commands = new List<string>();
-        foreach (ClusterMember member in plan.Members)
-        {
-            string folder = layout.MemberFolder(member.Name);
-            if (plan.InstallDirectory is null)
-            {
-                commands.Add($"etcd --config-file {ShellWord.Quote($"{folder}/etcd.yaml")}");
-                continue;
-            }
-            string target = ShellWord.Quote(plan.InstallDirectory);
-            commands.Add($"ssh root@{member.Address} mkdir -p {target} {ShellWord.Quote(plan.DataDirectory ?? "")}");
-            commands.Add($"scp -pr {ShellWord.Quote(folder + "/.")} root@{member.UrlHost}:{target}/");
-            commands.Add($"ssh root@{member.Address} 'cp {target}/etcd.service /etc/systemd/system/ && systemctl daemon-reload && systemctl enable --now --no-block etcd'");
-        }
-        string endpoints = string.Join(',', plan.Members.Select(member => $"https://{member.UrlHost}:{plan.ClientPort.ToString(CultureInfo.InvariantCulture)}"));
-        commands.Add($"etcdctl --endpoints {ShellWord.Quote(endpoints)} --cacert {ShellWord.Quote(layout.ClientTrustFile)} --cert {ShellWord.Quote(layout.Client.Certificate)} --key {ShellWord.Quote(layout.Client.Key)} endpoint health");
-        return commands;
-    }
+    public static IReadOnlyList<string> NextCommands(ClusterPlan plan) => SetupAdvice.Commands(plan);
 
-    private static void CreateFolders(ClusterPlan plan, ClusterLayout layout)
+    /// <summary>What is unsafe about the folder after <see cref="Apply"/>, each with the commands that fix it on further lines.</summary>
+    public static IReadOnlyList<string> Warnings(ClusterPlan plan) => [.. SetupAdvice.Warnings(plan)];
+
+    internal static void CreateFolder(string folder, bool isPrivate = false)
     {
         try
         {
-            Directory.CreateDirectory(layout.Root);
-            // The authority's folder is for its owner only; the members' folders hold keys with a mode of their own.
-            if (OperatingSystem.IsWindows())
-                Directory.CreateDirectory(layout.AuthorityFolder);
+            if (isPrivate && !OperatingSystem.IsWindows())
+                Directory.CreateDirectory(folder, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
             else
-                Directory.CreateDirectory(layout.AuthorityFolder, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
-            Directory.CreateDirectory(layout.ClientFolder);
-            foreach (ClusterMember member in plan.Members)
-                Directory.CreateDirectory(Path.Combine(layout.MemberFolder(member.Name), "ssl"));
+                Directory.CreateDirectory(folder);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
-            throw new PkiException($"mkdir {layout.Root}: {InputFile.Reason(error)}", "--out names a folder that can be written");
+            throw new PkiException($"mkdir {folder}: {InputFile.Reason(error)}", "--out names a folder that can be written");
         }
     }
 
-    private (X509Certificate2 Certificate, PrivateKey Key) EnsureAuthority(ClusterPlan plan, ClusterLayout layout, List<SetupAction> actions)
+    private static void CreateFolders(ClusterPlan plan, ClusterLayout layout, PairPath client)
     {
-        PairPath path = layout.Authority;
+        CreateFolder(layout.Root);
+        // The authority's folder is for its owner only; the members' folders hold keys with a mode of their own.
+        CreateFolder(layout.AuthorityFolder, isPrivate: true);
+        CreateFolder(layout.ClientFolder);
+        CreateFolder(Path.GetDirectoryName(client.BasePath)!);
+        foreach (ClusterMember member in plan.Members)
+            CreateFolder(Path.Combine(layout.MemberFolder(member.Name), "ssl"));
+    }
+
+    private static void RevokeRemoved(ClusterPlan plan, ClusterLayout layout, IssueRecords records, List<SetupAction> actions)
+    {
+        string[] known = [.. records.Members.Order(StringComparer.Ordinal)];
+        string[] absent = [.. known.Except(plan.Members.Select(static member => member.Name), StringComparer.Ordinal)];
+        // A command that names only a few members is a mistake more often than a removal, and revoking the others would end the quorum.
+        if (absent.Length * 2 > known.Length)
+            return;
+        foreach (string member in absent)
+        {
+            records.Revoke(member);
+            actions.Add(new SetupAction(layout.MemberFolder(member), SetupOutcome.Revoked, $"{member} is not in --members"));
+        }
+    }
+
+    private PairIssuer NewIssuer(ClusterPlan plan, (X509Certificate2 Certificate, PrivateKey Key) ca) =>
+        new(ca.Certificate, ca.Key, plan.CertificateLife, plan.RenewBefore, plan.Key, clock, log);
+
+    private (X509Certificate2 Certificate, PrivateKey Key) EnsureAuthority(ClusterPlan plan, PairPath path, List<SetupAction> actions)
+    {
         bool hasCertificate = File.Exists(path.Certificate);
         bool hasKey = File.Exists(path.Key);
         if (hasCertificate && !hasKey)
@@ -106,23 +128,27 @@ public sealed class ClusterSetup(TimeProvider clock, PkiLog log)
     }
 
     private static void EnsureMember(
-        ClusterPlan plan, ClusterLayout layout, ClusterMember member, PairIssuer issuer, string trust, List<SetupAction> actions)
+        ClusterPlan plan, ClusterLayout layout, ClusterMember member, PairIssuer issuer, PairIssuer? peerIssuer, List<SetupAction> actions)
     {
         string[] own = [member.Address, .. member.OtherNames];
         string[] serverHosts = [.. own.Concat(["127.0.0.1", "localhost"]).Distinct(StringComparer.OrdinalIgnoreCase)];
         // etcd compares a calling member's IP with its peer certificate. Calls between loopback addresses come from 127.0.0.1.
         string[] peerHosts = [.. own.Concat(member.IsLoopback ? ["127.0.0.1"] : []).Distinct(StringComparer.OrdinalIgnoreCase)];
-        actions.Add(EnsureText(layout.MemberTrustFile(member.Name), trust, isForced: true));
-        actions.Add(issuer.Ensure(layout.Server(member.Name), EtcdRole.Server, member.Name, serverHosts));
-        actions.Add(issuer.Ensure(layout.Peer(member.Name), EtcdRole.Peer, member.Name, peerHosts));
+        PairPath server = layout.Server(member.Name), peer = layout.Peer(member.Name);
+        actions.Add(issuer.Ensure(server, EtcdRole.Server, member.Name, serverHosts, WhyNewKey(server)));
+        actions.Add((peerIssuer ?? issuer).Ensure(peer, EtcdRole.Peer, member.Name, peerHosts, WhyNewKey(peer)));
         string folder = layout.MemberFolder(member.Name);
-        var files = new MemberFiles(plan, member, folder);
+        var files = new MemberFiles(plan, member, folder, hasPeerAuthority: peerIssuer is not null);
         actions.Add(EnsureText(Path.Combine(folder, "etcd.conf"), files.Environment(), plan.IsForced));
         actions.Add(EnsureText(Path.Combine(folder, "etcd.yaml"), files.Yaml(), plan.IsForced));
-        actions.Add(EnsureText(Path.Combine(folder, "etcd.service"), files.Unit(), plan.IsForced));
+        if (plan.InstallDirectory is not null)
+            actions.Add(EnsureText(Path.Combine(folder, MachineScript.FileName), files.Script(), isForced: true));
+
+        string? WhyNewKey(PairPath pair) =>
+            plan.IsForced ? Forced : new IssueRecords(layout).HasRevokedKey(pair) ? "with a new key: the old one is revoked" : null;
     }
 
-    private static SetupAction EnsureText(string path, string text, bool isForced)
+    internal static SetupAction EnsureText(string path, string text, bool isForced)
     {
         bool exists = File.Exists(path);
         if (exists && InputFile.ReadText(path) == text)

@@ -1,55 +1,80 @@
 using System.Globalization;
 using System.Text;
+using Etcd.Pki.Files;
 
 namespace Etcd.Pki.Cluster;
 
-/// <summary>Writes the text of a member's unit file, environment file and configuration file; all three say the same.</summary>
+/// <summary>Writes the text of a member's environment file and configuration file; both say the same.</summary>
 internal sealed class MemberFiles
 {
+    /// <summary>As in packaging/etcd.service.</summary>
+    public const string PackagedDataDirectory = "/var/lib/etcd/default";
+
+    /// <summary>Set-ups of the first release have this unit in each member's folder, and their data in <c>/var/lib/etcd</c>.</summary>
+    public const string OwnUnitName = "etcd.service";
+
+    private const string OwnUnitDataDirectory = "/var/lib/etcd";
+    private const string PeerTrust = "peer-trusted-ca-file";
+
     private readonly ClusterPlan _plan;
     private readonly ClusterMember _member;
     private readonly string _folder;
     private readonly string _dataDirectory;
+    private readonly bool _hasPeerAuthority;
 
-    public MemberFiles(ClusterPlan plan, ClusterMember member, string writtenFolder)
+    public MemberFiles(ClusterPlan plan, ClusterMember member, string writtenFolder, bool hasPeerAuthority)
     {
         _plan = plan;
         _member = member;
         _folder = plan.InstallDirectory ?? writtenFolder;
-        _dataDirectory = plan.DataDirectory ?? $"{writtenFolder}/data";
+        _dataDirectory = DataDirectoryOf(plan, writtenFolder);
+        _hasPeerAuthority = hasPeerAuthority;
     }
 
-    /// <summary>Path of a file of the member on its machine.</summary>
-    public string Installed(string name) => $"{_folder}/{name}";
+    /// <summary>The default never moves a member's data directory, not even with force: the member would start empty.</summary>
+    public static string DataDirectoryOf(ClusterPlan plan, string writtenFolder)
+    {
+        if (plan.DataDirectory != PackagedDataDirectory)
+            return plan.DataDirectory ?? $"{writtenFolder}/data";
+        string conf = Path.Combine(writtenFolder, "etcd.conf");
+        string? written = (File.Exists(conf) ? InputFile.ReadText(conf) : "").Split('\n')
+            .LastOrDefault(static line => line.StartsWith("ETCD_DATA_DIR=", StringComparison.Ordinal))?.Split('=', 2)[1].Trim().Trim('"', '\'');
+        bool isOlder = written is null ? File.Exists(Path.Combine(writtenFolder, OwnUnitName)) : written == OwnUnitDataDirectory;
+        return isOlder ? OwnUnitDataDirectory : PackagedDataDirectory;
+    }
 
-    /// <summary>For systemd. It names only the environment file: a setting in two places is an error for etcd.</summary>
-    public string Unit() => $"""
-        [Unit]
-        Description=etcd server
-        After=network.target
-        After=network-online.target
-        Wants=network-online.target
+    /// <summary>Points the text of an <c>etcd.conf</c> or <c>etcd.yaml</c> to the peer CA and the revocation list, and keeps its edits.</summary>
+    /// <returns>Null if the text does not name the CA of the peers as it was written.</returns>
+    public static string? WithPeerAuthority(string text, bool isYaml)
+    {
+        if (text.Contains("/ssl/peer-ca.pem", StringComparison.Ordinal))
+            return text;
+        int section = isYaml ? text.IndexOf("peer-transport-security:", StringComparison.Ordinal) : 0;
+        string key = isYaml ? " trusted-ca-file: " : Variable(PeerTrust) + "=";
+        int start = section < 0 ? -1 : text.LastIndexOf(key, StringComparison.Ordinal);
+        if (start < 0 || start < section)
+            return null;
+        string value = text[(start + key.Length)..].Split('\n')[0];
+        if (!value.Contains("/ssl/ca.pem", StringComparison.Ordinal))
+            return null;
+        string list = value.Replace("/ssl/ca.pem", "/ssl/revoked.crl", StringComparison.Ordinal);
+        string changed = text[..(start + key.Length)] + value.Replace("/ssl/ca.pem", "/ssl/peer-ca.pem", StringComparison.Ordinal)
+            + text[(start + key.Length + value.Length)..];
+        // A list that the operator has set up stays in force.
+        if (text.Contains("crl", StringComparison.OrdinalIgnoreCase))
+            return changed;
+        return changed.TrimEnd('\n') + "\n"
+            + (isYaml ? YamlLists(list) : $"{Variable("client-crl-file")}={list}\n{Variable("peer-crl-file")}={list}\n");
+    }
 
-        [Service]
-        Type=notify
-        WorkingDirectory={(_plan.DataDirectory is null ? _folder : _dataDirectory)}
-        EnvironmentFile={Installed("etcd.conf")}
-        ExecStart=/usr/bin/etcd
-        Restart=on-failure
-        RestartSec=5
-        LimitNOFILE=65536
-
-        [Install]
-        WantedBy=multi-user.target
-
-        """;
+    public string Script() => MachineScript.Text(_folder, _dataDirectory, Url(_member.UrlHost, _plan.PeerPort));
 
     /// <summary><c>ETCD_NAME="value"</c> lines.</summary>
     public string Environment()
     {
         var text = new StringBuilder();
-        foreach ((string flag, string value) in Settings())
-            text.Append("ETCD_").Append(flag.ToUpperInvariant().Replace('-', '_')).Append("=\"").Append(value).Append("\"\n");
+        foreach ((string flag, string value) in Settings().Concat(RevocationLists()))
+            text.Append(Variable(flag)).Append("=\"").Append(value).Append("\"\n");
         return text.ToString();
     }
 
@@ -61,8 +86,21 @@ internal sealed class MemberFiles
             text.Append(flag).Append(": ").Append(YamlScalar(value)).Append('\n');
         AppendSecurity(text, "client-transport-security", "");
         AppendSecurity(text, "peer-transport-security", "peer-");
+        if (_hasPeerAuthority)
+            text.Append(YamlLists(YamlScalar(Installed("ssl/revoked.crl"))));
         return text.ToString();
     }
+
+    // Compat: Go's etcd takes a revocation list from a config file only under the names of its own structure.
+    private static string YamlLists(string file) => $"ClientTLSInfo:\n  CRLFile: {file}\nPeerTLSInfo:\n  CRLFile: {file}\n";
+
+    private static string Variable(string flag) => "ETCD_" + flag.ToUpperInvariant().Replace('-', '_');
+
+    /// <summary>Path of a file of the member on its machine.</summary>
+    private string Installed(string name) => $"{_folder}/{name}";
+
+    private IEnumerable<(string Flag, string Value)> RevocationLists() =>
+        _hasPeerAuthority ? [("client-crl-file", Installed("ssl/revoked.crl")), ("peer-crl-file", Installed("ssl/revoked.crl"))] : [];
 
     private IEnumerable<(string Flag, string Value)> Settings()
     {
@@ -89,7 +127,7 @@ internal sealed class MemberFiles
             ("peer-cert-file", Installed("ssl/peer.pem")),
             ("peer-key-file", Installed("ssl/peer-key.pem")),
             ("peer-client-cert-auth", "true"),
-            ("peer-trusted-ca-file", Installed("ssl/ca.pem")),
+            (PeerTrust, Installed(_hasPeerAuthority ? "ssl/peer-ca.pem" : "ssl/ca.pem")),
         ];
     }
 

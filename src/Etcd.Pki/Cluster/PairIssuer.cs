@@ -12,7 +12,7 @@ using Etcd.Pki.Text;
 namespace Etcd.Pki.Cluster;
 
 /// <summary>Keeps certificate and key pairs in shape: makes what is missing, renews what is near its end or no longer fits,
-/// leaves the rest alone. A key that is there is used again; only force makes a new one.</summary>
+/// leaves the rest alone. A key that is there is used again; a new one is made only on request.</summary>
 /// <remarks>Owns the authority's certificate and key.</remarks>
 internal sealed class PairIssuer : IDisposable
 {
@@ -20,31 +20,30 @@ internal sealed class PairIssuer : IDisposable
     private readonly LocalSigner _signer;
     private readonly KeySpec _newKey;
     private readonly TimeSpan _renewBefore;
-    private readonly bool _isForced;
     private readonly TimeProvider _clock;
     private readonly PkiLog _log;
 
     public PairIssuer(
-        X509Certificate2 ca, PrivateKey caKey, TimeSpan life, TimeSpan renewBefore, KeySpec newKey, bool isForced, TimeProvider clock, PkiLog log)
+        X509Certificate2 ca, PrivateKey caKey, TimeSpan life, TimeSpan renewBefore, KeySpec newKey, TimeProvider clock, PkiLog log)
     {
         _ca = ca;
         _signer = new LocalSigner(ca, caKey, ClusterProfiles.Policy(life), clock, log);
         _newKey = newKey;
         _renewBefore = renewBefore;
-        _isForced = isForced;
         _clock = clock;
         _log = log;
     }
 
     /// <summary>Makes sure that a pair exists, is from this authority, covers the hosts and lives long enough.</summary>
+    /// <param name="whyNewKey">The reason for replacing the key; null keeps it.</param>
     /// <exception cref="PkiException">A file cannot be read or written, or a key is there that cannot be used.</exception>
-    public SetupAction Ensure(PairPath path, EtcdRole role, string commonName, IReadOnlyList<string> hosts)
+    public SetupAction Ensure(PairPath path, EtcdRole role, string commonName, IReadOnlyList<string> hosts, string? whyNewKey = null)
     {
         bool hadCertificate = File.Exists(path.Certificate);
-        string? reason = _isForced && hadCertificate ? "forced" : WhyRenew(path, role, commonName, hosts);
+        string? reason = whyNewKey ?? WhyRenew(path, role, commonName, hosts);
         if (reason is null)
             return new SetupAction(path.Certificate, SetupOutcome.Kept, LifeLeft(path));
-        using PrivateKey key = ObtainKey(path);
+        using PrivateKey key = ObtainKey(path, isReplaced: whyNewKey is not null);
         var request = new RequestSpec { CommonName = commonName, Names = [new RequestName { Organization = "etcd" }], Hosts = hosts };
         string csr = CsrBuilder.Create(request, key, PkiLog.Silent);
         string certificate = _signer.Sign(new SignRequest(csr) { Profile = ClusterProfiles.NameOf(role) });
@@ -54,11 +53,18 @@ internal sealed class PairIssuer : IDisposable
             : new SetupAction(path.Certificate, SetupOutcome.Created);
     }
 
+    /// <summary>As <see cref="Ensure"/>, for the names that the certificate has.</summary>
+    public SetupAction Renew(PairPath path, EtcdRole role)
+    {
+        using X509Certificate2 certificate = CertificateReader.ReadOne(InputFile.ReadText(path.Certificate));
+        return Ensure(path, role, SubjectName.FromDer(certificate.SubjectName).CommonName, [.. AlternativeNames.Of(certificate).ToHosts()]);
+    }
+
     public void Dispose() => _signer.Dispose();
 
-    private PrivateKey ObtainKey(PairPath path)
+    private PrivateKey ObtainKey(PairPath path, bool isReplaced)
     {
-        if (File.Exists(path.Key) && !_isForced)
+        if (File.Exists(path.Key) && !isReplaced)
         {
             try
             {
@@ -71,7 +77,7 @@ internal sealed class PairIssuer : IDisposable
         }
         using IDisposable busy = _log.ShowBusy($"generating key: {_newKey.Algorithm}-{_newKey.Bits}");
         PrivateKey key = PrivateKey.Generate(_newKey);
-        AtomicFile.WriteNew(path.Key, Encoding.ASCII.GetBytes(key.ToPem()), AtomicFile.KeyMode, _isForced);
+        AtomicFile.WriteNew(path.Key, Encoding.ASCII.GetBytes(key.ToPem()), AtomicFile.KeyMode, isReplaced);
         return key;
     }
 

@@ -12,4 +12,5 @@ public enum SetupOutcome
     Created,
     Renewed,
     Replaced,
+    Revoked,
 }

@@ -40,9 +40,10 @@ public sealed class CaRotationTests : IDisposable
         Assert.Equal(RotationStage.None, Rotation().Completed);
         AssertAllTrusted();
         var layout = new ClusterLayout(_folder.Path);
-        Assert.All(layout.TrustFiles(), file => Assert.Equal(File.ReadAllText(layout.Authority.Certificate), File.ReadAllText(file)));
+        Assert.Equal(File.ReadAllText(layout.Authority.Certificate), File.ReadAllText(layout.ClientTrustFile));
+        Assert.Equal(File.ReadAllText(layout.PeerAuthority.Certificate), File.ReadAllText(layout.PeerTrustFile("a")));
         Assert.False(File.Exists(layout.NextAuthority.Certificate));
-        Assert.Single(Directory.GetFiles(layout.AuthorityFolder, "old-*-key.pem"));
+        Assert.Equal(2, Directory.GetFiles(layout.AuthorityFolder, "old-*-key.pem").Length);
         Assert.Equal(before, Keys()); // Members keep their keys.
         Assert.All(new ClusterSetup(_clock, PkiLog.Silent).Apply(_plan), static action => Assert.Equal(SetupOutcome.Kept, action.Outcome));
     }
@@ -87,7 +88,8 @@ public sealed class CaRotationTests : IDisposable
         Dictionary<string, string> before = Contents();
         Run(stage);
         Dictionary<string, string> after = Contents();
-        string[] rewritten = [.. after.Keys.Where(path => before.TryGetValue(path, out string? old) && old != after[path]).Order(StringComparer.Ordinal)];
+        string[] rewritten = [.. after.Keys.Where(static path => !path.Contains("/ca/issued/", StringComparison.Ordinal))
+            .Where(path => before.TryGetValue(path, out string? old) && old != after[path]).Order(StringComparer.Ordinal)];
         Assert.NotEmpty(rewritten);
         for (int mixture = 0; mixture < 1 << rewritten.Length; mixture++)
         {
@@ -106,12 +108,10 @@ public sealed class CaRotationTests : IDisposable
         Rotation().TrustBoth(KeySpec.Default, s_life);
         Rotation().Reissue(s_life);
         var layout = new ClusterLayout(_folder.Path);
-        using X509Certificate2 old = CertificateReader.ReadOne(File.ReadAllText(layout.Authority.Certificate));
-        string archive = Path.Combine(layout.AuthorityFolder, $"old-{old.SerialNumber}");
         (string From, string To)[] renames =
         [
-            (layout.Authority.Key, archive + "-key.pem"), (layout.Authority.Certificate, archive + ".pem"),
-            (layout.NextAuthority.Key, layout.Authority.Key), (layout.NextAuthority.Certificate, layout.Authority.Certificate),
+            .. Renames(layout.PeerAuthority, new PairPath(Path.Combine(layout.AuthorityFolder, "next-peer"))),
+            .. Renames(layout.Authority, layout.NextAuthority),
         ];
         Dictionary<string, string> start = Contents();
         Rotation().DropOld();
@@ -126,6 +126,13 @@ public sealed class CaRotationTests : IDisposable
                 File.Move(renames[i].From, renames[i].To);
             Rotation().DropOld();
             Assert.Equal(end, Contents());
+        }
+
+        (string, string)[] Renames(PairPath current, PairPath next)
+        {
+            using X509Certificate2 old = CertificateReader.ReadOne(File.ReadAllText(current.Certificate));
+            var archive = new PairPath(Path.Combine(layout.AuthorityFolder, $"old-{old.SerialNumber}"));
+            return [(current.Key, archive.Key), (current.Certificate, archive.Certificate), (next.Key, current.Key), (next.Certificate, current.Certificate)];
         }
     }
 
@@ -156,15 +163,18 @@ public sealed class CaRotationTests : IDisposable
             Rotation().Reissue(s_life);
     }
 
-    // Whatever mixture of old and new files the machines have: every pair must be trusted by every trust file.
+    // Whatever mixture of old and new files the machines have: every pair must be trusted wherever it is shown.
     private void AssertAllTrusted()
     {
         var layout = new ClusterLayout(_folder.Path);
-        foreach (string file in layout.TrustFiles())
+        foreach (string file in layout.TrustFiles().Concat(layout.FindMembers().Select(layout.PeerTrustFile)))
         {
             IReadOnlyList<X509Certificate2> trusted = CertificateReader.ReadAll(File.ReadAllText(file));
             foreach (PairPath pair in layout.IssuedPairs())
             {
+                bool isPeer = pair.BasePath.EndsWith("/peer", StringComparison.Ordinal);
+                if (isPeer ? file == layout.ClientTrustFile : file.EndsWith("/peer-ca.pem", StringComparison.Ordinal))
+                    continue;
                 using X509Certificate2 certificate = CertificateReader.ReadOne(File.ReadAllText(pair.Certificate));
                 Assert.True(trusted.Any(ca => CertificateSignature.IsSignedBy(certificate, ca)), $"{file} does not trust {pair.Certificate}");
             }
@@ -174,5 +184,5 @@ public sealed class CaRotationTests : IDisposable
     private string[] Keys() => [.. Contents().Where(static file => file.Key.EndsWith("-key.pem", StringComparison.Ordinal) && !file.Key.Contains("/ca/", StringComparison.Ordinal)).OrderBy(static file => file.Key, StringComparer.Ordinal).Select(static file => file.Value)];
 
     private Dictionary<string, string> Contents() =>
-        Directory.GetFiles(_folder.Path, "*", SearchOption.AllDirectories).ToDictionary(static path => path, File.ReadAllText, StringComparer.Ordinal);
+        Directory.GetFiles(_folder.Path, "*.pem", SearchOption.AllDirectories).ToDictionary(static path => path, File.ReadAllText, StringComparer.Ordinal);
 }

@@ -32,8 +32,10 @@ public sealed class ClusterSetupTests : IDisposable
         Assert.Equal("root", SubjectName.FromDer(client.SubjectName).CommonName);
         Assert.Equal(["server auth"], CertificateUsage.Missing(client, EtcdRole.Peer));
         using X509Certificate2 ca = Read(layout.Authority.Certificate);
-        Assert.All(new[] { server, peer, client }, certificate => Assert.True(CertificateSignature.IsSignedBy(certificate, ca)));
-        Assert.All(layout.TrustFiles(), file => Assert.Equal(File.ReadAllText(layout.Authority.Certificate), File.ReadAllText(file)));
+        using X509Certificate2 peerCa = Read(layout.PeerTrustFile("b"));
+        Assert.Equal([true, false, true], new[] { server, peer, client }.Select(each => CertificateSignature.IsSignedBy(each, ca)));
+        Assert.Equal([false, true, false], new[] { server, peer, client }.Select(each => CertificateSignature.IsSignedBy(each, peerCa)));
+        Assert.Equal(File.ReadAllText(layout.Authority.Certificate), File.ReadAllText(layout.ClientTrustFile));
     }
 
     [Fact]
@@ -41,7 +43,7 @@ public sealed class ClusterSetupTests : IDisposable
     {
         Apply(Plan("a=10.0.0.1"));
         string[] keys = Directory.GetFiles(_folder.Path, "*-key.pem", SearchOption.AllDirectories);
-        Assert.Equal(4, keys.Length);
+        Assert.Equal(5, keys.Length);
         foreach (string path in keys)
         {
             Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(path));
@@ -75,7 +77,7 @@ public sealed class ClusterSetupTests : IDisposable
         Assert.All(actions.Where(static action => action.Outcome == SetupOutcome.Renewed), static action => Assert.StartsWith("expires on ", action.Reason, StringComparison.Ordinal));
         Dictionary<string, string> after = Contents();
         string[] changed = [.. before.Keys.Where(path => before[path] != after[path]).Select(path => Path.GetRelativePath(_folder.Path, path)).Order(StringComparer.Ordinal)];
-        Assert.Equal(["a/ssl/peer.pem", "a/ssl/server.pem", "client/client.pem"], changed);
+        Assert.Equal(["a/ssl/peer.pem", "a/ssl/server.pem", "ca/issued/a.pem", "ca/issued/client.pem", "client/client.pem"], changed);
     }
 
     [Theory]
@@ -123,12 +125,12 @@ public sealed class ClusterSetupTests : IDisposable
     {
         ClusterPlan plan = Plan("a=10.0.0.1");
         Apply(plan);
-        string unit = _folder.Combine("a/etcd.service");
-        File.AppendAllText(unit, "# mine\n");
-        Assert.Contains(Apply(plan), action => action.Path == unit && action.Reason.Contains("--force", StringComparison.Ordinal));
-        Assert.Contains("# mine", File.ReadAllText(unit), StringComparison.Ordinal);
+        string conf = _folder.Combine("a/etcd.conf");
+        File.AppendAllText(conf, "# mine\n");
+        Assert.Contains(Apply(plan), action => action.Path == conf && action.Reason.Contains("--force", StringComparison.Ordinal));
+        Assert.Contains("# mine", File.ReadAllText(conf), StringComparison.Ordinal);
         Apply(plan with { IsForced = true });
-        Assert.DoesNotContain("# mine", File.ReadAllText(unit), StringComparison.Ordinal);
+        Assert.DoesNotContain("# mine", File.ReadAllText(conf), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -174,7 +176,6 @@ public sealed class ClusterSetupTests : IDisposable
         Assert.Contains("ETCD_LISTEN_PEER_URLS=\"https://[fd00::2]:2380\"", conf, StringComparison.Ordinal);
         Assert.Contains("ETCD_LISTEN_PEER_URLS=\"https://0.0.0.0:2380\"", File.ReadAllText(_folder.Combine("c/etcd.conf")), StringComparison.Ordinal);
         Assert.Contains("ETCD_INITIAL_CLUSTER=\"a=https://10.0.0.1:2380,b=https://[fd00::2]:2380,c=https://c.example:2380\"", conf, StringComparison.Ordinal);
-        Assert.Contains("EnvironmentFile=/etc/etcd/etcd.conf", File.ReadAllText(_folder.Combine("a/etcd.service")), StringComparison.Ordinal);
     }
 
     [Theory]
@@ -202,7 +203,9 @@ public sealed class ClusterSetupTests : IDisposable
         {
             string[] pair = line.Trim().Split(": ", 2);
             if (pair.Length == 1)
-                section = pair[0].StartsWith("peer-", StringComparison.Ordinal) ? "peer-" : "";
+                section = pair[0].StartsWith("peer", StringComparison.OrdinalIgnoreCase) ? "peer-" : "";
+            else if (pair[0] == "CRLFile")
+                flat.Add($"{(section.Length > 0 ? section : "client-")}crl-file {pair[1].Trim('\'')}");
             else
                 flat.Add($"{(line.StartsWith(' ') ? section : "")}{pair[0]} {pair[1].Trim('\'')}");
         }

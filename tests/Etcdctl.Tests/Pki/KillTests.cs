@@ -29,7 +29,7 @@ public sealed class KillTests : IDisposable
     [Fact]
     public async Task Rotate_KilledAtEveryStepOfEveryStage_StaysUsableAndIsFinishedByRepeating()
     {
-        await RunAsync("pki", "up", "--members", "a=10.0.0.1", "--out", P("stage1"));
+        await RunAsync("pki", "up", "--members", "a=127.0.0.1", "--client-port=1", "--out", P("stage1"));
         for (int stage = 1; stage <= 3; stage++)
         {
             string start = $"stage{stage}";
@@ -48,7 +48,7 @@ public sealed class KillTests : IDisposable
             Copy(P(start), P($"stage{stage + 1}"));
             await RunAsync(["pki", "rotate", "--out", P($"stage{stage + 1}"), .. stageFlag]);
         }
-        await RunAsync("pki", "up", "--members", "a=10.0.0.1", "--out", P("stage4"));
+        await RunAsync("pki", "up", "--members", "a=127.0.0.1", "--out", P("stage4"));
     }
 
     // Runs the command on copies of a folder, killing it one step later each time. Returns how many steps it has.

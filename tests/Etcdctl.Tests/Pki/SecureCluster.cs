@@ -7,6 +7,8 @@ namespace Etcdctl.Tests.Pki;
 /// <summary>Three etcd servers on 127.0.0.1 to 127.0.0.3, started from what <c>pki up --in-place</c> wrote.</summary>
 internal sealed class SecureCluster : IAsyncDisposable
 {
+    public const string Members = "a=127.0.0.1,b=127.0.0.2,c=127.0.0.3";
+
     private static readonly string[] s_names = ["a", "b", "c"];
     private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(60);
 
@@ -18,6 +20,8 @@ internal sealed class SecureCluster : IAsyncDisposable
     public string Folder => _folder.Path;
 
     public int ClientPort { get; private set; }
+
+    public int PeerPort { get; private set; }
 
     public string Endpoints => string.Join(',', Enumerable.Range(1, 3).Select(i => $"https://127.0.0.{i}:{ClientPort}"));
 
@@ -38,17 +42,22 @@ internal sealed class SecureCluster : IAsyncDisposable
     /// <param name="program">The server; null for Debian's.</param>
     public static async Task<SecureCluster> StartAsync(string? program = null)
     {
-        var cluster = new SecureCluster(program ?? RealTool.Require("etcd", "etcd-server")) { ClientPort = Ports.Next() };
-        ToolResult up = await Tool.RunAsync(
-            "pki", "up", "--members", "a=127.0.0.1,b=127.0.0.2,c=127.0.0.3", "--out", cluster.Folder, "--in-place",
-            "--client-port", cluster.ClientPort.ToString(), "--peer-port", Ports.Next().ToString());
-        Assert.True(up.Code == 0, up.Error);
+        var cluster = new SecureCluster(program ?? RealTool.Require("etcd", "etcd-server")) { ClientPort = Ports.Next(), PeerPort = Ports.Next() };
+        ToolResult up = await cluster.UpAsync(Members);
         cluster.NextCommands = [.. up.Output.Split("Next:\n")[1].Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(static line => line.Trim())];
         foreach (string name in s_names)
             cluster.Launch(name);
         foreach (string name in s_names)
             await cluster.WaitUntilServingAsync(name);
         return cluster;
+    }
+
+    public async Task<ToolResult> UpAsync(string members, params string[] flags)
+    {
+        ToolResult up = await Tool.RunAsync(
+            ["pki", "up", "--members", members, "--out", Folder, "--in-place", $"--client-port={ClientPort}", $"--peer-port={PeerPort}", .. flags]);
+        Assert.True(up.Code == 0, up.Error);
+        return up;
     }
 
     public string P(string path) => Path.Combine(Folder, path);

@@ -37,6 +37,7 @@ public sealed class UpTests
         // A member that is stopped in the middle of a handshake is rejected too (EOF); but no certificate may be refused.
         Assert.DoesNotContain(cluster.Logs.Split('\n'), static line =>
             line.Contains("rejected connection", StringComparison.Ordinal) && (line.Contains("tls: ", StringComparison.Ordinal) || line.Contains("x509", StringComparison.Ordinal)));
+        await AssertOnlyMembersPassAsync(cluster);
     }
 
     /// <summary>The commands of docs/pki.md on a cluster of our members that is being written to: no restart, and no write fails.</summary>
@@ -58,6 +59,21 @@ public sealed class UpTests
         await AssertCleanAsync(cluster);
         Etcd.TestKit.ToolResult refused = await SecureWriters.PutByCurlAsync($"127.0.0.1:{cluster.ClientPort}", cluster.P("client/ca.pem"), pair with { Cert = stale }, "stale");
         Assert.Contains("unknown ca", refused.Error, StringComparison.OrdinalIgnoreCase);
+        await AssertOnlyMembersPassAsync(cluster);
+    }
+
+    [Fact]
+    public async Task Rotate_ClientWithItsOldCertificate_IsNamedUntilItHasSwitched()
+    {
+        await using SecureCluster cluster = await SecureCluster.StartAsync(OurServer.Path);
+        await cluster.UpAsync(SecureCluster.Members, "--client-name", "coredns");
+        Assert.True(Passes(cluster, cluster.ClientPort, "clients/coredns/client"));
+        await RotateAsync(cluster, 1);
+        await RotateAsync(cluster, 2);
+        string warning = (await Tool.RunAsync("pki", "rotate", "--out", cluster.Folder)).Error;
+        Assert.StartsWith("warning: \"coredns\" at 127.0.0.1 still uses a certificate from \"etcd CA ", warning, StringComparison.Ordinal);
+        Assert.True(Passes(cluster, cluster.ClientPort, "clients/coredns/client"));
+        Assert.Equal("", (await Tool.RunAsync("pki", "rotate", "--out", cluster.Folder, "--stage", "3")).Error);
     }
 
     [Fact]
@@ -90,6 +106,21 @@ public sealed class UpTests
         Assert.All(json.RootElement.GetProperty("actions").EnumerateArray(), static action => Assert.Equal("created", action.GetProperty("outcome").GetString()));
         Assert.Contains("scp -pr", json.RootElement.GetProperty("next").ToString(), StringComparison.Ordinal);
     }
+
+    private static async Task AssertOnlyMembersPassAsync(SecureCluster cluster)
+    {
+        string[] callers = ["c/ssl/peer", "c/ssl/server", "client/client"];
+        Assert.Equal([true, false, false], callers.Select(caller => Passes(cluster, cluster.PeerPort, caller)));
+        await cluster.UpAsync("a=127.0.0.1,b=127.0.0.2");
+        Assert.Equal([false, false, true], callers.Select(caller => Passes(cluster, cluster.ClientPort, caller)));
+        Assert.False(Passes(cluster, cluster.PeerPort, "c/ssl/peer"));
+        Assert.True(Passes(cluster, cluster.PeerPort, "b/ssl/peer"));
+    }
+
+    private static bool Passes(SecureCluster cluster, int port, string pair) => RealTool.Run(
+        RealTool.Require("curl", "curl"),
+        ["-skf", "--http1.1", "--noproxy", "*", "--cert", cluster.P(pair + ".pem"), "--key", cluster.P(pair + "-key.pem"),
+            $"https://127.0.0.1:{port}/version"]).ExitCode == 0;
 
     private static async Task RotateAsync(SecureCluster cluster, int stage)
     {

@@ -1,0 +1,71 @@
+using System.Net.Security;
+using System.Security.Cryptography.X509Certificates;
+using System.Text.RegularExpressions;
+using Etcd.Cli;
+using Etcd.Pki.Cluster;
+using Etcd.Pki.Files;
+using Etcd.Pki.Inspection;
+using Etcd.Pki.Names;
+using Etcdctl.Cli;
+using Etcdctl.Globals;
+
+namespace Etcdctl.Pki;
+
+/// <summary>Asks the members which clients have not switched to the new CA of a rotation.</summary>
+internal static partial class OldCallers
+{
+    /// <returns>One warning for each such client, and for each member that cannot tell.</returns>
+    public static async Task<IReadOnlyList<string>> FindAsync(Invocation invocation, ClusterLayout layout)
+    {
+        (string newCa, IReadOnlyList<string> endpoints) = PkiCommands.Guard(() =>
+        {
+            using X509Certificate2 next = CertificateReader.ReadOne(InputFile.ReadText(layout.NextAuthority.Certificate));
+            return (SubjectName.FromDer(next.SubjectName).CommonName, Endpoints(invocation.Globals, layout));
+        });
+        var files = new TlsFiles(
+            layout.Client.Certificate, layout.Client.Key, layout.ClientTrustFile, "", IsInsecureTransport: false, SkipsVerification: false);
+        string[][] found = await Task.WhenAll(endpoints.Select(endpoint => AskAsync(invocation, endpoint, files.Load(), newCa)));
+        return [.. found.SelectMany(static warnings => warnings).Distinct(StringComparer.Ordinal)];
+    }
+
+    private static async Task<string[]> AskAsync(Invocation invocation, string endpoint, SslClientAuthenticationOptions? tls, string newCa)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(invocation.Interrupted);
+        limit.CancelAfter(invocation.Globals.Duration("command-timeout"));
+        string problem;
+        try
+        {
+            // This very connection is listed, so a member without any such line does not keep the list.
+            MatchCollection callers = Caller().Matches(await ServerMetric.ReadPageAsync(endpoint, tls, limit.Token) ?? "");
+            if (callers.Count > 0)
+            {
+                return [.. callers.Select(static caller => caller.Groups)
+                    .Where(caller => caller["issuer"].Value != newCa && !caller["issuer"].Value.StartsWith("etcd peer CA", StringComparison.Ordinal))
+                    .Select(static caller => $"\"{caller["name"].Value}\" at {caller["address"].Value} still uses a certificate from "
+                        + $"\"{caller["issuer"].Value}\": give it the new one and restart it before the members get the ca.pem of stage 3")];
+            }
+            problem = "it does not list its callers (Go's etcd does not)";
+        }
+        catch (Exception failed) when (failed is ExitException or OperationCanceledException && !invocation.Interrupted.IsCancellationRequested)
+        {
+            problem = failed is ExitException ? failed.Message : "no response in time";
+        }
+        return [$"cannot tell which callers of {endpoint} still use the old CA: {problem}. --endpoints names other addresses"];
+    }
+
+    private static IReadOnlyList<string> Endpoints(FlagSet flags, ClusterLayout layout) => flags.IsChanged("endpoints")
+        ? flags.List("endpoints")
+        : [.. layout.FindMembers()
+            .Select(member => Path.Combine(layout.MemberFolder(member), "etcd.conf"))
+            .Where(File.Exists)
+            .Select(static file => ClientUrl().Match(InputFile.ReadText(file)).Groups["url"].Value)
+            .Where(static url => url.Length > 0)];
+
+    [GeneratedRegex("""^ETCD_ADVERTISE_CLIENT_URLS=["']?(?<url>[^"',\s]+)""", RegexOptions.Multiline, matchTimeoutMilliseconds: 5000)]
+    private static partial Regex ClientUrl();
+
+    [GeneratedRegex(
+        """^etcd_tls_caller_info\{address="(?<address>[^"]*)",common_name="(?<name>[^"]*)",issuer="(?<issuer>[^"]*)",side="client"\}""",
+        RegexOptions.Multiline, matchTimeoutMilliseconds: 5000)]
+    private static partial Regex Caller();
+}

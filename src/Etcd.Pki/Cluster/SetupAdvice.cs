@@ -1,0 +1,72 @@
+using System.Globalization;
+using static Etcd.Pki.Text.ShellWord;
+
+namespace Etcd.Pki.Cluster;
+
+/// <summary>The commands that an operator runs after <c>pki up</c>.</summary>
+internal static class SetupAdvice
+{
+    public static IReadOnlyList<string> Commands(ClusterPlan plan)
+    {
+        var layout = new ClusterLayout(plan.Directory);
+        string port = plan.ClientPort.ToString(CultureInfo.InvariantCulture);
+        string endpoints = string.Join(',', plan.Members.Select(member => $"https://{member.UrlHost}:{port}"));
+        PairPath client = layout.ClientOf(plan.ClientName);
+        return
+        [
+            .. plan.Members.SelectMany(member => Start(plan, member, layout.MemberFolder(member.Name))),
+            $"etcdctl --endpoints {Quote(endpoints)} --cacert {Quote(ClusterLayout.TrustFileOf(client))} "
+                + $"--cert {Quote(client.Certificate)} --key {Quote(client.Key)} endpoint health",
+        ];
+    }
+
+    public static IEnumerable<string> Warnings(ClusterPlan plan)
+    {
+        var layout = new ClusterLayout(plan.Directory);
+        if (layout.SharesAuthority)
+        {
+            yield return "members and clients share one CA, so every client certificate and every removed member passes at the peer port. "
+                + "Give the peers their own CA, in three stages without an outage:\n"
+                + $"  etcdctl pki rotate --out {Quote(plan.Directory)} --peers --stage 1";
+        }
+        string[] absent = [.. layout.FindMembers().Except(plan.Members.Select(static member => member.Name), StringComparer.Ordinal)];
+        if (absent.Length > 0)
+        {
+            yield return $"--members leaves out most of the cluster ({string.Join(", ", absent)}), so nobody was revoked. "
+                + "To revoke several members, leave out one more in each run";
+        }
+        string[] switches = [.. plan.Members.Select(member => SwitchUnit(plan, member, layout.MemberFolder(member.Name))).OfType<string>()];
+        if (switches.Length > 0)
+        {
+            yield return "the etcd.service in the members' folders runs etcd as root and hides the packaged unit. "
+                + "After copying the folders, switch one member after the other; each command waits until its member serves:\n  "
+                + string.Join("\n  ", switches);
+        }
+    }
+
+    private static string[] Start(ClusterPlan plan, ClusterMember member, string folder)
+    {
+        if (plan.InstallDirectory is not { } target)
+            return [$"etcd --config-file {Quote($"{folder}/etcd.yaml")}"];
+        string data = Quote(MemberFiles.DataDirectoryOf(plan, folder));
+        return
+        [
+            Ssh(member, $"getent passwd etcd >/dev/null || useradd --system --user-group etcd; mkdir -p {Quote(target)} "
+                + $"&& install -d -m 700 -o etcd -g etcd {data}"),
+            $"scp -pr {Quote(folder + "/.")} {Quote($"root@{member.UrlHost}:{target}/")}",
+            Ssh(member, $"chown -R etcd:etcd {Quote($"{target}/ssl")} && {Script(target)} && systemctl enable --now --no-block etcd"),
+        ];
+    }
+
+    private static string? SwitchUnit(ClusterPlan plan, ClusterMember member, string folder)
+    {
+        string unit = Path.Combine(folder, MemberFiles.OwnUnitName);
+        return plan.InstallDirectory is { } target && File.Exists(unit)
+            ? $"{Ssh(member, $"{Script(target)} --switch-unit")} && rm {Quote(unit)}"
+            : null;
+    }
+
+    private static string Script(string target) => $"sh {Quote($"{target}/{MachineScript.FileName}")}";
+
+    private static string Ssh(ClusterMember member, string command) => $"ssh root@{member.Address} {Quote(command)}";
+}

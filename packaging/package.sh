@@ -141,7 +141,9 @@ END
   name=localhost/etcd:${release//+/-}
   printf '{"schemaVersion":2,"manifests":[%s,"annotations":{"org.opencontainers.image.ref.name":"%s","io.containerd.image.name":"%s"}}]}' "${manifest%\}}" "$name" "$name" >"$layout/index.json"
   echo '{"imageLayoutVersion":"1.0.0"}' >"$layout/oci-layout"
-  archive "$layout" blobs index.json oci-layout >"$into/etcd-$release-$arch.oci.tar"
+  # Docker's classic image store, the default before Docker 29, reads only this file.
+  printf '[{"Config":"%s","RepoTags":["%s"],"Layers":["%s"]}]' "$(blob_path "$config")" "$name" "$(blob_path "$layer")" >"$layout/manifest.json"
+  archive "$layout" blobs index.json manifest.json oci-layout >"$into/etcd-$release-$arch.oci.tar"
 }
 
 # blob TYPE: stores standard input in the image, and prints what refers to it.
@@ -151,6 +153,9 @@ blob() {
   printf '{"mediaType":"%s","digest":"sha256:%s","size":%d}' "$1" "$sum" "$(stat -c %s "$file")"
   mv "$file" "$layout/blobs/sha256/$sum"; chmod 644 "$layout/blobs/sha256/$sum"
 }
+
+# blob_path DESCRIPTOR: where that blob is in the image.
+blob_path() { sed 's|.*"digest":"sha256:\([0-9a-f]*\)".*|blobs/sha256/\1|' <<<"$1"; }
 
 # archive FOLDER NAME …: a tar with nothing in it that depends on the time and the place.
 archive() { tar --create --sort=name --format=gnu --owner=root:0 --group=root:0 --mtime="@$SOURCE_DATE_EPOCH" -C "$@"; }

@@ -18,6 +18,13 @@ public sealed class ImageTests(Packages packages) : IClassFixture<Packages>
         JsonElement config = image.RootElement.GetProperty("config");
         Assert.Equal(("65532:65532", "/usr/local/bin/etcd"), (config.GetProperty("User").GetString(), config.GetProperty("Cmd")[0].GetString()));
 
+        using JsonDocument classic = JsonDocument.Parse(File.ReadAllText(folder.Combine("manifest.json")));
+        JsonElement entry = classic.RootElement[0];
+        Assert.StartsWith("localhost/etcd:", entry.GetProperty("RepoTags")[0].GetString(), StringComparison.Ordinal);
+        Assert.Equal(Blob(folder, manifest.RootElement.GetProperty("config")), File.ReadAllBytes(folder.Combine(entry.GetProperty("Config").GetString()!)));
+        Assert.Equal(
+            Blob(folder, manifest.RootElement.GetProperty("layers")[0]), File.ReadAllBytes(folder.Combine(entry.GetProperty("Layers")[0].GetString()!)));
+
         File.WriteAllBytes(folder.Combine("layer.tar.gz"), Blob(folder, manifest.RootElement.GetProperty("layers")[0]));
         string files = RealTool.Run("/bin/tar", ["-tvzf", folder.Combine("layer.tar.gz"), "--numeric-owner"]).Succeeded().Output;
         Assert.Matches(@"-rwxr-xr-x 0/0 .* \./usr/local/bin/etcd\n", files);

@@ -78,6 +78,7 @@ case $prefix in
 esac
 if command -v systemctl >/dev/null; then
   if [ "$(systemctl is-active etcd 2>/dev/null)" = active ]; then
+    "$prefix/lib/etcd/check-data" || exit 0
     echo "The etcd service runs on with the program that it has. Exchange it: systemctl daemon-reload && systemctl restart etcd"
   else
     "$prefix/lib/etcd/check-data" || exit 0

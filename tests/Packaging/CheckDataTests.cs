@@ -31,6 +31,33 @@ public sealed class CheckDataTests
         Assert.EndsWith("systemctl enable --now etcd\n", result.Output, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("ETCD_CERT_FILE=\"/home/ops/my certs/a.pem\"", "ProtectHome=no")]
+    [InlineData("DAEMON_ARGS=\"--name x --peer-key-file /root/a.pem --debug\"", "ProtectHome=no")]
+    [InlineData("ETCD_DATA_DIR=/srv/link", "ProtectHome=no")]
+    [InlineData("ETCD_CONFIG_FILE=/etc/tls.yaml", "ProtectHome=no")]
+    [InlineData("ETCD_LISTEN_CLIENT_URLS=http://127.0.0.1:2379,unix:///tmp/etcd.sock", "PrivateTmp=no")]
+    [InlineData("ETCD_DATA_DIR=/usr/local/etcd", "ReadWritePaths=\"-/usr/local/etcd\"")]
+    [InlineData("DAEMON_ARGS=--log-outputs=stderr,/usr/local/etcd/log", "ReadWritePaths=\"-/usr/local/etcd\"")]
+    [InlineData("ETCD_CERT_FILE=/etc/etcd/a.pem\n#ETCD_KEY_FILE=/home/ops/a.pem", "")]
+    public void Path_OutsideTheSandbox_IsNamedAndOpened(string settings, string line)
+    {
+        using var root = new TempDirectory();
+        foreach (string folder in new[] { "etc/default", "usr/local/etcd", "srv", "home/ops" })
+            Directory.CreateDirectory(root.Combine(folder));
+        Directory.CreateSymbolicLink(root.Combine("srv/link"), "../home/ops");
+        File.WriteAllText(root.Combine("etc/default/etcd"), settings + "\n");
+        File.WriteAllText(root.Combine("etc/tls.yaml"), "peer-transport-security:\n  key-file: '/home/ops/a.pem' # mine\n");
+        Assert.Equal(line.Length > 0 ? 1 : 0, Run(root).ExitCode);
+        Run(root, "--fix").Succeeded();
+        string dropIn = root.Combine("etc/systemd/system/etcd.service.d/paths.conf");
+        Assert.Equal(line, File.Exists(dropIn) ? Assert.Single(File.ReadLines(dropIn), static each => each[0] is not ('#' or '[')) : "");
+        Assert.Equal("", Run(root).Succeeded().Output);
+    }
+
+    private static ToolResult Run(TempDirectory root, params string[] flags) => RealTool.Run(
+        Path.Combine(Packages.Sources, "check-data"), flags, environment: new Dictionary<string, string>(StringComparer.Ordinal) { ["ROOT"] = root.Path });
+
     private static ToolResult Check(string store, string settings)
     {
         using var root = new TempDirectory();
@@ -42,6 +69,6 @@ public sealed class CheckDataTests
             Directory.CreateDirectory(root.Path + store + "/member/wal");
             File.WriteAllText(root.Path + store + "/member/wal/0.wal", "x");
         }
-        return RealTool.Run(Path.Combine(Packages.Sources, "check-data"), [], environment: new Dictionary<string, string>(StringComparer.Ordinal) { ["ROOT"] = root.Path });
+        return Run(root);
     }
 }

@@ -3,6 +3,7 @@ using Etcd.Cli;
 using Etcd.Foundation.Cryptography;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Profiles;
+using Etcd.Pki.Signing;
 using Etcd.Pki.Text;
 using Etcd.Pki.Tools;
 
@@ -77,7 +78,9 @@ internal static class CfsslProgram
             var log = new PkiLog(console.Error, options.LogLevel, console.Clock, console.IsInteractive);
             if (!TryReadPolicy(options, console, log, out SigningPolicy? policy))
                 return Failure;
-            await command.RunAsync(new CommandContext(options, rest, console, log, policy, cancellation));
+            var context = new CommandContext(options, rest, console, log, policy, cancellation);
+            HostHints.Write(context, SignRequest.SplitHosts(options.Hosts), "-hostname");
+            await command.RunAsync(context);
             return Success;
         }
         catch (Exception wrong) when (wrong is UsageException or HelpRequestedException)

@@ -20,7 +20,10 @@ internal static class RequestFile
         string name = file == "-" ? "the request" : file;
         foreach (string hint in json.IsObject ? Hints(json, name, context.Options) : [])
             context.Console.Error.Write($"hint: {hint}\n");
-        return RequestSpec.FromJson(json);
+        RequestSpec request = RequestSpec.FromJson(json);
+        // -hostname replaces the hosts of the request.
+        HostHints.Write(context, context.Options.Hosts.Length == 0 ? request.Hosts : null, name);
+        return request;
     }
 
     private static IEnumerable<string> Hints(GoJsonValue json, string name, CfsslOptions options)

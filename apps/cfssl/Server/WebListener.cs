@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
+using Etcd.Foundation.Sockets;
 using Etcd.Pki.Errors;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
@@ -92,10 +93,9 @@ internal sealed class WebListener
 
     private static async Task<IPAddress> ResolveAsync(string host, CancellationToken cancellation)
     {
-        if (host.Length == 0)
-            return IPAddress.IPv6Any;
-        if (IPAddress.TryParse(host, out IPAddress? address))
-            return address;
+        // As in Go, either wildcard serves both families.
+        if (HostAddresses.TryParse(host.Length == 0 ? "::" : host, out IPAddress? address))
+            return !HostAddresses.IsWildcard(address) ? address : Socket.OSSupportsIPv6 ? IPAddress.IPv6Any : IPAddress.Any;
         try
         {
             return (await Dns.GetHostAddressesAsync(host, cancellation))[0];

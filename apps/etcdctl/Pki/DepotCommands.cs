@@ -1,5 +1,6 @@
 using Etcd.Cli;
 using Etcd.Pki.Depot;
+using Etcd.Pki.Signing;
 using Etcdctl.Cli;
 using Etcdctl.Globals;
 
@@ -60,7 +61,9 @@ internal static class DepotCommands
     {
         FlagSet flags = invocation.Globals;
         string name = HostName(invocation);
-        depot.NewCertificate(name, flags.List("ip"), flags.List("domain"), SubjectOf(flags), (int)flags.Number("key-bits"), AskNewPassphrase(invocation));
+        depot.NewCertificate(
+            name, SignRequest.SplitHosts(flags.Text("ip")) ?? [], SignRequest.SplitHosts(flags.Text("domain")) ?? [],
+            SubjectOf(flags), (int)flags.Number("key-bits"), AskNewPassphrase(invocation));
         invocation.Terminal.Out.Write($"Created {name}/key\nCreated {name}/csr\n");
     }
 

@@ -66,14 +66,16 @@ public class EtcdClientException : Exception
     /// <summary>There is no connection, and waiting does not help: a setting has to change first.</summary>
     public bool IsLasting => Fault?.IsLasting() ?? false;
 
-    /// <summary>Whether this is the given refusal. Codes differ between versions of etcd, so only the text is compared.</summary>
-    public bool Is(EtcdError error) => string.Equals(Description, error.Message, StringComparison.Ordinal);
+    /// <summary>Whether this is the given refusal. Codes differ between versions of etcd, so only the text is compared, without an
+    /// explanation that the server has added to it.</summary>
+    public bool Is(EtcdError error) => KnownErrors.Matches(Description, error);
 
     private static bool LeavesOpen(in GrpcStatus status) => status.Code switch
     {
+        _ when KnownErrors.Matches(status.Message, EtcdError.TooManyRequests) => false,
         StatusCode.Canceled or StatusCode.Unknown or StatusCode.DeadlineExceeded or StatusCode.Aborted or StatusCode.Internal or StatusCode.DataLoss => true,
         // Without a leader, a member does not accept the request. Every other error of this code can come after the write.
-        StatusCode.Unavailable => status.Message != EtcdError.NoLeader.Message,
+        StatusCode.Unavailable => !KnownErrors.Matches(status.Message, EtcdError.NoLeader),
         // The server's limits are checked before the write, and the client's limit for responses after it.
         StatusCode.ResourceExhausted => status.Message.StartsWith("grpc: received message larger than max", StringComparison.Ordinal),
         // The other cluster has carried it out.

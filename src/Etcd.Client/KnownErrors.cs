@@ -9,6 +9,10 @@ internal static class KnownErrors
     // are missing on purpose: Go's client does not know them either and prints the raw status.
     public static bool Contains(string text) => s_texts.Contains(text);
 
+    /// <summary>Whether a server's text is this error. Our server may add the cause and a fix after a colon or semicolon.</summary>
+    public static bool Matches(string text, EtcdError error) =>
+        text.StartsWith(error.Message, StringComparison.Ordinal) && text.AsSpan(error.Message.Length) is [] or [':' or ';', ' ', ..];
+
     private static readonly HashSet<string> s_texts =
     [
         EtcdError.WatchCanceled.Message, EtcdError.RequestCanceled.Message, EtcdError.EmptyKey.Message, EtcdError.KeyNotFound.Message,

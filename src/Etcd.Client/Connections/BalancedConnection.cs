@@ -76,7 +76,6 @@ internal sealed class BalancedConnection : IConnection
         using (attempts)
         {
             bool isAuthenticate = ReferenceEquals(method, AuthMethods.Authenticate);
-            bool hasRenewed = false;
             if (!isAuthenticate && _tokens.NeedsFetching)
                 await FetchTokenAsync(stale: null, attempts, cancellationToken);
             while (true)
@@ -116,19 +115,14 @@ internal sealed class BalancedConnection : IConnection
                     problem.Endpoint ??= endpoint?.Text;
                     endpoint?.ReportReachable();
                     attempts.ReportFailure(status);
-                    if (!isAuthenticate && !hasRenewed && _tokens.WouldHelp(status))
-                    {
-                        hasRenewed = true;
-                        await FetchTokenAsync(token, attempts, cancellationToken);
-                    }
-                    else if (!RetryPolicy.MayRepeat(problem, options) || attempts.Count >= RetryPolicy.MaxAttempts)
-                    {
+                    bool needsToken = !isAuthenticate && _tokens.WouldHelp(status);
+                    if (!(needsToken || RetryPolicy.MayRepeat(problem, options)) || attempts.Count >= RetryPolicy.MaxAttempts)
                         throw;
-                    }
-                    else
-                    {
+                    // An expired token is routine and costs no pause.
+                    if (!needsToken || attempts.Count > 1)
                         await attempts.PauseAsync(RetryPolicy.PauseAfter(attempts.Count - 1, _pool.Count));
-                    }
+                    if (needsToken)
+                        await FetchTokenAsync(token, attempts, cancellationToken);
                 }
             }
         }
@@ -198,7 +192,7 @@ internal sealed class BalancedConnection : IConnection
         endpoint is null || (endpoint.Problem is not null && outage is not null && outage == endpoint.Channel.Outage) ? _pool.Problem() : new StuckCall(endpoint.Text);
 
     private Task FetchTokenAsync(string? stale, CancellationToken cancellationToken) =>
-        _tokens.FetchAsync(stale, this, CallOptions.Default, cancellationToken);
+        _tokens.FetchAsync(stale, this, Calls.Repeatable, cancellationToken);
 
     private Metadata Headers(Metadata? fromCaller, string? token)
     {

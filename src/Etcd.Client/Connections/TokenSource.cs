@@ -27,11 +27,15 @@ internal sealed class TokenSource : IDisposable
 
     public bool NeedsFetching => _credentials is not null && !_isFetched;
 
-    /// <summary>Whether the error means that the call may succeed with a new token.</summary>
-    public bool WouldHelp(in GrpcStatus refusal) => _credentials is not null && IsAboutToken(refusal.Message);
+    /// <summary>Whether the call may succeed if it is sent again after <see cref="FetchAsync"/>. The server has not carried it out.</summary>
+    /// <remarks>A caller that is known by its certificate has no token: the server takes the present revision of the auth store for each
+    /// attempt. A token that the user supplied has a fixed revision.</remarks>
+    public bool WouldHelp(in GrpcStatus refusal) => _credentials is not null
+        ? IsAboutToken(refusal.Message)
+        : _token is null && KnownErrors.Matches(refusal.Message, EtcdError.AuthOldRevision);
 
-    public static bool IsAboutToken(string refusal) =>
-        refusal == EtcdError.InvalidAuthToken.Message || refusal == EtcdError.AuthOldRevision.Message || refusal == EtcdError.UserEmpty.Message;
+    public static bool IsAboutToken(string refusal) => KnownErrors.Matches(refusal, EtcdError.InvalidAuthToken)
+        || KnownErrors.Matches(refusal, EtcdError.AuthOldRevision) || KnownErrors.Matches(refusal, EtcdError.UserEmpty);
 
     /// <summary>Fetches a token unless another caller has replaced <paramref name="stale"/> in the meantime.</summary>
     public async Task FetchAsync(string? stale, ICallInvoker invoker, CallOptions options, CancellationToken cancellationToken)
@@ -48,7 +52,7 @@ internal sealed class TokenSource : IDisposable
             _token = response.Token;
             _isFetched = true;
         }
-        catch (RpcException refused) when (refused.Status.Message == EtcdError.AuthNotEnabled.Message)
+        catch (RpcException refused) when (KnownErrors.Matches(refused.Status.Message, EtcdError.AuthNotEnabled))
         {
             // Credentials may be configured before authentication is switched on.
             _token = null;

@@ -22,7 +22,7 @@ public sealed class LeaseClient
     /// <param name="ttlSeconds">The server raises it to its minimum.</param>
     /// <param name="leaseId">0: the server chooses.</param>
     public Task<LeaseGrantResponse> GrantAsync(long ttlSeconds, long leaseId, CancellationToken cancellationToken = default) =>
-        _connection.SendAsync(LeaseMethods.Grant, new LeaseGrantRequest { TTL = ttlSeconds, ID = leaseId }, Calls.Once, cancellationToken);
+        _connection.SendAsync(LeaseMethods.Grant, new LeaseGrantRequest { TTL = ttlSeconds, ID = leaseId }, Calls.Repeatable, cancellationToken);
 
     /// <summary>Requests a lease with an id of the server's choice.</summary>
     /// <param name="timeToLive">Rounded up to whole seconds.</param>
@@ -31,7 +31,7 @@ public sealed class LeaseClient
 
     /// <summary>Ends a lease and deletes its keys.</summary>
     public Task<LeaseRevokeResponse> RevokeAsync(long leaseId, CancellationToken cancellationToken = default) =>
-        _connection.SendAsync(LeaseMethods.Revoke, new LeaseRevokeRequest { ID = leaseId }, Calls.Once, cancellationToken);
+        _connection.SendAsync(LeaseMethods.Revoke, new LeaseRevokeRequest { ID = leaseId }, Calls.Repeatable, cancellationToken);
 
     /// <summary>The remaining time of a lease; its TTL is −1 if the lease does not exist.</summary>
     public Task<LeaseTimeToLiveResponse> TimeToLiveAsync(long leaseId, bool withKeys, CancellationToken cancellationToken = default) =>

@@ -33,7 +33,7 @@ public sealed class MaintenanceClient
 
     /// <summary>Rewrites the member's database file without free space. The member answers no requests while this runs.</summary>
     public Task<DefragmentResponse> DefragmentAsync(string endpoint, CancellationToken cancellationToken = default) =>
-        _connection.For(endpoint).SendAsync(MaintenanceMethods.Defragment, new DefragmentRequest(), Calls.Once, cancellationToken);
+        _connection.For(endpoint).SendAsync(MaintenanceMethods.Defragment, new DefragmentRequest(), Calls.Repeatable, cancellationToken);
 
     /// <summary>Checksum of the member's whole database; comparable only between members of one implementation.</summary>
     public Task<HashResponse> HashAsync(string endpoint, CancellationToken cancellationToken = default) =>
@@ -54,7 +54,7 @@ public sealed class MaintenanceClient
 
     /// <param name="version">Target, e.g. <c>3.6</c>; empty to cancel.</param>
     public Task<DowngradeResponse> DowngradeAsync(DowngradeRequest.Types.DowngradeAction action, string version, CancellationToken cancellationToken = default) =>
-        _connection.SendAsync(MaintenanceMethods.Downgrade, new DowngradeRequest { Action = action, Version = version }, Calls.Once, cancellationToken);
+        _connection.SendAsync(MaintenanceMethods.Downgrade, new DowngradeRequest { Action = action, Version = version }, Calls.Repeatable, cancellationToken);
 
     private Task<AlarmResponse> DeactivateAsync(ulong memberId, AlarmType alarm, CancellationToken cancellationToken) =>
         _connection.SendAsync(MaintenanceMethods.Alarm,

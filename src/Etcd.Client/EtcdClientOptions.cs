@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Security;
 using Etcd.Client.Connections;
 using Etcd.Grpc.Client;
@@ -16,6 +17,9 @@ public sealed record EtcdClientOptions
     /// <summary>TLS for <c>https</c> and <c>unixs</c> endpoints, and for those without a scheme; null: endpoints without a scheme use clear
     /// text.</summary>
     public SslClientAuthenticationOptions? Tls { get => _tls; init => _tls = value; }
+
+    /// <summary>Chooses an HTTP proxy that connections are tunnelled through, such as <see cref="HttpClient.DefaultProxy"/>; null: none.</summary>
+    public IWebProxy? Proxy { get; set; }
 
     /// <summary>Reads options from a text such as <c>etcd://user:password@m1:2379,m2:2379?ca=ca.pem&amp;timeout=5s</c>.</summary>
     /// <param name="connectionString">After the question mark, <c>ca</c>, <c>cert</c> and <c>key</c> are the files of <see cref="UseTls"/>,

@@ -21,7 +21,7 @@ internal static class LeaderQuestion
         }
         catch (EtcdClientException refusal) when (refusal.Is(EtcdError.UserEmpty) || refusal.Is(EtcdError.PermissionDenied) || refusal.Is(EtcdError.UserNotFound))
         {
-            return await AskMetricsAsync(endpoint, settings);
+            return await AskMetricsAsync(endpoint, settings, terminal);
         }
         catch (Exception problem) when (problem is EtcdClientException or OperationCanceledException)
         {
@@ -29,12 +29,12 @@ internal static class LeaderQuestion
         }
     }
 
-    private static async Task<LeaderAnswer> AskMetricsAsync(string endpoint, ClientSettings settings)
+    private static async Task<LeaderAnswer> AskMetricsAsync(string endpoint, ClientSettings settings, Terminal terminal)
     {
         try
         {
             using var limit = new CancellationTokenSource(s_timeToAsk);
-            return await ServerMetric.HasLeader.ReadAsync(endpoint, settings.Tls.Load(), limit.Token) switch
+            return await ServerMetric.HasLeader.ReadAsync(endpoint, settings.Tls.Load(), terminal, limit.Token) switch
             {
                 null => LeaderAnswer.Refused,
                 0 => LeaderAnswer.NoLeader,

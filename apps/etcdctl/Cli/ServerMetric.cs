@@ -3,6 +3,7 @@ using System.Net.Security;
 using Etcd.Cli;
 using Etcd.Foundation.Certificates;
 using Etcd.Foundation.Dialling;
+using Etcdctl.Globals;
 
 namespace Etcdctl.Cli;
 
@@ -15,9 +16,10 @@ internal sealed class ServerMetric(string name)
 
     /// <returns>Null if the page does not have it, or if the endpoint is a unix socket.</returns>
     /// <exception cref="ExitException">The page cannot be read.</exception>
-    public async Task<double?> ReadAsync(string endpoint, SslClientAuthenticationOptions? tls, CancellationToken cancellationToken)
+    public async Task<double?> ReadAsync(
+        string endpoint, SslClientAuthenticationOptions? tls, Terminal terminal, CancellationToken cancellationToken)
     {
-        string page = await ReadPageAsync(endpoint, tls, cancellationToken) ?? "";
+        string page = await ReadPageAsync(endpoint, tls, terminal, cancellationToken) ?? "";
         foreach (ReadOnlySpan<char> line in page.AsSpan().EnumerateLines())
         {
             if (line.StartsWith(name) && double.TryParse(line[name.Length..], NumberStyles.Float, CultureInfo.InvariantCulture, out double value))
@@ -28,14 +30,16 @@ internal sealed class ServerMetric(string name)
 
     /// <returns>Null if the endpoint is a unix socket.</returns>
     /// <exception cref="ExitException">The page cannot be read.</exception>
-    public static async Task<string?> ReadPageAsync(string endpoint, SslClientAuthenticationOptions? tls, CancellationToken cancellationToken)
+    public static async Task<string?> ReadPageAsync(
+        string endpoint, SslClientAuthenticationOptions? tls, Terminal terminal, CancellationToken cancellationToken)
     {
         string address = endpoint.Contains("://", StringComparison.Ordinal) ? endpoint : $"{(tls is null ? "http" : "https")}://{endpoint}";
+        address = address.Replace("://:", "://localhost:", StringComparison.Ordinal);
         if (!Uri.TryCreate(address, UriKind.Absolute, out Uri? server) || server is not { Scheme: "http" or "https", Host: not ("unix" or "unixs") })
             return null;
         using var http = new HttpClient(new SocketsHttpHandler
         {
-            ConnectCallback = Dialer.Default.OpenAsync,
+            ConnectCallback = new Dialer { Proxy = ClientSettings.ProxyOf(terminal) }.OpenAsync,
             SslOptions = tls ?? ServerCertificateCheck.DefaultOptions(),
             UseProxy = false,
         });

@@ -1,6 +1,8 @@
+using System.Net;
 using System.Net.Security;
 using Etcd.Cli;
 using Etcd.Client;
+using Etcd.Foundation.Dialling;
 using Etcd.Grpc.Client;
 using Etcdctl.Cli;
 
@@ -62,14 +64,22 @@ internal sealed record ClientSettings
     }
 
     /// <exception cref="ExitException">An endpoint is not an address, a certificate cannot be read.</exception>
-    public EtcdClient Create(Terminal terminal)
+    public EtcdClient Create(Terminal terminal) => Create(terminal, Endpoints, Tls.Load());
+
+    /// <summary>The proxy of <c>HTTPS_PROXY</c>, which Go's gRPC uses for every endpoint; null if the variable is not set.</summary>
+    public static IWebProxy? ProxyOf(Terminal terminal) =>
+        terminal.Environment.ContainsKey("HTTPS_PROXY") || terminal.Environment.ContainsKey("https_proxy")
+            ? new EnvironmentProxy(variables: terminal.Environment.GetValueOrDefault)
+            : null;
+
+    private EtcdClient Create(Terminal terminal, IReadOnlyList<string> endpoints, SslClientAuthenticationOptions? tls)
     {
-        SslClientAuthenticationOptions? tls = Tls.Load();
         try
         {
             return new EtcdClient(new EtcdClientOptions
             {
-                Endpoints = Endpoints,
+                Endpoints = endpoints,
+                Proxy = ProxyOf(terminal),
                 Tls = tls,
                 Credentials = Credentials,
                 AuthToken = AuthToken,
@@ -84,7 +94,25 @@ internal sealed record ClientSettings
         }
         catch (FormatException problem)
         {
-            throw new ExitException(ExitCode.BadConnection, problem.Message);
+            // Like Go's, a call succeeds as long as one endpoint works.
+            string[] usable = [.. endpoints.Where(IsAddress)];
+            if (usable.Length == 0 || usable.Length == endpoints.Count)
+                throw new ExitException(ExitCode.BadConnection, problem.Message);
+            terminal.Error.WriteLine($"Warning: {problem.Message}; using the other endpoints");
+            return Create(terminal, usable, tls);
+        }
+    }
+
+    private static bool IsAddress(string endpoint)
+    {
+        try
+        {
+            new EtcdClient(new EtcdClientOptions { Endpoints = [endpoint] }).Dispose();
+            return true;
+        }
+        catch (FormatException)
+        {
+            return false;
         }
     }
 
@@ -119,7 +147,8 @@ internal sealed record ClientSettings
             if (discovered.Count > 0)
                 return discovered;
         }
-        return [.. flags.List("endpoints").Select(endpoint => endpoint.Trim())];
+        // Go reads the list as CSV, so quotes that a unit file or a container definition has left in the value do no harm.
+        return [.. flags.List("endpoints").Select(endpoint => endpoint.Trim().Trim('"'))];
     }
 
     private static EtcdCredentials? CredentialsOf(Invocation invocation)

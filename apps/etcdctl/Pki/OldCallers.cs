@@ -36,7 +36,8 @@ internal static partial class OldCallers
         try
         {
             // This very connection is listed, so a member without any such line does not keep the list.
-            MatchCollection callers = Caller().Matches(await ServerMetric.ReadPageAsync(endpoint, tls, limit.Token) ?? "");
+            MatchCollection callers = Caller().Matches(
+                await ServerMetric.ReadPageAsync(endpoint, tls, invocation.Terminal, limit.Token) ?? "");
             if (callers.Count > 0)
             {
                 return [.. callers.Select(static caller => caller.Groups)

@@ -28,6 +28,7 @@ internal sealed class Endpoint : IDisposable
         {
             Tls = TlsFor(address, options.Tls),
             RefreshTls = options.TlsFiles is { } files && ReferenceEquals(files.Settings, options.Tls) ? files.Refresh : null,
+            Proxy = options.Proxy,
             ConnectTimeout = options.DialTimeout,
             KeepAliveTime = options.KeepAliveTime,
             KeepAliveTimeout = options.KeepAliveTimeout,

@@ -11,6 +11,7 @@ internal sealed record EndpointAddress(GrpcTarget Target, bool? IsTls)
     private const int MaxSocketPathBytes = 107;
 
     /// <summary>Reads <c>host:port</c>, <c>http(s)://host:port</c>, <c>unix(s):path</c> or <c>unix(s)://path</c>.</summary>
+    /// <remarks>As in Go, a missing host is this machine, and a port may be the name of a service.</remarks>
     /// <exception cref="FormatException">Not an address.</exception>
     public static EndpointAddress Parse(string text)
     {
@@ -19,12 +20,12 @@ internal sealed record EndpointAddress(GrpcTarget Target, bool? IsTls)
         if (TryTakePrefix(text, "unixs:", out rest))
             return Unix(rest, isTls: true);
         if (TryTakePrefix(text, "http://", out rest))
-            return new EndpointAddress(HostAndPort(rest, text), IsTls: false);
+            return new EndpointAddress(HostAndPort(AuthorityOf(rest), text), IsTls: false);
         if (TryTakePrefix(text, "https://", out rest))
-            return new EndpointAddress(HostAndPort(rest, text), IsTls: true);
+            return new EndpointAddress(HostAndPort(AuthorityOf(rest), text), IsTls: true);
         if (text.Contains("://", StringComparison.Ordinal))
             throw new FormatException($"endpoint \"{text}\": unknown scheme");
-        return new EndpointAddress(HostAndPort(text, text), IsTls: null);
+        return new EndpointAddress(HostAndPort(text.Split('/')[0], text), IsTls: null);
     }
 
     private static EndpointAddress Unix(string path, bool isTls)
@@ -38,17 +39,32 @@ internal sealed record EndpointAddress(GrpcTarget Target, bool? IsTls)
         return new EndpointAddress(new GrpcTarget(host.Length > 0 ? host : "localhost", 0, path), isTls);
     }
 
-    private static GrpcTarget HostAndPort(string text, string whole)
+    /// <summary>Go drops a user, a path, a query and a fragment.</summary>
+    private static string AuthorityOf(string afterScheme) => afterScheme.Split('/', '?', '#')[0].Split('@')[^1];
+
+    private static GrpcTarget HostAndPort(string authority, string whole)
     {
-        int slash = text.IndexOf('/');
-        string authority = slash < 0 ? text : text[..slash];
         int colon = authority.LastIndexOf(':');
         bool hasPort = colon >= 0 && authority.IndexOf(']', colon) < 0 && (authority.IndexOf(':') == colon || authority[0] == '[');
         string host = (hasPort ? authority[..colon] : authority).Trim('[', ']');
-        int port = DefaultPort;
-        if (host.Length == 0 || (hasPort && (!int.TryParse(authority.AsSpan(colon + 1), out port) || port is < 0 or > 65535)))
+        host = host.Length == 0 && hasPort ? "localhost" : host;
+        int port = hasPort ? PortOf(authority[(colon + 1)..]) : DefaultPort;
+        if (port is < 0 or > 65535 || !Uri.TryCreate(host.Contains(':') ? $"http://[{host}]" : $"http://{host}", UriKind.Absolute, out _))
             throw new FormatException($"endpoint \"{whole}\": want host:port");
         return new GrpcTarget(host, port);
+    }
+
+    /// <returns>-1 if it is neither a number nor in the machine's list of services.</returns>
+    private static int PortOf(string text)
+    {
+        const string Services = "/etc/services";
+        if (int.TryParse(text, out int port))
+            return port;
+        // name port/protocol aliases # comment
+        string[]? service = (File.Exists(Services) ? File.ReadLines(Services) : ["http 80/tcp", "https 443/tcp"])
+            .Select(static line => line.Split('#')[0].Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries))
+            .FirstOrDefault(words => words.Length > 1 && words[1].EndsWith("/tcp", StringComparison.Ordinal) && words.Contains(text));
+        return service is not null && int.TryParse(service[1].Split('/')[0], out port) ? port : -1;
     }
 
     private static bool TryTakePrefix(string text, string prefix, out string rest)

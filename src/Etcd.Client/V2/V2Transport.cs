@@ -15,6 +15,8 @@ internal sealed class V2Transport : IDisposable
 {
     private const string IndexHeader = "X-Etcd-Index";
 
+    private static readonly HttpRequestOptionsKey<string> s_socketFile = new("socket-file");
+
     private readonly HttpMessageInvoker _http;
     private readonly TimeSpan? _answerTimeout;
     private readonly AuthenticationHeaderValue? _authorization;
@@ -42,7 +44,7 @@ internal sealed class V2Transport : IDisposable
     /// <exception cref="V2EndpointException">No answer.</exception>
     public async Task<V2Answer> SendAsync(Uri endpoint, V2Request request, CancellationToken cancellationToken)
     {
-        if (endpoint.Scheme is not ("http" or "https"))
+        if (endpoint.Scheme is not ("http" or "https" or "unix" or "unixs"))
             throw new V2EndpointException($"unsupported protocol scheme \"{endpoint.Scheme}\"", isUnreachable: false);
         using HttpRequestMessage message = MessageTo(endpoint, request);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
@@ -70,7 +72,12 @@ internal sealed class V2Transport : IDisposable
 
     private HttpRequestMessage MessageTo(Uri endpoint, V2Request request)
     {
-        var message = new HttpRequestMessage(request.Method, request.UrlAt(endpoint)) { Version = HttpVersion.Version11 };
+        // As in Go, unix://host:port is a socket file with the name host:port.
+        bool isSocket = endpoint.Scheme.StartsWith("unix", StringComparison.Ordinal);
+        Uri server = isSocket ? new Uri("http" + endpoint.AbsoluteUri["unix".Length..]) : endpoint;
+        var message = new HttpRequestMessage(request.Method, request.UrlAt(server)) { Version = HttpVersion.Version11 };
+        if (isSocket)
+            message.Options.Set(s_socketFile, endpoint.Authority);
         message.Headers.Authorization = _authorization;
         if (request.Body is not null)
         {
@@ -88,7 +95,9 @@ internal sealed class V2Transport : IDisposable
     {
         try
         {
-            return await Dialer.Default.OpenAsync(context, cancellationToken);
+            return context.InitialRequestMessage.Options.TryGetValue(s_socketFile, out string? file)
+                ? new NetworkStream(await Dialer.Default.ConnectAsync(new UnixDomainSocketEndPoint(file), cancellationToken), ownsSocket: true)
+                : await Dialer.Default.OpenAsync(context, cancellationToken);
         }
         catch (SocketException problem)
         {

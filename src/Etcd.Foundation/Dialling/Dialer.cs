@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Etcd.Foundation.Sockets;
 
 namespace Etcd.Foundation.Dialling;
 
@@ -24,6 +25,9 @@ public sealed class Dialer
 
     /// <summary>Where TCP connections come from; null: the system chooses.</summary>
     public IPAddress? LocalAddress { get; init; }
+
+    /// <summary>Chooses an HTTP proxy to tunnel through, for a <see cref="DnsEndPoint"/>; null: none.</summary>
+    public IWebProxy? Proxy { get; init; }
 
     /// <summary>The system's resolver, which knows the machine's hosts file and search list.</summary>
     internal Func<string, CancellationToken, Task<IPAddress[]>> Resolve { get; init; } = System.Net.Dns.GetHostAddressesAsync;
@@ -52,12 +56,9 @@ public sealed class Dialer
         {
             if (remote is not DnsEndPoint name)
                 return await AttemptAsync(remote, limit.Token);
-            if (IPAddress.TryParse(name.Host, out IPAddress? address))
-                return await AttemptAsync(new IPEndPoint(address, name.Port), limit.Token);
-            IEnumerable<IPAddress> found = await Resolve(name.Host, limit.Token);
-            if (LocalAddress is { } local)
-                found = found.Where(candidate => candidate.AddressFamily == local.AddressFamily);
-            return await AttemptAllAsync(InTurns(found), name.Port, limit.Token);
+            return Proxy is not null && ProxyTunnel.ProxyFor(Proxy, name) is { } proxy
+                ? await TunnelAsync(proxy, name, limit.Token)
+                : await DirectAsync(name, limit.Token);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
@@ -74,6 +75,38 @@ public sealed class Dialer
             .OrderBy(static candidate => (candidate.turn, candidate.preference))
             .Select(static candidate => candidate.address),
     ];
+
+    private async Task<Socket> DirectAsync(DnsEndPoint name, CancellationToken cancellationToken)
+    {
+        if (HostAddresses.TryParse(name.Host, out IPAddress? address))
+            return await AttemptAsync(new IPEndPoint(address, name.Port), cancellationToken);
+        IEnumerable<IPAddress> found = await Resolve(name.Host, cancellationToken);
+        if (LocalAddress is { } local)
+            found = found.Where(candidate => candidate.AddressFamily == local.AddressFamily);
+        return await AttemptAllAsync(InTurns(found), name.Port, cancellationToken);
+    }
+
+    private async Task<Socket> TunnelAsync(Uri proxy, DnsEndPoint server, CancellationToken cancellationToken)
+    {
+        Socket? socket = null;
+        try
+        {
+            socket = await DirectAsync(new DnsEndPoint(proxy.IdnHost, proxy.Port), cancellationToken);
+            await ProxyTunnel.OpenAsync(socket, server, Proxy!.Credentials?.GetCredential(proxy, "Basic"), cancellationToken);
+            (Socket open, socket) = (socket, null);
+            return open;
+        }
+        catch (SocketException problem)
+        {
+            // Another code, so that nobody takes the proxy's failure for the server's.
+            throw new SocketException(
+                (int)SocketError.NetworkDown, $"proxy {proxy.Authority}: {problem.Message} (NO_PROXY={server.Host} avoids the proxy)");
+        }
+        finally
+        {
+            socket?.Dispose();
+        }
+    }
 
     private async Task<Socket> AttemptAllAsync(IPAddress[] addresses, int port, CancellationToken cancellationToken)
     {

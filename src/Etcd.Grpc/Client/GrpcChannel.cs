@@ -164,9 +164,9 @@ public sealed class GrpcChannel : ICallInvoker, IDisposable
 
     private async ValueTask<Stream> DialAsync(TimeSpan timeout, CancellationToken cancellationToken)
     {
-        Socket socket = await Target.ConnectAsync(timeout, cancellationToken);
+        Socket socket = await Target.ConnectAsync(timeout, _options.Proxy, cancellationToken);
         if (_options.Tls is not { } tls)
-            return new PlainStream(socket, Target);
+            return new PlainStream(socket, Target, _options.Proxy);
         _options.RefreshTls?.Invoke(tls);
         return await SecureStream.ConnectAsync(new NetworkStream(socket, ownsSocket: true), tls, cancellationToken);
     }

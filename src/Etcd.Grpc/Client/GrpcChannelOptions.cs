@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Security;
 using Grpc.Core.Interceptors;
 using Net = Grpc.Net.Client;
@@ -18,6 +19,9 @@ public sealed record GrpcChannelOptions
 
     /// <summary>Brings <see cref="Tls"/> up to date before each handshake: certificates may have been replaced.</summary>
     public Action<SslClientAuthenticationOptions>? RefreshTls { get; init; }
+
+    /// <summary>Chooses an HTTP proxy to tunnel through; null: connections are direct.</summary>
+    public IWebProxy? Proxy { get; init; }
 
     /// <summary>Time for one attempt to connect, TLS handshake included; zero: no limit.</summary>
     public TimeSpan ConnectTimeout { get; init; } = TimeSpan.FromSeconds(20);

@@ -20,11 +20,11 @@ public sealed record GrpcTarget(string Host, int Port, string? SocketPath = null
 
     /// <summary>Opens a connection.</summary>
     /// <exception cref="NoConnectionException">No address accepted the connection.</exception>
-    internal async ValueTask<Socket> ConnectAsync(TimeSpan timeout, CancellationToken cancellationToken)
+    internal async ValueTask<Socket> ConnectAsync(TimeSpan timeout, IWebProxy? proxy, CancellationToken cancellationToken)
     {
         try
         {
-            return await new Dialer { Limit = timeout }.ConnectAsync(Remote, cancellationToken);
+            return await new Dialer { Limit = timeout, Proxy = proxy }.ConnectAsync(Remote, cancellationToken);
         }
         catch (SocketException problem)
         {
@@ -36,7 +36,8 @@ public sealed record GrpcTarget(string Host, int Port, string? SocketPath = null
 
     /// <summary>Opens another connection, to find out what the server speaks.</summary>
     /// <exception cref="SocketException">The address did not accept the connection.</exception>
-    internal ValueTask<Socket> DialAsync(CancellationToken cancellationToken) => Dialer.Default.ConnectAsync(Remote, cancellationToken);
+    internal ValueTask<Socket> DialAsync(IWebProxy? proxy, CancellationToken cancellationToken) =>
+        new Dialer { Proxy = proxy }.ConnectAsync(Remote, cancellationToken);
 
     private NoConnectionException DialProblem(ConnectionFault fault, string reason, Exception problem)
     {

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 
@@ -5,7 +6,7 @@ namespace Etcd.Grpc.Client;
 
 /// <summary>A connection in clear text that finds out when the server speaks TLS.</summary>
 /// <remarks>Such a server closes the connection after the first bytes, or sends a TLS alert, and the HTTP stack would only see a closed connection.</remarks>
-internal sealed class PlainStream(Socket socket, GrpcTarget target) : NetworkStream(socket, ownsSocket: true)
+internal sealed class PlainStream(Socket socket, GrpcTarget target, IWebProxy? proxy) : NetworkStream(socket, ownsSocket: true)
 {
     private const byte TlsAlert = 21; // RFC 8446 §5.1, the type of a record.
     private static readonly TimeSpan s_timeToAsk = TimeSpan.FromSeconds(2);
@@ -57,7 +58,7 @@ internal sealed class PlainStream(Socket socket, GrpcTarget target) : NetworkStr
         using var limit = new CancellationTokenSource(s_timeToAsk);
         try
         {
-            Socket second = await target.DialAsync(limit.Token);
+            Socket second = await target.DialAsync(proxy, limit.Token);
             await using var secure = new SslStream(new NetworkStream(second, ownsSocket: true));
             // Only whether it speaks TLS is asked, so any certificate will do.
             var anyone = new SslClientAuthenticationOptions { TargetHost = target.Host, RemoteCertificateValidationCallback = static (_, _, _, _) => true };

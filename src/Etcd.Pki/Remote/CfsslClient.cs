@@ -28,8 +28,7 @@ public sealed class CfsslClient : IDisposable
         _http = new HttpClient(new SocketsHttpHandler
         {
             SslOptions = tls.ToOptions(),
-            // Go never uses a proxy for addresses of this machine; the framework would.
-            UseProxy = !_servers.All(static server => server.IsLoopback),
+            Proxy = new Foundation.Dialling.EnvironmentProxy(),
         });
     }
 

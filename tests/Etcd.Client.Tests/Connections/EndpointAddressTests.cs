@@ -9,6 +9,10 @@ public class EndpointAddressTests
     [InlineData("http://etcd.local:80", "etcd.local", 80, false)]
     [InlineData("HTTPS://etcd.local:443/", "etcd.local", 443, true)]
     [InlineData("https://etcd.local", "etcd.local", 2379, true)]
+    [InlineData(":2379", "localhost", 2379, null)]
+    [InlineData("https://:1", "localhost", 1, true)]
+    [InlineData("http://user:secret@etcd.local:1?a=b#c", "etcd.local", 1, false)]
+    [InlineData("etcd.local:https", "etcd.local", 443, null)]
     [InlineData("[::1]:2380", "::1", 2380, null)]
     [InlineData("http://[fe80::1%25eth0]:1", "fe80::1%25eth0", 1, false)]
     public void Parse_HostAndPort_TakesApart(string text, string host, int port, bool? isTls)
@@ -32,7 +36,7 @@ public class EndpointAddressTests
 
     [Theory]
     [InlineData("")]
-    [InlineData(":2379")]
+    [InlineData("a b:1")]
     [InlineData("http://")]
     [InlineData("ftp://host:1")]
     [InlineData("host:port")]

@@ -95,7 +95,7 @@ internal static class V2Connections
         if (endpoints.Count == 0)
         {
             string given = s_endpointSources.Select(source => Setting(run, source.Flag, source.Variable)).FirstOrDefault(value => value.Length > 0, DefaultEndpoints);
-            endpoints = given.Split(',');
+            endpoints = given.Split(',', StringSplitOptions.RemoveEmptyEntries) is { Length: > 0 } named ? named : [given];
         }
         return [.. endpoints.Select(Parse)];
     }
@@ -105,6 +105,7 @@ internal static class V2Connections
         string url = endpoint.Trim();
         if (!url.Contains("://", StringComparison.Ordinal))
             url = "http://" + url;
+        url = url.Replace("://:", "://localhost:", StringComparison.Ordinal);
         return Uri.TryCreate(url, UriKind.Absolute, out Uri? parsed) && parsed.Host.Length > 0
             ? parsed
             : throw V2Run.Refused($"parse {GoString.Quote(endpoint)}: not a URL of the form http://host:port");

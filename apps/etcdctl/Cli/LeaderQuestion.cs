@@ -25,7 +25,8 @@ internal static class LeaderQuestion
         }
         catch (Exception problem) when (problem is EtcdClientException or OperationCanceledException)
         {
-            return LeaderAnswer.Silent;
+            // A member that has not joined its cluster yet reports no status.
+            return await AskMetricsAsync(endpoint, settings, terminal) == LeaderAnswer.NoLeader ? LeaderAnswer.NoLeader : LeaderAnswer.Silent;
         }
     }
 

@@ -53,6 +53,8 @@ public sealed class TlsPolicy : IDisposable
             log.Warn("--client-cert-allowed-hostname has no effect: clients are not asked for a certificate", ("cure", "add --client-cert-auth and --trusted-ca-file"));
         NamedFile caFile = new(settings.TrustedCaFile, settings.Flag("trusted-ca-file")), crlFile = new(settings.CrlFile, settings.CrlFlag);
         _authorities = Watch("CA bundle", caFile, AuthorityBundle.Read, AuthorityBundle.StandIn, log);
+        if (!settings.ReloadsTrustedCa)
+            _authorities?.Freeze();
         WatchedFiles<RevocationList>? revoked = Watch("revocation list", crlFile, RevocationList.Read, RevocationList.StandIn, log);
         _verifier = new CertificateVerifier(settings, _authorities, revoked, clock);
         _refusals = new HandshakeLog(log, clock);

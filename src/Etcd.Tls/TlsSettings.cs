@@ -30,6 +30,9 @@ public sealed record TlsSettings
     /// <summary>PEM bundle. Given, it makes a listener demand client certificates, and is whom a dialler trusts.</summary>
     public string TrustedCaFile { get; set; } = "";
 
+    /// <summary>False: <see cref="TrustedCaFile"/> is read once, as by Go's etcd.</summary>
+    public bool ReloadsTrustedCa { get; set; } = true;
+
     /// <summary>Demand client certificates; without <see cref="TrustedCaFile"/> the system's CAs judge them.</summary>
     public bool ClientCertAuth { get; set; }
 

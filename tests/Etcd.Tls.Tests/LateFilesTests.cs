@@ -20,6 +20,15 @@ public sealed class LateFilesTests : IDisposable
     }
 
     [Fact]
+    public async Task CaFile_ReplacedWhileReloadingIsOff_ChangesNothing()
+    {
+        using var next = new TestPki("next");
+        await using TlsServer host = await TlsServer.StartAsync(Served(_pki.Issue()) with { TrustedCaFile = _pki.CaFile, ReloadsTrustedCa = false });
+        _pki.Write("ca.pem", next.CaPem);
+        await AskAsync(host, _pki.Issue("app"));
+    }
+
+    [Fact]
     public async Task RevocationList_MissingAtStart_RejectsCallersUntilItIsThere()
     {
         TestPair server = _pki.Issue(), client = _pki.Issue("app");

@@ -18,6 +18,7 @@ internal sealed class WatchedFiles<T>
     private readonly Lock _lock = new();
     private FileStamp[] _stamps;
     private volatile bool _hasFailed;
+    private bool _isFrozen;
     private volatile T _current;
 
     /// <summary>Reads for the first time.</summary>
@@ -50,11 +51,14 @@ internal sealed class WatchedFiles<T>
         get
         {
             Prepare?.Invoke();
-            if (_hasFailed || !Stamps().AsSpan().SequenceEqual(Volatile.Read(ref _stamps)))
+            if (!_isFrozen && (_hasFailed || !Stamps().AsSpan().SequenceEqual(Volatile.Read(ref _stamps))))
                 Reload();
             return _current;
         }
     }
+
+    /// <summary>Keeps the present state for good; before any handshake.</summary>
+    public void Freeze() => _isFrozen = true;
 
     private void Reload()
     {

@@ -18,6 +18,10 @@ public sealed record EtcdClientOptions
     /// text.</summary>
     public SslClientAuthenticationOptions? Tls { get => _tls; init => _tls = value; }
 
+    /// <summary>Whether a call waits up to 30 seconds, within its own limit, for a host name that does not exist yet. False: it fails at
+    /// once.</summary>
+    public bool WaitsForHostNames { get; set; }
+
     /// <summary>Chooses an HTTP proxy that connections are tunnelled through, such as <see cref="HttpClient.DefaultProxy"/>; null: none.</summary>
     public IWebProxy? Proxy { get; set; }
 

@@ -16,7 +16,9 @@ internal static class LockCommand
         Group = CommandGroup.Concurrency,
         Run = RunAsync,
         CleansUp = true,
-    }.With(Flag.Number("ttl", 10, "timeout for session", "int"));
+    }.With(
+        Flag.Number("ttl", 10, "timeout for session", "int"),
+        Flag.Bool("stop-on-loss", value: true, "stop the command when the lock is lost"));
 
     private static async Task RunAsync(Invocation invocation)
     {
@@ -52,14 +54,18 @@ internal static class LockCommand
     // The lock is held until the command ends, even if etcdctl is interrupted: Ctrl-C reaches both processes.
     private static async Task ExecuteAsync(Invocation invocation, IReadOnlyList<string> command, Session session, EtcdMutex mutex)
     {
+        CancellationToken stopping = invocation.Flags.IsOn("stop-on-loss") ? session.Lost : CancellationToken.None;
         ChildEnd end = await ChildProcess.RunAsync(invocation.Terminal, command, new Dictionary<string, string>(StringComparer.Ordinal)
         {
             ["ETCD_LOCK_KEY"] = GoString.Decode(mutex.Key.Span),
             ["ETCD_LOCK_REV"] = $"{mutex.Header!.Revision}",
-        }, stopping: session.Lost, CancellationToken.None);
-        if (session.Lost.IsCancellationRequested)
+        }, stopping, CancellationToken.None);
+        if (stopping.IsCancellationRequested)
             throw new ExitException(ExitCode.Error, $"session expired: {command[0]} was stopped, because another client may hold the lock now");
-        await SessionEnd.GiveUpAsync(mutex.UnlockAsync);
+        if (session.Lost.IsCancellationRequested)
+            invocation.Terminal.Error.WriteLine($"Warning: session expired: the lock was lost while {command[0]} ran");
+        else
+            await SessionEnd.GiveUpAsync(mutex.UnlockAsync);
         if (end.Problem is { } failure)
             throw new ExitException(end.ExitCode, failure);
     }

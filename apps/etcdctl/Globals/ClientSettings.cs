@@ -32,6 +32,9 @@ internal sealed record ClientSettings
 
     public int MaxReceiveBytes { get; init; }
 
+    /// <summary>Scripts set a time limit to wait for a server whose name appears in DNS when it starts.</summary>
+    public bool WaitsForHostNames { get; init; }
+
     /// <summary>Log every failed attempt. Otherwise only the error at the end names the cause.</summary>
     public bool IsLogging { get; init; }
 
@@ -80,6 +83,7 @@ internal sealed record ClientSettings
             {
                 Endpoints = endpoints,
                 Proxy = ProxyOf(terminal),
+                WaitsForHostNames = WaitsForHostNames,
                 Tls = tls,
                 Credentials = Credentials,
                 AuthToken = AuthToken,
@@ -132,6 +136,7 @@ internal sealed record ClientSettings
             CommandTimeout = flags.Duration("command-timeout"),
             MaxSendBytes = (int)flags.Number("max-request-bytes"),
             MaxReceiveBytes = (int)flags.Number("max-recv-bytes"),
+            WaitsForHostNames = flags.IsChanged("command-timeout") || flags.IsChanged("dial-timeout"),
             IsLogging = flags.IsOn("debug"),
         };
     }

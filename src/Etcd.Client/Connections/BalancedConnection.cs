@@ -99,7 +99,7 @@ internal sealed class BalancedConnection : IConnection
                 {
                     endpoint?.ReportUnreachable(problem);
                     attempts.LastConnectionProblem = problem.Message;
-                    if (_pool.IsHopeless || attempts.IsEndless)
+                    if (GivesUp(attempts))
                         throw attempts.NoConnection(problem, _pool.Problem());
                 }
                 catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
@@ -151,7 +151,7 @@ internal sealed class BalancedConnection : IConnection
             catch (NoConnectionException problem)
             {
                 endpoint?.ReportUnreachable(problem);
-                if (_pool.IsHopeless || attempts.IsEndless)
+                if (GivesUp(attempts))
                     throw attempts.NoConnection(problem, _pool.Problem());
             }
             catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
@@ -184,6 +184,9 @@ internal sealed class BalancedConnection : IConnection
             throw attempts.DeadlineExceeded(_pool.Problem());
         }
     }
+
+    private bool GivesUp(CallAttempts attempts) =>
+        attempts.IsEndless || (_pool.IsHopeless && !(_options.WaitsForHostNames && _pool.HasUnknownHost && !attempts.HasWaitedLong));
 
     /// <summary>What a call waited for when its time ran out.</summary>
     /// <param name="endpoint">Null: for a member that can be reached.</param>

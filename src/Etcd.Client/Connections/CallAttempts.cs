@@ -41,7 +41,9 @@ internal sealed class CallAttempts : IDisposable
     public bool IsExpired => _limit is { } limit && _time.GetElapsedTime(_started) >= limit;
 
     /// <summary>The call has no limit and has waited long enough for a connection.</summary>
-    public bool IsEndless => _limit is null && !_cancelledByCaller.CanBeCanceled && _time.GetElapsedTime(_started) >= LongestWait;
+    public bool IsEndless => _limit is null && !_cancelledByCaller.CanBeCanceled && HasWaitedLong;
+
+    public bool HasWaitedLong => _time.GetElapsedTime(_started) >= LongestWait;
 
     /// <summary>Attempts that reached a server and failed.</summary>
     public int Count { get; private set; }

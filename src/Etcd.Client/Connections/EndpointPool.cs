@@ -66,6 +66,9 @@ internal sealed class EndpointPool : IDisposable
     /// <summary>Whether no member can be reached until a setting is changed.</summary>
     public bool IsHopeless => Array.TrueForAll(Volatile.Read(ref _endpoints), static endpoint => endpoint.Problem?.Fault.IsLasting() ?? false);
 
+    public bool HasUnknownHost =>
+        Array.Exists(Volatile.Read(ref _endpoints), static endpoint => endpoint.Problem?.Fault == ConnectionFault.NoSuchHost);
+
     public bool AreAllAvoided => Array.TrueForAll(Volatile.Read(ref _endpoints), static endpoint => endpoint.IsAvoided);
 
     /// <summary>Replaces the members; running calls to members that stay are not disturbed.</summary>

@@ -260,9 +260,14 @@ public class LiveTests(RealEtcdFixture fixture)
     }
 
     [Fact]
+    public async Task NoSuchName_WithATimeLimit_IsWaitedFor() => Assert.StartsWith(
+        "Error: context deadline exceeded (code = DeadlineExceeded): nosuch.invalid:2379: ",
+        (await Tool.RunAsync("get", "a", "--endpoints", "nosuch.invalid:2379", "--command-timeout", "1s")).Error, StringComparison.Ordinal);
+
+    [Fact]
     public async Task NoSuchName_IsSaidAtOnce()
     {
-        ToolResult result = await Tool.RunAsync("get", "a", "--endpoints", "nosuch.invalid:2379", "--command-timeout", "1h");
+        ToolResult result = await Tool.RunAsync("get", "a", "--endpoints", "nosuch.invalid:2379");
 
         Assert.Equal("Error: connection error (code = Unavailable): nosuch.invalid:2379: resolve: no such host; correct the name in --endpoints\n", result.Error);
     }

@@ -37,6 +37,19 @@ public class LockTests(RealEtcdFixture fixture)
         Assert.StartsWith("Error: session expired: ", result.Complaint, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Lock_LostWithoutStopOnLoss_LetsTheCommandFinish()
+    {
+        string endpoint = (await fixture.ServerAsync()).Endpoint;
+        // The command revokes its own lease, whose ID ends the key, and outlives the next keep-alive.
+        string script = $"ETCDCTL_API=3 {RealTool.Require("etcdctl", "etcd-client")} --endpoints {endpoint} lease revoke ${{ETCD_LOCK_KEY##*/}}"
+            + " >/dev/null; sleep 2; echo finished";
+
+        ToolResult result = await Tool.RunAsync("lock", "kept", "--ttl=3", "--stop-on-loss=false", "--endpoints", endpoint, "--", "sh", "-c", script);
+
+        Assert.Equal((0, "finished\n"), (result.Code, result.Output));
+    }
+
     [Theory]
     [InlineData("exit 7", 7, "Error: exit status 7\n")]
     [InlineData("exit 255", 255, "Error: exit status 255\n")]

@@ -57,6 +57,23 @@ public sealed class UpkeepTests
     }
 
     [Fact]
+    public async Task Defragment_WhileACompactionRuns_WaitsForIt_ButNotForEver()
+    {
+        MemberOptions options = LoneMember.Options with { CompactionBatchLimit = 1, CompactionSleepInterval = TimeSpan.FromHours(1) };
+        await using Member member = await LoneMember.StartAsync(new CrashDisk(1), options: options);
+        await member.Ready;
+        for (int i = 0; i < 5; i++)
+            await member.PutAsync("k");
+        await CompactAsync(member);
+        long began = TimeProvider.System.GetTimestamp();
+
+        await member.DefragmentAsync(CancellationToken.None);
+
+        Assert.True(TimeProvider.System.GetElapsedTime(began) >= TimeSpan.FromSeconds(1));
+        Assert.True(member.Kv.HasCompactionWork);
+    }
+
+    [Fact]
     public async Task V2Write_ThatASnapshotToAnotherMemberHasNoMemoryFor_IsRejected()
     {
         await using var cluster = new TestCluster { Settings = static options => options with { MaxDataBytes = 2_000_000 } };

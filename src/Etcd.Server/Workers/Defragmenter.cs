@@ -78,7 +78,14 @@ internal sealed class Defragmenter : IDisposable
     {
         _pause.Dispose();
         _loop.Dispose(); // Its last step refuses those who wait.
-        _running?.Dispose();
+        try
+        {
+            _running?.Dispose();
+        }
+        catch (IOException problem)
+        {
+            _log.Warn("failed to delete the unfinished copy of the database; the next start does", LogField.Error(problem));
+        }
     }
 
     // With what the next commits free: without writes, nothing else would tell.

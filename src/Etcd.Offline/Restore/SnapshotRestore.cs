@@ -98,7 +98,8 @@ public sealed class SnapshotRestore(IFileSystem files, RestoreRequest request, T
         {
             throw new OfflineException(
                 $"snapshot file integrity check failed. {faults.Count} errors found.\n{string.Join('\n', faults)}",
-                "the file is damaged, or was copied while etcd wrote to it: take a snapshot with `etcdctl snapshot save` instead");
+                "the file is damaged, or was copied while etcd wrote to it: take a snapshot with `etcdctl snapshot save` instead. "
+                + $"If there is no other, `etcdutl bbolt compact -o salvaged.db {request.SnapshotPath}` copies what can be read");
         }
         log.Info("Trimming membership information from the backend...");
         cluster.TakeOver(database, request.RevisionBump == 0 ? null : Bump(NewCluster.LastRevision(database)));

@@ -25,7 +25,8 @@ public static class EtcdConfigurationExtensions
         this IConfigurationBuilder builder, EtcdClientOptions options, string prefix, bool isOptional, ILogger log) =>
         builder.Add(new EtcdConfigurationSource(options, prefix, isOptional, log));
 
-    private sealed class EtcdConfigurationSource(EtcdClientOptions options, string prefix, bool isOptional, ILogger? log) : IConfigurationSource
+    private sealed class EtcdConfigurationSource(EtcdClientOptions options, string prefix, bool isOptional, ILogger? log)
+        : IConfigurationSource
     {
         public IConfigurationProvider Build(IConfigurationBuilder builder) =>
             new EtcdConfigurationProvider(new EtcdClient(options), prefix, isOptional, log);

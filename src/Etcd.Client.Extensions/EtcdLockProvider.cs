@@ -44,7 +44,8 @@ internal sealed class EtcdDistributedLock(EtcdClient client, string name, string
         patience.CancelAfter(timeout);
         while (true)
         {
-            Session session = await TimeLimit.RunAsync(client, limit => Session.StartAsync(client, SessionSeconds, limit), cancellationToken);
+            Session session =
+                await TimeLimit.RunAsync(client, limit => Session.StartAsync(client, SessionSeconds, limit), cancellationToken);
             EtcdLockHandle? handle = null;
             try
             {
@@ -114,7 +115,8 @@ internal sealed class EtcdDistributedLock(EtcdClient client, string name, string
             .CommitAsync(cancellationToken);
         if (!response.Succeeded)
             throw new SessionExpiredException();
-        IEnumerable<KeyValue> queue = response.Responses[0].ResponseRange.Kvs.Where(pair => !pair.Key.Span[_queue.Length..].Contains((byte)'/'));
+        IEnumerable<KeyValue> queue = response.Responses[0].ResponseRange.Kvs
+            .Where(pair => !pair.Key.Span[_queue.Length..].Contains((byte)'/'));
         return (queue.MaxBy(static pair => pair.CreateRevision), response.Header.Revision);
     }
 }

@@ -17,7 +17,8 @@ public sealed class OfflineDatabase(IFileSystem files, TimeSpan? lockTimeout, Ca
     /// <exception cref="OfflineException">It is missing, in use or damaged.</exception>
     public BoltDatabase Read(string path) => Open(path, new BoltOptions { ReadOnly = true, LockTimeout = lockTimeout, InitialMapBytes = 0 }); // It will not grow.
 
-    /// <summary>Opens a snapshot for reading. One from a pipe or a compressed file is first copied to the folder for temporary files.</summary>
+    /// <summary>Opens a snapshot for reading. One from a pipe or a compressed file is first copied to the folder for
+    /// temporary files.</summary>
     /// <param name="checksum">Of such a copy; null for a plain file, which stays unread.</param>
     /// <inheritdoc cref="Read(string)"/>
     public BoltDatabase Read(string path, Stream standardInput, out SnapshotChecksum? checksum)

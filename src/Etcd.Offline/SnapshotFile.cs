@@ -3,7 +3,8 @@ using Etcd.Foundation.Files;
 
 namespace Etcd.Offline;
 
-/// <summary>A snapshot as <c>etcdctl snapshot save</c> leaves it, in a file or a pipe, perhaps compressed with gzip. It is read once.</summary>
+/// <summary>A snapshot as <c>etcdctl snapshot save</c> leaves it, in a file or a pipe, perhaps compressed with gzip.
+/// It is read once.</summary>
 public sealed class SnapshotFile : IDisposable
 {
     /// <summary>The path that stands for standard input or output.</summary>
@@ -12,7 +13,8 @@ public sealed class SnapshotFile : IDisposable
     private const int ChunkBytes = 1024 * 1024;
 
     // A database begins with zeros.
-    private static readonly (byte[] Magic, string Tool)[] s_otherFormats = [([0x28, 0xb5], "zstd"), ([0xfd, 0x37], "xz"), ([0x42, 0x5a], "bzip2")];
+    private static readonly (byte[] Magic, string Tool)[] s_otherFormats =
+        [([0x28, 0xb5], "zstd"), ([0xfd, 0x37], "xz"), ([0x42, 0x5a], "bzip2")];
 
     private readonly string _path;
     private readonly IDisposable? _source;
@@ -25,7 +27,8 @@ public sealed class SnapshotFile : IDisposable
         if (Array.Find(s_otherFormats, format => magic.AsSpan().SequenceEqual(format.Magic)).Tool is { } tool)
         {
             source?.Dispose();
-            throw new OfflineException($"read {path}: it is compressed with {tool}", $"pipe it in, and give - as its name: {tool} -dc {path} | etcdutl …");
+            throw new OfflineException($"read {path}: it is compressed with {tool}",
+                $"pipe it in, and give - as its name: {tool} -dc {path} | etcdutl …");
         }
         _content = magic is [0x1f, 0x8b] ? new GZipStream(reader, CompressionMode.Decompress) : reader;
         IsPlain = source is IFile && _content == reader;
@@ -71,7 +74,8 @@ public sealed class SnapshotFile : IDisposable
         }
         catch (InvalidDataException damage)
         {
-            throw new OfflineException($"read {_path}: gzip: invalid data", "the file is damaged: copy it again, or use another snapshot", damage);
+            throw new OfflineException($"read {_path}: gzip: invalid data",
+                "the file is damaged: copy it again, or use another snapshot", damage);
         }
         target?.SetLength(checksum.DatabaseBytes);
         return checksum;

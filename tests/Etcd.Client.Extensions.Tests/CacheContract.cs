@@ -5,7 +5,8 @@ using Microsoft.Extensions.Options;
 
 namespace Etcd.Client.Extensions.Tests;
 
-/// <summary>What callers of <see cref="IDistributedCache"/> rely on. Microsoft's cache shows that the tests ask for the right things.</summary>
+/// <summary>What callers of <see cref="IDistributedCache"/> rely on.
+/// Microsoft's cache shows that the tests ask for the right things.</summary>
 public abstract class CacheContract
 {
     private static readonly DistributedCacheEntryOptions s_forEver = new();
@@ -84,7 +85,8 @@ public abstract class CacheContract
     {
         var sliding = new DistributedCacheEntryOptions { SlidingExpiration = TimeSpan.FromHours(1) };
         await Cache.SetAsync("k", [0], sliding, Cancellation);
-        Task writing = Task.Run(() => Parallel.ForAsync(0, 100, async (i, _) => await Cache.SetAsync("k", [(byte)i], sliding)), Cancellation);
+        Task writing =
+            Task.Run(() => Parallel.ForAsync(0, 100, async (i, _) => await Cache.SetAsync("k", [(byte)i], sliding)), Cancellation);
         while (!writing.IsCompleted)
             Assert.NotNull(await Cache.GetAsync("k", Cancellation));
         await writing;
@@ -100,7 +102,8 @@ public abstract class CacheContract
 
 public sealed class MicrosoftCacheContractTests : CacheContract
 {
-    public MicrosoftCacheContractTests() => Cache = new MemoryDistributedCache(Options.Create(new MemoryDistributedCacheOptions { Clock = Clock }));
+    public MicrosoftCacheContractTests() =>
+        Cache = new MemoryDistributedCache(Options.Create(new MemoryDistributedCacheOptions { Clock = Clock }));
 
     protected override IDistributedCache Cache { get; }
 }

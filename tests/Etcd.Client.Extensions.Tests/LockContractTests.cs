@@ -104,7 +104,8 @@ public sealed class LockContractTests : IDisposable
 
     public void Dispose() => _client.Dispose();
 
-    private ValueTask<IDistributedSynchronizationHandle> AcquireAsync(string name) => _locks.AcquireLockAsync(name, s_patience, Cancellation);
+    private ValueTask<IDistributedSynchronizationHandle> AcquireAsync(string name) =>
+        _locks.AcquireLockAsync(name, s_patience, Cancellation);
 
     private ValueTask<IDistributedSynchronizationHandle?> TryAcquireAsync(string name, TimeSpan timeout) =>
         _locks.TryAcquireLockAsync(name, timeout, Cancellation);

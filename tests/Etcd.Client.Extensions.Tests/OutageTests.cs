@@ -20,7 +20,8 @@ public sealed class OutageTests
             new EtcdLockProvider(client).TryAcquireLockAsync("l", TimeSpan.Zero, request.Token).AsTask(),
         ];
 
+        TimeSpan patience = TimeSpan.FromSeconds(60);
         foreach (Task call in calls)
-            await Assert.ThrowsAsync<EtcdClientException>(() => call.WaitAsync(TimeSpan.FromSeconds(60), TestContext.Current.CancellationToken));
+            await Assert.ThrowsAsync<EtcdClientException>(() => call.WaitAsync(patience, TestContext.Current.CancellationToken));
     }
 }

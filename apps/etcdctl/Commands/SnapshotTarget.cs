@@ -5,7 +5,8 @@ using Etcdctl.Cli;
 
 namespace Etcdctl.Commands;
 
-/// <summary>Where <c>snapshot save</c> writes: standard output, a pipe, or a file that gets its name when it is complete and verified.</summary>
+/// <summary>Where <c>snapshot save</c> writes: standard output, a pipe, or a file that gets its name when it is complete
+/// and verified.</summary>
 /// <remarks>Failures of the disk are thrown as <see cref="ExitException"/>.</remarks>
 internal sealed class SnapshotTarget : IDisposable
 {
@@ -20,7 +21,8 @@ internal sealed class SnapshotTarget : IDisposable
     private long _length;
     private bool _isKept;
 
-    private SnapshotTarget(string path, IFile? part, Stream? pipe, ByteWriter? output) => (Path, _part, _pipe, _output) = (path, part, pipe, output);
+    private SnapshotTarget(string path, IFile? part, Stream? pipe, ByteWriter? output) =>
+        (Path, _part, _pipe, _output) = (path, part, pipe, output);
 
     public string Path { get; }
 

@@ -151,8 +151,8 @@ public sealed class MaintenanceService(IMember member, Callers callers, Response
         List<string> warnings = [];
         if (member.LeaderId == 0)
         {
-            string since = member.TimeWithoutLeader is { } time
-                ? $"for {GoDuration.Format(TimeSpan.FromSeconds(Math.Ceiling(time.TotalSeconds)))}, so the snapshot may lack the writes of that time"
+            string since = member.TimeWithoutLeader?.TotalSeconds is { } seconds
+                ? $"for {GoDuration.Format(TimeSpan.FromSeconds((long)seconds + 1))}, so the snapshot may lack the writes of that time"
                 : "since it started, so the snapshot may lack all writes since it last ran";
             warnings.Add($"this member has had no leader {since}; if another member has a leader, save a snapshot from that one");
         }

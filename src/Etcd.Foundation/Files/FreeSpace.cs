@@ -37,8 +37,8 @@ public readonly unsafe partial record struct FreeSpace(long Type, long BlockByte
     {
         try
         {
-            return Environment.IsPrivilegedProcess
-                && File.ReadLines("/proc/self/uid_map").Any(static line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries) is ["0", "0", _]);
+            return Environment.IsPrivilegedProcess && File.ReadLines("/proc/self/uid_map")
+                .Any(static line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries) is ["0", "0", _]);
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {

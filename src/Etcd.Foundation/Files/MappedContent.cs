@@ -26,7 +26,8 @@ public sealed unsafe class MappedContent : MemoryManager<byte>
     // Bounds: the map and the file are at least _length bytes long.
     public override Span<byte> GetSpan() => _mapping is null ? [] : new Span<byte>(_mapping.Pointer, _length);
 
-    public override MemoryHandle Pin(int elementIndex = 0) => _mapping is null ? default : new MemoryHandle(_mapping.Pointer + elementIndex);
+    public override MemoryHandle Pin(int elementIndex = 0) =>
+        _mapping is null ? default : new MemoryHandle(_mapping.Pointer + elementIndex);
 
     public override void Unpin()
     {

@@ -20,7 +20,8 @@ internal static class LogBelonging
         if (position.Index == 0 && !isInUsualPlace)
             return;
         string cure = isInUsualPlace
-            ? $"its log is in {usual}: start without --wal-dir, or move it (mkdir -p {options.WalDirectory} && mv {usual}/*.wal {options.WalDirectory})"
+            ? $"its log is in {usual}: start without --wal-dir, or move it "
+                + $"(mkdir -p {options.WalDirectory} && mv {usual}/*.wal {options.WalDirectory})"
             : options.WalDirectory.Length > 0 ? "name the folder that holds this member's *.wal files in --wal-dir"
             : "start it with the --wal-dir (or ETCD_WAL_DIR) of its earlier starts, or of its restore";
         throw new BootException(

@@ -29,7 +29,8 @@ internal sealed class RestoredLog(IFileSystem files, MemberOptions options, Logg
             WriteAheadLog.Delete(files, usual);
             log.Info("moved the restored write-ahead log to the folder of --wal-dir", ("from", usual), ("to", wanted));
         }
-        else if (hasLog && files.FileExists(Path.Combine(options.SnapDirectory, SnapshotDirectory.RestoredMark)) && ReadUnused(wanted) is null)
+        else if (hasLog && files.FileExists(Path.Combine(options.SnapDirectory, SnapshotDirectory.RestoredMark))
+            && ReadUnused(wanted) is null)
         {
             throw OldLog(options, "give the member the --wal-dir that the restore was given");
         }
@@ -40,14 +41,16 @@ internal sealed class RestoredLog(IFileSystem files, MemberOptions options, Logg
     {
         string folder = Path.TrimEndingDirectorySeparator(options.LogDirectory), aside = Path.Combine(folder, "before-restore");
         return new BootException(
-            $"{options.DatabasePath} was restored from a snapshot, and {folder} holds a write-ahead log from before that; it would undo the restore",
+            $"{options.DatabasePath} was restored from a snapshot, and {folder} holds a write-ahead log from before that; "
+            + "it would undo the restore",
             $"move the old log away (mkdir {aside} && mv {folder}/*.wal {aside}) and start again; {then}");
     }
 
     /// <returns>Null unless the log is as a restore leaves it: a snapshot in term 1, and nothing after it.</returns>
     private (MemberMetadata Member, ulong Index)? ReadUnused(string directory)
     {
-        if (!files.DirectoryExists(directory) || files.List(directory).Count(static name => name.EndsWith(".wal", StringComparison.Ordinal)) != 1)
+        if (!files.DirectoryExists(directory)
+            || files.List(directory).Count(static name => name.EndsWith(".wal", StringComparison.Ordinal)) != 1)
             return null;
         try
         {

@@ -69,7 +69,8 @@ internal sealed class CompactionWorker : IDisposable
             return;
         if (_store.HasIndexWork || _backend.KeepsRecords)
         {
-            // The index follows batch by batch: its backlog would be memory that only a long collection frees. A defragmentation goes first.
+            // The index follows batch by batch: its backlog would be memory that only a long collection frees.
+            // A defragmentation goes first.
             _pause.Begin(s_wait);
             return;
         }

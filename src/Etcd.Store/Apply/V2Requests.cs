@@ -13,7 +13,8 @@ namespace Etcd.Store.Apply;
 /// and the cluster version.</summary>
 internal sealed class V2Requests(V2Store store, ClusterRequests cluster)
 {
-    /// <summary>The value of a request. A large one stays in the entry's memory, so that the log and the store do not hold a copy each.</summary>
+    /// <summary>The value of a request. A large one stays in the entry's memory, so that the log and the store
+    /// do not hold a copy each.</summary>
     /// <param name="encoded">The request as it is in its entry.</param>
     public static V2Text ValueOf(Request request, ReadOnlyMemory<byte> encoded)
     {

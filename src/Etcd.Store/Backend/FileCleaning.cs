@@ -53,7 +53,8 @@ public static class FileCleaning
         Commit(backend); // Frees the pages that those readers saw.
         for (long? offset = 0; offset is { } next;)
         {
-            (erased, offset) = backend.BetweenCommits(current => (current, current.EraseFreePages(current == erased ? next : 0, stepBytes)));
+            (erased, offset) =
+                backend.BetweenCommits(current => (current, current.EraseFreePages(current == erased ? next : 0, stepBytes)));
             yield return true;
         }
     }

@@ -75,7 +75,7 @@ public sealed class MvccStore : IDisposable
     /// <summary>Memory that keys and their revisions take.</summary>
     public long IndexBytes => Index.UsedBytes;
 
-    /// <summary>Memory for the copies of index pages when one request changes so many keys, at most: each may lie in another page.</summary>
+    /// <summary>Memory for the copies of index pages when one request changes so many keys, each perhaps in another page.</summary>
     public long CopyBytesFor(long keys) => Math.Min(keys * IndexPage.Bytes, Index.UsedPageBytes);
 
     public WatchHub Watches { get; }
@@ -100,7 +100,8 @@ public sealed class MvccStore : IDisposable
 
     /// <summary>Whether the database has records that a compaction is about to remove. Any thread.</summary>
     public static bool IsCompacting(BatchingBackend backend) =>
-        (MetaRecords.Read(backend, MetaRecords.ScheduledCompaction) ?? -1) > (MetaRecords.Read(backend, MetaRecords.FinishedCompaction) ?? -1);
+        (MetaRecords.Read(backend, MetaRecords.ScheduledCompaction) ?? -1)
+        > (MetaRecords.Read(backend, MetaRecords.FinishedCompaction) ?? -1);
 
     // ---- apply thread ----
 

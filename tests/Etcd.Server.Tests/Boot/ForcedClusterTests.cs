@@ -32,7 +32,8 @@ public sealed class ForcedClusterTests
     {
         await using var cluster = new TestCluster { Settings = options => options with { SnapshotCount = snapshotCount } };
         await cluster.StartAsync("a");
-        await cluster["a"].ChangeMembershipAsync(new MembershipRequest(MembershipAction.AddLearner, 0, [TestCluster.PeerUrl("l")]), default);
+        await cluster["a"].ChangeMembershipAsync(
+            new MembershipRequest(MembershipAction.AddLearner, 0, [TestCluster.PeerUrl("l")]), default);
         await (await cluster.StartOneAsync("l", TestCluster.InitialCluster("a", "l"), joins: true)).Ready;
         long revision = 0;
         for (int i = 0; i < 10; i++)

@@ -16,7 +16,8 @@ public sealed class LogPlacementTests : IAsyncDisposable
     private readonly TempDirectory _folder = new();
     private readonly TestCluster _cluster = new();
 
-    public static TheoryData<string> Places => ["top", "top/data", "top/data/member", "top/data/member/snap", "top/data/member/wal/", "top/data/wal", "other/wal"];
+    public static TheoryData<string> Places =>
+        ["top", "top/data", "top/data/member", "top/data/member/snap", "top/data/member/wal/", "top/data/wal", "other/wal"];
 
     private string Data => _folder.Combine("top/data");
 
@@ -87,7 +88,10 @@ public sealed class LogPlacementTests : IAsyncDisposable
             Directory.Delete(Path.Combine(Data, "member/wal"), recursive: true);
 
         for (int attempt = 0; attempt < 2; attempt++)
-            Assert.Contains(_folder.Combine("old"), (await Assert.ThrowsAsync<BootException>(() => StartAsync("old"))).Message, StringComparison.Ordinal);
+        {
+            BootException rejected = await Assert.ThrowsAsync<BootException>(() => StartAsync("old"));
+            Assert.Contains(_folder.Combine("old"), rejected.Message, StringComparison.Ordinal);
+        }
 
         if (restoredTo is null)
             return;

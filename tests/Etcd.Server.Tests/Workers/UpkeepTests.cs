@@ -27,8 +27,8 @@ public sealed class UpkeepTests
                 await member.PutAsync($"{i}", value);
             member.Backend.CommitNow();
         }
-        if (!hasRoomForCopy)
-            disk.Fault = static op => op.Kind == DiskOperationKind.Write && op.Path.EndsWith(".defrag", StringComparison.Ordinal) ? DiskFault.NoSpace : DiskFault.None;
+        disk.Fault = op => !hasRoomForCopy && op.Kind == DiskOperationKind.Write && op.Path.EndsWith(".defrag", StringComparison.Ordinal)
+            ? DiskFault.NoSpace : DiskFault.None;
         await CompactAsync(member);
         await TestCluster.WaitUntilAsync(() => !member.Kv.HasCompactionWork, "the compaction does not end");
 
@@ -82,7 +82,8 @@ public sealed class UpkeepTests
         Assert.NotNull((await cluster["a"].ProposeV2Async(write, CancellationToken.None)).Event);
 
         write = new Request(write) { Val = new string('<', 200_000) }; // Six times as long in JSON.
-        EtcdException rejected = await Assert.ThrowsAsync<EtcdException>(async () => await cluster["a"].ProposeV2Async(write, CancellationToken.None));
+        EtcdException rejected =
+            await Assert.ThrowsAsync<EtcdException>(async () => await cluster["a"].ProposeV2Async(write, CancellationToken.None));
 
         Assert.Equal(EtcdError.V2MemoryFull.Message, rejected.Message);
     }

@@ -52,7 +52,8 @@ public sealed class RestoredDirectoryTests : IDisposable
 
         (await Tool.RunAsync("snapshot", "restore", snapshot, "--data-dir", data, "--wal-dir", wal)).Succeeded();
 
-        Assert.Equal(["member", "member/snap", "member/snap/0000000000000001-0000000000000001.snap", "member/snap/db", "member/snap/db.tmp.restored"], Names(data));
+        Assert.Equal(["member", "member/snap", "member/snap/0000000000000001-0000000000000001.snap", "member/snap/db", "member/snap/db.tmp.restored"],
+            Names(data));
         Assert.Equal(["0000000000000000-0000000000000000.wal"], Names(wal));
     }
 

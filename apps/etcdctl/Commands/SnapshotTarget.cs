@@ -105,6 +105,7 @@ internal sealed class SnapshotTarget : IDisposable
         try
         {
             s_files.Rename(_part.Path, Path);
+            _part.Dispose(); // Its lock would keep readers of the snapshot out.
         }
         catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
         {

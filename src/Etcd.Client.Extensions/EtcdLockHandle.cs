@@ -3,7 +3,7 @@ using Medallion.Threading;
 
 namespace Etcd.Client.Extensions;
 
-/// <summary>A lock that is held. It is lost when its session ends or its key is deleted; a release is no loss.</summary>
+/// <summary>A lock that is held. It is lost when its session ends or its key is deleted; not by a release.</summary>
 internal sealed class EtcdLockHandle : IDistributedSynchronizationHandle
 {
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(500);

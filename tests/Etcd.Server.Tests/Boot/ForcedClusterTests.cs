@@ -1,6 +1,5 @@
 using Etcd.Server.Tests.Clusters;
 using Etcd.Server.Tests.Crashes;
-using Etcd.Store.Membership;
 using Etcd.TestKit.Cluster;
 using Etcd.TestKit.Disks;
 

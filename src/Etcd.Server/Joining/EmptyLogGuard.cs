@@ -6,6 +6,7 @@ using Etcd.Server.Boot;
 using Etcd.Server.Loop;
 using Etcd.Server.Peers;
 using Etcd.Server.Workers;
+using Etcd.Store.Membership;
 
 namespace Etcd.Server.Joining;
 
@@ -91,11 +92,20 @@ internal sealed class EmptyLogGuard(
         // Decided after the response: a member that has met a leader meanwhile has published its client URLs itself, and one that was
         // replaying its log knows its peers.
         if (IsActive ? isKnown || CountsOnLostEntries(held) : isKnown && view.LeadsUpToDate && IsFromAFormerLife(held))
-            end.Fail(Replacement.DataIsLost(options, booted.MemberId, listed?.Members ?? booted.Rooms.Cluster.Current.Members, hasData: true));
+            end.Fail(HasRun(listed?.Members ?? booted.Rooms.Cluster.Current.Members));
         else if (responded && !isKnown)
             inbox.Receive(held);
         else if (failures == MaxFailures)
             WarnOfSilence(id, urls);
+    }
+
+    private BootException HasRun(IReadOnlyList<StoredMember> members)
+    {
+        BootException lost = Replacement.DataIsLost(options, booted.MemberId, members, hasData: true);
+        return booted.Start.Index == 0 ? lost : new BootException(
+            lost.Message,
+            "it was restored from a snapshot, and other members still run on their old data. To restore the cluster, stop them all, restore each, "
+                + $"and only then start any. To keep their data, {Replacement.CureFor(options, booted.MemberId, members, hasData: true)}");
     }
 
     private void WarnOfSilence(ulong id, IReadOnlyList<string> urls) => log.Warn(

@@ -1,3 +1,4 @@
+using Etcd.Server.Boot;
 using Etcd.Server.Tests.Clusters;
 using Etcd.TestKit.Cluster;
 
@@ -29,7 +30,9 @@ public sealed class WipedMemberTests
         {
             Member wiped = await cluster.StartOneAsync("b", Backups.Three);
             Member lagging = await cluster.StartOneAsync("c", "");
-            Assert.Equal($"member {wiped.MemberId:x} has already been bootstrapped", (await wiped.RefusalAsync()).Message);
+            BootException refusal = await wiped.RefusalAsync();
+            Assert.Equal($"member {wiped.MemberId:x} has already been bootstrapped", refusal.Message);
+            Assert.StartsWith(isRestored ? "it was restored" : "its data is not in", refusal.Cure, StringComparison.Ordinal);
             Assert.Equal(0UL, lagging.LeaderId);
             await cluster.StopAsync("b");
             await cluster.StopAsync("c");

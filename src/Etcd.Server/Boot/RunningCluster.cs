@@ -20,7 +20,7 @@ internal sealed class RunningCluster(MemberOptions options, IPeerCalls calls, Ti
     public async Task<NewMember> JoinAsync(IReadOnlyList<StoredMember> listed, CancellationToken cancellationToken)
     {
         StoredMember self = listed.Single(member => member.Name == options.Name);
-        if (await FetchAsync(listed, self, s_joinPatience, cancellationToken) is not { } found)
+        if (await FetchAsync(listed, self, cancellationToken) is not { } found)
         {
             throw new BootException(
                 "cannot fetch cluster info from peer urls: could not retrieve cluster information from the given URLs",
@@ -37,9 +37,12 @@ internal sealed class RunningCluster(MemberOptions options, IPeerCalls calls, Ti
     /// <exception cref="BootException">The cluster knows this member already.</exception>
     public async Task CheckNotBootstrappedAsync(IReadOnlyList<StoredMember> listed, StoredMember self, CancellationToken cancellationToken)
     {
-        if (listed.Count == 1 || await FetchAsync(listed, self, s_newPatience, cancellationToken) is not { } found)
-            return;
-        CheckNeverRan(found, self.Id);
+        // All of them: the first to respond may have lost its data as well.
+        foreach (PeerMembers? found in await Task.WhenAll(UrlsOfOthers(listed, self).Select(url => TryFetchAsync(url, s_newPatience, cancellationToken))))
+        {
+            if (found is not null)
+                CheckNeverRan(found, self.Id);
+        }
     }
 
     /// <summary>With an empty log it could vote a second time in a term, and the leader would send it only what comes after the entries that it
@@ -50,22 +53,31 @@ internal sealed class RunningCluster(MemberOptions options, IPeerCalls calls, Ti
             throw Replacement.DataIsLost(options, ownId, found.Members, hasData: false);
     }
 
-    private async Task<PeerMembers?> FetchAsync(IReadOnlyList<StoredMember> listed, StoredMember self, TimeSpan patience, CancellationToken cancellationToken)
+    private static IEnumerable<string> UrlsOfOthers(IReadOnlyList<StoredMember> listed, StoredMember self) =>
+        listed.Where(member => member != self).SelectMany(static member => member.PeerUrls).Order(GoStringComparer.Instance);
+
+    private async Task<PeerMembers?> FetchAsync(IReadOnlyList<StoredMember> listed, StoredMember self, CancellationToken cancellationToken)
     {
-        IEnumerable<string> urls = listed.Where(member => member != self).SelectMany(static member => member.PeerUrls).Order(GoStringComparer.Instance);
-        foreach (string url in urls)
+        foreach (string url in UrlsOfOthers(listed, self))
         {
-            try
-            {
-                PeerMembers found = await AskAsync(token => calls.MembersAsync(url, token), patience, cancellationToken);
-                if (found.Members.Count > 0)
-                    return found;
-                log.Warn("failed to get cluster response: the member has no members yet", ("address", url));
-            }
-            catch (PeerCallException exception)
-            {
-                log.Warn("failed to get cluster response", ("address", url), LogField.Error(exception));
-            }
+            if (await TryFetchAsync(url, s_joinPatience, cancellationToken) is { } found)
+                return found;
+        }
+        return null;
+    }
+
+    private async Task<PeerMembers?> TryFetchAsync(string url, TimeSpan patience, CancellationToken cancellationToken)
+    {
+        try
+        {
+            PeerMembers found = await AskAsync(token => calls.MembersAsync(url, token), patience, cancellationToken);
+            if (found.Members.Count > 0)
+                return found;
+            log.Warn("failed to get cluster response: the member has no members yet", ("address", url));
+        }
+        catch (PeerCallException exception)
+        {
+            log.Warn("failed to get cluster response", ("address", url), LogField.Error(exception));
         }
         return null;
     }

@@ -44,6 +44,22 @@ public sealed class WipedMemberTests
     }
 
     [Fact]
+    public async Task SecondWipedMember_IsRejectedByThePeerThatRemembersIt()
+    {
+        await using var cluster = new TestCluster();
+        await cluster.StartAsync("a", "b", "c");
+        await cluster["c"].PutSoonAsync("k");
+        foreach (string name in new[] { "a", "b", "c" })
+            await cluster.StopAsync(name);
+        foreach (string name in new[] { "a", "b" })
+            Directory.Delete(cluster.DataDirectory(name), recursive: true);
+        cluster.Network.Loses = static _ => true; // No election tells the first one.
+        Member first = await cluster.StartOneAsync("a", Backups.Three), survivor = await cluster.StartOneAsync("c", "");
+        await TestCluster.WaitUntilAsync(() => first.AppliedIndex == 3 && survivor.Kv.CurrentRevision == 2 && survivor.Readiness > Readiness.Starting, "no replay");
+        await Assert.ThrowsAsync<BootException>(() => cluster.StartOneAsync("b", Backups.Three));
+    }
+
+    [Fact]
     public async Task FirstMember_OfAClusterThatGrew_ExitsWhenAFormerPeerCalls()
     {
         await using var cluster = new TestCluster();

@@ -22,13 +22,16 @@ internal sealed class JwtKey
     /// <summary>The <c>alg</c> of its tokens.</summary>
     public string Method { get; }
 
+    /// <summary>What is wrong with keys that Go's etcd 3.5 starts with all the same; null if nothing is.</summary>
+    public string? Warning { get; private init; }
+
     public bool CanSign => _sign is not null;
 
     public static bool IsMethod(string name) => MethodNames.Split(", ").Contains(name);
 
     /// <param name="publicKey">File content: PEM of a public key or certificate; empty if there is none.</param>
     /// <param name="privateKey">File content: PEM of a private key, or the secret itself for HS methods; empty if there is none.</param>
-    /// <exception cref="BootException">The keys are missing, unreadable, of the wrong kind or do not belong together.</exception>
+    /// <exception cref="BootException">The keys are missing, unreadable or of the wrong kind.</exception>
     public static JwtKey Open(string method, byte[] publicKey, byte[] privateKey)
     {
         bool needsSecret = method.StartsWith('H');
@@ -69,39 +72,47 @@ internal sealed class JwtKey
     {
         RSA? privateKey = privatePem.Length == 0 ? null : Import(RSA.Create(), privatePem, "RSA private key");
         RSA? publicKey = publicPem.Length == 0 ? null : ImportPublic(RSA.Create(), publicPem, static certificate => certificate.GetRSAPublicKey(), "RSA public key");
-        RequireMatch(publicKey?.ExportSubjectPublicKeyInfo(), privateKey?.ExportSubjectPublicKeyInfo());
+        string? warning = Mismatch(publicKey?.ExportSubjectPublicKeyInfo(), privateKey?.ExportSubjectPublicKeyInfo());
         HashAlgorithmName hash = HashOf(method);
         RSA verifier = privateKey ?? publicKey!;
         return new JwtKey(
             method,
             privateKey is null ? null : text => privateKey.SignData(text, hash, padding),
-            (text, signature) => verifier.VerifyData(text, signature, hash, padding));
+            (text, signature) => verifier.VerifyData(text, signature, hash, padding))
+        { Warning = warning };
     }
 
     private static JwtKey Ecdsa(string method, byte[] publicPem, byte[] privatePem)
     {
         ECDsa? privateKey = privatePem.Length == 0 ? null : Import(ECDsa.Create(), privatePem, "ECDSA private key");
         ECDsa? publicKey = publicPem.Length == 0 ? null : ImportPublic(ECDsa.Create(), publicPem, static certificate => certificate.GetECDsaPublicKey(), "ECDSA public key");
-        RequireMatch(publicKey?.ExportSubjectPublicKeyInfo(), privateKey?.ExportSubjectPublicKeyInfo());
+        string? warning = Mismatch(publicKey?.ExportSubjectPublicKeyInfo(), privateKey?.ExportSubjectPublicKeyInfo());
         HashAlgorithmName hash = HashOf(method);
         ECDsa verifier = privateKey ?? publicKey!;
         int bits = method == "ES512" ? 521 : int.Parse(method.AsSpan(2), System.Globalization.CultureInfo.InvariantCulture);
-        // etcd starts with such a key and then fails every login with this text.
+        // etcd starts with such a key and then fails every login.
         if (verifier.KeySize != bits)
-            throw new BootException("key is invalid", $"--auth-token: {method} needs a key on the curve P-{bits}, this one has {verifier.KeySize} bits");
+        {
+            return new JwtKey(method, sign: null, static (_, _) => false)
+            {
+                Warning = $"key is invalid: {method} needs a key on the curve P-{bits}, this one has {verifier.KeySize} bits; every login fails",
+            };
+        }
         return new JwtKey(
             method,
             privateKey is null ? null : text => privateKey.SignData(text, hash, DSASignatureFormat.IeeeP1363FixedFieldConcatenation),
-            (text, signature) => verifier.VerifyData(text, signature, hash, DSASignatureFormat.IeeeP1363FixedFieldConcatenation));
+            (text, signature) => verifier.VerifyData(text, signature, hash, DSASignatureFormat.IeeeP1363FixedFieldConcatenation))
+        { Warning = warning };
     }
 
     private static JwtKey EdDsa(string method, byte[] publicPem, byte[] privatePem)
     {
         Ed25519Key? privateKey = privatePem.Length == 0 ? null : Ed25519Key.FromPrivate(Ed25519Pem.ReadPrivate(PemOf(privatePem)) ?? throw WrongKind("Ed25519 private key"));
         Ed25519Key? publicKey = publicPem.Length == 0 ? null : Ed25519Key.FromPublic(Ed25519Pem.ReadPublic(PemOf(publicPem)) ?? throw WrongKind("Ed25519 public key"));
-        RequireMatch(publicKey?.ExportPublic(), privateKey?.ExportPublic());
+        string? warning = Mismatch(publicKey?.ExportPublic(), privateKey?.ExportPublic());
         Ed25519Key verifier = privateKey ?? publicKey!;
-        return new JwtKey(method, privateKey is null ? null : text => privateKey.Sign(text), (text, signature) => verifier.Verify(text, signature));
+        return new JwtKey(method, privateKey is null ? null : text => privateKey.Sign(text), (text, signature) => verifier.Verify(text, signature))
+        { Warning = warning };
     }
 
     private static TKey Import<TKey>(TKey key, byte[] pem, string kind)
@@ -138,9 +149,8 @@ internal sealed class JwtKey
     private static BootException WrongKind(string kind) =>
         new($"key is not a valid {kind}", "--auth-token: sign-method and the kind of key must fit, and the key must not be encrypted");
 
-    private static void RequireMatch(byte[]? publicKey, byte[]? ofPrivateKey)
-    {
-        if (publicKey is not null && ofPrivateKey is not null && !publicKey.AsSpan().SequenceEqual(ofPrivateKey))
-            throw new BootException("auth: public and private keys don't match", "--auth-token: pub-key must be the public half of priv-key, or be left out");
-    }
+    private static string? Mismatch(byte[]? publicKey, byte[]? ofPrivateKey) =>
+        publicKey is not null && ofPrivateKey is not null && !publicKey.AsSpan().SequenceEqual(ofPrivateKey)
+            ? "auth: public and private keys don't match; pub-key is ignored and can be left out"
+            : null;
 }

@@ -21,7 +21,10 @@ internal sealed record JwtSettings(JwtKey Key, TimeSpan Ttl)
         string[] unknown = [.. options.Keys.Where(static key => !s_known.Contains(key)).Order(StringComparer.Ordinal)];
         if (unknown.Length > 0)
             log.Warn("unknown JWT options", ("keys", unknown));
-        return new JwtSettings(JwtKey.Open(method, publicKey, privateKey), ttl);
+        JwtKey key = JwtKey.Open(method, publicKey, privateKey);
+        if (key.Warning is { } warning)
+            log.Warn("problem with the keys of --auth-token", ("error", warning));
+        return new JwtSettings(key, ttl);
     }
 
     public JwtTokens Open(TimeProvider clock, Logger log) => new(Key, Ttl, clock, log);

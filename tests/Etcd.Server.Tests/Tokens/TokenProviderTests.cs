@@ -62,14 +62,21 @@ public sealed class TokenProviderTests : IDisposable
     [InlineData("jwt,priv-key=$/RS256.key,sign-method=ES256", "key is not a valid ECDSA private key", "")]
     [InlineData("jwt,priv-key=$/RS256.key,sign-method=EdDSA", "key is not a valid Ed25519 private key", "")]
     [InlineData("jwt,pub-key=$/EdDSA.key,sign-method=EdDSA", "key is not a valid Ed25519 public key", "")]
-    [InlineData("jwt,priv-key=$/ES384.key,sign-method=ES256", "key is invalid", "")]
-    [InlineData("jwt,pub-key=$/RS256.pub,priv-key=$/other.key,sign-method=RS256", "auth: public and private keys don't match", "")]
     public void Open_BadOptions_SaysWhatEtcdSays(string specification, string error, string logged)
     {
         BootException refusal = Assert.Throws<BootException>(() => Open(specification));
         Assert.Equal((error, 1), (refusal.Message, refusal.ExitCode));
         Assert.StartsWith("--auth-token", refusal.Cure, StringComparison.Ordinal);
         Assert.Contains(logged, _log.ToString().Replace("\"", "\\\"", StringComparison.Ordinal), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("jwt,priv-key=$/ES384.key,sign-method=ES256", "key is invalid")]
+    [InlineData("jwt,pub-key=$/RS256.pub,priv-key=$/other.key,sign-method=RS256", "pub-key is ignored")]
+    public void Open_KeysThatGoStartsWith_Warns(string specification, string logged)
+    {
+        Open(specification);
+        Assert.Contains(logged, _log.ToString(), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -45,7 +45,7 @@ internal static class DoctorCommand
         SslClientAuthenticationOptions? tls = settings.Tls.Load();
         using EtcdClient client = settings.Create(invocation.Terminal);
         TimeSpan limit = settings.CommandTimeout ?? TimeSpan.FromSeconds(5);
-        using var reader = new MemberReader(tls, limit, TimeProvider.System);
+        using var reader = new MemberReader(tls, limit, TimeProvider.System, ClientSettings.ProxyOf(invocation.Terminal));
         ClusterFacts facts = await new ClusterSurvey(client, reader, limit, TimeProvider.System).AskAsync(settings.Endpoints, tls is not null, invocation.Interrupted);
         var diagnosis = Diagnosis.Of(facts, OwnWords(invocation));
         invocation.Terminal.Out.Write(writesJson ? ToJson(diagnosis) : ToText(diagnosis));

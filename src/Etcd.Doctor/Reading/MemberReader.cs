@@ -26,12 +26,13 @@ public sealed class MemberReader : IDisposable
 
     /// <param name="tls">For <c>https</c> members; null: the authorities that this machine trusts.</param>
     /// <param name="patience">A member that needs longer counts as one that does not answer.</param>
-    public MemberReader(SslClientAuthenticationOptions? tls, TimeSpan patience, TimeProvider clock)
+    /// <param name="proxy">The one that the gRPC calls go through; null: none.</param>
+    public MemberReader(SslClientAuthenticationOptions? tls, TimeSpan patience, TimeProvider clock, System.Net.IWebProxy? proxy = null)
     {
         (_clock, _patience) = (clock, patience);
         var handler = new SocketsHttpHandler
         {
-            ConnectCallback = Dialer.Default.OpenAsync,
+            ConnectCallback = new Dialer { Proxy = proxy }.OpenAsync,
             UseCookies = false,
             AllowAutoRedirect = false,
             UseProxy = false,

@@ -41,6 +41,8 @@ internal static class ListedDifferences
             static d => d.StartsOnlyHere && d.With("clients at '0.0.0.0,[::1]'")),
         new("configuration.md", "`localhost` in one of `--initial-cluster` and `--initial-advertise-peer-urls`, its address in the other",
             static d => d.StartsOnlyHere && d.With("peers at 127.0.0.1 as 127.0.0.1 listed as localhost")),
+        new("storage.md", "`--wal-dir` has other files and no log: it is the data directory, lies above it, or is a mount point",
+            static d => d.With("--wal-dir=data", "log folder with lost+found") && (d.StartsOnlyHere || d.Fact == "log is in")),
         new("api.md", "gRPC at the peer port", static d => d.IsOpenOnlyInGo && d.IsAbout("gRPC ") && d.IsAbout("at the peer port")),
         new("api.md", "`MemberList`, `Status` and `LeaseLeases` without credentials, with authentication on",
             static d => d.IsOpenOnlyInGo && d.IsAbout("/MemberList ", "/Status ", "/LeaseLeases ") && d.With(Authentication)),

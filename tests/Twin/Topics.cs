@@ -91,6 +91,8 @@ internal static class Topics
         new("data directory is a file", static plan => File.WriteAllText(Path.Combine(plan.Folder, "data"), "")),
         new("empty member folder", static plan => Folder(plan, "data/member")),
         Flag("data-dir", "deep/er/da ta/"), Flag("wal-dir", "log"), Flag("wal-dir", "data/log"), Flag("wal-dir", "data/member/wal"),
+        Flag("wal-dir", "data"),
+        new("log folder with lost+found", static plan => plan.Set(("wal-dir", Path.GetDirectoryName(Folder(plan, "log/lost+found"))!))),
         new("empty log folder", static plan => plan.Set(("wal-dir", Folder(plan, "log")))),
     ];
 

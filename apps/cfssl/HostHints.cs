@@ -24,12 +24,15 @@ internal static class HostHints
         // Other URIs and mail addresses name clients.
         _ when host.Contains("://", StringComparison.Ordinal) || host.Contains('@') => null,
         _ when host.Trim().IndexOfAny([',', ';', ' ']) >= 0 => "it looks like a list; give each name separately",
-        _ when host.Any(static letter => char.IsWhiteSpace(letter) || char.IsControl(letter) || letter is '"' or '\'' or '\u200b' or '\ufeff') =>
+        _ when host.Any(static letter =>
+            char.IsWhiteSpace(letter) || char.IsControl(letter) || letter is '"' or '\'' or '\u200b' or '\ufeff') =>
             "remove the blanks, quotes or invisible characters",
-        _ when host.Contains('[') || host.Contains('%') || (host.Contains(':') && host[^1] is >= '0' and <= '9' && !host.StartsWith("urn:", StringComparison.Ordinal)) =>
+        _ when host.Contains('[') || host.Contains('%')
+            || (host.Contains(':') && host[^1] is >= '0' and <= '9' && !host.StartsWith("urn:", StringComparison.Ordinal)) =>
             "write the name or address without port, brackets or zone",
         _ when host.Contains('/') => "a certificate cannot name a range; list each address",
-        _ when host.Contains('.') && host.All(static letter => char.IsAsciiDigit(letter) || letter is '.' or '*') => "it is not a valid IP address",
+        _ when host.Contains('.') && host.All(static letter => char.IsAsciiDigit(letter) || letter is '.' or '*') =>
+            "it is not a valid IP address",
         _ => null,
     };
 }

@@ -22,7 +22,8 @@ public sealed record EtcdClientOptions
     /// once.</summary>
     public bool WaitsForHostNames { get; set; }
 
-    /// <summary>Chooses an HTTP proxy that connections are tunnelled through, such as <see cref="HttpClient.DefaultProxy"/>; null: none.</summary>
+    /// <summary>Chooses an HTTP proxy that connections are tunnelled through, such as <see cref="HttpClient.DefaultProxy"/>; null:
+    /// none.</summary>
     public IWebProxy? Proxy { get; set; }
 
     /// <summary>Reads options from a text such as <c>etcd://user:password@m1:2379,m2:2379?ca=ca.pem&amp;timeout=5s</c>.</summary>

@@ -74,7 +74,8 @@ public sealed class TlsPolicy : IDisposable
         get
         {
             if (_identity is not null)
-                yield return ("own", Settings.Flag(Settings.Generated is { Renews: true } ? "auto-tls" : "cert-file"), _identity.Current.Certificate);
+                yield return ("own", Settings.Flag(Settings.Generated is { Renews: true } ? "auto-tls" : "cert-file"),
+                    _identity.Current.Certificate);
             if (_dialIdentity is not null && !ReferenceEquals(_dialIdentity, _identity))
                 yield return ("own", Settings.Flag("client-cert-file"), _dialIdentity.Current.Certificate);
             foreach (X509Certificate2 authority in _authorities?.Current.Certificates ?? [])
@@ -195,7 +196,8 @@ public sealed class TlsPolicy : IDisposable
 
     /// <summary>Intermediates need not be sent if the issuer is among the trusted CAs, which the other side is taken to have too.</summary>
     private bool NeedsContext(Identity own) => Ed25519Identity.IsFor(own.Certificate) || (own.Intermediates.Count > 0
-        && !(_authorities?.Current.Certificates ?? []).Any(ca => ca.SubjectName.RawData.AsSpan().SequenceEqual(own.Certificate.IssuerName.RawData)));
+        && !(_authorities?.Current.Certificates ?? []).Any(ca =>
+            ca.SubjectName.RawData.AsSpan().SequenceEqual(own.Certificate.IssuerName.RawData)));
 
     private TlsRefusal? JudgeServer(X509Certificate? certificate, X509Chain? chain, string host)
     {

@@ -35,7 +35,8 @@ public sealed class HostHintTests : IDisposable
         File.WriteAllText(P("ca.pem"), ca.RootElement.GetProperty("cert").GetString());
         File.WriteAllText(P("ca-key.pem"), ca.RootElement.GetProperty("key").GetString());
         using var leaf = System.Text.Json.JsonDocument.Parse(OurTool.Cfssl(
-            "gencert", "-ca", P("ca.pem"), "-ca-key", P("ca-key.pem"), "-hostname", "192.0.2.1, 192.0.2.2", P("in.json")).Succeeded().Output);
+            "gencert", "-ca", P("ca.pem"), "-ca-key", P("ca-key.pem"), "-hostname", "192.0.2.1, 192.0.2.2",
+            P("in.json")).Succeeded().Output);
         using var certificate = X509Certificate2.CreateFromPem(leaf.RootElement.GetProperty("cert").GetString());
         Assert.Equal(["192.0.2.1", "192.0.2.2"], AlternativeNames.Of(certificate).Addresses.Select(static address => address.ToString()));
     }

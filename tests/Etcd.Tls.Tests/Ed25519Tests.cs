@@ -22,7 +22,8 @@ public sealed class Ed25519Tests : IDisposable
         Issue("middle", "ed25519", $"-CA {P("root.pem")} -CAkey {P("root.key")}");
         Issue("leaf", leafKey, $"-CA {P("middle.pem")} -CAkey {P("middle.key")} -addext subjectAltName=IP:127.0.0.1");
         File.AppendAllText(P("leaf.pem"), File.ReadAllText(P("middle.pem")));
-        var settings = new TlsSettings { CertFile = P("leaf.pem"), KeyFile = P("leaf.key"), TrustedCaFile = P("root.pem"), MaxVersion = version };
+        var settings = new TlsSettings { CertFile = P("leaf.pem"), KeyFile = P("leaf.key"), TrustedCaFile = P("root.pem") };
+        settings.MaxVersion = version;
         await using TlsServer host = await TlsServer.StartAsync(settings, engine);
         using TlsPolicy policy = TlsPolicy.Load(settings, Logger.None, TimeProvider.System);
         SslClientAuthenticationOptions ofClients = policy.ClientOptions("127.0.0.1");
@@ -34,7 +35,8 @@ public sealed class Ed25519Tests : IDisposable
         foreach (SslClientAuthenticationOptions options in ways)
         {
             using var client = new HttpClient(new SocketsHttpHandler { SslOptions = options, UseProxy = false });
-            Assert.Equal("HTTP/1.1 https CN=leaf 0", await client.GetStringAsync($"https://127.0.0.1:{host.Port}/", TestContext.Current.CancellationToken));
+            Assert.Equal("HTTP/1.1 https CN=leaf 0",
+                await client.GetStringAsync($"https://127.0.0.1:{host.Port}/", TestContext.Current.CancellationToken));
         }
     }
 

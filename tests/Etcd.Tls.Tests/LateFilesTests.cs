@@ -23,7 +23,8 @@ public sealed class LateFilesTests : IDisposable
     public async Task CaFile_ReplacedWhileReloadingIsOff_ChangesNothing()
     {
         using var next = new TestPki("next");
-        await using TlsServer host = await TlsServer.StartAsync(Served(_pki.Issue()) with { TrustedCaFile = _pki.CaFile, ReloadsTrustedCa = false });
+        await using TlsServer host = await TlsServer.StartAsync(
+            Served(_pki.Issue()) with { TrustedCaFile = _pki.CaFile, ReloadsTrustedCa = false });
         _pki.Write("ca.pem", next.CaPem);
         await AskAsync(host, _pki.Issue("app"));
     }

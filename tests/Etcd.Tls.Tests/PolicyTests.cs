@@ -32,7 +32,8 @@ public sealed class PolicyTests : IDisposable
             Served(pair) with { CertFile = pair.Key },
             "tls: failed to find certificate PEM data in certificate input, but did find a private key; PEM inputs may have been switched", "swap it with the file of --key-file");
         Refused(Served(pair) with { KeyFile = pair.Cert }, "tls: found a certificate rather than a key in the PEM for the private key", "swap it with the file of --cert-file");
-        Warned(Served(pair) with { TrustedCaFile = _pki.Write("empty", "") }, "tls: failed to find any PEM data in certificate input", "--trusted-ca-file=");
+        Warned(Served(pair) with { TrustedCaFile = _pki.Write("empty", "") }, "tls: failed to find any PEM data in certificate input",
+            "--trusted-ca-file=");
         Refused(Served(pair) with { TrustedCaFile = "/nowhere/ca" }, "open /nowhere/ca: no such file or directory", "--trusted-ca-file=/nowhere/ca");
         Warned(Served(pair) with { CrlFile = garbage }, "x509: malformed crl", "--client-crl-file=");
         Refused(
@@ -53,12 +54,17 @@ public sealed class PolicyTests : IDisposable
     [Fact]
     public void Load_CertificateThatCallersMayReject_WarnsAndStarts()
     {
-        Warned(Served(_pki.Issue(ends: TimeSpan.FromMinutes(-1))), "x509: certificate has expired or is not yet valid: current time ", "field notAfter");
-        Warned(Served(_pki.Issue(starts: TimeSpan.FromHours(1))), "x509: certificate has expired or is not yet valid: current time ", "field notBefore");
-        Warned(Served(_pki.Issue(usages: [TestPki.ClientAuth])), "x509: certificate specifies an incompatible key usage", "lacks serverAuth");
-        Warned(Served(_pki.Issue(hosts: [])), "x509: certificate relies on legacy Common Name field, use SANs instead", "field subjectAltName");
+        Warned(Served(_pki.Issue(ends: TimeSpan.FromMinutes(-1))), "x509: certificate has expired or is not yet valid: current time ",
+            "field notAfter");
+        Warned(Served(_pki.Issue(starts: TimeSpan.FromHours(1))), "x509: certificate has expired or is not yet valid: current time ",
+            "field notBefore");
+        Warned(
+            Served(_pki.Issue(usages: [TestPki.ClientAuth])), "x509: certificate specifies an incompatible key usage", "lacks serverAuth");
+        Warned(Served(_pki.Issue(hosts: [])), "x509: certificate relies on legacy Common Name field, use SANs instead",
+            "field subjectAltName");
         TestPair serverOnly = _pki.Issue(usages: [TestPki.ServerAuth]);
-        Warned(Served(serverOnly) with { Side = TlsSide.Peer, TrustedCaFile = _pki.CaFile }, "x509: certificate specifies an incompatible key usage", "lacks clientAuth");
+        Warned(Served(serverOnly) with { Side = TlsSide.Peer, TrustedCaFile = _pki.CaFile },
+            "x509: certificate specifies an incompatible key usage", "lacks clientAuth");
     }
 
     /// <summary>A certificate without the extension may be used for anything.</summary>

@@ -56,7 +56,8 @@ public sealed class CheckDataTests
     }
 
     private static ToolResult Run(TempDirectory root, params string[] flags) => RealTool.Run(
-        Path.Combine(Packages.Sources, "check-data"), flags, environment: new Dictionary<string, string>(StringComparer.Ordinal) { ["ROOT"] = root.Path });
+        Path.Combine(Packages.Sources, "check-data"), flags,
+        environment: new Dictionary<string, string>(StringComparer.Ordinal) { ["ROOT"] = root.Path });
 
     private static ToolResult Check(string store, string settings)
     {

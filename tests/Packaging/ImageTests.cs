@@ -21,9 +21,11 @@ public sealed class ImageTests(Packages packages) : IClassFixture<Packages>
         using JsonDocument classic = JsonDocument.Parse(File.ReadAllText(folder.Combine("manifest.json")));
         JsonElement entry = classic.RootElement[0];
         Assert.StartsWith("localhost/etcd:", entry.GetProperty("RepoTags")[0].GetString(), StringComparison.Ordinal);
-        Assert.Equal(Blob(folder, manifest.RootElement.GetProperty("config")), File.ReadAllBytes(folder.Combine(entry.GetProperty("Config").GetString()!)));
+        Assert.Equal(Blob(folder, manifest.RootElement.GetProperty("config")),
+            File.ReadAllBytes(folder.Combine(entry.GetProperty("Config").GetString()!)));
         Assert.Equal(
-            Blob(folder, manifest.RootElement.GetProperty("layers")[0]), File.ReadAllBytes(folder.Combine(entry.GetProperty("Layers")[0].GetString()!)));
+            Blob(folder, manifest.RootElement.GetProperty("layers")[0]),
+            File.ReadAllBytes(folder.Combine(entry.GetProperty("Layers")[0].GetString()!)));
 
         File.WriteAllBytes(folder.Combine("layer.tar.gz"), Blob(folder, manifest.RootElement.GetProperty("layers")[0]));
         string files = RealTool.Run("/bin/tar", ["-tvzf", folder.Combine("layer.tar.gz"), "--numeric-owner"]).Succeeded().Output;

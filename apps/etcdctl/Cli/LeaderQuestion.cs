@@ -26,7 +26,9 @@ internal static class LeaderQuestion
         catch (Exception problem) when (problem is EtcdClientException or OperationCanceledException)
         {
             // A member that has not joined its cluster yet reports no status.
-            return await AskMetricsAsync(endpoint, settings, terminal) == LeaderAnswer.NoLeader ? LeaderAnswer.NoLeader : LeaderAnswer.Silent;
+            return await AskMetricsAsync(endpoint, settings, terminal) == LeaderAnswer.NoLeader
+                ? LeaderAnswer.NoLeader
+                : LeaderAnswer.Silent;
         }
     }
 

@@ -22,7 +22,8 @@ internal sealed class ServerMetric(string name)
         string page = await ReadPageAsync(endpoint, tls, terminal, cancellationToken) ?? "";
         foreach (ReadOnlySpan<char> line in page.AsSpan().EnumerateLines())
         {
-            if (line.StartsWith(name) && double.TryParse(line[name.Length..], NumberStyles.Float, CultureInfo.InvariantCulture, out double value))
+            if (line.StartsWith(name)
+                && double.TryParse(line[name.Length..], NumberStyles.Float, CultureInfo.InvariantCulture, out double value))
                 return value;
         }
         return null;

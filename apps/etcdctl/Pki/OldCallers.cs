@@ -41,13 +41,16 @@ internal static partial class OldCallers
             if (callers.Count > 0)
             {
                 return [.. callers.Select(static caller => caller.Groups)
-                    .Where(caller => caller["issuer"].Value != newCa && !caller["issuer"].Value.StartsWith("etcd peer CA", StringComparison.Ordinal))
+                    .Where(caller =>
+                        caller["issuer"].Value != newCa && !caller["issuer"].Value.StartsWith("etcd peer CA", StringComparison.Ordinal))
                     .Select(static caller => $"\"{caller["name"].Value}\" at {caller["address"].Value} still uses a certificate from "
-                        + $"\"{caller["issuer"].Value}\": give it the new one and restart it before the members get the ca.pem of stage 3")];
+                        + $"\"{caller["issuer"].Value}\": give it the new one and restart it "
+                        + "before the members get the ca.pem of stage 3")];
             }
             problem = "it does not list its callers (Go's etcd does not)";
         }
-        catch (Exception failed) when (failed is ExitException or OperationCanceledException && !invocation.Interrupted.IsCancellationRequested)
+        catch (Exception failed) when (failed is ExitException or OperationCanceledException
+            && !invocation.Interrupted.IsCancellationRequested)
         {
             problem = failed is ExitException ? failed.Message : "no response in time";
         }

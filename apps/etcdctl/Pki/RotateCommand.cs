@@ -33,7 +33,8 @@ internal static class RotateCommand
     }.With(
         Flag.Text("out", "", "folder that pki up has written"),
         Flag.Number("stage", 0, "stage to carry out"),
-        Flag.Bool("peers", value: false, "with --stage 1: replace only the CA of the peers, or give them their own; clients are not affected"),
+        Flag.Bool(
+            "peers", value: false, "with --stage 1: replace only the CA of the peers, or give them their own; clients are not affected"),
         Flag.Text("key-type", "ecdsa-256", "kind of the new CA's key"),
         Flag.Duration("ca-life", TimeSpan.FromHours(87600), "life of the new CA"),
         Flag.Duration("life", TimeSpan.FromHours(43800), "life of the new certificates"));
@@ -48,7 +49,8 @@ internal static class RotateCommand
         var layout = new ClusterLayout(directory);
         var rotation = new CaRotation(directory, TimeProvider.System, PkiCommands.LogOf(invocation.Terminal));
         // Asked before stage 3 writes: members that run from this folder forget the old CA at once.
-        bool asks = stage is 0 or 3 && rotation.ReplacesClientAuthority && PkiCommands.Guard(() => rotation.Completed) == RotationStage.Reissued;
+        bool asks = stage is 0 or 3 && rotation.ReplacesClientAuthority
+            && PkiCommands.Guard(() => rotation.Completed) == RotationStage.Reissued;
         IReadOnlyList<string> warnings = asks ? await OldCallers.FindAsync(invocation, layout) : [];
         PkiCommands.Guard(() =>
         {
@@ -62,8 +64,8 @@ internal static class RotateCommand
                 _ => throw Invocation.BadArguments("--stage is 1, 2 or 3"),
             };
             string command = $"etcdctl pki rotate --out {ShellWord.Quote(directory)}";
-            SetupReport.Print(
-                invocation, actions, stage == 3 ? Last(hadClients, wasShared && !layout.SharesAuthority) : Next(rotation, command), warnings);
+            string[] next = stage == 3 ? Last(hadClients, wasShared && !layout.SharesAuthority) : Next(rotation, command);
+            SetupReport.Print(invocation, actions, next, warnings);
             return 0;
         });
     }

@@ -29,7 +29,8 @@ internal static class UpCommand
         Flag.Text("data-dir", "/var/lib/etcd/default", "data directory of a member; the default is that of the packaged unit"),
         Flag.Bool("in-place", value: false, "run the members from the written folders (to try it on one machine)"),
         Flag.Text("token", "etcd-cluster", "initial cluster token"),
-        Flag.Text("client-name", "root", "common name of the client certificate, i.e. the user it stands for; further names go to clients/NAME"),
+        Flag.Text(
+            "client-name", "root", "common name of the client certificate, i.e. the user it stands for; further names go to clients/NAME"),
         Flag.Text("key-type", "ecdsa-256", "kind of new keys: ecdsa-256, ecdsa-384, ecdsa-521, ed25519, rsa-2048 … rsa-8192"),
         Flag.Duration("ca-life", TimeSpan.FromHours(87600), "life of the CA"),
         Flag.Duration("life", TimeSpan.FromHours(43800), "life of certificates"),

@@ -23,7 +23,8 @@ public sealed class ClusterClient
         _connection.SendAsync(ClusterMethods.MemberRemove, new MemberRemoveRequest { ID = memberId }, Calls.Once, cancellationToken);
 
     public Task<MemberUpdateResponse> UpdateAsync(ulong memberId, IEnumerable<string> peerUrls, CancellationToken cancellationToken = default) =>
-        _connection.SendAsync(ClusterMethods.MemberUpdate, new MemberUpdateRequest { ID = memberId, PeerURLs = { peerUrls } }, Calls.Repeatable, cancellationToken);
+        _connection.SendAsync(ClusterMethods.MemberUpdate, new MemberUpdateRequest { ID = memberId, PeerURLs = { peerUrls } },
+            Calls.Repeatable, cancellationToken);
 
     /// <summary>Makes a learner a voting member.</summary>
     public Task<MemberPromoteResponse> PromoteAsync(ulong memberId, CancellationToken cancellationToken = default) =>

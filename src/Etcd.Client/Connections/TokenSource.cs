@@ -27,7 +27,8 @@ internal sealed class TokenSource : IDisposable
 
     public bool NeedsFetching => _credentials is not null && !_isFetched;
 
-    /// <summary>Whether the call may succeed if it is sent again after <see cref="FetchAsync"/>. The server has not carried it out.</summary>
+    /// <summary>Whether the call may succeed if it is sent again after <see cref="FetchAsync"/>. The server has not carried it
+    /// out.</summary>
     /// <remarks>A caller that is known by its certificate has no token: the server takes the present revision of the auth store for each
     /// attempt. A token that the user supplied has a fixed revision.</remarks>
     public bool WouldHelp(in GrpcStatus refusal) => _credentials is not null

@@ -22,7 +22,8 @@ public sealed class LeaseClient
     /// <param name="ttlSeconds">The server raises it to its minimum.</param>
     /// <param name="leaseId">0: the server chooses.</param>
     public Task<LeaseGrantResponse> GrantAsync(long ttlSeconds, long leaseId, CancellationToken cancellationToken = default) =>
-        _connection.SendAsync(LeaseMethods.Grant, new LeaseGrantRequest { TTL = ttlSeconds, ID = leaseId }, Calls.Repeatable, cancellationToken);
+        _connection.SendAsync(
+            LeaseMethods.Grant, new LeaseGrantRequest { TTL = ttlSeconds, ID = leaseId }, Calls.Repeatable, cancellationToken);
 
     /// <summary>Requests a lease with an id of the server's choice.</summary>
     /// <param name="timeToLive">Rounded up to whole seconds.</param>

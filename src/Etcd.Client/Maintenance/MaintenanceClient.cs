@@ -54,7 +54,8 @@ public sealed class MaintenanceClient
 
     /// <param name="version">Target, e.g. <c>3.6</c>; empty to cancel.</param>
     public Task<DowngradeResponse> DowngradeAsync(DowngradeRequest.Types.DowngradeAction action, string version, CancellationToken cancellationToken = default) =>
-        _connection.SendAsync(MaintenanceMethods.Downgrade, new DowngradeRequest { Action = action, Version = version }, Calls.Repeatable, cancellationToken);
+        _connection.SendAsync(
+            MaintenanceMethods.Downgrade, new DowngradeRequest { Action = action, Version = version }, Calls.Repeatable, cancellationToken);
 
     private Task<AlarmResponse> DeactivateAsync(ulong memberId, AlarmType alarm, CancellationToken cancellationToken) =>
         _connection.SendAsync(MaintenanceMethods.Alarm,

@@ -96,7 +96,8 @@ internal sealed class V2Transport : IDisposable
         try
         {
             return context.InitialRequestMessage.Options.TryGetValue(s_socketFile, out string? file)
-                ? new NetworkStream(await Dialer.Default.ConnectAsync(new UnixDomainSocketEndPoint(file), cancellationToken), ownsSocket: true)
+                ? new NetworkStream(
+                    await Dialer.Default.ConnectAsync(new UnixDomainSocketEndPoint(file), cancellationToken), ownsSocket: true)
                 : await Dialer.Default.OpenAsync(context, cancellationToken);
         }
         catch (SocketException problem)

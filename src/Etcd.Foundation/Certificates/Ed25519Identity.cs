@@ -33,7 +33,8 @@ public static partial class Ed25519Identity
     }
 
     /// <exception cref="CryptographicException">The key is not the certificate's, or this machine cannot use such a key.</exception>
-    public static SslStreamCertificateContext Create(X509Certificate2 certificate, X509Certificate2Collection intermediates, ReadOnlySpan<byte> seed)
+    public static SslStreamCertificateContext Create(
+        X509Certificate2 certificate, X509Certificate2Collection intermediates, ReadOnlySpan<byte> seed)
     {
         if (!OperatingSystem.IsLinux() || SafeEvpPKeyHandle.OpenSslVersion >> MajorVersionShift != OpenSsl3)
             throw new CryptographicException("Ed25519 keys need Linux with OpenSSL 3");
@@ -61,7 +62,8 @@ public static partial class Ed25519Identity
         return old;
     }
 
-    /// <summary>Issuer and signature algorithm stay, so that the framework finds the same intermediates. It does not mind the signature.</summary>
+    /// <summary>Issuer and signature algorithm stay, so that the framework finds the same intermediates. It does not mind the
+    /// signature.</summary>
     private static X509Certificate2 StandInFor(X509Certificate2 certificate)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);

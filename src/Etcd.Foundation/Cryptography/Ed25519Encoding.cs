@@ -29,7 +29,9 @@ public static class Ed25519Encoding
         }
     }
 
-    public static byte[] WritePkcs8(ReadOnlySpan<byte> seed) => [0x30, 0x2e, 0x02, 0x01, 0x00, .. Algorithm, 0x04, 0x22, 0x04, 0x20, .. seed];
+    public static byte[] WritePkcs8(ReadOnlySpan<byte> seed) =>
+        [0x30, 0x2e, 0x02, 0x01, 0x00, .. Algorithm, 0x04, 0x22, 0x04, 0x20, .. seed];
 
-    public static byte[] WriteSubjectPublicKeyInfo(ReadOnlySpan<byte> publicKey) => [0x30, 0x2a, .. Algorithm, 0x03, 0x21, 0x00, .. publicKey];
+    public static byte[] WriteSubjectPublicKeyInfo(ReadOnlySpan<byte> publicKey) =>
+        [0x30, 0x2a, .. Algorithm, 0x03, 0x21, 0x00, .. publicKey];
 }

@@ -44,7 +44,8 @@ public sealed class EnvironmentProxy(Func<Uri, bool>? isLocal = null, Func<strin
             : null;
     }
 
-    /// <summary>An entry is <c>*</c>, a range, or an address or domain with an optional port. A leading dot leaves out the domain itself.</summary>
+    /// <summary>An entry is <c>*</c>, a range, or an address or domain with an optional port. A leading dot leaves out the domain
+    /// itself.</summary>
     private static bool Covers(string entry, Uri target, IPAddress? address)
     {
         if (entry == "*")
@@ -76,7 +77,9 @@ public sealed class EnvironmentProxy(Func<Uri, bool>? isLocal = null, Func<strin
     }
 
     private Uri? Address(string variable) => Read(variable) is { Length: > 0 } text
-        && Uri.TryCreate(text.Contains("://", StringComparison.Ordinal) ? text : "http://" + text, UriKind.Absolute, out Uri? proxy) ? proxy : null;
+        && Uri.TryCreate(text.Contains("://", StringComparison.Ordinal) ? text : "http://" + text, UriKind.Absolute, out Uri? proxy)
+            ? proxy
+            : null;
 
     private string Read(string name)
     {

@@ -12,7 +12,9 @@ internal static class ProxyTunnel
     /// <summary>Compat: gRPC asks for the proxy of https, whether or not it speaks TLS.</summary>
     /// <returns>Null if the server is reached directly.</returns>
     public static Uri? ProxyFor(IWebProxy proxies, DnsEndPoint server) =>
-        Uri.TryCreate($"https://{Authority(server)}", UriKind.Absolute, out Uri? url) && !proxies.IsBypassed(url) ? proxies.GetProxy(url) : null;
+        Uri.TryCreate($"https://{Authority(server)}", UriKind.Absolute, out Uri? url) && !proxies.IsBypassed(url)
+            ? proxies.GetProxy(url)
+            : null;
 
     /// <param name="socket">Connected to the proxy. Afterwards it leads to the server.</param>
     /// <exception cref="SocketException">The proxy does not open the tunnel; the message is its response.</exception>
@@ -36,5 +38,6 @@ internal static class ProxyTunnel
             throw new SocketException((int)SocketError.AccessDenied, GoQuote.Of(status));
     }
 
-    private static string Authority(DnsEndPoint server) => server.Host.Contains(':') ? $"[{server.Host}]:{server.Port}" : $"{server.Host}:{server.Port}";
+    private static string Authority(DnsEndPoint server) =>
+        server.Host.Contains(':') ? $"[{server.Host}]:{server.Port}" : $"{server.Host}:{server.Port}";
 }

@@ -40,5 +40,7 @@ public sealed class TransportSecurity
     /// <summary>Replace the pair of <see cref="AutoTls"/> when it has expired or is damaged.</summary>
     internal bool RenewsGeneratedPair { get; set; } = true;
 
+    internal bool ReloadsTrustedCa { get => Settings.ReloadsTrustedCa; set => Settings.ReloadsTrustedCa = value; }
+
     public bool SkipsClientSanVerification { get => Settings.SkipsClientSanVerification; set => Settings.SkipsClientSanVerification = value; }
 }

@@ -25,7 +25,8 @@ internal sealed class Cures
     {
         string basePath = ShellWord.Quote(WithoutExtension(path));
         return $"cfssl gencsr -key {ShellWord.Quote(KeyPathOf(path))} -cert {ShellWord.Quote(path)} | cfssljson -bare {basePath} && "
-            + $"cfssl sign {Authority(path, role, certificate, moreHosts)} {ShellWord.Quote(WithoutExtension(path) + ".csr")} | cfssljson -bare {basePath}"
+            + $"cfssl sign {Authority(path, role, certificate, moreHosts)} {ShellWord.Quote(WithoutExtension(path) + ".csr")} "
+            + $"| cfssljson -bare {basePath}"
             + Move(WithoutExtension(path) + ".pem", path);
     }
 
@@ -34,7 +35,8 @@ internal sealed class Cures
     {
         var request = new GoJsonWriter();
         request.BeginObject().Member("CN", SubjectName.FromDer(certificate.SubjectName).CommonName).EndObject();
-        return $"echo {ShellWord.Quote(request.ToString())} | cfssl gencert {Authority(path, role, certificate, [])} - | cfssljson -bare {ShellWord.Quote(WithoutExtension(path))}"
+        return $"echo {ShellWord.Quote(request.ToString())} | cfssl gencert {Authority(path, role, certificate, [])} - "
+            + $"| cfssljson -bare {ShellWord.Quote(WithoutExtension(path))}"
             + Move(WithoutExtension(path) + ".pem", path) + Move(WithoutExtension(path) + "-key.pem", KeyPathOf(path));
     }
 
@@ -73,7 +75,8 @@ internal sealed class Cures
     {
         string folder = Path.GetDirectoryName(authorityPath) is { Length: > 0 } named ? named : ".";
         return new[] { folder, Path.Combine(folder, "..", "ca"), Path.Combine(folder, "..", "..", "ca") }
-            .Where(home => File.Exists(new PairPath(Path.Combine(home, "ca")).Key) && BeginsWith(authorityPath, Path.Combine(home, "ca.pem")))
+            .Where(home =>
+                File.Exists(new PairPath(Path.Combine(home, "ca")).Key) && BeginsWith(authorityPath, Path.Combine(home, "ca.pem")))
             .Select(static home => home.Contains("..", StringComparison.Ordinal) ? Path.GetRelativePath(".", home) : home)
             .FirstOrDefault();
     }

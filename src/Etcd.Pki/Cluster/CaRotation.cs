@@ -131,12 +131,15 @@ public sealed class CaRotation(string directory, TimeProvider clock, PkiLog log)
         {
             bool exists = File.Exists(next.Certificate);
             // A key alone is what an interruption leaves behind: it is used.
-            if (!exists)
-                (File.Exists(next.Key) ? Authorities.CertifyKey(next, life, clock) : Authorities.Create(next, key, life, clock, log)).Dispose();
+            if (!exists && File.Exists(next.Key))
+                Authorities.CertifyKey(next, life, clock).Dispose();
+            else if (!exists)
+                Authorities.Create(next, key, life, clock, log).Dispose();
             actions.Add(new SetupAction(next.Certificate, exists ? SetupOutcome.Kept : SetupOutcome.Created));
         }
         WriteTrust(
-            TrustedFiles.Bundle(_layout.Authority, _layout.NextAuthority), TrustedFiles.Bundle(_layout.PeerAuthority, _layout.NextPeerAuthority),
+            TrustedFiles.Bundle(_layout.Authority, _layout.NextAuthority),
+            TrustedFiles.Bundle(_layout.PeerAuthority, _layout.NextPeerAuthority),
             hasPeerFile: !_layout.SharesAuthority, actions);
         return actions;
     }
@@ -162,7 +165,8 @@ public sealed class CaRotation(string directory, TimeProvider clock, PkiLog log)
             .SelectMany(static folder => new[] { Path.Combine(folder, "etcd.conf"), Path.Combine(folder, "etcd.yaml") });
         foreach (string file in files.Where(File.Exists))
         {
-            actions.Add(MemberFiles.WithPeerAuthority(InputFile.ReadText(file), file.EndsWith(".yaml", StringComparison.Ordinal)) is { } text
+            bool isYaml = file.EndsWith(".yaml", StringComparison.Ordinal);
+            actions.Add(MemberFiles.WithPeerAuthority(InputFile.ReadText(file), isYaml) is { } text
                 ? ClusterSetup.EnsureText(file, text, isForced: true)
                 : new SetupAction(file, SetupOutcome.Kept, "it was edited: set peer-trusted-ca-file to ssl/peer-ca.pem yourself"));
         }
@@ -195,7 +199,8 @@ public sealed class CaRotation(string directory, TimeProvider clock, PkiLog log)
     {
         foreach (string member in _layout.FindMembers())
             actions.AddRange(TrustedFiles.WriteForMember(_layout, member, main, peer, hasPeerFile));
-        actions.AddRange(_layout.Clients().Select(client => ClusterSetup.EnsureText(ClusterLayout.TrustFileOf(client), main, isForced: true)));
+        actions.AddRange(
+            _layout.Clients().Select(client => ClusterSetup.EnsureText(ClusterLayout.TrustFileOf(client), main, isForced: true)));
     }
 
     /// <summary>A certificate that is still from an old authority; null if there is none.</summary>

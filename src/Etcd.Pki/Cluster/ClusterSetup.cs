@@ -49,8 +49,9 @@ public sealed class ClusterSetup(TimeProvider clock, PkiLog log)
         }
         actions.Add(issuer.Ensure(client, EtcdRole.Client, plan.ClientName, [], plan.IsForced ? Forced : null));
         // One command from cron keeps every client alive. Another name's key is never touched.
-        foreach (PairPath other in layout.Clients().Where(other => other != client && File.Exists(other.Certificate) && File.Exists(other.Key)))
-            actions.Add(issuer.Renew(other, EtcdRole.Client));
+        actions.AddRange(layout.Clients()
+            .Where(other => other != client && File.Exists(other.Certificate) && File.Exists(other.Key))
+            .Select(other => issuer.Renew(other, EtcdRole.Client)));
         actions.AddRange(layout.Clients().Select(pair => EnsureText(ClusterLayout.TrustFileOf(pair), trust, isForced: true)));
         actions.Add(EnsureText(layout.ProfilesFile, ClusterProfiles.ToJson(plan.CertificateLife), plan.IsForced));
         records.Update();

@@ -66,7 +66,8 @@ internal sealed class IssueRecords(ClusterLayout layout)
         {
             return null;
         }
-        return CrlBuilder.Build(ca, key, serials.Select(serial => new RevokedCertificate(serial, now)), now, new DateTimeOffset(ca.NotAfter));
+        return CrlBuilder.Build(
+            ca, key, serials.Select(serial => new RevokedCertificate(serial, now)), now, new DateTimeOffset(ca.NotAfter));
     }
 
     private string FileOf(string name) => Path.Combine(layout.IssuedFolder, name + ".pem");

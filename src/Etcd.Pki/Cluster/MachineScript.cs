@@ -32,7 +32,8 @@ internal static class MachineScript
           case $revision in
             0 | 1) grep -rqaF http://localhost:2380 "$root$data/member" ;;
             *) false ;;
-          esac || fail "$data holds the data of another cluster. To start a new one: systemctl stop etcd && mv $data/member $data/member.old"
+          esac ||
+            fail "$data holds the data of another cluster. To start a new one: systemctl stop etcd && mv $data/member $data/member.old"
           systemctl stop etcd
           unused=$(mktemp -d "$root$data/unused.XXXXXX")
           mv "$root$data/member" "$unused"

@@ -38,12 +38,14 @@ internal sealed class MemberFiles
             return plan.DataDirectory ?? $"{writtenFolder}/data";
         string conf = Path.Combine(writtenFolder, "etcd.conf");
         string? written = (File.Exists(conf) ? InputFile.ReadText(conf) : "").Split('\n')
-            .LastOrDefault(static line => line.StartsWith("ETCD_DATA_DIR=", StringComparison.Ordinal))?.Split('=', 2)[1].Trim().Trim('"', '\'');
+            .LastOrDefault(static line => line.StartsWith("ETCD_DATA_DIR=", StringComparison.Ordinal))
+            ?.Split('=', 2)[1].Trim().Trim('"', '\'');
         bool isOlder = written is null ? File.Exists(Path.Combine(writtenFolder, OwnUnitName)) : written == OwnUnitDataDirectory;
         return isOlder ? OwnUnitDataDirectory : PackagedDataDirectory;
     }
 
-    /// <summary>Points the text of an <c>etcd.conf</c> or <c>etcd.yaml</c> to the peer CA and the revocation list, and keeps its edits.</summary>
+    /// <summary>Points the text of an <c>etcd.conf</c> or <c>etcd.yaml</c> to the peer CA and the revocation list, and keeps its
+    /// edits.</summary>
     /// <returns>Null if the text does not name the CA of the peers as it was written.</returns>
     public static string? WithPeerAuthority(string text, bool isYaml)
     {

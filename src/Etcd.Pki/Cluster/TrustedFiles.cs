@@ -17,7 +17,8 @@ internal static class TrustedFiles
     /// <summary>The certificates of those CAs that exist, as PEM.</summary>
     public static string Bundle(params PairPath[] authorities) => string.Concat(authorities
         .Where(static authority => File.Exists(authority.Certificate))
-        .Select(static authority => PemBlock.Write("CERTIFICATE", CertificateReader.ReadOne(InputFile.ReadText(authority.Certificate)).RawData)));
+        .Select(static authority =>
+            PemBlock.Write("CERTIFICATE", CertificateReader.ReadOne(InputFile.ReadText(authority.Certificate)).RawData)));
 
     public static IEnumerable<SetupAction> WriteForMember(ClusterLayout layout, string member, string main, string peer, bool hasPeerFile)
     {
@@ -25,7 +26,8 @@ internal static class TrustedFiles
         return hasPeerFile ? [both, ClusterSetup.EnsureText(layout.PeerTrustFile(member), peer, isForced: true)] : [both];
     }
 
-    public static SetupAction WriteRevocationList(ClusterLayout layout, string member, X509Certificate2 ca, PrivateKey key, TimeProvider clock)
+    public static SetupAction WriteRevocationList(
+        ClusterLayout layout, string member, X509Certificate2 ca, PrivateKey key, TimeProvider clock)
     {
         string file = layout.RevocationListFile(member);
         bool exists = File.Exists(file);

@@ -10,7 +10,8 @@ namespace Etcd.Pki.Inspection;
 public static class CertificateSignature
 {
     /// <summary>True if the issuer's key made the certificate's signature; names, dates and usages are not looked at.</summary>
-    public static bool IsSignedBy(X509Certificate2 certificate, X509Certificate2 issuer) => IsSignedBy(certificate.RawDataMemory, issuer.PublicKey);
+    public static bool IsSignedBy(X509Certificate2 certificate, X509Certificate2 issuer) =>
+        IsSignedBy(certificate.RawDataMemory, issuer.PublicKey);
 
     /// <param name="der">A certificate or a signing request, which have the same outer form.</param>
     internal static bool IsSignedBy(ReadOnlyMemory<byte> der, PublicKey key)

@@ -53,7 +53,8 @@ public static class CsrReader
     {
         CertificateRequest request = Load(der, CertificateRequestLoadOptions.SkipSignatureValidation, PkiReason.ParseFailed);
         // The framework cannot verify Ed25519, and rejects whatever is left to it.
-        if (isSignatureChecked && !(request.PublicKey.Oid.Value == Ed25519Encoding.Oid && CertificateSignature.IsSignedBy(der, request.PublicKey)))
+        if (isSignatureChecked
+            && !(request.PublicKey.Oid.Value == Ed25519Encoding.Oid && CertificateSignature.IsSignedBy(der, request.PublicKey)))
             Load(der, CertificateRequestLoadOptions.Default, PkiReason.BadRequest);
         AlternativeNames names = AlternativeNames.None;
         foreach (X509Extension extension in request.CertificateExtensions)

@@ -33,5 +33,6 @@ public sealed record SignRequest(string CsrPem)
 
     /// <summary>Splits a comma-separated host list; an empty text means no list.</summary>
     /// <remarks>cfssl keeps blanks around a name, which turns an address into a DNS name that matches nothing. They are dropped.</remarks>
-    public static IReadOnlyList<string>? SplitHosts(string hosts) => hosts.Length == 0 ? null : hosts.Split(',', StringSplitOptions.TrimEntries);
+    public static IReadOnlyList<string>? SplitHosts(string hosts) =>
+        hosts.Length == 0 ? null : hosts.Split(',', StringSplitOptions.TrimEntries);
 }

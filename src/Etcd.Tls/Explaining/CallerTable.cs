@@ -29,7 +29,8 @@ internal sealed class CallerTable(TimeProvider clock)
             lock (_lock)
             {
                 // A caller that has come back with another CA's certificate is done with the old one.
-                ILookup<(string, string), Visit> visits = _accepted.ToLookup(static row => (row.Key.Address, row.Key.Name), static row => row.Value);
+                ILookup<(string, string), Visit> visits =
+                    _accepted.ToLookup(static row => (row.Key.Address, row.Key.Name), static row => row.Value);
                 return [.. _accepted
                     .Where(row => row.Value.Open > 0 || (now - row.Value.LastOpened < s_acceptedFor
                         && !visits[(row.Key.Address, row.Key.Name)].Any(other => other.LastOpened > row.Value.LastOpened)))
@@ -76,7 +77,8 @@ internal sealed class CallerTable(TimeProvider clock)
     {
         if (refusal.Certificate is null && refusal.Rule != TlsRule.RemoteAlert)
             return;
-        var caller = new Caller(AddressOf(from), refusal.Certificate is { } shown ? NameOf(shown.SubjectName) : "", refusal.Rule.ToString());
+        string name = refusal.Certificate is { } shown ? NameOf(shown.SubjectName) : "";
+        var caller = new Caller(AddressOf(from), name, refusal.Rule.ToString());
         lock (_lock)
         {
             _rejected[caller] = clock.GetUtcNow();
@@ -88,15 +90,18 @@ internal sealed class CallerTable(TimeProvider clock)
         }
     }
 
-    private bool ForgetOldestClosed() =>
-        _accepted.Where(static row => row.Value.Open == 0).OrderBy(static row => row.Value.LastOpened).FirstOrDefault() is { Value: not null } oldest
-        && _accepted.Remove(oldest.Key);
+    private bool ForgetOldestClosed()
+    {
+        KeyValuePair<Caller, Visit>[] closed = [.. _accepted.Where(static row => row.Value.Open == 0)];
+        return closed.Length > 0 && _accepted.Remove(closed.MinBy(static row => row.Value.LastOpened).Key);
+    }
 
     private static string AddressOf(EndPoint? from) =>
         from is IPEndPoint { Address: var address } ? (address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address).ToString() : "local";
 
     private static string NameOf(X500DistinguishedName name) => string.Concat(SubjectName.FromDer(name).CommonName.Take(LongestName)
-        .Select(static character => char.IsAsciiLetterOrDigit(character) || " .-_:@/".Contains(character, StringComparison.Ordinal) ? character : '_'));
+        .Select(static character =>
+            char.IsAsciiLetterOrDigit(character) || " .-_:@/".Contains(character, StringComparison.Ordinal) ? character : '_'));
 
     private sealed class Visit
     {

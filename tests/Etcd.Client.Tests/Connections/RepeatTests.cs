@@ -46,9 +46,11 @@ public sealed class RepeatTests
     [Fact]
     public void Is_ErrorWithAnExplanation_IsRecognised()
     {
-        var limited = new EtcdClientException(new GrpcStatus(StatusCode.ResourceExhausted, "etcdserver: too many requests: the limit is 5"));
+        var limited = new EtcdClientException(
+            new GrpcStatus(StatusCode.ResourceExhausted, "etcdserver: too many requests: the limit is 5"));
         Assert.True(limited.Is(EtcdError.TooManyRequests));
-        Assert.False(new EtcdClientException(new GrpcStatus(StatusCode.Unavailable, EtcdError.TimeoutDueToLeaderFail.Message)).Is(EtcdError.Timeout));
+        var other = new EtcdClientException(new GrpcStatus(StatusCode.Unavailable, EtcdError.TimeoutDueToLeaderFail.Message));
+        Assert.False(other.Is(EtcdError.Timeout));
     }
 
     private sealed class Failing(string method, EtcdError error) : Interceptor
@@ -66,12 +68,14 @@ public sealed class RepeatTests
         });
 
         public override Core.AsyncUnaryCall<TResponse> AsyncUnaryCall<TRequest, TResponse>(
-            TRequest request, ClientInterceptorContext<TRequest, TResponse> context, AsyncUnaryCallContinuation<TRequest, TResponse> continuation)
+            TRequest request, ClientInterceptorContext<TRequest, TResponse> context,
+            AsyncUnaryCallContinuation<TRequest, TResponse> continuation)
         {
             Task<TResponse> response = context.Method.Name == method && ++Calls <= Failures
                 ? Task.FromException<TResponse>(new Core.RpcException(new Core.Status((Core.StatusCode)error.Code, error.Message)))
                 : Task.FromResult(Activator.CreateInstance<TResponse>());
-            return new(response, Task.FromResult(new Core.Metadata()), static () => Core.Status.DefaultSuccess, static () => [], static () => { });
+            return new(
+                response, Task.FromResult(new Core.Metadata()), static () => Core.Status.DefaultSuccess, static () => [], static () => { });
         }
     }
 }

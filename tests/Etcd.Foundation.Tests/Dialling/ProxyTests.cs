@@ -38,7 +38,8 @@ public sealed class ProxyTests
         Task<Socket> connecting = dialer.ConnectAsync(new DnsEndPoint("etcd.invalid", 2379), Cancellation).AsTask();
         using TcpClient accepted = await proxy.AcceptTcpClientAsync(Cancellation);
         using var request = new StreamReader(accepted.GetStream());
-        foreach (string line in new[] { "CONNECT etcd.invalid:2379 HTTP/1.1", "Host: etcd.invalid:2379", "Proxy-Authorization: Basic YW5uOnBAc3M=" })
+        string[] expected = ["CONNECT etcd.invalid:2379 HTTP/1.1", "Host: etcd.invalid:2379", "Proxy-Authorization: Basic YW5uOnBAc3M="];
+        foreach (string line in expected)
             Assert.Equal(line, await request.ReadLineAsync(Cancellation));
         await accepted.GetStream().WriteAsync(Encoding.ASCII.GetBytes($"HTTP/1.1 {status}\r\n\r\nx"), Cancellation);
         if (status[0] != '2')

@@ -132,7 +132,8 @@ public sealed class CaRotationTests : IDisposable
         {
             using X509Certificate2 old = CertificateReader.ReadOne(File.ReadAllText(current.Certificate));
             var archive = new PairPath(Path.Combine(layout.AuthorityFolder, $"old-{old.SerialNumber}"));
-            return [(current.Key, archive.Key), (current.Certificate, archive.Certificate), (next.Key, current.Key), (next.Certificate, current.Certificate)];
+            return [(current.Key, archive.Key), (current.Certificate, archive.Certificate), (next.Key, current.Key),
+                (next.Certificate, current.Certificate)];
         }
     }
 
@@ -184,5 +185,6 @@ public sealed class CaRotationTests : IDisposable
     private string[] Keys() => [.. Contents().Where(static file => file.Key.EndsWith("-key.pem", StringComparison.Ordinal) && !file.Key.Contains("/ca/", StringComparison.Ordinal)).OrderBy(static file => file.Key, StringComparer.Ordinal).Select(static file => file.Value)];
 
     private Dictionary<string, string> Contents() =>
-        Directory.GetFiles(_folder.Path, "*.pem", SearchOption.AllDirectories).ToDictionary(static path => path, File.ReadAllText, StringComparer.Ordinal);
+        Directory.GetFiles(_folder.Path, "*.pem", SearchOption.AllDirectories)
+            .ToDictionary(static path => path, File.ReadAllText, StringComparer.Ordinal);
 }

@@ -98,8 +98,10 @@ public sealed class WhoPassesTests : IDisposable
     public void OlderFolder_KeepsItsFiles_AndIsToldWhatToDo()
     {
         Golden.Unpack("pki-one-ca", _temp.Path);
-        Dictionary<string, string> before = Directory.GetFiles(Root, "*", SearchOption.AllDirectories).ToDictionary(static path => path, File.ReadAllText);
-        Assert.DoesNotContain(Apply(Plan(Two)), static action => action.Path.EndsWith("/etcd.conf", StringComparison.Ordinal) && action.Reason.Length > 0);
+        Dictionary<string, string> before =
+            Directory.GetFiles(Root, "*", SearchOption.AllDirectories).ToDictionary(static path => path, File.ReadAllText);
+        Assert.DoesNotContain(Apply(Plan(Two)), static action =>
+            action.Path.EndsWith("/etcd.conf", StringComparison.Ordinal) && action.Reason.Length > 0);
         Assert.All(before, static file => Assert.Equal(file.Value, File.ReadAllText(file.Key)));
         Assert.Collection(
             ClusterSetup.Warnings(Plan(Two)),

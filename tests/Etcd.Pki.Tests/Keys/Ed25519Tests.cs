@@ -22,8 +22,10 @@ public sealed class Ed25519Tests
         Assert.All(setup.Apply(plan), static action => Assert.Equal(SetupOutcome.Kept, action.Outcome));
         string openssl = RealTool.Require("openssl", "openssl"), ca = folder.Combine("ca/ca.pem");
         RealTool.Run(openssl, ["verify", "-CAfile", ca, folder.Combine("a/ssl/server.pem")]).Succeeded();
-        Assert.Contains("verify OK", RealTool.Run(openssl, ["crl", "-noout", "-CAfile", ca, "-in", folder.Combine("a/ssl/revoked.crl")]).Error, StringComparison.Ordinal);
-        Assert.Contains("ED25519", RealTool.Run(openssl, ["pkey", "-text", "-in", folder.Combine("a/ssl/server-key.pem")]).Output, StringComparison.Ordinal);
+        Assert.Contains("verify OK", RealTool.Run(
+            openssl, ["crl", "-noout", "-CAfile", ca, "-in", folder.Combine("a/ssl/revoked.crl")]).Error, StringComparison.Ordinal);
+        Assert.Contains("ED25519", RealTool.Run(openssl, ["pkey", "-text", "-in", folder.Combine("a/ssl/server-key.pem")]).Output,
+            StringComparison.Ordinal);
     }
 
     [Fact]

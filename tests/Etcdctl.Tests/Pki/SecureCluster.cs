@@ -42,7 +42,8 @@ internal sealed class SecureCluster : IAsyncDisposable
     /// <param name="program">The server; null for Debian's.</param>
     public static async Task<SecureCluster> StartAsync(string? program = null)
     {
-        var cluster = new SecureCluster(program ?? RealTool.Require("etcd", "etcd-server")) { ClientPort = Ports.Next(), PeerPort = Ports.Next() };
+        program ??= RealTool.Require("etcd", "etcd-server");
+        var cluster = new SecureCluster(program) { ClientPort = Ports.Next(), PeerPort = Ports.Next() };
         ToolResult up = await cluster.UpAsync(Members);
         cluster.NextCommands = [.. up.Output.Split("Next:\n")[1].Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(static line => line.Trim())];
         foreach (string name in s_names)
@@ -55,7 +56,8 @@ internal sealed class SecureCluster : IAsyncDisposable
     public async Task<ToolResult> UpAsync(string members, params string[] flags)
     {
         ToolResult up = await Tool.RunAsync(
-            ["pki", "up", "--members", members, "--out", Folder, "--in-place", $"--client-port={ClientPort}", $"--peer-port={PeerPort}", .. flags]);
+            ["pki", "up", "--members", members, "--out", Folder, "--in-place", $"--client-port={ClientPort}", $"--peer-port={PeerPort}",
+            .. flags]);
         Assert.True(up.Code == 0, up.Error);
         return up;
     }

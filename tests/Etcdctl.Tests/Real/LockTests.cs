@@ -42,10 +42,11 @@ public class LockTests(RealEtcdFixture fixture)
     {
         string endpoint = (await fixture.ServerAsync()).Endpoint;
         // The command revokes its own lease, whose ID ends the key, and outlives the next keep-alive.
-        string script = $"ETCDCTL_API=3 {RealTool.Require("etcdctl", "etcd-client")} --endpoints {endpoint} lease revoke ${{ETCD_LOCK_KEY##*/}}"
-            + " >/dev/null; sleep 2; echo finished";
+        string script = $"ETCDCTL_API=3 {RealTool.Require("etcdctl", "etcd-client")} --endpoints {endpoint}"
+            + " lease revoke ${ETCD_LOCK_KEY##*/} >/dev/null; sleep 2; echo finished";
 
-        ToolResult result = await Tool.RunAsync("lock", "kept", "--ttl=3", "--stop-on-loss=false", "--endpoints", endpoint, "--", "sh", "-c", script);
+        ToolResult result = await Tool.RunAsync(
+            "lock", "kept", "--ttl=3", "--stop-on-loss=false", "--endpoints", endpoint, "--", "sh", "-c", script);
 
         Assert.Equal((0, "finished\n"), (result.Code, result.Output));
     }

@@ -39,7 +39,7 @@ internal static class SecurityFlags
             static (o, v) => o.ClientTls.RenewsGeneratedPair = o.PeerTls.RenewsGeneratedPair = v) with { Since = Setting.OnlyHere },
         Bool(
             "trusted-ca-reload", Security, true, "Read --trusted-ca-file and --peer-trusted-ca-file again when they change.",
-            static (o, v) => o.ClientTls.Settings.ReloadsTrustedCa = o.PeerTls.Settings.ReloadsTrustedCa = v) with { Since = Setting.OnlyHere },
+            static (o, v) => o.ClientTls.ReloadsTrustedCa = o.PeerTls.ReloadsTrustedCa = v) with { Since = Setting.OnlyHere },
         List("cipher-suites", Security, "", "Comma-separated list of supported TLS cipher suites between client/server and peers (empty for the default list, which has only safe ones).", static (o, v) => o.CipherSuites = v),
         Text("tls-min-version", Security, "TLS1.2", "Minimum TLS version supported by etcd. Possible values: TLS1.2, TLS1.3.", static (o, v) => o.TlsMinVersion = v) with { Since = "3.5" },
         Text("tls-max-version", Security, "", "Maximum TLS version supported by etcd. Possible values: TLS1.2, TLS1.3 (empty for no limit).", static (o, v) => o.TlsMaxVersion = v) with { Since = "3.5" },

@@ -1,7 +1,6 @@
 using Etcd.Cli;
 using Etcd.Foundation.Files;
 using Etcd.Offline;
-using Etcdctl.Cli;
 
 namespace Etcdctl.Commands;
 

@@ -30,7 +30,8 @@ internal sealed class Cures(IReadOnlyList<string> etcdctl, IReadOnlyList<string>
     {
         // Advice that names a user replaces the one that doctor was called with.
         bool namesUser = words.ToArray().Any(IsUser);
-        string[] all = [.. etcdctl.Where(word => !namesUser || !IsUser(word)), .. endpoint.Length > 0 ? [$"--endpoints={endpoint}"] : Array.Empty<string>(), .. words];
+        IEnumerable<string> start = etcdctl.Where(word => !namesUser || !IsUser(word));
+        string[] all = [.. start, .. endpoint.Length > 0 ? [$"--endpoints={endpoint}"] : Array.Empty<string>(), .. words];
         return string.Join(' ', all.Select(ShellWord.Quote));
     }
 

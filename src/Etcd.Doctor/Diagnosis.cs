@@ -72,7 +72,7 @@ public sealed record Diagnosis(string Praise, IReadOnlyList<Finding> Findings)
         ? "healthy: the only member answers"
         : $"healthy: all {facts.Members.Count} members answer, {facts.Leader?.Title} leads";
 
-    private static IEnumerable<Finding> RefusalOf(ClusterFacts facts, Cures cures) => facts.Refusal is not { } refusal || facts.Answering.All(static member => member.HasNoData)
-        ? []
+    private static IEnumerable<Finding> RefusalOf(ClusterFacts facts, Cures cures) =>
+        facts.Refusal is not { } refusal || facts.Answering.All(static member => member.HasNoData) ? []
         : [new Finding("access", Severity.Warning, $"members, alarms and leases could not be read: {refusal}") { Cure = cures.Anywhere("--user=root", "doctor") }];
 }

@@ -32,27 +32,29 @@ internal static class DataCheck
         if (alarm.MemberID == 0 || (member is not null && HasMore(member, facts)))
             return Undecided(facts, cures);
         if (member is null)
-            return Found($"member {id} has been removed, but its alarm still blocks writes", cures.Anywhere("alarm", isLast ? "disarm" : "list")) with { Member = id };
+        {
+            string cure = cures.Anywhere("alarm", isLast ? "disarm" : "list");
+            return Found($"member {id} has been removed, but its alarm still blocks writes", cure) with { Member = id };
+        }
         Cures others = cures.Without(member);
-        return Found(
-            $"the data of member {member.Title} differs from the others'{Contents(facts)}; save it, remove the member, then add it again with an empty data directory",
-            (member.Answers ? $"{Save(member, cures)} && " : "") + others.Anywhere("member", "remove", id) + (isLast ? $" && {others.Anywhere("alarm", "disarm")}" : ""))
-            with { Member = member.Title };
+        string save = member.Answers ? $"{Save(member, cures)} && " : "", disarm = isLast ? $" && {others.Anywhere("alarm", "disarm")}" : "";
+        string what = $"the data of member {member.Title} differs from the others'{Contents(facts)}; "
+            + "save it, remove the member, then add it again with an empty data directory";
+        return Found(what, save + others.Anywhere("member", "remove", id) + disarm) with { Member = member.Title };
     }
 
     private static Finding Undecided(ClusterFacts facts, Cures cures)
     {
         MemberFacts fullest = facts.Answering.MaxBy(static member => (member.Revision, member.KeyCount))!;
-        return Found(
-            $"the members have different data{Contents(facts)}. Delete nothing. If that of {fullest.Title} is the right one, save it, stop all members, "
-                + "and restore each from that one file",
-            Save(fullest, cures)) with { NeedsQuorum = false };
+        string what = $"the members have different data{Contents(facts)}. Delete nothing. "
+            + $"If that of {fullest.Title} is the right one, save it, stop all members, and restore each from that one file";
+        return Found(what, Save(fullest, cures)) with { NeedsQuorum = false };
     }
 
     private static bool Differ(ClusterFacts facts) =>
-        facts.Answering.Any(static member => member.Metrics.Sum("etcd_server_differs_from_peers") > 0)
-        || Disagree(facts.Answering.Where(static member => member.IsIdle), static member => member.AppliedIndex, static member => member.Revision)
-        || Disagree(facts.Answering.Where(static member => member.Hash is not null), static member => member.Hash!.CompactRevision, static member => member.Hash!.Value);
+        facts.Answering.Any(static one => one.Metrics.Sum("etcd_server_differs_from_peers") > 0)
+        || Disagree(facts.Answering.Where(static one => one.IsIdle), static one => one.AppliedIndex, static one => one.Revision)
+        || Disagree(facts.Answering.Where(static one => one.Hash is not null), static one => one.Hash!.CompactRevision, static one => one.Hash!.Value);
 
     /// <summary>Whether two members at the same point report different things.</summary>
     private static bool Disagree<TPoint>(IEnumerable<MemberFacts> members, Func<MemberFacts, TPoint> point, Func<MemberFacts, long> report) =>
@@ -64,11 +66,12 @@ internal static class DataCheck
         return member.Revision > 0 && (others.All(other => other.Revision < member.Revision) || others.All(other => other.KeyCount < member.KeyCount));
     }
 
-    private static string Contents(ClusterFacts facts) =>
-        facts.Answering.Where(static member => member.Revision > 0).Select(static member => $"{member.Title}: revision {member.Revision}, {member.KeyCount} keys").ToArray()
-            is { Length: > 0 } lines
-            ? $" ({string.Join("; ", lines)})"
-            : "";
+    private static string Contents(ClusterFacts facts)
+    {
+        MemberFacts[] known = [.. facts.Answering.Where(static one => one.Revision > 0)];
+        IEnumerable<string> lines = known.Select(static one => $"{one.Title}: revision {one.Revision}, {one.KeyCount} keys");
+        return known.Length == 0 ? "" : $" ({string.Join("; ", lines)})";
+    }
 
     private static string Save(MemberFacts member, Cures cures) => cures.At(member, "snapshot", "save", $"member-{member.Id:x}.db");
 

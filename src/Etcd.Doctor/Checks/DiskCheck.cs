@@ -51,6 +51,7 @@ internal static class DiskCheck
             ? ("cpu", $"member {member.Title} is short of CPU: tasks on its machine wait for one {member.CpuPressure * 100:0} % of the time, and {symptom}",
                 "systemctl set-property etcd CPUWeight=1000; top -b -n 1 | head -n 15")
             : (Name, $"the disk of member {member.Title} is slow: {symptom}", "ionice --class=best-effort --classdata=0 --pid $(pidof etcd)");
-        return new Finding(check, seconds > TooSlowSeconds ? Severity.Error : Severity.Warning, what) { Member = member.Title, Cure = cure, Machine = member.Machine };
+        Severity severity = seconds > TooSlowSeconds ? Severity.Error : Severity.Warning;
+        return new Finding(check, severity, what) { Member = member.Title, Cure = cure, Machine = member.Machine };
     }
 }

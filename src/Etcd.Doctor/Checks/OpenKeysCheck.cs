@@ -5,7 +5,7 @@ namespace Etcd.Doctor.Checks;
 /// <summary>Members that leave the keys of the v2 API open although authentication is on, as Go's etcd 3.4 does.</summary>
 internal static class OpenKeysCheck
 {
-    public static IEnumerable<Finding> Of(ClusterFacts facts, Cures cures) => facts.Answering
+    public static IEnumerable<Finding> Of(ClusterFacts facts, Cures _) => facts.Answering
         .Where(static member => member.Metrics.Sum("etcd_server_v2_keys_open") > 0)
         .Select(static member => new Finding(
             "access", Severity.Warning,

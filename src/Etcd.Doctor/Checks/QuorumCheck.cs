@@ -15,7 +15,8 @@ internal static class QuorumCheck
         int voters = facts.Voters.Count(), answering = facts.Voters.Count(static member => member.Answers);
         if (answering > 0 && facts.Answering.All(static member => member.HasNoData))
         {
-            return new Finding(Name, Severity.Error, "no leader: no member that responds has had its cluster's data yet; its log names the members that it waits for")
+            const string Waits = "no leader: no member that responds has had its cluster's data yet; its log names those that it waits for";
+            return new Finding(Name, Severity.Error, Waits)
             {
                 Cure = Cures.ReadLog,
                 Machine = Machines(facts.Answering),
@@ -35,7 +36,8 @@ internal static class QuorumCheck
         {
             return new Finding(
                 Name, Severity.Error,
-                $"{what}; start the added member with the settings that `member add` printed, or drop it by starting {only.Title} once with --force-new-cluster")
+                $"{what}; start the added member with the settings that `member add` printed, "
+                    + $"or drop it by starting {only.Title} once with --force-new-cluster")
             {
                 Cure = Cures.ForceNewCluster,
                 Machine = only.Machine,

@@ -6,7 +6,7 @@ namespace Etcd.Doctor.Checks;
 /// <summary>Callers whose TLS handshakes fail because of a certificate. The cluster is healthy, and they are cut off from it.</summary>
 internal static class RejectedCallerCheck
 {
-    public static IEnumerable<Finding> Of(ClusterFacts facts, Cures cures) => facts.Members
+    public static IEnumerable<Finding> Of(ClusterFacts facts, Cures _) => facts.Members
         .SelectMany(static member => member.Metrics.All("etcd_tls_rejected_caller_info").Select(caller => (Member: member, Caller: caller)))
         .DistinctBy(static row => row.Caller.Labels)
         .Select(static row => new Finding("callers", Severity.Warning, Describe(row.Member, row.Caller))

@@ -157,7 +157,8 @@ internal sealed class StartCheck(
             return Protects(Likeness.More) ? Verdict.Wait : Verdict.Serve;
         if (differing.Length == 0)
             return Verdict.Unknown;
-        int alike = wasWritten ? differing.Length : differing.CountBy(static peer => (peer.Hash!.CurrentRevision, peer.Hash.Hash)).Max(static group => group.Value);
+        int alike = wasWritten ? differing.Length
+            : differing.CountBy(static peer => (peer.Hash!.CurrentRevision, peer.Hash.Hash)).Max(static group => group.Value);
         return alike >= Quorum && !Protects(Likeness.Less) ? Verdict.Exit : Verdict.Wait;
     }
 
@@ -186,7 +187,8 @@ internal sealed class StartCheck(
     {
         string replace = Replacement.CureFor(options, booted.MemberId, Cluster.Members, hasData: true);
         string cure = peers.Any(static peer => peer.Likeness == Likeness.Less)
-            ? $"this member has data that the others lack, so keep its data directory. If that data is wanted, stop all members and restore each from {options.DatabasePath} (etcdutl snapshot restore --skip-hash-check); if it is not, {replace}"
+            ? "this member has data that the others lack, so keep its data directory. If that data is wanted, stop all members "
+                + $"and restore each from {options.DatabasePath} (etcdutl snapshot restore --skip-hash-check); if it is not, {replace}"
             : replace;
         return new BootException($"{booted.MemberId:x} found data inconsistency with peers", $"{Describe(peers)}; {cure}");
     }

@@ -64,10 +64,11 @@ internal sealed class ClusterEntry(
     {
         if (Self is not { } self || options.PeerUrls is [] or [DefaultPeerUrl] || self.PeerUrls.Intersect(options.PeerUrls).Any())
             return;
+        string update = $"member update {self.Id:x} --peer-urls={string.Join(',', options.PeerUrls)}";
         log.Warn(
             "the cluster lists this member under other peer URLs than --initial-advertise-peer-urls; other members use the listed ones",
             ("listed-peer-urls", self.PeerUrls),
             ("initial-advertise-peer-urls", options.PeerUrls),
-            ("cure", $"if the flag is right: {Replacement.Etcdctl(options, [self])} member update {self.Id:x} --peer-urls={string.Join(',', options.PeerUrls)}"));
+            ("cure", $"if the flag is right: {Replacement.Etcdctl(options, [self])} {update}"));
     }
 }

@@ -45,7 +45,7 @@ internal abstract record LoopEvent
     public sealed record LeaderEntryApplied(ulong Term) : LoopEvent;
 
     /// <summary>A snapshot on disk covers the log up to its index; entries up to <paramref name="CompactTo"/> may leave memory.</summary>
-    public sealed record SnapshotSaved(SnapshotMetadata Position, ReadOnlyMemory<byte> Data, ulong CompactTo, long MaxKeptBytes) : LoopEvent;
+    public sealed record SnapshotSaved(SnapshotMetadata Position, ulong CompactTo, long MaxKeptBytes) : LoopEvent;
 
     /// <summary>Hand leadership to another member.</summary>
     public sealed record TransferLeader(ulong Target) : LoopEvent;

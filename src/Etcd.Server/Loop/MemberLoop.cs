@@ -229,7 +229,7 @@ internal sealed class MemberLoop
     private void KeepSnapshot(LoopEvent.SnapshotSaved saved)
     {
         if (saved.Position.Index <= _storage.LastIndex)
-            _storage.CreateSnapshot(saved.Position.Index, saved.Position.ConfState, saved.Data, out _);
+            _storage.CreateSnapshot(saved.Position.Index, saved.Position.ConfState, data: default, out _);
         ulong newest = Math.Min(saved.Position.Index, _storage.LastIndex);
         ulong compactTo = _peerSender.HoldsCompaction
             ? _storage.IndexBefore(newest, _maxHeldBytes)

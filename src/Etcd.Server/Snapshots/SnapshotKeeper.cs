@@ -71,7 +71,8 @@ internal sealed class SnapshotKeeper(
                 new WalSnapshot(position.Index, position.Term, position.ConfState),
                 () =>
                 {
-                    raft.Tell(new LoopEvent.SnapshotSaved(position, default, position.Index > options.SnapshotCatchUpEntries ? position.Index - options.SnapshotCatchUpEntries : 0, HalfLogBytes));
+                    ulong compactTo = position.Index - Math.Min(position.Index, options.SnapshotCatchUpEntries);
+                    raft.Tell(new LoopEvent.SnapshotSaved(position, compactTo, HalfLogBytes));
                     directory.ReleaseDatabases(position.Index);
                     log.Info("saved snapshot", ("snapshot-index", position.Index));
                 }));

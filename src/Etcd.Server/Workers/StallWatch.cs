@@ -33,7 +33,10 @@ internal sealed class StallWatch(MemberOptions options, TimeProvider clock, Logg
         while (work.Since == since && Age(work) is var age && age > options.ElectionTimeout / 2)
         {
             if (age > options.RequestTimeout)
-                throw new EtcdException(EtcdError.Timeout with { Message = $"{EtcdError.Timeout.Message}: {work.Name} has not responded for {age.TotalSeconds:0} s" });
+            {
+                string cause = $"{work.Name} has not responded for {age.TotalSeconds:0} s";
+                throw new EtcdException(EtcdError.Timeout with { Message = $"{EtcdError.Timeout.Message}: {cause}" });
+            }
             await Task.Delay(options.HeartbeatInterval / 2, clock, cancellationToken);
         }
     }

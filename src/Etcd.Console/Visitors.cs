@@ -20,7 +20,7 @@ internal sealed class Visitors(IMember member)
         context.Response.Headers.CacheControl = "no-store";
         context.Response.Headers.XContentTypeOptions = "nosniff";
         if (!member.IsReady)
-            context.Response.StatusCode = StatusCodes.Status503ServiceUnavailable;
+            (context.Response.StatusCode, context.Response.Headers.RetryAfter) = (StatusCodes.Status503ServiceUnavailable, "1");
         else if (await FindAsync(context) is { } visitor)
             await answer(visitor);
         else

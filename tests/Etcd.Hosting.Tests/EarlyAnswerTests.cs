@@ -30,6 +30,7 @@ public sealed class EarlyAnswerTests
         Assert.Contains("\netcd_server_has_leader 0\n", metrics, StringComparison.Ordinal);
         Assert.Equal(HttpStatusCode.OK, (await http.GetAsync("/livez", Cancellation)).StatusCode);
         Assert.Equal(HttpStatusCode.ServiceUnavailable, (await http.GetAsync("/health", Cancellation)).StatusCode);
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, (await http.GetAsync("/console/data/watches", Cancellation)).StatusCode);
         await Assert.ThrowsAsync<HttpRequestException>(() => http.GetAsync("/v2/keys", Cancellation));
         string etcdctl = RealTool.Require("etcdctl", "etcd-client");
         var environment = new Dictionary<string, string>(StringComparer.Ordinal) { ["ETCDCTL_API"] = "3" };

@@ -1,4 +1,5 @@
 using Etcd.Http;
+using Etcd.Protocol.Errors;
 using Etcd.Server;
 using Etcd.Store.Auth;
 using Microsoft.AspNetCore.Http;
@@ -6,21 +7,40 @@ using Microsoft.AspNetCore.Http;
 namespace Etcd.Api.Http;
 
 /// <summary>Whether a plain HTTP request comes from a v3 user with the role root.</summary>
-/// <remarks>Basic credentials decide if there are any; else, with <c>--client-cert-auth</c>, the common name of the certificate.</remarks>
+/// <remarks>A password or a token decides if there is one; else, with <c>--client-cert-auth</c>, the certificate's common name.</remarks>
 internal sealed class RootCheck(IMember member)
 {
+    private const string Bearer = "Bearer ";
+
     private readonly VerifiedPasswords _passwords = new(member);
 
     /// <summary>False while authentication is off: nobody is a user then.</summary>
     public async ValueTask<bool> IsRootAsync(HttpContext context)
     {
         AuthView view = member.Auth.Current;
-        if (context.Request.Headers.Authorization.ToString().Length == 0)
+        string header = context.Request.Headers.Authorization.ToString();
+        if (!view.Enabled || header.Length == 0)
             return IsRoot(view, CertificateUser(context));
-        return BasicCredentials.Of(context.Request) is (string name, string password)
-            && IsRoot(view, name)
+        if (BasicCredentials.Of(context.Request) is not (string name, string password))
+            return await IsRootsTokenAsync(header, context.RequestAborted);
+        return IsRoot(view, name)
             && view.PasswordHashOf(name) is { IsEmpty: false } hash
             && await _passwords.IsRightAsync(hash.ToStringUtf8(), password, context.RequestAborted);
+    }
+
+    private async ValueTask<bool> IsRootsTokenAsync(string header, CancellationToken cancellationToken)
+    {
+        string token = header.StartsWith(Bearer, StringComparison.Ordinal) ? header[Bearer.Length..] : header;
+        try
+        {
+            // As for v3's keys, a JSON web token ends with the next change of users.
+            return await member.Tokens.FindAsync(token, cancellationToken) is { } user
+                && member.Auth.Current is var view && user.AuthRevision >= view.Revision && IsRoot(view, user.UserName);
+        }
+        catch (EtcdException)
+        {
+            return false;
+        }
     }
 
     private static bool IsRoot(AuthView view, string name) => view.Enabled && view.CheckAdmin(new Identity(name, view.Revision)) is null;

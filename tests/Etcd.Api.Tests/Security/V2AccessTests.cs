@@ -30,6 +30,19 @@ public sealed class V2AccessTests
     }
 
     [Fact]
+    public async Task Keys_WithAToken_NeedRootsToken()
+    {
+        await using SecuredServer secured = await SecuredServer.StartAsync();
+        (string, int)[] callers = [(secured.Root.Value, 200), ("Bearer " + secured.Root.Value, 200), (secured.Ann.Value, 401), ("x.1", 401)];
+        foreach ((string token, int status) in callers)
+        {
+            secured.Server.Http.DefaultRequestHeaders.Clear();
+            secured.Server.Http.DefaultRequestHeaders.TryAddWithoutValidation("Authorization", token);
+            Assert.Equal(status, await SendAsync(secured.Server, "GET", "/v2/keys/"));
+        }
+    }
+
+    [Fact]
     public async Task Keys_AfterRootLostItsRole_AreClosed()
     {
         await using SecuredServer secured = await SecuredServer.StartAsync();

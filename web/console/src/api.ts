@@ -116,7 +116,10 @@ export async function* chunks(response: Response, separator: string): AsyncGener
 
 /** One request of the v2 API, which has users and passwords of its own. */
 export async function callV2<T>(path: string, init?: RequestInit): Promise<T> {
-  const response = await fetch('/v2/keys' + path.split('/').map(encodeURIComponent).join('/'), init);
+  const url = '/v2/keys' + path.split('/').map(encodeURIComponent).join('/');
+  let response = await fetch(url, init);
+  // Root's token opens v2 under authentication. It is not sent at first, because a caller with credentials is not v2's guest.
+  if (response.status === 401) response = await fetch(url, { ...init, headers: session.headers });
   if (!response.ok) throw await refusal(response);
   return response.json();
 }

@@ -40,7 +40,8 @@ export function useEvents<T>(path: string): Events<T> {
       try {
         const response = await fetch('/console/' + path, { headers: session.headers, signal: ending.signal });
         if (response.status === 401) return lose('login');
-        if (response.status === 503) return lose('full');
+        // With Retry-After, the member has not joined its cluster yet.
+        if (response.status === 503) return response.headers.has('Retry-After') ? lose() : lose('full');
         for await (const event of chunks(response, '\n\n')) {
           listen();
           setEvents({ data: JSON.parse(event.slice('data: '.length)), state: 'live' });

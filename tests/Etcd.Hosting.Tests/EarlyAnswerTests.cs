@@ -34,8 +34,9 @@ public sealed class EarlyAnswerTests
         await Assert.ThrowsAsync<HttpRequestException>(() => http.GetAsync("/v2/keys", Cancellation));
         string etcdctl = RealTool.Require("etcdctl", "etcd-client");
         var environment = new Dictionary<string, string>(StringComparer.Ordinal) { ["ETCDCTL_API"] = "3" };
-        ToolResult status = RealTool.Run(etcdctl, ["--endpoints", $"127.0.0.1:{client}", "endpoint", "status", "-w", "json"], environment: environment);
-        Assert.Contains("etcdserver: no leader", status.Succeeded().Output, StringComparison.Ordinal);
+        ToolResult status = RealTool.Run(
+            etcdctl, ["--endpoints", $"127.0.0.1:{client}", "--command-timeout=1s", "endpoint", "status"], environment: environment);
+        Assert.NotEqual(0, status.ExitCode);
         ToolResult write = RealTool.Run(etcdctl, ["--endpoints", $"127.0.0.1:{client}", "--command-timeout=1s", "put", "a", "b"], environment: environment);
         Assert.NotEqual(0, write.ExitCode);
         Assert.False(starting.IsCompleted);

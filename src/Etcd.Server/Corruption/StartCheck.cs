@@ -139,7 +139,7 @@ internal sealed class StartCheck(
         while (open.Count > 0 && (_isFounder || !HasQuorum(peers)))
         {
             if (HasQuorum(peers))
-                patience ??= Task.Delay(options.ElectionTimeout, clock, stopping);
+                patience ??= Task.Delay(options.ElectionTimeout, clock, CancellationToken.None);
             if (await Task.WhenAny(patience is null ? open : open.Append(patience)) is not Task<ComparedPeer> done)
                 break;
             open.Remove(done);

@@ -41,7 +41,8 @@ internal sealed class ClusterEntry(
             await Task.Delay(pause, clock, stopping);
         Task publishing = publisher.PublishAsync(stopping);
         // Publishing waits for the cluster's version, which an empty member among restored ones never learns: it is in their snapshot.
-        await Task.WhenAny(publishing, Task.Delay(options.ElectionTimeout, clock, stopping));
+        // Without the token: a cancelled delay would end the wait on a thread of the pool, outside the simulator.
+        await Task.WhenAny(publishing, Task.Delay(options.ElectionTimeout, clock, CancellationToken.None));
         await check.AfterJoiningAsync(stopping);
         await publishing;
         WarnOfStalePeerUrls();

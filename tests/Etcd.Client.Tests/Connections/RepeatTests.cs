@@ -38,7 +38,7 @@ public sealed class RepeatTests
     {
         var server = new Failing(method, EtcdError.LeaderChanged);
         using EtcdClient client = server.Connect(hasPassword: true);
-        await client.Lease.GrantAsync(5, cancellationToken: Cancellation);
+        await client.Lease.GrantAsync(TimeSpan.FromSeconds(5), Cancellation);
         await client.Lease.RevokeAsync(1, Cancellation);
         Assert.Equal(Failing.Failures + 1, server.Calls);
     }

@@ -45,9 +45,9 @@ public sealed class CertificateExpiryTests : IDisposable
         var expiry = new CertificateExpiry([host.Policy], registry, Logger.None, TimeProvider.System);
         expiry.Look();
         string metrics = Print(registry);
-        Assert.Contains("side=\"client\",kind=\"own\",subject=\"CN=server\"", metrics, StringComparison.Ordinal);
-        Assert.Contains("kind=\"ca\",subject=\"CN=test CA\"", metrics, StringComparison.Ordinal);
-        Assert.Contains("kind=\"caller\",subject=\"CN=ann\"", metrics, StringComparison.Ordinal);
+        Assert.Matches("kind=\"own\",serial=\"[0-9]+\",side=\"client\",subject=\"CN=server\"", metrics);
+        Assert.Matches("kind=\"ca\",.*,subject=\"CN=test CA\"", metrics);
+        Assert.Matches("kind=\"caller\",.*,subject=\"CN=ann\"", metrics);
         // A replaced certificate's series goes with it.
         _pki.Replace(pair, _pki.Issue("renewed"));
         expiry.Look();

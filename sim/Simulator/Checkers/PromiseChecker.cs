@@ -17,7 +17,7 @@ internal sealed class PromiseChecker(string name, Findings findings)
             _vote = (message.Term, message.To);
     }
 
-    /// <summary>A read has seen this revision.</summary>
+    /// <summary>A serializable read would see this revision now.</summary>
     public void Shown(long revision)
     {
         if (revision < _shown)

@@ -172,7 +172,6 @@ internal sealed class KvClient(int number, World world)
                 else if (member.Readiness < Readiness.Readable)
                     throw new EtcdException(EtcdError.NotReady);
                 (IReadOnlyList<KeyValue> found, long header) = Range(member, request);
-                target.Promises.Shown(header);
                 return new PastRead(revision == 0 ? header : revision, header, found);
             },
             s_patience);

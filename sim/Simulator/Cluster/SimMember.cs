@@ -285,6 +285,8 @@ internal sealed class SimMember
             EndOfBrokenDisk();
         else if (Running is { Stopped.IsCompleted: true } member)
             Stopped(member.Stopped.GetAwaiter().GetResult());
+        else if (Running is { Readiness: >= Readiness.Readable } readable)
+            Promises.Shown(readable.Kv.CurrentRevision);
     }
 
     private void Stopped(Exception? reason)

@@ -15,8 +15,9 @@ public readonly record struct StoredPosition(ulong Index, ulong Term)
             return default;
         using (IFile file = files.OpenFile(path, FileOpenMode.Read))
         {
-            if (file.Length == 0)
-                return default; // The power failed while it was created.
+            // The first commit makes it longer than these pages; they may be half written if the first start was cut off.
+            if (file.Length <= 4L * Environment.SystemPageSize)
+                return default;
         }
         try
         {

@@ -187,6 +187,7 @@ internal sealed class MemberBoot(
             if (options.ForceNewCluster)
                 recovery = new ForcedCluster(log).Take(recovery, start, backend.ConsistentIndex);
             CheckNotBehind(recovery, start, backend.ConsistentIndex);
+            recovery = CommitUpTo(backend.ConsistentIndex, recovery);
             return new BootedMember
             {
                 MemberId = recovery.Metadata.NodeId,
@@ -384,6 +385,17 @@ internal sealed class MemberBoot(
         throw new BootException(
             $"the write-ahead log ends at index {last} but the database holds the effects of index {consistentIndex}",
             $"part of {options.LogDirectory} was lost; put it back, or restore this member from a backup (new writes would be lost otherwise)");
+    }
+
+    /// <summary>The saved commit index lags after a crash, and what the database has applied was committed. A leader that had not applied that
+    /// much again could send no snapshot, and so never commit it, if its only follower needs one.</summary>
+    private static WalRecovery CommitUpTo(ulong consistentIndex, WalRecovery recovery)
+    {
+        if (consistentIndex <= recovery.HardState.Commit)
+            return recovery;
+        HardState state = recovery.HardState with { Commit = consistentIndex };
+        recovery.Log.Save(state, []);
+        return recovery with { Contents = recovery.Contents with { HardState = state } };
     }
 
     private static MemoryStorage FillStorage(SnapshotMetadata start, WalRecovery recovery)

@@ -23,7 +23,6 @@ internal sealed class ClusterEntry(
 
     private readonly bool _beganEmpty = FirstStart.HadNoLeader(booted);
     private readonly ulong _committedAtStart = booted.Storage.InitialState().HardState.Commit;
-    private readonly ulong _inDatabaseAtStart = booted.Rooms.Backend.ConsistentIndex;
 
     // Only entries on this member's disk are applied, so nothing after this one was ever shown. The saved commit index may lag behind what was.
     private readonly ulong _lastAtStart = booted.Storage.LastIndex;
@@ -55,7 +54,7 @@ internal sealed class ClusterEntry(
         // Its own client URLs are an entry that it proposed when it had caught up.
         if (index < _committedAtStart || Self is not { ClientUrls.Count: > 0 })
             return Readiness.Starting;
-        bool hasAll = Math.Max(index, _inDatabaseAtStart) >= _lastAtStart;
+        bool hasAll = index >= _lastAtStart;
         Planted.Bug("LocalReadAfterCrash", ref hasAll, wrong: true);
         return hasAll && !_beganEmpty && !check.FoundDifference ? Readiness.Readable : Readiness.HasData;
     }

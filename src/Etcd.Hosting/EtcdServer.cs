@@ -81,9 +81,9 @@ public sealed class EtcdServer : IRunningServer
             ProcessMetrics.Register(registry);
             FeatureGates.Measure(registry, options);
             MemberMetrics.Sample(registry, member);
-            CallerMetrics.Register([policies.Client, policies.Peer], registry);
             var expiry = new CertificateExpiry([policies.Client, policies.Peer], registry, log, TimeProvider.System);
             EtcdApi api = NewApi(member, options, expiry, registry, log);
+            CallerMetrics.Register([policies.Client, policies.Peer], api.Http.AdminMetrics);
             WebConsole? console = options.Console.IsEnabled ? NewConsole(member, registry, policies.Client) : null;
             GrpcHost host = NewHost(api, console, options, sockets, policies.Client, traces, registry, log);
             server = new EtcdServer(member, api, console, host, peers, policies, traces, expiry, limits, log);

@@ -18,8 +18,7 @@ internal sealed class DebugVars(IMember member, RootCheck root, IReadOnlyList<st
 
     public async Task HandleAsync(HttpContext context)
     {
-        // A member that has not caught up may not know that authentication is on.
-        bool showsCommandLine = (member.IsReady && !member.Auth.Current.Enabled) || await root.IsRootAsync(context);
+        bool showsCommandLine = await root.MaySeeAllAsync(context);
         RaftStatus? raft = await AskRaftAsync(context.RequestAborted);
         context.Response.ContentType = "application/json; charset=utf-8";
         Write(context.Response.BodyWriter, showsCommandLine ? commandLine : [], raft);

@@ -11,6 +11,7 @@ namespace Etcd.Api.Http;
 /// <summary>The HTTP side of the client and metrics listeners (docs/formats/api.md#http-endpoints).</summary>
 public sealed class HttpEndpoints
 {
+    private readonly RootCheck _root;
     private readonly MetricRegistry _metrics;
     private readonly ApiMetrics _api;
     private readonly HealthEndpoint _health;
@@ -28,7 +29,7 @@ public sealed class HttpEndpoints
         IMember member, MetricRegistry registry, ApiMetrics metrics, AccessPolicy access, RootCheck root, V2Endpoints? v2,
         JsonGateway? gateway, ApiOptions options)
     {
-        (_v2, _gateway) = (v2, gateway);
+        (_root, _v2, _gateway) = (root, v2, gateway);
         (_metrics, _api) = (registry, metrics);
         _access = access;
         var probe = new MemberProbe(member);
@@ -39,6 +40,10 @@ public sealed class HttpEndpoints
         _profiles = options.EnableProfiles ? new ProfileEndpoints(member, root, options.CommandLine, TimeProvider.System) : null;
     }
 
+    /// <summary>Metrics that name callers. <c>/metrics</c> adds them only for those who may read all keys: on a client listener, and for
+    /// root while authentication is on.</summary>
+    public MetricRegistry AdminMetrics { get; } = new();
+
     /// <summary>What a client listener serves.</summary>
     public ListenerRole ForClients(bool servesGrpc) => new(servesGrpc, HandleClientAsync) { Quick = _v2?.Quick };
 
@@ -48,6 +53,7 @@ public sealed class HttpEndpoints
         : context.Request.Path.Value switch
         {
             "/version" => _version.HandleAsync(context),
+            "/metrics" => WriteClientMetricsAsync(context),
             "/debug/vars" => _debugVars.HandleAsync(context),
             _ when _profiles is not null && _profiles.TryHandle(context, out answering) => answering,
             _ when _gateway is not null && _gateway.TryHandle(context, out answering) => answering,
@@ -57,18 +63,22 @@ public sealed class HttpEndpoints
     /// <summary>For metrics listeners: metrics and health, without further checks.</summary>
     public Task HandleMetricsAsync(HttpContext context) => context.Request.Path.Value switch
     {
-        "/metrics" => WriteMetricsAsync(context),
+        "/metrics" => WriteMetricsAsync(context, isForAdmin: false),
         "/health" => _health.HandleAsync(context),
         _ => _checks.TryHandle(context, out Task answering) ? answering : PlainReply.NotFoundAsync(context),
     };
 
-    private async Task WriteMetricsAsync(HttpContext context)
+    private async Task WriteClientMetricsAsync(HttpContext context) => await WriteMetricsAsync(context, await _root.MaySeeAllAsync(context));
+
+    private async Task WriteMetricsAsync(HttpContext context, bool isForAdmin)
     {
         _api.ScrapesRunning.Increment();
         try
         {
             context.Response.ContentType = MetricRegistry.TextContentType;
             _metrics.WriteText(context.Response.BodyWriter);
+            if (isForAdmin)
+                AdminMetrics.WriteText(context.Response.BodyWriter);
             await context.Response.BodyWriter.FlushAsync(context.RequestAborted);
             _api.Scrapes.With("200").Increment();
         }

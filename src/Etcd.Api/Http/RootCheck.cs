@@ -14,6 +14,10 @@ internal sealed class RootCheck(IMember member)
 
     private readonly VerifiedPasswords _passwords = new(member);
 
+    /// <summary>Whether the caller is root, or need not be. A member that has not caught up may not know that authentication is on.</summary>
+    public async ValueTask<bool> MaySeeAllAsync(HttpContext context) =>
+        (member.IsReady && !member.Auth.Current.Enabled) || await IsRootAsync(context);
+
     /// <summary>False while authentication is off: nobody is a user then.</summary>
     public async ValueTask<bool> IsRootAsync(HttpContext context)
     {

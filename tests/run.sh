@@ -4,6 +4,9 @@
 # take several servers and measure how fast these react.
 projects_that_run_alone=" Crash Interop Documents "
 
+# These listen on wildcard addresses, so they get a network namespace that has only loopback.
+projects_with_a_private_network=" Twin Etcd.Hosting.Tests "
+
 # run_tests LINES: each "PROJECT [FILTER]". Ends with "N passed, N failed, N skipped" alone on a line.
 run_tests() {
   local selected=$1 projects side_by_side= alone= project
@@ -60,6 +63,12 @@ run_project() {
     filters+=(-filter "$filter")
   done <<<"$selected"
   if command -v timeout >/dev/null; then limit=(timeout --kill-after 10 900); fi
+  case $projects_with_a_private_network in *" $name "*)
+    local private=(unshare --net)
+    if [ "$(id -u)" != 0 ]; then private+=(--map-root-user); fi
+    private+=(sh -c 'PATH=$PATH:/usr/sbin:/sbin ip link set lo up && exec "$@"' sh)
+    if "${private[@]}" true 2>/dev/null; then limit+=("${private[@]}"); fi ;;
+  esac
   say "testing $name"
   sh -c 'echo $$ >"$0"; exec "$@"' "$folder/pid" ${limit[@]+"${limit[@]}"} "$program" -noLogo -noColor -longRunning 60 ${filters[@]+"${filters[@]}"} \
     >"$folder/log" 2>&1 </dev/null || status=$?

@@ -37,6 +37,7 @@ public sealed class AddressTests
     [InlineData("[::]")]
     public async Task Gateway_OnAWildcard_ServesBothFamilies(string host)
     {
+        RealTool.RequirePrivateNetwork();
         int port = Ports.Next();
         var options = GatewayOptions.Read(["start", $"--listen-addr={host}:{port}", $"--endpoints=127.0.0.1:{Ports.Next()}"]).Options!;
         await using GatewayServer gateway = await GatewayServer.StartAsync(options, Logger.None, Cancellation);
@@ -48,6 +49,7 @@ public sealed class AddressTests
     [InlineData("")]
     public async Task GrpcProxy_OnAWildcard_ServesBothFamilies(string host)
     {
+        RealTool.RequirePrivateNetwork();
         int port = Ports.Next(), metrics = Ports.Next();
         string[] flags =
             [$"--listen-addr={host}:{port}", $"--metrics-addr=http://{host}:{metrics}", $"--endpoints=127.0.0.1:{Ports.Next()}"];
@@ -60,6 +62,7 @@ public sealed class AddressTests
     [Fact]
     public void Wildcard_BesideAnIPv6AddressOnItsPort_LeavesIPv6ToThat()
     {
+        RealTool.RequirePrivateNetwork();
         RequireIPv6();
         int port = Ports.Next();
         Uri[] urls = [new($"http://0.0.0.0:{port}"), new($"http://[::1]:{port}")];

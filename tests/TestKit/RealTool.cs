@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Net.NetworkInformation;
 using System.Text;
 
 namespace Etcd.TestKit;
@@ -35,6 +36,16 @@ public static class RealTool
                 return path;
         }
         throw Missing($"{name} 3.5 is not unpacked in .peers (./dev setup)");
+    }
+
+    /// <summary>For a test that listens on a wildcard address: it runs only where no other machine can connect.</summary>
+    public static void RequirePrivateNetwork()
+    {
+        if (NetworkInterface.GetAllNetworkInterfaces().Any(static one =>
+            one.NetworkInterfaceType != NetworkInterfaceType.Loopback && one.GetIPProperties().UnicastAddresses.Count > 0))
+        {
+            throw Missing("this test needs a network namespace with only loopback, which ./dev test makes with unshare and ip");
+        }
     }
 
     private static InvalidOperationException Missing(string message) =>

@@ -9,6 +9,8 @@ public static class TwinTests
 {
     private static async Task CompareAsync(Situation situation)
     {
+        RealTool.Require("ip", "iproute2"); // For ./dev test, which installs what is named here.
+        RealTool.RequirePrivateNetwork();
         using Trial go = new(situation, Programs.Go), ours = new(situation, Programs.Ours);
         await Task.WhenAll(go.RunAsync(), ours.RunAsync());
         bool doBothRun = go.Facts["starts"] == "yes" && ours.Facts["starts"] == "yes";
@@ -90,6 +92,7 @@ public static class TwinTests
         [Fact]
         public async Task Survey_OfGo_SeesDataAndWhoIsServed()
         {
+            RealTool.RequirePrivateNetwork();
             using var go = new Trial(Situation.Parse("mutual TLS + authentication + restore"), Programs.Go);
             await go.RunAsync();
             Assert.Equal("new@4 saved@3", go.Facts["keys"]);

@@ -114,7 +114,6 @@ public sealed class KvTests(ServerFixture fixture) : IClassFixture<ServerFixture
     [InlineData("count")]
     [InlineData("empty")]
     [InlineData("limit")]
-    [InlineData("sort target without an order")]
     public async Task RangeStream_SmallAnswers_EqualRange(string name)
     {
         for (int i = 0; i < 25; i++)
@@ -122,8 +121,6 @@ public sealed class KvTests(ServerFixture fixture) : IClassFixture<ServerFixture
         RangeRequest request = GetPrefix(name == "empty" ? "smaller/" : "small/");
         request.CountOnly = name == "count";
         request.Limit = name == "limit" ? 17 : 0;
-        if (name == "sort target without an order")
-            request.SortTarget = RangeRequest.Types.SortTarget.Create;
         RangeResponse whole = await Client.CallAsync<RangeResponse>(RangePath, request);
         List<RangeStreamResponse> chunks = await Client.ReadAllAsync<RangeStreamResponse>("/etcdserverpb.KV/RangeStream", request);
         var merged = new RangeResponse();

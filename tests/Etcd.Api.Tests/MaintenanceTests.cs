@@ -42,7 +42,7 @@ public sealed class MaintenanceTests
         StatusResponse status = await client.CallAsync<StatusResponse>(Maintenance + "Status", new StatusRequest());
         Assert.Equal([$"memberID:{server.Member.MemberId} alarm:NOSPACE"], status.Errors);
         string hexId = $"{server.Member.MemberId:x}", metrics = await server.Http.GetStringAsync("/metrics");
-        Assert.Contains($"\netcd_debugging_server_alarms{{server_id=\"{hexId}\",alarm_type=\"NOSPACE\"}} 1\n", metrics, StringComparison.Ordinal);
+        Assert.Contains($"\netcd_debugging_server_alarms{{alarm_type=\"NOSPACE\",server_id=\"{hexId}\"}} 1\n", metrics, StringComparison.Ordinal);
         Assert.Contains($"[!]alarm NOSPACE of member {hexId}: ", await server.Http.GetStringAsync("/readyz?verbose"), StringComparison.Ordinal);
 
         AlarmResponse listed = await client.CallAsync<AlarmResponse>(Maintenance + "Alarm", new AlarmRequest { Alarm = AlarmType.Nospace });

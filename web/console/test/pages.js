@@ -335,7 +335,7 @@ await part('overview: one member killed', {}, async (page) => {
   process.kill(second.ProcessId, 'SIGKILL');
   await page.getByRole('heading', { name: /^Member bob does not answer at .*: connection refused$/ }).waitFor();
   await page.locator('tr.down', { hasText: 'bob' }).waitFor();
-  await page.getByText('systemctl start etcd', { exact: true }).first().waitFor();
+  await page.getByText('systemctl start etcd || journalctl --unit=etcd --lines=50', { exact: true }).first().waitFor();
   await checkAccess(page);
   await open(page, 'raft');
   await page.locator('.node.down', { hasText: 'bob' }).waitFor();

@@ -49,7 +49,7 @@ public sealed class DataRunbookTests
         using var cluster = new RunbookCluster(members);
         await cluster.StartAsync(members);
         await cluster.PutAsync("before");
-        cluster.Run(Runbook.Code("etcdctl --endpoints=URL snapshot save", ("URL", RunbookCluster.Url('a')), ("before.db", "backup.db")));
+        cluster.Run(Runbook.Code("etcdctl --endpoints=URL snapshot save", ("URL", RunbookCluster.Url('a')), ("right.db", "backup.db")));
         await cluster.PutAsync("after");
         cluster.Lose(members);
 
@@ -62,10 +62,13 @@ public sealed class DataRunbookTests
         }
         await cluster.StartAsync(members);
 
-        string[] hashes = [.. (await cluster.RepeatAsync(Runbook.Code("etcdctl endpoint hashkv"))).Trim().Split('\n').Select(static line => line.Split(", ")[1])];
-        Assert.Equal(Enumerable.Repeat(hashes[0], members.Length), hashes, StringComparer.Ordinal);
         foreach (char member in members)
             Assert.Equal((true, false), (await cluster.HasAsync(member, "before"), await cluster.HasAsync(member, "after")));
+        // The last line of the check succeeds in any case, so without it the check is repeated until every member has its hash.
+        string check = Runbook.Code("etcdutl snapshot status backup.db -w fields", ("etcdctl auth status", ""));
+        string[] lines = (await cluster.RepeatAsync(check)).Split('\n');
+        string[] hashes = [.. lines.Where(static line => line.StartsWith("https://", StringComparison.Ordinal)).Select(static line => line.Split(", ")[1])];
+        Assert.Equal(Enumerable.Repeat(hashes[0], members.Length), hashes, StringComparer.Ordinal);
     }
 
     [Fact]

@@ -2,18 +2,20 @@ using System.Text.RegularExpressions;
 
 namespace Packaging.Operations;
 
-/// <summary>The commands of docs/operations.md.</summary>
+/// <summary>The commands of docs/operations.md and docs/backup.md.</summary>
 internal static partial class Runbook
 {
-    private static readonly string s_text = File.ReadAllText(Path.Combine(Packages.Sources, "..", "docs", "operations.md"));
+    private static readonly string s_text = Read("operations.md") + Read("backup.md");
 
     /// <summary>The first code block or inline code that begins with these words, with its placeholders filled in.</summary>
     public static string Code(string beginning, params (string Placeholder, string Value)[] values) =>
         values.Aggregate(Find(beginning), static (code, pair) => code.Replace(pair.Placeholder, pair.Value, StringComparison.Ordinal));
 
+    private static string Read(string page) => File.ReadAllText(Path.Combine(Packages.Sources, "..", "docs", page));
+
     private static string Find(string beginning) =>
         CodeSpan().Matches(s_text).Select(static match => match.Groups["code"].Value.Trim()).FirstOrDefault(code => code.StartsWith(beginning, StringComparison.Ordinal))
-        ?? throw new InvalidOperationException($"docs/operations.md has no command that begins with \"{beginning}\"");
+        ?? throw new InvalidOperationException($"the manual has no command that begins with \"{beginning}\"");
 
     [GeneratedRegex("`+(?<code>[^`]+)`+", RegexOptions.ExplicitCapture)]
     private static partial Regex CodeSpan();

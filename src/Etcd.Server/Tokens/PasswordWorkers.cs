@@ -13,17 +13,13 @@ internal sealed class PasswordWorkers : IDisposable
     private const int MaxWaiting = 1000;
 
     private readonly BlockingCollection<Action> _waiting = new(MaxWaiting);
-
-    public PasswordWorkers()
-    {
-        for (int i = 0; i < Environment.ProcessorCount; i++)
-            new Thread(Run) { Name = $"etcd-login-{i}", IsBackground = true }.Start();
-    }
+    private int _hasThreads;
 
     /// <exception cref="EtcdException">Too many wait already.</exception>
     /// <exception cref="OperationCanceledException">The caller left; work that has not begun is dropped.</exception>
     public Task<T> RunAsync<T>(Func<T> work, CancellationToken cancellationToken)
     {
+        StartThreads();
         var answer = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
         if (!TryAdd(Work))
             throw new EtcdException(EtcdError.TooManyRequests);
@@ -39,6 +35,15 @@ internal sealed class PasswordWorkers : IDisposable
     }
 
     public void Dispose() => _waiting.CompleteAdding();
+
+    /// <summary>At the first password: a member that the simulator kills would leave its threads behind.</summary>
+    private void StartThreads()
+    {
+        if (Interlocked.Exchange(ref _hasThreads, 1) == 1)
+            return;
+        for (int i = 0; i < Environment.ProcessorCount; i++)
+            new Thread(Run) { Name = $"etcd-login-{i}", IsBackground = true }.Start();
+    }
 
     private bool TryAdd(Action work)
     {

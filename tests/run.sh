@@ -1,28 +1,28 @@
 # Runs test projects and adds up their results; part of ./dev.
 #
-# Tests wait more than they compute: for elections, leases, processes. So two projects run side by side (TEST_JOBS). Those that
-# take several servers and measure how fast these react come last, when no project that computes runs beside them.
-projects_that_run_last=" Crash Interop Documents "
+# Tests wait more than they compute: for elections, leases, processes. So two projects run side by side (TEST_JOBS), except those that
+# take several servers and measure how fast these react.
+projects_that_run_alone=" Crash Interop Documents "
 
 # These listen on wildcard addresses, so they get a network namespace that has only loopback.
 projects_with_a_private_network=" Twin Etcd.Hosting.Tests "
 
 # run_tests LINES: each "PROJECT [FILTER]". Ends with "N passed, N failed, N skipped" alone on a line.
 run_tests() {
-  local selected=$1 projects first= last= project
+  local selected=$1 projects side_by_side= alone= project
   work=$(mktemp -d)
   projects=$(cut -d' ' -f1 <<<"$selected" | uniq)
   for project in $projects; do
-    case $projects_that_run_last in *" $project "*) last+=" $project" ;; *) first+=" $project" ;; esac
+    case $projects_that_run_alone in *" $project "*) alone+=" $project" ;; *) side_by_side+=" $project" ;; esac
   done
   trap 'stop_tests; exit 130' INT TERM
   # Job control: without it, background processes would ignore SIGINT, and so would the servers that tests stop by it.
   set -m
-  local worker group
-  for group in "$first" "$last"; do
-    for worker in $(seq "${TEST_JOBS:-2}"); do run_each "$group" & done
-    wait
-  done
+  local worker
+  for worker in $(seq "${TEST_JOBS:-2}"); do run_each "$side_by_side" & done
+  wait
+  run_each "$alone" &
+  wait
   set +m
   local total errors bad skip passed=0 failed=0 skipped=0
   for project in $projects; do

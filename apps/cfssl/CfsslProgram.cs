@@ -1,6 +1,6 @@
 using Cfssl.Commands;
 using Etcd.Cli;
-using Etcd.Foundation.Cryptography;
+using Etcd.Cryptography;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Profiles;
 using Etcd.Pki.Signing;

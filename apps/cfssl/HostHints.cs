@@ -1,4 +1,4 @@
-using Etcd.Foundation;
+using Etcd.GoText;
 using Etcd.Pki.Names;
 
 namespace Cfssl;

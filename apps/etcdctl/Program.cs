@@ -1,6 +1,6 @@
 using Etcd.Cli;
 using Etcd.Client;
-using Etcd.Foundation.Certificates;
+using Etcd.Cryptography.Certificates;
 using Etcdctl.Cli;
 using Etcdctl.Commands;
 using Etcdctl.V2;

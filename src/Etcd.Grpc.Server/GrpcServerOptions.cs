@@ -1,6 +1,6 @@
-using Etcd.Foundation.Sockets;
 using Etcd.Foundation.Threading;
 using Etcd.Http;
+using Etcd.Networking.Sockets;
 
 namespace Etcd.Grpc.Server;
 

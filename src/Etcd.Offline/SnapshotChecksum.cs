@@ -1,4 +1,4 @@
-using Etcd.Foundation.Cryptography;
+using Etcd.Cryptography;
 
 namespace Etcd.Offline;
 

@@ -1,5 +1,5 @@
 using System.Net;
-using Etcd.Foundation.Sockets;
+using Etcd.Networking.Sockets;
 using Etcd.Server;
 using Etcd.Tls;
 

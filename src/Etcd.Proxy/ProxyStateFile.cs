@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Text.Json;
-using Etcd.Foundation;
 using Etcd.Foundation.Files;
+using Etcd.GoText;
 
 namespace Etcd.Proxy;
 

@@ -1,6 +1,6 @@
 using System.Net;
-using Etcd.Foundation.Certificates;
-using Etcd.Foundation.Dialling;
+using Etcd.Cryptography.Certificates;
+using Etcd.Networking.Dialling;
 using Etcd.Proxy.Forwarding;
 
 namespace Etcd.Proxy;

@@ -1,5 +1,4 @@
 using Etcd.Foundation.Files;
-using Etcd.Foundation.Ids;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Threading;
 using Etcd.Protocol.Errors;

@@ -1,10 +1,10 @@
 using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
-using Etcd.Foundation.Certificates;
-using Etcd.Foundation.Cryptography;
-using Etcd.Foundation.Dns;
+using Etcd.Cryptography;
+using Etcd.Cryptography.Certificates;
 using Etcd.Foundation.Logging;
+using Etcd.Networking.Dns;
 using Etcd.Tls.Explaining;
 using Etcd.Tls.Framework;
 using Etcd.Tls.Listening;

@@ -1,4 +1,5 @@
 using System.Text;
+using Etcd.GoText;
 
 namespace Etcd.Foundation.Tests;
 

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text;
+using Etcd.GoText;
 
 namespace Etcd.Foundation.Tests;
 

@@ -1,12 +1,12 @@
 using System.Net;
 using System.Net.Sockets;
-using Etcd.Foundation.Dns;
 using Etcd.Foundation.Logging;
-using Etcd.Foundation.Sockets;
 using Etcd.Hosting.Configuration;
 using Etcd.Hosting.Gateway;
 using Etcd.Hosting.GrpcProxying;
 using Etcd.Hosting.Listening;
+using Etcd.Networking.Dns;
+using Etcd.Networking.Sockets;
 using Etcd.TestKit;
 
 namespace Etcd.Hosting.Tests;

@@ -2,8 +2,8 @@ using System.Collections.Concurrent;
 using System.Globalization;
 using System.Net.Sockets;
 using Etcd.Foundation.Logging;
-using Etcd.Foundation.Sockets;
 using Etcd.Hosting.Configuration;
+using Etcd.Networking.Sockets;
 using Etcd.TestKit;
 
 namespace Etcd.Hosting.Tests;

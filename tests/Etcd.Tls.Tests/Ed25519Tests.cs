@@ -1,5 +1,5 @@
 using System.Net.Security;
-using Etcd.Foundation.Certificates;
+using Etcd.Cryptography.Certificates;
 using Etcd.Foundation.Logging;
 using Etcd.TestKit;
 using Etcd.Tls.Tests.Support;

@@ -4,7 +4,7 @@ using System.Text.RegularExpressions;
 using Cfssl.Server;
 using Cfssl.Signing;
 using Cfssl.Store;
-using Etcd.Foundation.Certificates;
+using Etcd.Cryptography.Certificates;
 using Etcd.Pki.Bundles;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Files;

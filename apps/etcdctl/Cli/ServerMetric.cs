@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Net.Security;
 using Etcd.Cli;
-using Etcd.Foundation.Certificates;
-using Etcd.Foundation.Dialling;
+using Etcd.Cryptography.Certificates;
+using Etcd.Networking.Dialling;
 using Etcdctl.Globals;
 
 namespace Etcdctl.Cli;

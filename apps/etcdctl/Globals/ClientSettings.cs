@@ -2,8 +2,8 @@ using System.Net;
 using System.Net.Security;
 using Etcd.Cli;
 using Etcd.Client;
-using Etcd.Foundation.Dialling;
 using Etcd.Grpc.Client;
+using Etcd.Networking.Dialling;
 using Etcdctl.Cli;
 
 namespace Etcdctl.Globals;

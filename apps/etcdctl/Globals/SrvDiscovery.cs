@@ -1,6 +1,6 @@
 using Etcd.Cli;
 using Etcd.Cli.Text;
-using Etcd.Foundation.Dns;
+using Etcd.Networking.Dns;
 
 namespace Etcdctl.Globals;
 

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Etcd.Foundation;
+using Etcd.GoText;
 using Etcd.Pki.Text;
 using Google.Protobuf;
 

@@ -1,5 +1,5 @@
 using System.Text;
-using Etcd.Foundation.Cryptography;
+using Etcd.Cryptography;
 using Etcd.Server;
 
 namespace Etcd.Api.Http;

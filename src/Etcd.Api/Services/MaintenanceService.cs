@@ -1,5 +1,5 @@
+using Etcd.Cryptography;
 using Etcd.Foundation;
-using Etcd.Foundation.Cryptography;
 using Etcd.Foundation.Logging;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;

@@ -1,5 +1,5 @@
 using System.Buffers;
-using Etcd.Foundation;
+using Etcd.GoText;
 
 namespace Etcd.Api.V2;
 

@@ -1,5 +1,5 @@
 using System.Runtime.CompilerServices;
-using Etcd.Foundation;
+using Etcd.GoText;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
 using Etcd.Server;

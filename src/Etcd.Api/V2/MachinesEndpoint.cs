@@ -1,4 +1,4 @@
-using Etcd.Foundation;
+using Etcd.GoText;
 using Etcd.Http;
 using Etcd.Server;
 using Microsoft.AspNetCore.Http;

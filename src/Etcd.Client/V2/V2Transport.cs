@@ -4,9 +4,9 @@ using System.Net.Http.Headers;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Text;
-using Etcd.Foundation;
-using Etcd.Foundation.Certificates;
-using Etcd.Foundation.Dialling;
+using Etcd.Cryptography.Certificates;
+using Etcd.Networking;
+using Etcd.Networking.Dialling;
 
 namespace Etcd.Client.V2;
 

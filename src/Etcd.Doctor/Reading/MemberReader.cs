@@ -2,10 +2,10 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Cryptography.Certificates;
 using Etcd.Doctor.Facts;
-using Etcd.Foundation;
-using Etcd.Foundation.Certificates;
-using Etcd.Foundation.Dialling;
+using Etcd.Networking;
+using Etcd.Networking.Dialling;
 
 namespace Etcd.Doctor.Reading;
 

@@ -1,5 +1,5 @@
 using System.Security.Authentication;
-using Etcd.Foundation;
+using Etcd.Networking;
 using Etcd.Protocol.Errors;
 using Core = Grpc.Core;
 

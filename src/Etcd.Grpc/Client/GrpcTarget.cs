@@ -1,6 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using Etcd.Foundation.Dialling;
+using Etcd.Networking.Dialling;
 
 namespace Etcd.Grpc.Client;
 

@@ -1,5 +1,5 @@
 using System.Net.Security;
-using Etcd.Foundation;
+using Etcd.Networking;
 
 namespace Etcd.Grpc.Client;
 

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Etcd.Foundation.Sockets;
+using Etcd.Networking.Sockets;
 
 namespace Etcd.Hosting.Configuration;
 

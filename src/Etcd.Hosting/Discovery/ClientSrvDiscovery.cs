@@ -2,10 +2,10 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
-using Etcd.Foundation.Dialling;
-using Etcd.Foundation.Dns;
 using Etcd.Foundation.Logging;
 using Etcd.Hosting.Listening;
+using Etcd.Networking.Dialling;
+using Etcd.Networking.Dns;
 using Etcd.Server.Boot;
 using Etcd.Tls;
 

@@ -1,8 +1,8 @@
 using Etcd.Client;
-using Etcd.Foundation.Dns;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Hosting.Configuration;
+using Etcd.Networking.Dns;
 using Etcd.Server;
 using Etcd.Server.Boot;
 using Etcd.Tls;

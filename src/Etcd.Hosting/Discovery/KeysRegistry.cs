@@ -1,9 +1,9 @@
 using System.Globalization;
 using System.Net;
 using System.Text.Json;
-using Etcd.Foundation.Certificates;
-using Etcd.Foundation.Dialling;
+using Etcd.Cryptography.Certificates;
 using Etcd.Foundation.Logging;
+using Etcd.Networking.Dialling;
 
 namespace Etcd.Hosting.Discovery;
 

@@ -1,9 +1,9 @@
 using System.Net;
 using System.Net.Sockets;
-using Etcd.Foundation.Dns;
 using Etcd.Foundation.Logging;
-using Etcd.Foundation.Sockets;
 using Etcd.Hosting.Configuration;
+using Etcd.Networking.Dns;
+using Etcd.Networking.Sockets;
 using Etcd.Server.Boot;
 
 namespace Etcd.Hosting.Discovery;

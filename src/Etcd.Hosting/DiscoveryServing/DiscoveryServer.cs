@@ -1,7 +1,7 @@
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Metrics;
-using Etcd.Foundation.Sockets;
 using Etcd.Hosting.Listening;
+using Etcd.Networking.Sockets;
 using Etcd.Proxy;
 using Etcd.Proxy.DiscoveryServing;
 using Etcd.Proxy.Serving;

@@ -1,10 +1,10 @@
 using System.Net;
 using System.Net.Sockets;
-using Etcd.Foundation.Dns;
 using Etcd.Foundation.Logging;
-using Etcd.Foundation.Sockets;
 using Etcd.Hosting.Discovery;
 using Etcd.Hosting.Listening;
+using Etcd.Networking.Dns;
+using Etcd.Networking.Sockets;
 using Etcd.Proxy.Gateway;
 using Etcd.Server.Boot;
 

@@ -1,8 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
-using Etcd.Foundation.Sockets;
 using Etcd.Hosting.Configuration;
 using Etcd.Hosting.Listening;
+using Etcd.Networking.Sockets;
 using Etcd.Proxy.Calls;
 using Etcd.Proxy.Gateway;
 using Etcd.Server.Boot;

@@ -1,14 +1,14 @@
 using System.Net;
 using System.Net.Sockets;
 using Etcd.Client;
-using Etcd.Foundation.Dialling;
-using Etcd.Foundation.Dns;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Metrics;
 using Etcd.Grpc.Server;
 using Etcd.Hosting.Configuration;
 using Etcd.Hosting.Discovery;
 using Etcd.Hosting.Listening;
+using Etcd.Networking.Dialling;
+using Etcd.Networking.Dns;
 using Etcd.Protocol.Errors;
 using Etcd.Proxy.Calls;
 using Etcd.Server.Boot;

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
-using Etcd.Foundation.Sockets;
+using Etcd.Networking.Sockets;
 
 namespace Etcd.Hosting.Listening;
 

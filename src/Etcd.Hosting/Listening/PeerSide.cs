@@ -1,8 +1,8 @@
 using System.Net;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Metrics;
-using Etcd.Foundation.Sockets;
 using Etcd.Hosting.Configuration;
+using Etcd.Networking.Sockets;
 using Etcd.Peer;
 using Etcd.Server;
 using Etcd.Server.Peers;

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
-using Etcd.Foundation.Sockets;
 using Etcd.Hosting.Configuration;
+using Etcd.Networking.Sockets;
 using Etcd.Server.Boot;
 
 namespace Etcd.Hosting.Listening;

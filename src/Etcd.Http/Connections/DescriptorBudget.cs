@@ -1,4 +1,4 @@
-using Etcd.Foundation.Sockets;
+using Etcd.Networking.Sockets;
 
 namespace Etcd.Http;
 

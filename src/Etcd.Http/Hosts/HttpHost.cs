@@ -1,7 +1,7 @@
 using System.Net;
 using Etcd.Foundation.Logging;
-using Etcd.Foundation.Sockets;
 using Etcd.Http.Blocks;
+using Etcd.Networking.Sockets;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 
 namespace Etcd.Http;

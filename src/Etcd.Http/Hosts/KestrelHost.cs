@@ -1,8 +1,8 @@
 using System.Net;
 using Etcd.Foundation.Logging;
-using Etcd.Foundation.Sockets;
 using Etcd.Http.Blocks;
 using Etcd.Http.Sockets;
+using Etcd.Networking.Sockets;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;

@@ -1,8 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
-using Etcd.Foundation.Sockets;
 using Etcd.Foundation.Threading;
 using Etcd.Http.Blocks;
+using Etcd.Networking.Sockets;
 using Microsoft.AspNetCore.Connections;
 
 namespace Etcd.Http.Sockets;

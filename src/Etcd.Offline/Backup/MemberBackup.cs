@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Runtime.InteropServices;
 using Etcd.Bolt;
-using Etcd.Foundation.Cryptography;
+using Etcd.Cryptography;
 using Etcd.Foundation.Files;
 using Etcd.Protocol.Raft;
 using Etcd.Wal;

@@ -1,11 +1,10 @@
 using Etcd.Bolt;
-using Etcd.Foundation.Dns;
 using Etcd.Foundation.Files;
-using Etcd.Foundation.Ids;
 using Etcd.Foundation.Logging;
+using Etcd.Networking.Dns;
 using Etcd.Protocol.Raft;
-using Etcd.Store.Membership;
 using Etcd.Store.AtRest;
+using Etcd.Store.Membership;
 using Etcd.Wal;
 using Etcd.Wal.Snapshots;
 

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Text.Json;
-using Etcd.Foundation;
 using Etcd.Foundation.Logging;
+using Etcd.GoText;
 using Etcd.Peer.Dialling;
 
 namespace Etcd.Peer.Connections;

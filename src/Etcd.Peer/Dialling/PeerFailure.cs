@@ -1,4 +1,4 @@
-using Etcd.Foundation;
+using Etcd.Networking;
 
 namespace Etcd.Peer.Dialling;
 

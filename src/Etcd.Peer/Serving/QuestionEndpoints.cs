@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
-using Etcd.Foundation;
+using Etcd.GoText;
 using Etcd.Http;
 using Etcd.Peer.Wire;
 using Etcd.Protocol.Errors;

@@ -1,5 +1,5 @@
 using System.Net;
-using Etcd.Foundation.Certificates;
+using Etcd.Cryptography.Certificates;
 using Etcd.Pki.Names;
 
 namespace Etcd.Pki.Checking;

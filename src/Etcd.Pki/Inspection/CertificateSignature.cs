@@ -1,7 +1,7 @@
 using System.Formats.Asn1;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Etcd.Foundation.Cryptography;
+using Etcd.Cryptography;
 using Etcd.Pki.Keys;
 
 namespace Etcd.Pki.Inspection;

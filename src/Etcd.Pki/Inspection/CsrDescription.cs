@@ -3,7 +3,7 @@ using System.Net;
 using System.Numerics;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Etcd.Foundation.Cryptography;
+using Etcd.Cryptography;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Names;
 using Etcd.Pki.Requests;

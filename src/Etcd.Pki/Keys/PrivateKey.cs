@@ -1,8 +1,8 @@
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Etcd.Foundation.Certificates;
-using Etcd.Foundation.Cryptography;
+using Etcd.Cryptography;
+using Etcd.Cryptography.Certificates;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Pem;
 

@@ -1,5 +1,5 @@
 using System.Security.Cryptography;
-using Etcd.Foundation.Cryptography;
+using Etcd.Cryptography;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Pem;
 

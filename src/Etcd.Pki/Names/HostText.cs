@@ -1,7 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using System.Text;
-using Etcd.Foundation.Certificates;
+using Etcd.Cryptography.Certificates;
 
 namespace Etcd.Pki.Names;
 

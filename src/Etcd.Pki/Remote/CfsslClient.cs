@@ -28,7 +28,7 @@ public sealed class CfsslClient : IDisposable
         _http = new HttpClient(new SocketsHttpHandler
         {
             SslOptions = tls.ToOptions(),
-            Proxy = new Foundation.Dialling.EnvironmentProxy(),
+            Proxy = new Networking.Dialling.EnvironmentProxy(),
         });
     }
 

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
-using Etcd.Foundation;
+using Etcd.GoText;
 using Etcd.Pki.Errors;
 
 namespace Etcd.Pki.Text;

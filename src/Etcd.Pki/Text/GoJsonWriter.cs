@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text;
-using Etcd.Foundation;
+using Etcd.GoText;
 
 namespace Etcd.Pki.Text;
 

@@ -1,6 +1,6 @@
 using System.Buffers;
 using System.Text.RegularExpressions;
-using Etcd.Foundation.Cryptography;
+using Etcd.Cryptography;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Metrics;
 using Etcd.Http;

@@ -1,5 +1,5 @@
 using System.Net;
-using Etcd.Foundation;
+using Etcd.GoText;
 using Etcd.Http;
 using Microsoft.AspNetCore.Http;
 

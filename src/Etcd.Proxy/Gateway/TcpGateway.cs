@@ -1,8 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
-using Etcd.Foundation.Dialling;
 using Etcd.Foundation.Logging;
-using Etcd.Foundation.Sockets;
+using Etcd.Networking.Dialling;
+using Etcd.Networking.Sockets;
 
 namespace Etcd.Proxy.Gateway;
 

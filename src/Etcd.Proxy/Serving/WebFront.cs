@@ -1,7 +1,7 @@
 using System.Net;
 using Etcd.Foundation.Logging;
-using Etcd.Foundation.Sockets;
 using Etcd.Http;
+using Etcd.Networking.Sockets;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;

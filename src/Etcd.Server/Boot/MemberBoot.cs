@@ -1,6 +1,7 @@
 using Etcd.Foundation;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
+using Etcd.GoText;
 using Etcd.Protocol.Raft;
 using Etcd.Raft;
 using Etcd.Server.Peers;

@@ -1,6 +1,5 @@
-using Etcd.Foundation.Dns;
-using Etcd.Foundation.Ids;
 using Etcd.Foundation.Logging;
+using Etcd.Networking.Dns;
 using Etcd.Raft;
 using Etcd.Server.Peers;
 using Etcd.Store.Membership;

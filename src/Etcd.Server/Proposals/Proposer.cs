@@ -1,6 +1,5 @@
 using System.Collections.Frozen;
 using Etcd.Foundation;
-using Etcd.Foundation.Ids;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Raft;
 using Etcd.Server.Applying;

@@ -1,6 +1,6 @@
 using System.Formats.Asn1;
 using System.Security.Cryptography;
-using Etcd.Foundation.Cryptography;
+using Etcd.Cryptography;
 
 namespace Etcd.Server.Tokens;
 

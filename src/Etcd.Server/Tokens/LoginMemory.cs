@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
-using Etcd.Foundation.Cryptography;
+using Etcd.Cryptography;
 using Etcd.Store.Auth;
 using Google.Protobuf;
 

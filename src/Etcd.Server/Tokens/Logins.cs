@@ -1,5 +1,5 @@
 using System.Text;
-using Etcd.Foundation.Cryptography;
+using Etcd.Cryptography;
 using Etcd.Foundation.Logging;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;

@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using Etcd.Foundation.Cryptography;
+using Etcd.Cryptography;
 using Etcd.Protocol.Errors;
 using Etcd.Store.Auth;
 

@@ -1,4 +1,3 @@
-using Etcd.Foundation.Ids;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
 using Etcd.Server.Loop;

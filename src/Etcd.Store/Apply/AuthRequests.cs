@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 using System.Text;
-using Etcd.Foundation.Cryptography;
+using Etcd.Cryptography;
 using Etcd.Protocol.Auth;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;

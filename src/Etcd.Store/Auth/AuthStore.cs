@@ -154,7 +154,7 @@ public sealed class AuthStore
             return EtcdError.RoleNotFound;
         if (user.Roles.Contains(roleName))
             return null;
-        CommitUser(WithRoles(user, user.Roles.Append(roleName).Order(Foundation.GoStringComparer.Instance)));
+        CommitUser(WithRoles(user, user.Roles.Append(roleName).Order(GoText.GoStringComparer.Instance)));
         return null;
     }
 

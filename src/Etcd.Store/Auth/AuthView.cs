@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
-using Etcd.Foundation;
+using Etcd.GoText;
 using Etcd.Protocol.Auth;
 using Etcd.Protocol.Errors;
 using Google.Protobuf;

@@ -1,6 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
-using Etcd.Foundation;
-using Etcd.Foundation.Ids;
+using Etcd.GoText;
 
 namespace Etcd.Store.Membership;
 

@@ -1,5 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
-using Etcd.Foundation;
+using Etcd.GoText;
 
 namespace Etcd.Store.Membership;
 

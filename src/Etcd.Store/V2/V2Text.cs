@@ -1,5 +1,5 @@
 using System.Text;
-using Etcd.Foundation;
+using Etcd.GoText;
 
 namespace Etcd.Store.V2;
 

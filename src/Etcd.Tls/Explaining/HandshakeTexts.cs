@@ -1,4 +1,4 @@
-using Etcd.Foundation;
+using Etcd.Networking;
 using Etcd.Tls.Listening;
 using Etcd.Tls.OpenSsl;
 

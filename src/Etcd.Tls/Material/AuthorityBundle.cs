@@ -1,5 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
-using Etcd.Foundation.Certificates;
+using Etcd.Cryptography.Certificates;
 using Etcd.Foundation.Logging;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Inspection;

@@ -1,6 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using Etcd.Foundation.Dns;
+using Etcd.Networking.Dns;
 
 namespace Etcd.Tls.Verification;
 

@@ -1,5 +1,5 @@
 using System.Security.Cryptography;
-using Etcd.Foundation.Cryptography;
+using Etcd.Cryptography;
 
 namespace Etcd.Foundation.Tests.Cryptography;
 

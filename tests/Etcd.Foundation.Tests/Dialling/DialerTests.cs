@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
-using Etcd.Foundation.Dialling;
+using Etcd.Networking.Dialling;
 
 namespace Etcd.Foundation.Tests.Dialling;
 

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
-using Etcd.Foundation.Dialling;
+using Etcd.Networking.Dialling;
 
 namespace Etcd.Foundation.Tests.Dialling;
 

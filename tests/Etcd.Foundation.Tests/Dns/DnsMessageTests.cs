@@ -1,4 +1,4 @@
-using Etcd.Foundation.Dns;
+using Etcd.Networking.Dns;
 
 namespace Etcd.Foundation.Tests.Dns;
 

@@ -1,5 +1,5 @@
 using System.Net;
-using Etcd.Foundation.Dns;
+using Etcd.Networking.Dns;
 using Etcd.TestKit;
 
 namespace Etcd.Foundation.Tests.Dns;

@@ -1,7 +1,7 @@
-using Etcd.Foundation.Dns;
 using Etcd.Foundation.Logging;
 using Etcd.Hosting.Configuration;
 using Etcd.Hosting.Discovery;
+using Etcd.Networking.Dns;
 using Etcd.Server.Boot;
 
 namespace Etcd.Hosting.Tests.Discovery;

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Net;
-using Etcd.Foundation.Ids;
 using Etcd.Foundation.Metrics;
 using Etcd.Peer.Tests.Cluster;
 using Etcd.Protocol.Raft;

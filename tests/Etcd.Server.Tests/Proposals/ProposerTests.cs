@@ -1,4 +1,3 @@
-using Etcd.Foundation.Ids;
 using Etcd.Protocol.Errors;
 using Etcd.Server.Applying;
 using Etcd.Server.Loop;

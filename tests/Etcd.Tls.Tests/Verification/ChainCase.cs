@@ -1,5 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
-using Etcd.Foundation.Certificates;
+using Etcd.Cryptography.Certificates;
 
 namespace Etcd.Tls.Tests.Verification;
 

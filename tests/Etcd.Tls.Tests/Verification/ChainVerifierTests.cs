@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.RegularExpressions;
-using Etcd.Foundation.Certificates;
+using Etcd.Cryptography.Certificates;
 using Etcd.Pki.Checking;
 using Etcd.Pki.Cluster;
 using Etcd.TestKit;

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
-using Etcd.Foundation.Dns;
+using Etcd.Networking.Dns;
 using Etcd.TestKit;
 using Etcd.Tls.Tests.Support;
 using Etcd.Tls.Verification;

@@ -187,7 +187,7 @@ internal static class BboltCommands
             else
                 keys++;
         }
-        output.Write($"{indent}{{\n{indent}    \"name\": {Etcd.Foundation.GoJson.Quote(GoString.Decode(name))},\n{indent}    \"keyN\": {keys}");
+        output.Write($"{indent}{{\n{indent}    \"name\": {Etcd.GoText.GoJson.Quote(GoString.Decode(name))},\n{indent}    \"keyN\": {keys}");
         for (int i = 0; i < inside.Count; i++)
         {
             output.Write(i == 0 ? $",\n{indent}    \"buckets\": [\n" : ",\n");

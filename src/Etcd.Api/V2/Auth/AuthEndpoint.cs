@@ -134,7 +134,7 @@ internal sealed class AuthEndpoint(V2Reply reply, V2Transfers transfers, V2Calle
     private void WriteRoles(IBufferWriter<byte> output)
     {
         output.Write("{\"roles\":"u8);
-        IEnumerable<string> names = documents.RoleNames().Append(V2Role.RootName).Order(Foundation.GoStringComparer.Instance);
+        IEnumerable<string> names = documents.RoleNames().Append(V2Role.RootName).Order(GoText.GoStringComparer.Instance);
         AuthJson.WriteAll(output, [.. names.Select(documents.FindRole).OfType<V2Role>()], AuthJson.WriteRole);
         output.Write("}\n"u8);
     }

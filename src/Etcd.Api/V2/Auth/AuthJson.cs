@@ -1,6 +1,6 @@
 using System.Buffers;
 using System.Text.Json;
-using Etcd.Foundation;
+using Etcd.GoText;
 
 namespace Etcd.Api.V2.Auth;
 

@@ -1,4 +1,4 @@
-using Etcd.Foundation;
+using Etcd.GoText;
 
 namespace Etcd.Api.V2.Auth;
 

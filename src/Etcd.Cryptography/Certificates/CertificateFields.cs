@@ -1,0 +1,112 @@
+using System.Formats.Asn1;
+using System.Numerics;
+
+namespace Etcd.Cryptography.Certificates;
+
+/// <summary>The parts of a certificate that decide whether it is accepted, read as strictly as Go reads them (RFC 5280 §4.1).</summary>
+/// <remarks><code>
+/// Certificate = { tbs, signature algorithm, signature }
+/// tbs         = { [0] version, serial, signature algorithm, issuer, { not before, not after }, subject, public key, [1], [2], [3] extensions }
+/// </code>
+/// The framework's class finds damage only when a field is asked for, and keeps some fields to itself.</remarks>
+internal sealed class CertificateFields
+{
+    private static readonly Asn1Tag s_version = new(TagClass.ContextSpecific, 0, isConstructed: true);
+    private static readonly Asn1Tag s_issuerId = new(TagClass.ContextSpecific, 1), s_subjectId = new(TagClass.ContextSpecific, 2);
+    private static readonly Asn1Tag s_extensions = new(TagClass.ContextSpecific, 3, isConstructed: true);
+
+    private CertificateFields(ReadOnlyMemory<byte> der)
+    {
+        Der = der;
+        AsnReader outer = new AsnReader(der, AsnEncodingRules.DER).ReadSequence();
+        SignedPart = outer.PeekEncodedValue();
+        AsnReader tbs = outer.ReadSequence();
+        Version = ReadVersion(tbs);
+        Serial = tbs.ReadInteger();
+        if (Serial.Sign < 0)
+            throw RefusedCertificateException.Malformed("negative serial number");
+        SignatureAlgorithm = outer.ReadEncodedValue();
+        if (!tbs.ReadEncodedValue().Span.SequenceEqual(SignatureAlgorithm.Span))
+            throw RefusedCertificateException.Malformed("inner and outer signature algorithm identifiers don't match");
+        Signature = outer.ReadBitString(out _);
+        Issuer = ReadName(tbs);
+        AsnReader validity = tbs.ReadSequence();
+        (NotBefore, NotAfter) = (ReadTime(validity), ReadTime(validity));
+        Subject = ReadName(tbs);
+        PublicKey = tbs.PeekEncodedValue();
+        CheckCurve(tbs.ReadSequence().ReadSequence());
+        foreach (Asn1Tag unused in (ReadOnlySpan<Asn1Tag>)[s_issuerId, s_subjectId])
+        {
+            if (Version > 1 && tbs.HasData && tbs.PeekTag().HasSameClassAndValue(unused))
+                tbs.ReadEncodedValue();
+        }
+        Extensions = Version == 3 && tbs.HasData ? CertificateExtensions.Read(tbs.ReadSequence(s_extensions).ReadSequence()) : CertificateExtensions.None;
+    }
+
+    public ReadOnlyMemory<byte> Der { get; }
+
+    /// <summary>What the signature covers.</summary>
+    public ReadOnlyMemory<byte> SignedPart { get; }
+
+    public int Version { get; }
+
+    public BigInteger Serial { get; }
+
+    /// <summary>The whole identifier, with its parameters.</summary>
+    public ReadOnlyMemory<byte> SignatureAlgorithm { get; }
+
+    public byte[] Signature { get; }
+
+    public ReadOnlyMemory<byte> Issuer { get; }
+
+    public ReadOnlyMemory<byte> Subject { get; }
+
+    /// <summary>SubjectPublicKeyInfo.</summary>
+    public ReadOnlyMemory<byte> PublicKey { get; }
+
+    /// <summary>UTC, as <see cref="NotAfter"/>.</summary>
+    public DateTime NotBefore { get; }
+
+    public DateTime NotAfter { get; }
+
+    public CertificateExtensions Extensions { get; }
+
+    /// <exception cref="RefusedCertificateException">Go could not read it either.</exception>
+    public static CertificateFields Read(ReadOnlyMemory<byte> der)
+    {
+        try
+        {
+            return new CertificateFields(der);
+        }
+        catch (AsnContentException)
+        {
+            throw RefusedCertificateException.Malformed("malformed certificate");
+        }
+    }
+
+    private static int ReadVersion(AsnReader tbs)
+    {
+        int version = 1;
+        if (tbs.PeekTag().HasSameClassAndValue(s_version) && (!tbs.ReadSequence(s_version).TryReadInt32(out version) || version++ is < 0 or > 2))
+            throw RefusedCertificateException.Malformed("invalid version");
+        return version;
+    }
+
+    /// <summary>Go does not read certificates with keys on other curves.</summary>
+    private static void CheckCurve(AsnReader algorithm)
+    {
+        const string EcKey = "1.2.840.10045.2.1";
+        if (algorithm.ReadObjectIdentifier() == EcKey && algorithm.ReadObjectIdentifier() is not ("1.3.132.0.33" or "1.2.840.10045.3.1.7" or "1.3.132.0.34" or "1.3.132.0.35"))
+            throw RefusedCertificateException.Malformed("unsupported elliptic curve");
+    }
+
+    private static ReadOnlyMemory<byte> ReadName(AsnReader tbs)
+    {
+        ReadOnlyMemory<byte> name = tbs.PeekEncodedValue();
+        DistinguishedNames.Check(tbs.ReadSequence());
+        return name;
+    }
+
+    private static DateTime ReadTime(AsnReader validity) =>
+        (validity.PeekTag().HasSameClassAndValue(Asn1Tag.UtcTime) ? validity.ReadUtcTime() : validity.ReadGeneralizedTime()).UtcDateTime;
+}

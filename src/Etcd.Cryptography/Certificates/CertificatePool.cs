@@ -1,0 +1,63 @@
+using System.Security.Cryptography.X509Certificates;
+using System.Text;
+
+namespace Etcd.Cryptography.Certificates;
+
+/// <summary>Certificates that are trusted as they are, be they authorities or not. Immutable.</summary>
+public sealed class CertificatePool
+{
+    private readonly Dictionary<string, List<CertificateFields>> _bySubject = new(StringComparer.Ordinal);
+
+    /// <param name="certificates">DER; what Go could not read is left out, and nothing that it signed is accepted.</param>
+    public CertificatePool(IEnumerable<ReadOnlyMemory<byte>> certificates)
+    {
+        foreach (ReadOnlyMemory<byte> der in certificates)
+        {
+            try
+            {
+                Add(CertificateFields.Read(der));
+            }
+            catch (RefusedCertificateException)
+            {
+                // It cannot be part of a chain.
+            }
+        }
+    }
+
+    public CertificatePool(IEnumerable<X509Certificate2> certificates)
+        : this(certificates.Select(static certificate => certificate.RawDataMemory))
+    {
+    }
+
+    internal bool Contains(CertificateFields certificate) =>
+        _bySubject.TryGetValue(KeyOf(certificate.Subject), out List<CertificateFields>? namesakes) && namesakes.Any(own => own.Der.Span.SequenceEqual(certificate.Der.Span));
+
+    /// <summary>Everything with the right name, the likeliest first. Key identifiers only sort: many certificates have none or a wrong one.</summary>
+    internal IEnumerable<CertificateFields> FindIssuers(CertificateFields certificate)
+    {
+        ReadOnlyMemory<byte> wanted = certificate.Extensions.AuthorityKeyId;
+        return _bySubject.TryGetValue(KeyOf(certificate.Issuer), out List<CertificateFields>? namesakes)
+            ? namesakes.OrderBy(candidate => Distance(candidate.Extensions.SubjectKeyId.Span, wanted.Span))
+            : [];
+    }
+
+    private static int Distance(ReadOnlySpan<byte> has, ReadOnlySpan<byte> wanted)
+    {
+        if (has.SequenceEqual(wanted))
+            return 0;
+        return has.IsEmpty || wanted.IsEmpty ? 1 : 2;
+    }
+
+    private void Add(CertificateFields certificate)
+    {
+        if (Contains(certificate))
+            return;
+        string key = KeyOf(certificate.Subject);
+        if (!_bySubject.TryGetValue(key, out List<CertificateFields>? namesakes))
+            _bySubject[key] = namesakes = [];
+        namesakes.Add(certificate);
+    }
+
+    // Byte for byte, as in Go: another spelling of a name is another name.
+    private static string KeyOf(ReadOnlyMemory<byte> name) => Encoding.Latin1.GetString(name.Span);
+}

@@ -1,0 +1,22 @@
+namespace Etcd.Cryptography.Certificates;
+
+/// <summary>Which rule a certificate breaks.</summary>
+public enum CertificateRule
+{
+    /// <summary>The bytes are not a certificate that Go could read.</summary>
+    Malformed,
+    Expired,
+    NotYetValid,
+    HostName,
+    UnknownAuthority,
+    Usage,
+
+    /// <summary>A rule that an authority of the chain sets: names, path length, a critical extension.</summary>
+    Constraint,
+}
+
+/// <summary>Why a certificate is not accepted.</summary>
+/// <param name="Rule">For programs: it decides the TLS alert and the cure.</param>
+/// <param name="Error">Go's text.</param>
+/// <param name="Certificate">DER of the certificate that breaks the rule: the one under test, or one of its authorities.</param>
+public sealed record CertificateRefusal(CertificateRule Rule, string Error, ReadOnlyMemory<byte> Certificate);

@@ -1,0 +1,72 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Globalization;
+using System.Net;
+using System.Net.Sockets;
+
+namespace Etcd.Cryptography.Certificates;
+
+/// <summary>Whether a certificate is good for a host, by the rules of Go's TLS: alternative names only, never the common name.</summary>
+public static class HostNames
+{
+    /// <param name="names">DNS names of a certificate.</param>
+    /// <param name="host">A name, with or without a dot at its end.</param>
+    public static bool Covers(IEnumerable<string> names, string host) => names.Any(name => Matches(name, host));
+
+    /// <summary>Reads an address as Go does: dotted decimal IPv4 without leading zeros, or IPv6 without zone and brackets.</summary>
+    /// <remarks>The framework is more generous: it takes <c>1</c>, <c>0x7f.1</c> and an address with a port.</remarks>
+    public static bool TryParseAddress(string text, [NotNullWhen(true)] out IPAddress? address)
+    {
+        address = null;
+        if (text.Contains(':', StringComparison.Ordinal))
+            return !text.AsSpan().ContainsAny("[]%/") && IPAddress.TryParse(text, out address) && address.AddressFamily == AddressFamily.InterNetworkV6;
+        string[] parts = text.Split('.');
+        return parts.Length == 4 && Array.TrueForAll(parts, IsOctet) && IPAddress.TryParse(text, out address);
+    }
+
+    /// <returns>Go's text, or null if the certificate is good for the host.</returns>
+    internal static string? Problem(CertificateFields certificate, string host)
+    {
+        if (host is ['[', _, .., ']'])
+            host = host[1..^1];
+        AlternativeName[] all = [.. certificate.Extensions.AlternativeNames ?? []];
+        string[] names = [.. all.Where(static name => name.Kind == AlternativeName.Dns).Select(static name => name.Text)];
+        IPAddress[] addresses = [.. all.Where(static name => name.Kind == AlternativeName.Address).Select(static name => name.ToAddress())];
+        bool isAddress = TryParseAddress(host, out IPAddress? address);
+        if (address is { IsIPv4MappedToIPv6: true })
+            address = address.MapToIPv4();
+        if (isAddress ? addresses.Contains(address) : Covers(names, host))
+            return null;
+        if (certificate.Extensions.AlternativeNames is null && Matches(DistinguishedNames.CommonNameOf(certificate.Subject), host))
+            return "x509: certificate relies on legacy Common Name field, use SANs instead";
+        if (isAddress && addresses.Length == 0)
+            return $"x509: cannot validate certificate for {host} because it doesn't contain any IP SANs";
+        string valid = isAddress ? string.Join(", ", (object[])addresses) : string.Join(", ", names);
+        return valid.Length == 0
+            ? $"x509: certificate is not valid for any names, but wanted to match {host}"
+            : $"x509: certificate is valid for {valid}, not {host}";
+    }
+
+    private static bool IsOctet(string part) =>
+        part.Length is > 0 and <= 3 && (part.Length == 1 || part[0] != '0') && part.All(char.IsAsciiDigit) && byte.TryParse(part, CultureInfo.InvariantCulture, out _);
+
+    /// <summary>A wildcard stands for exactly one leftmost label (RFC 6125 §6.4.3). Names that no host could have match only as they are.</summary>
+    private static bool Matches(string pattern, string host)
+    {
+        string trimmed = host.EndsWith('.') ? host[..^1] : host;
+        if (!IsHostName(pattern, isPattern: true) || !IsHostName(trimmed, isPattern: false))
+            return host is not ("" or ".") && string.Equals(pattern, host, StringComparison.OrdinalIgnoreCase);
+        if (!pattern.StartsWith("*.", StringComparison.Ordinal))
+            return string.Equals(pattern, trimmed, StringComparison.OrdinalIgnoreCase);
+        int dot = trimmed.IndexOf('.', StringComparison.Ordinal);
+        return dot > 0 && string.Equals(pattern[1..], trimmed[dot..], StringComparison.OrdinalIgnoreCase);
+    }
+
+    private static bool IsHostName(string name, bool isPattern)
+    {
+        string[] labels = name.Split('.');
+        return name != "*" && labels.Skip(isPattern && labels[0] == "*" ? 1 : 0).All(IsLabel);
+    }
+
+    private static bool IsLabel(string label) =>
+        label.Length > 0 && label[0] != '-' && label.All(static each => char.IsAsciiLetterOrDigit(each) || each is '-' or '_');
+}

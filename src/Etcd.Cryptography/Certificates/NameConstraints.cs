@@ -1,0 +1,172 @@
+using System.Formats.Asn1;
+using System.Net;
+using Etcd.GoText;
+
+namespace Etcd.Cryptography.Certificates;
+
+/// <summary>Which names an authority may vouch for (RFC 5280 §4.2.1.10): DNS names, addresses, mailboxes and the hosts of URIs.</summary>
+internal sealed class NameConstraints
+{
+    /// <summary>Go's limit, so that no certificate can keep the verifier busy.</summary>
+    private const int MostComparisons = 250_000;
+
+    private static readonly Asn1Tag s_permitted = new(TagClass.ContextSpecific, 0, isConstructed: true);
+    private static readonly Asn1Tag s_excluded = new(TagClass.ContextSpecific, 1, isConstructed: true);
+
+    private readonly List<AlternativeName> _permitted = [], _excluded = [];
+
+    private NameConstraints()
+    {
+    }
+
+    /// <summary>It also constrains names of a kind that Go does not look at.</summary>
+    public bool HasUnknownKind { get; private set; }
+
+    /// <exception cref="RefusedCertificateException">Go refuses it.</exception>
+    public static NameConstraints Read(AsnReader contents)
+    {
+        var constraints = new NameConstraints();
+        foreach ((Asn1Tag tag, List<AlternativeName> list) in (ReadOnlySpan<(Asn1Tag, List<AlternativeName>)>)[(s_permitted, constraints._permitted), (s_excluded, constraints._excluded)])
+        {
+            if (contents.HasData && contents.PeekTag().HasSameClassAndValue(tag))
+                constraints.ReadTrees(contents.ReadSequence(tag), list);
+        }
+        return constraints._permitted.Count + constraints._excluded.Count > 0 || constraints.HasUnknownKind
+            ? constraints
+            : throw RefusedCertificateException.Malformed("empty name constraints extension");
+    }
+
+    /// <summary>Looks at every name of a certificate below the authority.</summary>
+    /// <exception cref="RefusedCertificateException">A name is excluded or not permitted.</exception>
+    public void Check(IReadOnlyList<AlternativeName> names)
+    {
+        if ((long)names.Count * (_permitted.Count + _excluded.Count) > MostComparisons)
+            throw new RefusedCertificateException(CertificateRule.Constraint, "x509: too many constraints");
+        foreach (AlternativeName name in names)
+        {
+            if (Word(name.Kind) is not { } word)
+                continue;
+            string text = name.Kind == AlternativeName.Address ? name.ToAddress().ToString() : name.Text;
+            foreach (AlternativeName excluded in _excluded.Where(constraint => constraint.Kind == name.Kind))
+            {
+                if (Covers(excluded, name, isExcluded: true))
+                    throw NotAuthorized($"{word} {GoQuote.Of(text)} is excluded by constraint {GoQuote.Of(Describe(excluded))}");
+            }
+            AlternativeName[] permitted = [.. _permitted.Where(constraint => constraint.Kind == name.Kind)];
+            if (permitted.Length > 0 && !permitted.Any(constraint => Covers(constraint, name, isExcluded: false)))
+                throw NotAuthorized($"{word} {GoQuote.Of(text)} is not permitted by any constraint");
+        }
+    }
+
+    private void ReadTrees(AsnReader trees, List<AlternativeName> list)
+    {
+        while (trees.HasData)
+        {
+            AsnReader tree = trees.ReadSequence();
+            int kind = tree.PeekTag().TagValue;
+            ReadOnlyMemory<byte> encoded = tree.ReadEncodedValue();
+            AsnDecoder.ReadEncodedValue(encoded.Span, AsnEncodingRules.DER, out int offset, out int length, out _);
+            var constraint = new AlternativeName(kind, encoded.Slice(offset, length));
+            if (Word(kind) is null)
+                HasUnknownKind = true;
+            else if (kind == AlternativeName.Address ? length is not (8 or 32) : !IsDomain(constraint.Text))
+                throw RefusedCertificateException.Malformed("invalid NameConstraints extension");
+            else
+                list.Add(constraint);
+        }
+    }
+
+    private static bool IsDomain(string constraint)
+    {
+        string domain = constraint[(constraint.IndexOf('@', StringComparison.Ordinal) + 1)..];
+        return domain.Length == 0 || Labels(domain.StartsWith('.') ? domain[1..] : domain) is not null;
+    }
+
+    private static bool Covers(AlternativeName constraint, AlternativeName name, bool isExcluded)
+    {
+        switch (name.Kind)
+        {
+            case AlternativeName.Address:
+                return CoversAddress(constraint.Value.Span, name.Value.Span);
+            case AlternativeName.Uri:
+                return CoversDomain(constraint.Text, HostOf(name.Text), isExcluded);
+            case AlternativeName.Mail:
+                int at = name.Text.LastIndexOf('@');
+                if (at <= 0)
+                    throw new RefusedCertificateException(CertificateRule.Constraint, $"x509: cannot parse rfc822Name {GoQuote.Of(name.Text)}");
+                string mailbox = constraint.Text;
+                return mailbox.Contains('@', StringComparison.Ordinal)
+                    ? mailbox[..mailbox.LastIndexOf('@')] == name.Text[..at] && string.Equals(mailbox[(mailbox.LastIndexOf('@') + 1)..], name.Text[(at + 1)..], StringComparison.OrdinalIgnoreCase)
+                    : CoversDomain(mailbox, name.Text[(at + 1)..], isExcluded);
+            default:
+                return CoversDomain(constraint.Text, name.Text, isExcluded);
+        }
+    }
+
+    private static string HostOf(string uri)
+    {
+        string host = Uri.TryCreate(uri, UriKind.Absolute, out Uri? parsed) ? parsed.Host : "";
+        if (host.Length == 0)
+            throw NotAuthorized($"URI with empty host ({GoQuote.Of(uri)}) cannot be matched against constraints");
+        return parsed!.HostNameType is UriHostNameType.IPv4 or UriHostNameType.IPv6 ? throw NotAuthorized($"URI with IP ({GoQuote.Of(uri)}) cannot be matched against constraints") : host;
+    }
+
+    /// <param name="constraint">Address and mask, of one length.</param>
+    private static bool CoversAddress(ReadOnlySpan<byte> constraint, ReadOnlySpan<byte> address)
+    {
+        if (constraint.Length != address.Length * 2)
+            return false;
+        for (int i = 0; i < address.Length; i++)
+        {
+            byte mask = constraint[address.Length + i];
+            if ((address[i] & mask) != (constraint[i] & mask))
+                return false;
+        }
+        return true;
+    }
+
+    /// <summary>A domain covers itself and everything below it; with a leading dot only what is below.</summary>
+    private static bool CoversDomain(string constraint, string domain, bool isExcluded)
+    {
+        if (constraint.Length == 0)
+            return true;
+        string[] labels = Labels(domain) ?? throw new RefusedCertificateException(CertificateRule.Constraint, $"x509: cannot parse dnsName {GoQuote.Of(domain)}");
+        bool isBelowOnly = constraint[0] == '.';
+        string[] wanted = Labels(isBelowOnly ? constraint[1..] : constraint) ?? [];
+        if (labels.Length < wanted.Length || (isBelowOnly && labels.Length == wanted.Length))
+            return false;
+        // A wildcard stands for any first label, so it may stand for an excluded one.
+        bool matchesFirst = isExcluded && labels[0] == "*" && labels.Length == wanted.Length && wanted.Length > 1;
+        return labels[^wanted.Length..].Skip(matchesFirst ? 1 : 0).SequenceEqual(wanted.Skip(matchesFirst ? 1 : 0), StringComparer.OrdinalIgnoreCase);
+    }
+
+    /// <summary>Null if a label is empty or has a character that no name has.</summary>
+    private static string[]? Labels(string domain)
+    {
+        string[] labels = domain.Length == 0 ? [] : domain.Split('.');
+        return labels.Any(static label => label.Length == 0 || label.AsSpan().ContainsAnyExceptInRange('!', '~')) ? null : labels;
+    }
+
+    private static string? Word(int kind) => kind switch
+    {
+        AlternativeName.Dns => "DNS name",
+        AlternativeName.Address => "IP address",
+        AlternativeName.Mail => "email address",
+        AlternativeName.Uri => "URI",
+        _ => null,
+    };
+
+    private static string Describe(AlternativeName constraint)
+    {
+        if (constraint.Kind != AlternativeName.Address)
+            return constraint.Text;
+        ReadOnlySpan<byte> value = constraint.Value.Span;
+        int ones = 0;
+        foreach (byte part in value[(value.Length / 2)..])
+            ones += System.Numerics.BitOperations.PopCount(part);
+        return $"{new IPAddress(value[..(value.Length / 2)])}/{ones}";
+    }
+
+    private static RefusedCertificateException NotAuthorized(string detail) =>
+        new(CertificateRule.Constraint, "x509: a root or intermediate certificate is not authorized to sign for this name: " + detail);
+}

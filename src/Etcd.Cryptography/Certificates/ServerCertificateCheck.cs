@@ -1,0 +1,44 @@
+using System.Net.Security;
+using System.Security.Authentication;
+using System.Security.Cryptography.X509Certificates;
+
+namespace Etcd.Cryptography.Certificates;
+
+/// <summary>Lets the framework's TLS judge servers by <see cref="ChainVerifier"/>.</summary>
+public static class ServerCertificateCheck
+{
+    /// <summary>For <see cref="SslClientAuthenticationOptions.RemoteCertificateValidationCallback"/>.</summary>
+    /// <param name="trusted">Null: the authorities of this machine.</param>
+    /// <returns>Throws an <see cref="AuthenticationException"/> with Go's text if the server is refused, because false would lose the
+    /// reason.</returns>
+    public static RemoteCertificateValidationCallback By(CertificatePool? trusted)
+    {
+        if (!OpenSslLibrary.IsPresent)
+            throw new AuthenticationException($"tls: {OpenSslLibrary.Problem}; {OpenSslLibrary.Cure}");
+        HomeFolder.Ensure();
+        return (sender, certificate, chain, _) => Problem(certificate, chain, trusted, ((SslStream)sender).TargetHostName) is { } problem
+            ? throw new AuthenticationException("tls: failed to verify certificate: " + problem)
+            : true;
+    }
+
+    /// <summary>For a client without TLS settings that may meet an https address: the authorities of this machine count.</summary>
+    /// <remarks>Needs no OpenSSL before the first handshake.</remarks>
+    public static SslClientAuthenticationOptions DefaultOptions()
+    {
+        HomeFolder.Ensure();
+        return new SslClientAuthenticationOptions
+        {
+            // Without this, .NET would look on the network for certificates that are missing in a chain.
+            CertificateChainPolicy = new X509ChainPolicy { RevocationMode = X509RevocationMode.NoCheck, DisableCertificateDownloads = true },
+            RemoteCertificateValidationCallback = static (sender, certificate, chain, errors) => By(trusted: null)(sender, certificate, chain, errors),
+        };
+    }
+
+    /// <param name="chain">As the framework hands it to the callback.</param>
+    /// <returns>Go's text, or null if the certificate is accepted.</returns>
+    public static string? Problem(X509Certificate? certificate, X509Chain? chain, CertificatePool? trusted, string host) => certificate is null
+        ? "x509: the server shows no certificate"
+        : ChainVerifier.Verify(
+            certificate.GetRawCertData(), new CertificatePool(chain?.ChainPolicy.ExtraStore ?? []), trusted ?? SystemAuthorities.Pool,
+            ChainVerifier.ServerUsage, host, DateTime.UtcNow).Refusal?.Error;
+}

@@ -1,0 +1,80 @@
+using System.Runtime.InteropServices;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using System.Text;
+
+namespace Etcd.Cryptography.Certificates;
+
+/// <summary>The authorities that this machine trusts, found where Go looks for them.</summary>
+public static partial class SystemAuthorities
+{
+    private static readonly string[] s_files =
+    [
+        "/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt", "/etc/ssl/ca-bundle.pem", "/etc/pki/tls/cacert.pem",
+        "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem", "/etc/ssl/cert.pem",
+    ];
+
+    private static readonly string[] s_folders = ["/etc/ssl/certs", "/etc/pki/tls/certs"];
+
+    private static readonly Lazy<CertificatePool> s_pool = new(Read);
+
+    /// <summary>Read once; <c>SSL_CERT_FILE</c> and <c>SSL_CERT_DIR</c> name other places.</summary>
+    public static CertificatePool Pool => s_pool.Value;
+
+    /// <summary>Keeps .NET from parsing all authorities of the machine at its first handshake, which takes longer than the rest of a short program.
+    /// Afterwards .NET's own check trusts no server, so every client of the process needs <see cref="ServerCertificateCheck"/>.</summary>
+    /// <remarks>Call it first in <c>Main</c>: the C library's environment is not thread-safe.</remarks>
+    public static void HideFromFramework()
+    {
+        if (!OperatingSystem.IsLinux())
+            return;
+        foreach (string name in (ReadOnlySpan<string>)["SSL_CERT_FILE", "SSL_CERT_DIR"])
+        {
+            // A write makes .NET keep its own copy of the environment. Pool and child processes see that one; the search for authorities
+            // asks the C library.
+            Environment.SetEnvironmentVariable(name, Environment.GetEnvironmentVariable(name));
+            _ = setenv(name, "/dev/null", overwrite: 1);
+        }
+    }
+
+    [LibraryImport("libc", StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int setenv(string name, string value, int overwrite);
+
+    private static CertificatePool Read()
+    {
+        if (!OperatingSystem.IsLinux())
+        {
+            using var store = new X509Store(StoreName.Root, StoreLocation.LocalMachine, OpenFlags.ReadOnly);
+            return new CertificatePool(store.Certificates);
+        }
+        string? file = Environment.GetEnvironmentVariable("SSL_CERT_FILE"), folders = Environment.GetEnvironmentVariable("SSL_CERT_DIR");
+        var certificates = new List<ReadOnlyMemory<byte>>();
+        string? present = (string.IsNullOrEmpty(file) ? s_files : [file]).FirstOrDefault(File.Exists);
+        if (present is not null)
+            certificates.AddRange(ReadFile(present));
+        // Compat: the folders have what the file has, so they are read only if there is no file or if somebody names them.
+        if (certificates.Count == 0 || !string.IsNullOrEmpty(folders))
+            certificates.AddRange((string.IsNullOrEmpty(folders) ? s_folders : folders.Split(':')).Where(Directory.Exists).SelectMany(Directory.EnumerateFiles).SelectMany(ReadFile));
+        return new CertificatePool(certificates);
+    }
+
+    private static List<ReadOnlyMemory<byte>> ReadFile(string path)
+    {
+        var certificates = new List<ReadOnlyMemory<byte>>();
+        try
+        {
+            ReadOnlySpan<char> rest = Encoding.Latin1.GetString(File.ReadAllBytes(path));
+            while (PemEncoding.TryFind(rest, out PemFields fields))
+            {
+                if (rest[fields.Label] is "CERTIFICATE")
+                    certificates.Add(Convert.FromBase64String(rest[fields.Base64Data].ToString()));
+                rest = rest[fields.Location.End..];
+            }
+        }
+        catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
+        {
+            // Broken links and files of other users are skipped.
+        }
+        return certificates;
+    }
+}

@@ -62,8 +62,9 @@ internal sealed class EmptyLogGuard(
                     _peers.Clear();
                 _peers[message.From] = peer = new Peer();
             }
-            peer.IsTrusted |= ComesFromAnEmptyLog(message) || (peer.Failures >= MaxFailures && IsFromLeader(message));
-            if (peer.IsTrusted)
+            peer.IsTrusted |= ComesFromAnEmptyLog(message);
+            // A leader that cannot be asked is followed, not trusted: it may lose its leadership and ask for a vote.
+            if (peer.IsTrusted || (peer.Failures >= MaxFailures && IsFromLeader(message)))
                 return true;
             bool isBeingAsked = peer.Held is not null;
             peer.Held = message; // Raft repeats what is lost, so the newest is enough.
@@ -121,7 +122,7 @@ internal sealed class EmptyLogGuard(
         is { Type: MessageType.Vote or MessageType.PreVote, LogTerm: <= FirstStart.BootstrapTerm }
         or { Type: MessageType.VoteResp or MessageType.PreVoteResp, Reject: false };
 
-    private static bool IsFromLeader(Message message) => message.Type is MessageType.App or MessageType.Heartbeat;
+    private static bool IsFromLeader(Message message) => message.Type is MessageType.App or MessageType.Heartbeat or MessageType.Snap;
 
     private sealed class Peer
     {

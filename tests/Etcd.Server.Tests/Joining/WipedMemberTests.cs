@@ -1,3 +1,4 @@
+using Etcd.Protocol.Raft;
 using Etcd.Server.Boot;
 using Etcd.Server.Tests.Clusters;
 using Etcd.TestKit.Cluster;
@@ -98,6 +99,32 @@ public sealed class WipedMemberTests
         Member late = await cluster.StartOneAsync("c", Backups.Three);
         await TestCluster.WaitUntilAsync(() => late.IsReady, "it does not join");
         await cluster.AssertSameStateAsync();
+    }
+
+    [Fact]
+    public async Task Member_ThatFollowedALeaderWhichItCannotAsk_DoesNotVoteForItWhileEmpty()
+    {
+        await using TestCluster cluster = await StartTwoOfThreeAsync();
+        ulong leader = (await cluster.WaitForLeaderAsync()).MemberId;
+        string follower = cluster.Running.Single(pair => pair.Value.MemberId != leader).Key;
+        cluster.Network.BlocksQuestions = static url => url != TestCluster.PeerUrl("c");
+        cluster.Network.Loses = static message => message.Type == MessageType.App;
+        Member empty = await cluster.StartOneAsync("c", Backups.Three);
+        await TestCluster.WaitUntilAsync(() => empty.LeaderId == leader, "it does not follow");
+
+        await cluster.StopAsync(follower);
+        int requests = 0, votes = 0;
+        cluster.Network.Loses = message =>
+        {
+            if (message.Type == MessageType.PreVote && message.To == empty.MemberId)
+                Interlocked.Increment(ref requests);
+            if (message is { Type: MessageType.PreVoteResp, Reject: false } && message.From == empty.MemberId)
+                Interlocked.Increment(ref votes);
+            return message.Type is MessageType.App or MessageType.Heartbeat;
+        };
+        // A request is repeated only when an election timeout has passed without a vote.
+        await TestCluster.WaitUntilAsync(() => Volatile.Read(ref requests) >= 2, "the former leader does not campaign");
+        Assert.Equal(0, Volatile.Read(ref votes));
     }
 
     private static async Task<TestCluster> StartTwoOfThreeAsync()

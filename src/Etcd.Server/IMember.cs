@@ -70,23 +70,23 @@ public interface IMember
     /// <summary>Requests of this member's clients so far that ended without an answer from the log.</summary>
     long FailedProposals { get; }
 
-    // What it stores.
+    // What it stores. Only applied entries change it.
 
-    MvccStore Kv { get; }
+    ReadOnlyKv Kv { get; }
 
-    Lessor Leases { get; }
+    ReadOnlyLeases Leases { get; }
 
-    AuthStore Auth { get; }
+    ReadOnlyAuth Auth { get; }
 
-    Cluster Cluster { get; }
+    ReadOnlyCluster Cluster { get; }
 
-    AlarmStore Alarms { get; }
+    ReadOnlyAlarms Alarms { get; }
 
     /// <summary>The keys of the v2 API; read and watched directly, written through <see cref="ProposeV2Async"/>.</summary>
-    V2Store V2 { get; }
+    ReadOnlyV2 V2 { get; }
 
-    /// <summary>Sizes, Hash, Defragment and database copies.</summary>
-    BatchingBackend Backend { get; }
+    /// <summary>Sizes, hash and copies of the database.</summary>
+    ReadOnlyBackend Backend { get; }
 
     /// <summary>The disk of the database has no room for writes that add data.</summary>
     bool IsDiskFull { get; }

@@ -97,6 +97,8 @@ public sealed class Member : IMember, IAsyncDisposable
         CancellationToken stopping = _stopping.Token;
         _log = log.For("server");
         _end = new MemberEnd(_log);
+        (Kv, Leases, Auth, V2) = (new(_rooms.Mvcc), new(_rooms.Leases), new(_rooms.Auth), new(_rooms.V2));
+        (Cluster, Alarms, Backend) = (new(cluster), new(_rooms.Alarms), new(_rooms.Backend));
         var meter = new WorkMeter(observer, clock);
 
         // The loops that carry a write, and what waits for them.
@@ -165,7 +167,7 @@ public sealed class Member : IMember, IAsyncDisposable
         _membership = new MembershipCalls(MemberId, cluster, _view, _inbox, _proposer, _barrier, connections, peers.Calls, options, observer, clock);
         _downgrades = new DowngradeCalls(cluster, _proposer, ReadBarrierAsync);
         _leaseCalls = new LeaseCalls(MemberId, _rooms.Leases, cluster, _view, peers.Calls, _proposer, ReadBarrierAsync, () => uptime.Now, clock, options.RequestTimeout);
-        _memory = new DataMemory(Kv, Leases, _rooms.Auth, V2, options);
+        _memory = new DataMemory(_rooms.Mvcc, _rooms.Leases, _rooms.Auth, _rooms.V2, options);
         _v2Calls = new V2Calls(_rooms.V2, _memory, new V2Support(MemberId, cluster, connections, peers.Calls, clock), _proposer, _ids, _view, _inbox, clock);
         _logins = new Logins(_rooms.Auth, _proposer, tokens, ReadBarrierAsync, options.BcryptCost, log.For("auth"));
         _defragmenter = new Defragmenter(_rooms.Backend, reserve, options, observer, _end, clock, log.For("server/defragmentation"), stopping);
@@ -289,19 +291,19 @@ public sealed class Member : IMember, IAsyncDisposable
 
     public long FailedProposals => _clients.Refused;
 
-    public MvccStore Kv => _rooms.Mvcc;
+    public ReadOnlyKv Kv { get; }
 
-    public Lessor Leases => _rooms.Leases;
+    public ReadOnlyLeases Leases { get; }
 
-    public AuthStore Auth => _rooms.Auth;
+    public ReadOnlyAuth Auth { get; }
 
-    public Cluster Cluster => _rooms.Cluster;
+    public ReadOnlyCluster Cluster { get; }
 
-    public V2Store V2 => _rooms.V2;
+    public ReadOnlyV2 V2 { get; }
 
-    public AlarmStore Alarms => _rooms.Alarms;
+    public ReadOnlyAlarms Alarms { get; }
 
-    public BatchingBackend Backend => _rooms.Backend;
+    public ReadOnlyBackend Backend { get; }
 
     public bool IsDiskFull => Backend.Health == BackendHealth.OutOfSpace || _reserve.IsSpent;
 
@@ -313,6 +315,9 @@ public sealed class Member : IMember, IAsyncDisposable
     public IPeerAnswers PeerAnswers { get; }
 
     public ITokenDirectory Tokens { get; }
+
+    /// <summary>For tests, which force commits.</summary>
+    internal StoreRooms Rooms => _rooms;
 
     public ValueTask<ApplyResult> ProposeAsync(RequestKind kind, ReadOnlyMemory<byte> request, Identity identity, CancellationToken cancellationToken) =>
         _proposer.ProposeAsync(kind, request.Span, identity, cancellationToken);

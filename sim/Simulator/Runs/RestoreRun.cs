@@ -81,7 +81,7 @@ internal sealed class RestoreRun
         return snapshots;
     }
 
-    private static byte[] Copy(BatchingBackend backend)
+    private static byte[] Copy(ReadOnlyBackend backend)
     {
         using BackendSnapshot snapshot = backend.OpenSnapshot();
         byte[] database = new byte[snapshot.Length];

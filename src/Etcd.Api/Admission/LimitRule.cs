@@ -22,7 +22,7 @@ internal sealed class LimitRule
     public RateLimit Limit { get; }
 
     /// <returns>How many keys with the prefix the request reads or changes at most; null if the limit does not apply to it.</returns>
-    public long? KeysOf(string user, RequestOpKind kind, ReadOnlySpan<byte> request, MvccStore store)
+    public long? KeysOf(string user, RequestOpKind kind, ReadOnlySpan<byte> request, ReadOnlyKv store)
     {
         if (Limit.User is not (null or RateLimit.EachUser) && Limit.User != user)
             return null;
@@ -40,7 +40,7 @@ internal sealed class LimitRule
 
     private static bool IsBefore(ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd) => rangeEnd is [0] || key.SequenceCompareTo(rangeEnd) < 0;
 
-    private struct KeysWithPrefix(LimitRule rule, MvccStore store) : IRangeVisitor
+    private struct KeysWithPrefix(LimitRule rule, ReadOnlyKv store) : IRangeVisitor
     {
         public long? Count { get; private set; }
 

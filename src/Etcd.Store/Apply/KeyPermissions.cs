@@ -15,13 +15,13 @@ public static class KeyPermissions
         return auth.CheckRead(identity, range.Key, range.RangeEnd);
     }
 
-    public static EtcdError? CheckPut(AuthView auth, Identity identity, ReadOnlySpan<byte> request, Lessor lessor)
+    public static EtcdError? CheckPut(AuthView auth, Identity identity, ReadOnlySpan<byte> request, ReadOnlyLeases leases)
     {
         PutRequestFields put = PutRequestFields.Parse(request);
         EtcdError? refusal = auth.CheckWrite(identity, put.Key, default);
         // Who puts a key on a lease can make others' keys vanish with it.
         if (refusal is null && put.Lease != 0)
-            refusal = CheckLease(auth, identity, put.Lease, lessor);
+            refusal = CheckLease(auth, identity, put.Lease, leases);
         if (refusal is null && put.PreviousKeyValue)
             refusal = auth.CheckRead(identity, put.Key, default);
         return refusal;
@@ -36,14 +36,14 @@ public static class KeyPermissions
 
     /// <summary>Both branches are checked, whichever will be taken.</summary>
     /// <exception cref="WireFormatException">Nested deeper than <see cref="RequestCost.MaxTxnDepth"/>.</exception>
-    public static EtcdError? CheckTxn(AuthView auth, Identity identity, ReadOnlySpan<byte> request, Lessor lessor) =>
-        CheckTxn(auth, identity, request, lessor, RequestCost.MaxTxnDepth);
+    public static EtcdError? CheckTxn(AuthView auth, Identity identity, ReadOnlySpan<byte> request, ReadOnlyLeases leases) =>
+        CheckTxn(auth, identity, request, leases, RequestCost.MaxTxnDepth);
 
     /// <summary>Revoking a lease, or putting a key on it, needs write permission on all its keys. An unknown lease needs none.</summary>
-    public static EtcdError? CheckLease(AuthView auth, Identity identity, long leaseId, Lessor lessor) =>
-        auth.Enabled && lessor.KeysOf(leaseId) is { } keys ? auth.CheckLeaseKeys(identity, keys, write: true) : null;
+    public static EtcdError? CheckLease(AuthView auth, Identity identity, long leaseId, ReadOnlyLeases leases) =>
+        auth.Enabled && leases.KeysOf(leaseId) is { } keys ? auth.CheckLeaseKeys(identity, keys, write: true) : null;
 
-    private static EtcdError? CheckTxn(AuthView auth, Identity identity, ReadOnlySpan<byte> request, Lessor lessor, int depthLeft)
+    private static EtcdError? CheckTxn(AuthView auth, Identity identity, ReadOnlySpan<byte> request, ReadOnlyLeases leases, int depthLeft)
     {
         RequestCost.CheckDepth(depthLeft);
         TxnRequestFields txn = TxnRequestFields.Parse(request);
@@ -53,10 +53,10 @@ public static class KeyPermissions
             if (auth.CheckRead(identity, compare.Key, compare.RangeEnd) is { } refusal)
                 return refusal;
         }
-        return CheckBranch(auth, identity, txn.Success, lessor, depthLeft) ?? CheckBranch(auth, identity, txn.Failure, lessor, depthLeft);
+        return CheckBranch(auth, identity, txn.Success, leases, depthLeft) ?? CheckBranch(auth, identity, txn.Failure, leases, depthLeft);
     }
 
-    private static EtcdError? CheckBranch(AuthView auth, Identity identity, RepeatedField operations, Lessor lessor, int depthLeft)
+    private static EtcdError? CheckBranch(AuthView auth, Identity identity, RepeatedField operations, ReadOnlyLeases leases, int depthLeft)
     {
         foreach (ReadOnlySpan<byte> operation in operations)
         {
@@ -66,9 +66,9 @@ public static class KeyPermissions
                 RequestOpKind.Range => CheckRange(auth, identity, op.Request),
                 // Compat: versions before 3.4.44, 3.5.30 and 3.6.11 overlook prev_kv and the lease of a put in a transaction
                 // (CVE-2026-44283), and those before 3.4.42, 3.5.28 and 3.6.9 nested transactions (CVE-2026-33343).
-                RequestOpKind.Put => CheckPut(auth, identity, op.Request, lessor),
+                RequestOpKind.Put => CheckPut(auth, identity, op.Request, leases),
                 RequestOpKind.DeleteRange => CheckDeleteRange(auth, identity, op.Request),
-                RequestOpKind.Txn => CheckTxn(auth, identity, op.Request, lessor, depthLeft - 1),
+                RequestOpKind.Txn => CheckTxn(auth, identity, op.Request, leases, depthLeft - 1),
                 _ => null,
             };
             if (refusal is not null)

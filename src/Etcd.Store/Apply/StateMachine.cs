@@ -23,6 +23,7 @@ public sealed class StateMachine
 {
     private readonly MvccStore _mvcc;
     private readonly Lessor _lessor;
+    private readonly ReadOnlyLeases _leases;
     private readonly AuthStore _auth;
     private readonly Cluster _cluster;
     private readonly AlarmStore _alarms;
@@ -37,6 +38,7 @@ public sealed class StateMachine
     {
         _mvcc = mvcc;
         _lessor = lessor;
+        _leases = new ReadOnlyLeases(lessor);
         _auth = auth;
         _cluster = cluster;
         _alarms = alarms;
@@ -223,13 +225,13 @@ public sealed class StateMachine
             case RequestKind.Range:
                 return KeyPermissions.CheckRange(auth, identity, body);
             case RequestKind.Put:
-                return KeyPermissions.CheckPut(auth, identity, body, _lessor);
+                return KeyPermissions.CheckPut(auth, identity, body, _leases);
             case RequestKind.DeleteRange:
                 return KeyPermissions.CheckDeleteRange(auth, identity, body);
             case RequestKind.Txn:
-                return KeyPermissions.CheckTxn(auth, identity, body, _lessor);
+                return KeyPermissions.CheckTxn(auth, identity, body, _leases);
             case RequestKind.LeaseRevoke:
-                return KeyPermissions.CheckLease(auth, identity, LeaseRevokeRequest.Parser.ParseFrom(body).ID, _lessor);
+                return KeyPermissions.CheckLease(auth, identity, LeaseRevokeRequest.Parser.ParseFrom(body).ID, _leases);
             default:
                 return null;
         }

@@ -9,8 +9,13 @@ public static class StorageVersion
     private static readonly byte[] s_key = BucketNames.StorageVersion.ToArray();
 
     /// <returns>As written: X.Y.0; empty if there is no such record.</returns>
-    public static string Read(IBackend backend) => backend.Get(Bucket.Meta, s_key) is { } text ? Encoding.UTF8.GetString(text.Span) : "";
+    public static string Read(IBackend backend) => Decode(backend.Get(Bucket.Meta, s_key));
+
+    /// <inheritdoc cref="Read(IBackend)"/>
+    public static string Read(ReadOnlyBackend backend) => Decode(backend.Get(Bucket.Meta, s_key));
 
     public static void Write(IBackend backend, ClusterVersion version) =>
         backend.Put(Bucket.Meta, s_key, Encoding.ASCII.GetBytes((version with { Patch = 0 }).ToString()));
+
+    private static string Decode(ReadOnlyMemory<byte>? record) => record is { } text ? Encoding.UTF8.GetString(text.Span) : "";
 }

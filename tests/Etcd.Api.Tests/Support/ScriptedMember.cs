@@ -43,19 +43,19 @@ internal sealed class ScriptedMember(bool isLearner = false, bool hasVersion = t
 
     public long FailedProposals => 0;
 
-    public MvccStore Kv => throw NotScripted();
+    public ReadOnlyKv Kv => throw NotScripted();
 
-    public Lessor Leases => throw NotScripted();
+    public ReadOnlyLeases Leases => throw NotScripted();
 
-    public AuthStore Auth => throw NotScripted();
+    public ReadOnlyAuth Auth => throw NotScripted();
 
-    public Cluster Cluster { get; } = NewCluster(isLearner, hasVersion);
+    public ReadOnlyCluster Cluster { get; } = new(NewCluster(isLearner, hasVersion));
 
-    public AlarmStore Alarms => throw NotScripted();
+    public ReadOnlyAlarms Alarms => throw NotScripted();
 
-    public V2Store V2 => throw NotScripted();
+    public ReadOnlyV2 V2 => throw NotScripted();
 
-    public BatchingBackend Backend => throw NotScripted();
+    public ReadOnlyBackend Backend => throw NotScripted();
 
     public bool IsDiskFull => false;
 

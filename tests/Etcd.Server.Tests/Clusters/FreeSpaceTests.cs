@@ -45,7 +45,7 @@ public sealed class FreeSpaceTests
         string value = new('v', 20_000);
         for (int i = 0; i < 200; i++)
             await member.PutAsync($"{i % 10}", value);
-        member.Backend.CommitNow();
+        member.Rooms.Backend.CommitNow();
         long full = member.Backend.SizeBytes;
         var compaction = new CompactionRequest { Revision = member.Kv.CurrentRevision };
         Assert.Null((await member.ProposeAsync(RequestKind.Compaction, compaction.ToByteArray(), Identity.None, CancellationToken.None)).Error);

@@ -140,6 +140,6 @@ public sealed class ReplicationTests
         var grant = new LeaseGrantRequest { ID = 7, TTL = 1 };
         Assert.Null((await leader.ProposeAsync(RequestKind.LeaseGrant, grant.ToByteArray(), Identity.None, CancellationToken.None)).Error);
         await cluster.StopAsync(cluster.Running.Single(pair => pair.Value == leader).Key);
-        await TestCluster.WaitUntilAsync(() => cluster.Running.Values.All(static member => !member.Leases.Exists(7)), "the lease lives on");
+        await TestCluster.WaitUntilAsync(() => cluster.Running.Values.All(static member => member.Leases.KeysOf(7) is null), "the lease lives on");
     }
 }

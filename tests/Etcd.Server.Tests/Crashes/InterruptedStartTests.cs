@@ -36,7 +36,7 @@ public sealed class InterruptedStartTests
         await TestCluster.WaitUntilAsync(() => survivor.IsReady, "it does not serve");
         long revision = await survivor.PutSoonAsync("k");
         // As kill -9 leaves it: a commit index alone is not written.
-        Assert.True(survivor.Backend.CommitNow());
+        Assert.True(survivor.Rooms.Backend.CommitNow());
         string killed = cluster.DataDirectory("killed");
         Copy(cluster.DataDirectory("a"), killed);
         await cluster.StopAsync("a");

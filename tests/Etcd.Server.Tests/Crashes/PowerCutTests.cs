@@ -134,7 +134,7 @@ public sealed class PowerCutTests
             }
         }
 
-        public void Audit(MvccStore store)
+        public void Audit(ReadOnlyKv store)
         {
             for (int writer = 0; writer < _proposed.Length; writer++)
                 Assert.InRange(Read(store, writer, revision: 0), _acknowledged[writer], _proposed[writer]);
@@ -142,7 +142,7 @@ public sealed class PowerCutTests
                 Assert.Equal(value, Read(store, writer, revision));
         }
 
-        private static int Read(MvccStore store, int writer, long revision)
+        private static int Read(ReadOnlyKv store, int writer, long revision)
         {
             var request = new RangeRequest { Key = Key(writer), Revision = revision };
             Assert.Null(store.Range(request.ToByteArray(), out RangeReply? reply));

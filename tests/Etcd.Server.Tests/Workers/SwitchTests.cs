@@ -60,7 +60,7 @@ public sealed class SwitchTests
         Member member = cluster["a"];
         await Assert.ThrowsAsync<EtcdException>(async () =>
         {
-            while (member.Backend.CommitNow())
+            while (member.Rooms.Backend.CommitNow())
                 await member.PutAsync("k", new string('v', 50_000));
         });
         await TestCluster.WaitUntilAsync(() => member.Alarms.HasNoSpace, "no alarm");

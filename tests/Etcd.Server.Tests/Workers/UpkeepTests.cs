@@ -25,7 +25,7 @@ public sealed class UpkeepTests
         {
             for (int i = 0; i < 20; i++)
                 await member.PutAsync($"{i}", value);
-            member.Backend.CommitNow();
+            member.Rooms.Backend.CommitNow();
         }
         disk.Fault = op => !hasRoomForCopy && op.Kind == DiskOperationKind.Write && op.Path.EndsWith(".defrag", StringComparison.Ordinal)
             ? DiskFault.NoSpace : DiskFault.None;

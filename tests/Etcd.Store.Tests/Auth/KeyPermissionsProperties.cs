@@ -76,13 +76,13 @@ public sealed class KeyPermissionsProperties
                     return (range, Expect(identity, [.. Needs(range)]), KeyPermissions.CheckRange(view, identity, range.ToByteArray()));
                 case 1:
                     PutRequest put = RandomPut();
-                    return (put, Expect(identity, [.. Needs(put, identity)]), KeyPermissions.CheckPut(view, identity, put.ToByteArray(), _lessor));
+                    return (put, Expect(identity, [.. Needs(put, identity)]), KeyPermissions.CheckPut(view, identity, put.ToByteArray(), new(_lessor)));
                 case 2:
                     DeleteRangeRequest delete = RandomDelete();
                     return (delete, Expect(identity, [.. Needs(delete)]), KeyPermissions.CheckDeleteRange(view, identity, delete.ToByteArray()));
                 default:
                     TxnRequest txn = RandomTxn(depth: 2);
-                    return (txn, Expect(identity, [.. Needs(txn, identity)]), KeyPermissions.CheckTxn(view, identity, txn.ToByteArray(), _lessor));
+                    return (txn, Expect(identity, [.. Needs(txn, identity)]), KeyPermissions.CheckTxn(view, identity, txn.ToByteArray(), new(_lessor)));
             }
         }
 

@@ -1,0 +1,17 @@
+namespace Etcd.Store.Lease;
+
+/// <summary>What any thread may read of a <see cref="Lessor"/>. Its members are documented there.</summary>
+public sealed class ReadOnlyLeases(Lessor lessor)
+{
+    public int Count => lessor.Count;
+
+    public long Bytes => lessor.Bytes;
+
+    public LeaseCounts Counts => lessor.Counts;
+
+    public long[] List() => lessor.List();
+
+    public IReadOnlyList<ReadOnlyMemory<byte>>? KeysOf(long leaseId) => lessor.KeysOf(leaseId);
+
+    public long KeyBytesOf(long leaseId) => lessor.KeyBytesOf(leaseId);
+}

@@ -1,0 +1,40 @@
+using Etcd.Protocol.Errors;
+using Etcd.Store.Apply;
+using Etcd.Store.Watch;
+
+namespace Etcd.Store.Mvcc;
+
+/// <summary>What any thread may do with an <see cref="MvccStore"/>: read and watch. Its members are documented there.</summary>
+public sealed class ReadOnlyKv(MvccStore store)
+{
+    public long CurrentRevision => store.CurrentRevision;
+
+    public long CompactedRevision => store.CompactedRevision;
+
+    public long KeyCount => store.KeyCount;
+
+    public long IndexBytes => store.IndexBytes;
+
+    public bool HasCompactionWork => store.HasCompactionWork;
+
+    public StoreCounts Counts => store.Counts;
+
+    public WatchHub Watches => store.Watches;
+
+    public EtcdError? Range(ReadOnlySpan<byte> rangeRequest, out RangeReply? reply) => store.Range(rangeRequest, out reply);
+
+    public RangeStream OpenRangeStream(ReadOnlyMemory<byte> rangeRequest, int maxRequestBytes) =>
+        store.OpenRangeStream(rangeRequest, maxRequestBytes);
+
+    public ApplyResult ReadOnlyTxn(ReadOnlySpan<byte> txnRequest) => store.ReadOnlyTxn(txnRequest);
+
+    public long CountKeys(ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd, bool withDeleted = false) =>
+        store.CountKeys(key, rangeEnd, withDeleted);
+
+    public long DeletionBytes(ReadOnlySpan<byte> key, ReadOnlySpan<byte> rangeEnd, long enough) =>
+        store.DeletionBytes(key, rangeEnd, enough);
+
+    public int PairBytes(ReadOnlySpan<byte> key) => store.PairBytes(key);
+
+    public EtcdError? HashKv(long revision, out KeyValueHash hash) => store.HashKv(revision, out hash);
+}

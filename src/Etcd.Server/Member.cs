@@ -41,9 +41,6 @@ public sealed class Member : IMember, IAsyncDisposable
 {
     private const ulong MessageBytes = 1024 * 1024;
 
-    private static readonly TimeSpan s_sweepInterval = TimeSpan.FromMilliseconds(500);
-    private static readonly TimeSpan s_lookInterval = TimeSpan.FromMilliseconds(100);
-
     private readonly CancellationTokenSource _stopping = new();
     private readonly BootedMember _booted;
     private readonly StoreRooms _rooms;
@@ -75,15 +72,11 @@ public sealed class Member : IMember, IAsyncDisposable
     private readonly DataMemory _memory;
     private readonly V2Calls _v2Calls;
     private readonly Logins _logins;
-    private readonly Defragmenter _defragmenter;
     private readonly NoSpaceAlarm _noSpace;
     private readonly DiskReserve _reserve;
 
     private readonly FirstElection _firstElection;
-    private readonly FilePurger _purger;
-    private readonly Timers _timers;
-    private readonly CompactionWorker _compaction;
-    private readonly WatcherWorker _watchers;
+    private readonly Upkeep _upkeep;
     private readonly Retirement _retirement;
     private readonly PeerRoster _roster;
     private readonly StallWatch _stalls;
@@ -170,13 +163,10 @@ public sealed class Member : IMember, IAsyncDisposable
         _memory = new DataMemory(_rooms.Mvcc, _rooms.Leases, _rooms.Auth, _rooms.V2, options);
         _v2Calls = new V2Calls(_rooms.V2, _memory, new V2Support(MemberId, cluster, connections, peers.Calls, clock), _proposer, _ids, _view, _inbox, clock);
         _logins = new Logins(_rooms.Auth, _proposer, tokens, ReadBarrierAsync, options.BcryptCost, log.For("auth"));
-        _defragmenter = new Defragmenter(_rooms.Backend, reserve, options, observer, _end, clock, log.For("server/defragmentation"), stopping);
         Tokens = tokens.CreateDirectory(() => _rooms.Auth.Current, () => _applied.Index, options.RequestTimeout);
         PeerAnswers = new PeerAnswers(ClusterId, _rooms, _view, _applied, _leaseCalls, _membership, Tokens, ReadBarrierAsync, clock);
 
         // What happens by the clock.
-        _compaction = new CompactionWorker(_rooms, applyInbox, options, observer, meter, _end, clock, log.For("server/compaction"), stopping);
-        _watchers = new WatcherWorker(_rooms.Mvcc, options, _end, log.For("server/watches"), stopping);
         var leaseWorker = new LeaseWorker(_rooms.Leases, _proposer, _view, uptime, clock, stopping, log.For("server/leases"));
         var autoCompactor = new AutoCompactor(
             options.AutoCompactionPeriod,
@@ -186,30 +176,10 @@ public sealed class Member : IMember, IAsyncDisposable
             revision => _proposer.CarryOutAsync(RequestKind.Compaction, new CompactionRequest { Revision = revision }, stopping),
             log.For("server/auto-compaction"));
         _firstElection = new FirstElection(options, connections, _inbox, clock);
-        _timers = new Timers(clock, log.For("server/timers"));
-        _timers.Every(options.HeartbeatInterval, "raft tick", () => _inbox.Tell(LoopEvent.Tick.Instance));
-        _timers.Every(options.HeartbeatInterval, "disk stalls", _stalls.Look);
-        _timers.Every(options.ElectionTimeout, "quorum", new QuorumWatch(MemberId, cluster, _view, connections, options, clock, log.For("server/quorum")).Look);
-        _timers.Every(s_sweepInterval, "write timeouts", _proposer.Sweep);
-        _timers.Every(s_sweepInterval, "read timeouts", () => _barrier.RefuseOlderThan(options.RequestTimeout, EtcdError.Timeout));
-        _timers.Every(s_sweepInterval, "token expiry", tokens.Sweep);
-        _timers.Every(s_sweepInterval, "NOSPACE alarm", _noSpace.Look);
-        _timers.Every(s_sweepInterval, "quota warning", new SpaceWatch(_rooms.Backend, log.For("server/space")).Look);
-        _timers.Every(s_sweepInterval, "disk reserve", reserve.Look);
-        _timers.Every(s_sweepInterval, "database shrinking", _defragmenter.Look);
-        _timers.Every(s_lookInterval, "slow watchers", _watchers.Look);
-        _timers.Every(s_lookInterval, "compaction", _compaction.Look);
-        _timers.Every(V2Calls.SyncInterval, "v2 key expiry", () => _v2Calls.SyncAsync(stopping));
-        _timers.Every(VersionMonitor.Interval, "cluster version", () => versions.LookAsync(stopping));
-        _timers.Every(LeaseWorker.Interval, "lease expiry", leaseWorker.Scan);
-        _purger = new FilePurger(files, options, _end, log.For("server/purge"), stopping);
-        _timers.Every(FilePurger.Interval, "file purge", _purger.Look);
-        if (options.CorruptCheckInterval > TimeSpan.Zero)
-            _timers.Every(options.CorruptCheckInterval, "corruption check", () => corruption.CheckAllAsync(stopping));
-        if (options.CompactHashCheckInterval > TimeSpan.Zero)
-            _timers.Every(options.CompactHashCheckInterval, "compaction hash check", () => corruption.CheckCompactionsAsync(stopping));
-        if (autoCompactor.Interval is { } interval)
-            _timers.Every(interval, "auto compaction", autoCompactor.Step);
+        _upkeep = new Upkeep(_rooms, files, reserve, _noSpace, applyInbox, options, observer, _end, clock, log, stopping);
+        _upkeep.ScheduleRaft(_inbox, _stalls, new QuorumWatch(MemberId, cluster, _view, connections, options, clock, log.For("server/quorum")));
+        _upkeep.ScheduleTimeouts(_proposer, _barrier, tokens);
+        _upkeep.ScheduleLeaderJobs(_v2Calls, versions, leaseWorker, corruption, autoCompactor);
 
         _end.Failing += RefuseRequests;
         _end.Failing += _rooms.Backend.Abandon;
@@ -352,7 +322,7 @@ public sealed class Member : IMember, IAsyncDisposable
     public ValueTask<string> DowngradeAsync(DowngradeRequest.Types.DowngradeAction action, string version, CancellationToken cancellationToken) =>
         _downgrades.RunAsync(action, version, cancellationToken);
 
-    public ValueTask DefragmentAsync(CancellationToken cancellationToken) => new(_defragmenter.RunAsync(cancellationToken));
+    public ValueTask DefragmentAsync(CancellationToken cancellationToken) => new(_upkeep.DefragmentAsync(cancellationToken));
 
     public ValueTask<string> AuthenticateAsync(string userName, string password, LoginMemory? memory, CancellationToken cancellationToken) =>
         _logins.AuthenticateAsync(userName, password, memory, cancellationToken);
@@ -372,11 +342,7 @@ public sealed class Member : IMember, IAsyncDisposable
             await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         _stopping.Cancel(); // Whoever waits for it continues on this thread: CancelAsync would take one of the pool's.
         RefuseRequests();
-        _timers.Dispose();
-        _compaction.Dispose();
-        _defragmenter.Dispose();
-        _purger.Dispose();
-        _watchers.Dispose();
+        _upkeep.Dispose();
         await _network.StopAsync();
         _raftThread.Stop();
         _logThread.Stop();
@@ -446,11 +412,7 @@ public sealed class Member : IMember, IAsyncDisposable
         _applyThread.Start(_applyLoop.Step);
         _logThread.Start(_logWriter.Step);
         _raftThread.Start(_memberLoop.Step);
-        _watchers.Start();
-        _compaction.Start();
-        _defragmenter.Start();
-        _purger.Start();
-        _timers.Start();
+        _upkeep.Start();
         Ready = EnterAsync();
         if (!_options.InitialElectionTickAdvance)
             return;

@@ -1,0 +1,101 @@
+using Etcd.Foundation.Files;
+using Etcd.Foundation.Logging;
+using Etcd.Protocol.Errors;
+using Etcd.Server.Applying;
+using Etcd.Server.Corruption;
+using Etcd.Server.Leases;
+using Etcd.Server.Loop;
+using Etcd.Server.Proposals;
+using Etcd.Server.Reads;
+using Etcd.Server.Storage;
+using Etcd.Server.Tokens;
+using Etcd.Server.V2;
+using Etcd.Server.Versions;
+
+namespace Etcd.Server.Workers;
+
+/// <summary>Everything that a member does by the clock: which job runs how often, and the background loops that those jobs wake.</summary>
+/// <remarks>All jobs are scheduled before <see cref="Start"/>.</remarks>
+internal sealed class Upkeep : IDisposable
+{
+    private static readonly TimeSpan s_sweepInterval = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan s_lookInterval = TimeSpan.FromMilliseconds(100);
+
+    private readonly MemberOptions _options;
+    private readonly CancellationToken _stopping;
+    private readonly Timers _timers;
+    private readonly CompactionWorker _compaction;
+    private readonly WatcherWorker _watchers;
+    private readonly Defragmenter _defragmenter;
+    private readonly FilePurger _purger;
+
+    /// <summary>Schedules the care of the database and the data directory.</summary>
+    public Upkeep(
+        StoreRooms rooms, IFileSystem files, DiskReserve reserve, NoSpaceAlarm noSpace, ApplyInbox apply, MemberOptions options,
+        IMemberObserver observer, MemberEnd end, TimeProvider clock, Logger log, CancellationToken stopping)
+    {
+        (_options, _stopping) = (options, stopping);
+        var meter = new WorkMeter(observer, clock);
+        _timers = new Timers(clock, log.For("server/timers"));
+        _defragmenter = new Defragmenter(rooms.Backend, reserve, options, observer, end, clock, log.For("server/defragmentation"), stopping);
+        _compaction = new CompactionWorker(rooms, apply, options, observer, meter, end, clock, log.For("server/compaction"), stopping);
+        _watchers = new WatcherWorker(rooms.Mvcc, options, end, log.For("server/watches"), stopping);
+        _purger = new FilePurger(files, options, end, log.For("server/purge"), stopping);
+        _timers.Every(s_sweepInterval, "NOSPACE alarm", noSpace.Look);
+        _timers.Every(s_sweepInterval, "quota warning", new SpaceWatch(rooms.Backend, log.For("server/space")).Look);
+        _timers.Every(s_sweepInterval, "disk reserve", reserve.Look);
+        _timers.Every(s_sweepInterval, "database shrinking", _defragmenter.Look);
+        _timers.Every(s_lookInterval, "slow watchers", _watchers.Look);
+        _timers.Every(s_lookInterval, "compaction", _compaction.Look);
+        _timers.Every(FilePurger.Interval, "file purge", _purger.Look);
+    }
+
+    public void ScheduleRaft(LoopInbox inbox, StallWatch stalls, QuorumWatch quorum)
+    {
+        _timers.Every(_options.HeartbeatInterval, "raft tick", () => inbox.Tell(LoopEvent.Tick.Instance));
+        _timers.Every(_options.HeartbeatInterval, "disk stalls", stalls.Look);
+        _timers.Every(_options.ElectionTimeout, "quorum", quorum.Look);
+    }
+
+    public void ScheduleTimeouts(Proposer proposer, ReadBarrier barrier, TokenProvider tokens)
+    {
+        _timers.Every(s_sweepInterval, "write timeouts", proposer.Sweep);
+        _timers.Every(s_sweepInterval, "read timeouts", () => barrier.RefuseOlderThan(_options.RequestTimeout, EtcdError.Timeout));
+        _timers.Every(s_sweepInterval, "token expiry", tokens.Sweep);
+    }
+
+    public void ScheduleLeaderJobs(V2Calls v2, VersionMonitor versions, LeaseWorker leases, CorruptionMonitor corruption, AutoCompactor compactor)
+    {
+        _timers.Every(V2Calls.SyncInterval, "v2 key expiry", () => v2.SyncAsync(_stopping));
+        _timers.Every(VersionMonitor.Interval, "cluster version", () => versions.LookAsync(_stopping));
+        _timers.Every(LeaseWorker.Interval, "lease expiry", leases.Scan);
+        if (_options.CorruptCheckInterval > TimeSpan.Zero)
+            _timers.Every(_options.CorruptCheckInterval, "corruption check", () => corruption.CheckAllAsync(_stopping));
+        if (_options.CompactHashCheckInterval > TimeSpan.Zero)
+            _timers.Every(_options.CompactHashCheckInterval, "compaction hash check", () => corruption.CheckCompactionsAsync(_stopping));
+        if (compactor.Interval is { } interval)
+            _timers.Every(interval, "auto compaction", compactor.Step);
+    }
+
+    public void Start()
+    {
+        _watchers.Start();
+        _compaction.Start();
+        _defragmenter.Start();
+        _purger.Start();
+        _timers.Start();
+    }
+
+    /// <inheritdoc cref="IMember.DefragmentAsync"/>
+    public Task DefragmentAsync(CancellationToken cancellationToken) => _defragmenter.RunAsync(cancellationToken);
+
+    /// <summary>Returns when the background loops have ended.</summary>
+    public void Dispose()
+    {
+        _timers.Dispose();
+        _compaction.Dispose();
+        _defragmenter.Dispose();
+        _purger.Dispose();
+        _watchers.Dispose();
+    }
+}

@@ -1,7 +1,7 @@
-import { render } from 'preact';
+import { type ComponentChildren, render } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { session } from './api';
-import { useCluster } from './cluster';
+import { type Live, useCluster } from './cluster';
 import { ChangesSwitch } from './parts/Changes';
 import { LogIn } from './parts/LogIn';
 import { Keys } from './pages/Keys';
@@ -13,14 +13,28 @@ import { Security } from './pages/Security';
 import { Link, href, useAddress } from './router';
 import './style.css';
 
-const pages = [
-  { name: '', title: 'Overview' },
-  { name: 'raft', title: 'Raft' },
-  { name: 'learn', title: 'Learn' },
-  { name: 'keys', title: 'Keys' },
-  { name: 'leases', title: 'Watches, leases, locks' },
-  { name: 'security', title: 'Security' },
+interface Page {
+  name: string;
+  title: string;
+  show: (live: Live, query: URLSearchParams) => ComponentChildren;
+}
+
+const pages: Page[] = [
+  { name: '', title: 'Overview', show: (live) => <Overview live={live} /> },
+  { name: 'raft', title: 'Raft', show: () => <Raft /> },
+  { name: 'learn', title: 'Learn', show: (_, query) => <Learn query={query} /> },
+  { name: 'keys', title: 'Keys', show: (_, query) => <Keys query={query} /> },
+  { name: 'leases', title: 'Watches, leases, locks', show: (live) => <Leases cluster={live.data} /> },
+  { name: 'security', title: 'Security', show: (live, query) => <Security cluster={live.data} query={query} /> },
 ];
+
+function NotFound() {
+  return (
+    <p class="empty">
+      There is no page here. <Link to={href('')}>To the overview</Link>
+    </p>
+  );
+}
 
 function App() {
   const address = useAddress();
@@ -65,25 +79,7 @@ function App() {
         </div>
       </header>
       <main id="main" tabIndex={-1}>
-        {live.state === 'login' ? (
-          <LogIn />
-        ) : !page ? (
-          <p class="empty">
-            There is no page here. <Link to={href('')}>To the overview</Link>
-          </p>
-        ) : page.name === '' ? (
-          <Overview live={live} />
-        ) : page.name === 'keys' ? (
-          <Keys query={address.query} />
-        ) : page.name === 'raft' ? (
-          <Raft />
-        ) : page.name === 'learn' ? (
-          <Learn query={address.query} />
-        ) : page.name === 'security' ? (
-          <Security cluster={live.data} query={address.query} />
-        ) : (
-          <Leases cluster={live.data} />
-        )}
+        {live.state === 'login' ? <LogIn /> : (page?.show(live, address.query) ?? <NotFound />)}
       </main>
     </>
   );

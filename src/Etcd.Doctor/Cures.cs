@@ -1,3 +1,4 @@
+using System.Globalization;
 using Etcd.Doctor.Facts;
 using Etcd.Pki.Text;
 
@@ -16,6 +17,12 @@ internal sealed class Cures(IReadOnlyList<string> etcdctl, IReadOnlyList<string>
     /// <summary>One start with <c>--force-new-cluster</c>, without a setting that stays behind.</summary>
     public const string ForceNewCluster =
         "systemctl set-environment ETCD_FORCE_NEW_CLUSTER=true && systemctl restart etcd; systemctl unset-environment ETCD_FORCE_NEW_CLUSTER";
+
+    /// <summary>With a large database, some commands take longer than the five seconds that etcdctl waits.</summary>
+    public const string Patience = "--command-timeout=10m";
+
+    /// <summary>Removes the history before a revision, and returns when that is done.</summary>
+    public string Compact(long revision) => Anywhere(Patience, "compaction", "--physical", revision.ToString(CultureInfo.InvariantCulture));
 
     /// <summary>A command for whichever member answers.</summary>
     public string Anywhere(params ReadOnlySpan<string> words) => Write(string.Join(',', endpoints), words);

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Etcd.Doctor.Facts;
 using Etcd.Protocol.Rpc;
 
@@ -7,9 +6,6 @@ namespace Etcd.Doctor.Checks;
 /// <summary>Databases that come near their quota, or are mostly free space.</summary>
 internal static class SpaceCheck
 {
-    // With a large database these commands take longer than the five seconds that etcdctl waits.
-    private const string Patience = "--command-timeout=10m";
-
     // As the alerts EtcdDatabaseNearQuota and EtcdDatabaseFragmented of packaging/monitoring.
     private const double NearQuota = 0.8, Fragmented = 0.5;
     private const long FragmentedFrom = 100L << 20;
@@ -27,7 +23,7 @@ internal static class SpaceCheck
             {
                 yield return new Finding(
                     "quota", Severity.Warning,
-                    $"the database of member {member.Title} fills {Math.Floor(100.0 * counted / member.QuotaBytes):0} % of its quota ({Bytes(counted)} of {Bytes(member.QuotaBytes)}); when it is full, writes are refused")
+                    $"the database of member {member.Title} fills {Math.Floor(100.0 * counted / member.QuotaBytes):0} % of its quota ({ByteText.Of(counted)} of {ByteText.Of(member.QuotaBytes)}); when it is full, writes are refused")
                 {
                     Member = member.Title,
                     Cure = Free(member, facts, cures),
@@ -37,10 +33,10 @@ internal static class SpaceCheck
             else if (!hasAlarm && !member.IsLearner && isFragmented && member.DatabaseBytes > FragmentedFrom)
             {
                 yield return new Finding(
-                    "fragmentation", Severity.Warning, $"{Bytes(member.DatabaseBytes - member.DatabaseInUseBytes)} of the {Bytes(member.DatabaseBytes)} of member {member.Title}'s database are free space")
+                    "fragmentation", Severity.Warning, $"{ByteText.Of(member.DatabaseBytes - member.DatabaseInUseBytes)} of the {ByteText.Of(member.DatabaseBytes)} of member {member.Title}'s database are free space")
                 {
                     Member = member.Title,
-                    Cure = cures.At(member, Patience, "defrag"),
+                    Cure = cures.At(member, Cures.Patience, "defrag"),
                 };
             }
         }
@@ -49,12 +45,7 @@ internal static class SpaceCheck
     /// <summary>The commands that make a database smaller: forget old values if there are any, then give the space back.</summary>
     public static string Free(MemberFacts member, ClusterFacts facts, Cures cures)
     {
-        long current = (long)member.Metrics.Sum("etcd_debugging_mvcc_current_revision"), compacted = (long)member.Metrics.Sum("etcd_debugging_mvcc_compact_revision");
-        string defragment = string.Join(" && ", facts.Answering.Where(static one => !one.IsLearner).Select(one => cures.At(one, Patience, "defrag")));
-        return current > Math.Max(compacted, 1)
-            ? $"{cures.Anywhere(Patience, "compaction", "--physical", current.ToString(CultureInfo.InvariantCulture))} && {defragment}"
-            : defragment;
+        string defragment = string.Join(" && ", facts.Answering.Where(static one => !one.IsLearner).Select(one => cures.At(one, Cures.Patience, "defrag")));
+        return member.Revision > Math.Max(member.CompactedRevision, 1) ? $"{cures.Compact(member.Revision)} && {defragment}" : defragment;
     }
-
-    private static string Bytes(long count) => count >= 1L << 30 ? $"{count / (double)(1L << 30):0.0} GiB" : $"{count / (double)(1L << 20):0} MiB";
 }

@@ -54,6 +54,8 @@ public sealed record MemberFacts
 
     public long Revision => (long)Math.Clamp(Metrics.Sum("etcd_debugging_mvcc_current_revision"), 0, long.MaxValue / 2);
 
+    public long CompactedRevision => (long)Math.Clamp(Metrics.Sum("etcd_debugging_mvcc_compact_revision"), 0, long.MaxValue / 2);
+
     public long KeyCount => (long)Math.Clamp(Metrics.Sum("etcd_debugging_mvcc_keys_total"), 0, long.MaxValue / 2);
 
     /// <summary>It has never had its cluster's data, or is still loading it.</summary>

@@ -75,7 +75,8 @@ spec:
           startupProbe: {httpGet: {path: /livez, port: metrics}, periodSeconds: 5, failureThreshold: 60}
           livenessProbe: {httpGet: {path: /livez, port: metrics}, periodSeconds: 10, timeoutSeconds: 15, failureThreshold: 8}
           readinessProbe: {httpGet: {path: /readyz, port: metrics}, periodSeconds: 5, timeoutSeconds: 10}
-          resources: {requests: {cpu: 100m, memory: 256Mi}}
+          # The member plans its memory from this limit; docs/sizing.md says how much it needs.
+          resources: {requests: {cpu: 100m, memory: 512Mi}, limits: {memory: 512Mi}}
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
           volumeMounts: [{name: data, mountPath: /var/lib/etcd}, {name: tls, mountPath: /tls, readOnly: true}]
       volumes: [{name: tls, secret: {secretName: etcd-tls, defaultMode: 0440}}]

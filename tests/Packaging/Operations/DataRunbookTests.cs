@@ -5,7 +5,7 @@ using Etcd.TestKit;
 
 namespace Packaging.Operations;
 
-/// <summary>docs/operations.md on space, snapshots, certificates and upgrades. The commands are read from the page.</summary>
+/// <summary>The guides on space, snapshots, certificates and upgrades. The commands are read from the pages.</summary>
 public sealed class DataRunbookTests
 {
     private const int Megabyte = 1 << 20;

@@ -1,6 +1,6 @@
 namespace Packaging.Operations;
 
-/// <summary>docs/operations.md on members that are lost. The commands are read from the page.</summary>
+/// <summary>docs/members.md and docs/troubleshooting.md on lost members. The commands are read from the pages.</summary>
 public sealed class MemberRunbookTests : IDisposable
 {
     private readonly RunbookCluster _cluster = new("abc");
@@ -47,6 +47,9 @@ public sealed class MemberRunbookTests : IDisposable
         string[] settings = [.. printed.Split('\n').Where(static line => line.StartsWith("ETCD_", StringComparison.Ordinal))];
         Assert.Equal(4, settings.Length);
         _cluster.AddSettings('c', settings);
-        await _cluster.StartAsync("c");
+        _cluster.Launch('c');
+        string id = printed.Split('\n').Single(static line => line.StartsWith("Member ", StringComparison.Ordinal))
+            .Split(' ', StringSplitOptions.RemoveEmptyEntries)[1];
+        await _cluster.RepeatAsync(Runbook.Code("etcdctl member promote", ("ID", id)));
     }
 }

@@ -40,7 +40,7 @@ internal sealed class RunbookCluster : IDisposable
     public string Data(char member) => File($"{member}/data");
 
     public void MakeCertificates() => Run(
-        $"{Runbook.Code("etcdctl pki up")} --members {string.Join(',', Members.Select(static member => $"{member}={Address(member)}"))} " +
+        $"etcdctl pki up --members {string.Join(',', Members.Select(static member => $"{member}={Address(member)}"))} " +
         $"--client-port {_clientPort} --peer-port {_peerPort} --in-place --out {File("")}");
 
     public void AddSettings(char member, params IEnumerable<string> lines) => System.IO.File.AppendAllLines(File($"{member}/etcd.conf"), lines);
@@ -52,10 +52,14 @@ internal sealed class RunbookCluster : IDisposable
     public async Task StartAsync(string members, string? program = null, string setting = "")
     {
         foreach (char member in members)
-            _running[member] = _servers.Start("/bin/sh", "-ac", $". {File($"{member}/etcd.conf")}\n{setting}\nexec \"$0\"", program ?? OurProgram.Path("etcd"));
+            Launch(member, program, setting);
         foreach (char member in members)
             await Servers.WaitAsync(async () => (await PostAsync(member, "range", Key("any"))).Contains("\"revision\"", StringComparison.Ordinal), $"{member} serves");
     }
+
+    /// <summary>Starts a member without waiting for it.</summary>
+    public void Launch(char member, string? program = null, string setting = "") => _running[member] =
+        _servers.Start("/bin/sh", "-ac", $". {File($"{member}/etcd.conf")}\n{setting}\nexec \"$0\"", program ?? OurProgram.Path("etcd"));
 
     public void Stop(string members, string signal = "TERM")
     {

@@ -20,7 +20,7 @@ internal static class DiscoveryFlags
         Added(Duration("discovery-dial-timeout", Discovery, "2s", "v3 discovery: limit for connecting.", static (o, v) => o.Discovery.DialTimeout = v)),
         Added(Duration("discovery-request-timeout", Discovery, "5s", "v3 discovery: limit for a request.", static (o, v) => o.Discovery.RequestTimeout = v)),
         Added(Duration("discovery-keepalive-time", Discovery, "2s", "v3 discovery: time between two pings.", static (o, v) => o.Discovery.KeepAliveTime = v)),
-        Added(Duration("discovery-keepalive-timeout", Discovery, "6s", "v3 discovery: time for the answer to a ping.", static (o, v) => o.Discovery.KeepAliveTimeout = v)),
+        Added(Duration("discovery-keepalive-timeout", Discovery, "6s", "v3 discovery: time to wait for the response to a ping.", static (o, v) => o.Discovery.KeepAliveTimeout = v)),
         Added(Bool("discovery-insecure-transport", Discovery, true, "v3 discovery: connect without TLS.", static (o, v) => o.Discovery.InsecureTransport = v)),
         Added(Bool("discovery-insecure-skip-tls-verify", Discovery, false, "v3 discovery: accept any server certificate (for tests).", static (o, v) => o.Discovery.SkipsTlsVerification = v)),
         Added(Text("discovery-cert", Discovery, "", "v3 discovery: client certificate.", static (o, v) => o.Discovery.CertFile = v)),

@@ -8,13 +8,12 @@ internal static class FlagReference
     private const string Head = """
         # Flags
 
-        Written from the flag table (`src/Etcd.Hosting/Configuration`); a test compares. After a change there:
-        `ETCD_FLAGS_REWRITE=1 ./dev test Hosting`.
+        Every flag `--some-name` is also the variable `ETCD_SOME_NAME` and the key `some-name` of `--config-file`. In that file, TLS flags go
+        in the sections `client-transport-security` and `peer-transport-security`, without their `peer-` prefix (and as `crl-file`,
+        `allowed-cn` and `allowed-hostname`).
 
-        Every flag `--some-name` is also the variable `ETCD_SOME_NAME` and the key `some-name` of `--config-file`; TLS flags stand there in
-        `client-transport-security` and `peer-transport-security`, under their names without `peer-` (and as
-        `crl-file`, `allowed-cn`, `allowed-hostname`). *Releases* says which etcd has the flag,
-        from 3.3 on; this server takes all of them. A dash in *Releases* means all since 3.3, *here* a flag that no other etcd has.
+        This server accepts all flags below. *Releases* says which releases of Go's etcd have the flag: a dash means all since 3.3, and *here*
+        means none.
 
         """;
 

@@ -45,7 +45,7 @@ internal static class MemberFlags
         Duration("grpc-keepalive-min-time", Member, "5s", "Minimum duration interval that a client should wait before pinging server.", static (o, v) => o.Grpc.KeepAliveMinTime = v),
         Duration("grpc-keepalive-interval", Member, "2h", "Frequency duration of server-to-client ping to check if a connection is alive (0 to disable).", static (o, v) => o.Grpc.KeepAliveInterval = v),
         Duration("grpc-keepalive-timeout", Member, "20s", "Additional duration of wait before closing a non-responsive connection (0 to disable).", static (o, v) => o.Grpc.KeepAliveTimeout = v),
-        Bool("socket-reuse-port", Member, false, "Let other processes listen on the same addresses (SO_REUSEPORT), so that a new server can start before the old one ends.", static (o, v) => o.SocketReusePort = v) with { Since = "3.5" },
+        Bool("socket-reuse-port", Member, false, "Let other processes listen on the same addresses (SO_REUSEPORT), so that a new server can start before the old one exits.", static (o, v) => o.SocketReusePort = v) with { Since = "3.5" },
         Bool("socket-reuse-address", Member, true, "Allow listening on an address that still has closing connections (SO_REUSEADDR).", Nowhere) with
         {
             Since = "3.5",

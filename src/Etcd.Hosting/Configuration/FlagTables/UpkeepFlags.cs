@@ -17,7 +17,7 @@ internal static class UpkeepFlags
             "Shrink the database file when a quarter of it has been free for two minutes.",
             static (o, v) => o.Member.Backend.ShrinksAutomatically = v) with { Since = Setting.OnlyHere },
         Bool("auto-disarm-nospace", Upkeep, true,
-            "End a NOSPACE alarm when the data takes less than 90% of the quota again.",
+            "Clear a NOSPACE alarm when the data takes less than 90% of the quota again.",
             static (o, v) => o.Member.Backend.DisarmsNoSpace = v) with { Since = Setting.OnlyHere },
         Bool("disk-reserve", Upkeep, true,
             "Keep a file of 32 MB beside the database and delete it when the disk is full, so that deletions and compactions still work.",

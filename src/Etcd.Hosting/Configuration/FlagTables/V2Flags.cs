@@ -19,10 +19,10 @@ internal static class V2Flags
             NoEffect = "v2 keys are kept in a separate store",
         },
         OneOf("proxy", Section, ["off", "readonly", "on"], "Run as a v2 proxy for a cluster instead of as a member.", static (o, v) => o.Proxy.Mode = v) with { Until = "3.5" },
-        Milliseconds("proxy-failure-wait", Section, 5000, "Time (in milliseconds) for which a member that did not answer gets no requests.", static (o, v) => o.Proxy.FailureWait = v) with { Until = "3.5" },
+        Milliseconds("proxy-failure-wait", Section, 5000, "Time (in milliseconds) for which a member that did not respond gets no requests.", static (o, v) => o.Proxy.FailureWait = v) with { Until = "3.5" },
         Milliseconds("proxy-refresh-interval", Section, 30_000, "Time (in milliseconds) between two updates of the members' addresses.", static (o, v) => o.Proxy.RefreshInterval = v) with { Until = "3.5" },
         Milliseconds("proxy-dial-timeout", Section, 1000, "Limit (in milliseconds) for connecting to a member.", static (o, v) => o.Proxy.DialTimeout = v) with { Until = "3.5" },
         Milliseconds("proxy-write-timeout", Section, 5000, "Limit (in milliseconds) for sending to a member.", static (o, v) => o.Proxy.WriteTimeout = v) with { Until = "3.5" },
-        Milliseconds("proxy-read-timeout", Section, 0, "Limit (in milliseconds) for a member's answer. 0 means no limit, which watches need.", static (o, v) => o.Proxy.ReadTimeout = v) with { Until = "3.5" },
+        Milliseconds("proxy-read-timeout", Section, 0, "Limit (in milliseconds) for a member's response. 0 means no limit, which watches need.", static (o, v) => o.Proxy.ReadTimeout = v) with { Until = "3.5" },
     ];
 }

@@ -11,6 +11,8 @@ internal sealed class Paths(string root)
 
     public static string Documents { get; } = Path.Combine(s_here, "documents");
 
+    public static string Guide(string page) => Path.Combine(s_repository, "docs", page);
+
     /// <summary>Transcripts in the order of their names.</summary>
     public static IEnumerable<string> Transcripts => Directory.GetFiles(Path.Combine(s_here, "transcripts"), "*.txt").Order(StringComparer.Ordinal);
 

@@ -48,7 +48,7 @@ make_tree() {
   install -m 0644 "$packaging"/etcd.{conf,yaml} "$stage/share/doc/etcd/examples/"
   install -D -m 0644 -t "$stage/share/etcd/monitoring" "$packaging"/monitoring/{alerts.yml,grafana.json}
   install -m 0644 "$root/docs/flags.md" "$packaging/debian/copyright" "$stage/share/doc/etcd/"
-  cp "$root/CHANGELOG.md" "$stage/share/doc/etcd/"
+  "$packaging/manual.sh" "$stage/share/doc/etcd"
   # Of .NET's runtime, which the programs contain.
   notices=$(find "${NUGET_PACKAGES:-$HOME/.nuget/packages}" -maxdepth 3 -path '*ilcompiler/*' -name THIRD-PARTY-NOTICES.TXT | sort -V | tail -n 1)
   if [ -n "$notices" ]; then install -m 0644 "$notices" "$stage/share/doc/etcd/THIRD-PARTY-NOTICES.txt"; fi
@@ -80,9 +80,9 @@ make_deb() {
   install -m 0644 "$packaging/debian/etcd.default" "$tree/etc/default/etcd"
   install -m 0755 "$packaging/debian/etcd.init" "$tree/etc/init.d/etcd"
   printf '%s\n' /etc/default/etcd /etc/init.d/etcd >"$tree/DEBIAN/conffiles"
-  printf 'etcd (%s) unstable; urgency=medium\n\n  * See CHANGELOG.md.gz.\n\n -- %s  %s\n' "$release" "$maintainer" \
+  printf 'etcd (%s) unstable; urgency=medium\n\n  * See CHANGELOG.md.\n\n -- %s  %s\n' "$release" "$maintainer" \
     "$(TZ=UTC LC_ALL=C date -d "@$SOURCE_DATE_EPOCH" '+%a, %d %b %Y %T +0000')" | gzip -9n >"$tree/usr/share/doc/etcd/changelog.gz"
-  find "$tree/usr/share/doc/etcd" \( -name CHANGELOG.md -o -name 'THIRD-PARTY-*' \) -exec gzip -9n {} +
+  find "$tree/usr/share/doc/etcd" -name 'THIRD-PARTY-*' -exec gzip -9n {} +
   install -D -m 0644 "$packaging/debian/lintian-overrides" "$tree/usr/share/lintian/overrides/etcd"
   # The page that /etc/default/etcd points to.
   mkdir -p "$tree/usr/share/doc/etcd-server/op-guide"

@@ -1,9 +1,10 @@
+using System.Text.RegularExpressions;
 using Etcd.TestKit;
 
 namespace Packaging;
 
 /// <summary>What <c>./dev package</c> leaves. packaging/try-packages.sh installs it on whole machines.</summary>
-public sealed class PackageTests(Packages packages) : IClassFixture<Packages>
+public sealed partial class PackageTests(Packages packages) : IClassFixture<Packages>
 {
     [Fact]
     public void Checksums_AllPackages_Match() =>
@@ -16,6 +17,22 @@ public sealed class PackageTests(Packages packages) : IClassFixture<Packages>
         Assert.All(
             ["/usr/bin/etcd", "/usr/bin/etcdctl", "/lib/systemd/system/etcd.service", "/etc/default/etcd", "/etc/init.d/etcd", "/usr/share/man/man1/etcdctl.1.gz"],
             path => Assert.Contains($" .{path}\n", contents, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void Manual_InTheDeb_IsWholeAndItsLinksWork()
+    {
+        using var folder = new TempDirectory();
+        RealTool.Run(RealTool.Require("dpkg-deb", "dpkg"), ["-x", packages.Deb, folder.Path]).Succeeded();
+        AssertManual(folder.Combine("usr"));
+        Assert.NotEmpty(File.ReadAllBytes(folder.Combine("usr/share/doc/etcd-server/op-guide/configuration.md.gz")));
+    }
+
+    [Fact]
+    public void Manual_InTheTarball_IsWholeAndItsLinksWork()
+    {
+        using var folder = new TempDirectory();
+        AssertManual(packages.Unpack(folder));
     }
 
     /// <summary>dpkg would ask which of two versions to keep, and stop where nobody can answer.</summary>
@@ -100,4 +117,24 @@ public sealed class PackageTests(Packages packages) : IClassFixture<Packages>
         ToolResult result = RealTool.Run(Path.Combine(tree, "install.sh"), ["--prefix", folder.Combine("prefix")]);
         Assert.Equal((1, "install.sh: etcdutl does not run here: libssl.so.3: cannot open shared object file\n"), (result.ExitCode, result.Error));
     }
+
+    private static void AssertManual(string prefix)
+    {
+        string manual = Path.Combine(prefix, "share", "doc", "etcd"), sources = Path.Combine(Packages.Sources, "..", "docs");
+        Assert.Empty(Directory.GetFiles(manual, "*.md", SearchOption.AllDirectories).SelectMany(static page => Links(page)
+            .Where(link => !Path.Exists(Path.Combine(Path.GetDirectoryName(page)!, link))).Select(link => $"{page}: {link}")));
+        // Only links to source code may have become plain text.
+        Assert.All(Directory.GetFiles(sources, "*.md"), page => Assert.Empty(Links(page)
+            .Except(Links(Path.Combine(manual, "docs", Path.GetFileName(page))), StringComparer.Ordinal)
+            .Where(static link => !SourceCode().IsMatch(link))));
+    }
+
+    private static IEnumerable<string> Links(string page) =>
+        Link().Matches(File.ReadAllText(page)).Select(static link => link.Groups["path"].Value);
+
+    [GeneratedRegex(@"(\]\(|src="")(?!\w+:)(?<path>[^)#""]+)", RegexOptions.ExplicitCapture)]
+    private static partial Regex Link();
+
+    [GeneratedRegex(@"^\.\./(src/|tests/|sim/|CONTRIBUTING\.md)", RegexOptions.ExplicitCapture)]
+    private static partial Regex SourceCode();
 }

@@ -10,8 +10,8 @@ public sealed record Diagnosis(string Praise, IReadOnlyList<Finding> Findings)
 {
     private static readonly Func<ClusterFacts, Cures, IEnumerable<Finding>>[] s_checks =
     [
-        QuorumCheck.Of, DataCheck.Of, AlarmCheck.Of, MemberCheck.Of, DiskCheck.Of, SpaceCheck.Of, CertificateCheck.Of, ClockCheck.Of, LeaseCheck.Of,
-        WatcherCheck.Of, VersionCheck.Of, OpenKeysCheck.Of, RejectedCallerCheck.Of, RefusalOf,
+        QuorumCheck.Of, DataCheck.Of, AlarmCheck.Of, MemberCheck.Of, DiskCheck.Of, SpaceCheck.Of, MemoryCheck.Of, CertificateCheck.Of,
+        ClockCheck.Of, LeaseCheck.Of, WatcherCheck.Of, VersionCheck.Of, OpenKeysCheck.Of, RejectedCallerCheck.Of, RefusalOf,
     ];
 
     public bool IsHealthy => Findings.Count == 0;

@@ -1,0 +1,58 @@
+using Etcd.Doctor.Facts;
+
+namespace Etcd.Doctor.Tests;
+
+/// <summary>A member with 256 MiB, whose state may take 96 MiB.</summary>
+public sealed class MemoryTests
+{
+    private const long Mebibyte = 1 << 20;
+
+    [Fact]
+    public void State_BelowFourFifths_IsHealthyWhateverTheOtherUsesHold() =>
+        Assert.True(Diagnosis.Of(Holding(stateMebibytes: 76, sessionMebibytes: 60), []).IsHealthy);
+
+    [Fact]
+    public void State_OfLiveKeys_NamesTheMemoryThatItNeeds()
+    {
+        Finding finding = Holding(stateMebibytes: 80).OnlyFinding();
+        Assert.Equal(("memory", Severity.Warning, "m2", "10.0.0.2"), (finding.Check, finding.Severity, finding.Member, finding.Machine));
+        Assert.Equal(
+            "member m2 uses 83 % of its memory for keys, leases and users (80 MiB of 96 MiB); at 100 % it rejects writes. "
+                + "It has 1000000 keys: delete keys and compact, or raise its memory from 256 MiB to 512 MiB",
+            finding.What);
+    }
+
+    [Fact]
+    public void State_FarAboveTheLimit_IsAnErrorAndNeedsMoreThanTwiceTheMemory()
+    {
+        Finding finding = Holding(stateMebibytes: 192).OnlyFinding();
+        Assert.Equal(Severity.Error, finding.Severity);
+        Assert.EndsWith("from 256 MiB to 1.0 GiB", finding.What, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void State_BesideManyClients_NamesThem() => Assert.Contains(
+        "watches take another 60 MiB", Holding(stateMebibytes: 80, sessionMebibytes: 60).OnlyFinding().What, StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData(0, true)]
+    [InlineData(2_000_000, true)]
+    [InlineData(2_990_000, false)]
+    public void History_ThatTakesMuchOfTheState_IsCompacted(long compacted, bool isAdvised)
+    {
+        string cure = Holding(stateMebibytes: 80, revision: 3_000_000, compacted: compacted).OnlyFinding().Cure;
+        Assert.Equal(isAdvised, cure.EndsWith(" --command-timeout=10m compaction --physical 3000000", StringComparison.Ordinal));
+    }
+
+    private static ClusterFacts Holding(long stateMebibytes, long sessionMebibytes = 0, long revision = 1_000_001, long compacted = 0) =>
+        Clusters.WithMetrics($$"""
+            etcd_server_memory_bytes{use="state"} {{stateMebibytes * Mebibyte}}
+            etcd_server_memory_bytes{use="sessions"} {{sessionMebibytes * Mebibyte}}
+            etcd_server_memory_limit_bytes{use="state"} {{96 * Mebibyte}}
+            etcd_server_memory_limit_bytes{use="sessions"} {{64 * Mebibyte}}
+            etcd_server_memory_heap_limit_bytes {{192 * Mebibyte}}
+            etcd_debugging_mvcc_keys_total 1000000
+            etcd_debugging_mvcc_current_revision {{revision}}
+            etcd_debugging_mvcc_compact_revision {{compacted}}
+            """);
+}

@@ -33,6 +33,15 @@ export interface Member {
   lagging: number;
   certificates: { use: string; subject: string; until: number }[];
   keys: number;
+  /** Members in Go do not tell. */
+  memory?: MemoryUse;
+}
+
+export interface MemoryUse {
+  /** The index of the keys, leases, users and the v2 tree. */
+  stateBytes: number;
+  /** Writes are rejected from here on. */
+  stateLimitBytes: number;
 }
 
 export interface Cluster {

@@ -3,6 +3,7 @@ import { size } from '../bytes';
 import { type Cluster, type Finding, type Live, type Member, pageOf } from '../cluster';
 import { Chart } from '../parts/Chart';
 import { Command } from '../parts/Command';
+import { Memory } from '../parts/Memory';
 
 const roles: Record<Member['role'], string> = { leader: 'leader', follower: 'follower', learner: 'learner', down: 'down', new: 'never started' };
 
@@ -21,6 +22,7 @@ export function Overview({ live }: { live: Live }) {
       {state === 'live' ? <Verdict cluster={cluster} /> : <Lost cluster={cluster} />}
       <div class={state === 'live' ? '' : 'stale'}>
         <Members cluster={cluster} />
+        <Memory members={cluster.members} />
         <History cluster={cluster} />
       </div>
     </>

@@ -121,11 +121,10 @@ public sealed class Member : IMember, IAsyncDisposable
         var questions = new PeerQuestions(peers.Calls, clock, log.For("server/peers"));
         var guard = new EmptyLogGuard(booted, _applied, _view, _network, questions, _inbox, options, _end, log.For("server/peers"), stopping);
         _front = new PeerFront(MemberId, ClusterId, options, cluster, _inbox, guard, AppendTraffic, snapshotSender, booted.Snapshots, _retirement, log.For("server/peers"));
-        var survey = new ClusterSurvey(MemberId, cluster, questions);
         var versionProposals = new VersionProposals(_proposer, _ids);
-        var versions = new VersionMonitor(options, cluster, survey, versionProposals, _view, clock, log.For("server/versions"));
+        var versions = new VersionMonitor(MemberId, options, cluster, questions, versionProposals, _view, clock, log.For("server/versions"));
         var publisher = new Publisher(
-            MemberId, ClusterId, options, versionProposals, new ClusterDialect(MemberId, cluster, survey, clock), cluster, clock, log.For("server/publisher"));
+            MemberId, ClusterId, options, versionProposals, new ClusterDialect(MemberId, cluster, questions, clock), cluster, clock, log.For("server/publisher"));
         var hashes = new PeerHashes(MemberId, ClusterId, cluster, questions, options, log.For("server/corruption"));
         var corruption = new CorruptionMonitor(MemberId, _rooms.Mvcc, hashes, _view, _barrier, _proposer, log.For("server/corruption"));
         var comparison = new PeerComparison(_rooms, hashes, ReadBarrierAsync);

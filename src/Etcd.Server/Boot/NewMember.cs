@@ -21,7 +21,7 @@ internal sealed record NewMember(ulong MemberId, ulong ClusterId)
     {
         InitialCluster initial = Parse(options.InitialCluster, options.Name);
         IReadOnlyList<StoredMember> members = MakeMembers(initial, options);
-        var others = new RunningCluster(options, calls, clock, log);
+        var others = new RunningCluster(options, new PeerQuestions(calls, clock, log), clock, log);
         if (options.JoinExisting)
             return await others.JoinAsync(members, cancellationToken);
         await CheckAdvertisedAsync(options, initial, clock, cancellationToken);

@@ -8,10 +8,9 @@ namespace Etcd.Server.Boot;
 
 /// <summary>What a running cluster tells a member that starts for the first time
 /// (docs/formats/peer.md#joining-a-running-cluster).</summary>
-internal sealed class RunningCluster(MemberOptions options, IPeerCalls calls, TimeProvider clock, Logger log)
+internal sealed class RunningCluster(MemberOptions options, PeerQuestions questions, TimeProvider clock, Logger log)
 {
     private static readonly TimeSpan s_joinPatience = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan s_newPatience = TimeSpan.FromSeconds(1);
     private static readonly ClusterVersion s_lowest = new(3, 0, 0);
 
     /// <summary>Takes the ids from the cluster that is joined.</summary>
@@ -38,7 +37,8 @@ internal sealed class RunningCluster(MemberOptions options, IPeerCalls calls, Ti
     public async Task CheckNotBootstrappedAsync(IReadOnlyList<StoredMember> listed, StoredMember self, CancellationToken cancellationToken)
     {
         // All of them: the first to respond may have lost its data as well.
-        foreach (PeerMembers? found in await Task.WhenAll(UrlsOfOthers(listed, self).Select(url => TryFetchAsync(url, s_newPatience, cancellationToken))))
+        IEnumerable<string> urls = UrlsOfOthers(listed, self);
+        foreach (PeerMembers? found in await Task.WhenAll(urls.Select(url => TryFetchAsync(url, PeerQuestions.QuickLimit, cancellationToken))))
         {
             if (found is not null)
                 CheckNeverRan(found, self.Id);
@@ -70,7 +70,8 @@ internal sealed class RunningCluster(MemberOptions options, IPeerCalls calls, Ti
     {
         try
         {
-            PeerMembers found = await AskAsync(token => calls.MembersAsync(url, token), patience, cancellationToken);
+            PeerMembers found = await questions.AskAtAsync(
+                url, patience, static (calls, url, token) => calls.MembersAsync(url, token), cancellationToken);
             if (found.Members.Count > 0)
                 return found;
             log.Warn("failed to get cluster response: the member has no members yet", ("address", url));
@@ -133,35 +134,13 @@ internal sealed class RunningCluster(MemberOptions options, IPeerCalls calls, Ti
             throw Incompatible("no member reported its cluster version");
     }
 
-    private async Task<PeerVersions?> AskVersionsAsync(StoredMember member, CancellationToken cancellationToken)
-    {
-        foreach (string url in member.PeerUrls)
-        {
-            try
-            {
-                return await AskAsync(token => calls.VersionAsync(url, token), options.RequestTimeout, cancellationToken);
-            }
-            catch (PeerCallException exception)
-            {
-                log.Warn("failed to reach the peer URL", ("address", url), LogField.Hex("remote-member-id", member.Id), LogField.Error(exception));
-            }
-        }
-        return null;
-    }
-
-    private async Task<T> AskAsync<T>(Func<CancellationToken, Task<T>> ask, TimeSpan patience, CancellationToken cancellationToken)
-    {
-        using var deadline = new CancellationTokenSource(patience, clock);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
-        try
-        {
-            return await ask(either.Token);
-        }
-        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
-        {
-            throw new PeerCallException($"no answer within {patience.TotalSeconds} s");
-        }
-    }
+    private Task<PeerVersions?> AskVersionsAsync(StoredMember member, CancellationToken cancellationToken) => questions.AskAsync(
+        member.PeerUrls,
+        options.RequestTimeout,
+        static (calls, url, token) => calls.VersionAsync(url, token),
+        (url, failure) =>
+            log.Warn("failed to reach the peer URL", ("address", url), LogField.Hex("remote-member-id", member.Id), LogField.Error(failure)),
+        cancellationToken);
 
     private static BootException Incompatible(string reason) => new(
         "incompatible with current running cluster",

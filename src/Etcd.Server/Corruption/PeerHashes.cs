@@ -50,6 +50,5 @@ internal sealed class PeerHashes(ulong memberId, ulong clusterId, Cluster cluste
         return versions;
     }
 
-    private static bool ReadsLinearizably(PeerVersions versions) =>
-        ClusterVersion.TryParse(versions.Server, out ClusterVersion version) && version >= ClusterVersion.V35;
+    private static bool ReadsLinearizably(PeerVersions versions) => versions.MinorVersion >= ClusterVersion.V35;
 }

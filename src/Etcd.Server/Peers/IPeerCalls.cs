@@ -47,6 +47,9 @@ public sealed record PeerMembers(ulong ClusterId, IReadOnlyList<StoredMember> Me
 /// <param name="Storage">Schema of its database; empty from members before 3.6, and if it is unknown.</param>
 public sealed record PeerVersions(string Server, string Cluster, string Storage = "")
 {
+    /// <summary>X.Y.0 of <see cref="Server"/>; null if that is not a version.</summary>
+    public ClusterVersion? MinorVersion => ClusterVersion.TryParse(Server, out ClusterVersion version) ? version with { Patch = 0 } : null;
+
     /// <summary>Our members answer this question. Go's do not know it; for them the server version decides.</summary>
     public bool AppliesV2 { get; init; }
 }

@@ -1,10 +1,11 @@
+using Etcd.Server.Peers;
 using Etcd.Store.Membership;
 
 namespace Etcd.Server.Versions;
 
 /// <summary>Which requests members use to tell each other about the cluster (docs/formats/peer.md#membership-in-the-log): v2
 /// requests, which 3.7 dies of, or requests of their own, which 3.4 dies of.</summary>
-internal sealed class ClusterDialect(ulong memberId, Cluster cluster, ClusterSurvey survey, TimeProvider clock)
+internal sealed class ClusterDialect(ulong memberId, Cluster cluster, PeerQuestions questions, TimeProvider clock)
 {
     private static readonly TimeSpan s_poll = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan s_retry = TimeSpan.FromMilliseconds(100);
@@ -21,7 +22,7 @@ internal sealed class ClusterDialect(ulong memberId, Cluster cluster, ClusterSur
         {
             if (attempt > 0)
                 await Task.Delay(s_retry, clock, cancellationToken);
-            found = await survey.AskAsync(cancellationToken);
+            found = await questions.SurveyAsync(memberId, cluster.Current, cancellationToken);
         }
         return IsProvisional ? found is not { AllKnowV35: true } : cluster.Current.Version < ClusterVersion.V35;
     }

@@ -1,6 +1,7 @@
 using Etcd.Foundation.Logging;
 using Etcd.Protocol.Errors;
 using Etcd.Server.Loop;
+using Etcd.Server.Peers;
 using Etcd.Store.Membership;
 
 namespace Etcd.Server.Versions;
@@ -8,7 +9,8 @@ namespace Etcd.Server.Versions;
 /// <summary>The leader's view of what all members can speak: it decides the version of a new cluster, raises it when the last
 /// old member is replaced, and lowers it for a downgrade (docs/formats/peer.md#cluster-version).</summary>
 internal sealed class VersionMonitor(
-    MemberOptions options, Cluster cluster, ClusterSurvey survey, VersionProposals proposals, RaftView view, TimeProvider clock, Logger log)
+    ulong memberId, MemberOptions options, Cluster cluster, PeerQuestions questions, VersionProposals proposals, RaftView view,
+    TimeProvider clock, Logger log)
 {
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(4);
 
@@ -48,12 +50,12 @@ internal sealed class VersionMonitor(
 
     private async Task DecideAsync(CancellationToken stopping)
     {
-        SurveyResult found = await survey.AskAsync(stopping);
+        SurveyResult found = await questions.SurveyAsync(memberId, cluster.Current, stopping);
         // Members of a new cluster start at about the same time; a moment's patience spares it the provisional version.
         for (int attempt = 1; cluster.Current.Version is null && !found.IsComplete && attempt < FirstAttempts; attempt++)
         {
             await Task.Delay(s_firstRetry, clock, stopping);
-            found = await survey.AskAsync(stopping);
+            found = await questions.SurveyAsync(memberId, cluster.Current, stopping);
         }
         if (!view.LeadsUpToDate)
             return;

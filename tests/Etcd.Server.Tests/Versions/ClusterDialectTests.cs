@@ -20,8 +20,7 @@ public sealed class ClusterDialectTests : IDisposable
     public ClusterDialectTests()
     {
         _cluster = new Cluster(_backend, new V2Store(), maxLearners: 1);
-        var survey = new ClusterSurvey(1, _cluster, new PeerQuestions(_answers, TimeProvider.System, Logger.None));
-        _dialect = new ClusterDialect(1, _cluster, survey, TimeProvider.System);
+        _dialect = new ClusterDialect(1, _cluster, new PeerQuestions(_answers, TimeProvider.System, Logger.None), TimeProvider.System);
     }
 
     public void Dispose() => _backend.Dispose();

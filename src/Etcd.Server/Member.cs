@@ -6,6 +6,7 @@ using Etcd.Protocol.Rpc;
 using Etcd.Raft;
 using Etcd.Server.Applying;
 using Etcd.Server.Boot;
+using Etcd.Server.Capabilities;
 using Etcd.Server.Corruption;
 using Etcd.Server.Joining;
 using Etcd.Server.Leases;
@@ -121,6 +122,7 @@ public sealed class Member : IMember, IAsyncDisposable
         var questions = new PeerQuestions(peers.Calls, clock, log.For("server/peers"));
         var guard = new EmptyLogGuard(booted, _applied, _view, _network, questions, _inbox, options, _end, log.For("server/peers"), stopping);
         _front = new PeerFront(MemberId, ClusterId, options, cluster, _inbox, guard, AppendTraffic, snapshotSender, booted.Snapshots, _retirement, log.For("server/peers"));
+        var capabilities = new ClusterCapabilities(MemberId, Feature.Own, cluster, connections, questions, clock, log.For("server/versions"));
         var versionProposals = new VersionProposals(_proposer, _ids);
         var versions = new VersionMonitor(MemberId, options, cluster, questions, versionProposals, _view, clock, log.For("server/versions"));
         var publisher = new Publisher(
@@ -160,7 +162,7 @@ public sealed class Member : IMember, IAsyncDisposable
         _downgrades = new DowngradeCalls(cluster, _proposer, ReadBarrierAsync);
         _leaseCalls = new LeaseCalls(MemberId, _rooms.Leases, cluster, _view, peers.Calls, _proposer, ReadBarrierAsync, () => uptime.Now, clock, options.RequestTimeout);
         _memory = new DataMemory(_rooms.Mvcc, _rooms.Leases, _rooms.Auth, _rooms.V2, options);
-        _v2Calls = new V2Calls(_rooms.V2, _memory, new V2Support(MemberId, cluster, connections, peers.Calls, clock), _proposer, _ids, _view, _inbox, clock);
+        _v2Calls = new V2Calls(_rooms.V2, _memory, capabilities, _proposer, _ids, _view, _inbox, clock);
         _logins = new Logins(_rooms.Auth, _proposer, tokens, ReadBarrierAsync, options.BcryptCost, log.For("auth"));
         Tokens = tokens.CreateDirectory(() => _rooms.Auth.Current, () => _applied.Index, options.RequestTimeout);
         PeerAnswers = new PeerAnswers(ClusterId, _rooms, _view, _applied, _leaseCalls, _membership, Tokens, ReadBarrierAsync, clock);
@@ -176,7 +178,8 @@ public sealed class Member : IMember, IAsyncDisposable
             log.For("server/auto-compaction"));
         _firstElection = new FirstElection(options, connections, _inbox, clock);
         _upkeep = new Upkeep(_rooms, files, reserve, _noSpace, applyInbox, options, observer, _end, clock, log, stopping);
-        _upkeep.ScheduleRaft(_inbox, _stalls, new QuorumWatch(MemberId, cluster, _view, connections, options, clock, log.For("server/quorum")));
+        var quorum = new QuorumWatch(MemberId, cluster, _view, connections, options, clock, log.For("server/quorum"));
+        _upkeep.ScheduleCluster(_inbox, _stalls, quorum, capabilities);
         _upkeep.ScheduleTimeouts(_proposer, _barrier, tokens);
         _upkeep.ScheduleLeaderJobs(_v2Calls, versions, leaseWorker, corruption, autoCompactor);
 

@@ -11,10 +11,17 @@ internal sealed class ScriptedPeer : IPeerCalls
 
     public string ClusterVersion { get; set; } = "3.4.0";
 
+    public IReadOnlyList<string>? Features { get; set; }
+
+    public int VersionQuestions { get; private set; }
+
     public PeerMembers? Members { get; set; }
 
-    public Task<PeerVersions> VersionAsync(string peerUrl, CancellationToken cancellationToken) =>
-        Version is { } version ? Task.FromResult(new PeerVersions(version, ClusterVersion)) : throw new PeerCallException("busy");
+    public Task<PeerVersions> VersionAsync(string peerUrl, CancellationToken cancellationToken)
+    {
+        VersionQuestions++;
+        return Task.FromResult(new PeerVersions(Version ?? throw new PeerCallException("busy"), ClusterVersion) { Features = Features });
+    }
 
     public Task<PeerMembers> MembersAsync(string peerUrl, CancellationToken cancellationToken) =>
         Members is { } members ? Task.FromResult(members) : throw new PeerCallException("busy");

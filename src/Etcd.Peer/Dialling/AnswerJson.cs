@@ -17,7 +17,7 @@ internal static class AnswerJson
         string storage = Text(json, "storage");
         return new PeerVersions(Text(json, "etcdserver"), Text(json, "etcdcluster"), storage == "unknown" ? "" : storage)
         {
-            AppliesV2 = json.TryGetProperty("v2", out JsonElement v2) && v2.ValueKind == JsonValueKind.True,
+            Features = Features(json),
         };
     }
 
@@ -29,6 +29,13 @@ internal static class AnswerJson
             KeyCount = OptionalNumber(json, "key_count"),
             AuthRevision = OptionalNumber(json, "auth_revision"),
         };
+    }
+
+    private static string[]? Features(JsonElement json)
+    {
+        if (json.TryGetProperty("features", out JsonElement names))
+            return [.. names.EnumerateArray().Select(static name => name.GetString() ?? "")];
+        return json.TryGetProperty("v2", out JsonElement v2) && v2.ValueKind == JsonValueKind.True ? [PeerVersions.V2Feature] : null;
     }
 
     private static string Text(JsonElement json, string name) => json.TryGetProperty(name, out JsonElement value) ? value.GetString() ?? "" : "";

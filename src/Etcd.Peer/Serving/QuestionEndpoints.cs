@@ -42,9 +42,11 @@ internal sealed class QuestionEndpoints(IPeerAnswers answers, TimeProvider clock
             return PlainReply.MethodNotAllowedAsync(http, HttpMethods.Get);
         PeerVersions versions = answers.Versions;
         string storage = versions.Storage.Length > 0 ? versions.Storage : "unknown";
-        string v2 = versions.AppliesV2 ? ",\"v2\":true" : "";
-        // Version texts need no JSON escapes.
-        return PlainReply.TextAsync(http, $$"""{"etcdserver":"{{versions.Server}}","etcdcluster":"{{versions.Cluster}}","storage":"{{storage}}"{{v2}}}""", PlainReply.Json);
+        string ours = versions.Features is not { } features ? ""
+            : (features.Contains(PeerVersions.V2Feature) ? ",\"v2\":true" : "")
+                + $",\"features\":[{string.Join(',', features.Select(static name => $"\"{name}\""))}]";
+        // Version texts and feature names need no JSON escapes.
+        return PlainReply.TextAsync(http, $$"""{"etcdserver":"{{versions.Server}}","etcdcluster":"{{versions.Cluster}}","storage":"{{storage}}"{{ours}}}""", PlainReply.Json);
     }
 
     /// <param name="idText">The rest of the path.</param>

@@ -1,5 +1,6 @@
 using Etcd.Protocol.Errors;
 using Etcd.Server.Applying;
+using Etcd.Server.Capabilities;
 using Etcd.Server.Leases;
 using Etcd.Server.Loop;
 using Etcd.Server.Membership;
@@ -25,7 +26,7 @@ internal sealed class PeerAnswers(
         rooms.Cluster.Current.Version?.ToString() ?? "not_decided",
         StorageVersion.Read(rooms.Backend))
     {
-        AppliesV2 = true,
+        Features = [.. Feature.Own.Select(static feature => feature.Name)],
     };
 
     public async ValueTask<bool> IsDowngradeEnabledAsync(CancellationToken cancellationToken)

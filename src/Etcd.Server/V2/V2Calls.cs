@@ -1,5 +1,6 @@
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
+using Etcd.Server.Capabilities;
 using Etcd.Server.Loop;
 using Etcd.Server.Proposals;
 using Etcd.Store.Apply;
@@ -9,7 +10,7 @@ namespace Etcd.Server.V2;
 
 /// <summary>Requests of the v2 API on their way into the log, and the leader's clock for keys that expire.</summary>
 internal sealed class V2Calls(
-    V2Store store, DataMemory memory, V2Support support, Proposer proposer, RequestIdGenerator ids, RaftView view, LoopInbox inbox, TimeProvider clock)
+    V2Store store, DataMemory memory, ClusterCapabilities capabilities, Proposer proposer, RequestIdGenerator ids, RaftView view, LoopInbox inbox, TimeProvider clock)
 {
     /// <summary>How often expired keys are looked for.</summary>
     public static readonly TimeSpan SyncInterval = TimeSpan.FromMilliseconds(500);
@@ -17,8 +18,8 @@ internal sealed class V2Calls(
     /// <summary>See <see cref="IMember.ProposeV2Async"/>.</summary>
     public async ValueTask<V2Result> ProposeAsync(Request request, CancellationToken cancellationToken)
     {
-        if (await support.FindObstacleAsync(cancellationToken) is { } obstacle)
-            throw new EtcdException(obstacle);
+        if (await capabilities.FindObstacleAsync(Feature.V2, cancellationToken) is { } obstacle)
+            throw new EtcdException(EtcdError.V2NotUnderstood(obstacle.Member.Name, obstacle.Version!));
         if (memory.RefusalOf(request) is { } noRoom)
             throw new EtcdException(noRoom);
         ulong id = ids.Next();
@@ -32,7 +33,7 @@ internal sealed class V2Calls(
         if (!view.IsLeader || !store.HasTtlKeys)
             return;
         ulong term = view.Term;
-        if (await support.FindObstacleAsync(stopping) is not null)
+        if (await capabilities.FindObstacleAsync(Feature.V2, stopping) is not null)
             return; // Expired keys stay until the member that cannot apply v2 requests is gone.
         long now = (clock.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks * TimeSpan.NanosecondsPerTick;
         byte[] data = V2RaftRequest.Encode(new Request { Method = "SYNC", Path = "", Time = now }, ids.Next());

@@ -2,6 +2,7 @@ using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Protocol.Errors;
 using Etcd.Server.Applying;
+using Etcd.Server.Capabilities;
 using Etcd.Server.Corruption;
 using Etcd.Server.Leases;
 using Etcd.Server.Loop;
@@ -50,11 +51,12 @@ internal sealed class Upkeep : IDisposable
         _timers.Every(FilePurger.Interval, "file purge", _purger.Look);
     }
 
-    public void ScheduleRaft(LoopInbox inbox, StallWatch stalls, QuorumWatch quorum)
+    public void ScheduleCluster(LoopInbox inbox, StallWatch stalls, QuorumWatch quorum, ClusterCapabilities capabilities)
     {
         _timers.Every(_options.HeartbeatInterval, "raft tick", () => inbox.Tell(LoopEvent.Tick.Instance));
         _timers.Every(_options.HeartbeatInterval, "disk stalls", stalls.Look);
         _timers.Every(_options.ElectionTimeout, "quorum", quorum.Look);
+        _timers.Every(ClusterCapabilities.Interval, "capabilities", () => capabilities.RefreshAsync(_stopping));
     }
 
     public void ScheduleTimeouts(Proposer proposer, ReadBarrier barrier, TokenProvider tokens)

@@ -1,5 +1,7 @@
 using System.Net;
 using System.Text;
+using System.Text.Json;
+using Etcd.Peer.Dialling;
 using Etcd.Peer.Tests.Cluster;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Leases;
@@ -181,6 +183,26 @@ public sealed class EndpointTests : IAsyncLifetime
         _node.Answers.Versions = new PeerVersions("3.7.1", "not_decided");
         using HttpResponseMessage response = await SendAsync(HttpMethod.Get, "/version");
         Assert.Equal("""{"etcdserver":"3.7.1","etcdcluster":"not_decided","storage":"unknown"}""", await response.Content.ReadAsStringAsync());
+    }
+
+    [Fact]
+    public async Task Version_OfOurs_ListsFeaturesAndKeepsTheFieldThatOlderBuildsRead()
+    {
+        _node.Answers.Versions = new PeerVersions("3.7.1", "3.7.0") { Features = ["v2", "archive"] };
+        using HttpResponseMessage response = await SendAsync(HttpMethod.Get, "/version");
+        Assert.EndsWith(""","v2":true,"features":["v2","archive"]}""", await response.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+        using var calls = new PeerCalls(TestNode.QuickOptions);
+        Assert.Equal(["v2", "archive"], (await calls.VersionAsync(_node.Url, CancellationToken.None)).Features);
+    }
+
+    [Theory]
+    [InlineData("""{"etcdserver":"3.5.30"}""", null)]
+    [InlineData("""{"etcdserver":"3.7.1","v2":true}""", "v2")]
+    [InlineData("""{"etcdserver":"3.7.1","features":[]}""", "")]
+    public void Version_OfAnotherProgramOrBuild_IsRead(string json, string? features)
+    {
+        using var document = JsonDocument.Parse(json);
+        Assert.Equal(features, AnswerJson.Versions(document.RootElement).Features is { } read ? string.Join(',', read) : null);
     }
 
     [Fact]

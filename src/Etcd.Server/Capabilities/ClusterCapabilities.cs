@@ -1,0 +1,109 @@
+using System.Collections.Concurrent;
+using Etcd.Foundation.Logging;
+using Etcd.Server.Peers;
+using Etcd.Store.Membership;
+
+namespace Etcd.Server.Capabilities;
+
+/// <summary>A member that keeps a feature from being used.</summary>
+/// <param name="Version">Of its program; null if it does not respond.</param>
+internal sealed record Obstacle(StoredMember Member, string? Version);
+
+/// <summary>Whether every member is ours, and which features they all have (docs/adr/0040-agreed-capabilities.md). Thread-safe.</summary>
+/// <remarks>Each member asks the others itself and stores nothing. A response holds as long as the connection that was up when it was
+/// asked for: a member that restarts as another program was away for a moment.</remarks>
+/// <param name="own">The features of this member.</param>
+internal sealed class ClusterCapabilities(
+    ulong memberId, IReadOnlyList<Feature> own, Cluster cluster, Connections connections, PeerQuestions questions, TimeProvider clock,
+    Logger log)
+{
+    /// <summary>Between two calls of <see cref="RefreshAsync"/>, and before a silent member is asked again.</summary>
+    public static readonly TimeSpan Interval = TimeSpan.FromSeconds(4);
+
+    private readonly ConcurrentDictionary<ulong, Finding> _findings = new();
+    private (bool AreAllOurs, string Features)? _reported;
+
+    /// <summary>Every member is connected and has said that it runs this program, in whatever build.</summary>
+    public bool AreAllOurs => Others.All(member => CurrentProgram(member) is { Features: not null });
+
+    private IEnumerable<StoredMember> Others => cluster.Current.Members.Where(member => member.Id != memberId);
+
+    /// <summary>To be called before each use of a feature. Asks only the members that are not known to have it.</summary>
+    /// <returns>Null if every member has it.</returns>
+    public ValueTask<Obstacle?> FindObstacleAsync(Feature feature, CancellationToken cancellationToken)
+    {
+        IReadOnlyList<StoredMember> members = cluster.Current.Members;
+        for (int i = 0; i < members.Count; i++)
+        {
+            if (members[i].Id != memberId && !IsKnownToHave(members[i], feature))
+                return AskAndFindObstacleAsync(feature, cancellationToken);
+        }
+        return default;
+    }
+
+    /// <summary>Asks the members that joined or reconnected, and logs the result if it has changed.</summary>
+    public async Task RefreshAsync(CancellationToken stopping)
+    {
+        foreach (ulong gone in _findings.Keys.Where(id => cluster.Current.Find(id) is null))
+            _findings.TryRemove(gone, out _);
+        await Task.WhenAll(Others
+            .Where(member => connections.IsConnected(member.Id, TimeSpan.Zero) && CurrentProgram(member) is null)
+            .Select(member => AskAsync(member, stopping)));
+        if (!Others.Any() || Others.Any(member => CurrentProgram(member) is null))
+            return;
+        IEnumerable<string> agreed = own.Where(feature => FindObstacle(feature) is null).Select(static feature => feature.Name);
+        (bool AreAllOurs, string Features) found = (AreAllOurs, string.Join(',', agreed));
+        if (found != _reported)
+            log.Info("capabilities of all members", ("all-run-this-program", found.AreAllOurs), ("features", found.Features));
+        _reported = found;
+    }
+
+    private async ValueTask<Obstacle?> AskAndFindObstacleAsync(Feature feature, CancellationToken cancellationToken)
+    {
+        await Task.WhenAll(Others.Where(member => !IsKnownToHave(member, feature)).Select(member => AskAsync(member, cancellationToken)));
+        return FindObstacle(feature);
+    }
+
+    // Reads the members again: one may have joined while the others were asked.
+    private Obstacle? FindObstacle(Feature feature)
+    {
+        foreach (StoredMember member in Others)
+        {
+            PeerVersions? program = feature.FailsOpen ? _findings.GetValueOrDefault(member.Id)?.Program : CurrentProgram(member);
+            if (!(program is null ? feature.FailsOpen : feature.IsSupportedBy(program)))
+                return new Obstacle(member, program?.Server);
+        }
+        return null;
+    }
+
+    private bool IsKnownToHave(StoredMember member, Feature feature)
+    {
+        if (CurrentProgram(member) is { } program)
+            return feature.IsSupportedBy(program);
+        if (!feature.FailsOpen || !_findings.TryGetValue(member.Id, out Finding? last))
+            return false;
+        TimeSpan age = clock.GetElapsedTime(last.AskedAt);
+        bool isWorthAsking = connections.IsConnected(member.Id, TimeSpan.Zero) && (age >= Interval || !connections.IsConnected(member.Id, age));
+        return !isWorthAsking && (last.Program is null || feature.IsSupportedBy(last.Program));
+    }
+
+    /// <returns>Null unless the member responded on the connection that is still up.</returns>
+    private PeerVersions? CurrentProgram(StoredMember member) =>
+        _findings.TryGetValue(member.Id, out Finding? last) && last.Responded
+        && connections.IsConnected(member.Id, clock.GetElapsedTime(last.AskedAt)) ? last.Program : null;
+
+    private async Task AskAsync(StoredMember member, CancellationToken cancellationToken)
+    {
+        long askedAt = clock.GetTimestamp();
+        PeerVersions? program = await questions.VersionsAsync(member, cancellationToken);
+        // Questions overlap; one that was asked earlier and ended later is the older news.
+        _findings.AddOrUpdate(
+            member.Id,
+            new Finding(program, askedAt, Responded: program is not null),
+            (_, last) => last.AskedAt > askedAt ? last : new Finding(program ?? last.Program, askedAt, Responded: program is not null));
+    }
+
+    /// <param name="Program">From the member's last response; null if there never was one.</param>
+    /// <param name="Responded">To the question at <paramref name="AskedAt"/>.</param>
+    private sealed record Finding(PeerVersions? Program, long AskedAt, bool Responded);
+}

@@ -1,0 +1,25 @@
+using Etcd.Server.Peers;
+using Etcd.Store.Membership;
+
+namespace Etcd.Server.Capabilities;
+
+/// <summary>Something that may be used only while every member supports it (docs/formats/peer.md#capabilities).</summary>
+/// <remarks>A new feature needs only a name and a place in <see cref="Own"/>; the defaults fail closed.</remarks>
+/// <param name="Name">On the wire and in the log: lower-case letters, digits and hyphens.</param>
+internal sealed record Feature(string Name)
+{
+    /// <summary>v2 requests in the log. From 3.6 on Go's members exit when they meet one, at every start again.</summary>
+    public static readonly Feature V2 = new(PeerVersions.V2Feature) { InGoBefore = ClusterVersion.V36, FailsOpen = true };
+
+    /// <summary>What this build supports.</summary>
+    public static readonly IReadOnlyList<Feature> Own = [V2];
+
+    /// <summary>The version of Go's etcd that removed it; null if Go's etcd never had it.</summary>
+    public ClusterVersion? InGoBefore { get; init; }
+
+    /// <summary>A member that does not respond is judged by its last response, and has the feature if it never responded. Only for what
+    /// Go's etcd also does while a member is down.</summary>
+    public bool FailsOpen { get; init; }
+
+    public bool IsSupportedBy(PeerVersions program) => program.Features?.Contains(Name) ?? program.MinorVersion < InGoBefore;
+}

@@ -124,11 +124,11 @@ public sealed class Member : IMember, IAsyncDisposable
         _front = new PeerFront(MemberId, ClusterId, options, cluster, _inbox, guard, AppendTraffic, snapshotSender, booted.Snapshots, _retirement, log.For("server/peers"));
         var capabilities = new ClusterCapabilities(MemberId, Feature.Own, cluster, connections, questions, clock, log.For("server/versions"));
         var versionProposals = new VersionProposals(_proposer, _ids);
-        var versions = new VersionMonitor(MemberId, options, cluster, questions, versionProposals, _view, clock, log.For("server/versions"));
+        var versions = new VersionMonitor(MemberId, options, cluster, questions, versionProposals, clock, log.For("server/versions"));
         var publisher = new Publisher(
             MemberId, ClusterId, options, versionProposals, new ClusterDialect(MemberId, cluster, questions, clock), cluster, clock, log.For("server/publisher"));
         var hashes = new PeerHashes(MemberId, ClusterId, cluster, questions, options, log.For("server/corruption"));
-        var corruption = new CorruptionMonitor(MemberId, _rooms.Mvcc, hashes, _view, _barrier, _proposer, log.For("server/corruption"));
+        var corruption = new CorruptionMonitor(MemberId, _rooms.Mvcc, hashes, _barrier, _proposer, log.For("server/corruption"));
         var comparison = new PeerComparison(_rooms, hashes, ReadBarrierAsync);
         _startCheck = new StartCheck(
             booted, hashes, comparison, ReadBarrierAsync, corruption.RaiseUndecidedAsync, options, _end, clock, log.For("server/corruption"));
@@ -152,7 +152,7 @@ public sealed class Member : IMember, IAsyncDisposable
         var installer = new SnapshotInstaller(files, _rooms, machine, booted.Snapshots, meter, clock, log.For("server/snapshots"));
         _noSpace = new NoSpaceAlarm(MemberId, _rooms, quota, _proposer, _view, stopping, log.For("server/space"));
         var dialect = new DialectSwitch(ClusterId, cluster, _rooms.Backend, booted.Log, log.For("server/versions"));
-        var takeover = new LeaderTakeover(_view, _inbox, _rooms.Leases, uptime, versions, options, log.For("server/versions"), stopping);
+        var takeover = new LeaderTakeover(_view, _inbox, _rooms.Leases, uptime, options);
         _effects = new EntryEffects(cluster, _roster, _snapshots, _noSpace, dialect, takeover, _retirement, new ChangesInLog(log.For("server/applying")));
         var applyTimes = new ApplyTimes(options, observer, meter, clock, log.For("server/applying"));
         _applyLoop = new ApplyLoop(machine, _rooms, applyInbox, _inbox, _applied, _clients, _barrier, installer, _effects, applyTimes, _stalls, uptime, clock, options.Executor);
@@ -162,26 +162,25 @@ public sealed class Member : IMember, IAsyncDisposable
         _downgrades = new DowngradeCalls(cluster, _proposer, ReadBarrierAsync);
         _leaseCalls = new LeaseCalls(MemberId, _rooms.Leases, cluster, _view, peers.Calls, _proposer, ReadBarrierAsync, () => uptime.Now, clock, options.RequestTimeout);
         _memory = new DataMemory(_rooms.Mvcc, _rooms.Leases, _rooms.Auth, _rooms.V2, options);
-        _v2Calls = new V2Calls(_rooms.V2, _memory, capabilities, _proposer, _ids, _view, _inbox, clock);
+        _v2Calls = new V2Calls(_rooms.V2, _memory, capabilities, _proposer, _ids, _inbox, clock);
         _logins = new Logins(_rooms.Auth, _proposer, tokens, ReadBarrierAsync, options.BcryptCost, log.For("auth"));
         Tokens = tokens.CreateDirectory(() => _rooms.Auth.Current, () => _applied.Index, options.RequestTimeout);
         PeerAnswers = new PeerAnswers(ClusterId, _rooms, _view, _applied, _leaseCalls, _membership, Tokens, ReadBarrierAsync, clock);
 
         // What happens by the clock.
-        var leaseWorker = new LeaseWorker(_rooms.Leases, _proposer, _view, uptime, clock, stopping, log.For("server/leases"));
+        var leaseWorker = new LeaseWorker(_rooms.Leases, _proposer, uptime, clock, log.For("server/leases"));
         var autoCompactor = new AutoCompactor(
             options.AutoCompactionPeriod,
             options.AutoCompactionRevisions,
             () => _rooms.Mvcc.CurrentRevision,
-            () => _view.IsLeader,
-            revision => _proposer.CarryOutAsync(RequestKind.Compaction, new CompactionRequest { Revision = revision }, stopping),
+            (revision, term) => _proposer.CarryOutAsLeaderAsync(RequestKind.Compaction, new CompactionRequest { Revision = revision }, term),
             log.For("server/auto-compaction"));
         _firstElection = new FirstElection(options, connections, _inbox, clock);
         _upkeep = new Upkeep(_rooms, files, reserve, _noSpace, applyInbox, options, observer, _end, clock, log, stopping);
         var quorum = new QuorumWatch(MemberId, cluster, _view, connections, options, clock, log.For("server/quorum"));
         _upkeep.ScheduleCluster(_inbox, _stalls, quorum, capabilities);
         _upkeep.ScheduleTimeouts(_proposer, _barrier, tokens);
-        _upkeep.ScheduleLeaderJobs(_v2Calls, versions, leaseWorker, corruption, autoCompactor);
+        _upkeep.ScheduleLeaderJobs(_view, _v2Calls, versions, leaseWorker, corruption, autoCompactor);
 
         _end.Failing += RefuseRequests;
         _end.Failing += _rooms.Backend.Abandon;

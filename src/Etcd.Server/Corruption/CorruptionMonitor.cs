@@ -1,7 +1,7 @@
 using Etcd.Foundation.Logging;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
-using Etcd.Server.Loop;
+using Etcd.Server.Leading;
 using Etcd.Server.Peers;
 using Etcd.Server.Proposals;
 using Etcd.Server.Reads;
@@ -14,36 +14,33 @@ namespace Etcd.Server.Corruption;
 /// same log must be equal. On by default, unlike etcd's: a cluster that silently answers two ways is worse than one that stops
 /// writing.</summary>
 internal sealed class CorruptionMonitor(
-    ulong memberId, MvccStore store, PeerHashes peers, RaftView view, ReadBarrier barrier, Proposer proposer, Logger log)
+    ulong memberId, MvccStore store, PeerHashes peers, ReadBarrier barrier, Proposer proposer, Logger log)
 {
     private int _isRunning;
     private long _checkedRevision;
     private bool _wasUndecided;
 
     /// <summary>Stops writes because members differ and nobody knows whose data is right.</summary>
-    public Task RaiseUndecidedAsync(CancellationToken stopping) => ProposeAlarmAsync(0, stopping);
+    public Task RaiseUndecidedAsync(CancellationToken cancellationToken) =>
+        proposer.CarryOutAsync(RequestKind.Alarm, AlarmFor(0), cancellationToken);
 
     /// <summary>The leader compares everything, at its present revision.</summary>
-    public Task CheckAllAsync(CancellationToken stopping) => RunAsync(ComparePresentAsync, stopping);
+    public Task CheckAllAsync(LeaderTerm term) => RunAsync(ComparePresentAsync, term);
 
     /// <summary>The leader compares the hashes that compactions computed on the way.</summary>
-    public Task CheckCompactionsAsync(CancellationToken stopping) => RunAsync(CompareCompactionsAsync, stopping);
+    public Task CheckCompactionsAsync(LeaderTerm term) => RunAsync(CompareCompactionsAsync, term);
 
-    private async Task RunAsync(Func<CancellationToken, Task> compare, CancellationToken stopping)
+    private async Task RunAsync(Func<LeaderTerm, Task> compare, LeaderTerm term)
     {
-        if (!view.IsLeader || Interlocked.Exchange(ref _isRunning, 1) == 1)
+        if (Interlocked.Exchange(ref _isRunning, 1) == 1)
             return;
         try
         {
-            await compare(stopping);
+            await compare(term);
         }
         catch (Exception failure) when (failure is EtcdException or TimeoutException)
         {
             log.Warn("failed to check the members for corruption; trying again at the next interval", LogField.Error(failure));
-        }
-        catch (OperationCanceledException) when (stopping.IsCancellationRequested)
-        {
-            // The member stops.
         }
         finally
         {
@@ -51,26 +48,26 @@ internal sealed class CorruptionMonitor(
         }
     }
 
-    private async Task ComparePresentAsync(CancellationToken stopping)
+    private async Task ComparePresentAsync(LeaderTerm term)
     {
         if (store.HashKv(0, out KeyValueHash before) is not null)
             return;
-        IReadOnlyList<(ulong MemberId, PeerHash Hash)> answers = await peers.AskAsync(before.Revision, stopping);
+        IReadOnlyList<(ulong MemberId, PeerHash Hash)> answers = await peers.AskAsync(before.Revision, term.Cancellation);
         // After this, whatever the others knew when they answered is known here.
-        await barrier.WaitAsync(stopping);
+        await barrier.WaitAsync(term.Cancellation);
         if (store.HashKv(0, out KeyValueHash after) is not null)
             return;
         if (after.Revision == before.Revision && after.CompactRevision == before.CompactRevision && after.Hash != before.Hash)
-            await RaiseAsync(memberId, before.Revision, before.Hash, after.Hash, stopping);
+            await RaiseAsync(memberId, before.Revision, before.Hash, after.Hash, term);
         bool IsAhead(PeerHash hash) => hash.CurrentRevision > after.Revision || hash.CompactRevision > after.CompactRevision;
         foreach ((ulong id, PeerHash hash) in answers.Where(answer => IsAhead(answer.Hash)))
-            await RaiseAsync(id, before.Revision, before.Hash, hash.Hash, stopping);
+            await RaiseAsync(id, before.Revision, before.Hash, hash.Hash, term);
         answers = [.. answers.Where(answer => !IsAhead(answer.Hash) && answer.Hash.CompactRevision == before.CompactRevision)];
         if (answers.Any(answer => answer.Hash.Hash != before.Hash))
-            await RaiseForMinorityAsync(before, answers, mayWait: false, stopping);
+            await RaiseForMinorityAsync(before, answers, mayWait: false, term);
     }
 
-    private async Task CompareCompactionsAsync(CancellationToken stopping)
+    private async Task CompareCompactionsAsync(LeaderTerm term)
     {
         // Newest first: if the members agree on one hash, they agreed on all earlier ones.
         foreach (KeyValueHash own in store.CompactionHashes)
@@ -78,7 +75,7 @@ internal sealed class CorruptionMonitor(
             if (own.Revision <= _checkedRevision)
                 return;
             IReadOnlyList<(ulong MemberId, PeerHash Hash)> answers =
-                [.. (await peers.AskAsync(own.Revision, stopping)).Where(answer => answer.Hash.CompactRevision == own.CompactRevision)];
+                [.. (await peers.AskAsync(own.Revision, term.Cancellation)).Where(answer => answer.Hash.CompactRevision == own.CompactRevision)];
             if (answers.Count == 0)
                 continue;
             if (answers.All(answer => answer.Hash.Hash == own.Hash))
@@ -87,7 +84,7 @@ internal sealed class CorruptionMonitor(
                 _wasUndecided = false;
                 return;
             }
-            await RaiseForMinorityAsync(own, answers, mayWait: true, stopping);
+            await RaiseForMinorityAsync(own, answers, mayWait: true, term);
             return;
         }
     }
@@ -95,7 +92,7 @@ internal sealed class CorruptionMonitor(
     /// <summary>Those who differ from a majority are wrong; without a majority nobody knows who is.</summary>
     /// <param name="mayWait">The next check comes soon.</param>
     private async Task RaiseForMinorityAsync(
-        KeyValueHash own, IReadOnlyList<(ulong MemberId, PeerHash Hash)> answers, bool mayWait, CancellationToken stopping)
+        KeyValueHash own, IReadOnlyList<(ulong MemberId, PeerHash Hash)> answers, bool mayWait, LeaderTerm term)
     {
         List<(ulong MemberId, uint Hash)> all = [(memberId, own.Hash), .. answers.Select(static answer => (answer.MemberId, answer.Hash.Hash))];
         var largest = all.GroupBy(static vote => vote.Hash).MaxBy(static group => group.Count())!;
@@ -110,26 +107,25 @@ internal sealed class CorruptionMonitor(
         {
             (ulong id, uint hash) = all.First(vote => vote.Hash != own.Hash);
             Report(id, own.Revision, own.Hash, hash);
-            await ProposeAlarmAsync(0, stopping);
+            await ProposeAlarmAsync(0, term);
             return;
         }
         foreach ((ulong id, uint hash) in all.Where(vote => vote.Hash != largest.Key))
-            await RaiseAsync(id, own.Revision, largest.Key, hash, stopping);
+            await RaiseAsync(id, own.Revision, largest.Key, hash, term);
     }
 
-    private async Task RaiseAsync(ulong id, long revision, uint expected, uint found, CancellationToken stopping)
+    private async Task RaiseAsync(ulong id, long revision, uint expected, uint found, LeaderTerm term)
     {
         Report(id, revision, expected, found);
-        await ProposeAlarmAsync(id, stopping);
+        await ProposeAlarmAsync(id, term);
     }
+
+    private Task ProposeAlarmAsync(ulong id, LeaderTerm term) => proposer.CarryOutAsLeaderAsync(RequestKind.Alarm, AlarmFor(id), term);
 
     /// <summary>The alarm that stops writes until an operator has looked.</summary>
     /// <param name="id">0 if it is unknown which member is wrong.</param>
-    private async Task ProposeAlarmAsync(ulong id, CancellationToken stopping)
-    {
-        var alarm = new AlarmRequest { Action = AlarmRequest.Types.AlarmAction.Activate, MemberID = id, Alarm = AlarmType.Corrupt };
-        await proposer.CarryOutAsync(RequestKind.Alarm, alarm, stopping);
-    }
+    private static AlarmRequest AlarmFor(ulong id) =>
+        new() { Action = AlarmRequest.Types.AlarmAction.Activate, MemberID = id, Alarm = AlarmType.Corrupt };
 
     private void Report(ulong id, long revision, uint expected, uint found) => log.Error(
         "members differ in content; delete nothing before `etcdctl doctor` has shown what each of them holds",

@@ -1,7 +1,7 @@
 using Etcd.Foundation.Logging;
 using Etcd.Protocol.Rpc;
 using Etcd.Server.Applying;
-using Etcd.Server.Loop;
+using Etcd.Server.Leading;
 using Etcd.Server.Proposals;
 using Etcd.Server.Workers;
 using Etcd.Store.Apply;
@@ -13,7 +13,7 @@ namespace Etcd.Server.Leases;
 
 /// <summary>What the leader does for leases: turns expired ones into LeaseRevoke proposals and long ones into
 /// checkpoints, so that a lease never lives longer because the leader changed.</summary>
-internal sealed class LeaseWorker(Lessor leases, Proposer proposer, RaftView view, Uptime uptime, TimeProvider clock, CancellationToken stopping, Logger log)
+internal sealed class LeaseWorker(Lessor leases, Proposer proposer, Uptime uptime, TimeProvider clock, Logger log)
 {
     /// <summary>etcd's scan interval.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
@@ -28,13 +28,9 @@ internal sealed class LeaseWorker(Lessor leases, Proposer proposer, RaftView vie
     // A scan takes over from the rounds that the scan before it began.
     private int _scans;
 
-    /// <summary>Called every <see cref="Interval"/>. Does nothing on a follower.</summary>
-    public void Scan()
+    /// <summary>Called every <see cref="Interval"/> of a term. It does not wait for what it begins.</summary>
+    public void Scan(LeaderTerm term)
     {
-        // Before anything is looked at: what is found is only true in this term.
-        ulong term = view.Term;
-        if (!leases.IsPrimary)
-            return;
         RevokeExpiredAsync(Interlocked.Increment(ref _scans), term).LogFailure("lease expiry", log);
         List<Store.Lease.LeaseCheckpoint> due = leases.DueCheckpoints(uptime.Now);
         if (due.Count == 0)
@@ -45,31 +41,19 @@ internal sealed class LeaseWorker(Lessor leases, Proposer proposer, RaftView vie
             .LogFailure("lease checkpoints", log);
     }
 
-    private async Task RevokeExpiredAsync(int scan, ulong term)
+    private async Task RevokeExpiredAsync(int scan, LeaderTerm term)
     {
-        try
-        {
-            await RevokeInRoundsAsync(scan, term);
-        }
-        catch (Exception problem) when (problem is not OperationCanceledException)
-        {
-            log.Error("looking for expired leases failed; it will be tried again", LogField.Error(problem));
-        }
-    }
-
-    private async Task RevokeInRoundsAsync(int scan, ulong term)
-    {
-        while (scan == Volatile.Read(ref _scans) && term == view.Term)
+        while (scan == Volatile.Read(ref _scans) && !term.Cancellation.IsCancellationRequested)
         {
             Task[] round = [.. leases.Advance(uptime.Now, RevocationsPerRound).Select(id => RevokeAsync(id, term))];
             if (round.Length < RevocationsPerRound)
                 return;
-            await Task.WhenAny(Task.WhenAll(round), Task.Delay(s_longestRound, clock, stopping));
-            await Task.Delay(s_pause, clock, stopping);
+            await Task.WhenAny(Task.WhenAll(round), Task.Delay(s_longestRound, clock, term.Cancellation));
+            await Task.Delay(s_pause, clock, term.Cancellation);
         }
     }
 
-    private Task RevokeAsync(long id, ulong term)
+    private Task RevokeAsync(long id, LeaderTerm term)
     {
         LogField lease = ("lease-id", $"{id:x16}");
         log.Debug("a lease has expired; revoking it", lease);
@@ -77,11 +61,11 @@ internal sealed class LeaseWorker(Lessor leases, Proposer proposer, RaftView vie
     }
 
     /// <summary>A proposal that fails is made again by a later scan, so the failure is only logged.</summary>
-    private async Task ProposeAsync(RequestKind kind, IMessage request, ulong term, string failure, LogField about)
+    private async Task ProposeAsync(RequestKind kind, IMessage request, LeaderTerm term, string failure, LogField about)
     {
         try
         {
-            await proposer.CarryOutAsLeaderAsync(kind, request, term, stopping);
+            await proposer.CarryOutAsLeaderAsync(kind, request, term);
         }
         catch (Exception problem) when (problem is not OperationCanceledException)
         {

@@ -1,16 +1,10 @@
-using Etcd.Foundation.Logging;
 using Etcd.Server.Applying;
-using Etcd.Server.Versions;
-using Etcd.Server.Workers;
 using Etcd.Store.Lease;
 
 namespace Etcd.Server.Loop;
 
-/// <summary>What begins when this member leads and has applied everything that was decided before: its clock counts for leases, and it
-/// decides on the cluster's version. Apply thread.</summary>
-internal sealed class LeaderTakeover(
-    RaftView view, LoopInbox inbox, Lessor leases, Uptime uptime, VersionMonitor versions, MemberOptions options, Logger log,
-    CancellationToken stopping)
+/// <summary>When this member leads and has applied everything that was decided before, its clock counts for leases. Apply thread.</summary>
+internal sealed class LeaderTakeover(RaftView view, LoopInbox inbox, Lessor leases, Uptime uptime, MemberOptions options)
 {
     public void LeaderEntryApplied(ulong term)
     {
@@ -22,7 +16,6 @@ internal sealed class LeaderTakeover(
         // The loop may have lost leadership meanwhile, before there was anything to demote.
         if (!Leads(term))
             leases.Demote();
-        versions.LookAsync(stopping).LogFailure("cluster version", log);
     }
 
     private bool Leads(ulong term) => view.IsLeader && view.Term == term;

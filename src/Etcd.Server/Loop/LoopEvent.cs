@@ -33,7 +33,8 @@ internal abstract record LoopEvent
     public sealed record PeerEnded(ulong MemberId) : LoopEvent;
 
     /// <summary>A client asks for a membership change, and waits under its id.</summary>
-    public sealed record ProposeConfChange(ConfChange Change) : LoopEvent;
+    /// <param name="OnlyInTerm">As for <see cref="ProposeAsLeader"/>; null if any leader may take it.</param>
+    public sealed record ProposeConfChange(ConfChange Change, ulong? OnlyInTerm) : LoopEvent;
 
     /// <summary>Readers gathered in the read barrier.</summary>
     public sealed record ReadersWait : LoopEvent
@@ -50,7 +51,7 @@ internal abstract record LoopEvent
     /// <summary>Hand leadership to another member.</summary>
     public sealed record TransferLeader(ulong Target) : LoopEvent;
 
-    /// <summary>A request that only makes sense while this member leads in that term; dropped otherwise. Its id is 0 if nobody waits for it.</summary>
+    /// <summary>A request that only makes sense while this member leads in that term; rejected otherwise. Its id is 0 if nobody waits for it.</summary>
     public sealed record ProposeAsLeader(Proposal Proposal, ulong Term) : LoopEvent;
 
     /// <summary>Answers the client of a membership change; sent after the <see cref="Applied"/> of its entry, so that the next

@@ -5,6 +5,7 @@ using Etcd.Protocol.Errors;
 using Etcd.Protocol.Raft;
 using Etcd.Raft;
 using Etcd.Server.Applying;
+using Etcd.Server.Leading;
 using Etcd.Server.Peers;
 using Etcd.Server.Proposals;
 using Etcd.Server.Reads;
@@ -48,6 +49,7 @@ internal sealed class MemberLoop
     private readonly WaitingConfChanges _confChanges;
     private readonly List<ReadOnlyMemory<byte>> _batch = [];
     private readonly Answers _answers;
+    private readonly TermFence _fence;
     private readonly LeaderEnd _leaderEnd;
     private readonly SlowDiskTransfer _slowDisk;
     private readonly LogBacklog _backlog;
@@ -79,8 +81,9 @@ internal sealed class MemberLoop
         (_view, _barrier, _clients, _observer, _trace) = (view, barrier, clients, observer, new LoopTrace(log));
         _peers = new PeerOutbox(peers);
         _parked = new ParkedProposals(clients);
-        _confChanges = new WaitingConfChanges(raft, clients);
         _answers = new Answers(options.Executor);
+        _fence = new TermFence(raft, clients, _answers);
+        _confChanges = new WaitingConfChanges(raft, clients, _fence);
         _leaderEnd = new LeaderEnd(raft, _memberId);
         _slowDisk = new SlowDiskTransfer(raft, options, log);
         _backlog = new LogBacklog(options.MaxUnappliedBytes);
@@ -183,11 +186,10 @@ internal sealed class MemberLoop
                 AskAgainForReadIndex();
                 break;
             case LoopEvent.ProposeConfChange proposal:
-                _confChanges.Add(proposal.Change);
+                _confChanges.Add(proposal);
                 break;
             case LoopEvent.ProposeAsLeader proposal:
-                if (Leads(proposal.Term) && (proposal.Proposal.RequestId == 0 || _clients.TryPropose(proposal.Proposal.RequestId)))
-                    _raft.Propose(proposal.Proposal.Data);
+                _fence.Propose(proposal.Proposal, proposal.Term);
                 break;
             case LoopEvent.AnswerConfChange answer:
                 _answers.Add(answer.Request);
@@ -236,16 +238,6 @@ internal sealed class MemberLoop
             : Math.Max(saved.CompactTo, _storage.IndexBefore(newest, saved.MaxKeptBytes));
         if (compactTo >= _storage.FirstIndex)
             _storage.Compact(compactTo);
-    }
-
-    /// <summary>Asks raft, not the view: that does not know the messages of this step yet, and raft would forward the proposal to the
-    /// leader that those messages announced.</summary>
-    private bool Leads(ulong term)
-    {
-        BasicStatus status = _raft.BasicStatus();
-        bool leads = status.SoftState.Role == RaftRole.Leader && status.HardState.Term == term;
-        Planted.Bug("StaleLeaderRevokes", ref leads, wrong: true);
-        return leads;
     }
 
     /// <summary>Raft drops questions when the leader changes or is not ready; the readers still wait.</summary>

@@ -24,6 +24,9 @@ internal sealed class RaftView(TimeProvider clock)
     /// <summary>Raised on the member loop when the new leader is not the last known one.</summary>
     public event Action? LeaderReplaced;
 
+    /// <summary>Raised on the member loop, with the term, when this member leads and has applied everything decided before. May repeat.</summary>
+    public event Action<ulong>? TookOver;
+
     public ulong Term => Volatile.Read(ref _term);
 
     public ulong LeaderId => Volatile.Read(ref _leaderId);
@@ -89,7 +92,13 @@ internal sealed class RaftView(TimeProvider clock)
     }
 
     /// <summary>The empty entry of this term's leader is applied here, so everything acknowledged before is, too.</summary>
-    public void LeaderEntryApplied(ulong term) => _readsNeedNoQuorum = _soleVoter && _isLeader && term == _term;
+    public void LeaderEntryApplied(ulong term)
+    {
+        bool leads = _isLeader && term == _term;
+        _readsNeedNoQuorum = _soleVoter && leads;
+        if (leads)
+            TookOver?.Invoke(term);
+    }
 
     /// <summary>The same, said by the apply loop itself, before the member loop hears of it.</summary>
     public void NoteAppliedTerm(ulong term) => Volatile.Write(ref _appliedLeaderTerm, term);

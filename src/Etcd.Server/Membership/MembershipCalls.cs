@@ -1,6 +1,7 @@
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Raft;
 using Etcd.Raft;
+using Etcd.Server.Leading;
 using Etcd.Server.Loop;
 using Etcd.Server.Peers;
 using Etcd.Server.Proposals;
@@ -23,16 +24,39 @@ internal sealed class MembershipCalls(
         if (request.Action == MembershipAction.Promote)
             await PromoteAsync(request, cancellationToken);
         else
-            await ProposeAsync(Check(request), cancellationToken);
+            await ProposeAsync(Check(request), onlyInTerm: null, cancellationToken);
         return cluster.Current.Members;
+    }
+
+    /// <summary>A change that the leader decides on by what it sees in its term.</summary>
+    /// <exception cref="EtcdException">Rejected; with <see cref="EtcdError.NotLeader"/> if the term is over.</exception>
+    public async ValueTask ChangeAsLeaderAsync(MembershipRequest request, LeaderTerm term)
+    {
+        if (request.Action == MembershipAction.Promote && await CheckPromotionAsync(request.MemberId, term.Cancellation) is { } refusal)
+            throw new EtcdException(refusal);
+        await ProposeAsync(Check(request), term.Number, term.Cancellation);
     }
 
     /// <summary>Promotes a learner if this member leads.</summary>
     /// <returns>Why not; null if it is done.</returns>
     public async ValueTask<EtcdError?> PromoteHereAsync(ulong learnerId, CancellationToken cancellationToken)
     {
+        var term = new LeaderTerm(view.Term, cancellationToken);
         if (!view.IsLeader)
             return EtcdError.NotLeader;
+        try
+        {
+            await ChangeAsLeaderAsync(new MembershipRequest(MembershipAction.Promote, learnerId, []), term);
+            return null;
+        }
+        catch (EtcdException exception)
+        {
+            return exception.Error;
+        }
+    }
+
+    private async ValueTask<EtcdError?> CheckPromotionAsync(ulong learnerId, CancellationToken cancellationToken)
+    {
         if (cluster.Current.Find(learnerId) is not { } learner)
             return EtcdError.MemberNotFound;
         if (!learner.IsLearner)
@@ -42,20 +66,7 @@ internal sealed class MembershipCalls(
         MemberProgress other = status.Progress.FirstOrDefault(progress => progress.Id == learnerId);
         if (leader.Id == 0 || other.Id == 0)
             return EtcdError.LearnerNotReady;
-        if (ReconfigurationRules.CheckLearnerReady(other.MatchIndex, leader.MatchIndex) is { } notReady)
-            return notReady;
-        if (options.StrictReconfigCheck && ReconfigurationRules.CheckPromote(cluster.Current) is { } refusal)
-            return refusal;
-        byte[] context = MemberJson.Encode(new StoredMember(learnerId), isPromote: true);
-        try
-        {
-            await ProposeAsync(id => new ConfChange(id, ConfChangeType.AddNode, learnerId, context), cancellationToken);
-            return null;
-        }
-        catch (EtcdException exception)
-        {
-            return exception.Error;
-        }
+        return ReconfigurationRules.CheckLearnerReady(other.MatchIndex, leader.MatchIndex);
     }
 
     /// <returns>The change, to be made with the id of the request.</returns>
@@ -78,6 +89,8 @@ internal sealed class MembershipCalls(
             MembershipAction.AddLearner => id => new ConfChange(id, ConfChangeType.AddLearnerNode, changedId, MemberJson.Encode(member)),
             MembershipAction.Remove => id => new ConfChange(id, ConfChangeType.RemoveNode, changedId, default),
             MembershipAction.Update => id => new ConfChange(id, ConfChangeType.UpdateNode, changedId, MemberJson.Encode(member)),
+            MembershipAction.Promote =>
+                id => new ConfChange(id, ConfChangeType.AddNode, changedId, MemberJson.Encode(new StoredMember(changedId), isPromote: true)),
             _ => throw new ArgumentOutOfRangeException(nameof(request), request.Action, "unknown action"),
         };
     }
@@ -99,6 +112,7 @@ internal sealed class MembershipCalls(
         MembershipAction.AddLearner => ReconfigurationRules.CheckAdd(cluster.Current, isLearner: true, connections.CountVoters(s_healthy)),
         MembershipAction.Remove => ReconfigurationRules.CheckRemove(
             cluster.Current, request.MemberId, connections.IsConnected(request.MemberId, TimeSpan.Zero), connections.CountVoters(s_healthy)),
+        MembershipAction.Promote => ReconfigurationRules.CheckPromote(cluster.Current),
         _ => null,
     };
 
@@ -162,14 +176,13 @@ internal sealed class MembershipCalls(
         return EtcdError.NotLeader;
     }
 
-    private async ValueTask ProposeAsync(Func<ulong, ConfChange> change, CancellationToken cancellationToken)
+    private async ValueTask ProposeAsync(Func<ulong, ConfChange> change, ulong? onlyInTerm, CancellationToken cancellationToken)
     {
-        if ((await proposer.ProposeAsync(change, cancellationToken)).Error is { } error)
+        if ((await proposer.ProposeAsync(change, onlyInTerm, cancellationToken)).Error is { } error)
             throw new EtcdException(error);
     }
 
-    /// <summary>Where raft stands with every member; complete only on the leader.</summary>
-    /// <summary>Raft's own view, asked of the thread that owns it.</summary>
+    /// <summary>Raft's own view, asked of the thread that owns it. Only the leader knows where the others stand.</summary>
     public Task<RaftStatus> AskStatusAsync(CancellationToken cancellationToken)
     {
         // The member loop answers; its caller goes on elsewhere, if there are other threads.

@@ -3,6 +3,7 @@ using Etcd.Foundation;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Raft;
 using Etcd.Server.Applying;
+using Etcd.Server.Leading;
 using Etcd.Server.Loop;
 using Etcd.Store.Apply;
 using Etcd.Store.Auth;
@@ -55,30 +56,31 @@ internal sealed class Proposer(
     public async Task CarryOutAsync(RequestKind kind, IMessage request, CancellationToken cancellationToken) =>
         ThrowIfRefused(await ProposeOwnAsync(kind, request, cancellationToken));
 
-    /// <summary>As <see cref="CarryOutAsync"/>, for requests that the leader makes by its own clock: the loop drops one that it meets in another
-    /// term, so that a leader that was stopped for a while does no harm with what it believed.</summary>
-    /// <param name="term">In which what the request says is true.</param>
-    /// <exception cref="EtcdException">Refused, by this member or when it was applied.</exception>
-    public async Task CarryOutAsLeaderAsync(RequestKind kind, IMessage request, ulong term, CancellationToken cancellationToken)
+    /// <summary>As <see cref="CarryOutAsync"/>, for what is true only in the term.</summary>
+    /// <exception cref="EtcdException">Rejected; with <see cref="EtcdError.NotLeader"/> if the term is over.</exception>
+    public async Task CarryOutAsLeaderAsync(RequestKind kind, IMessage request, LeaderTerm term) =>
+        ThrowIfRefused(await ProposeAsLeaderAsync(kind, request, term));
+
+    /// <summary>As <see cref="ProposeOwnAsync"/>, for what is true only in the term.</summary>
+    public ValueTask<ApplyResult> ProposeAsLeaderAsync(RequestKind kind, IMessage request, LeaderTerm term)
     {
         CheckOwn(kind);
         ulong id = ids.Next();
-        byte[] data = RaftRequest.Encode(kind, request.ToByteArray(), id, Identity.Server);
-        ValueTask<ApplyResult> answer = table.Wait(id, kind, clock.GetTimestamp(), cancellationToken);
-        if (!inbox.Tell(new LoopEvent.ProposeAsLeader(new Proposal(id, data), term)) || _stopped)
-            table.Refuse(id, EtcdError.Stopped);
-        ThrowIfRefused(await answer);
+        var proposal = new Proposal(id, RaftRequest.Encode(kind, request.ToByteArray(), id, Identity.Server));
+        return Enter(id, kind, new LoopEvent.ProposeAsLeader(proposal, term.Number), term.Cancellation);
     }
+
+    /// <summary>As <see cref="ProposeRawAsync"/>, for what is true only in the term.</summary>
+    public ValueTask<ApplyResult> ProposeRawAsLeaderAsync(ulong id, byte[] data, LeaderTerm term) =>
+        Enter(id, kind: null, new LoopEvent.ProposeAsLeader(new Proposal(id, data), term.Number), term.Cancellation);
 
     /// <summary>A membership change.</summary>
     /// <param name="change">Makes it under the id that its client waits under.</param>
-    public ValueTask<ApplyResult> ProposeAsync(Func<ulong, ConfChange> change, CancellationToken cancellationToken)
+    /// <param name="onlyInTerm">In which this member leads; null for a change that any leader may take.</param>
+    public ValueTask<ApplyResult> ProposeAsync(Func<ulong, ConfChange> change, ulong? onlyInTerm, CancellationToken cancellationToken)
     {
         ulong id = ids.Next();
-        ValueTask<ApplyResult> answer = table.Wait(id, kind: null, clock.GetTimestamp(), cancellationToken);
-        if (!inbox.Tell(new LoopEvent.ProposeConfChange(change(id))) || _stopped)
-            table.Refuse(id, EtcdError.Stopped);
-        return answer;
+        return Enter(id, kind: null, new LoopEvent.ProposeConfChange(change(id), onlyInTerm), cancellationToken);
     }
 
     /// <summary>An entry that is not an InternalRaftRequest but carries an id made by <see cref="RequestIdGenerator"/> (a v2 request).</summary>
@@ -102,6 +104,14 @@ internal sealed class Proposer(
     {
         ValueTask<ApplyResult> answer = table.Wait(id, kind, clock.GetTimestamp(), cancellationToken);
         if (!inbox.Proposals.Add(new Proposal(id, data)) || _stopped)
+            table.Refuse(id, EtcdError.Stopped);
+        return answer;
+    }
+
+    private ValueTask<ApplyResult> Enter(ulong id, RequestKind? kind, LoopEvent proposal, CancellationToken cancellationToken)
+    {
+        ValueTask<ApplyResult> answer = table.Wait(id, kind, clock.GetTimestamp(), cancellationToken);
+        if (!inbox.Tell(proposal) || _stopped)
             table.Refuse(id, EtcdError.Stopped);
         return answer;
     }

@@ -1,6 +1,7 @@
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
 using Etcd.Server.Capabilities;
+using Etcd.Server.Leading;
 using Etcd.Server.Loop;
 using Etcd.Server.Proposals;
 using Etcd.Store.Apply;
@@ -10,7 +11,7 @@ namespace Etcd.Server.V2;
 
 /// <summary>Requests of the v2 API on their way into the log, and the leader's clock for keys that expire.</summary>
 internal sealed class V2Calls(
-    V2Store store, DataMemory memory, ClusterCapabilities capabilities, Proposer proposer, RequestIdGenerator ids, RaftView view, LoopInbox inbox, TimeProvider clock)
+    V2Store store, DataMemory memory, ClusterCapabilities capabilities, Proposer proposer, RequestIdGenerator ids, LoopInbox inbox, TimeProvider clock)
 {
     /// <summary>How often expired keys are looked for.</summary>
     public static readonly TimeSpan SyncInterval = TimeSpan.FromMilliseconds(500);
@@ -28,15 +29,14 @@ internal sealed class V2Calls(
     }
 
     /// <summary>Called every <see cref="SyncInterval"/>: the leader's time decides what has expired, on every member alike.</summary>
-    public async Task SyncAsync(CancellationToken stopping)
+    public async Task SyncAsync(LeaderTerm term)
     {
-        if (!view.IsLeader || !store.HasTtlKeys)
+        if (!store.HasTtlKeys)
             return;
-        ulong term = view.Term;
-        if (await capabilities.FindObstacleAsync(Feature.V2, stopping) is not null)
+        if (await capabilities.FindObstacleAsync(Feature.V2, term.Cancellation) is not null)
             return; // Expired keys stay until the member that cannot apply v2 requests is gone.
         long now = (clock.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks * TimeSpan.NanosecondsPerTick;
         byte[] data = V2RaftRequest.Encode(new Request { Method = "SYNC", Path = "", Time = now }, ids.Next());
-        inbox.Tell(new LoopEvent.ProposeAsLeader(new Proposal(RequestId: 0, data), term));
+        inbox.Tell(new LoopEvent.ProposeAsLeader(new Proposal(RequestId: 0, data), term.Number));
     }
 }

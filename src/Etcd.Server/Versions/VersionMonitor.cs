@@ -1,6 +1,7 @@
+using System.Runtime.CompilerServices;
 using Etcd.Foundation.Logging;
 using Etcd.Protocol.Errors;
-using Etcd.Server.Loop;
+using Etcd.Server.Leading;
 using Etcd.Server.Peers;
 using Etcd.Store.Membership;
 
@@ -9,8 +10,8 @@ namespace Etcd.Server.Versions;
 /// <summary>The leader's view of what all members can speak: it decides the version of a new cluster, raises it when the last
 /// old member is replaced, and lowers it for a downgrade (docs/formats/peer.md#cluster-version).</summary>
 internal sealed class VersionMonitor(
-    ulong memberId, MemberOptions options, Cluster cluster, PeerQuestions questions, VersionProposals proposals, RaftView view,
-    TimeProvider clock, Logger log)
+    ulong memberId, MemberOptions options, Cluster cluster, PeerQuestions questions, VersionProposals proposals, TimeProvider clock,
+    Logger log)
 {
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(4);
 
@@ -20,50 +21,24 @@ internal sealed class VersionMonitor(
     private static readonly TimeSpan s_firstRetry = TimeSpan.FromMilliseconds(100);
     private const int FirstAttempts = 10;
 
-    private int _isRunning;
-    private ClusterVersion? _beforeDowngrade;
+    private volatile StrongBox<ClusterVersion>? _beforeDowngrade;
 
-    /// <summary>Decides, if this member leads and no decision is under way; called every <see cref="Interval"/> and when it begins to lead.</summary>
-    public async Task LookAsync(CancellationToken stopping)
+    /// <summary>Called every <see cref="Interval"/> of a term, and when it begins.</summary>
+    public async Task DecideAsync(LeaderTerm term)
     {
-        if (Interlocked.Exchange(ref _isRunning, 1) == 1)
-            return;
-        try
-        {
-            NoteDowngrade(); // Followers, too: one of them may lead when the downgrade is cancelled.
-            if (view.LeadsUpToDate)
-                await DecideAsync(stopping);
-        }
-        catch (EtcdException refusal)
-        {
-            log.Warn("failed to update cluster version", ("error", refusal.Error.Message));
-        }
-        catch (OperationCanceledException) when (stopping.IsCancellationRequested)
-        {
-            // The member stops.
-        }
-        finally
-        {
-            Volatile.Write(ref _isRunning, 0);
-        }
-    }
-
-    private async Task DecideAsync(CancellationToken stopping)
-    {
-        SurveyResult found = await questions.SurveyAsync(memberId, cluster.Current, stopping);
+        NoteDowngrade();
+        SurveyResult found = await questions.SurveyAsync(memberId, cluster.Current, term.Cancellation);
         // Members of a new cluster start at about the same time; a moment's patience spares it the provisional version.
         for (int attempt = 1; cluster.Current.Version is null && !found.IsComplete && attempt < FirstAttempts; attempt++)
         {
-            await Task.Delay(s_firstRetry, clock, stopping);
-            found = await questions.SurveyAsync(memberId, cluster.Current, stopping);
+            await Task.Delay(s_firstRetry, clock, term.Cancellation);
+            found = await questions.SurveyAsync(memberId, cluster.Current, term.Cancellation);
         }
-        if (!view.LeadsUpToDate)
-            return;
         DowngradeInfo downgrade = cluster.Current.Downgrade;
         if (downgrade.Enabled && ClusterVersion.TryParse(downgrade.TargetVersion, out ClusterVersion target))
-            await DowngradeAsync(target, found, stopping);
+            await DowngradeAsync(target, found, term);
         else if (Choose(found) is { } chosen)
-            await SetAsync(chosen, found, stopping);
+            await SetAsync(chosen, found, term);
     }
 
     private ClusterVersion? Choose(SurveyResult found)
@@ -76,35 +51,37 @@ internal sealed class VersionMonitor(
         if (!options.HoldClusterVersion || current == Provisional)
             return possible;
         // What an older etcd left is held. A version that was lowered for a downgrade is not: it is raised again when that is cancelled.
-        return current < _beforeDowngrade && possible >= _beforeDowngrade ? _beforeDowngrade : null;
+        ClusterVersion? before = _beforeDowngrade?.Value;
+        return current < before && possible >= before ? before : null;
     }
 
-    /// <summary>A downgrade lowers the cluster version by one minor version.</summary>
-    private void NoteDowngrade()
+    /// <summary>A downgrade lowers the cluster version by one minor version. Followers take note, too: one of them may lead when it is
+    /// cancelled.</summary>
+    public void NoteDowngrade()
     {
         DowngradeInfo downgrade = cluster.Current.Downgrade;
         if (downgrade.Enabled && ClusterVersion.TryParse(downgrade.TargetVersion, out ClusterVersion target))
-            _beforeDowngrade = target with { Minor = target.Minor + 1 };
+            _beforeDowngrade = new(target with { Minor = target.Minor + 1 });
     }
 
     /// <summary>The cluster speaks the lower version at once, so that members of that version may take over one by one; when all did,
     /// the job is done.</summary>
-    private async Task DowngradeAsync(ClusterVersion target, SurveyResult found, CancellationToken stopping)
+    private async Task DowngradeAsync(ClusterVersion target, SurveyResult found, LeaderTerm term)
     {
         if (cluster.Current.Version is { } current && current > target)
-            await SetAsync(target, found, stopping);
+            await SetAsync(target, found, term);
         else if (found.IsComplete && found.Highest == target)
-            Report(await proposals.CancelDowngradeAsync(stopping), "failed to cancel the finished downgrade");
+            Report(await proposals.CancelDowngradeAsync(term), "failed to cancel the finished downgrade");
     }
 
-    private async Task SetAsync(ClusterVersion version, SurveyResult found, CancellationToken stopping)
+    private async Task SetAsync(ClusterVersion version, SurveyResult found, LeaderTerm term)
     {
         string how = cluster.Current.Version is null ? "setting up initial cluster version" : "updating cluster version";
         bool speaksV2 = SpeaksV2(found);
         log.Info(how + (speaksV2 ? " using v2 API" : " using v3 API"), ("cluster-version", $"{version.Major}.{version.Minor}"));
         EtcdError? refused = speaksV2
-            ? await proposals.PutV2Async("/0/version", version.ToString(), stopping)
-            : await proposals.SetVersionAsync(version.ToString(), stopping);
+            ? await proposals.SetVersionV2Async(version.ToString(), term)
+            : await proposals.SetVersionAsync(version.ToString(), term);
         Report(refused, "failed to update cluster version");
     }
 

@@ -1,6 +1,7 @@
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Membership;
 using Etcd.Protocol.Rpc;
+using Etcd.Server.Leading;
 using Etcd.Server.Proposals;
 using Etcd.Store.Apply;
 
@@ -12,12 +13,17 @@ internal sealed class VersionProposals(Proposer proposer, RequestIdGenerator ids
     public async Task<EtcdError?> PutV2Async(string path, string value, CancellationToken cancellationToken)
     {
         ulong id = ids.Next();
-        byte[] data = V2RaftRequest.Encode(new Request { Method = "PUT", Path = path, Val = value }, id);
-        return (await proposer.ProposeRawAsync(id, data, cancellationToken)).Error;
+        return (await proposer.ProposeRawAsync(id, EncodePut(id, path, value), cancellationToken)).Error;
     }
 
-    public async Task<EtcdError?> SetVersionAsync(string version, CancellationToken cancellationToken) =>
-        (await proposer.ProposeOwnAsync(RequestKind.ClusterVersionSet, new ClusterVersionSetRequest { Ver = version }, cancellationToken)).Error;
+    public async Task<EtcdError?> SetVersionV2Async(string version, LeaderTerm term)
+    {
+        ulong id = ids.Next();
+        return (await proposer.ProposeRawAsLeaderAsync(id, EncodePut(id, "/0/version", version), term)).Error;
+    }
+
+    public async Task<EtcdError?> SetVersionAsync(string version, LeaderTerm term) =>
+        (await proposer.ProposeAsLeaderAsync(RequestKind.ClusterVersionSet, new ClusterVersionSetRequest { Ver = version }, term)).Error;
 
     public async Task<EtcdError?> SetAttributesAsync(ulong memberId, string name, IEnumerable<string> clientUrls, CancellationToken cancellationToken)
     {
@@ -26,6 +32,9 @@ internal sealed class VersionProposals(Proposer proposer, RequestIdGenerator ids
         return (await proposer.ProposeOwnAsync(RequestKind.ClusterMemberAttrSet, request, cancellationToken)).Error;
     }
 
-    public async Task<EtcdError?> CancelDowngradeAsync(CancellationToken cancellationToken) =>
-        (await proposer.ProposeOwnAsync(RequestKind.DowngradeInfoSet, new DowngradeInfoSetRequest { Enabled = false }, cancellationToken)).Error;
+    public async Task<EtcdError?> CancelDowngradeAsync(LeaderTerm term) =>
+        (await proposer.ProposeAsLeaderAsync(RequestKind.DowngradeInfoSet, new DowngradeInfoSetRequest { Enabled = false }, term)).Error;
+
+    private static byte[] EncodePut(ulong id, string path, string value) =>
+        V2RaftRequest.Encode(new Request { Method = "PUT", Path = path, Val = value }, id);
 }

@@ -1,11 +1,12 @@
 using Etcd.Foundation.Logging;
 using Etcd.Protocol.Errors;
+using Etcd.Server.Leading;
 
 namespace Etcd.Server.Workers;
 
 /// <summary><c>--auto-compaction-*</c>: the leader compacts history by itself (docs/formats/api.md#auto-compaction).</summary>
 internal sealed class AutoCompactor(
-    TimeSpan period, long revisions, Func<long> currentRevision, Func<bool> isLeader, Func<long, Task> compact, Logger log)
+    TimeSpan period, long revisions, Func<long> currentRevision, Func<long, LeaderTerm, Task> compact, Logger log)
 {
     private static readonly TimeSpan s_revisionInterval = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan s_longestInterval = TimeSpan.FromHours(1);
@@ -14,20 +15,19 @@ internal sealed class AutoCompactor(
     private readonly Queue<long> _samples = new();
     private int _samplesSinceCompaction;
     private long _compacted;
+    private ulong _term;
 
-    /// <summary>How often <see cref="Step"/> is to be called; null if auto compaction is off.</summary>
+    /// <summary>How often <see cref="StepAsync"/> is to be called; null if auto compaction is off.</summary>
     public TimeSpan? Interval => revisions > 0 ? s_revisionInterval : period > TimeSpan.Zero ? CompactionInterval / SamplesPerInterval : null;
 
     private TimeSpan CompactionInterval => period < s_longestInterval ? period : s_longestInterval;
 
     /// <summary>Samples the revision and compacts if it is time to.</summary>
-    public async Task Step()
+    public async Task StepAsync(LeaderTerm term)
     {
-        if (!isLeader())
-        {
+        if (term.Number != _term)
             _samples.Clear(); // Compat: etcd pauses on followers and starts over.
-            return;
-        }
+        _term = term.Number;
         long target = revisions > 0 ? currentRevision() - revisions : SampleAndChoose();
         if (target <= 0 || target <= _compacted)
             return;
@@ -35,7 +35,7 @@ internal sealed class AutoCompactor(
         log.Info($"starting auto {mode} compaction", ("revision", target));
         try
         {
-            await compact(target);
+            await compact(target, term);
         }
         catch (EtcdException refusal) when (refusal.Error == EtcdError.Compacted)
         {

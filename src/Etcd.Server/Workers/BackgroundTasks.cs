@@ -6,7 +6,7 @@ namespace Etcd.Server.Workers;
 /// <summary>For tasks that nobody awaits.</summary>
 internal static class BackgroundTasks
 {
-    /// <summary>Logs the task's failure, if it fails for another reason than the member's stop.</summary>
+    /// <summary>Logs the task's failure, if it fails for another reason than the end of the member or of its term.</summary>
     /// <param name="name">Of the job.</param>
     public static void LogFailure(this Task task, string name, Logger log)
     {
@@ -22,7 +22,7 @@ internal static class BackgroundTasks
         }
         catch (Exception exception) when (exception is OperationCanceledException || (exception as EtcdException)?.Error == EtcdError.Stopped)
         {
-            // The member stops.
+            // It is no longer wanted.
         }
         catch (Exception exception)
         {

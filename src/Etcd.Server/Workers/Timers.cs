@@ -21,7 +21,13 @@ internal sealed class Timers(TimeProvider clock, Logger log) : IDisposable
 
     /// <summary>Plans a job that counts as running until its task ends.</summary>
     /// <inheritdoc cref="Every(TimeSpan, string, Action)"/>
-    public void Every(TimeSpan interval, string name, Func<Task> work) => _jobs.Add(new Job(interval, name, work, log));
+    /// <returns>Runs the job at once, unless it is running.</returns>
+    public Action Every(TimeSpan interval, string name, Func<Task> work)
+    {
+        var job = new Job(interval, name, work, log);
+        _jobs.Add(job);
+        return job.Run;
+    }
 
     public void Start()
     {

@@ -4,6 +4,7 @@ using Etcd.Protocol.Errors;
 using Etcd.Server.Applying;
 using Etcd.Server.Capabilities;
 using Etcd.Server.Corruption;
+using Etcd.Server.Leading;
 using Etcd.Server.Leases;
 using Etcd.Server.Loop;
 using Etcd.Server.Proposals;
@@ -66,17 +67,24 @@ internal sealed class Upkeep : IDisposable
         _timers.Every(s_sweepInterval, "token expiry", tokens.Sweep);
     }
 
-    public void ScheduleLeaderJobs(V2Calls v2, VersionMonitor versions, LeaseWorker leases, CorruptionMonitor corruption, AutoCompactor compactor)
+    public void ScheduleLeaderJobs(
+        RaftView view, V2Calls v2, VersionMonitor versions, LeaseWorker leases, CorruptionMonitor corruption, AutoCompactor compactor)
     {
-        _timers.Every(V2Calls.SyncInterval, "v2 key expiry", () => v2.SyncAsync(_stopping));
-        _timers.Every(VersionMonitor.Interval, "cluster version", () => versions.LookAsync(_stopping));
-        _timers.Every(LeaseWorker.Interval, "lease expiry", leases.Scan);
+        var jobs = new LeaderJobs(view, _timers, _options.Executor, _stopping);
+        jobs.Every(V2Calls.SyncInterval, "v2 key expiry", v2.SyncAsync);
+        jobs.Every(VersionMonitor.Interval, "cluster version", versions.DecideAsync, alsoAtTakeover: true);
+        _timers.Every(VersionMonitor.Interval, "downgrade", versions.NoteDowngrade);
+        jobs.Every(LeaseWorker.Interval, "lease expiry", term =>
+        {
+            leases.Scan(term);
+            return Task.CompletedTask;
+        });
         if (_options.CorruptCheckInterval > TimeSpan.Zero)
-            _timers.Every(_options.CorruptCheckInterval, "corruption check", () => corruption.CheckAllAsync(_stopping));
+            jobs.Every(_options.CorruptCheckInterval, "corruption check", corruption.CheckAllAsync);
         if (_options.CompactHashCheckInterval > TimeSpan.Zero)
-            _timers.Every(_options.CompactHashCheckInterval, "compaction hash check", () => corruption.CheckCompactionsAsync(_stopping));
+            jobs.Every(_options.CompactHashCheckInterval, "compaction hash check", corruption.CheckCompactionsAsync);
         if (compactor.Interval is { } interval)
-            _timers.Every(interval, "auto compaction", compactor.Step);
+            jobs.Every(interval, "auto compaction", compactor.StepAsync);
     }
 
     public void Start()

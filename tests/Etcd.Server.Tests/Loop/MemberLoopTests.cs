@@ -11,6 +11,7 @@ using Etcd.Server.Reads;
 using Etcd.Server.Snapshots;
 using Etcd.Server.Storage;
 using Etcd.Server.Tests.Crashes;
+using Etcd.Store.Apply;
 using Etcd.Store.Backend;
 using Etcd.Store.Membership;
 using Etcd.Store.V2;
@@ -65,8 +66,10 @@ public sealed class MemberLoopTests : IDisposable
 
     // A leader that was paused finds the messages of its successor in its inbox and, after them, what its own clock has made it
     // propose meanwhile. Raft would forward that to the successor, whose leases run on.
-    [Fact]
-    public void ProposeAsLeader_SameStepBringsASuccessor_IsDropped()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task ProposeAsLeader_SameStepBringsASuccessor_IsRejected(bool isMembershipChange)
     {
         const ulong Successor = 2;
         _inbox.Tell(new LoopEvent.Campaign());
@@ -74,11 +77,15 @@ public sealed class MemberLoopTests : IDisposable
         DoAllStorageWork();
         ulong term = _view.Term;
         _inbox.Tell(new LoopEvent.Received(new Message { Type = MessageType.Heartbeat, From = Successor, To = Self, Term = term + 1 }));
-        _inbox.Tell(new LoopEvent.ProposeAsLeader(new Proposal(RequestId: 0, new byte[] { 1 }), term));
+        Task<ApplyResult> response = _clients.Wait(7, kind: null, 0, CancellationToken.None).AsTask();
+        _inbox.Tell(isMembershipChange
+            ? new LoopEvent.ProposeConfChange(new ConfChange(7, ConfChangeType.RemoveNode, Successor, default), term)
+            : new LoopEvent.ProposeAsLeader(new Proposal(7, new byte[] { 1 }), term));
         _loop.Step();
         DoAllStorageWork();
         Assert.Equal(Successor, _view.LeaderId);
         Assert.DoesNotContain(_sent.All, static message => message.Type == MessageType.Prop);
+        Assert.Same(EtcdError.NotLeader, (await response.WaitAsync(TimeSpan.FromSeconds(30))).Error);
     }
 
     // A cluster without a leader refuses writes. When it has one again, a refused write must not overwrite an acknowledged one.

@@ -1,5 +1,6 @@
 using Etcd.Foundation.Logging;
 using Etcd.Protocol.Errors;
+using Etcd.Server.Leading;
 using Etcd.Server.Workers;
 
 namespace Etcd.Server.Tests.Workers;
@@ -8,7 +9,7 @@ public sealed class AutoCompactorTests
 {
     private readonly List<long> _compacted = [];
     private long _revision = 1;
-    private bool _leads = true;
+    private LeaderTerm _term = new(2, CancellationToken.None);
     private EtcdError? _refusal;
 
     [Fact]
@@ -25,13 +26,13 @@ public sealed class AutoCompactorTests
     {
         AutoCompactor compactor = NewCompactor(TimeSpan.Zero, 100);
         _revision = 100;
-        await compactor.Step();
+        await compactor.StepAsync(_term);
         Assert.Empty(_compacted);
         _revision = 150;
-        await compactor.Step();
-        await compactor.Step(); // Nothing new: not again.
+        await compactor.StepAsync(_term);
+        await compactor.StepAsync(_term); // Nothing new: not again.
         _revision = 151;
-        await compactor.Step();
+        await compactor.StepAsync(_term);
         Assert.Equal([50, 51], _compacted);
     }
 
@@ -43,7 +44,7 @@ public sealed class AutoCompactorTests
         for (int step = 1; step <= 21; step++)
         {
             _revision = 100 * step;
-            await compactor.Step();
+            await compactor.StepAsync(_term);
         }
         Assert.NotEmpty(_compacted);
         Assert.Equal(100, _compacted[0]);
@@ -51,19 +52,17 @@ public sealed class AutoCompactorTests
     }
 
     [Fact]
-    public async Task Step_Follower_CompactsNothingAndStartsOver()
+    public async Task Step_InANewTerm_StartsOver()
     {
         AutoCompactor compactor = NewCompactor(TimeSpan.FromHours(1), 0);
         for (int step = 1; step <= 10; step++)
-            await compactor.Step();
-        _leads = false;
-        await compactor.Step();
-        _leads = true;
+            await compactor.StepAsync(_term);
+        _term = _term with { Number = 4 };
         _revision = 500;
         for (int step = 1; step <= 10; step++)
-            await compactor.Step();
+            await compactor.StepAsync(_term);
         Assert.Empty(_compacted);
-        await compactor.Step();
+        await compactor.StepAsync(_term);
         Assert.Equal([500], _compacted);
     }
 
@@ -73,9 +72,9 @@ public sealed class AutoCompactorTests
         AutoCompactor compactor = NewCompactor(TimeSpan.Zero, 100);
         _revision = 150;
         _refusal = EtcdError.Timeout;
-        await compactor.Step();
+        await compactor.StepAsync(_term);
         _refusal = null;
-        await compactor.Step();
+        await compactor.StepAsync(_term);
         Assert.Equal([50], _compacted);
     }
 
@@ -85,16 +84,16 @@ public sealed class AutoCompactorTests
         AutoCompactor compactor = NewCompactor(TimeSpan.Zero, 100);
         _revision = 150;
         _refusal = EtcdError.Compacted;
-        await compactor.Step();
+        await compactor.StepAsync(_term);
         _refusal = null;
-        await compactor.Step();
+        await compactor.StepAsync(_term);
         Assert.Empty(_compacted);
     }
 
     private AutoCompactor NewCompactor(TimeSpan period, long revisions) =>
-        new(period, revisions, () => _revision, () => _leads, Compact, Logger.None);
+        new(period, revisions, () => _revision, Compact, Logger.None);
 
-    private Task Compact(long revision)
+    private Task Compact(long revision, LeaderTerm term)
     {
         if (_refusal is not null)
             return Task.FromException(new EtcdException(_refusal));

@@ -48,17 +48,4 @@ public sealed class TimersTests : IDisposable
     }
 
     private static void Throw() => throw new InvalidOperationException("at once");
-
-    private sealed class HandTimer : TimeProvider
-    {
-        private Action? _fire;
-
-        public void Fire() => _fire!();
-
-        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
-        {
-            _fire = () => callback(state);
-            return System.CreateTimer(callback, state, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-        }
-    }
 }

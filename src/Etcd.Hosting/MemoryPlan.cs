@@ -50,9 +50,7 @@ internal static class MemoryPlan
         long heap = options.MemoryLimitBytes > 0 ? Math.Min((long)(options.MemoryLimitBytes * HeapShare), HeapBytes)
             : options.OwnsProcess ? HeapBytes : HeapBytes / 2;
         long share = heap / QueueShare;
-        options.Member.MaxLogBytes = Math.Min(options.Member.MaxLogBytes, 2 * share);
-        options.Member.MaxHeldLogBytes = 2 * share;
-        options.Peer.MaxQueueBytes = Math.Min(options.Peer.MaxQueueBytes, 2 * share);
+        options.Member.LogBudget = () => heap / 4;
         options.Member.AllWatchQueuesBytes = Math.Min(options.Member.AllWatchQueuesBytes, share);
         options.Member.AllWatchesBytes = Math.Min(options.Member.AllWatchesBytes, ClientShares * share);
         options.Member.MaxTokenBytes = Math.Min(options.Member.MaxTokenBytes, share);
@@ -69,7 +67,6 @@ internal static class MemoryPlan
         options.Api.MaxWaiterBytes = Math.Min(options.Api.MaxWaiterBytes, share);
         options.Api.MaxListBytes = Math.Min(options.Api.MaxListBytes, share);
         options.Api.MaxLargeJsonBytes = Math.Min(options.Api.MaxLargeJsonBytes, share / JsonCopies);
-        options.Member.Backend.MaxPendingBytes = Math.Min(options.Member.Backend.MaxPendingBytes, share);
         var claims = new MemoryClaim[4];
         MemoryClaim OfClients(int unitBytes) => new(claims, unitBytes, sureBytes: share / 2, SharesBeforeClients * share);
         claims[0] = options.Member.WatchesClaim = OfClients(unitBytes: 1);

@@ -38,9 +38,6 @@ public sealed record PeerOptions
     /// <summary>Connections to the peer listener at a time. Ours; etcd has no limit.</summary>
     public int MaxConnections { get; init; } = 4096;
 
-    /// <summary>Bytes of entries in each queue to a member. Ours; etcd counts messages alone.</summary>
-    public long MaxQueueBytes { get; set; } = 256 << 20;
-
     /// <summary>A member that responds and opens no stream for so long is taken as unable to reach this one.</summary>
     public TimeSpan UnreachedTimeout { get; init; } = TimeSpan.FromSeconds(5);
 

@@ -8,6 +8,7 @@ using Etcd.Server.Applying;
 using Etcd.Server.Boot;
 using Etcd.Server.Capabilities;
 using Etcd.Server.Corruption;
+using Etcd.Server.Feed;
 using Etcd.Server.Joining;
 using Etcd.Server.Leases;
 using Etcd.Server.Loop;
@@ -99,7 +100,9 @@ public sealed class Member : IMember, IAsyncDisposable
         _raftThread = options.Executor.NewLoop("etcd-raft", _end.Fail);
         _logThread = options.Executor.NewLoop("etcd-wal", _end.Fail);
         _applyThread = options.Executor.NewLoop("etcd-apply", _end.Fail);
-        _inbox = new LoopInbox(_raftThread.Wake, options.MaxUnappliedBytes / 2);
+        var limits = new LogLimits(options, cluster);
+        _inbox = new LoopInbox(_raftThread.Wake, () => limits.ReceivedBytes);
+        Feed = new AppliedFeed(_applied, _raftThread.Wake, options.Executor);
         var logInbox = new LogInbox(_logThread.Wake);
         var applyInbox = new ApplyInbox(_applyThread.Wake);
 
@@ -117,11 +120,11 @@ public sealed class Member : IMember, IAsyncDisposable
         _roster = new PeerRoster(MemberId, ClusterId, _network, log.For("server/membership"));
         _retirement = new Retirement(MemberId, options, _end, clock, log.For("server/membership"));
         var heartbeats = new HeartbeatPace(options.HeartbeatInterval, clock, log.For("server/raft"));
-        var snapshotSender = new SnapshotSender(_rooms, _network, applyInbox, _applied, _inbox, clock, log.For("server/snapshots"));
+        var snapshotSender = new SnapshotSender(_rooms, _network, applyInbox, _applied, Feed, _inbox, clock, log.For("server/snapshots"));
         var peerSender = new PeerSender(cluster, _network, snapshotSender, AppendTraffic, heartbeats, observer);
         var questions = new PeerQuestions(peers.Calls, clock, log.For("server/peers"));
         var guard = new EmptyLogGuard(booted, _applied, _view, _network, questions, _inbox, options, _end, log.For("server/peers"), stopping);
-        _front = new PeerFront(MemberId, ClusterId, options, cluster, _inbox, guard, AppendTraffic, snapshotSender, booted.Snapshots, _retirement, log.For("server/peers"));
+        _front = new PeerFront(MemberId, ClusterId, options, cluster, _inbox, guard, limits, AppendTraffic, snapshotSender, booted.Snapshots, _retirement, log.For("server/peers"));
         var capabilities = new ClusterCapabilities(MemberId, Feature.Own, cluster, connections, questions, clock, log.For("server/versions"));
         var versionProposals = new VersionProposals(_proposer, _ids);
         var versions = new VersionMonitor(MemberId, options, cluster, questions, versionProposals, clock, log.For("server/versions"));
@@ -138,13 +141,13 @@ public sealed class Member : IMember, IAsyncDisposable
         _leadership = new LeadershipCalls(MemberId, cluster, _view, _inbox, connections, options, clock, log.For("server/leadership"));
         _stalls = new StallWatch(options, clock, log.For("server/stalls"));
         var raftLog = new RaftLogger(MemberId, log.For("raft"));
-        RaftNode raft = NewRaft(raftLog, clock);
+        RaftNode raft = NewRaft(raftLog, limits, clock);
         _view.SetVoters(MemberId, raft.Status().Config);
         _view.LeaderChanged += new LeaderChanges(MemberId, _view, _rooms.Leases, heartbeats, observer, raftLog).Follow;
         _view.LeaderReplaced += () => _barrier.FailUnanswered(EtcdError.LeaderChanged);
-        _memberLoop = new MemberLoop(raft, booted.Storage, _inbox, logInbox, applyInbox, peerSender, _view, _barrier, _clients, options, observer, log.For("server/raft"));
+        _memberLoop = new MemberLoop(raft, booted.Storage, _inbox, logInbox, applyInbox, peerSender, _view, _barrier, _clients, Feed, limits, options, observer, log.For("server/raft"));
         _logWriter = new LogWriter(booted.Log, booted.Snapshots, logInbox, _inbox, _stalls, log.For("wal"));
-        _snapshots = new SnapshotKeeper(_rooms, booted.Storage, booted.Snapshots, logInbox, _inbox, options, _end, log.For("server/snapshots"));
+        _snapshots = new SnapshotKeeper(_rooms, booted.Storage, booted.Snapshots, logInbox, _inbox, limits, options, _end, log.For("server/snapshots"));
         var quota = new Quota(_rooms.Backend);
         Quota = quota;
         var machine = new StateMachine(
@@ -287,6 +290,12 @@ public sealed class Member : IMember, IAsyncDisposable
 
     public ITokenDirectory Tokens { get; }
 
+    public AppliedFeed Feed { get; }
+
+    /// <summary>What counts against <see cref="MemberOptions.LogBudget"/> now: raft's entries, received messages and the database's
+    /// uncommitted writes. Without a lock.</summary>
+    internal long LogBytes => _memberLoop.EntryBytes + _inbox.ReceivedBytes + _rooms.Backend.PendingBytes;
+
     /// <summary>For tests, which force commits.</summary>
     internal StoreRooms Rooms => _rooms;
 
@@ -367,7 +376,7 @@ public sealed class Member : IMember, IAsyncDisposable
         return Bcrypt.DefaultCost;
     }
 
-    private RaftNode NewRaft(RaftLogger raftLog, TimeProvider clock)
+    private RaftNode NewRaft(RaftLogger raftLog, LogLimits limits, TimeProvider clock)
     {
         var raft = new RaftNode(new RaftConfig
         {
@@ -379,8 +388,7 @@ public sealed class Member : IMember, IAsyncDisposable
             AsyncStorageWrites = true,
             MaxSizePerMsg = MessageBytes,
             MaxInflightMsgs = 512,
-            MaxInflightBytes = Math.Max(MessageBytes, (ulong)_options.MaxUnappliedBytes / 4),
-            MaxUncommittedEntriesSize = (ulong)_options.MaxUnappliedBytes,
+            MaxInflightBytes = Math.Max(MessageBytes, (ulong)limits.InflightBytes),
             CheckQuorum = true,
             PreVote = _options.PreVote,
             AskerConfirmsRead = true,
@@ -431,6 +439,7 @@ public sealed class Member : IMember, IAsyncDisposable
     private void RefuseRequests()
     {
         _front.Stop();
+        Feed.Stop();
         _proposer.Stop();
         _barrier.Fail(EtcdError.Stopped);
     }

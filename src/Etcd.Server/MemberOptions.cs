@@ -84,15 +84,10 @@ public sealed record MemberOptions
     /// <summary>Entries older than the snapshot that stay in memory, for slow followers.</summary>
     public ulong SnapshotCatchUpEntries { get; set; } = 5000;
 
-    /// <summary>Bytes of entries that stay in memory: half of them since the last snapshot, half of them older. With large values they fill up long
-    /// before <see cref="SnapshotCount"/> and <see cref="SnapshotCatchUpEntries"/> are reached.</summary>
-    public long MaxLogBytes { get; set; } = 256 << 20;
-
-    /// <summary>Takes the place of <see cref="MaxLogBytes"/> while a member is sent a snapshot and needs the entries that follow it.</summary>
-    public long MaxHeldLogBytes { get; set; } = 2L << 30;
-
-    /// <summary>Bytes of entries that may wait for their commit, the disk or the state machine.</summary>
-    public long MaxUnappliedBytes => Math.Max(MaxLogBytes, 4L * MaxRequestBytes);
+    /// <summary>Memory for raft's entries, from their proposal to the commit of the database; <c>LogLimits</c> divides it. With large values it
+    /// fills up long before <see cref="SnapshotCount"/> and <see cref="SnapshotCatchUpEntries"/> are reached.</summary>
+    /// <remarks>May change while the member runs. Called for each entry, from several threads: it must be cheap and take no lock.</remarks>
+    public Func<long> LogBudget { get; set; } = static () => 4L << 30;
 
     /// <summary>Bytes of events that wait for watchers. Those that need more read them from history later.</summary>
     public long AllWatchQueuesBytes { get; set; } = long.MaxValue;

@@ -23,8 +23,7 @@ public sealed class MemoryPlanTests
         MemoryPlan.Apply(options);
         GC.Collect(0);
         Assert.Equal(heap, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
-        Assert.Equal((48 << 20, 16 << 20), (options.Member.MaxDataBytes, options.Member.MaxLogBytes));
-        Assert.Equal((16 << 20, 16 << 20), (options.Member.MaxHeldLogBytes, options.Peer.MaxQueueBytes));
+        Assert.Equal((48 << 20, 24 << 20), (options.Member.MaxDataBytes, options.Member.LogBudget()));
     }
 
     [Theory]

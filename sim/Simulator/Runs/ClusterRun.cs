@@ -113,14 +113,15 @@ internal sealed class ClusterRun
         CompactionSleepInterval = TimeSpan.FromMilliseconds(chance.Between(1, 50)),
         MaxSnapshotFiles = chance.Between(1, 5),
         MaxWalFiles = chance.Between(1, 5),
-        MaxLogBytes = chance.Between(4, 400) << 10,
-        MaxHeldLogBytes = chance.Between(4, 400) << 10,
+        LogBudget = Constant(chance.Between(16, 1600) << 10),
         MaxRequestBytes = 1 << 10,
         PreVote = !chance.Chance(2000),
         LeastSurplusBytes = chance.Between(1, 64) << 10,
         SurplusWindow = TimeSpan.FromMilliseconds(chance.Between(100, 5000)),
         BootDefragmentationBytes = chance.Chance(5000) ? 1 : 0,
     };
+
+    private static Func<long> Constant(long value) => () => value;
 
     /// <summary>Ends all faults and waits until every member has what the others have.</summary>
     /// <returns>Since when that is so.</returns>

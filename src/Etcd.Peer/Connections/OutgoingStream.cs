@@ -46,7 +46,7 @@ internal sealed class OutgoingStream : IDisposable
     public OutgoingStream(StreamKind kind, ulong peerId, PeerStatus status, NetworkContext context)
     {
         (_kind, _peerId, _peer, _status, _context) = (kind, peerId, NetworkContext.Hex(peerId), status, context);
-        _allowance = new MessageAllowance(QueueMessages, context.Options.MaxQueueBytes);
+        _allowance = new MessageAllowance(QueueMessages, () => context.Member.MaxQueueBytes);
         _sentBytes = context.Metrics.SentBytes.With(_peer);
         _context.Log.Info("started stream writer with remote peer", ("local-member-id", context.LocalId), ("remote-peer-id", _peer));
     }

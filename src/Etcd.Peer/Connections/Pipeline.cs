@@ -35,7 +35,7 @@ internal sealed class Pipeline
     public Pipeline(ulong peerId, UrlPicker urls, PeerStatus status, RetryPace pace, Func<WireDialect> dialect, NetworkContext context)
     {
         (_peerId, _peer, _urls, _status, _pace, _dialect, _context) = (peerId, NetworkContext.Hex(peerId), urls, status, pace, dialect, context);
-        _allowance = new MessageAllowance(QueueMessages, context.Options.MaxQueueBytes);
+        _allowance = new MessageAllowance(QueueMessages, () => context.Member.MaxQueueBytes);
         _refusals = new Refusals(peerId, context);
         _workers = [.. Enumerable.Range(0, Workers).Select(_ => WorkAsync())];
         context.Log.Info("started HTTP pipelining with remote peer", ("local-member-id", context.LocalId), ("remote-peer-id", _peer));

@@ -19,6 +19,9 @@ public sealed class MemoryStorage : IRaftStorage
     /// <summary>Payload of all entries that were ever appended. Any thread may ask.</summary>
     public long AppendedBytes => Volatile.Read(ref _appendedBytes);
 
+    /// <summary>Payload of the entries that are here.</summary>
+    public long PayloadBytes { get; private set; }
+
     public ulong FirstIndex => _compactedIndex + 1;
 
     public ulong LastIndex => _compactedIndex + (ulong)_entries.Count;
@@ -68,6 +71,7 @@ public sealed class MemoryStorage : IRaftStorage
         _snapshot = snapshot;
         (_compactedIndex, _compactedTerm) = (snapshot.Metadata.Index, snapshot.Metadata.Term);
         _entries.Truncate(0);
+        PayloadBytes = 0;
         return null;
     }
 
@@ -94,6 +98,7 @@ public sealed class MemoryStorage : IRaftStorage
             return RaftError.Compacted;
         Invariant.Holds(index <= LastIndex, $"compact {index} is out of bound lastindex({LastIndex})");
         _ = Term(index, out ulong term);
+        PayloadBytes -= (long)EntrySize.Payload(_entries.Span[..(int)(index - _compactedIndex)]);
         _entries.ReleaseFirst((int)(index - _compactedIndex));
         (_compactedIndex, _compactedTerm) = (index, term);
         return null;
@@ -109,9 +114,11 @@ public sealed class MemoryStorage : IRaftStorage
             entries = entries[(int)(FirstIndex - entries[0].Index)..];
         ulong keep = entries[0].Index - FirstIndex;
         Invariant.Holds(keep <= (ulong)_entries.Count, $"missing log entry [last: {LastIndex}, append at: {entries[0].Index}]");
+        long added = (long)EntrySize.Payload(entries);
+        PayloadBytes += added - (long)EntrySize.Payload(_entries.Span[(int)keep..]);
         _entries.Truncate((int)keep);
         _entries.Append(entries);
-        Volatile.Write(ref _appendedBytes, _appendedBytes + (long)EntrySize.Payload(entries));
+        Volatile.Write(ref _appendedBytes, _appendedBytes + added);
     }
 
     /// <summary>The last index up to which entries have to go so that those from there to <paramref name="upTo"/> take at most that many bytes.</summary>

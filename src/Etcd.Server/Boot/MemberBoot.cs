@@ -4,6 +4,7 @@ using Etcd.Foundation.Logging;
 using Etcd.GoText;
 using Etcd.Protocol.Raft;
 using Etcd.Raft;
+using Etcd.Server.Loop;
 using Etcd.Server.Peers;
 using Etcd.Server.Storage;
 using Etcd.Store.Alarms;
@@ -262,7 +263,8 @@ internal sealed class MemberBoot(
     private BatchingBackend OpenBackend()
     {
         long started = clock.GetTimestamp();
-        BatchingBackend backend = BatchingBackend.Open(files, options.DatabasePath, options.Backend with { Observer = commits }, clock);
+        BackendOptions batching = options.Backend with { Observer = commits, MaxPendingBytes = () => LogLimits.PendingBytes(options) };
+        BatchingBackend backend = BatchingBackend.Open(files, options.DatabasePath, batching, clock);
         log.Info("opened backend db", ("path", options.DatabasePath), ("took", clock.GetElapsedTime(started)));
         return backend;
     }

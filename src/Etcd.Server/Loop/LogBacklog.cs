@@ -1,3 +1,4 @@
+using Etcd.Foundation;
 using Etcd.Protocol.Raft;
 using Etcd.Server.Peers;
 
@@ -5,36 +6,57 @@ namespace Etcd.Server.Loop;
 
 /// <summary>Bytes of entries that raft has taken and the state machine has not applied yet. Member loop.</summary>
 /// <remarks>A follower acknowledges what is on its disk, so nothing else holds a leader back from one that applies slowly.</remarks>
-internal sealed class LogBacklog(long maxBytes)
+internal sealed class LogBacklog(Func<long> maxBytes)
 {
-    // Too high by entries that another leader replaced, until everything is applied once.
-    private long _bytes;
+    private readonly Queue<(ulong LastIndex, long Bytes)> _appends = new();
     private int _openBatches;
+
+    /// <summary>Too high by entries that another leader replaced, until their indexes or all entries are applied.</summary>
+    public long Bytes { get; private set; }
+
+    /// <summary>Of the entries that the log writer has; raft's storage does not count them yet.</summary>
+    public long UnsavedBytes { get; private set; }
 
     /// <summary>The last index that was handed to the log writer; 0 before the first.</summary>
     public ulong LastIndex { get; private set; }
 
     /// <summary>More entries must wait. Never while log and state machine are idle: only the next append can commit what is there.</summary>
-    public bool IsFull => _bytes > maxBytes && _openBatches > 0;
+    public bool IsFull => _openBatches > 0 && Bytes > maxBytes();
 
     public void Saving(Message append)
     {
         _openBatches++;
         if (append.Snapshot is { IsEmpty: false } snapshot)
-            (_bytes, LastIndex) = (0, snapshot.Metadata.Index);
+        {
+            LastIndex = snapshot.Metadata.Index;
+            Release(LastIndex);
+        }
         if (append.Entries.Count == 0)
             return;
-        _bytes += append.PayloadBytes();
-        LastIndex = append.Entries[^1].Index;
+        long bytes = append.PayloadBytes();
+        (Bytes, UnsavedBytes, LastIndex) = (Bytes + bytes, UnsavedBytes + bytes, append.Entries[^1].Index);
+        _appends.Enqueue((LastIndex, bytes));
     }
 
-    public void Saved() => _openBatches--;
+    public void Saved(Message append)
+    {
+        _openBatches--;
+        UnsavedBytes -= append.PayloadBytes();
+        Invariant.Holds(_openBatches >= 0 && UnsavedBytes >= 0, "the log writer saved more than it was given");
+    }
 
     public void Applying() => _openBatches++;
 
     public void Applied(Message batch)
     {
         _openBatches--;
-        _bytes = batch.Entries[^1].Index >= LastIndex ? 0 : Math.Max(0, _bytes - batch.PayloadBytes());
+        Invariant.Holds(_openBatches >= 0, "the apply loop applied more than it was given");
+        Release(batch.Entries[^1].Index);
+    }
+
+    private void Release(ulong index)
+    {
+        while (_appends.TryPeek(out (ulong LastIndex, long Bytes) oldest) && index >= Math.Min(oldest.LastIndex, LastIndex))
+            Bytes -= _appends.Dequeue().Bytes;
     }
 }

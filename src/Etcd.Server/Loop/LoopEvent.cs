@@ -45,8 +45,8 @@ internal abstract record LoopEvent
     /// <summary>The empty entry of a leader of this term is applied.</summary>
     public sealed record LeaderEntryApplied(ulong Term) : LoopEvent;
 
-    /// <summary>A snapshot on disk covers the log up to its index; entries up to <paramref name="CompactTo"/> may leave memory.</summary>
-    public sealed record SnapshotSaved(SnapshotMetadata Position, ulong CompactTo, long MaxKeptBytes) : LoopEvent;
+    /// <summary>A snapshot on disk covers the log up to its index.</summary>
+    public sealed record SnapshotSaved(SnapshotMetadata Position) : LoopEvent;
 
     /// <summary>Hand leadership to another member.</summary>
     public sealed record TransferLeader(ulong Target) : LoopEvent;

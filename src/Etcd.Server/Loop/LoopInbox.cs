@@ -7,7 +7,7 @@ namespace Etcd.Server.Loop;
 
 /// <summary>What waits for <see cref="MemberLoop"/>. Any thread may add to it.</summary>
 /// <param name="maxReceivedBytes">Of the entries in other members' messages, for each of the two kinds.</param>
-internal sealed class LoopInbox(Action wake, long maxReceivedBytes = long.MaxValue)
+internal sealed class LoopInbox(Action wake, Func<long> maxReceivedBytes)
 {
     /// <summary>Messages of other members that may wait, etcd's queue length for each of the two kinds. Proposals are counted apart, so that
     /// they never crowd out heartbeats.</summary>
@@ -20,6 +20,9 @@ internal sealed class LoopInbox(Action wake, long maxReceivedBytes = long.MaxVal
     public BatchQueue<Proposal> Proposals { get; } = new(wake);
 
     public BatchQueue<LoopEvent> Events { get; } = new(wake);
+
+    /// <summary>Of the entries in the messages that wait.</summary>
+    public long ReceivedBytes => _receivedProposals.Bytes + _receivedOthers.Bytes;
 
     /// <summary>Leaves an event for the loop.</summary>
     /// <returns>False if the member has stopped: the event was not taken.</returns>

@@ -5,6 +5,7 @@ using Etcd.Protocol.Errors;
 using Etcd.Protocol.Raft;
 using Etcd.Raft;
 using Etcd.Server.Applying;
+using Etcd.Server.Feed;
 using Etcd.Server.Leading;
 using Etcd.Server.Peers;
 using Etcd.Server.Proposals;
@@ -53,12 +54,15 @@ internal sealed class MemberLoop
     private readonly LeaderEnd _leaderEnd;
     private readonly SlowDiskTransfer _slowDisk;
     private readonly LogBacklog _backlog;
-    private readonly long _maxHeldBytes;
+    private readonly ProposalWindow _window;
+    private readonly LogRetention _retention;
+    private readonly AppliedFeed _feed;
     private readonly IMemberObserver _observer;
     private readonly LoopTrace _trace;
     private readonly List<Entry> _appended = [];
     private readonly int _readRounds;
     private long _ticks;
+    private long _entryBytes;
     private bool _wantsToLead;
 
     /// <param name="raft">The core, which this loop owns.</param>
@@ -70,11 +74,15 @@ internal sealed class MemberLoop
     /// <param name="view">What everybody may see of raft.</param>
     /// <param name="barrier">Readers that wait for a read index.</param>
     /// <param name="clients">Who waits for proposals.</param>
+    /// <param name="feed">Subscribers of applied entries, which read the log in memory through this loop.</param>
+    /// <param name="limits">Of the memory that entries take.</param>
     /// <param name="options">Times and the executor.</param>
     /// <param name="observer">Told what should not happen often.</param>
     /// <param name="log">Gets everything as debug lines.</param>
     public MemberLoop(
-        RaftNode raft, MemoryStorage storage, LoopInbox inbox, LogInbox logWriter, ApplyInbox applyLoop, PeerSender peers, RaftView view, ReadBarrier barrier, ProposalTable clients, MemberOptions options, IMemberObserver observer, Logger log)
+        RaftNode raft, MemoryStorage storage, LoopInbox inbox, LogInbox logWriter, ApplyInbox applyLoop, PeerSender peers, RaftView view,
+        ReadBarrier barrier, ProposalTable clients, AppliedFeed feed, LogLimits limits, MemberOptions options, IMemberObserver observer,
+        Logger log)
     {
         (_raft, _storage, _memberId) = (raft, storage, raft.BasicStatus().Id);
         (_inbox, _logWriter, _applyLoop, _peerSender) = (inbox, logWriter, applyLoop, peers);
@@ -86,13 +94,17 @@ internal sealed class MemberLoop
         _confChanges = new WaitingConfChanges(raft, clients, _fence);
         _leaderEnd = new LeaderEnd(raft, _memberId);
         _slowDisk = new SlowDiskTransfer(raft, options, log);
-        _backlog = new LogBacklog(options.MaxUnappliedBytes);
-        _maxHeldBytes = options.MaxHeldLogBytes / 2;
+        _backlog = new LogBacklog(() => limits.UnappliedBytes);
+        _window = new ProposalWindow(raft, _backlog, clients, limits, options.ElectionTicks);
+        (_feed, _retention) = (feed, new LogRetention(storage, feed, limits, options.SnapshotCatchUpEntries));
         _readRounds = (int)(options.RequestTimeout / options.HeartbeatInterval) / ReadIndexRetryTicks;
     }
 
     /// <summary>Heartbeat intervals handled so far. Any thread may ask: if the count does not grow, the loop is stuck.</summary>
     public long Ticks => Volatile.Read(ref _ticks);
+
+    /// <summary>Of the entries in raft's log, saved or not, when the last step ended. Any thread.</summary>
+    public long EntryBytes => Volatile.Read(ref _entryBytes);
 
     /// <summary>Does all the work that waits.</summary>
     public void Step()
@@ -114,6 +126,10 @@ internal sealed class MemberLoop
         }
         while (_barrier.HasQuestion); // An answer made room for the next question.
         _peers.Flush();
+        _window.StepEnded();
+        _retention.Enforce(_raft.BasicStatus().AppliedIndex, _backlog.Bytes - _backlog.UnsavedBytes);
+        Volatile.Write(ref _entryBytes, _storage.PayloadBytes + _backlog.UnsavedBytes);
+        _feed.Serve(_storage);
         _answers.ResumeAll();
     }
 
@@ -138,6 +154,7 @@ internal sealed class MemberLoop
                 _raft.Tick();
                 _trace.Tick();
                 _confChanges.Tick();
+                _window.Tick();
                 _leaderEnd.Tick();
                 _slowDisk.Tick(_backlog.LastIndex);
                 if (++_ticks % ReadIndexRetryTicks == 0)
@@ -165,7 +182,7 @@ internal sealed class MemberLoop
                 _raft.ReportSnapshot(sent.MemberId, sent.Succeeded ? SnapshotStatus.Finish : SnapshotStatus.Failure);
                 break;
             case LoopEvent.Appended appended:
-                _backlog.Saved();
+                _backlog.Saved(appended.Message);
                 Remember(appended.Message);
                 if (appended.Message.Snapshot is { IsEmpty: false } snapshot)
                 {
@@ -197,7 +214,7 @@ internal sealed class MemberLoop
             case LoopEvent.ReadersWait:
                 break; // Step asks for the batch that gathered.
             case LoopEvent.SnapshotSaved saved:
-                KeepSnapshot(saved);
+                _retention.SnapshotSaved(saved.Position);
                 break;
             case LoopEvent.TransferLeader transfer:
                 _raft.TransferLeader(transfer.Target);
@@ -226,20 +243,6 @@ internal sealed class MemberLoop
             _raft.Step(message);
     }
 
-    /// <summary>A member that is being sent a snapshot will go on from there, so more entries are kept for that long. If it needs more than
-    /// those, it gets another snapshot.</summary>
-    private void KeepSnapshot(LoopEvent.SnapshotSaved saved)
-    {
-        if (saved.Position.Index <= _storage.LastIndex)
-            _storage.CreateSnapshot(saved.Position.Index, saved.Position.ConfState, data: default, out _);
-        ulong newest = Math.Min(saved.Position.Index, _storage.LastIndex);
-        ulong compactTo = _peerSender.HoldsCompaction
-            ? _storage.IndexBefore(newest, _maxHeldBytes)
-            : Math.Max(saved.CompactTo, _storage.IndexBefore(newest, saved.MaxKeptBytes));
-        if (compactTo >= _storage.FirstIndex)
-            _storage.Compact(compactTo);
-    }
-
     /// <summary>Raft drops questions when the leader changes or is not ready; the readers still wait.</summary>
     private void AskAgainForReadIndex()
     {
@@ -261,15 +264,20 @@ internal sealed class MemberLoop
         if (message.LogTerm != 0 && (message.LogTerm != term || status.SoftState.Role != RaftRole.Leader))
             return;
         if (status.SoftState.Role == RaftRole.Leader && _raft.HasUnappliedConfChange && message.Entries.Any(static entry => entry.Type != EntryType.Normal))
+        {
             _confChanges.Add(message, term);
-        else
+        }
+        else if (status.SoftState.Role != RaftRole.Leader || _window.TakesForwarded)
+        {
             _raft.Step(message);
+            _window.Took(message.PayloadBytes(), lastRequestId: 0);
+        }
     }
 
     private void ProposeWaiting()
     {
         List<Proposal> waiting = _inbox.Proposals.TakeAll();
-        if (!_raft.TakesProposals)
+        if (!_raft.TakesProposals || (_parked.Count > 0 && _window.RoomFor(_parked.First.Data.Length) < _parked.First.Data.Length))
         {
             _parked.Add(CollectionsMarshal.AsSpan(waiting));
             return;
@@ -277,35 +285,36 @@ internal sealed class MemberLoop
         if (_parked.Count > 0)
             waiting = _parked.TakeBefore(waiting);
         ReadOnlySpan<Proposal> rest = CollectionsMarshal.AsSpan(waiting);
-        while (!rest.IsEmpty)
-        {
-            ReadOnlySpan<Proposal> taken = rest[..FillBatch(rest)];
-            if (_raft.Propose(CollectionsMarshal.AsSpan(_batch)) is not null)
-            {
-                foreach (Proposal refused in taken)
-                    _clients.TakeBack(refused.RequestId);
-                _parked.Add(rest); // In their order, until there is a leader that takes them.
-                return;
-            }
-            rest = rest[taken.Length..];
-        }
+        while (!rest.IsEmpty && ProposeBatch(rest) is > 0 and var done)
+            rest = rest[done..];
+        _parked.Add(rest); // In their order, until there is room and a leader that takes them.
     }
 
-    /// <summary>Gathers one message's worth of those whose clients still wait: what was answered must not happen any more.</summary>
-    /// <returns>How many proposals were looked at.</returns>
-    private int FillBatch(ReadOnlySpan<Proposal> waiting)
+    /// <summary>Proposes one message's worth of those whose clients still wait: what was answered must not happen any more.</summary>
+    /// <returns>How many of them are done with; 0 if the first has to wait.</returns>
+    private int ProposeBatch(ReadOnlySpan<Proposal> waiting)
     {
+        int firstBytes = waiting[0].Data.Length, count = 0;
+        long room = Math.Min(_window.RoomFor(firstBytes), Math.Max(MaxBatchBytes, firstBytes)), bytes = 0;
+        ulong lastId = 0;
         _batch.Clear();
-        int bytes = 0;
-        for (int i = 0; i < waiting.Length; i++)
+        for (; count < waiting.Length && _batch.Count < MaxBatch && bytes + waiting[count].Data.Length <= room; count++)
         {
-            bytes += waiting[i].Data.Length;
-            if (_batch.Count == MaxBatch || (_batch.Count > 0 && bytes > MaxBatchBytes))
-                return i;
-            if (_clients.TryPropose(waiting[i].RequestId))
-                _batch.Add(waiting[i].Data);
+            if (!_clients.TryPropose(waiting[count].RequestId))
+                continue;
+            _batch.Add(waiting[count].Data);
+            (bytes, lastId) = (bytes + waiting[count].Data.Length, waiting[count].RequestId);
         }
-        return waiting.Length;
+        if (_batch.Count == 0)
+            return count;
+        if (_raft.Propose(CollectionsMarshal.AsSpan(_batch)) is not null)
+        {
+            foreach (Proposal refused in waiting[..count])
+                _clients.TakeBack(refused.RequestId);
+            return 0;
+        }
+        _window.Took(bytes, lastId);
+        return count;
     }
 
     private void HandOut(in Ready ready)

@@ -9,6 +9,9 @@ internal sealed class ParkedProposals(ProposalTable clients)
 
     public int Count => _parked.Count;
 
+    /// <summary>The one whose turn is next; only if there is one.</summary>
+    public Proposal First => _parked[0];
+
     public void Add(ReadOnlySpan<Proposal> proposals) => _parked.AddRange(proposals);
 
     /// <summary>Everything parked, then <paramref name="newer"/>; nothing is parked afterwards.</summary>

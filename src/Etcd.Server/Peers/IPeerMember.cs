@@ -12,6 +12,9 @@ public interface IPeerMember
     /// <summary>Addresses sent to others in <c>X-PeerURLs</c>.</summary>
     IReadOnlyList<string> PeerUrls { get; }
 
+    /// <summary>Bytes of entries in each queue to another member; may change. Ours; etcd counts messages alone.</summary>
+    long MaxQueueBytes { get; }
+
     /// <summary>Whether this id belonged to a removed member: it can never be used again.</summary>
     bool IsRemoved(ulong memberId);
 

@@ -12,7 +12,7 @@ namespace Etcd.Server.Peers;
 
 /// <summary>What the network sees of this member: checks what arrives and hands it to the loop.</summary>
 internal sealed class PeerFront(
-    ulong memberId, ulong clusterId, MemberOptions options, Cluster cluster, LoopInbox inbox, EmptyLogGuard guard,
+    ulong memberId, ulong clusterId, MemberOptions options, Cluster cluster, LoopInbox inbox, EmptyLogGuard guard, LogLimits limits,
     AppendTraffic traffic, SnapshotSender snapshots, SnapshotDirectory directory, Retirement retirement, Logger log) : IPeerMember
 {
     private const int CopyBytes = 128 * 1024;
@@ -24,6 +24,8 @@ internal sealed class PeerFront(
     public ulong ClusterId => clusterId;
 
     public IReadOnlyList<string> PeerUrls => cluster.Current.Find(memberId)?.PeerUrls ?? options.PeerUrls;
+
+    public long MaxQueueBytes => limits.UnappliedBytes;
 
     public bool IsRemoved(ulong id) => cluster.Current.IsRemoved(id);
 

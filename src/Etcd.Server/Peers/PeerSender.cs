@@ -9,9 +9,6 @@ namespace Etcd.Server.Peers;
 /// <summary>The way of raft's messages out of this member. Member loop.</summary>
 internal sealed class PeerSender(Cluster cluster, IPeerNetwork network, SnapshotSender snapshots, AppendTraffic traffic, HeartbeatPace heartbeats, IMemberObserver observer)
 {
-    /// <summary>Whether a member that is being sent a snapshot will need the entries that follow it.</summary>
-    public bool HoldsCompaction => snapshots.HoldsCompaction;
-
     /// <summary>Sends to another member. A Snap message only says that one is wanted.</summary>
     public void Send(Message message)
     {
@@ -20,6 +17,8 @@ internal sealed class PeerSender(Cluster cluster, IPeerNetwork network, Snapshot
         traffic.CountSent(message);
         if (message.Type == MessageType.Snap)
             snapshots.Send(message);
+        else if (message.Type == MessageType.App && message.Entries.Count > 0)
+            network.Send(message with { Entries = message.Entries.ToArray() }); // In a stuck queue, raft's slice would keep its whole array.
         else
             network.Send(message);
         if (message.Type == MessageType.Heartbeat && heartbeats.IsLate(message.To))

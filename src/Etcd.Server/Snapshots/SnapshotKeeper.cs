@@ -16,7 +16,8 @@ namespace Etcd.Server.Snapshots;
 /// locks and memory are released. The state is captured on the apply thread, the file is written in the background; one at a
 /// time.</remarks>
 internal sealed class SnapshotKeeper(
-    StoreRooms rooms, MemoryStorage storage, SnapshotDirectory directory, LogInbox logWriter, LoopInbox raft, MemberOptions options, MemberEnd end, Logger log)
+    StoreRooms rooms, MemoryStorage storage, SnapshotDirectory directory, LogInbox logWriter, LoopInbox raft, LogLimits limits,
+    MemberOptions options, MemberEnd end, Logger log)
 {
     // The entries read at the start were appended at once. A snapshot before their end would count their bytes and not free them.
     private readonly ulong _replayEnd = storage.LastIndex;
@@ -24,9 +25,6 @@ internal sealed class SnapshotKeeper(
     private long _lastBytes;
     private bool _dueAtOnce;
     private IBackgroundJob? _writing;
-
-    // Entries stay in memory for followers, so a member without any keeps an eighth.
-    private long HalfLogBytes => options.MaxLogBytes / (rooms.Cluster.Current.Members.Count > 1 ? 2 : 16);
 
     /// <summary>The snapshot that the member started from. Before the first <see cref="Consider"/>.</summary>
     public void StartAt(ulong index) => _lastIndex = index;
@@ -40,7 +38,7 @@ internal sealed class SnapshotKeeper(
         // While entries that the database has are replayed, the membership may be ahead of them, and a snapshot would mix two states.
         if (appliedIndex < rooms.Backend.ConsistentIndex)
             return;
-        bool isLogLarge = appliedIndex >= _replayEnd && storage.AppendedBytes - _lastBytes > HalfLogBytes;
+        bool isLogLarge = appliedIndex >= _replayEnd && storage.AppendedBytes - _lastBytes > limits.SnapshotBytes;
         bool isDue = _dueAtOnce || appliedIndex - _lastIndex > options.SnapshotCount || isLogLarge;
         if (_writing is { IsFinished: false } || appliedIndex <= _lastIndex || !isDue)
             return;
@@ -71,8 +69,7 @@ internal sealed class SnapshotKeeper(
                 new WalSnapshot(position.Index, position.Term, position.ConfState),
                 () =>
                 {
-                    ulong compactTo = position.Index - Math.Min(position.Index, options.SnapshotCatchUpEntries);
-                    raft.Tell(new LoopEvent.SnapshotSaved(position, compactTo, HalfLogBytes));
+                    raft.Tell(new LoopEvent.SnapshotSaved(position));
                     directory.ReleaseDatabases(position.Index);
                     log.Info("saved snapshot", ("snapshot-index", position.Index));
                 }));

@@ -1,6 +1,8 @@
+using Etcd.Foundation;
 using Etcd.Foundation.Logging;
 using Etcd.Protocol.Raft;
 using Etcd.Server.Applying;
+using Etcd.Server.Feed;
 using Etcd.Server.Loop;
 using Etcd.Server.Peers;
 using Etcd.Store.Backend;
@@ -12,51 +14,59 @@ namespace Etcd.Server.Snapshots;
 /// <remarks>The index that raft asked for only says that one is needed. Between entries the database, the members and the v2
 /// store agree, so the snapshot is taken on the apply thread; it is sent by the network, from a view of the database that
 /// later writes do not touch.</remarks>
-internal sealed class SnapshotSender(StoreRooms rooms, IPeerNetwork network, ApplyInbox apply, AppliedPosition applied, LoopInbox raft, TimeProvider clock, Logger log)
+internal sealed class SnapshotSender(
+    StoreRooms rooms, IPeerNetwork network, ApplyInbox apply, AppliedPosition applied, AppliedFeed feed, LoopInbox raft, TimeProvider clock,
+    Logger log)
 {
     /// <summary>How long the entries that follow a snapshot are kept after its arrival, because its receiver needs them next.</summary>
     private static readonly TimeSpan s_holdAfterArrival = TimeSpan.FromSeconds(30);
 
     private const int CopyBytes = 128 * 1024;
 
-    private int _held;
-
-    /// <summary>Whether the log in memory must be kept, because the receiver of a snapshot will need its entries.</summary>
-    public bool HoldsCompaction => Volatile.Read(ref _held) > 0;
+    // The receiver of a snapshot goes on with the entries that follow it. Raft reads them for it, so these subscriptions only keep them.
+    private readonly List<(ulong MemberId, FeedSubscription Entries)> _transfers = [];
+    private readonly Lock _lock = new();
 
     /// <summary>Lets the apply loop take the snapshot when it is between two entries. Any thread.</summary>
     /// <param name="wanted">Raft's Snap message.</param>
     public void Send(Message wanted)
     {
-        Interlocked.Increment(ref _held);
-        bool taken = apply.Commands.Add(() =>
+        // From raft's index, not that of the state that is sent: raft probes there first, and sends another snapshot if that entry is gone.
+        FeedSubscription entries = feed.Subscribe(wanted.Snapshot!.Metadata.Index + 1);
+        lock (_lock)
+            _transfers.Add((wanted.To, entries));
+        apply.Commands.Add(() =>
         {
             if (!TrySend(wanted))
                 Ended(wanted.To, succeeded: false);
         });
-        if (!taken)
-            Interlocked.Decrement(ref _held);
     }
 
-    /// <summary>A snapshot arrived, or did not.</summary>
+    /// <summary>A snapshot arrived, or did not. Once for each <see cref="Send"/>.</summary>
     public void Ended(ulong memberId, bool succeeded)
     {
-        Release(succeeded);
+        FeedSubscription entries;
+        lock (_lock)
+        {
+            int oldest = _transfers.FindIndex(transfer => transfer.MemberId == memberId);
+            Invariant.Holds(oldest >= 0, $"a snapshot to {memberId:x} ended that never began");
+            entries = _transfers[oldest].Entries;
+            _transfers.RemoveAt(oldest);
+        }
+        if (succeeded)
+            ReleaseLater(entries);
+        else
+            entries.Dispose();
         raft.Tell(new LoopEvent.SnapshotSent(memberId, succeeded));
     }
 
-    private void Release(bool succeeded)
+    private void ReleaseLater(FeedSubscription entries)
     {
-        if (!succeeded)
-        {
-            Interlocked.Decrement(ref _held);
-            return;
-        }
         ITimer? release = null;
         release = clock.CreateTimer(
             _ =>
             {
-                Interlocked.Decrement(ref _held);
+                entries.Dispose();
                 release?.Dispose();
             },
             null, s_holdAfterArrival, Timeout.InfiniteTimeSpan);

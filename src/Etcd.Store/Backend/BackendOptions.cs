@@ -16,8 +16,8 @@ public sealed record BackendOptions
     /// <summary>Uncommitted operations at which the apply thread is made to wait for the disk.</summary>
     public int MaxPendingOperations { get; init; } = 100_000;
 
-    /// <summary>The same in bytes.</summary>
-    public long MaxPendingBytes { get; set; } = 256 << 20;
+    /// <summary>The same in bytes; asked after each entry. A member derives it from its budget for the log.</summary>
+    public Func<long> MaxPendingBytes { get; init; } = static () => 256 << 20;
 
     /// <summary><c>--quota-backend-bytes</c>: 0 means 2 GiB, negative means no limit.</summary>
     public long QuotaBackendBytes { get; set; }

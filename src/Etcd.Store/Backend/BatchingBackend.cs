@@ -43,6 +43,7 @@ public sealed class BatchingBackend : IBackend, IDisposable
     private bool _inEntry;
     private int _entryThread;
     private int _sealersWaiting;
+    private long _pendingBytes;
     private volatile BackendHealth _health;
     private volatile bool _isAbandoned;
     private volatile bool _isEmptyCommitWanted;
@@ -131,6 +132,9 @@ public sealed class BatchingBackend : IBackend, IDisposable
         }
     }
 
+    /// <summary>Memory of those writes, up to the last complete entry. Without a lock.</summary>
+    public long PendingBytes => Volatile.Read(ref _pendingBytes);
+
     /// <summary>So much is pending that <see cref="EndApply"/> waits, or would if there were a commit loop on another thread.</summary>
     public bool IsFull
     {
@@ -179,7 +183,10 @@ public sealed class BatchingBackend : IBackend, IDisposable
             _position = _entry;
             if (_sealersWaiting > 0)
                 Monitor.PulseAll(_gate);
-            if (_active.Operations >= _options.BatchLimit && _health == BackendHealth.Ok)
+            NotePendingBytes();
+            // At half of the bytes, so that applying goes on during the commit.
+            bool isBatchFull = _active.Operations >= _options.BatchLimit || _active.Bytes >= _options.MaxPendingBytes() / 2;
+            if (isBatchFull && _health == BackendHealth.Ok)
                 _commits?.CommitSoon(); // On a full disk there is no hurry, even if the batch is full.
             else if (_active.Operations > 0)
                 _commits?.CommitInTime();
@@ -335,7 +342,7 @@ public sealed class BatchingBackend : IBackend, IDisposable
 
         int Delete(BoltWriteTransaction transaction)
         {
-            sweep.Run(transaction, judge, Math.Max(_options.MaxPendingBytes / 2, 1));
+            sweep.Run(transaction, judge, Math.Max(_options.MaxPendingBytes() / 2, 1));
             return sweep.Deleted;
         }
     }
@@ -465,6 +472,7 @@ public sealed class BatchingBackend : IBackend, IDisposable
         {
             _sealed.Clear();
             _active = new PendingBatch();
+            NotePendingBytes();
         }
     }
 
@@ -503,6 +511,7 @@ public sealed class BatchingBackend : IBackend, IDisposable
                     batch.Lasting.MoveTo(pages);
             }
             _sealed.RemoveRange(0, batches.Length);
+            NotePendingBytes();
             if (ReferenceEquals(confState, _confState))
                 _confStateIsNew = false;
             ShowView(pages);
@@ -557,12 +566,14 @@ public sealed class BatchingBackend : IBackend, IDisposable
         return operations;
     }
 
-    private bool IsFullNow()
+    private bool IsFullNow() => _pendingBytes >= _options.MaxPendingBytes() || CountPending() >= _options.MaxPendingOperations;
+
+    private void NotePendingBytes()
     {
         long bytes = _active.Bytes;
         foreach (PendingBatch batch in _sealed)
             bytes += batch.Bytes;
-        return bytes >= _options.MaxPendingBytes || CountPending() >= _options.MaxPendingOperations;
+        Volatile.Write(ref _pendingBytes, bytes);
     }
 
     // ---- the file ----

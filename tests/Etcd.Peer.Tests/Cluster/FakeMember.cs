@@ -38,6 +38,8 @@ internal sealed class FakeMember(ulong id, ulong clusterId) : IPeerMember
     /// <summary>Holds a save back until it completes, if set.</summary>
     public Task DiskGate { get; set; } = Task.CompletedTask;
 
+    public long MaxQueueBytes => 256 << 20;
+
     public bool IsRemoved(ulong memberId) => Removed.Contains(memberId);
 
     public MessageRefusal? Receive(Message message)

@@ -124,6 +124,8 @@ internal sealed class RaftMember : IPeerMember, IAsyncDisposable
         return null;
     }
 
+    public long MaxQueueBytes => 256 << 20;
+
     public bool IsRemoved(ulong memberId) => false;
 
     public Task<long> SaveSnapshotDatabaseAsync(ulong index, Stream database, CancellationToken cancellationToken) => throw new IOException("stores nothing");

@@ -1,3 +1,5 @@
+using Etcd.Protocol.Errors;
+using Etcd.Server.Feed;
 using Etcd.Store.Membership;
 using Etcd.TestKit.Cluster;
 
@@ -53,24 +55,53 @@ public sealed class SnapshotTests
     [Fact]
     public async Task LargeValues_FillTheLogInMemory_SnapshotComesEarlier()
     {
-        await using var cluster = new TestCluster { Settings = static options => options with { MaxLogBytes = 100_000 } };
+        const long Budget = 200_000;
+        var lines = new LogLines();
+        await using var cluster = new TestCluster
+        {
+            Log = lines.Log,
+            Settings = static options => options with { LogBudget = static () => Budget, MaxRequestBytes = 11_000 },
+        };
+        await cluster.StartAsync("a", "b", "c");
+        long most = 0;
+        for (int i = 0; i < 60; i++)
+        {
+            await cluster["a"].PutSoonAsync($"k{i}", new string('v', 10_000));
+            most = Math.Max(most, cluster.Running.Values.Max(static member => member.LogBytes));
+        }
+        Assert.InRange(most, Budget / 4, Budget);
+        await TestCluster.WaitUntilAsync(() => lines.Heads.Any(static head => head.Message == "saved snapshot"), "no snapshot was saved");
+    }
+
+    [Fact]
+    public async Task Feed_OfAMemberThatGetsASnapshot_ReportsAGapWhenTheStateIsReplaced()
+    {
+        await using TestCluster cluster = NewCluster();
         await cluster.StartAsync("a", "b", "c");
         Member leader = await cluster.WaitForLeaderAsync();
-        Member lagging = cluster.Running.Values.First(member => member != leader);
+        (string name, Member lagging) = cluster.Running.First(pair => pair.Value != leader);
         cluster.Network.CutOff(lagging.MemberId);
-        string value = new('v', 10_000);
-        for (int i = 0; i < 60; i++)
-            await leader.PutSoonAsync($"k{i}", value);
+        await leader.PutSoonAsync("first");
+        using FeedSubscription feed = lagging.Feed.Subscribe(leader.AppliedIndex);
+        Task<FeedBatch> read = feed.ReadAsync(CancellationToken.None);
+        for (int i = 0; i < 200; i++)
+            await leader.PutSoonAsync($"k{i}");
         cluster.Network.Reconnect(lagging.MemberId);
-        await cluster.AssertSameStateAsync();
-        Assert.True(cluster.Network.SnapshotsDelivered > 0);
+        FeedBatch batch = await read.WaitAsync(TimeSpan.FromSeconds(30));
+        Assert.True(batch.FollowsGap);
+        Assert.InRange(batch.FirstIndex, 100UL, lagging.AppliedIndex + 1);
+
+        using FeedSubscription ahead = lagging.Feed.Subscribe(ulong.MaxValue);
+        read = ahead.ReadAsync(CancellationToken.None);
+        await cluster.StopAsync(name);
+        Assert.Same(EtcdError.Stopped, (await Assert.ThrowsAsync<EtcdException>(() => read)).Error);
     }
 
     /// <summary>Entries are kept for the receiver of a snapshot, but not without a bound: it needs a second snapshot.</summary>
     [Fact]
     public async Task Log_RightAfterASnapshotWasSent_StaysWithinItsBytes()
     {
-        await using var cluster = new TestCluster { Settings = static options => options with { MaxLogBytes = 100_000, MaxHeldLogBytes = 100_000 } };
+        await using var cluster = new TestCluster { Settings = static options => options with { LogBudget = static () => 200_000 } };
         await cluster.StartAsync("a", "b", "c");
         Member leader = await cluster.WaitForLeaderAsync();
         Member lagging = cluster.Running.Values.First(member => member != leader);

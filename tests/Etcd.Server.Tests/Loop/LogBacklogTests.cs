@@ -5,7 +5,7 @@ namespace Etcd.Server.Tests.Loop;
 
 public sealed class LogBacklogTests
 {
-    private readonly LogBacklog _backlog = new(maxBytes: 100);
+    private readonly LogBacklog _backlog = new(maxBytes: static () => 100);
 
     [Fact]
     public void IsFull_WhileTooMuchWaitsForDiskOrStateMachine_UntilItIsApplied()
@@ -14,8 +14,8 @@ public sealed class LogBacklogTests
         Assert.False(_backlog.IsFull);
         _backlog.Saving(Batch(2, bytes: 60));
         Assert.True(_backlog.IsFull);
-        _backlog.Saved();
-        _backlog.Saved();
+        _backlog.Saved(Batch(1, bytes: 60));
+        _backlog.Saved(Batch(2, bytes: 60));
         _backlog.Applying();
         _backlog.Applying();
         Assert.True(_backlog.IsFull);
@@ -28,8 +28,19 @@ public sealed class LogBacklogTests
     public void IsFull_WithUncommittedEntriesAndNothingToDo_IsFalse()
     {
         _backlog.Saving(Batch(1, bytes: 500));
-        _backlog.Saved();
+        _backlog.Saved(Batch(1, bytes: 500));
         Assert.False(_backlog.IsFull);
+    }
+
+    [Fact]
+    public void Bytes_OfEntriesThatAnotherLeaderReplaced_GoWithTheirIndex()
+    {
+        _backlog.Saving(Batch(1, bytes: 500));
+        _backlog.Saving(Batch(1, bytes: 10));
+        _backlog.Saving(Batch(2, bytes: 20));
+        _backlog.Applying();
+        _backlog.Applied(Batch(1, bytes: 10));
+        Assert.Equal(20, _backlog.Bytes);
     }
 
     private static Message Batch(ulong index, int bytes) =>

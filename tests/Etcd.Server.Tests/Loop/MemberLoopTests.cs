@@ -4,6 +4,7 @@ using Etcd.Protocol.Errors;
 using Etcd.Protocol.Raft;
 using Etcd.Raft;
 using Etcd.Server.Applying;
+using Etcd.Server.Feed;
 using Etcd.Server.Loop;
 using Etcd.Server.Peers;
 using Etcd.Server.Proposals;
@@ -19,12 +20,12 @@ using Etcd.TestKit.Disks;
 
 namespace Etcd.Server.Tests.Loop;
 
-/// <summary>The member loop with its log writer and apply loop played by hand; no tick ever comes.</summary>
+/// <summary>The member loop with its log writer and apply loop played by hand.</summary>
 public sealed class MemberLoopTests : IDisposable
 {
     private const ulong Self = 1;
 
-    private readonly LoopInbox _inbox = new(static () => { });
+    private readonly LoopInbox _inbox = new(static () => { }, static () => long.MaxValue);
     private readonly LogInbox _log = new(static () => { });
     private readonly ApplyInbox _apply = new(static () => { });
     private readonly SentMessages _sent = new();
@@ -32,22 +33,27 @@ public sealed class MemberLoopTests : IDisposable
     private readonly RaftView _view = new(TimeProvider.System);
     private readonly ProposalTable _clients = new(static _ => EtcdError.Timeout, new Unobserved(), TimeProvider.System);
     private readonly BatchingBackend _backend = BatchingBackend.Open(new CrashDisk(1), "/db", new BackendOptions(), TimeProvider.System);
+    private readonly AppliedPosition _position = new();
+    private readonly AppliedFeed _feed;
     private readonly MemberLoop _loop;
+    private long _budget = 80_000; // Eighths of 10,000 bytes.
 
     public MemberLoopTests()
     {
-        var options = new MemberOptions { Name = "m", DataDirectory = "d", PeerUrls = [], ClientUrls = [], InitialCluster = "" };
+        var options = new MemberOptions { LogBudget = () => _budget, MaxRequestBytes = 1000, SnapshotCatchUpEntries = 1 };
         var storage = new MemoryStorage();
         var raft = new RaftNode(new RaftConfig { Id = Self, Storage = storage, AsyncStorageWrites = true, CheckQuorum = true, PreVote = true });
         Assert.Null(raft.Bootstrap([new Peer(Self, default)]));
         _view.SetVoters(Self, raft.Status().Config);
         var cluster = new Cluster(_backend, new V2Store(), maxLearners: 1);
         var rooms = new StoreRooms(_backend, Mvcc: null!, Leases: null!, Auth: null!, cluster, V2: null!, Alarms: null!); // For snapshots, which nobody sends here.
-        var snapshots = new SnapshotSender(rooms, _sent, _apply, new AppliedPosition(), _inbox, TimeProvider.System, Logger.None);
+        _feed = new AppliedFeed(_position, static () => { }, ThreadExecutor.Instance);
+        var snapshots = new SnapshotSender(rooms, _sent, _apply, _position, _feed, _inbox, TimeProvider.System, Logger.None);
         var heartbeats = new HeartbeatPace(options.HeartbeatInterval, TimeProvider.System, Logger.None);
         var peers = new PeerSender(cluster, _sent, snapshots, new AppendTraffic(TimeProvider.System), heartbeats, new Unobserved());
         var barrier = new ReadBarrier(static () => 1, _inbox, ThreadExecutor.Instance, TimeProvider.System);
-        _loop = new MemberLoop(raft, storage, _inbox, _log, _apply, peers, _view, barrier, _clients, options, new Unobserved(), Logger.None);
+        var limits = new LogLimits(options, cluster);
+        _loop = new MemberLoop(raft, storage, _inbox, _log, _apply, peers, _view, barrier, _clients, _feed, limits, options, new Unobserved(), Logger.None);
     }
 
     public void Dispose() => _backend.Dispose();
@@ -72,9 +78,7 @@ public sealed class MemberLoopTests : IDisposable
     public async Task ProposeAsLeader_SameStepBringsASuccessor_IsRejected(bool isMembershipChange)
     {
         const ulong Successor = 2;
-        _inbox.Tell(new LoopEvent.Campaign());
-        _loop.Step();
-        DoAllStorageWork();
+        Lead();
         ulong term = _view.Term;
         _inbox.Tell(new LoopEvent.Received(new Message { Type = MessageType.Heartbeat, From = Successor, To = Self, Term = term + 1 }));
         Task<ApplyResult> response = _clients.Wait(7, kind: null, 0, CancellationToken.None).AsTask();
@@ -96,9 +100,7 @@ public sealed class MemberLoopTests : IDisposable
         Propose(2);
         _loop.Step(); // Nobody leads: both wait.
         _clients.Refuse(1, EtcdError.DeadlineExceeded);
-        _inbox.Tell(new LoopEvent.Campaign());
-        _loop.Step();
-        DoAllStorageWork();
+        Lead();
         Assert.True(_view.IsLeader);
         Assert.Equal([2], _applied);
     }
@@ -107,9 +109,7 @@ public sealed class MemberLoopTests : IDisposable
     [Fact]
     public void Received_ProposalForwardedInAnEarlierTerm_IsDropped()
     {
-        _inbox.Tell(new LoopEvent.Campaign());
-        _loop.Step();
-        DoAllStorageWork();
+        Lead();
         Forward(value: 1, _view.Term - 1);
         Forward(value: 2, _view.Term);
         Forward(value: 3, term: 0); // Go's members do not say their term.
@@ -118,14 +118,150 @@ public sealed class MemberLoopTests : IDisposable
         Assert.Equal([2, 3], _applied);
     }
 
-    private void Propose(byte value)
+    [Fact]
+    public void Proposals_BeyondTheLeadersShare_WaitWhileForwardedOnesStillFit()
     {
-        _ = _clients.Wait(value, kind: null, 0, CancellationToken.None).AsTask();
-        _inbox.Proposals.Add(new Proposal(value, new[] { value }));
+        Lead();
+        long before = _loop.EntryBytes;
+        for (byte value = 1; value <= 15; value++)
+            Propose(value, bytes: 1000);
+        _loop.Step();
+        Assert.Equal(10_000, _loop.EntryBytes - before);
+        for (byte value = 101; value <= 120; value++)
+            Forward(value, _view.Term, bytes: 1000);
+        _loop.Step();
+        Assert.Equal(21_000, _loop.EntryBytes - before);
+        DoAllStorageWork();
+        Assert.Equal([.. Values(1, 10), .. Values(101, 11), .. Values(11, 5)], _applied);
     }
 
-    private void Forward(byte value, ulong term) => _inbox.Tell(new LoopEvent.Received(
-        new Message { Type = MessageType.Prop, From = 2, To = Self, LogTerm = term, Entries = [new Entry(0, 0, EntryType.Normal, new[] { value })] }));
+    [Fact]
+    public void Proposals_OfAFollower_KeepWithinItsWindowUntilAppliedOrLost()
+    {
+        Lead();
+        var heartbeat = new LoopEvent.Received(new Message { Type = MessageType.Heartbeat, From = 2, To = Self, Term = _view.Term + 1 });
+        _inbox.Tell(heartbeat);
+        for (byte value = 1; value <= 20; value++)
+            Propose(value, bytes: 1000);
+        Assert.Equal(Values(1, 5), ForwardedAfterStep());
+        Assert.Equal(Values(1, 5), ForwardedAfterStep());
+        _clients.Claim(5, ApplyResult.Done(0));
+        Assert.Equal(Values(1, 10), ForwardedAfterStep());
+        for (int tick = 0; tick <= new MemberOptions().ElectionTicks; tick++)
+        {
+            _inbox.Tell(LoopEvent.Tick.Instance);
+            _inbox.Tell(heartbeat);
+        }
+        Assert.Equal(Values(1, 15), ForwardedAfterStep());
+    }
+
+    [Fact]
+    public void Log_WithoutAnySnapshot_StaysWithinABudgetThatShrinks()
+    {
+        Lead();
+        Write(1, 100);
+        Assert.InRange(_loop.EntryBytes, 2000, 12_500);
+        _budget = 8000;
+        _loop.Step();
+        Assert.InRange(_loop.EntryBytes, 0, 1250);
+    }
+
+    [Fact]
+    public async Task Feed_GivesAnEntryOnlyWhenItIsApplied_AndLosesNoneToACancelledRead()
+    {
+        Lead();
+        using FeedSubscription feed = _feed.Subscribe(_position.Index + 1);
+        using var impatient = new CancellationTokenSource();
+        Task<FeedBatch> read = feed.ReadAsync(impatient.Token);
+        Propose(1);
+        _loop.Step();
+        _inbox.Tell(new LoopEvent.Appended(Assert.Single(_log.Appends.TakeAll())));
+        _loop.Step();
+        Assert.Equal(_position.Index + 1, _view.CommittedIndex);
+        await impatient.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => read);
+        DoAllStorageWork();
+        Assert.Equal((false, "1"), await ReadAsync(feed));
+    }
+
+    [Fact]
+    public async Task Feed_KeepsUnreadEntriesPastASnapshot_UntilTheSubscriberLeaves()
+    {
+        Lead();
+        FeedSubscription feed = _feed.Subscribe(_position.Index + 1);
+        Write(1, 4);
+        SaveSnapshot();
+        Assert.Equal((false, "1,2,3,4"), await ReadAsync(feed));
+        Write(5, 3);
+        SaveSnapshot();
+        Assert.Equal(3000, _loop.EntryBytes);
+        feed.Dispose();
+        Write(8, 1);
+        SaveSnapshot();
+        Assert.Equal(1000, _loop.EntryBytes);
+    }
+
+    [Fact]
+    public async Task Feed_OfASubscriberBeyondTheBound_ReportsAGapAndGoesOn()
+    {
+        Lead();
+        using FeedSubscription feed = _feed.Subscribe(_position.Index + 1);
+        Write(1, 100);
+        Assert.InRange(_loop.EntryBytes, 20_000, 30_000);
+        SaveSnapshot();
+        Assert.Equal((true, string.Join(',', Values(81, 20))), await ReadAsync(feed));
+        Write(101, 1);
+        Assert.Equal((false, "101"), await ReadAsync(feed));
+    }
+
+    private static byte[] Values(int first, int count) => [.. Enumerable.Range(first, count).Select(static value => (byte)value)];
+
+    private static byte[] Data(byte value, int bytes) => [value, .. new byte[bytes - 1]];
+
+    private void Lead()
+    {
+        _inbox.Tell(new LoopEvent.Campaign());
+        _loop.Step();
+        DoAllStorageWork();
+    }
+
+    private void Write(int first, int count)
+    {
+        foreach (byte value in Values(first, count))
+            Propose(value, bytes: 1000);
+        _loop.Step();
+        DoAllStorageWork();
+    }
+
+    private void SaveSnapshot()
+    {
+        _inbox.Tell(new LoopEvent.SnapshotSaved(new SnapshotMetadata(Snapshot.Empty.Metadata.ConfState, _position.Index, _view.Term)));
+        _loop.Step();
+    }
+
+    private async Task<(bool FollowsGap, string Values)> ReadAsync(FeedSubscription feed)
+    {
+        Task<FeedBatch> read = feed.ReadAsync(CancellationToken.None);
+        _loop.Step();
+        FeedBatch batch = await read.WaitAsync(TimeSpan.FromSeconds(30));
+        return (batch.FollowsGap, string.Join(',', batch.Entries.Select(static entry => entry.Data.Span[0])));
+    }
+
+    private byte[] ForwardedAfterStep()
+    {
+        _loop.Step();
+        IEnumerable<Message> forwarded = _sent.All.Where(static message => message.Type == MessageType.Prop);
+        return [.. forwarded.SelectMany(static message => message.Entries).Select(static entry => entry.Data.Span[0])];
+    }
+
+    private void Propose(byte value, int bytes = 1)
+    {
+        _ = _clients.Wait(value, kind: null, 0, CancellationToken.None).AsTask();
+        _inbox.Proposals.Add(new Proposal(value, Data(value, bytes)));
+    }
+
+    private void Forward(byte value, ulong term, int bytes = 1) => _inbox.Tell(new LoopEvent.Received(
+        new Message { Type = MessageType.Prop, From = 2, To = Self, LogTerm = term, Entries = [new Entry(0, 0, EntryType.Normal, Data(value, bytes))] }));
 
     private void DoAllStorageWork()
     {
@@ -149,6 +285,7 @@ public sealed class MemberLoopTests : IDisposable
             if (entry.Type == EntryType.ConfChange)
                 _inbox.Tell(new LoopEvent.ConfChanged(ConfChangeCodec.Read(entry.Data)));
         }
+        _position.Publish(apply.Entries[^1].Index);
         _inbox.Tell(new LoopEvent.Applied(apply));
     }
 }

@@ -11,7 +11,7 @@ public sealed class MessageAllowanceTests
     [Fact]
     public void TryTake_QueueFullOfBytes_LetsOnlyMessagesWithoutEntriesIn()
     {
-        var allowance = new MessageAllowance(maxMessages: 2, maxBytes: 100);
+        var allowance = new MessageAllowance(maxMessages: 2, maxBytes: static () => 100);
         Assert.True(allowance.TryTake(s_large));
         Assert.False(allowance.TryTake(s_large));
         Assert.True(allowance.TryTake(s_heartbeat));

@@ -25,7 +25,7 @@ public sealed class ProposerTests
     public async Task Propose_Refused_FailsTheTaskAndDoesNotThrow()
     {
         var proposer = new Proposer(
-            new LoopInbox(static () => { }),
+            new LoopInbox(static () => { }, static () => long.MaxValue),
             new ProposalTable(static _ => EtcdError.Timeout, new Unobserved(), TimeProvider.System),
             new RequestIdGenerator(1, DateTimeOffset.UnixEpoch),
             new RaftView(TimeProvider.System),

@@ -8,7 +8,7 @@ namespace Etcd.Server.Tests.Reads;
 
 public sealed class ReadBarrierTests
 {
-    private readonly LoopInbox _raft = new(static () => { });
+    private readonly LoopInbox _raft = new(static () => { }, static () => long.MaxValue);
     private readonly ReadBarrier _barrier;
 
     public ReadBarrierTests()

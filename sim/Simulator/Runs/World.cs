@@ -12,6 +12,7 @@ namespace Etcd.Simulation.Runs;
 internal sealed class World
 {
     private readonly SimProcess _world;
+    private readonly FeedChecker _feeds;
     private int _machines;
 
     public World(RunPlan plan, Scheduler scheduler)
@@ -23,6 +24,7 @@ internal sealed class World
         Log = new RevisionLog(Findings);
         Leases = new LeaseBook();
         Hashes = new HashChecker(Findings);
+        _feeds = new FeedChecker(SimRandom.For(plan.Seed, "feeds"), Findings);
         _world = NewClientProcess("world");
         Replacer = new MemberReplacer(this);
     }
@@ -106,6 +108,7 @@ internal sealed class World
         MemberOptions options = For(number, Settings!) with { JoinExisting = joins, InitialCluster = joins ? initialCluster : Settings!.InitialCluster };
         var member = new SimMember(Scheduler, Network, number, options, Findings, Plan.Seed);
         Members.Add(member);
+        member.Started += _feeds.Follow;
         Chroniclers.Add(new Chronicler(member, Log, Scheduler));
         return member;
     }

@@ -1,0 +1,61 @@
+using Etcd.Protocol.Errors;
+using Etcd.Protocol.Raft;
+using Etcd.Server;
+using Etcd.Server.Feed;
+using Etcd.Simulation.Cluster;
+using Etcd.Simulation.Runs;
+using Etcd.Simulation.Scheduling;
+
+namespace Etcd.Simulation.Checkers;
+
+/// <summary>Reads the feed of each life of each member, at times too slowly: all give the same entry for an index, only applied ones, and
+/// none is skipped without a reported gap.</summary>
+internal sealed class FeedChecker(SimRandom chance, Findings findings)
+{
+    private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(500), s_longPause = TimeSpan.FromSeconds(10);
+
+    private readonly Dictionary<ulong, Entry> _entries = [];
+
+    /// <summary>In a turn of the member's process, when it has started.</summary>
+    public void Follow(SimMember machine)
+    {
+        if (!machine.HasWrongData)
+            _ = FollowAsync(machine.Name, machine.Running!, machine.Clock!);
+    }
+
+    private async Task FollowAsync(string name, Member member, TimeProvider clock)
+    {
+        ulong next = member.AppliedIndex + 1;
+        using FeedSubscription feed = member.Feed.Subscribe(next);
+        try
+        {
+            while (true)
+            {
+                FeedBatch batch = await feed.ReadAsync(CancellationToken.None);
+                if (batch.FollowsGap ? batch.FirstIndex <= next : batch.FirstIndex != next || batch.Entries.Count == 0)
+                    findings.Add("feed: wrong position", $"{name} was to go on at {next} and gives {batch}");
+                next = batch.FirstIndex;
+                foreach (Entry entry in batch.Entries)
+                    Compare(name, entry, next++);
+                if (next - 1 > member.AppliedIndex)
+                    findings.Add("feed: not applied", $"{name} gives entry {next - 1} and has applied {member.AppliedIndex}");
+                await Task.Delay(chance.Between(TimeSpan.FromMilliseconds(1), chance.Chance(500) ? s_longPause : s_pause), clock);
+            }
+        }
+        catch (EtcdException stop) when (stop.Error == EtcdError.Stopped)
+        {
+            // This life is over.
+        }
+        catch (Exception exception)
+        {
+            findings.Add("feed: failed", $"{name}: {exception}"); // Nothing awaits this method.
+        }
+    }
+
+    private void Compare(string name, in Entry entry, ulong index)
+    {
+        Entry known = _entries.TryAdd(index, entry) ? entry : _entries[index];
+        if (entry.Index != index || known.Term != entry.Term || !known.Data.Span.SequenceEqual(entry.Data.Span))
+            findings.Add("feed: entries differ", $"at {index}, {name} gives {entry} and another member gave {known}");
+    }
+}

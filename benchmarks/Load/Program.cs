@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using Etcd.Benchmarks.Load.Flooding;
 using Etcd.Client;
 using Etcd.Protocol.Rpc;
 using Google.Protobuf;
@@ -16,6 +17,8 @@ internal static class Program
 
     private static async Task<int> Main(string[] arguments)
     {
+        if (arguments is ["floods", .. var options])
+            return await FloodCommand.RunAsync(options);
         if (arguments is not [string work, string endpoint, ..])
         {
             await Console.Error.WriteLineAsync("""
@@ -25,7 +28,7 @@ internal static class Program
                             renew ENDPOINT SECONDS              expire ENDPOINT LEASES SECONDS      churn ENDPOINT KEYS SECONDS PUTS-PER-SECOND
                             leader ENDPOINT,…    failover ENDPOINT,… PID    add ENDPOINT PEER-URL    caught-up ENDPOINT OTHER
                             calls URL put|range|login[+token] SECONDS CONNECTIONS CALLS [CERTIFICATES]
-                            flood ENDPOINT [NAME]
+                            floods --help
                 """);
             return 2;
         }
@@ -49,7 +52,6 @@ internal static class Program
             case "connect": await Crowds.ConnectAsync(endpoint, first, second); break;
             case "expire": await Crowds.GrantAsync(endpoint, first, TimeSpan.FromSeconds(second)); break;
             case "mixed": await MixedLoad.PrintAsync(endpoint, first, TimeSpan.FromSeconds(second)); break;
-            case "flood": return await Floods.RunAsync(endpoint, arguments.ElementAtOrDefault(2));
             default: return 2;
         }
         return 0;

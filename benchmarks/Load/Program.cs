@@ -114,7 +114,6 @@ internal static class Program
         Print("p99_us", microseconds[(int)(microseconds.Count * 0.99)]);
     }
 
-    /// <summary>Proves that puts were done and not refused: a gRPC refusal is a success to HTTP.</summary>
     private static async Task RevisionAsync(string endpoint)
     {
         using var client = new EtcdClient(endpoint);

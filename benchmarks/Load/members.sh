@@ -17,6 +17,19 @@ percentile() { sed -n "$(($(wc -l <"$2") * $1 / 1000 + 1))p" "$2"; }
 h2load_rate() { sed -n 's/^finished in [^,]*, \([0-9.]*\) req\/s.*/\1/p' "$@"; }
 h2load_failed() { sed -n 's/^requests: .* \([0-9]*\) failed.*/\1/p' "$@"; }
 
+# grpc_served METHOD ENDPOINT…: calls that these members have completed with status OK.
+grpc_served() {
+  local method=$1 endpoint; shift
+  for endpoint in "$@"; do curl -fsS "http://$endpoint/metrics"; done |
+    awk -v method="grpc_method=\"$method\"" '/^grpc_server_handled_total.*grpc_code="OK"/ && index($0, method) { sum += $2 } END { printf "%d\n", sum }'
+}
+
+# require_served COUNT BEFORE METHOD ENDPOINT…: fails unless grpc_served has grown by COUNT. To h2load, a gRPC rejection is a success.
+require_served() {
+  local served=$(($(grpc_served "${@:3}") - $2))
+  [ "$served" -ge "$1" ] || { echo "${0##*/}: $1 calls of $3 got a response, but only $served were served" >&2; exit 1; }
+}
+
 # timed H2LOAD-ARGUMENT …: runs it for $seconds against the server with $pid; prints "requests_per_s p50_us p99_us cpu_us failed answered".
 timed() {
   local cpu_before cpu_after out count
@@ -28,6 +41,7 @@ timed() {
   awk '$2 == 200 { print $3 }' "$work/times" | sort -n >"$work/sorted"
   count=$(wc -l <"$work/sorted")
   [ "$count" -gt 0 ] || { echo "${0##*/}: no request succeeded: $out" >&2; exit 1; }
+  grep -q ' 0 3xx, 0 4xx, 0 5xx' <<<"$out" || { echo "${0##*/}: requests were rejected: $out" >&2; exit 1; }
   echo "$(h2load_rate <<<"$out") $(percentile 500 "$work/sorted") $(percentile 990 "$work/sorted")" \
     "$(per_request "$cpu_before" "$cpu_after" "$count")" "$(h2load_failed <<<"$out") $count"
 }
@@ -44,10 +58,12 @@ measure_v2() {
   done
 }
 
-# warm_up KIND METHOD ENDPOINT: one answered request.
+# warm_up KIND METHOD ENDPOINT: one served request.
 warm_up() {
+  local before; before=$(grpc_served "$2" "$3")
   "$driver" frame "$work/$1.bin" "$1"
   h2load -n 1 -c 1 -m 1 -d "$work/$1.bin" -H 'content-type: application/grpc' -H 'te: trailers' "http://$3/etcdserverpb.KV/$2" >/dev/null
+  require_served 1 "$before" "$2" "$3"
 }
 
 # note NAME ROW VALUE: a measurement of the column NAME of the table. A row may be measured several times.
@@ -57,6 +73,7 @@ note() { printf '%s\t%s\n' "$2" "$3" >>"$work/$1"; }
 # A shared machine changes its pace within seconds, so only neighbours in time can be compared.
 in_turn() {
   local round times
+  versions >&2
   for current in "$@"; do
     times=$rounds
     case $current in million | defrag | expire | watches | cluster-failover | cluster-join) times=${LONG_ROUNDS:-1} ;; esac
@@ -68,14 +85,21 @@ in_turn() {
 # wants CASE: whether that one is measured now.
 wants() { [ "$current" = "$1" ]; }
 
+# versions: which two programs are compared.
+versions() {
+  local side
+  for side in ours theirs; do echo "${side^}: ${!side}, $("${!side}" --version | sed -n '/Not provided/d; 1,2s/^[^:]*: //p' | paste -sd' ')."; done
+}
+
 # print_table WHAT: the medians of both columns, and the median of the ratios of each round.
 print_table() {
-  echo "$(date -u +%F), commit $(git rev-parse --short HEAD 2>/dev/null || echo none), $(nproc) cores, load average before $load_before,"
-  echo "$1 Theirs: $("$theirs" --version | head -n 1)."
-  echo "Medians of $rounds rounds; the ratio is the median of the rounds' ratios."
+  echo "$(date -u +%F), $(nproc) cores, load average before $load_before,"
+  echo "$1"
+  versions
+  echo "Medians of the rounds; the ratio is the median of the rounds' ratios."
   echo
-  echo '| Measure (↑: more is better) | etcd | ours | ours ÷ etcd |'
-  echo '|---|---:|---:|---:|'
+  echo '| Measure (↑: more is better) | theirs | ours | ours ÷ theirs | rounds |'
+  echo '|---|---:|---:|---:|---:|'
   awk -F '\t' '
     function median(values, row, count,   i, j, sorted, held) {
       for (i = 1; i <= count; i++) {
@@ -92,7 +116,7 @@ print_table() {
         row = rows[r]; compared = 0
         for (i = 1; i <= rounds[row]; i++) if (theirs[row, i] > 0) ratios[row, ++compared] = ours[row, i] / theirs[row, i]
         ratio = compared > 0 ? sprintf("%.2f", median(ratios, row, compared)) : "–"
-        printf "| %s | %s | %s | %s |\n", row, median(theirs, row, their_rounds[row]), median(ours, row, rounds[row]), ratio
+        printf "| %s | %s | %s | %s | %d |\n", row, median(theirs, row, their_rounds[row]), median(ours, row, rounds[row]), ratio, rounds[row]
       }
     }' "$work/theirs" "$work/ours"
 }

@@ -15,21 +15,6 @@ public sealed record ApiOptions
     /// <summary>Watch responses above this size are split for clients that allow it: the largest request, and 512 KiB for gRPC's own bytes.</summary>
     public long WatchFragmentBytes => MaxRequestBytes + (512L << 10);
 
-    /// <summary>Memory for the answers with many keys that are sent at once; others wait for their turn.</summary>
-    public long MaxListBytes { get; set; } = 1L << 30;
-
-    /// <summary>Bytes of large requests to the JSON gateway that are served at once; likewise of large requests and answers of the v2 API.</summary>
-    public long MaxLargeJsonBytes { get; set; } = 1L << 28;
-
-    /// <summary>Those that may wait, at the gateway and at the v2 API each; more are refused.</summary>
-    public int MaxWaitingJsonRequests { get; set; } = int.MaxValue;
-
-    /// <summary>Of the pieces of large answers that their clients have not taken yet.</summary>
-    public long MaxUnsentBytes { get; set; } = 1L << 30;
-
-    /// <summary>Memory for large Lock, Campaign and Observe calls; more are refused.</summary>
-    public long MaxWaiterBytes { get; set; } = 1L << 30;
-
     /// <summary><c>--watch-progress-notify-interval</c>.</summary>
     public TimeSpan WatchProgressInterval { get; set; } = TimeSpan.FromMinutes(10);
 

@@ -2,12 +2,12 @@ using Etcd.Api.Admission;
 using Etcd.Api.Gateway;
 using Etcd.Api.Health;
 using Etcd.Api.Http;
+using Etcd.Api.Pipeline;
 using Etcd.Api.Recipes;
 using Etcd.Api.Services;
 using Etcd.Api.V2;
 using Etcd.Api.Watching;
 using Etcd.Foundation.Metrics;
-using Etcd.Foundation.Threading;
 using Etcd.Grpc.Server;
 using Etcd.Server;
 
@@ -32,21 +32,32 @@ public sealed class EtcdApi : IDisposable
         var metrics = new ApiMetrics(registry);
         Gate = new MemberGate(member, metrics) { Cures = new RefusalCures(member, options) };
         Limits = new RateLimiter(member, registry, clock);
-        Methods = new ServerMethodTable(CreateMethods(metrics, registry));
+        MemoryMetrics.Register(registry, member.Memory);
+        Recorder.Add(new HttpCallMetrics(registry));
+        var pipeline = new RequestPipeline(member, Limits, Recorder);
+        var callers = new Callers(member);
+        Rights = new Rights(member, callers, options);
+        Methods = new ServerMethodTable(CreateRoutes(callers, metrics, registry).Select(route => route.Through(pipeline)));
         var access = new AccessPolicy(options.HostWhitelist, options.CorsOrigins);
-        var root = new RootCheck(member);
         var v2Metrics = new V2Metrics(registry, member);
-        _v2 = options.EnableV2 ? new V2Endpoints(member, options, access, root, v2Metrics, clock) : null;
+        _v2 = options.EnableV2 ? new V2Endpoints(member, options, access, pipeline, callers, v2Metrics, clock) : null;
         _openKeys = options is { EnableV2: true, IsV2Explicit: true } ? new OpenKeysWarning(member, options.Log) : null;
         registry.AddSampledGauge(
             "etcd_server_v2_keys_open",
             "Whether --enable-v2 leaves v2 keys open to anybody although authentication is enabled. 1 if it does, 0 otherwise.",
             () => _openKeys is { IsOpen: true } ? 1 : 0);
-        _gateway = options.EnableGateway ? new JsonGateway(member, Gate, Methods, options) : null;
-        Http = new HttpEndpoints(member, registry, metrics, access, root, _v2, _gateway, options);
+        _gateway = options.EnableGateway ? new JsonGateway(member, Gate, Recorder, Methods, options) : null;
+        Http = new HttpEndpoints(member, pipeline, callers, registry, metrics, access, _v2, options);
+        Http.Add(_gateway?.Routes ?? []);
     }
 
     public ICallGate Gate { get; }
+
+    /// <summary>For routes that others add to <see cref="Http"/>.</summary>
+    public Rights Rights { get; }
+
+    /// <summary>Is told of every call on any route; give it to the host, too.</summary>
+    public CallRecorder Recorder { get; } = new();
 
     public RateLimiter Limits { get; }
 
@@ -77,29 +88,24 @@ public sealed class EtcdApi : IDisposable
         _v2?.Dispose();
     }
 
-    private IEnumerable<ServerMethod> CreateMethods(ApiMetrics metrics, MetricRegistry registry)
+    private IEnumerable<Rpc> CreateRoutes(Callers callers, ApiMetrics metrics, MetricRegistry registry)
     {
         var times = new ReadTimes(registry, _options, _clock);
-        var lists = new ListLane(_member, _options.MaxListBytes, _clock);
-        registry.AddSampledGauge("etcd_server_lists_waiting", "Requests for many keys that wait for memory.", () => lists.Waiting);
-        var callers = new Callers(_member);
         var headers = new ResponseHeaders(_member);
         var space = new SpaceGuard(_member);
         var requests = new KvRequests(_member, callers, space, times, _options);
-        var sender = new ReplySender(_options.MaxUnsentBytes, _clock);
-        var eventMemory = new MemoryLine(_options.MaxUnsentBytes / 2);
-        var waiters = new LargeWaiters(callers, _options.MaxWaiterBytes);
+        var sender = new ReplySender(_clock);
         return
         [
-            .. new KvService(_member, requests, Limits, lists, callers, headers, times, _options, sender).Methods,
-            .. new WatchService(_member, callers, headers, metrics, eventMemory, _options, _clock).Methods,
-            .. new LeaseService(_member, callers, headers, space, lists, metrics).Methods,
-            .. new ClusterService(_member, callers, headers).Methods,
-            .. new MaintenanceService(_member, callers, headers, metrics, _clock, _options.Log).Methods,
-            .. new AuthService(_member, callers, headers, lists).Methods,
-            .. new LockService(_member, requests, waiters, callers, headers, _clock).Methods,
-            .. new ElectionService(_member, requests, waiters, sender, eventMemory, callers, headers, _clock).Methods,
-            .. new HealthService(Health).Methods,
+            .. new KvService(_member, requests, Rights, callers, headers, times, _options, sender).Routes,
+            .. new WatchService(_member, callers, headers, metrics, _options, _clock).Routes,
+            .. new LeaseService(_member, Rights, callers, headers, space, metrics).Routes,
+            .. new ClusterService(_member, Rights, callers, headers).Routes,
+            .. new MaintenanceService(_member, Rights, callers, headers, metrics, _clock, _options.Log).Routes,
+            .. new AuthService(_member, Rights, callers, headers, space).Routes,
+            .. new LockService(_member, requests, Rights, callers, headers, _clock).Routes,
+            .. new ElectionService(_member, requests, Rights, sender, callers, headers, _clock).Routes,
+            .. new HealthService(Health).Routes,
         ];
     }
 }

@@ -1,3 +1,4 @@
+using Etcd.Api.Pipeline;
 using Etcd.Foundation.FailPoints;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
@@ -19,11 +20,16 @@ public sealed class MemberGate(IMember member, ApiMetrics metrics) : ICallGate
     /// <summary>Go's clients have no pause between their attempts, and one that knows only this member makes a hundred of them.</summary>
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(300);
 
+    private readonly Callers _callers = new(member);
+
     internal RefusalCures? Cures { get; init; }
 
     public string? CureFor(GrpcStatus refusal) => Cures?.For(refusal);
 
     public ValueTask<GrpcStatus>? Delay(GrpcStatus refusal) => refusal == EtcdError.NotReady ? new(RefuseLaterAsync(refusal)) : null;
+
+    /// <summary>Callers without credentials must not keep the large requests of users waiting.</summary>
+    public async ValueTask AdmitLargeAsync(ServerCall call) => await _callers.RequireUserAsync(call);
 
     public GrpcStatus Enter(ServerCall call)
     {

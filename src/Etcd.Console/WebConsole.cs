@@ -1,6 +1,10 @@
+using Etcd.Api.Pipeline;
 using Etcd.Console.Learn;
 using Etcd.Console.Live;
 using Etcd.Console.Pages;
+using Etcd.Grpc;
+using Etcd.Grpc.Server;
+using Etcd.Protocol.Errors;
 using Etcd.Server;
 using Microsoft.AspNetCore.Http;
 
@@ -11,54 +15,33 @@ public sealed class WebConsole : IAsyncDisposable
 {
     private const string Root = "/console";
 
+    /// <summary>The longest list of watches, or of frames.</summary>
+    private static readonly Cost s_page = Costs.Whole(static _ => 256 << 10);
+
     private readonly ClusterAsker _asker;
     private readonly Pulse _cluster, _raft;
-    private readonly EventStream _clusterEvents, _raftEvents;
-    private readonly Visitors _visitors;
-    private readonly WatchList _watches;
+    private readonly IMember _member;
+    private readonly Right _user;
 
-    public WebConsole(IMember member, ClusterAsker asker, TimeProvider clock)
+    public WebConsole(IMember member, Rights rights, ClusterAsker asker, TimeProvider clock)
     {
-        _asker = asker;
-        _visitors = new Visitors(member);
-        _watches = new WatchList(member);
+        (_member, _user, _asker) = (member, rights.User, asker);
         var look = new ClusterLook(asker);
         _cluster = new Pulse(look.LookAsync, look.Forget, TimeSpan.FromSeconds(1), clock);
-        _clusterEvents = new EventStream(_visitors, _cluster);
         var raft = new RaftLook(member, asker);
         _raft = new Pulse(raft.LookAsync, static () => { }, TimeSpan.FromMilliseconds(250), clock);
-        _raftEvents = new EventStream(_visitors, _raft);
     }
 
-    /// <summary>Whether a request is for the console.</summary>
-    public static bool Owns(PathString path) => path.StartsWithSegments(Root, StringComparison.Ordinal);
-
-    /// <summary>Answers a request for a path that <see cref="Owns"/> is true for.</summary>
-    public Task HandleAsync(HttpContext context)
-    {
-        if (!HttpMethods.IsGet(context.Request.Method) && !HttpMethods.IsHead(context.Request.Method))
-        {
-            context.Response.StatusCode = StatusCodes.Status405MethodNotAllowed;
-            context.Response.Headers.Allow = "GET, HEAD";
-            return Task.CompletedTask;
-        }
-        string path = context.Request.Path.Value![Root.Length..];
-        if (path.Length == 0)
-        {
-            // Its links are relative to the folder.
-            context.Response.Redirect(Root + "/", permanent: true);
-            return Task.CompletedTask;
-        }
-        return path switch
-        {
-            "/events" => _visitors.AdmitAsync(context, _ => _clusterEvents.HandleAsync(context)),
-            "/events/raft" => _visitors.AdmitAsync(context, _ => _raftEvents.HandleAsync(context)),
-            "/data/watches" => _visitors.AdmitAsync(context, visitor => _watches.HandleAsync(context, visitor)),
-            "/data/scenes" => _visitors.AdmitAsync(context, _ => LearnEndpoint.ScenesAsync(context)),
-            "/data/frames" => _visitors.AdmitAsync(context, _ => LearnEndpoint.FramesAsync(context)),
-            _ => PageFiles.HandleAsync(context, path[1..]),
-        };
-    }
+    /// <summary>The data is for those who may ask for a member's status: everybody, or with authentication on every user.</summary>
+    public IEnumerable<HttpRoute> Routes =>
+    [
+        Data("/events", Costs.Small, new EventStream(_member, _user, _cluster).HandleAsync),
+        Data("/events/raft", Costs.Small, new EventStream(_member, _user, _raft).HandleAsync),
+        Data("/data/watches", s_page, new WatchList(_member).HandleAsync),
+        Data("/data/scenes", s_page, static call => LearnEndpoint.ScenesAsync(call.Context)),
+        Data("/data/frames", s_page, static call => LearnEndpoint.FramesAsync(call.Context)),
+        new(Root, call => OnlyGetAsync(call, FileAsync)) { Right = Rights.Anybody, Cost = Costs.Small, IsPrefix = true },
+    ];
 
     /// <summary>Ends all event streams; the server stops.</summary>
     public async ValueTask DisposeAsync()
@@ -67,4 +50,47 @@ public sealed class WebConsole : IAsyncDisposable
         await _raft.DisposeAsync();
         _asker.Dispose();
     }
+
+    private static Task OnlyGetAsync(HttpCall call, Func<HttpCall, Task> handler)
+    {
+        if (HttpMethods.IsGet(call.Context.Request.Method) || HttpMethods.IsHead(call.Context.Request.Method))
+            return handler(call);
+        call.Context.Response.StatusCode = StatusCodes.Status405MethodNotAllowed;
+        call.Context.Response.Headers.Allow = "GET, HEAD";
+        return Task.CompletedTask;
+    }
+
+    private static Task FileAsync(HttpCall call)
+    {
+        if (call.Context.Request.Path.Value![Root.Length..] is ['/', .. string name])
+            return PageFiles.HandleAsync(call.Context, name);
+        // Its links are relative to the folder.
+        call.Context.Response.Redirect(Root + "/", permanent: true);
+        return Task.CompletedTask;
+    }
+
+    private static Task RejectAsync(HttpCall call, GrpcStatus status)
+    {
+        HttpResponse response = call.Context.Response;
+        if (status.Code == StatusCode.Unavailable)
+            (response.StatusCode, response.Headers.RetryAfter) = (StatusCodes.Status503ServiceUnavailable, "1");
+        else
+            response.StatusCode = StatusCodes.Status401Unauthorized;
+        return Task.CompletedTask;
+    }
+
+    private HttpRoute Data(string path, Cost cost, Func<HttpCall, Task> handler) => new(Root + path, call => OnlyGetAsync(call, handler))
+    {
+        Right = call =>
+        {
+            IHeaderDictionary headers = ((HttpCall)call).Context.Response.Headers;
+            (headers.CacheControl, headers.XContentTypeOptions) = ("no-store", "nosniff");
+            // Until the member has caught up, it does not know whether authentication is on.
+            return _member.IsReady ? _user(call) : new(EtcdError.NotReady);
+        },
+        Cost = cost,
+        Accepts = Credentials.Token,
+        IsLasting = true,
+        Reject = RejectAsync,
+    };
 }

@@ -13,10 +13,8 @@ internal sealed class GrpcApplication(ServerMethodTable methods, ICallGate gate,
 {
     private readonly ConcurrentDictionary<ServerCall, bool> _streams = new();
     private readonly TaskCompletionSource _streamsEnded = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly bool _isVerbose = logger.IsEnabled(LogLevel.Debug);
     // Set once the server stops: no stream may live on.
     private volatile StopReason? _stopReason;
-    private long _openCalls;
 
     public GrpcServerMetrics Metrics => metrics;
 
@@ -24,9 +22,7 @@ internal sealed class GrpcApplication(ServerMethodTable methods, ICallGate gate,
 
     public ICallGate Gate => gate;
 
-    public RequestLine LargeRequests { get; } = new(options.MaxLargeRequestBytes, options.MaxWaitingRequests);
-
-    public long OpenCalls => Volatile.Read(ref _openCalls);
+    public CallRecorder Recorder => options.Recorder;
 
     /// <summary>Streaming calls now open.</summary>
     public ICollection<ServerCall> Streams => _streams.Keys;
@@ -36,9 +32,7 @@ internal sealed class GrpcApplication(ServerMethodTable methods, ICallGate gate,
     /// <summary>Begins a call on the thread that reads its connection, which most calls leave again as soon as they wait for something.</summary>
     public void Start(StreamCall call)
     {
-        // Streams stay, so they must leave room for calls that pass.
-        long open = Interlocked.Increment(ref _openCalls);
-        if (call.Method.IsStreaming ? open > options.MaxCalls / 4 * 3 || options.CallsClaim is { IsExhausted: true } : open > options.MaxCalls)
+        if (!call.TryCount())
             Finish(call, GrpcStatus.FromEtcdError(EtcdError.TooManyCalls));
         else if (call.Method.IsQuick is { } isQuick && call.TryTakeMessage(options.MaxReceiveMessageBytes) && isQuick(call.Message.Span))
             Answer(call);
@@ -69,15 +63,6 @@ internal sealed class GrpcApplication(ServerMethodTable methods, ICallGate gate,
             return;
         }
         Answer(call);
-    }
-
-    /// <summary>Counts a message that has no place in the line as so many calls as it and its copy take, instead of the call's last message.</summary>
-    /// <returns>False if there is no room for it.</returns>
-    public bool TryWeigh(StreamCall call, long messageBytes)
-    {
-        int more = (int)(2 * messageBytes / GrpcServerOptions.CallBytes) - call.ExtraWeight;
-        call.ExtraWeight += more;
-        return more == 0 || Interlocked.Add(ref _openCalls, more) <= options.MaxCalls / 8 * 7 || more < 0;
     }
 
     /// <summary>Ends a call with what its handler returned or threw.</summary>
@@ -111,10 +96,10 @@ internal sealed class GrpcApplication(ServerMethodTable methods, ICallGate gate,
         GrpcStatus status;
         try
         {
-            status = call.IsWhole && !TryWeigh(call, call.Message.Length) ? EtcdError.TooManyLargeRequests : gate.Enter(call);
+            status = call.IsWhole && !call.TryHoldMessage(call.Message.Length) ? EtcdError.TooManyLargeRequests : gate.Enter(call);
             if (status.IsOk)
             {
-                call.CountStart();
+                call.Start();
                 ValueTask<GrpcStatus> answering = call.Method.Handler(call);
                 if (!answering.IsCompleted)
                 {
@@ -138,15 +123,8 @@ internal sealed class GrpcApplication(ServerMethodTable methods, ICallGate gate,
 
     private void Finish(StreamCall call, GrpcStatus status)
     {
-        Interlocked.Add(ref _openCalls, -1 - call.ExtraWeight);
-        ServerMethod method = call.Method;
-        if (method.IsStreaming)
+        if (call.Method.IsStreaming)
             RemoveStream(call);
-        else if (options.SlowCall > TimeSpan.Zero && call.Elapsed > options.SlowCall)
-            WarnOfSlowCall(call, status);
-        if (_isVerbose)
-            logger.Debug("call ended", ("method", method.Path), ("status", status.Code.ToString()), ("error", status.Message), ("took", call.Elapsed), ("remote", call.Connection.RemoteEndPoint?.ToString()));
-        options.Ended?.Invoke(call, status, call.Elapsed);
         call.Close(status);
     }
 
@@ -159,14 +137,6 @@ internal sealed class GrpcApplication(ServerMethodTable methods, ICallGate gate,
         logger.Error("a call failed unexpectedly", ("method", call.Method.Path), ("error", problem.ToString()));
         return CallStatus.Broken;
     }
-
-    /// <summary>etcd's line, with those of its fields that need no look into the message.</summary>
-    private void WarnOfSlowCall(StreamCall call, GrpcStatus status) => logger.Warn(
-        "request stats",
-        ("time spent", call.Elapsed),
-        ("remote", call.Connection.RemoteEndPoint?.ToString()),
-        ("response type", call.Method.Path),
-        ("status", status.Code.ToString()));
 
     private void AddStream(ServerCall call)
     {

@@ -14,7 +14,8 @@ public sealed class GrpcHost : IAsyncDisposable
     public GrpcHost(ServerMethodTable methods, ICallGate gate, GrpcServerMetrics metrics, GrpcServerOptions options, Logger logger)
     {
         _application = new GrpcApplication(methods, gate, metrics, options, logger);
-        options.CallsClaim?.Count = () => _application.OpenCalls;
+        options.Recorder.Add(metrics);
+        options.Recorder.Add(new CallLog(logger, options.SlowCall));
         _http = new HttpHost(options.HttpLimits, options.Sockets, logger);
     }
 

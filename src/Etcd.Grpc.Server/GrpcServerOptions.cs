@@ -1,4 +1,4 @@
-using Etcd.Foundation.Threading;
+using Etcd.Foundation.Memory;
 using Etcd.Http;
 using Etcd.Networking.Sockets;
 
@@ -11,20 +11,8 @@ public sealed record GrpcServerOptions
     /// <summary>What gRPC's own part of a message may add to <c>--max-request-bytes</c>.</summary>
     public const int MessageSlackBytes = 512 * 1024;
 
-    /// <summary>Memory of an open call with a small message.</summary>
-    public const int CallBytes = 6 << 10;
-
     /// <summary>Most bytes of one request message: <c>--max-request-bytes</c> and <see cref="MessageSlackBytes"/>.</summary>
     public int MaxReceiveMessageBytes { get; set; } = 1_572_864 + MessageSlackBytes;
-
-    /// <summary>Bytes of large requests that are served at once; others wait for their turn.</summary>
-    public long MaxLargeRequestBytes { get; set; } = 1L << 30;
-
-    /// <summary>Large requests that may wait; more are refused.</summary>
-    public int MaxWaitingRequests { get; set; } = int.MaxValue;
-
-    /// <summary>Bytes of a request that its client may send before anybody looks at them.</summary>
-    public int RequestWindowBytes { get; set; } = 1024 * 1024;
 
     /// <summary><c>--max-concurrent-streams</c>; values above 2^31−1 count as that.</summary>
     public uint MaxConcurrentStreams { get; set; } = uint.MaxValue;
@@ -45,42 +33,24 @@ public sealed record GrpcServerOptions
     /// needs that, and each byte is held before the client has authenticated itself.</summary>
     public int MaxHeaderBytes { get; init; } = 64 * 1024;
 
-    /// <summary>Most connections at a time; null for no limit but the process's file descriptors, as in etcd.</summary>
-    public long? MaxConnections { get; set; }
-
-    /// <summary>Lowers that limit while other things take much memory.</summary>
-    public MemoryClaim? ConnectionsClaim { get; set; }
-
-    /// <summary>Most calls at a time, of all connections. Streams get three quarters of them; requests that count as several, seven eighths.</summary>
-    public long MaxCalls { get; set; } = long.MaxValue;
-
-    /// <summary>Lowers that limit for streams while other things take much memory.</summary>
-    public MemoryClaim? CallsClaim { get; set; }
-
-    /// <inheritdoc cref="HttpLimits.MaxUnreadAnswers"/>
-    public long MaxUnreadAnswers { get; set; } = long.MaxValue;
-
-    /// <inheritdoc cref="HttpLimits.MaxBufferedBytes"/>
-    public long? MaxBufferedBytes { get; set; }
+    /// <inheritdoc cref="HttpLimits.Memory"/>
+    public MemoryAccountant Memory { get; init; } = new();
 
     /// <summary>Has the addresses of the listeners; null if they were not taken in advance.</summary>
     public ListenSockets? Sockets { get; init; }
 
-    /// <summary>Called with every call before its status is sent, the status, and the time since its handler began. Must not block; may be null.</summary>
-    public Action<ServerCall, GrpcStatus, TimeSpan>? Ended { get; init; }
+    /// <summary>Is told of every call. The host adds its metrics and its log to the listeners.</summary>
+    public CallRecorder Recorder { get; init; } = new();
 
     /// <summary>Unary calls that take longer are logged; zero is never.</summary>
     public TimeSpan SlowCall { get; set; }
 
     internal HttpLimits HttpLimits => new()
     {
-        MaxConnections = MaxConnections,
-        ConnectionsClaim = ConnectionsClaim,
+        Memory = Memory,
         MaxConcurrentStreams = (int)Math.Min(MaxConcurrentStreams, int.MaxValue),
-        MaxUnreadAnswers = MaxUnreadAnswers,
-        MaxBufferedBytes = MaxBufferedBytes,
         MaxHeaderBytes = MaxHeaderBytes,
-        StreamWindowBytes = RequestWindowBytes,
+        StreamWindowBytes = Memory.RequestWindowBytes,
         HeaderTimeout = HeaderTimeout,
         KeepAliveInterval = KeepAliveInterval > TimeSpan.Zero && KeepAliveTimeout > TimeSpan.Zero ? KeepAliveInterval : Timeout.InfiniteTimeSpan,
         KeepAliveTimeout = KeepAliveTimeout,

@@ -7,6 +7,10 @@ public interface ICallGate
     /// <returns>OK to go on, anything else to end the call with it.</returns>
     GrpcStatus Enter(ServerCall call);
 
+    /// <summary>Called before a large message is read, or waits for memory.</summary>
+    /// <exception cref="Etcd.Protocol.Errors.EtcdException">The caller may not send one.</exception>
+    ValueTask AdmitLargeAsync(ServerCall call) => default;
+
     /// <summary>Delays a refusal after which clients would try again at once.</summary>
     /// <returns>Null to refuse now; else a task that returns the refusal a little later.</returns>
     ValueTask<GrpcStatus>? Delay(GrpcStatus refusal) => null;

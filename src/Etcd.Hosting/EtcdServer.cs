@@ -5,6 +5,7 @@ using Etcd.Console.Live;
 using Etcd.Foundation;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
+using Etcd.Foundation.Memory;
 using Etcd.Foundation.Metrics;
 using Etcd.Grpc.Server;
 using Etcd.Hosting.Configuration;
@@ -36,6 +37,7 @@ public sealed class EtcdServer : IRunningServer
     private readonly Task _leaderWatch;
     private readonly Task _expiryWatch;
     private readonly Task _limitsWatch;
+    private Task _heapWatch = Task.CompletedTask;
 
     private EtcdServer(Member member, EtcdApi api, WebConsole? console, GrpcHost host, PeerSide peers, TransportPolicies policies, CallTraces? traces, CertificateExpiry expiry, LimitsFile? limits, Logger log)
     {
@@ -60,7 +62,7 @@ public sealed class EtcdServer : IRunningServer
     public static async Task<EtcdServer> StartAsync(ServerOptions options, Logger log, CancellationToken cancellationToken)
     {
         StartReport.Write(options, log);
-        MemoryPlan.Apply(options);
+        HeapLimit.Apply(options);
         if (options.MemoryLock)
             LockMemory();
         LimitsFile? limits = options.LimitsFile.Length > 0 ? new LimitsFile(options.LimitsFile, log.For("hosting")) : null;
@@ -84,14 +86,16 @@ public sealed class EtcdServer : IRunningServer
             var expiry = new CertificateExpiry([policies.Client, policies.Peer], registry, log, TimeProvider.System);
             EtcdApi api = NewApi(member, options, expiry, registry, log);
             CallerMetrics.Register([policies.Client, policies.Peer], api.Http.AdminMetrics);
-            WebConsole? console = options.Console.IsEnabled ? NewConsole(member, registry, policies.Client) : null;
-            GrpcHost host = NewHost(api, console, options, sockets, policies.Client, traces, registry, log);
+            WebConsole? console = options.Console.IsEnabled ? NewConsole(member, api, registry, policies.Client) : null;
+            api.Http.Add(console?.Routes ?? []);
+            GrpcHost host = NewHost(api, member.Memory, options, sockets, policies.Client, traces, registry, log);
             server = new EtcdServer(member, api, console, host, peers, policies, traces, expiry, limits, log);
             api.Health.Set(isServing: false);
             await host.StartAsync(cancellationToken);
             await WaitUntilReadyAsync(member, setup, cancellationToken);
             if (options.OwnsProcess)
-                MemoryPlan.Check(server._log);
+                HeapLimit.Check(server._log);
+            server._heapWatch = HeapLimit.FollowAsync(options, member.Memory, server._log, server._stopping.Token);
             api.Health.Set(isServing: true);
             server._log.Info("ready to serve client requests");
             foreach (Uri url in options.ListenClientUrls)
@@ -121,7 +125,7 @@ public sealed class EtcdServer : IRunningServer
     {
         _api.Health.Set(isServing: false); // Load balancers that ask go elsewhere from now on.
         await _stopping.CancelAsync();
-        await Task.WhenAll(_leaderWatch, _expiryWatch, _limitsWatch).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAll(_leaderWatch, _expiryWatch, _limitsWatch, _heapWatch).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await _member.ResignAsync(); // First, while clients are still served.
         await _api.EndHttpWatchesAsync();
         if (_console is not null)
@@ -174,16 +178,18 @@ public sealed class EtcdServer : IRunningServer
         return new EtcdApi(member, setup, registry, TimeProvider.System);
     }
 
-    private static WebConsole NewConsole(Member member, MetricRegistry registry, TlsPolicy tls) =>
-        new(member, new ClusterAsker(member, registry, tls.Settings.HasCertificate ? tls.ClientOptions : () => null, TimeProvider.System), TimeProvider.System);
+    private static WebConsole NewConsole(Member member, EtcdApi api, MetricRegistry registry, TlsPolicy tls) =>
+        new(member, api.Rights, new ClusterAsker(member, registry, tls.Settings.HasCertificate ? tls.ClientOptions : () => null, TimeProvider.System), TimeProvider.System);
 
-    private static GrpcHost NewHost(EtcdApi api, WebConsole? console, ServerOptions options, ListenSockets sockets, TlsPolicy tls, CallTraces? traces, MetricRegistry registry, Logger log)
+    private static GrpcHost NewHost(EtcdApi api, MemoryAccountant memory, ServerOptions options, ListenSockets sockets, TlsPolicy tls, CallTraces? traces, MetricRegistry registry, Logger log)
     {
-        GrpcServerOptions grpc = options.Grpc with { Sockets = sockets, Ended = traces is null ? null : traces.Add };
+        GrpcServerOptions grpc = options.Grpc with { Sockets = sockets, Memory = memory, Recorder = api.Recorder };
+        if (traces is not null)
+            api.Recorder.Add(traces);
         var metrics = new GrpcServerMetrics(registry, api.Methods, options.Metrics == "extensive");
         api.CountGatewayCallsIn(metrics);
         var host = new GrpcHost(api.Methods, api.Gate, metrics, grpc, log.For("grpc/server"));
-        ClientListeners.AddTo(host, api, console, options, tls);
+        ClientListeners.AddTo(host, api, options, tls);
         return host;
     }
 }

@@ -1,24 +1,15 @@
-using Etcd.Foundation.Threading;
+using Etcd.Foundation.Memory;
 
 namespace Etcd.Http;
 
 /// <summary>Limits of the listeners, and of what one client may use.</summary>
 public sealed record HttpLimits
 {
-    /// <summary>Connections open at a time; null for no limit but the process's file descriptors, as in etcd.</summary>
-    public long? MaxConnections { get; init; }
-
-    /// <summary>Lowers that limit while other things take much memory.</summary>
-    public MemoryClaim? ConnectionsClaim { get; init; }
+    /// <summary>Limits connections, their calls and their buffers; without it only the process's file descriptors do, as in etcd.</summary>
+    public MemoryAccountant Memory { get; init; } = new();
 
     /// <summary>Streams open at a time on an HTTP/2 connection; more are refused, which tells the client to try again.</summary>
     public int MaxConcurrentStreams { get; init; } = int.MaxValue;
-
-    /// <summary>Answers that wait for their HTTP/2 clients, in the whole process. Beyond that, new streams of those clients are refused.</summary>
-    public long MaxUnreadAnswers { get; init; } = long.MaxValue;
-
-    /// <summary>Unfinished requests and unread answers of all connections; beyond that, those that hold most are cut off. Null for no limit.</summary>
-    public long? MaxBufferedBytes { get; init; }
 
     /// <summary>Bytes that a client may send on an HTTP/2 stream before its reader looks at them; on all streams of a connection, four times as much.</summary>
     public int StreamWindowBytes { get; init; } = 1024 * 1024;

@@ -1,3 +1,4 @@
+using Etcd.Foundation.Memory;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
 using Etcd.Store.Auth;
@@ -16,22 +17,24 @@ internal sealed class DataMemory
     /// <summary>The sender of a snapshot has the v2 document in memory twice, and so has its receiver.</summary>
     private const int DocumentCopies = 2;
 
-    /// <summary>Of the limit, what the data may take together with those copies.</summary>
-    private const double WithDocumentsFactor = 1.5;
+    /// <summary>Of the heap: what the state may take with the v2 history, and together with those copies.</summary>
+    private const double WithHistory = 0.5, WithDocuments = 0.75;
 
     private readonly MvccStore _kv;
     private readonly Lessor _leases;
     private readonly AuthStore _auth;
     private readonly V2Store _v2;
-    private readonly MemberOptions _options;
+    private readonly MemoryAccountant _memory;
 
-    public DataMemory(MvccStore kv, Lessor leases, AuthStore auth, V2Store v2, MemberOptions options)
+    public DataMemory(StoreRooms rooms, MemoryAccountant memory)
     {
-        (_kv, _leases, _auth, _v2, _options) = (kv, leases, auth, v2, options);
-        options.DataClaim?.Count = () => Bytes;
+        (_kv, _leases, _auth, _v2, _memory) = (rooms.Mvcc, rooms.Leases, rooms.Auth, rooms.V2, memory);
+        memory.Follow(MemoryUse.State, () => Bytes);
+        memory.Follow(MemoryUse.Log, _v2.CountHistoryBytes);
+        memory.Follow(MemoryUse.Backlog, () => _v2.UnreadBytes);
     }
 
-    public bool IsFull => Bytes > _options.MaxDataBytes || _options.DataClaim is { IsExhausted: true };
+    public bool IsFull => !_memory.Fits(MemoryUse.State, Bytes);
 
     // Without the history of the v2 store, which grows by deleting. With the end of the largest lease, which nobody can reject.
     private long Bytes => _kv.IndexBytes + _leases.Bytes + _kv.CopyBytesFor(_leases.MostKeys) + _auth.Bytes + _v2.TreeBytes;
@@ -49,7 +52,10 @@ internal sealed class DataMemory
         if (document > V2Sizes.MaxDocumentBytes)
             return EtcdError.V2StoreFull;
         long bytes = Bytes + added.MemoryBytes + (isSmall ? 0 : _v2.CountHistoryBytes());
-        bool canBeSent = _v2.MemberCount <= 1 || bytes + (DocumentCopies * document) <= _options.MaxDataBytes * WithDocumentsFactor;
-        return IsFull || bytes > _options.MaxDataBytes || !canBeSent ? EtcdError.V2MemoryFull : null;
+        bool canBeSent = _v2.MemberCount <= 1 || bytes + (DocumentCopies * document) <= _memory.HeapBytes * WithDocuments;
+        if (!IsFull && bytes <= _memory.HeapBytes * WithHistory && canBeSent)
+            return null;
+        _memory.CountRejection(MemoryUse.State);
+        return EtcdError.V2MemoryFull;
     }
 }

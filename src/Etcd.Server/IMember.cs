@@ -1,3 +1,4 @@
+using Etcd.Foundation.Memory;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
 using Etcd.Raft;
@@ -91,7 +92,10 @@ public interface IMember
     /// <summary>The disk of the database has no room for writes that add data.</summary>
     bool IsDiskFull { get; }
 
-    /// <summary>The data takes more than <see cref="MemberOptions.MaxDataBytes"/>.</summary>
+    /// <summary>Owns the memory of the member and of its clients.</summary>
+    MemoryAccountant Memory { get; }
+
+    /// <summary><see cref="MemoryUse.State"/> is over its limit.</summary>
     bool IsMemoryFull { get; }
 
     /// <summary>Whether the quota has room for a write; the API refuses early, raising a NOSPACE alarm first

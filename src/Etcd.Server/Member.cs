@@ -1,5 +1,6 @@
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
+using Etcd.Foundation.Memory;
 using Etcd.Foundation.Threading;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
@@ -41,6 +42,8 @@ namespace Etcd.Server;
 /// inbox, and knows the inboxes of those that it hands work to; see docs/architecture.md, "The life of a write".</remarks>
 public sealed class Member : IMember, IAsyncDisposable
 {
+    private const long MostTokenBytes = 32 << 20;
+
     private const ulong MessageBytes = 1024 * 1024;
 
     private readonly CancellationTokenSource _stopping = new();
@@ -85,7 +88,7 @@ public sealed class Member : IMember, IAsyncDisposable
     private readonly StartCheck _startCheck;
     private readonly ClusterEntry _entry;
 
-    private Member(BootedMember booted, IFileSystem files, DiskReserve reserve, MemberOptions options, PeerLinks peers, TokenProvider tokens, IMemberObserver observer, TimeProvider clock, Logger log)
+    private Member(BootedMember booted, IFileSystem files, DiskReserve reserve, MemberOptions options, PeerLinks peers, TokenProvider tokens, MemoryAccountant memory, IMemberObserver observer, TimeProvider clock, Logger log)
     {
         (_booted, _rooms, _reserve, _options, _network) = (booted, booted.Rooms, reserve, options, peers.Network);
         Cluster cluster = _rooms.Cluster;
@@ -164,7 +167,8 @@ public sealed class Member : IMember, IAsyncDisposable
         _membership = new MembershipCalls(MemberId, cluster, _view, _inbox, _proposer, _barrier, connections, peers.Calls, options, observer, clock);
         _downgrades = new DowngradeCalls(cluster, _proposer, ReadBarrierAsync);
         _leaseCalls = new LeaseCalls(MemberId, _rooms.Leases, cluster, _view, peers.Calls, _proposer, ReadBarrierAsync, () => uptime.Now, clock, options.RequestTimeout);
-        _memory = new DataMemory(_rooms.Mvcc, _rooms.Leases, _rooms.Auth, _rooms.V2, options);
+        (Memory, _memory) = (memory, new DataMemory(_rooms, memory));
+        memory.Follow(MemoryUse.Log, () => LogBytes);
         _v2Calls = new V2Calls(_rooms.V2, _memory, capabilities, _proposer, _ids, _inbox, clock);
         _logins = new Logins(_rooms.Auth, _proposer, tokens, ReadBarrierAsync, options.BcryptCost, log.For("auth"));
         Tokens = tokens.CreateDirectory(() => _rooms.Auth.Current, () => _applied.Index, options.RequestTimeout);
@@ -182,6 +186,7 @@ public sealed class Member : IMember, IAsyncDisposable
         _upkeep = new Upkeep(_rooms, files, reserve, _noSpace, applyInbox, options, observer, _end, clock, log, stopping);
         var quorum = new QuorumWatch(MemberId, cluster, _view, connections, options, clock, log.For("server/quorum"));
         _upkeep.ScheduleCluster(_inbox, _stalls, quorum, capabilities);
+        _upkeep.ScheduleMemory(memory);
         _upkeep.ScheduleTimeouts(_proposer, _barrier, tokens);
         _upkeep.ScheduleLeaderJobs(_view, _v2Calls, versions, leaseWorker, corruption, autoCompactor);
 
@@ -195,12 +200,17 @@ public sealed class Member : IMember, IAsyncDisposable
         IFileSystem files, MemberOptions options, PeerLinks peers, IMemberObserver observer, TimeProvider clock, Logger log, CancellationToken cancellationToken)
     {
         options = options with { BcryptCost = CostOf(options.BcryptCost, log.For("auth")) };
-        var tokens = TokenProvider.Open(options.AuthToken, options.TokenTtl, clock, log.For("auth"), options.MaxTokenBytes);
+        var memory = new MemoryAccountant(options.HeapBytes, log.For("server/memory"));
+        Func<long> mostLogBytes = options.LogBudget;
+        options = options with { LogBudget = () => Math.Min(mostLogBytes(), memory.FloorOf(MemoryUse.Log)) };
+        long tokenBytes = Math.Min(MostTokenBytes, memory.FloorOf(MemoryUse.Sessions));
+        var tokens = TokenProvider.Open(options.AuthToken, options.TokenTtl, clock, log.For("auth"), tokenBytes);
+        memory.Follow(MemoryUse.Sessions, () => tokens.Bytes);
         var reserve = new DiskReserve(files, options, log.For("server/storage"));
         var commits = new CommitRelay(observer, reserve, options.DatabasePath, log.For("server/storage"));
-        var boot = new MemberBoot(files, options, peers.Calls, observer, commits, tokens, clock, log.For("server/boot"));
+        var boot = new MemberBoot(files, options, peers.Calls, observer, commits, tokens, memory, clock, log.For("server/boot"));
         BootedMember booted = await boot.RunAsync(cancellationToken);
-        var member = new Member(booted, files, reserve, options, peers, tokens, observer, clock, log);
+        var member = new Member(booted, files, reserve, options, peers, tokens, memory, observer, clock, log);
         commits.OnFailure(member._end.Fail);
         await member.CheckCorruptionAsync(cancellationToken);
         member.Start();
@@ -280,6 +290,8 @@ public sealed class Member : IMember, IAsyncDisposable
     public ReadOnlyBackend Backend { get; }
 
     public bool IsDiskFull => Backend.Health == BackendHealth.OutOfSpace || _reserve.IsSpent;
+
+    public MemoryAccountant Memory { get; }
 
     public bool IsMemoryFull => _memory.IsFull;
 

@@ -1,3 +1,4 @@
+using Etcd.Foundation.Memory;
 using Etcd.Foundation.Threading;
 using Etcd.Server.Boot;
 using Etcd.Store.Backend;
@@ -84,28 +85,13 @@ public sealed record MemberOptions
     /// <summary>Entries older than the snapshot that stay in memory, for slow followers.</summary>
     public ulong SnapshotCatchUpEntries { get; set; } = 5000;
 
-    /// <summary>Memory for raft's entries, from their proposal to the commit of the database; <c>LogLimits</c> divides it. With large values it
+    /// <summary>Most memory for raft's entries, from their proposal to the commit of the database; <c>LogLimits</c> divides it. With large values it
     /// fills up long before <see cref="SnapshotCount"/> and <see cref="SnapshotCatchUpEntries"/> are reached.</summary>
-    /// <remarks>May change while the member runs. Called for each entry, from several threads: it must be cheap and take no lock.</remarks>
+    /// <remarks>A small heap lowers it. Called for each entry, from several threads: it must be cheap and take no lock.</remarks>
     public Func<long> LogBudget { get; set; } = static () => 4L << 30;
 
-    /// <summary>Bytes of events that wait for watchers. Those that need more read them from history later.</summary>
-    public long AllWatchQueuesBytes { get; set; } = long.MaxValue;
-
-    /// <summary>Memory of all watches; further ones are refused.</summary>
-    public long AllWatchesBytes { get; set; } = long.MaxValue;
-
-    /// <summary>Lowers that limit while other things take much memory.</summary>
-    public MemoryClaim? WatchesClaim { get; set; }
-
-    /// <summary>Memory of simple tokens; beyond it, users with very many lose some.</summary>
-    public long MaxTokenBytes { get; set; } = 32 << 20;
-
-    /// <summary>Memory of the key index, leases, users and roles; beyond it this member refuses more of them.</summary>
-    public long MaxDataBytes { get; set; } = long.MaxValue;
-
-    /// <summary>Lowers that limit while other things take much memory.</summary>
-    public MemoryClaim? DataClaim { get; set; }
+    /// <summary>What <see cref="IMember.Memory"/> has to give at the start.</summary>
+    public long HeapBytes { get; set; } = MemoryAccountant.Unlimited;
 
     /// <summary>Size at which a file of the write-ahead log is closed and the next one begun.</summary>
     public long WalSegmentBytes { get; set; } = WalOptions.DefaultSegmentBytes;

@@ -1,11 +1,13 @@
 using System.Net.Http.Json;
 using System.Text.Json;
 using Etcd.Api.Tests.Support;
+using Etcd.Foundation.Memory;
 using Etcd.Grpc;
 using Etcd.Grpc.Client;
 using Etcd.Protocol.Elections;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
+using Etcd.TestKit;
 using Google.Protobuf;
 using static Etcd.Api.Tests.Support.Requests;
 
@@ -17,11 +19,11 @@ public sealed class LargeEventTests
     private static readonly string[] s_values = [.. Enumerable.Range(0, 5).Select(static i => new string((char)('a' + i), 70_000))];
 
     [Theory]
-    [InlineData(1)]
-    [InlineData(1 << 20)]
-    public async Task Deletion_ShowsAllOldValues_InGrpcAndInJson(long maxUnsentBytes)
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Deletion_ShowsAllOldValues_InGrpcAndInJson(bool hasBacklogRoom)
     {
-        await using ApiServer server = await StartAsync(maxUnsentBytes);
+        await using ApiServer server = await StartAsync(hasBacklogRoom);
         for (int i = 0; i < s_values.Length; i++)
             await server.Client.CallAsync<PutResponse>(PutPath, Put($"k{i}", s_values[i]));
         long deletedAt = (await server.Client.CallAsync<DeleteRangeResponse>(DeletePath, new DeleteRangeRequest { Key = Bytes("k"), RangeEnd = Bytes("l") })).Header.Revision;
@@ -53,7 +55,7 @@ public sealed class LargeEventTests
     {
         // More than the client's windows let through.
         const int Kept = 20;
-        await using ApiServer server = await StartAsync(maxUnsentBytes: 1 << 20);
+        await using ApiServer server = await StartAsync();
         for (int i = 0; i < Kept; i++)
             await server.Client.CallAsync<PutResponse>(PutPath, Put($"k{i}", new string('v', 1 << 20)));
         await server.Client.CallAsync<PutResponse>(PutPath, Put("k", s_values[0]));
@@ -78,7 +80,7 @@ public sealed class LargeEventTests
     public async Task Observer_SeesEachValue_AndTheNextLeader()
     {
         const string Election = "/v3electionpb.Election/";
-        await using ApiServer server = await StartAsync(maxUnsentBytes: 1 << 20);
+        await using ApiServer server = await StartAsync();
         var campaign = new CampaignRequest { Name = Bytes("e"), Value = Bytes("first") };
         LeaderKey leader = (await server.Client.CallAsync<CampaignResponse>(Election + "Campaign", campaign)).Leader;
         await using IStreamCall<IMessage, LeaderResponse> observing = await server.Client.OpenAsync<LeaderResponse>(Election + "Observe");
@@ -99,6 +101,7 @@ public sealed class LargeEventTests
         Assert.Equal(campaign.Value, (await observing.ReadAsync(CancellationToken.None))!.Kv.Value);
     }
 
-    private static Task<ApiServer> StartAsync(long maxUnsentBytes) =>
-        ApiServer.StartAsync(new ApiOptions { MaxUnsentBytes = maxUnsentBytes }, static options => options with { AllWatchQueuesBytes = 20_000 });
+    private static Task<ApiServer> StartAsync(bool hasBacklogRoom = true) => ApiServer.StartAsync(
+        configure: static options => options with { HeapBytes = Heaps.WithEvents(20_000) },
+        clients: hasBacklogRoom ? new MemoryAccountant() : new MemoryAccountant().WithoutBacklogRoom());
 }

@@ -2,9 +2,12 @@ using System.Net;
 using System.Net.Sockets;
 using System.Net.WebSockets;
 using System.Text;
+using System.Text.Json;
 using Etcd.Api.Tests.Support;
+using Etcd.Foundation.Memory;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
+using Etcd.TestKit;
 using static Etcd.Api.Tests.Support.Requests;
 
 namespace Etcd.Api.Tests;
@@ -12,7 +15,8 @@ namespace Etcd.Api.Tests;
 /// <summary>Large bodies and answers over HTTP, on a member that has memory for one at a time.</summary>
 public sealed class LargeTransferTests
 {
-    private const string FormType = "application/x-www-form-urlencoded";
+    private const string FormType = "application/x-www-form-urlencoded", All = """{"key":"AA==","range_end":"AA=="}""";
+    private const int OneRequestBytes = 2_500_000;
 
     // Valid as base64, and to the v2 API a form with an unknown name.
     private static readonly string s_large = $$"""{"key":"{{new string('A', 200_000)}}"}""";
@@ -23,9 +27,12 @@ public sealed class LargeTransferTests
     [InlineData("/v3/lease/keepalive", true)]
     [InlineData("/v2/keys/queue", false)]
     [InlineData("/v2/keys/queue", true)]
-    public async Task Body_WhenTheLineIsFull_IsRefusedUnlessItIsSmall(string path, bool isChunked)
+    public async Task Body_WhenTheQueueIsFull_IsRefusedUnlessItIsSmall(string path, bool isChunked)
     {
-        await using ApiServer server = await ApiServer.StartAsync(new ApiOptions { MaxWaitingJsonRequests = 0 });
+        await using ApiServer server = await ApiServer.WithHeapAsync(Heaps.WithBacklog(600_000));
+        await server.Member.Memory.LeaveLargeWorkAsync(0);
+        for (int i = 0; i < 4; i++)
+            _ = new WorkReservation(server.Member.Memory).GrowAsync(1, isLarge: true, CancellationToken.None).AsTask();
         using HttpResponseMessage large = await PostAsync(server, path, s_large, isChunked), small = await PostAsync(server, path, """{"key":"AAAA"}""", isChunked);
         Assert.Contains(EtcdError.TooManyLargeRequests.Message, await large.Content.ReadAsStringAsync(), StringComparison.Ordinal);
         Assert.True(small.IsSuccessStatusCode);
@@ -36,23 +43,10 @@ public sealed class LargeTransferTests
     [InlineData("/v2/keys/queue")]
     public async Task SmallBodies_MoreThanFit_AreAllAnswered(string path)
     {
-        await using ApiServer server = await ApiServer.StartAsync(new ApiOptions { MaxLargeJsonBytes = 1, MaxWaitingJsonRequests = 0 });
+        await using ApiServer server = await ApiServer.WithHeapAsync(24 << 20);
         string body = $$"""{"key":"{{new string('A', 40_000)}}"}""";
         HttpResponseMessage[] answers = await Task.WhenAll(Enumerable.Range(0, 20).Select(i => PostAsync(server, path, body, isChunked: i % 2 == 0))).WaitAsync(TimeSpan.FromMinutes(1));
         Assert.All(answers, static answer => Assert.True(answer.IsSuccessStatusCode));
-    }
-
-    // In one test, because each takes ten seconds.
-    [Fact]
-    public async Task Clients_ThatStall_AreCutOffWhenOthersWait()
-    {
-        await using ApiServer server = await ApiServer.StartAsync(new ApiOptions { MaxLargeJsonBytes = 1, MaxUnsentBytes = 1 });
-        await Task.WhenAll(
-            StallSendingAsync(server, "/v3/kv/range"),
-            StallSendingAsync(server, "/v2/keys/queue"),
-            StallReadingAsync(server),
-            StallReadingASocketAsync(),
-            StallReadingAfterALargeRequestAsync()).WaitAsync(TimeSpan.FromMinutes(1));
     }
 
     [Theory]
@@ -60,7 +54,7 @@ public sealed class LargeTransferTests
     [InlineData("/v3/lock/lock")]
     public async Task LargeCall_ThatWaitsForAnotherClient_LetsLargeRequestsPass(string path)
     {
-        await using ApiServer server = await ApiServer.StartAsync(new ApiOptions { MaxLargeJsonBytes = 1, MaxWaiterBytes = 1 });
+        await using ApiServer server = await WithMemoryForOneAsync();
         string call = $$"""{"name":"{{new string('A', 200_000)}}"}""";
         var all = new RangeRequest { Key = Bytes("\0"), RangeEnd = Bytes("\0") };
         using HttpResponseMessage owner = await PostAsync(server, path, call, isChunked: false);
@@ -69,6 +63,7 @@ public sealed class LargeTransferTests
         while (!waiting.IsCompleted && (await server.Client.CallAsync<RangeResponse>(RangePath, all)).Count < 2)
             await Task.Delay(10);
 
+        server.Member.Memory.LeaveSessions(SessionKind.Bulk, 100_000);
         using HttpResponseMessage other = await PostAsync(server, "/v3/kv/range", s_large, isChunked: false).WaitAsync(TimeSpan.FromSeconds(30));
         using HttpResponseMessage oneTooMany = await PostAsync(server, path, call, isChunked: false);
         await server.Client.CallAsync<DeleteRangeResponse>(DeletePath, leave);
@@ -77,8 +72,12 @@ public sealed class LargeTransferTests
         Assert.Equal((HttpStatusCode.OK, HttpStatusCode.TooManyRequests, HttpStatusCode.OK), (other.StatusCode, oneTooMany.StatusCode, next.StatusCode));
     }
 
-    private static async Task StallSendingAsync(ApiServer server, string path)
+    [Theory]
+    [InlineData("/v3/kv/range")]
+    [InlineData("/v2/keys/queue")]
+    public async Task Client_ThatStallsItsBody_IsCutOffWhenOthersWait(string path)
     {
+        await using ApiServer server = await WithMemoryForOneAsync();
         using var stalled = new TcpClient();
         await stalled.ConnectAsync((IPEndPoint)server.Host.EndPoints.First());
         using var answer = new StreamReader(stalled.GetStream());
@@ -86,24 +85,33 @@ public sealed class LargeTransferTests
         Assert.Equal("HTTP/1.1 100 Continue", await answer.ReadLineAsync()); // It has its turn.
         await stalled.GetStream().WriteAsync(Encoding.ASCII.GetBytes(s_large[..^10]));
 
-        using HttpResponseMessage next = await PostAsync(server, path, s_large, isChunked: true);
+        using HttpResponseMessage next = await server.Member.Memory.TickUntilAsync(PostAsync(server, path, s_large, isChunked: false));
         Assert.True(next.IsSuccessStatusCode);
         if (path.StartsWith("/v3/", StringComparison.Ordinal))
             Assert.Equal(("", "HTTP/1.1 429 Too Many Requests"), (await answer.ReadLineAsync(), await answer.ReadLineAsync()));
     }
 
-    private static async Task StallReadingAsync(ApiServer server)
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task LargeResponse_WithoutBacklogRoom_ArrivesWholeBesideOneThatIsNotRead(bool isJson)
     {
+        await using ApiServer server = await ApiServer.StartAsync();
         await server.PutMuchAsync();
-        using HttpResponseMessage stalled = await PostAsync(server, "/v3/kv/range", """{"key":"AA==","range_end":"AA=="}""", isChunked: false);
+        server.Member.Memory.WithoutBacklogRoom();
+        using HttpResponseMessage stalled = await PostAsync(server, "/v3/kv/range", All, isChunked: false);
 
-        Assert.Single((await server.Client.CallAsync<RangeResponse>(RangePath, Get("k0"))).Kvs);
-        await Assert.ThrowsAsync<HttpRequestException>(stalled.Content.ReadAsByteArrayAsync);
+        using HttpResponseMessage? json = isJson ? await PostAsync(server, "/v3/kv/range", """{"key":"azA="}""", isChunked: false) : null;
+        int length = json is null
+            ? (await server.Client.CallAsync<RangeResponse>(RangePath, Get("k0"))).Kvs[0].Value.Length
+            : JsonDocument.Parse(await json.Content.ReadAsStringAsync()).RootElement.GetProperty("kvs")[0].GetProperty("value").GetBytesFromBase64().Length;
+        Assert.Equal(1 << 20, length);
     }
 
-    private static async Task StallReadingASocketAsync()
+    [Fact]
+    public async Task WebSocket_ThatIsNotRead_IsResetWhenTheBacklogIsHalfFull()
     {
-        await using ApiServer server = await ApiServer.StartAsync(new ApiOptions { MaxUnsentBytes = 1 });
+        await using ApiServer server = await ApiServer.StartAsync();
         await server.PutMuchAsync();
         using var stalled = new ClientWebSocket();
         await stalled.ConnectAsync(new Uri($"ws://{server.Http.BaseAddress!.Authority}/v3/kv/range"), CancellationToken.None);
@@ -111,19 +119,34 @@ public sealed class LargeTransferTests
         await using Stream answer = WebSocketStream.CreateReadableMessageStream(stalled);
         await answer.ReadExactlyAsync(new byte[1]);
 
-        Assert.Single((await server.Client.CallAsync<RangeResponse>(RangePath, Get("k0"))).Kvs);
+        MemoryAccountant memory = server.Member.Memory;
+        memory.WithoutBacklogRoom();
+        for (int i = 0; i < 6000 && memory.RejectionsOf(MemoryUse.Backlog) == 0; i++)
+        {
+            await Task.Delay(10);
+            memory.Tick();
+        }
         await Assert.ThrowsAsync<WebSocketException>(() => answer.CopyToAsync(Stream.Null));
     }
 
-    private static async Task StallReadingAfterALargeRequestAsync()
+    [Fact]
+    public async Task Client_ThatDoesNotReadAfterALargeRequest_IsCutOffWhenOthersWait()
     {
-        await using ApiServer server = await ApiServer.StartAsync(new ApiOptions { MaxLargeJsonBytes = 1 });
+        await using ApiServer server = await ApiServer.StartAsync();
         await server.PutMuchAsync();
+        await server.Member.Memory.LeaveLargeWorkAsync(OneRequestBytes);
         using HttpResponseMessage stalled = await PostAsync(server, "/v3/kv/range", s_large[..^1] + ""","range_end":"AA=="}""", isChunked: false);
 
-        using HttpResponseMessage next = await PostAsync(server, "/v3/kv/range", s_large, isChunked: false);
+        using HttpResponseMessage next = await server.Member.Memory.TickUntilAsync(PostAsync(server, "/v3/kv/range", s_large, isChunked: false));
         Assert.True(next.IsSuccessStatusCode);
         await Assert.ThrowsAsync<HttpRequestException>(stalled.Content.ReadAsByteArrayAsync);
+    }
+
+    private static async Task<ApiServer> WithMemoryForOneAsync()
+    {
+        ApiServer server = await ApiServer.StartAsync();
+        await server.Member.Memory.LeaveLargeWorkAsync(OneRequestBytes);
+        return server;
     }
 
     private static async Task<HttpResponseMessage> PostAsync(ApiServer server, string path, string body, bool isChunked)

@@ -2,6 +2,7 @@ using Etcd.Api.Tests.Support;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
 using Etcd.Store.Backend;
+using Etcd.TestKit;
 using Google.Protobuf;
 using static Etcd.Api.Tests.Support.Requests;
 
@@ -13,13 +14,16 @@ public sealed class QuotaTests
     [Fact]
     public async Task Memory_FilledThenCompacted_RefusesAndGoesOn()
     {
-        await using ApiServer server = await ApiServer.StartAsync(configure: static options => options with { MaxDataBytes = 100_000 });
-        for (int i = 0; i < 10; i++)
-            await server.Client.StatusAsync(PutPath, Put(new string('k', 20_000) + (char)('a' + i)));
+        await using ApiServer server = await ApiServer.StartAsync(
+            configure: static options => options with { HeapBytes = Heaps.WithState(1_000_000) }, clients: new());
+        for (int i = 0; i < 60; i++)
+            await server.Client.StatusAsync(PutPath, Put($"k{i}".PadRight(20_000)));
         await server.Client.AssertRefusedAsync(EtcdError.MemoryFull, PutPath, Put("k"));
         Assert.Contains("fill the memory", await server.Http.GetStringAsync("/readyz?verbose"), StringComparison.Ordinal);
 
-        await server.Client.CallAsync<TxnResponse>(TxnPath, Txn(Op(new DeleteRangeRequest { Key = Bytes("k"), RangeEnd = Bytes("l") })));
+        Assert.DoesNotContain("""memory_rejections_total{use="state"} 0""", await server.Http.GetStringAsync("/metrics"), StringComparison.Ordinal);
+        for (int i = 0; i < 60; i++)
+            await server.Client.CallAsync<TxnResponse>(TxnPath, Txn(Op(Delete($"k{i}".PadRight(20_000)))));
         await server.Client.CallAsync<CompactionResponse>("/etcdserverpb.KV/Compact", new CompactionRequest { Revision = server.Member.Kv.CurrentRevision });
         using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(30));
         while (!(await server.Client.StatusAsync(PutPath, Put("k"))).IsOk)

@@ -4,6 +4,7 @@ using Etcd.Grpc.Client;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Kv;
 using Etcd.Protocol.Rpc;
+using Etcd.TestKit;
 using Google.Protobuf;
 using static Etcd.Api.Tests.Support.Requests;
 
@@ -231,14 +232,11 @@ public sealed class WatchTests(ServerFixture fixture) : IClassFixture<ServerFixt
         Assert.All(counts, count => Assert.Equal(Writes, count));
     }
 
-    // There is memory for the large parts of one stream, and that one is never read.
     [Fact]
     public async Task Events_WithoutMemoryForLargeParts_ArriveWhole()
     {
-        await using ApiServer server = await ApiServer.StartAsync(new ApiOptions { MaxUnsentBytes = 1 });
-        using HttpResponseMessage stalled = await server.Http.SendAsync(
-            new HttpRequestMessage(HttpMethod.Post, "/v3/watch") { Content = new StringContent("""{"create_request":{"key":"aw==","range_end":"bA=="}}""") }, HttpCompletionOption.ResponseHeadersRead);
-        await server.PutMuchAsync();
+        await using ApiServer server = await ApiServer.StartAsync();
+        server.Member.Memory.WithoutBacklogRoom();
         await using IStreamCall<IMessage, WatchResponse> watch = await WatchAsync(server.Client, Create("w"));
         Assert.True((await NextAsync(watch)).Created);
 

@@ -1,9 +1,12 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
+using Etcd.Foundation.Memory;
 using Etcd.Grpc.Server.Tests.Support;
+using Etcd.Http;
 using Etcd.Http.Tests.Support;
 using Etcd.Protocol.Errors;
+using Etcd.TestKit;
 using Microsoft.AspNetCore.Http;
 
 namespace Etcd.Grpc.Server.Tests;
@@ -19,7 +22,8 @@ public sealed class ConnectionTests
     [Fact]
     public async Task Streams_AsManyAsFit_LeaveRoomForUnaryCalls()
     {
-        await using TestServer server = await TestServer.StartAsync(EchoMethods, new GrpcServerOptions { MaxCalls = 4 });
+        MemoryAccountant memory = new MemoryAccountant().LeaveSessions(SessionKind.Bulk, ClientConnection.Bytes + (3 * (6 << 10)));
+        await using TestServer server = await TestServer.StartAsync(EchoMethods, new GrpcServerOptions { Memory = memory });
         using RawHttp2 client = await RawHttp2.ConnectAsync(server.EndPoint);
         for (int stream = 1; stream <= 5; stream += 2)
         {

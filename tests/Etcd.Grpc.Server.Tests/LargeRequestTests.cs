@@ -1,8 +1,9 @@
 using System.Buffers.Binary;
 using System.IO.Compression;
-using Etcd.Foundation.Threading;
+using Etcd.Foundation.Memory;
 using Etcd.Grpc.Server.Tests.Support;
 using Etcd.Protocol.Errors;
+using Etcd.TestKit;
 
 namespace Etcd.Grpc.Server.Tests;
 
@@ -10,40 +11,6 @@ namespace Etcd.Grpc.Server.Tests;
 public sealed class LargeRequestTests
 {
     private const int LargeBytes = 100_000;
-
-    [Fact]
-    public async Task Enter_OverTheLimit_WaitsInOrder()
-    {
-        var large = new MemoryLine(maxBytes: 250);
-        await large.EnterAsync(100, CancellationToken.None);
-        await large.EnterAsync(100, CancellationToken.None);
-        Task first = large.EnterAsync(200, CancellationToken.None).AsTask();
-        Task second = large.EnterAsync(50, CancellationToken.None).AsTask();
-        Assert.Equal(2, large.Count); // The second would fit, but came later.
-        large.Leave(100);
-        Assert.False(first.IsCompleted);
-        large.Leave(100);
-        await first;
-        await second;
-        large.Leave(200);
-        large.Leave(50);
-        await large.EnterAsync(1000, CancellationToken.None); // One that never fits goes alone.
-        Assert.False(large.EnterAsync(1, CancellationToken.None).IsCompleted);
-    }
-
-    [Fact]
-    public async Task Enter_FirstGivesUp_LetsTheNextIn()
-    {
-        var large = new MemoryLine(maxBytes: 250);
-        await large.EnterAsync(200, CancellationToken.None);
-        using var impatient = new CancellationTokenSource();
-        Task first = large.EnterAsync(200, impatient.Token).AsTask();
-        Task second = large.EnterAsync(50, CancellationToken.None).AsTask();
-        await impatient.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => first);
-        await second;
-        Assert.Equal(0, large.Count);
-    }
 
     [Fact]
     public async Task LargeCalls_WaitForTheirTurn_AndSmallOnesPass()
@@ -59,7 +26,7 @@ public sealed class LargeRequestTests
             Interlocked.Decrement(ref running);
             return await TestServer.EchoAsync(call);
         }
-        var options = new GrpcServerOptions { MaxLargeRequestBytes = LargeBytes * 3 / 2, RequestWindowBytes = 64 * 1024 };
+        var options = await WithMemoryForOneAsync(LargeBytes);
         await using TestServer server = await TestServer.StartAsync([new("test.Hold", "Unary", MethodKind.Unary, HoldAsync)], options);
         byte[] frame = FrameOf(LargeBytes);
         Task<Reply>[] large = [.. Enumerable.Range(0, 3).Select(_ => Reply.PostAsync(server.Client, "/test.Hold/Unary", frame))];
@@ -79,7 +46,7 @@ public sealed class LargeRequestTests
     [InlineData(MethodKind.BidiStreaming)]
     public async Task LargeCalls_ManyOnOneConnection_LeaveItsWindowToTheOneWhoseTurnItIs(MethodKind kind)
     {
-        var options = new GrpcServerOptions { MaxLargeRequestBytes = 1, RequestWindowBytes = 64 * 1024 };
+        var options = await WithMemoryForOneAsync(1_000_000);
         await using TestServer server = await TestServer.StartAsync([new("test.Many", "Call", kind, kind == MethodKind.Unary ? TestServer.EchoAsync : TestServer.EchoStreamAsync)], options);
         byte[] frame = FrameOf(1_000_000);
         Reply[] replies = await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => Reply.PostAsync(server.Client, "/test.Many/Call", frame)));
@@ -100,7 +67,7 @@ public sealed class LargeRequestTests
             await goOn.Task;
             return await TestServer.EchoAsync(call);
         }
-        var options = new GrpcServerOptions { MaxLargeRequestBytes = 1, MaxWaitingRequests = 2, MaxCalls = 100 };
+        var options = new GrpcServerOptions { Memory = new MemoryAccountant(Heaps.WithSessions(400_000)) };
         await using TestServer server = await TestServer.StartAsync([new("test.Hold", "Unary", MethodKind.Unary, HoldAsync)], options);
         Task<Reply> CallAsync() => Reply.PostAsync(server.Client, "/test.Hold/Unary", FrameOf(bytes, isCompressed), ("grpc-encoding", isCompressed ? "gzip" : "identity"));
 
@@ -115,10 +82,19 @@ public sealed class LargeRequestTests
     [Fact]
     public async Task Stream_CountsItsLastMessageAlone()
     {
-        await using TestServer server = await TestServer.StartAsync([new("test.Echo", "Stream", MethodKind.BidiStreaming, TestServer.EchoStreamAsync)], new GrpcServerOptions { MaxCalls = 20 });
+        var options = new GrpcServerOptions { Memory = new MemoryAccountant().LeaveSessions(SessionKind.Bulk, 100_000) };
+        await using TestServer server = await TestServer.StartAsync([new("test.Echo", "Stream", MethodKind.BidiStreaming, TestServer.EchoStreamAsync)], options);
         byte[] many = [.. Enumerable.Repeat(FrameOf(30_000), 10).SelectMany(static frame => frame)];
         Assert.Equal(StatusCode.ResourceExhausted, (await Reply.PostAsync(server.Client, "/test.Echo/Stream", FrameOf(60_000))).Code);
         Assert.Equal(many, (await Reply.PostAsync(server.Client, "/test.Echo/Stream", many)).Body);
+    }
+
+    private static async Task<GrpcServerOptions> WithMemoryForOneAsync(int messageBytes)
+    {
+        // Small enough for the least window.
+        var memory = new MemoryAccountant(192 << 20);
+        await memory.LeaveLargeWorkAsync(3 * messageBytes);
+        return new GrpcServerOptions { Memory = memory };
     }
 
     private static byte[] FrameOf(int bytes, bool isCompressed = false)

@@ -1,7 +1,9 @@
 using System.Net.Sockets;
+using Etcd.Foundation.Memory;
 using Etcd.Grpc.Server.Tests.Support;
 using Etcd.Http.Tests.Support;
 using Etcd.Protocol.Errors;
+using Etcd.TestKit;
 
 namespace Etcd.Grpc.Server.Tests;
 
@@ -62,7 +64,7 @@ public sealed class StallTests
     [Fact]
     public async Task Client_WithTooManyUnreadAnswers_IsRefusedAndOthersAreNot()
     {
-        await using TestServer server = await TestServer.StartAsync(Methods, new GrpcServerOptions { MaxUnreadAnswers = 1 });
+        await using TestServer server = await TestServer.StartAsync(Methods, new GrpcServerOptions { Memory = new MemoryAccountant().WithoutBacklogRoom() });
         using RawHttp2 client = await RawHttp2.ConnectAsync(server.EndPoint);
         const byte InitialWindowSize = 4;
         await client.SendAsync(RawHttp2.Settings, flags: 0, 0, [0, InitialWindowSize, 0, 0, 0, 0]);

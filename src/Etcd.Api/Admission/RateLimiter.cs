@@ -1,10 +1,9 @@
-using Etcd.Api.Services;
+using Etcd.Api.Pipeline;
 using Etcd.Foundation;
 using Etcd.Foundation.Metrics;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
 using Etcd.Protocol.Errors;
-using Etcd.Protocol.Wire;
 using Etcd.Server;
 
 namespace Etcd.Api.Admission;
@@ -12,7 +11,6 @@ namespace Etcd.Api.Admission;
 /// <summary>Refuses key-value requests beyond the rates of <c>--limits-file</c> (docs/limits.md#request-rates). Thread-safe.</summary>
 public sealed class RateLimiter(IMember member, MetricRegistry registry, TimeProvider clock)
 {
-    private readonly Callers _callers = new(member);
     private readonly MetricFamily<Counter> _refused = registry.AddCounterFamily(
         "etcd_server_rate_limited_requests_total", "Requests that an entry of --limits-file has refused.", "user", "prefix");
 
@@ -26,40 +24,32 @@ public sealed class RateLimiter(IMember member, MetricRegistry registry, TimePro
     public void Use(IEnumerable<RateLimit> limits) =>
         _rules = [.. limits.Distinct().Select(limit => Array.Find(_rules, rule => rule.Limit == limit) ?? new LimitRule(limit))];
 
-    /// <summary>A handler that asks the limits first.</summary>
-    internal GrpcHandler Guard(RequestOpKind kind, GrpcHandler handler) => call => _rules.Length == 0 ? handler(call) : RunAsync(call, kind, handler);
+    internal bool Counts(Route route) => _rules.Length > 0 && route.RatedAs is not null;
 
-    private async ValueTask<GrpcStatus> RunAsync(ServerCall call, RequestOpKind kind, GrpcHandler handler)
+    /// <summary>Charges the request of an authorized call.</summary>
+    /// <returns>Null if no limit can apply to it.</returns>
+    internal Admission? Admit(Route route, Call call)
     {
-        string user = (await _callers.RequireUserAsync(call)).UserName;
+        if (!Counts(route))
+            return null;
+        string user = call.Caller?.Name ?? "";
         List<(LimitRule Rule, long Keys)> charges = [];
         foreach (LimitRule rule in _rules)
         {
-            if (rule.KeysOf(user, kind, call.Message.Span, member.Kv) is { } keys)
+            if (rule.KeysOf(user, route.RatedAs!.Value, call.Message.Span, member.Kv) is { } keys)
                 charges.Add((rule, keys));
         }
         lock (_lock)
         {
-            if (FindRefusal(call, user, charges) is { } refusal)
-                return refusal;
+            if (FindRefusal(call, user, charges) is { } rejection)
+                return new Admission(rejection, ChargeResponse: null);
             Charge(user, charges, times: 1, call.Message.Length);
         }
-        GrpcStatus status = default;
-        try
-        {
-            return status = await handler(call);
-        }
-        finally
+        return new Admission(Rejection: null, () =>
         {
             lock (_lock)
-            {
-                // Callers without the right to a prefix must not use up its rates.
-                if (status.Code is StatusCode.PermissionDenied or StatusCode.InvalidArgument)
-                    Charge(user, charges, times: -1, -call.Message.Length);
-                else
-                    Charge(user, charges, times: 0, call.ResponseBytes);
-            }
-        }
+                Charge(user, charges, times: 0, call.ResponseBytes);
+        });
     }
 
     /// <param name="times">How often the request and its keys count.</param>
@@ -69,7 +59,7 @@ public sealed class RateLimiter(IMember member, MetricRegistry registry, TimePro
             rule.AllowanceOf(user).Charge(Now, times, bytes, times * keys);
     }
 
-    private GrpcStatus? FindRefusal(ServerCall call, string user, List<(LimitRule Rule, long Keys)> charges)
+    private GrpcStatus? FindRefusal(Call call, string user, List<(LimitRule Rule, long Keys)> charges)
     {
         (RateLimit? Limit, string Rate, double Seconds) longest = (null, "", 0);
         foreach ((LimitRule rule, _) in charges)
@@ -84,5 +74,11 @@ public sealed class RateLimiter(IMember member, MetricRegistry registry, TimePro
         string scope = (limit.User is null || user.Length == 0 ? "" : $" for user {user}") + (limit.Prefix.Length == 0 ? "" : $" under {limit.Prefix}");
         return new GrpcStatus(
             StatusCode.ResourceExhausted, $"{EtcdError.TooManyRequests.Message}: the limit is {longest.Rate}{scope}; try again in {GoDuration.Format(call.RetryAfter)}");
+    }
+
+    /// <summary>Disposing of it charges the response, whose size is known only afterwards.</summary>
+    internal sealed record Admission(GrpcStatus? Rejection, Action? ChargeResponse) : IDisposable
+    {
+        public void Dispose() => ChargeResponse?.Invoke();
     }
 }

@@ -1,11 +1,9 @@
 using System.Buffers;
 using System.Globalization;
 using System.Text.Json;
-using Etcd.Foundation.Threading;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
 using Etcd.Http;
-using Etcd.Protocol.Errors;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 
@@ -23,15 +21,16 @@ internal sealed class GatewayCall : ServerCall, IDisposable
     private readonly CancellationTokenSource _ending;
     private OpenResponse? _response;
     private byte[] _message = [];
+    private long _countedBytes;
     private bool _hasWritten;
     private bool _isOver;
 
     /// <param name="maxJsonBytes">Of one request message.</param>
-    public GatewayCall(HttpContext context, GatewayRoute route, int maxJsonBytes, RequestLine large)
+    public GatewayCall(HttpContext context, GatewayRoute route, int maxJsonBytes, ICallGate gate)
     {
         _context = context;
         _route = route;
-        _requests = new JsonObjectReader(context.Request, Method.HasSingleRequest ? context.Request.ContentLength : null, maxJsonBytes, large);
+        _requests = new JsonObjectReader(this, gate, context.Request, Method.HasSingleRequest ? context.Request.ContentLength : null, maxJsonBytes);
         _ending = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
         Connection = context.Features.Get<ClientConnection>() ?? new ClientConnection();
         if (Method.IsStreaming)
@@ -41,8 +40,6 @@ internal sealed class GatewayCall : ServerCall, IDisposable
             rate.MinDataRate = null;
     }
 
-    public MethodMetrics? Metrics { get; init; }
-
     public override ReadOnlyMemory<byte> Message => _message;
 
     public override ClientConnection Connection { get; }
@@ -50,8 +47,6 @@ internal sealed class GatewayCall : ServerCall, IDisposable
     public override CancellationToken CancellationToken => _ending.Token;
 
     public override ServerMethod Method => _route.Method;
-
-    public override MemoryTurn RequestTurn => _requests.Turn;
 
     /// <summary>It is there as protobuf, as text and in the connection's buffer.</summary>
     public override int ResponseCopies => 4;
@@ -63,7 +58,7 @@ internal sealed class GatewayCall : ServerCall, IDisposable
     public override string? GetHeader(string name) => name switch
     {
         "authorization" => First("Authorization") ?? First(MetadataPrefix + name),
-        // Always there: it tells Callers that no certificate names the user here.
+        // Always there: it says that no certificate names the user here.
         "grpcgateway-accept" => First("Accept") ?? "*/*",
         _ => First(MetadataPrefix + name),
     };
@@ -83,14 +78,10 @@ internal sealed class GatewayCall : ServerCall, IDisposable
         {
             throw GatewayJson.NotJson(problem);
         }
-        catch (OperationCanceledException cutOff) when (RequestTurn != MemoryTurn.None && !CancellationToken.IsCancellationRequested)
-        {
-            throw new RpcException(EtcdError.RequestSentTooSlowly, cutOff);
-        }
         finally
         {
             if (Method.IsStreaming)
-                RequestTurn.Dispose();
+                Memory.Release();
         }
     }
 
@@ -161,6 +152,7 @@ internal sealed class GatewayCall : ServerCall, IDisposable
         lock (_abortLock)
             _isOver = true;
         _response?.Json.Dispose();
+        CountBuffers(0);
         _ending.Dispose();
     }
 
@@ -181,10 +173,19 @@ internal sealed class GatewayCall : ServerCall, IDisposable
         open.Encoded.Write(unused);
         Write(open.Text.WrittenSpan, open.Json.IsComplete);
         open.Text.ResetWrittenCount();
+        // A WebSocket's writer has one more copy of the text.
+        CountBuffers(open.Json.IsComplete ? 0 : open.Encoded.Capacity + (2L * open.Text.Capacity));
         if (!open.Json.IsComplete)
             return;
         open.Json.Dispose();
         _response = null;
+    }
+
+    private void CountBuffers(long bytes)
+    {
+        if (bytes != _countedBytes)
+            Connection.AddBacklog(bytes - _countedBytes);
+        _countedBytes = bytes;
     }
 
     private void Write(ReadOnlySpan<byte> json, bool isWhole)

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using System.Net.WebSockets;
+using Etcd.Api.Pipeline;
 using Etcd.Http;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections.Features;
@@ -21,8 +22,8 @@ internal sealed class GatewaySockets
     /// <summary>A frame is copied into a buffer of the WebSocket's own, which does not count for the connection.</summary>
     private const int MaxFrameBytes = 4000;
 
-    /// <summary>Its pipes, streams and tasks take as much as two more connections.</summary>
-    private const int MoreConnections = 2;
+    /// <summary>Its pipes, streams and tasks.</summary>
+    private const int SocketBytes = 32 << 10;
 
     private const string Bearer = "Bearer", TokenCookie = "token";
 
@@ -52,20 +53,10 @@ internal sealed class GatewaySockets
             await _answer(context);
             return;
         }
-        ClientConnection connection = context.Features.GetRequiredFeature<ClientConnection>();
-        if (!connection.TryWeigh(MoreConnections))
-        {
-            context.Response.StatusCode = StatusCodes.Status429TooManyRequests;
-            return;
-        }
-        try
-        {
+        if (HttpCall.Of(context).Memory.TryPark(SocketBytes))
             await ServeSocketAsync(context);
-        }
-        finally
-        {
-            connection.EndWeighing(MoreConnections);
-        }
+        else
+            context.Response.StatusCode = StatusCodes.Status429TooManyRequests;
     }
 
     private async Task ServeSocketAsync(HttpContext context)

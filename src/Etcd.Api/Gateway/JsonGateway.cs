@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Collections.Concurrent;
 using System.Collections.Frozen;
-using System.Diagnostics;
+using Etcd.Api.Pipeline;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
 using Etcd.Http;
@@ -21,17 +21,16 @@ public sealed class JsonGateway
     private readonly IMember _member;
     private readonly ICallGate _gate;
     private readonly int _maxJsonBytes;
-    private readonly RequestLine _large;
+    private readonly CallRecorder _recorder;
     private readonly FrozenDictionary<string, GatewayRoute> _routes;
     private readonly GatewaySockets _sockets;
     private readonly ConcurrentDictionary<GatewayCall, bool> _streams = new();
     private volatile bool _isStopping;
 
-    public JsonGateway(IMember member, ICallGate gate, ServerMethodTable methods, ApiOptions options)
+    public JsonGateway(IMember member, ICallGate gate, CallRecorder recorder, ServerMethodTable methods, ApiOptions options)
     {
-        (_member, _gate) = (member, gate);
+        (_member, _gate, _recorder) = (member, gate, recorder);
         _maxJsonBytes = (int)Math.Min(options.WatchFragmentBytes * 4 / 3, int.MaxValue); // Base64 makes four bytes of three.
-        _large = new RequestLine(options.MaxLargeJsonBytes, options.MaxWaitingJsonRequests);
         _routes = GatewayRoutes.Bind(methods);
         _sockets = new GatewaySockets(HandleAsync, options.CorsOrigins.Contains("*") ? [] : options.CorsOrigins);
     }
@@ -41,22 +40,16 @@ public sealed class JsonGateway
 
     internal GrpcServerMetrics? Metrics { get; set; }
 
+    /// <summary>Each carries calls that pass the pipeline as the methods that they name.</summary>
+    internal IEnumerable<HttpRoute> Routes => new[] { Root, OldRoot }.Select(root =>
+        new HttpRoute(root.TrimEnd('/'), call => ServeAsync(call.Context)) { Right = Rights.PerMessage, Cost = Costs.Small, IsPrefix = true });
+
     /// <summary>Ends all streams, also those that begin from now on; the server stops.</summary>
     public void EndStreams()
     {
         _isStopping = true;
         foreach (GatewayCall stream in _streams.Keys)
             stream.Abort(EtcdError.Stopped);
-    }
-
-    /// <returns>False if the path does not belong to the gateway.</returns>
-    internal bool TryHandle(HttpContext context, out Task answering)
-    {
-        answering = Task.CompletedTask;
-        if (NameIn(context.Request.Path) is null)
-            return false;
-        answering = context.Request.Headers.Upgrade.Count > 0 ? _sockets.HandleAsync(context) : HandleAsync(context);
-        return true;
     }
 
     /// <returns>What follows the gateway's root; null if the path does not belong to it.</returns>
@@ -66,6 +59,9 @@ public sealed class JsonGateway
         { } text when text.StartsWith(OldRoot, StringComparison.Ordinal) => text[OldRoot.Length..],
         _ => null,
     };
+
+    private Task ServeAsync(HttpContext context) => NameIn(context.Request.Path) is null ? PlainReply.NotFoundAsync(context)
+        : context.Request.Headers.Upgrade.Count > 0 ? _sockets.HandleAsync(context) : HandleAsync(context);
 
     private async Task HandleAsync(HttpContext context)
     {
@@ -81,7 +77,7 @@ public sealed class JsonGateway
 
     private async Task CallAsync(HttpContext context, GatewayRoute route)
     {
-        using var call = new GatewayCall(context, route, _maxJsonBytes, _large) { Metrics = Metrics?.For(route.Method) };
+        using var call = new GatewayCall(context, route, _maxJsonBytes, _gate) { Metrics = Metrics?.For(route.Method) };
         if (route.Method.IsStreaming)
             _streams.TryAdd(call, true);
         try
@@ -89,11 +85,9 @@ public sealed class JsonGateway
             // Checked after the stream was added: a stop that began before is seen here, a later one finds the stream.
             if (_isStopping)
                 call.Abort(EtcdError.Stopped);
-            long began = Stopwatch.GetTimestamp();
-            call.Metrics?.Started.Increment();
+            call.Start();
             GrpcStatus status = await AnswerAsync(call);
-            call.Metrics?.Handled(status.Code);
-            call.Metrics?.Handling?.Observe(Stopwatch.GetElapsedTime(began));
+            _recorder.Record(call, status);
             await call.EndAsync(status);
         }
         catch (OperationCanceledException) when (context.RequestAborted.IsCancellationRequested)
@@ -121,7 +115,7 @@ public sealed class JsonGateway
         }
         finally
         {
-            call.RequestTurn.Dispose();
+            call.Memory.Release();
         }
     }
 

@@ -3,10 +3,10 @@ using System.IO.Pipelines;
 using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
-using Etcd.Foundation.Threading;
 using Etcd.GoText;
 using Etcd.Grpc;
-using Etcd.Http;
+using Etcd.Grpc.Server;
+using Etcd.Http.Http2.Streams;
 using Etcd.Protocol.Errors;
 using Microsoft.AspNetCore.Http;
 
@@ -14,24 +14,24 @@ namespace Etcd.Api.Gateway;
 
 /// <summary>Cuts a request body into its JSON objects: a stream's client sends several, one after the other.</summary>
 /// <param name="bodyBytes">Null for a stream, and if the client has not said how much it sends.</param>
-/// <param name="large">Where large objects wait before they are read.</param>
-internal sealed class JsonObjectReader(HttpRequest request, long? bodyBytes, int maxBytes, RequestLine large)
+internal sealed class JsonObjectReader(ServerCall call, ICallGate gate, HttpRequest request, long? bodyBytes, int maxBytes)
 {
+    /// <summary>Reading JSON takes this many times its size.</summary>
+    private const int Copies = 8;
+
     private static readonly JsonReaderOptions s_options = new() { AllowMultipleValues = true };
 
-    /// <summary>Of the last object. The caller disposes of it, before the next read at the latest.</summary>
-    public MemoryTurn Turn { get; private set; } = MemoryTurn.None;
-
-    /// <summary>Waits for the next object.</summary>
+    /// <summary>Waits for the next object, and reserves memory for it.</summary>
     /// <returns>Its text in valid UTF-8, or null at the end of the body.</returns>
     /// <exception cref="JsonException">The bytes are not JSON; the message is Go's.</exception>
-    /// <exception cref="RpcException">The object is too large, or too many large ones wait.</exception>
+    /// <exception cref="RpcException">The object is too large.</exception>
     public async ValueTask<byte[]?> ReadAsync(CancellationToken cancellationToken)
     {
-        if (!MemoryLine.IsLarge(bodyBytes ?? 0) && await ReadObjectAsync(hasTurn: false, cancellationToken) is (var text, IsLonger: false))
+        if ((bodyBytes ?? 0) <= CallMemory.SmallBodyBytes && await ReadObjectAsync(hasTurn: false, cancellationToken) is (var text, IsLonger: false))
             return text;
-        Turn = await large.TakeTurnAsync(request, Math.Min(bodyBytes ?? maxBytes, maxBytes), cancellationToken) ?? throw new RpcException(EtcdError.TooManyLargeRequests);
-        return (await Turn.WaitForClientAsync(token => ReadObjectAsync(hasTurn: true, token), TimeProvider.System, cancellationToken)).Text;
+        await gate.AdmitLargeAsync(call);
+        long bytes = Math.Min(bodyBytes ?? maxBytes, maxBytes);
+        return (await call.Memory.ReceiveAsync(bytes, Copies, Http2Stream.Of(request), token => ReadObjectAsync(hasTurn: true, token))).Text;
     }
 
     /// <param name="hasTurn">Without the turn of a large object, it reads only a small one.</param>
@@ -43,7 +43,7 @@ internal sealed class JsonObjectReader(HttpRequest request, long? bodyBytes, int
         while (true)
         {
             ReadResult read = await input.ReadAsync(cancellationToken);
-            if (!hasTurn && MemoryLine.IsLarge(read.Buffer.Length) && !EndsWithin(read.Buffer.Slice(0, MemoryLine.SmallBytes)))
+            if (!hasTurn && read.Buffer.Length > CallMemory.SmallBodyBytes && !EndsWithin(read.Buffer.Slice(0, CallMemory.SmallBodyBytes)))
             {
                 input.AdvanceTo(read.Buffer.Start, read.Buffer.GetPosition(seenBytes));
                 return (null, true);
@@ -55,8 +55,8 @@ internal sealed class JsonObjectReader(HttpRequest request, long? bodyBytes, int
                 if (ScanOrExplain(read, ref state, ref scannedBytes))
                 {
                     consumed = read.Buffer.GetPosition(scannedBytes);
-                    if (!hasTurn)
-                        Turn = await large.TakeSmallTurnAsync(scannedBytes, cancellationToken);
+                    if (!hasTurn && scannedBytes > CallMemory.TinyBytes)
+                        await call.Memory.ReserveAsync(Copies * scannedBytes);
                     byte[] text = read.Buffer.Slice(0, scannedBytes).ToArray();
                     return (Utf8.IsValid(text) ? text : Encoding.UTF8.GetBytes(Encoding.UTF8.GetString(text)), false);
                 }

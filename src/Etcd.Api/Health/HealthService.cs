@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text;
+using Etcd.Api.Pipeline;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
 using Etcd.Protocol.Errors;
@@ -17,11 +18,11 @@ internal sealed class HealthService(ServiceHealth health)
     private const int StatusesField = 1, NameField = 1, ResponseField = 2;
     private const int Serving = 1, NotServing = 2, ServiceUnknown = 3;
 
-    public IEnumerable<ServerMethod> Methods =>
+    public IEnumerable<Rpc> Routes =>
     [
-        new(Service, "Check", MethodKind.Unary, CheckAsync),
-        new(Service, "List", MethodKind.Unary, ListAsync),
-        new(Service, "Watch", MethodKind.ServerStreaming, WatchAsync),
+        new(Service, "Check", CheckAsync) { Right = Rights.Anybody, Cost = Costs.Small },
+        new(Service, "List", ListAsync) { Right = Rights.Anybody, Cost = Costs.Small },
+        new(Service, "Watch", WatchAsync, MethodKind.ServerStreaming) { Right = Rights.Anybody, Cost = Costs.Small },
     ];
 
     private ValueTask<GrpcStatus> CheckAsync(ServerCall call)

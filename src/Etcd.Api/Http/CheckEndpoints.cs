@@ -42,27 +42,13 @@ internal sealed class CheckEndpoints
         ];
     }
 
-    /// <summary>Answers a request below <c>/livez</c> or <c>/readyz</c>.</summary>
-    /// <returns>False if the path is neither.</returns>
-    public bool TryHandle(HttpContext context, out Task answering)
-    {
-        PathString path = context.Request.Path;
-        if (path.StartsWithSegments("/livez", StringComparison.Ordinal, out PathString name))
-        {
-            answering = HandleAsync(context, "livez", _live, name);
-            return true;
-        }
-        if (path.StartsWithSegments("/readyz", StringComparison.Ordinal, out name))
-        {
-            answering = HandleAsync(context, "readyz", _ready, name);
-            return true;
-        }
-        answering = Task.CompletedTask;
-        return false;
-    }
+    public Task LiveAsync(HttpContext context) => HandleAsync(context, "livez", _live);
 
-    private Task HandleAsync(HttpContext context, string kind, Check[] checks, PathString name)
+    public Task ReadyAsync(HttpContext context) => HandleAsync(context, "readyz", _ready);
+
+    private Task HandleAsync(HttpContext context, string kind, Check[] checks)
     {
+        context.Request.Path.StartsWithSegments("/" + kind, StringComparison.Ordinal, out PathString name);
         if (name.HasValue)
         {
             Check[] one = [.. checks.Where(check => name.Value == "/" + check.Name)];

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Globalization;
 using System.Text.Json;
+using Etcd.Api.Pipeline;
 using Etcd.Foundation.Metrics;
 using Etcd.Protocol.Errors;
 using Etcd.Raft;
@@ -11,14 +12,14 @@ namespace Etcd.Api.Http;
 
 /// <summary><c>/debug/vars</c>: a few numbers as JSON, under the names that Go's expvar gives them.</summary>
 /// <remarks>The numbers are public, like the metrics: other members' consoles and doctor read them. The command line is not.</remarks>
-internal sealed class DebugVars(IMember member, RootCheck root, IReadOnlyList<string> commandLine)
+internal sealed class DebugVars(IMember member, Callers callers, IReadOnlyList<string> commandLine)
 {
     // The page is asked when something is wrong, so it does not wait for a thread that may be stuck.
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(1);
 
     public async Task HandleAsync(HttpContext context)
     {
-        bool showsCommandLine = await root.MaySeeAllAsync(context);
+        bool showsCommandLine = await callers.MaySeeAllAsync(HttpCall.Of(context));
         RaftStatus? raft = await AskRaftAsync(context.RequestAborted);
         context.Response.ContentType = "application/json; charset=utf-8";
         Write(context.Response.BodyWriter, showsCommandLine ? commandLine : [], raft);

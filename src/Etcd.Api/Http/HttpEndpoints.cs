@@ -1,4 +1,4 @@
-using Etcd.Api.Gateway;
+using Etcd.Api.Pipeline;
 using Etcd.Api.V2;
 using Etcd.Foundation.Metrics;
 using Etcd.Grpc.Server;
@@ -11,33 +11,38 @@ namespace Etcd.Api.Http;
 /// <summary>The HTTP side of the client and metrics listeners (docs/formats/api.md#http-endpoints).</summary>
 public sealed class HttpEndpoints
 {
-    private readonly RootCheck _root;
+    private readonly RequestPipeline _pipeline;
     private readonly MetricRegistry _metrics;
     private readonly ApiMetrics _api;
-    private readonly HealthEndpoint _health;
-    private readonly CheckEndpoints _checks;
-    private readonly VersionEndpoint _version;
-    private readonly DebugVars _debugVars;
-    private readonly ProfileEndpoints? _profiles;
     private readonly AccessPolicy _access;
     private readonly V2Endpoints? _v2;
-    private readonly JsonGateway? _gateway;
+    private readonly HttpRoute[] _forMonitoring;
+    private HttpRoute[] _forClients;
 
     /// <param name="v2">Null if the v2 API is switched off.</param>
-    /// <param name="gateway">Null if it is switched off.</param>
     internal HttpEndpoints(
-        IMember member, MetricRegistry registry, ApiMetrics metrics, AccessPolicy access, RootCheck root, V2Endpoints? v2,
-        JsonGateway? gateway, ApiOptions options)
+        IMember member, RequestPipeline pipeline, Callers callers, MetricRegistry registry, ApiMetrics metrics, AccessPolicy access,
+        V2Endpoints? v2, ApiOptions options)
     {
-        (_root, _v2, _gateway) = (root, v2, gateway);
-        (_metrics, _api) = (registry, metrics);
-        _access = access;
+        (_pipeline, _metrics, _api, _access, _v2) = (pipeline, registry, metrics, access, v2);
         var probe = new MemberProbe(member);
-        _health = new HealthEndpoint(member, probe, metrics);
-        _checks = new CheckEndpoints(member, probe, metrics, () => SpaceWarnings.Of(member).Concat(options.Forecast()));
-        _version = new VersionEndpoint(member);
-        _debugVars = new DebugVars(member, root, options.CommandLine);
-        _profiles = options.EnableProfiles ? new ProfileEndpoints(member, root, options.CommandLine, TimeProvider.System) : null;
+        var checks = new CheckEndpoints(member, probe, metrics, () => SpaceWarnings.Of(member).Concat(options.Forecast()));
+        HttpRoute[] health =
+        [
+            Open("/health", new HealthEndpoint(member, probe, metrics).HandleAsync),
+            Open("/livez", checks.LiveAsync, isPrefix: true),
+            Open("/readyz", checks.ReadyAsync, isPrefix: true),
+        ];
+        _forMonitoring = [.. health, Open("/metrics", context => WriteMetricsAsync(context, isForAdmin: false))];
+        _forClients =
+        [
+            .. health,
+            Open("/metrics", async context => await WriteMetricsAsync(context, await callers.MaySeeAllAsync(HttpCall.Of(context)))),
+            Open("/version", new VersionEndpoint(member).HandleAsync),
+            Open("/debug/vars", new DebugVars(member, callers, options.CommandLine).HandleAsync),
+        ];
+        if (options.EnableProfiles)
+            Add([new ProfileEndpoints(member, callers, options.CommandLine, TimeProvider.System).Route]);
     }
 
     /// <summary>Metrics that name callers. <c>/metrics</c> adds them only for those who may read all keys: on a client listener, and for
@@ -47,28 +52,30 @@ public sealed class HttpEndpoints
     /// <summary>What a client listener serves.</summary>
     public ListenerRole ForClients(bool servesGrpc) => new(servesGrpc, HandleClientAsync) { Quick = _v2?.Quick };
 
-    /// <summary>Everything, after the checks of host and origin.</summary>
-    private Task HandleClientAsync(HttpContext context) => _access.TryHandle(context, out Task answering)
-        ? answering
-        : context.Request.Path.Value switch
-        {
-            "/version" => _version.HandleAsync(context),
-            "/metrics" => WriteClientMetricsAsync(context),
-            "/debug/vars" => _debugVars.HandleAsync(context),
-            _ when _profiles is not null && _profiles.TryHandle(context, out answering) => answering,
-            _ when _gateway is not null && _gateway.TryHandle(context, out answering) => answering,
-            _ => _v2 is not null && _v2.TryHandle(context, out answering) ? answering : HandleMetricsAsync(context),
-        };
+    /// <summary>Adds routes of the client listeners, before these start. The first route that serves a path gets it.</summary>
+    public void Add(IEnumerable<HttpRoute> routes) => _forClients = [.. _forClients, .. routes];
 
-    /// <summary>For metrics listeners: metrics and health, without further checks.</summary>
-    public Task HandleMetricsAsync(HttpContext context) => context.Request.Path.Value switch
+    /// <summary>For metrics listeners: metrics and health, whatever the host and origin.</summary>
+    public Task HandleMetricsAsync(HttpContext context) => ServeAsync(context, _forMonitoring);
+
+    /// <summary>These never wait for memory: they are how an operator learns that it is short.</summary>
+    private static HttpRoute Open(string path, Func<HttpContext, Task> handler, bool isPrefix = false) =>
+        new(path, call => handler(call.Context)) { Right = Rights.Anybody, Cost = Costs.Small, IsPrefix = isPrefix };
+
+    private Task HandleClientAsync(HttpContext context) =>
+        _access.TryHandle(context, out Task answering) || (_v2 is not null && _v2.TryHandle(context, out answering))
+            ? answering
+            : ServeAsync(context, _forClients);
+
+    private Task ServeAsync(HttpContext context, HttpRoute[] routes)
     {
-        "/metrics" => WriteMetricsAsync(context, isForAdmin: false),
-        "/health" => _health.HandleAsync(context),
-        _ => _checks.TryHandle(context, out Task answering) ? answering : PlainReply.NotFoundAsync(context),
-    };
-
-    private async Task WriteClientMetricsAsync(HttpContext context) => await WriteMetricsAsync(context, await _root.MaySeeAllAsync(context));
+        foreach (HttpRoute route in routes)
+        {
+            if (route.Serves(context.Request.Path))
+                return route.ServeAsync(context, _pipeline);
+        }
+        return PlainReply.NotFoundAsync(context);
+    }
 
     private async Task WriteMetricsAsync(HttpContext context, bool isForAdmin)
     {

@@ -1,7 +1,9 @@
 using System.Globalization;
 using System.Text;
+using Etcd.Api.Pipeline;
 using Etcd.Foundation.Diagnostics;
 using Etcd.Http;
+using Etcd.Protocol.Errors;
 using Etcd.Server;
 using Microsoft.AspNetCore.Http;
 
@@ -9,7 +11,7 @@ namespace Etcd.Api.Http;
 
 /// <summary><c>/debug/pprof/</c> (<c>--enable-pprof</c>): what people look up in Go's profiles, as this runtime knows it. As text, because the files that
 /// <c>go tool pprof</c> reads describe a Go program.</summary>
-internal sealed class ProfileEndpoints(IMember member, RootCheck root, IReadOnlyList<string> commandLine, TimeProvider clock)
+internal sealed class ProfileEndpoints(IMember member, Callers callers, IReadOnlyList<string> commandLine, TimeProvider clock)
 {
     private const string Root = "/debug/pprof";
     private const int MostSeconds = 300;
@@ -22,23 +24,18 @@ internal sealed class ProfileEndpoints(IMember member, RootCheck root, IReadOnly
 
         """;
 
-    /// <returns>False if the path is another one.</returns>
-    public bool TryHandle(HttpContext context, out Task answering)
+    public HttpRoute Route => new(Root, call => HandleAsync(call.Context))
     {
-        answering = Task.CompletedTask;
-        if (!context.Request.Path.StartsWithSegments(Root, StringComparison.Ordinal, out PathString name))
-            return false;
-        answering = HandleAsync(context, name);
-        return true;
-    }
+        Right = async call => !member.Auth.Current.Enabled || await callers.IsRootAsync(call) ? null : EtcdError.PermissionDenied,
+        Cost = Costs.Small,
+        IsPrefix = true,
+        Reject = static (call, _) =>
+            PlainReply.ErrorAsync(call.Context, StatusCodes.Status401Unauthorized, "profiles need the role root: add --user root to curl"),
+    };
 
-    private async Task HandleAsync(HttpContext context, PathString name)
+    private async Task HandleAsync(HttpContext context)
     {
-        if (member.Auth.Current.Enabled && !await root.IsRootAsync(context))
-        {
-            await PlainReply.ErrorAsync(context, StatusCodes.Status401Unauthorized, "profiles need the role root: add --user root to curl");
-            return;
-        }
+        context.Request.Path.StartsWithSegments(Root, StringComparison.Ordinal, out PathString name);
         await (name.Value?.Trim('/') switch
         {
             "" or null => PlainReply.TextAsync(context, Index),

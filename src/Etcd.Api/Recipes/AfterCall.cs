@@ -16,6 +16,8 @@ internal sealed class AfterCall(ServerCall call) : ServerCall
 
     public override ServerMethod Method => call.Method;
 
+    public override bool IsLasting => true;
+
     public override string? GetHeader(string name) => call.GetHeader(name);
 
     public override ValueTask<bool> ReadAsync() => throw NotForMessages();

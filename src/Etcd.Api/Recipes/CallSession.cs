@@ -1,4 +1,4 @@
-using Etcd.Api.Services;
+using Etcd.Api.Pipeline;
 using Etcd.Grpc.Server;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
@@ -27,8 +27,6 @@ internal sealed class CallSession : IAsyncDisposable
     {
         if (leaseId != 0)
             return new CallSession(leaseId);
-        // As for LeaseGrant: leases cost the cluster something, so not for everybody (CVE-2026-33413).
-        await callers.RequireUserAsync(call);
         var grant = new LeaseGrantRequest { ID = member.NextLeaseId(), TTL = TtlSeconds };
         ApplyResult granted = await callers.ProposeAsync(call, RequestKind.LeaseGrant, grant.ToByteArray());
         if (granted.Error is { } refusal)

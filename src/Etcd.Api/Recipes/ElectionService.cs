@@ -1,8 +1,7 @@
 using System.Buffers;
-using Etcd.Api.Admission;
+using Etcd.Api.Pipeline;
 using Etcd.Api.Services;
 using Etcd.Api.Watching;
-using Etcd.Foundation.Threading;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
 using Etcd.Protocol.Elections;
@@ -19,18 +18,18 @@ namespace Etcd.Api.Recipes;
 /// <summary>v3electionpb.Election (docs/formats/api.md#locks-and-elections): leader election made of keys, for clients that do not bring
 /// the recipe along.</summary>
 internal sealed class ElectionService(
-    IMember member, KvRequests requests, LargeWaiters waiters, ReplySender sender, MemoryLine eventMemory, Callers callers, ResponseHeaders headers, TimeProvider clock)
+    IMember member, KvRequests requests, Rights rights, ReplySender sender, Callers callers, ResponseHeaders headers, TimeProvider clock)
 {
     private const string Service = "v3electionpb.Election";
     private readonly InProcessKv _kv = new(member, requests, callers);
 
-    public IEnumerable<ServerMethod> Methods =>
+    public IEnumerable<Rpc> Routes =>
     [
-        new(Service, "Campaign", MethodKind.Unary, RecipeErrors.Wrap(waiters.Guard(CampaignAsync))),
-        new(Service, "Proclaim", MethodKind.Unary, RecipeErrors.Wrap(ProclaimAsync)),
-        new(Service, "Leader", MethodKind.Unary, RecipeErrors.Wrap(LeaderAsync)),
-        new(Service, "Observe", MethodKind.ServerStreaming, RecipeErrors.Wrap(waiters.Guard(ObserveAsync))),
-        new(Service, "Resign", MethodKind.Unary, RecipeErrors.Wrap(ResignAsync)),
+        RecipeErrors.Route(Service, "Campaign", CampaignAsync, rights, Costs.Parked),
+        RecipeErrors.Route(Service, "Proclaim", ProclaimAsync, rights, Costs.Small),
+        RecipeErrors.Route(Service, "Leader", LeaderAsync, rights, Costs.Small),
+        RecipeErrors.Route(Service, "Observe", ObserveAsync, rights, Costs.Parked, MethodKind.ServerStreaming),
+        RecipeErrors.Route(Service, "Resign", ResignAsync, rights, Costs.Small),
     ];
 
     private async ValueTask<GrpcStatus> CampaignAsync(ServerCall call)
@@ -126,7 +125,7 @@ internal sealed class ElectionService(
     {
         owner.DropTotals();
         if (owner.BodyBytes > StoredReply.SmallBytes)
-            return await sender.SendAsync(call, owner, keys: null, Begin);
+            return await sender.SendAsync(call, owner, Begin);
         owner.WriteNext(Begin(), ReplySender.PieceBytes);
         return GrpcStatus.Ok;
 
@@ -144,7 +143,7 @@ internal sealed class ElectionService(
 
     private async ValueTask ShowAsync(ServerCall call, KeyEvent proclaimed)
     {
-        using var output = new EventOutput(call, eventMemory);
+        var output = new EventOutput(call);
         int pairBytes = proclaimed.Pair.Length, lengthBytes = WireWriter.BytesFieldSize(LeaderResponse.KvFieldNumber, pairBytes) - pairBytes;
         await output.MakeRoomAsync(pairBytes);
         IBufferWriter<byte> message = headers.Start(call, proclaimed.Fields.ModRevision, lengthBytes + pairBytes);

@@ -1,4 +1,5 @@
 using System.Buffers;
+using Etcd.Api.Pipeline;
 using Etcd.Api.Services;
 using Etcd.Api.Watching;
 using Etcd.Grpc.Server;

@@ -1,4 +1,4 @@
-using Etcd.Api.Admission;
+using Etcd.Api.Pipeline;
 using Etcd.Api.Services;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
@@ -12,15 +12,15 @@ namespace Etcd.Api.Recipes;
 
 /// <summary>v3lockpb.Lock (docs/formats/api.md#locks-and-elections): a mutex made of keys, for clients that do not bring the recipe
 /// along.</summary>
-internal sealed class LockService(IMember member, KvRequests requests, LargeWaiters waiters, Callers callers, ResponseHeaders headers, TimeProvider clock)
+internal sealed class LockService(IMember member, KvRequests requests, Rights rights, Callers callers, ResponseHeaders headers, TimeProvider clock)
 {
     private const string Service = "v3lockpb.Lock";
     private readonly InProcessKv _kv = new(member, requests, callers);
 
-    public IEnumerable<ServerMethod> Methods =>
+    public IEnumerable<Rpc> Routes =>
     [
-        new(Service, "Lock", MethodKind.Unary, RecipeErrors.Wrap(waiters.Guard(LockAsync))),
-        new(Service, "Unlock", MethodKind.Unary, RecipeErrors.Wrap(UnlockAsync)),
+        RecipeErrors.Route(Service, "Lock", LockAsync, rights, Costs.Parked),
+        RecipeErrors.Route(Service, "Unlock", UnlockAsync, rights, Costs.Small),
     ];
 
     private async ValueTask<GrpcStatus> LockAsync(ServerCall call)

@@ -1,3 +1,4 @@
+using Etcd.Api.Pipeline;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
 using Etcd.Protocol.Errors;
@@ -9,17 +10,28 @@ internal static class RecipeErrors
 {
     public static GrpcStatus SessionExpired => new(StatusCode.Unknown, "mutex: session is expired");
 
+    /// <summary>A method of a recipe. It needs a user, whose rights to keys are checked with each request that it makes.</summary>
     // Compat: in etcd these services are clients of the server they run in and hand the client's errors on as they are, so
     // that the text survives and the code does not.
-    public static GrpcHandler Wrap(GrpcHandler handler) => async call =>
+    public static Rpc Route(string service, string name, GrpcHandler handler, Rights rights, Cost cost, MethodKind kind = MethodKind.Unary)
+    {
+        Right user = rights.User;
+        return new(service, name, call => WithoutCodeAsync(() => handler(call)), kind)
+        {
+            Right = call => WithoutCodeAsync(async () => await user(call) is { } denied ? throw new EtcdException(denied) : (EtcdError?)null),
+            Cost = cost,
+        };
+    }
+
+    private static async ValueTask<T> WithoutCodeAsync<T>(Func<ValueTask<T>> run)
     {
         try
         {
-            return await handler(call);
+            return await run();
         }
-        catch (EtcdException refusal)
+        catch (EtcdException rejection)
         {
-            return new GrpcStatus(StatusCode.Unknown, refusal.Error.Message);
+            throw new RpcException(new GrpcStatus(StatusCode.Unknown, rejection.Error.Message), rejection);
         }
-    };
+    }
 }

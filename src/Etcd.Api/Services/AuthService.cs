@@ -1,6 +1,6 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
-using Etcd.Api.Admission;
-using Etcd.Foundation.Threading;
+using Etcd.Api.Pipeline;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
 using Etcd.Http;
@@ -17,35 +17,39 @@ namespace Etcd.Api.Services;
 
 /// <summary>etcdserverpb.Auth (docs/formats/api.md#users-and-roles). All but logging in and the status go through the log, reads too, as in
 /// etcd.</summary>
-internal sealed class AuthService(IMember member, Callers callers, ResponseHeaders headers, ListLane lists)
+[SuppressMessage("Design", "CA1001", Justification = "A semaphore without a wait handle holds nothing to release.")]
+internal sealed class AuthService(IMember member, Rights rights, Callers callers, ResponseHeaders headers, SpaceGuard space)
 {
     private const string Service = "etcdserverpb.Auth";
 
     /// <summary>A password can be changed on a full member, too, unless its hash is absurdly long.</summary>
     private const int UsualChangeBytes = 1024;
 
-    // Few are in the log at once: changes that are ahead of them there can make each answer much larger than it was measured.
-    private readonly MemoryLine _listings = new(maxBytes: 4, smallBytes: 0);
+    // Few are in the log at once: changes that are ahead of them there can make each response much larger than it was measured.
+    private readonly SemaphoreSlim _listings = new(4);
 
     // Weak, so that what was remembered goes with the connection.
     private readonly ConditionalWeakTable<ClientConnection, LoginMemory> _memories = [];
 
-    public IEnumerable<ServerMethod> Methods =>
+    public IEnumerable<Rpc> Routes =>
     [
         Replicated("AuthEnable", RequestKind.AuthEnable),
         Replicated("AuthDisable", RequestKind.AuthDisable),
-        new(Service, "AuthStatus", MethodKind.Unary, StatusAsync),
-        new(Service, "Authenticate", MethodKind.Unary, AuthenticateAsync),
-        new(Service, "UserAdd", MethodKind.Unary, UserAddAsync),
-        Listing("UserGet", RequestKind.AuthUserGet, static (call, view) => view.Users.GetValueOrDefault(call.Parse(AuthUserGetRequest.Parser).Name)?.CalculateSize() ?? 0),
-        Listing("UserList", RequestKind.AuthUserList, static (_, view) => BytesOf(view.Users.Keys)),
+        new(Service, "AuthStatus", StatusAsync) { Right = Rights.Anybody, Cost = Costs.Small },
+        new(Service, "Authenticate", AuthenticateAsync) { Right = Rights.Anybody, Cost = Costs.Small },
+        new(Service, "UserAdd", UserAddAsync) { Right = rights.Root, Cost = Costs.Small },
+        // Users may see themselves and their roles, which the state machine checks.
+        Listing("UserGet", RequestKind.AuthUserGet, rights.User, static (call, view) =>
+            view.Users.GetValueOrDefault(call.Parse(AuthUserGetRequest.Parser).Name)?.CalculateSize() ?? 0),
+        Listing("RoleGet", RequestKind.AuthRoleGet, rights.User, static (call, view) =>
+            view.Roles.GetValueOrDefault(call.Parse(AuthRoleGetRequest.Parser).Role)?.CalculateSize() ?? 0),
+        Listing("UserList", RequestKind.AuthUserList, rights.Root, static (_, view) => BytesOf(view.Users.Keys)),
+        Listing("RoleList", RequestKind.AuthRoleList, rights.Root, static (_, view) => BytesOf(view.Roles.Keys)),
         Replicated("UserDelete", RequestKind.AuthUserDelete),
-        new(Service, "UserChangePassword", MethodKind.Unary, ChangePasswordAsync),
+        new(Service, "UserChangePassword", ChangePasswordAsync) { Right = rights.Root, Cost = Costs.Small },
         Replicated("UserGrantRole", RequestKind.AuthUserGrantRole),
         Replicated("UserRevokeRole", RequestKind.AuthUserRevokeRole),
         Replicated("RoleAdd", RequestKind.AuthRoleAdd),
-        Listing("RoleGet", RequestKind.AuthRoleGet, static (call, view) => view.Roles.GetValueOrDefault(call.Parse(AuthRoleGetRequest.Parser).Role)?.CalculateSize() ?? 0),
-        Listing("RoleList", RequestKind.AuthRoleList, static (_, view) => BytesOf(view.Roles.Keys)),
         Replicated("RoleDelete", RequestKind.AuthRoleDelete),
         Replicated("RoleGrantPermission", RequestKind.AuthRoleGrantPermission),
         Replicated("RoleRevokePermission", RequestKind.AuthRoleRevokePermission),
@@ -56,29 +60,37 @@ internal sealed class AuthService(IMember member, Callers callers, ResponseHeade
 
     private static long BytesOf(IEnumerable<string> names) => names.Sum(static name => 1L + CodedOutputStream.ComputeStringSize(name));
 
-    private ServerMethod Replicated(string name, RequestKind kind) =>
-        new(Service, name, MethodKind.Unary, call =>
-        {
-            AuthRequests.Check(kind, call.Message.Span);
-            bool adds = kind is RequestKind.AuthUserGrantRole or RequestKind.AuthRoleAdd or RequestKind.AuthRoleGrantPermission;
-            return adds && member.IsMemoryFull ? new ValueTask<GrpcStatus>(EtcdError.MemoryFull) : ProposeAsync(call, kind);
-        });
+    private Rpc Replicated(string name, RequestKind kind) =>
+        new(Service, name, call => ChangeAsync(call, kind)) { Right = rights.Root, Cost = Costs.Small };
 
-    /// <param name="answerBytes">At present. The answer is in memory where it is applied, and again on its way out.</param>
-    private ServerMethod Listing(string name, RequestKind kind, Func<ServerCall, AuthView, long> answerBytes) =>
-        new(Service, name, MethodKind.Unary, async call =>
+    /// <param name="responseBytes">At present. The response is in memory where it is applied, and again on its way out.</param>
+    private Rpc Listing(string name, RequestKind kind, Right right, Func<ServerCall, AuthView, long> responseBytes) =>
+        new(Service, name, call => ListAsync(call, kind))
         {
-            AuthRequests.Check(kind, call.Message.Span);
-            await callers.RequireUserAsync(call);
-            return await lists.AnswerWholeAsync(
-                call, () => answerBytes(call, member.Auth.Current) * (1 + call.ResponseCopies), () => ListAsync(call, kind));
-        });
+            Right = right,
+            Cost = Costs.Whole(call => responseBytes((ServerCall)call, member.Auth.Current) * (1 + call.ResponseCopies)),
+        };
+
+    private ValueTask<GrpcStatus> ChangeAsync(ServerCall call, RequestKind kind)
+    {
+        AuthRequests.Check(kind, call.Message.Span);
+        bool adds = kind is RequestKind.AuthUserGrantRole or RequestKind.AuthRoleAdd or RequestKind.AuthRoleGrantPermission;
+        return adds && space.CheckMemory() is { } full ? new ValueTask<GrpcStatus>(full) : ProposeAsync(call, kind);
+    }
 
     private async ValueTask<GrpcStatus> ListAsync(ServerCall call, RequestKind kind)
     {
-        using MemoryTurn place = await _listings.TakeTurnAsync(1, call.CancellationToken);
-        await call.Connection.WaitForBuffersAsync();
-        return await ProposeAsync(call, kind);
+        AuthRequests.Check(kind, call.Message.Span);
+        await _listings.WaitAsync(call.CancellationToken);
+        try
+        {
+            await call.Connection.WaitForRoomAsync();
+            return await ProposeAsync(call, kind);
+        }
+        finally
+        {
+            _listings.Release();
+        }
     }
 
     private async ValueTask<GrpcStatus> ProposeAsync(ServerCall call, RequestKind kind) => headers.Reply(call, await callers.ProposeAsync(call, kind, call.Message));
@@ -104,9 +116,8 @@ internal sealed class AuthService(IMember member, Callers callers, ResponseHeade
         AuthUserAddRequest request = call.Parse(AuthUserAddRequest.Parser);
         if (request.Name.Length == 0)
             return EtcdError.UserEmpty;
-        await callers.RequireAdminAsync(call);
-        if (member.IsMemoryFull)
-            return EtcdError.MemoryFull;
+        if (space.CheckMemory() is { } full)
+            return full;
         if (request.Options is not { NoPassword: true } && ClusterKnowsHashes)
         {
             request.HashedPassword = await member.HashPasswordAsync(request.Password, call.CancellationToken);
@@ -118,9 +129,8 @@ internal sealed class AuthService(IMember member, Callers callers, ResponseHeade
     private async ValueTask<GrpcStatus> ChangePasswordAsync(ServerCall call)
     {
         AuthUserChangePasswordRequest request = call.Parse(AuthUserChangePasswordRequest.Parser);
-        await callers.RequireAdminAsync(call);
-        if (call.Message.Length > UsualChangeBytes && member.IsMemoryFull)
-            return EtcdError.MemoryFull;
+        if (call.Message.Length > UsualChangeBytes && space.CheckMemory() is { } full)
+            return full;
         if (request.Password.Length > 0 && ClusterKnowsHashes)
         {
             request.HashedPassword = await member.HashPasswordAsync(request.Password, call.CancellationToken);

@@ -1,3 +1,4 @@
+using Etcd.Api.Pipeline;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
 using Etcd.Protocol.Rpc;
@@ -7,25 +8,27 @@ using Etcd.Store.Membership;
 namespace Etcd.Api.Services;
 
 /// <summary>etcdserverpb.Cluster. Compat: its response headers carry no revision.</summary>
-public sealed class ClusterService(IMember member, Callers callers, ResponseHeaders headers)
+internal sealed class ClusterService(IMember member, Rights rights, Callers callers, ResponseHeaders headers)
 {
     private const string Service = "etcdserverpb.Cluster";
 
-    public IEnumerable<ServerMethod> Methods =>
+    public IEnumerable<Rpc> Routes =>
     [
-        new(Service, "MemberAdd", MethodKind.Unary, AddAsync),
-        new(Service, "MemberRemove", MethodKind.Unary, RemoveAsync),
-        new(Service, "MemberUpdate", MethodKind.Unary, UpdateAsync),
-        new(Service, "MemberList", MethodKind.Unary, ListAsync),
-        new(Service, "MemberPromote", MethodKind.Unary, PromoteAsync),
+        new(Service, "MemberAdd", AddAsync) { Right = rights.RootAfterCatchingUp, Cost = Costs.Small },
+        new(Service, "MemberRemove", RemoveAsync) { Right = rights.RootAfterCatchingUp, Cost = Costs.Small },
+        new(Service, "MemberUpdate", UpdateAsync) { Right = rights.RootAfterCatchingUp, Cost = Costs.Small },
+        new(Service, "MemberList", ListAsync) { Right = rights.User, Cost = Costs.Small },
+        new(Service, "MemberPromote", PromoteAsync) { Right = rights.RootAfterCatchingUp, Cost = Costs.Small },
     ];
 
     private async ValueTask<GrpcStatus> ListAsync(ServerCall call)
     {
         MemberListRequest request = call.Parse(MemberListRequest.Parser);
         if (request.Linearizable)
+        {
             await member.ReadBarrierAsync(call.CancellationToken);
-        await callers.RequireUserAsync(call);
+            await callers.RequireUserAsync(call); // Authentication may have been enabled in what was applied meanwhile.
+        }
         var response = new MemberListResponse { Header = headers.Create(0) };
         response.Members.AddRange(member.Cluster.Current.Members.Select(ToMessage));
         call.WriteMessage(response);
@@ -72,14 +75,8 @@ public sealed class ClusterService(IMember member, Callers callers, ResponseHead
         return GrpcStatus.Ok;
     }
 
-    private async ValueTask<IReadOnlyList<StoredMember>> ChangeAsync(ServerCall call, MembershipRequest request)
-    {
-        // Nothing checks a change of members when it is applied, and a member that lags may not know that authentication is on.
-        if (!member.Auth.Current.Enabled && member.HasLeader)
-            await member.ReadBarrierAsync(call.CancellationToken);
-        await callers.RequireAdminAsync(call);
-        return await member.ChangeMembershipAsync(request, call.CancellationToken);
-    }
+    private async ValueTask<IReadOnlyList<StoredMember>> ChangeAsync(ServerCall call, MembershipRequest request) =>
+        await member.ChangeMembershipAsync(request, call.CancellationToken);
 
     private static Protocol.Rpc.Member ToMessage(StoredMember stored)
     {

@@ -1,5 +1,5 @@
 using System.Runtime.CompilerServices;
-using Etcd.Api.Admission;
+using Etcd.Api.Pipeline;
 using Etcd.Foundation.Threading;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
@@ -63,11 +63,6 @@ public sealed class KvRequests(IMember member, Callers callers, SpaceGuard space
         return isReadOnly ? ReadOnlyTxnAsync(call, request, isLong) : callers.ProposeAsync(call, RequestKind.Txn, request);
     }
 
-    /// <summary>Checks the caller's right to the call's Range, DeleteRange or Txn before the request is measured, so that a caller
-    /// without it reserves no memory and learns nothing about the size of a range. Serving the request checks it again.</summary>
-    public ValueTask<EtcdError?> AuthorizeAsync(ServerCall call, RequestOpKind kind) =>
-        member.Auth.Current.Enabled ? FindDenialAsync(call, kind) : default;
-
     /// <summary>Whether a Range asks for one key.</summary>
     /// <param name="request">Encoded RangeRequest, or anything else.</param>
     public static bool IsOfOneKey(ReadOnlySpan<byte> request)
@@ -130,40 +125,6 @@ public sealed class KvRequests(IMember member, Callers callers, SpaceGuard space
             WorkBatch.FinishEarly(); // Others that waited for the same barrier need not wait for this one, too.
         AuthView view = member.Auth.Current;
         return KeyPermissions.CheckRange(view, identity, request.Span) is { } denied ? new RangeOutcome(denied, null) : Open(request, view) with { OpenedAt = openedAt };
-    }
-
-    private async ValueTask<EtcdError?> FindDenialAsync(ServerCall call, RequestOpKind kind)
-    {
-        EtcdError? invalid = kind switch
-        {
-            RequestOpKind.Range => RequestValidation.Range(call.Message.Span),
-            RequestOpKind.DeleteRange => RequestValidation.DeleteRange(call.Message.Span),
-            _ => RequestValidation.Txn(call.Message.Span, options.MaxTxnOps),
-        };
-        if (invalid is not null)
-            return invalid;
-        if (await CheckRightsAsync(call, kind) is not { } denied)
-            return null;
-        bool isSerializable = kind == RequestOpKind.Range
-            ? RangeRequestFields.Parse(call.Message.Span).Serializable
-            : kind == RequestOpKind.Txn && RequestValidation.IsSerializable(call.Message.Span);
-        if (isSerializable)
-            return denied;
-        // The right may have been granted in an entry that is not applied here yet.
-        await member.ReadBarrierAsync(call.CancellationToken);
-        return await CheckRightsAsync(call, kind);
-    }
-
-    private async ValueTask<EtcdError?> CheckRightsAsync(ServerCall call, RequestOpKind kind)
-    {
-        AuthView view = member.Auth.Current;
-        Identity identity = await callers.ResolveAsync(call);
-        return kind switch
-        {
-            RequestOpKind.Range => KeyPermissions.CheckRange(view, identity, call.Message.Span),
-            RequestOpKind.DeleteRange => KeyPermissions.CheckDeleteRange(view, identity, call.Message.Span),
-            _ => KeyPermissions.CheckTxn(view, identity, call.Message.Span, member.Leases),
-        };
     }
 
     private RangeOutcome Open(ReadOnlyMemory<byte> request, AuthView checkedAgainst)

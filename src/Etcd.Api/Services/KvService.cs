@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 using Etcd.Api.Admission;
-using Etcd.Foundation.Threading;
+using Etcd.Api.Pipeline;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
 using Etcd.Protocol.Wire;
@@ -12,52 +12,43 @@ namespace Etcd.Api.Services;
 
 /// <summary>etcdserverpb.KV (docs/formats/api.md#keys). Requests are checked on their bytes and never decoded into objects.</summary>
 internal sealed class KvService(
-    IMember member, KvRequests requests, RateLimiter limits, ListLane lists, Callers callers, ResponseHeaders headers, ReadTimes times, ApiOptions options, ReplySender sender)
+    IMember member, KvRequests requests, Rights rights, Callers callers, ResponseHeaders headers, ReadTimes times, ApiOptions options,
+    ReplySender sender)
 {
     private const string Service = "etcdserverpb.KV";
 
-    public IEnumerable<ServerMethod> Methods =>
+    public IEnumerable<Rpc> Routes =>
     [
-        new(Service, "Range", MethodKind.Unary, limits.Guard(RequestOpKind.Range, RangeAsync)) { IsQuick = KvRequests.IsOfOneKey },
-        new(Service, "RangeStream", MethodKind.ServerStreaming, limits.Guard(RequestOpKind.Range, new RangeStreamHandler(member, callers, headers, options, sender).HandleAsync)),
-        new(Service, "Put", MethodKind.Unary, limits.Guard(RequestOpKind.Put, PutAsync)) { IsQuick = static _ => true },
-        new(Service, "DeleteRange", MethodKind.Unary, limits.Guard(RequestOpKind.DeleteRange, DeleteRangeAsync)) { IsQuick = static _ => true },
-        new(Service, "Txn", MethodKind.Unary, limits.Guard(RequestOpKind.Txn, TxnAsync)) { IsQuick = static _ => true },
-        new(Service, "Compact", MethodKind.Unary, CompactAsync),
+        OnKeys("Range", RequestOpKind.Range, RangeAsync, KvRequests.IsOfOneKey, call => KvRequests.IsOfOneKey(call.Message.Span)
+            ? default
+            : KeyCosts.Measure(member, call, RequestOpKind.Range)),
+        OnKeys("Put", RequestOpKind.Put, PutAsync, static _ => true, CostOf(RequestOpKind.Put)),
+        OnKeys("DeleteRange", RequestOpKind.DeleteRange, DeleteRangeAsync, static _ => true, CostOf(RequestOpKind.DeleteRange)),
+        OnKeys("Txn", RequestOpKind.Txn, TxnAsync, static _ => true, CostOf(RequestOpKind.Txn)),
+        new(Service, "RangeStream", new RangeStreamHandler(member, callers, headers, options, sender).HandleAsync, MethodKind.ServerStreaming)
+        {
+            Right = rights.Keys(RequestOpKind.Range),
+            Cost = Costs.Small,
+            RatedAs = RequestOpKind.Range,
+        },
+        new(Service, "Compact", CompactAsync) { Right = rights.Root, Cost = Costs.Small },
     ];
 
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    private async ValueTask<GrpcStatus> PutAsync(ServerCall call)
-    {
-        ApplyResult result = await requests.PutAsync(call, call.Message);
-        return result.Large is null ? headers.Reply(call, result) : await SendAsync(call, result, turn: null);
-    }
+    private Rpc OnKeys(string name, RequestOpKind kind, GrpcHandler handler, RequestTest isQuick, Cost cost) =>
+        new(Service, name, handler) { Right = rights.Keys(kind), Cost = cost, RatedAs = kind, IsQuick = isQuick };
 
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    private async ValueTask<GrpcStatus> DeleteRangeAsync(ServerCall call)
-    {
-        if (await requests.AuthorizeAsync(call, RequestOpKind.DeleteRange) is { } denied)
-            return denied;
-        using MemoryTurn turn = await lists.EnterAsync(call, RequestOpKind.DeleteRange, out _);
-        ApplyResult result = await requests.DeleteRangeAsync(call, call.Message);
-        return result.Large is null ? headers.Reply(call, result) : await SendAsync(call, result, turn);
-    }
+    private Cost CostOf(RequestOpKind kind) => call => KeyCosts.Measure(member, call, kind);
 
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    private async ValueTask<GrpcStatus> TxnAsync(ServerCall call)
-    {
-        if (await requests.AuthorizeAsync(call, RequestOpKind.Txn) is { } denied)
-            return denied;
-        using MemoryTurn turn = await lists.EnterAsync(call, RequestOpKind.Txn, out bool isLong);
-        ApplyResult result = await requests.TxnAsync(call, call.Message, isLong);
-        return result.Large is null ? headers.Reply(call, result) : await SendAsync(call, result, turn);
-    }
+    private ValueTask<GrpcStatus> PutAsync(ServerCall call) => RespondAsync(call, requests.PutAsync(call, call.Message));
 
-    private async ValueTask<GrpcStatus> CompactAsync(ServerCall call)
+    private ValueTask<GrpcStatus> DeleteRangeAsync(ServerCall call) => RespondAsync(call, requests.DeleteRangeAsync(call, call.Message));
+
+    private ValueTask<GrpcStatus> TxnAsync(ServerCall call) => RespondAsync(call, requests.TxnAsync(call, call.Message, call.IsScan));
+
+    private ValueTask<GrpcStatus> CompactAsync(ServerCall call)
     {
         KvRequests.CheckCompaction(call.Message);
-        await callers.RequireAdminAsync(call);
-        return headers.Reply(call, await callers.ProposeAsync(call, RequestKind.Compaction, call.Message));
+        return RespondAsync(call, callers.ProposeAsync(call, RequestKind.Compaction, call.Message));
     }
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
@@ -67,16 +58,12 @@ internal sealed class KvService(
         RangeOutcome outcome = default;
         try
         {
-            bool isLong = false, isOfOneKey = KvRequests.IsOfOneKey(call.Message.Span);
-            if (!isOfOneKey && await requests.AuthorizeAsync(call, RequestOpKind.Range) is { } denied)
-                return denied;
-            using MemoryTurn? turn = isOfOneKey ? null : await lists.EnterAsync(call, RequestOpKind.Range, out isLong);
-            outcome = await requests.RangeAsync(call, call.Message, isLong);
+            outcome = await requests.RangeAsync(call, call.Message, call.IsScan);
             if (outcome.Error is { } refusal)
                 return refusal;
             using RangeReply reply = outcome.Reply!;
             if (reply.BodyBytes > StoredReply.SmallBytes)
-                return await SendAsync(call, reply, reply.Revision, turn);
+                return await SendAsync(call, reply, reply.Revision);
             reply.WriteNext(headers.Start(call, reply.Revision, reply.BodyBytes), ReplySender.PieceBytes);
             return GrpcStatus.Ok;
         }
@@ -86,18 +73,19 @@ internal sealed class KvService(
         }
     }
 
-    /// <summary>Answers with what applying a request brought, where that is large.</summary>
-    private async ValueTask<GrpcStatus> SendAsync(ServerCall call, ApplyResult result, MemoryTurn? turn)
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    private async ValueTask<GrpcStatus> RespondAsync(ServerCall call, ValueTask<ApplyResult> applying)
     {
-        using StoredReply reply = result.Large!;
-        return await SendAsync(call, reply, result.Revision, turn);
+        ApplyResult result = await applying;
+        using StoredReply? large = result.Large;
+        return large is null ? headers.Reply(call, result) : await SendAsync(call, large, result.Revision);
     }
 
-    private async ValueTask<GrpcStatus> SendAsync(ServerCall call, StoredReply reply, long revision, MemoryTurn? turn)
+    private async ValueTask<GrpcStatus> SendAsync(ServerCall call, StoredReply reply, long revision)
     {
         // Compat: as in Go's server, writes of such a request are done all the same.
         if (reply.BodyBytes > int.MaxValue - ResponseHeaders.MaxBytes)
             return CallStatus.ResponseTooLarge(reply.BodyBytes);
-        return await sender.SendAsync(call, reply, turn, () => headers.Start(call, revision, reply.BodyBytes));
+        return await sender.SendAsync(call, reply, () => headers.Start(call, revision, reply.BodyBytes));
     }
 }

@@ -1,4 +1,4 @@
-using Etcd.Api.Admission;
+using Etcd.Api.Pipeline;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
 using Etcd.Protocol.Errors;
@@ -12,19 +12,19 @@ using LeaseStatus = Etcd.Protocol.Rpc.LeaseStatus;
 namespace Etcd.Api.Services;
 
 /// <summary>etcdserverpb.Lease (docs/formats/api.md#leases).</summary>
-internal sealed class LeaseService(IMember member, Callers callers, ResponseHeaders headers, SpaceGuard space, ListLane lists, ApiMetrics metrics)
+internal sealed class LeaseService(IMember member, Rights rights, Callers callers, ResponseHeaders headers, SpaceGuard space, ApiMetrics metrics)
 {
     private const string Service = "etcdserverpb.Lease";
     private const long MaxTtlSeconds = 9_000_000_000;
     private const long ListedLeaseBytes = 128;
 
-    public IEnumerable<ServerMethod> Methods =>
+    public IEnumerable<Rpc> Routes =>
     [
-        new(Service, "LeaseGrant", MethodKind.Unary, GrantAsync),
-        new(Service, "LeaseRevoke", MethodKind.Unary, RevokeAsync),
-        new(Service, "LeaseKeepAlive", MethodKind.BidiStreaming, KeepAliveAsync),
-        new(Service, "LeaseTimeToLive", MethodKind.Unary, TimeToLiveAsync),
-        new(Service, "LeaseLeases", MethodKind.Unary, ListAsync),
+        new(Service, "LeaseGrant", GrantAsync) { Right = rights.User, Cost = Costs.Small },
+        new(Service, "LeaseRevoke", RevokeAsync) { Right = rights.User, Cost = Costs.Small },
+        new(Service, "LeaseKeepAlive", KeepAliveAsync, MethodKind.BidiStreaming) { Right = Rights.PerMessage, Cost = Costs.Small },
+        new(Service, "LeaseTimeToLive", TimeToLiveAsync) { Right = rights.User, Cost = Costs.Whole(KeyBytes) },
+        new(Service, "LeaseLeases", ListAsync) { Right = rights.User, Cost = Costs.Whole(_ => member.Leases.Count * ListedLeaseBytes) },
     ];
 
     private async ValueTask<GrpcStatus> GrantAsync(ServerCall call)
@@ -34,7 +34,6 @@ internal sealed class LeaseService(IMember member, Callers callers, ResponseHead
         LeaseGrantRequest request = call.Parse(LeaseGrantRequest.Parser);
         if (request.TTL > MaxTtlSeconds)
             return EtcdError.LeaseTtlTooLarge;
-        await callers.RequireUserAsync(call);
         if (request.ID == 0)
             request.ID = member.NextLeaseId();
         return headers.Reply(call, await callers.ProposeAsync(call, RequestKind.LeaseGrant, request.ToByteArray()));
@@ -76,15 +75,13 @@ internal sealed class LeaseService(IMember member, Callers callers, ResponseHead
         return GrpcStatus.Ok;
     }
 
+    private long KeyBytes(Call call) =>
+        ((ServerCall)call).Parse(LeaseTimeToLiveRequest.Parser) is { Keys: true } request ? member.Leases.KeyBytesOf(request.ID) : 0;
+
     private async ValueTask<GrpcStatus> TimeToLiveAsync(ServerCall call)
     {
         LeaseTimeToLiveRequest request = call.Parse(LeaseTimeToLiveRequest.Parser);
-        Identity identity = await callers.RequireUserAsync(call);
-        return await lists.AnswerWholeAsync(call, () => request.Keys ? member.Leases.KeyBytesOf(request.ID) : 0, () => ShowAsync(call, request, identity));
-    }
-
-    private async ValueTask<GrpcStatus> ShowAsync(ServerCall call, LeaseTimeToLiveRequest request, Identity identity)
-    {
+        Identity identity = await callers.ResolveAsync(call);
         if (request.Keys)
             RequireLeaseKeys(identity, request.ID, write: false);
         Store.Lease.LeaseStatus? found = await member.LeaseTimeToLiveAsync(request.ID, request.Keys, call.CancellationToken);
@@ -103,12 +100,7 @@ internal sealed class LeaseService(IMember member, Callers callers, ResponseHead
 
     private async ValueTask<GrpcStatus> ListAsync(ServerCall call)
     {
-        Identity identity = await callers.RequireUserAsync(call);
-        return await lists.AnswerWholeAsync(call, () => member.Leases.Count * ListedLeaseBytes, () => new(ShowAll(call, identity)));
-    }
-
-    private GrpcStatus ShowAll(ServerCall call, Identity identity)
-    {
+        Identity identity = await callers.ResolveAsync(call);
         long[] leases = member.Leases.List();
         foreach (long id in member.Auth.Current.Enabled ? leases : [])
             RequireLeaseKeys(identity, id, write: false);

@@ -1,3 +1,4 @@
+using Etcd.Api.Pipeline;
 using Etcd.Cryptography;
 using Etcd.Foundation;
 using Etcd.Foundation.Logging;
@@ -16,36 +17,34 @@ using Google.Protobuf;
 namespace Etcd.Api.Services;
 
 /// <summary>etcdserverpb.Maintenance (docs/formats/api.md#maintenance).</summary>
-public sealed class MaintenanceService(IMember member, Callers callers, ResponseHeaders headers, ApiMetrics metrics, TimeProvider clock, Logger log)
+internal sealed class MaintenanceService(
+    IMember member, Rights rights, Callers callers, ResponseHeaders headers, ApiMetrics metrics, TimeProvider clock, Logger log)
 {
     private const string Service = "etcdserverpb.Maintenance";
     private const int SnapshotChunkBytes = 32 * 1024;
     private const long DefaultQuotaBytes = 2L << 30;
 
-    public IEnumerable<ServerMethod> Methods =>
+    public IEnumerable<Rpc> Routes =>
     [
-        new(Service, "Alarm", MethodKind.Unary, AlarmAsync),
-        new(Service, "Status", MethodKind.Unary, StatusAsync),
-        new(Service, "Defragment", MethodKind.Unary, DefragmentAsync),
-        new(Service, "Hash", MethodKind.Unary, HashAsync),
-        new(Service, "HashKV", MethodKind.Unary, HashKvAsync),
-        new(Service, "Snapshot", MethodKind.ServerStreaming, SnapshotAsync),
-        new(Service, "MoveLeader", MethodKind.Unary, MoveLeaderAsync),
-        new(Service, "Downgrade", MethodKind.Unary, DowngradeAsync),
+        new(Service, "Alarm", AlarmAsync) { Right = call => Reads((ServerCall)call) ? rights.User(call) : rights.Root(call), Cost = Costs.Small },
+        new(Service, "Status", StatusAsync) { Right = rights.User, Cost = Costs.Small },
+        new(Service, "Defragment", DefragmentAsync) { Right = rights.Root, Cost = Costs.Small },
+        new(Service, "Hash", HashAsync) { Right = rights.Root, Cost = Costs.Small },
+        new(Service, "HashKV", HashKvAsync) { Right = rights.Root, Cost = Costs.Small },
+        new(Service, "Snapshot", SnapshotAsync, MethodKind.ServerStreaming) { Right = rights.Root, Cost = Costs.Small },
+        new(Service, "MoveLeader", MoveLeaderAsync) { Right = rights.Root, Cost = Costs.Small },
+        new(Service, "Downgrade", DowngradeAsync) { Right = rights.Root, Cost = Costs.Small },
     ];
+
+    private static bool Reads(ServerCall call) => call.Parse(AlarmRequest.Parser).Action == AlarmRequest.Types.AlarmAction.Get;
 
     private async ValueTask<GrpcStatus> AlarmAsync(ServerCall call)
     {
         AlarmRequest request = call.Parse(AlarmRequest.Parser);
-        bool reads = request.Action == AlarmRequest.Types.AlarmAction.Get;
-        if (reads)
-            await callers.RequireUserAsync(call);
-        else
-            await callers.RequireAdminAsync(call);
         // Every version of the Go server dies when it applies an unknown action; we never let one into the log.
         if (!Enum.IsDefined(request.Action) || !Enum.IsDefined(request.Alarm))
             return new GrpcStatus(StatusCode.InvalidArgument, $"etcdserver: unknown alarm request (action {(int)request.Action}, alarm {(int)request.Alarm})");
-        if (!reads && request.Alarm == AlarmType.None)
+        if (!Reads(call) && request.Alarm == AlarmType.None)
         {
             // It changes nothing, and etcd 3.4 dies when it applies one.
             call.WriteMessage(new AlarmResponse { Header = headers.Create() });
@@ -54,9 +53,8 @@ public sealed class MaintenanceService(IMember member, Callers callers, Response
         return headers.Reply(call, await callers.ProposeAsync(call, RequestKind.Alarm, call.Message));
     }
 
-    private async ValueTask<GrpcStatus> StatusAsync(ServerCall call)
+    private ValueTask<GrpcStatus> StatusAsync(ServerCall call)
     {
-        await callers.RequireUserAsync(call);
         ClusterView cluster = member.Cluster.Current;
         var response = new StatusResponse
         {
@@ -77,12 +75,11 @@ public sealed class MaintenanceService(IMember member, Callers callers, Response
             response.Errors.Add(EtcdError.NoLeader.Message);
         response.Errors.AddRange(member.Alarms.Get(AlarmType.None).Select(static alarm => $"memberID:{alarm.MemberID} alarm:{AlarmNames.Of(alarm.Alarm)}"));
         call.WriteMessage(response);
-        return GrpcStatus.Ok;
+        return ValueTask.FromResult(GrpcStatus.Ok);
     }
 
     private async ValueTask<GrpcStatus> DefragmentAsync(ServerCall call)
     {
-        await callers.RequireAdminAsync(call);
         await member.DefragmentAsync(call.CancellationToken);
         call.WriteMessage(new DefragmentResponse());
         return GrpcStatus.Ok;
@@ -90,7 +87,6 @@ public sealed class MaintenanceService(IMember member, Callers callers, Response
 
     private async ValueTask<GrpcStatus> HashAsync(ServerCall call)
     {
-        await callers.RequireAdminAsync(call);
         long began = clock.GetTimestamp();
         uint hash = await Task.Run(member.Backend.Hash);
         metrics.Hash.Observe(clock.GetElapsedTime(began));
@@ -100,7 +96,6 @@ public sealed class MaintenanceService(IMember member, Callers callers, Response
 
     private async ValueTask<GrpcStatus> HashKvAsync(ServerCall call)
     {
-        await callers.RequireAdminAsync(call);
         HashKVRequest request = call.Parse(HashKVRequest.Parser);
         KeyValueHash hash = default;
         long began = clock.GetTimestamp();
@@ -120,7 +115,6 @@ public sealed class MaintenanceService(IMember member, Callers callers, Response
 
     private async ValueTask<GrpcStatus> SnapshotAsync(ServerCall call)
     {
-        await callers.RequireAdminAsync(call);
         using BackendSnapshot snapshot = await Task.Run(member.Backend.OpenSnapshot);
         List<string> warnings = FindSnapshotWarnings();
         Digest sha = Digest.StartSha256();
@@ -163,7 +157,6 @@ public sealed class MaintenanceService(IMember member, Callers callers, Response
 
     private async ValueTask<GrpcStatus> MoveLeaderAsync(ServerCall call)
     {
-        await callers.RequireAdminAsync(call);
         MoveLeaderRequest request = call.Parse(MoveLeaderRequest.Parser);
         await member.MoveLeaderAsync(request.TargetID, call.CancellationToken);
         call.WriteMessage(new MoveLeaderResponse { Header = headers.Create() });
@@ -172,7 +165,6 @@ public sealed class MaintenanceService(IMember member, Callers callers, Response
 
     private async ValueTask<GrpcStatus> DowngradeAsync(ServerCall call)
     {
-        await callers.RequireAdminAsync(call);
         DowngradeRequest request = call.Parse(DowngradeRequest.Parser);
         string version = await member.DowngradeAsync(request.Action, request.Version, call.CancellationToken);
         call.WriteMessage(new DowngradeResponse { Header = headers.Create(), Version = version });

@@ -1,4 +1,5 @@
 using System.Buffers;
+using Etcd.Api.Pipeline;
 using Etcd.Foundation.FailPoints;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
@@ -39,7 +40,7 @@ internal sealed class RangeStreamHandler(IMember member, Callers callers, Respon
                     return EtcdError.AuthOldRevision;
                 if (chunk!.BodyBytes > int.MaxValue - (2 * ResponseHeaders.MaxBytes))
                     return CallStatus.ResponseTooLarge(chunk.BodyBytes);
-                if (await sender.SendAsync(call, chunk, keys: null, () => Begin(call, chunk, stream.IsFinished)) is { IsOk: false } failure)
+                if (await sender.SendAsync(call, chunk, () => Begin(call, chunk, stream.IsFinished)) is { IsOk: false } failure)
                     return failure;
             }
         }

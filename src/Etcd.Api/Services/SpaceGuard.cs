@@ -1,3 +1,4 @@
+using Etcd.Foundation.Memory;
 using Etcd.Protocol.Errors;
 using Etcd.Server;
 
@@ -14,13 +15,22 @@ public sealed class SpaceGuard(IMember member)
             return null;
         if (member.IsDiskFull)
             return EtcdError.DiskFull;
-        if (member.IsMemoryFull)
-            return EtcdError.MemoryFull;
+        if (CheckMemory() is { } full)
+            return full;
         if (member.Alarms.HasNoSpace)
             return EtcdError.NoSpace;
         if (member.Quota.HasRoomFor(costBytes))
             return null;
         member.RaiseNoSpace();
         return EtcdError.NoSpace;
+    }
+
+    /// <summary>For a request that adds to the state.</summary>
+    public EtcdError? CheckMemory()
+    {
+        if (!member.IsMemoryFull)
+            return null;
+        member.Memory.CountRejection(MemoryUse.State);
+        return EtcdError.MemoryFull;
     }
 }

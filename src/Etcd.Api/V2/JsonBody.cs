@@ -10,9 +10,9 @@ internal static class JsonBody
     private const int MaxBytes = 1024 * 1024;
 
     /// <returns>All of the body; null if it is longer than any request of this kind.</returns>
-    public static async ValueTask<byte[]?> ReadAsync(HttpRequest request, V2Transfers transfers)
+    public static async ValueTask<byte[]?> ReadAsync(HttpRequest request)
     {
-        using V2Body body = await transfers.ReceiveAsync(request.HttpContext, MaxBytes);
+        V2Body body = await V2Body.ReceiveAsync(request.HttpContext, MaxBytes);
         return body.IsTooLarge ? null : body.Bytes.ToArray();
     }
 

@@ -1,5 +1,6 @@
+using Etcd.Api.Pipeline;
 using Etcd.Api.Watching;
-using Etcd.Foundation.Threading;
+using Etcd.Grpc.Server;
 using Etcd.Http;
 using Etcd.Protocol.Rpc;
 using Etcd.Server;
@@ -10,7 +11,7 @@ namespace Etcd.Api.V2;
 
 /// <summary>Requests that wait for changes: one event (long poll), or one after the other (<c>stream=true</c>)
 /// (docs/formats/v2.md#watches).</summary>
-internal sealed class KeyWatches(IMember member, V2Reply reply, V2Transfers transfers, V2Callers callers, V2Metrics metrics) : IDisposable
+internal sealed class KeyWatches(IMember member, V2Reply reply, V2Callers callers, V2Metrics metrics) : IDisposable
 {
     private readonly CancellationTokenSource _ending = new();
 
@@ -57,24 +58,28 @@ internal sealed class KeyWatches(IMember member, V2Reply reply, V2Transfers tran
 
     private async Task SendAsync(HttpContext context, V2Watcher watcher, WakeSignal wake)
     {
+        CallMemory memory = HttpCall.Of(context).Memory;
         while (!context.RequestAborted.IsCancellationRequested && !_ending.IsCancellationRequested)
         {
             long unsentBytes = 0;
             // An event stays with its watcher, where it counts, until it can be written.
             while (watcher.NextBytes is > 0 and var bytes)
             {
-                using MemoryTurn turn = await transfers.TakeAnswerTurnAsync(context, bytes);
-                if (unsentBytes + bytes > V2Reply.ShortBytes)
-                    await V2Transfers.WaitForBuffersAsync(context);
+                await memory.ReserveAsync(unsentBytes + bytes > V2Reply.ShortBytes ? Math.Max(bytes, V2Reply.ShortBytes) : 0);
                 // A change of users is visible before any later event is. The client's next request is told why the watch ended.
                 if (!member.IsReady || !await callers.PassesV3Async(context, V2Right.Keys))
                     return;
                 WriteNext(context, watcher);
                 unsentBytes += bytes;
-                if (!MemoryLine.IsLarge(unsentBytes))
-                    continue;
-                await transfers.SendAsync(context, turn);
-                unsentBytes = 0;
+                if (unsentBytes > CallMemory.SmallBodyBytes)
+                {
+                    // Only a large event keeps its memory until it is sent: the others count in the backlog.
+                    if (bytes <= CallMemory.SmallBodyBytes)
+                        memory.Release();
+                    await memory.FlushAsync(unsentBytes);
+                    unsentBytes = 0;
+                }
+                memory.Release();
             }
             if (unsentBytes > 0)
                 await context.Response.BodyWriter.FlushAsync(context.RequestAborted);

@@ -1,4 +1,5 @@
-using Etcd.Foundation.Threading;
+using Etcd.Api.Pipeline;
+using Etcd.Grpc.Server;
 using Etcd.Http;
 using Etcd.Protocol.Rpc;
 using Etcd.Store.V2;
@@ -7,7 +8,7 @@ using Microsoft.AspNetCore.Http;
 namespace Etcd.Api.V2;
 
 /// <summary><c>/v2/keys</c>, whatever the request looks like. Most are answered by <see cref="QuickKeys"/> before they get here.</summary>
-internal sealed class KeysEndpoint(V2Reply reply, KeyCalls calls, V2Callers callers, KeyWatches watches, V2Transfers transfers, TimeProvider clock)
+internal sealed class KeysEndpoint(V2Reply reply, KeyCalls calls, V2Callers callers, KeyWatches watches, TimeProvider clock)
 {
     private const string Allowed = "HEAD,GET,PUT,POST,DELETE";
 
@@ -24,7 +25,7 @@ internal sealed class KeysEndpoint(V2Reply reply, KeyCalls calls, V2Callers call
             return;
         }
         reply.SetClusterId(context);
-        using V2Body body = V2Form.HasForm(context.Request) ? await transfers.ReceiveAsync(context, V2Form.MaxBytes) : default;
+        V2Body body = V2Form.HasForm(context.Request) ? await V2Body.ReceiveAsync(context, V2Form.MaxBytes) : default;
         var form = V2Form.Read(body, query);
         if (KeyRequest.TryParse(context.Request.Method, key, form, clock.UnixNanoseconds(), out KeyRequest? parsed) is { } refusal)
         {
@@ -39,21 +40,21 @@ internal sealed class KeysEndpoint(V2Reply reply, KeyCalls calls, V2Callers call
         }
         if (request is { Method: "GET", Wait: true, Quorum: false })
         {
+            HttpCall.Of(context).Memory.Release();
             await watches.ServeAsync(context, request);
             return;
         }
-        long answerBytes = calls.AnswerBytes(request);
-        using MemoryTurn answerTurn = await transfers.TakeAnswerTurnAsync(context, answerBytes);
+        CallMemory memory = HttpCall.Of(context).Memory;
+        long cost = V2Reply.CostOf(calls.AnswerBytes(request));
+        await memory.ReserveAsync(cost);
         V2Result result = await RunAsync(context, request);
-        if (V2Reply.IsLong(result))
-            await V2Transfers.WaitForBuffersAsync(context);
+        await memory.ReserveAsync(V2Reply.CostOf(result, cost));
         if (result.Event is { } done)
             reply.WriteEvent(context, done, parsed.ShowsNodes(done));
         else
             V2Reply.WriteError(context, result.Error ?? KeyCalls.Unanswered);
-        body.Dispose(); // A client that is slow to read must not hold up those who send.
-        if (MemoryLine.IsLarge(answerBytes))
-            await transfers.SendAsync(context, answerTurn);
+        if (context.Response.ContentLength is > CallMemory.SmallBodyBytes and long bytes)
+            await memory.FlushAsync(bytes);
     }
 
     /// <summary>Authentication may have been enabled while the request waited for memory, or in entries that are not applied

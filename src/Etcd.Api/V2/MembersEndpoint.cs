@@ -11,7 +11,7 @@ using Microsoft.AspNetCore.Http;
 namespace Etcd.Api.V2;
 
 /// <summary><c>/v2/members</c>: the members of the cluster, and changes of them (docs/formats/v2.md#members).</summary>
-internal sealed class MembersEndpoint(IMember member, V2Reply reply, V2Transfers transfers, V2Callers callers)
+internal sealed class MembersEndpoint(IMember member, V2Reply reply, V2Callers callers)
 {
     private const string Allowed = "GET,POST,DELETE,PUT", Json = "application/json";
 
@@ -105,7 +105,7 @@ internal sealed class MembersEndpoint(IMember member, V2Reply reply, V2Transfers
             type = type[..semicolon].ToLowerInvariant().Trim();
         if (type != Json)
             throw new V2HttpException(StatusCodes.Status415UnsupportedMediaType, $"Bad Content-Type {type}, accept application/json");
-        byte[] body = await JsonBody.ReadAsync(request, transfers) ?? throw new V2HttpException(StatusCodes.Status400BadRequest, "http: request body too large");
+        byte[] body = await JsonBody.ReadAsync(request) ?? throw new V2HttpException(StatusCodes.Status400BadRequest, "http: request body too large");
         try
         {
             using JsonDocument json = JsonDocument.Parse(body);

@@ -1,6 +1,6 @@
-using Etcd.Api.Http;
+using Etcd.Api.Pipeline;
 using Etcd.Api.V2.Auth;
-using Etcd.Http;
+using Etcd.Grpc.Server;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
 using Etcd.Server;
@@ -14,7 +14,7 @@ namespace Etcd.Api.V2;
 /// <remarks>Basic credentials decide if there are any; then, with <c>--client-cert-auth</c>, the common name of the client's certificate if
 /// it names a user; else it is a guest.</remarks>
 /// <param name="isExplicit">See <see cref="ApiOptions.IsV2Explicit"/>.</param>
-internal sealed class V2Callers(IMember member, AuthDocuments documents, RootCheck root, bool isExplicit)
+internal sealed class V2Callers(IMember member, AuthDocuments documents, Callers callers, bool isExplicit)
 {
     private readonly VerifiedPasswords _passwords = new(member);
 
@@ -26,7 +26,7 @@ internal sealed class V2Callers(IMember member, AuthDocuments documents, RootChe
     /// <summary>Whether v3's authentication, as far as this member has applied it, lets the request pass.</summary>
     public async ValueTask<bool> PassesV3Async(HttpContext context, V2Right right)
     {
-        if (!member.Auth.Current.Enabled || (isExplicit && right is V2Right.Keys or V2Right.Status) || await root.IsRootAsync(context))
+        if (!member.Auth.Current.Enabled || (isExplicit && right is V2Right.Keys or V2Right.Status) || await callers.IsRootAsync(HttpCall.Of(context)))
             return true;
         // Anybody can create v2's root before v3's authentication is on, and an operator who did not ask for v2 does not look there.
         return (isExplicit || right != V2Right.Membership) && documents.IsEnabled && await FindUserAsync(context) is not null;
@@ -53,7 +53,7 @@ internal sealed class V2Callers(IMember member, AuthDocuments documents, RootChe
     public async ValueTask RequireRootAsync(HttpContext context, V2Right right)
     {
         if (!await PassesV3Async(context, right)
-            || (documents.IsEnabled && await FindUserAsync(context) is not { IsRoot: true } && !await root.IsRootAsync(context)))
+            || (documents.IsEnabled && await FindUserAsync(context) is not { IsRoot: true } && !await callers.IsRootAsync(HttpCall.Of(context))))
         {
             throw Unauthorized;
         }
@@ -71,7 +71,7 @@ internal sealed class V2Callers(IMember member, AuthDocuments documents, RootChe
     /// <param name="key">As the client spelled it: patterns are compared with that.</param>
     public async ValueTask<bool> MayUseAsync(HttpContext context, string key, bool recursive) =>
         await PassesV3Async(context, V2Right.Keys)
-        && (!documents.IsEnabled || await CheckAsync(context, key, recursive) || await root.IsRootAsync(context));
+        && (!documents.IsEnabled || await CheckAsync(context, key, recursive) || await callers.IsRootAsync(HttpCall.Of(context)));
 
     private async ValueTask<bool> CheckAsync(HttpContext context, string key, bool recursive)
     {
@@ -88,10 +88,19 @@ internal sealed class V2Callers(IMember member, AuthDocuments documents, RootChe
     /// <returns>Null if the credentials are wrong or there are none.</returns>
     private async ValueTask<V2User?> FindUserAsync(HttpContext context)
     {
+        HttpCall call = HttpCall.Of(context);
+        V2User? user = null;
         if (!HasCredentials(context))
-            return context.Features.Get<ClientConnection>() is { CertificateNamesUser: true, CommonName.Length: > 0 } client ? documents.FindUser(client.CommonName) : null;
-        if (BasicCredentials.Of(context.Request) is not (string name, string password) || documents.FindUser(name) is not { } user)
-            return null;
-        return await _passwords.IsRightAsync(user.Password, password, context.RequestAborted) ? user : null;
+        {
+            user = call.Connection is { CertificateNamesUser: true, CommonName.Length: > 0 } client ? documents.FindUser(client.CommonName) : null;
+        }
+        else if (BasicCredentials.Of(call.GetHeader("authorization")) is (string name, string password) && documents.FindUser(name) is { } named
+            && await _passwords.IsRightAsync(named.Password, password, context.RequestAborted))
+        {
+            user = named;
+        }
+        if (user is not null)
+            call.Caller ??= new Caller(user.Name, Credentials.V2User | (HasCredentials(context) ? Credentials.Password : Credentials.Certificate));
+        return user;
     }
 }

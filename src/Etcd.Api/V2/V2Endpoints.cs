@@ -1,9 +1,12 @@
 using System.Text;
 using Etcd.Api.Http;
+using Etcd.Api.Pipeline;
 using Etcd.Api.V2.Auth;
+using Etcd.Grpc;
 using Etcd.Http;
 using Etcd.Protocol.Errors;
 using Etcd.Server;
+using Etcd.Store.V2;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 
@@ -12,35 +15,43 @@ namespace Etcd.Api.V2;
 /// <summary>Everything below <c>/v2</c> on the client listeners (<c>--enable-v2</c>).</summary>
 internal sealed class V2Endpoints : IDisposable
 {
-    private const string Keys = "/v2/keys", Members = "/v2/members", Machines = "/v2/machines", Stats = "/v2/stats/", Auth = "/v2/auth";
-    private const string AuthSwitch = "/v2/auth/enable";
+    private const string Keys = "/v2/keys", Members = "/v2/members", Machines = "/v2/machines", Stats = "/v2/stats", Auth = "/v2/auth";
+
+    private static readonly EtcdError s_badOrigin = new(StatusCode.PermissionDenied, "origin not allowed; name it in --cors, or set --enable-v2");
 
     private readonly IMember _member;
     private readonly AccessPolicy _access;
     private readonly ApiOptions _options;
     private readonly V2Callers _callers;
     private readonly KeyWatches _watches;
-    private readonly KeysEndpoint _keys;
-    private readonly MembersEndpoint _members;
-    private readonly MachinesEndpoint _machines;
-    private readonly StatsEndpoint _stats;
-    private readonly AuthEndpoint _auth;
+    private readonly RequestPipeline _pipeline;
+    private readonly HttpRoute[] _routes;
 
-    public V2Endpoints(IMember member, ApiOptions options, AccessPolicy access, RootCheck root, V2Metrics metrics, TimeProvider clock)
+    public V2Endpoints(
+        IMember member, ApiOptions options, AccessPolicy access, RequestPipeline pipeline, Callers v3Callers, V2Metrics metrics, TimeProvider clock)
     {
-        (_member, _options, _access) = (member, options, access);
+        (_member, _options, _access, _pipeline) = (member, options, access, pipeline);
         var reply = new V2Reply(member);
         var calls = new KeyCalls(member, metrics, clock);
-        var transfers = new V2Transfers(options, clock);
         var documents = new AuthDocuments(member, clock);
-        V2Callers callers = _callers = new V2Callers(member, documents, root, options.IsV2Explicit);
-        _watches = new KeyWatches(member, reply, transfers, callers, metrics);
-        _keys = new KeysEndpoint(reply, calls, callers, _watches, transfers, clock);
-        Quick = access.CommonHeaders is { } headers ? new QuickKeys(member, reply, calls, callers, documents, clock, headers) : null;
-        _members = new MembersEndpoint(member, reply, transfers, callers);
-        _machines = new MachinesEndpoint(member);
-        _stats = new StatsEndpoint(member, clock);
-        _auth = new AuthEndpoint(reply, transfers, callers, documents, new AuthAccounts(member, documents));
+        V2Callers callers = _callers = new V2Callers(member, documents, v3Callers, options.IsV2Explicit);
+        _watches = new KeyWatches(member, reply, callers, metrics);
+        Quick = access.CommonHeaders is { } headers ? new QuickKeys(member, pipeline, reply, calls, callers, documents, clock, headers) : null;
+        var keys = new KeysEndpoint(reply, calls, callers, _watches, clock);
+        var members = new MembersEndpoint(member, reply, callers);
+        var auth = new AuthEndpoint(reply, callers, documents, new AuthAccounts(member, documents));
+        var stats = new StatsEndpoint(member, clock);
+        var machines = new MachinesEndpoint(member);
+        Cost accounts = Costs.Whole(_ => V2Reply.CostOf(member.V2.AnswerBytes(V2Path.AuthRoot, recursive: true, long.MaxValue)));
+        _routes =
+        [
+            Route(Keys, static (_, _) => V2Right.Keys, Costs.ReservedByHandler, (context, key) => keys.HandleAsync(context, key, TargetOf(context).Query)),
+            Route(Members, static (isGet, _) => isGet ? V2Right.Status : V2Right.Membership, Costs.Small, members.HandleAsync),
+            Route(Auth, static (isGet, rest) => isGet && Auth + rest == "/v2/auth/enable" ? V2Right.Status : V2Right.Accounts, accounts, auth.HandleAsync),
+            Route(Stats, static (_, _) => V2Right.Status, Costs.Small, (context, rest) => stats.HandleAsync(context, rest.Length > 0 ? rest[1..] : "")),
+            Route(Machines, static (_, _) => V2Right.Status, Costs.Small, (context, rest) =>
+                rest.Length == 0 ? machines.HandleAsync(context) : PlainReply.NotFoundAsync(context)),
+        ];
     }
 
     /// <summary>A shorter way for most requests for keys; null if there is none.</summary>
@@ -53,19 +64,14 @@ internal sealed class V2Endpoints : IDisposable
     public bool TryHandle(HttpContext context, out Task answering)
     {
         answering = Task.CompletedTask;
-        if (context.Request.Path.Value?.Contains("/v2/", StringComparison.Ordinal) != true)
+        if (context.Request.Path.Value?.Contains("/v2/", StringComparison.Ordinal) != true || TargetOf(context) is not ({ } path, var query))
             return false;
-        // Kestrel's path is cleaned already, and has escaped slashes left in it.
-        string target = context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget;
-        int question = target.IndexOf('?', StringComparison.Ordinal);
-        string query = question < 0 ? "" : target[(question + 1)..];
-        string escapedPath = question < 0 ? target : target[..question];
-        if (escapedPath.Length == 0 || escapedPath[0] != '/')
-            escapedPath = new Uri(escapedPath).AbsolutePath; // A client that takes us for a proxy names the whole URL.
-        if (GoUrl.Unescape(Encoding.UTF8.GetBytes(escapedPath), plusIsBlank: false, out string path) is not null)
+        if (GoUrl.CleanPath(path) is var clean && clean != path)
+            answering = RedirectAsync(context, clean, query);
+        else if (Array.Find(_routes, route => IsBelow(path, route.Path)) is { } route)
+            answering = route.ServeAsync(context, _pipeline);
+        else
             return false;
-        string clean = GoUrl.CleanPath(path);
-        answering = clean == path ? HandleAsync(context, path, query) : RedirectAsync(context, clean, query);
         return true;
     }
 
@@ -74,26 +80,24 @@ internal sealed class V2Endpoints : IDisposable
     private static bool IsBelow(string path, string root) =>
         path.StartsWith(root, StringComparison.Ordinal) && (path.Length == root.Length || path[root.Length] == '/');
 
-    private async Task HandleAsync(HttpContext context, string path, string query)
+    /// <returns>The decoded path, null if it has a bad escape, and the query without its question mark.</returns>
+    private static (string? Path, string Query) TargetOf(HttpContext context)
     {
-        if (!_member.IsReady)
-        {
-            // Clients of the v2 API go to the next member when a connection breaks, not when a response is an error.
-            context.Abort();
-            return;
-        }
+        // Kestrel's path is cleaned already, and has escaped slashes left in it.
+        string target = context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget;
+        int question = target.IndexOf('?', StringComparison.Ordinal);
+        string escapedPath = question < 0 ? target : target[..question];
+        if (escapedPath.Length == 0 || escapedPath[0] != '/')
+            escapedPath = new Uri(escapedPath).AbsolutePath; // A client that takes us for a proxy names the whole URL.
+        bool isValid = GoUrl.Unescape(Encoding.UTF8.GetBytes(escapedPath), plusIsBlank: false, out string path) is null;
+        return (isValid ? path : null, question < 0 ? "" : target[(question + 1)..]);
+    }
+
+    private static async Task HandleAsync(HttpContext context, Func<HttpContext, string, Task> handler, string rest)
+    {
         try
         {
-            if (Route(context, path, query) is not var (right, handle))
-                await PlainReply.NotFoundAsync(context);
-            else if (!IsOriginAllowed(context.Request))
-                throw new V2HttpException(StatusCodes.Status403Forbidden, "origin not allowed; name it in --cors, or set --enable-v2");
-            else if (await _callers.PassesV3Async(context, right))
-                await handle();
-            else if (right == V2Right.Keys)
-                V2Reply.WriteError(context, KeysEndpoint.Unauthorized);
-            else
-                throw V2Callers.Unauthorized;
+            await handler(context, rest);
         }
         catch (V2StoreException refused)
         {
@@ -103,25 +107,41 @@ internal sealed class V2Endpoints : IDisposable
         {
             V2Reply.WriteMessage(context, refused.Status, refused.Message);
         }
-        catch (EtcdException)
-        {
-            // Compat: only the log has the reason.
-            V2Reply.WriteMessage(context, StatusCodes.Status500InternalServerError, "Internal Server Error");
-        }
     }
 
-    private (V2Right Right, Func<Task> Handle)? Route(HttpContext context, string path, string query)
+    private static Task RejectAsync(HttpCall call, GrpcStatus status)
     {
-        bool isGet = context.Request.Method == "GET";
-        if (IsBelow(path, Keys))
-            return (V2Right.Keys, () => _keys.HandleAsync(context, path[Keys.Length..], query));
-        if (IsBelow(path, Members))
-            return (isGet ? V2Right.Status : V2Right.Membership, () => _members.HandleAsync(context, path[Members.Length..]));
-        if (IsBelow(path, Auth))
-            return (isGet && path == AuthSwitch ? V2Right.Status : V2Right.Accounts, () => _auth.HandleAsync(context, path[Auth.Length..]));
-        if (path.StartsWith(Stats, StringComparison.Ordinal))
-            return (V2Right.Status, () => _stats.HandleAsync(context, path[Stats.Length..]));
-        return path == Machines ? (V2Right.Status, () => _machines.HandleAsync(context)) : null;
+        if (status == EtcdError.NotReady)
+            call.Context.Abort(); // Clients of the v2 API go to the next member when a connection breaks, not when a response is an error.
+        else if (status == s_badOrigin)
+            V2Reply.WriteMessage(call.Context, StatusCodes.Status403Forbidden, status.Message);
+        else if (status != EtcdError.PermissionDenied)
+            V2Reply.WriteMessage(call.Context, StatusCodes.Status500InternalServerError, "Internal Server Error"); // Compat: without the reason.
+        else if (call.Route == Keys)
+            V2Reply.WriteError(call.Context, KeysEndpoint.Unauthorized);
+        else
+            V2Reply.WriteMessage(call.Context, V2Callers.Unauthorized.Status, V2Callers.Unauthorized.Message);
+        return Task.CompletedTask;
+    }
+
+    /// <param name="right">From whether the request is a GET, and from what follows the route's path.</param>
+    private HttpRoute Route(string path, Func<bool, string, V2Right> right, Cost cost, Func<HttpContext, string, Task> handler)
+    {
+        return new HttpRoute(path, call => HandleAsync(call.Context, handler, RestOf(call.Context)))
+        {
+            Right = call => CheckAsync(((HttpCall)call).Context),
+            Cost = cost,
+            IsLasting = path == Keys,
+            Reject = RejectAsync,
+        };
+
+        string RestOf(HttpContext context) => TargetOf(context).Path![path.Length..];
+
+        async ValueTask<EtcdError?> CheckAsync(HttpContext context) =>
+            !_member.IsReady ? EtcdError.NotReady
+            : !IsOriginAllowed(context.Request) ? s_badOrigin
+            : await _callers.PassesV3Async(context, right(context.Request.Method == "GET", RestOf(context))) ? null
+            : EtcdError.PermissionDenied;
     }
 
     /// <summary>Browsers post forms to any site without asking it first. Unless the operator asked for the v2 API, it lets in no web page

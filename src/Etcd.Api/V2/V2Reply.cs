@@ -12,6 +12,9 @@ internal sealed class V2Reply(IMember member)
 {
     public const int ShortBytes = 4096;
 
+    /// <summary>The nodes, the text, and that text in the connection.</summary>
+    private const int Copies = 4;
+
     private const string Json = "application/json", ClusterIdName = "X-Etcd-Cluster-Id";
     private const int LargestKeptBuffer = 1024 * 1024;
 
@@ -28,10 +31,12 @@ internal sealed class V2Reply(IMember member)
 
     public static int StatusOf(V2Event shown) => shown.IsCreation ? StatusCodes.Status201Created : StatusCodes.Status200OK;
 
-    /// <summary>Whether an answer must wait while the buffers of all connections are full. Those about locks and leaders need not.</summary>
-    public static bool IsLong(V2Result result) => result.Event is { } shown
-        ? shown.Node.Nodes.Count > 0 || V2Sizes.OfAnswer(shown) > ShortBytes
-        : result.Error?.Cause.Length > ShortBytes;
+    /// <summary>Memory for making a response. Short ones, such as those about locks and leaders, never wait for any.</summary>
+    public static long CostOf(long responseBytes) => responseBytes <= ShortBytes ? 0 : Copies * responseBytes;
+
+    /// <summary>What a result needs beyond the memory that was reserved for it: the store may have changed since it was measured.</summary>
+    public static long CostOf(V2Result result, long reservedBytes) =>
+        CostOf(result.Event is { } shown ? V2Sizes.OfAnswer(shown) : result.Error?.Cause.Length ?? 0) - reservedBytes;
 
     public void SetClusterId(HttpContext context) => context.Response.Headers[ClusterIdName] = _clusterId;
 

@@ -1,44 +1,40 @@
 using System.Buffers;
 using Etcd.Api.Services;
-using Etcd.Foundation.Threading;
 using Etcd.Grpc.Server;
 using Etcd.Store.Watch;
 
 namespace Etcd.Api.Watching;
 
 /// <summary>Copies events, whose bytes all watchers share, into the answer of one call, a part at a time.</summary>
-/// <remarks>One write can wake thousands of calls. Those that find no memory for a large part send small ones, so no watcher waits for another.</remarks>
-/// <param name="memory">For the large parts of all calls.</param>
-internal sealed class EventOutput(ServerCall call, MemoryLine memory) : IDisposable
+/// <remarks>One write can wake thousands of calls. While the backlog has no room, they send small parts, so no watcher waits for another.</remarks>
+internal sealed class EventOutput(ServerCall call)
 {
     private const int LargePartBytes = 64 * 1024;
 
     /// <summary>With the head of a message, it fits into the block that each HTTP/2 stream has for itself.</summary>
     private const int SmallPartBytes = 900;
 
-    private MemoryTurn? _turn;
     private int _unsentBytes;
-
-    private int PartBytes => _turn is null ? SmallPartBytes : LargePartBytes;
+    private int _partBytes = SmallPartBytes;
 
     /// <summary>Before each message.</summary>
     /// <param name="bytes">What will be written for it.</param>
     public ValueTask MakeRoomAsync(long bytes)
     {
         bool isFirst = _unsentBytes == 0;
-        if (!isFirst || ResponseHeaders.MaxBytes + bytes > SmallPartBytes)
-            _turn ??= memory.TryTakeTurn(LargePartBytes * call.ResponseCopies);
-        call.FlushesSmallParts = _turn is null;
+        if (_partBytes == SmallPartBytes && (!isFirst || ResponseHeaders.MaxBytes + bytes > SmallPartBytes))
+            ChoosePart();
+        call.FlushesSmallParts = _partBytes == SmallPartBytes;
         _unsentBytes += ResponseHeaders.MaxBytes;
-        if (isFirst || (_turn is not null && _unsentBytes + bytes <= LargePartBytes))
+        if (isFirst || (_partBytes > SmallPartBytes && _unsentBytes + bytes <= _partBytes))
             return default;
         _unsentBytes = ResponseHeaders.MaxBytes;
-        return call.FlushAsync();
+        return SendPartAsync();
     }
 
     public ValueTask WriteAsync(IBufferWriter<byte> message, ReadOnlyMemory<byte> bytes)
     {
-        if (_unsentBytes + bytes.Length > PartBytes)
+        if (_unsentBytes + bytes.Length > _partBytes)
             return WriteInPartsAsync(message, bytes);
         message.Write(bytes.Span);
         _unsentBytes += bytes.Length;
@@ -47,31 +43,36 @@ internal sealed class EventOutput(ServerCall call, MemoryLine memory) : IDisposa
 
     public async ValueTask WriteAsync(IBufferWriter<byte> message, StoredEvents events)
     {
-        _unsentBytes += events.WriteNext(message, PartBytes - _unsentBytes);
+        _unsentBytes += events.WriteNext(message, _partBytes - _unsentBytes);
         while (events.BytesLeft > 0)
         {
-            await call.FlushAsync();
-            _unsentBytes = events.WriteNext(message, PartBytes);
+            await SendPartAsync();
+            _unsentBytes = events.WriteNext(message, _partBytes);
         }
     }
 
-    /// <summary>Sends the rest and gives the memory back, before the call waits for more events.</summary>
+    /// <summary>Sends the rest, before the call waits for more events.</summary>
     public async ValueTask FlushAsync()
     {
         await call.FlushAsync();
-        _turn?.Dispose();
-        (_turn, _unsentBytes) = (null, 0);
+        (_partBytes, _unsentBytes) = (SmallPartBytes, 0);
     }
 
-    public void Dispose() => _turn?.Dispose();
+    private void ChoosePart() => _partBytes = call.Connection.Accountant.HasBacklogRoom ? LargePartBytes : SmallPartBytes;
+
+    private async ValueTask SendPartAsync()
+    {
+        await call.FlushAsync();
+        ChoosePart();
+    }
 
     private async ValueTask WriteInPartsAsync(IBufferWriter<byte> message, ReadOnlyMemory<byte> rest)
     {
-        for (int room = PartBytes - _unsentBytes; rest.Length > room; room = PartBytes)
+        for (int room = _partBytes - _unsentBytes; rest.Length > room; room = _partBytes)
         {
             message.Write(rest.Span[..room]);
             rest = rest[room..];
-            await call.FlushAsync();
+            await SendPartAsync();
         }
         message.Write(rest.Span);
         _unsentBytes = rest.Length;

@@ -1,4 +1,4 @@
-using Etcd.Api.Services;
+using Etcd.Api.Pipeline;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
 using Etcd.Protocol.Errors;

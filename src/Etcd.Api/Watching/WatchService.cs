@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
+using Etcd.Api.Pipeline;
 using Etcd.Api.Services;
-using Etcd.Foundation.Threading;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
 using Etcd.Server;
@@ -8,28 +8,28 @@ using Etcd.Server;
 namespace Etcd.Api.Watching;
 
 /// <summary>etcdserverpb.Watch (docs/formats/api.md#watch).</summary>
-public sealed class WatchService
+internal sealed class WatchService
 {
     private readonly IMember _member;
     private readonly Callers _callers;
     private readonly ResponseHeaders _headers;
     private readonly ApiMetrics _metrics;
-    private readonly MemoryLine _eventMemory;
     private readonly ApiOptions _options;
     private readonly TimeProvider _clock;
     private readonly ConcurrentDictionary<WatchSession, bool> _sessions = new();
 
-    public WatchService(IMember member, Callers callers, ResponseHeaders headers, ApiMetrics metrics, MemoryLine eventMemory, ApiOptions options, TimeProvider clock)
+    public WatchService(IMember member, Callers callers, ResponseHeaders headers, ApiMetrics metrics, ApiOptions options, TimeProvider clock)
     {
-        (_member, _callers, _headers, _metrics, _eventMemory, _options, _clock) = (member, callers, headers, metrics, eventMemory, options, clock);
+        (_member, _callers, _headers, _metrics, _options, _clock) = (member, callers, headers, metrics, options, clock);
         member.Auth.Changed += WakeAll;
     }
 
-    public IEnumerable<ServerMethod> Methods => [new("etcdserverpb.Watch", "Watch", MethodKind.BidiStreaming, WatchAsync)];
+    public IEnumerable<Rpc> Routes =>
+        [new("etcdserverpb.Watch", "Watch", WatchAsync, MethodKind.BidiStreaming) { Right = Rights.PerMessage, Cost = Costs.Small }];
 
     private async ValueTask<GrpcStatus> WatchAsync(ServerCall call)
     {
-        await using var session = new WatchSession(_member, _callers, _headers, _metrics.WatchSends, call, _eventMemory, _options, _clock);
+        await using var session = new WatchSession(_member, _callers, _headers, _metrics.WatchSends, call, _options, _clock);
         _sessions.TryAdd(session, true);
         try
         {

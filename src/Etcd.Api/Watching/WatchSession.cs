@@ -1,4 +1,5 @@
 using System.Buffers;
+using Etcd.Api.Pipeline;
 using Etcd.Api.Services;
 using Etcd.Foundation.Threading;
 using Etcd.Grpc.Server;
@@ -41,12 +42,12 @@ internal sealed class WatchSession : IAsyncDisposable
     private Task _reading = Task.CompletedTask;
 
     public WatchSession(
-        IMember member, Callers callers, ResponseHeaders headers, WatchSendTimes times, ServerCall call, MemoryLine eventMemory, ApiOptions options, TimeProvider clock)
+        IMember member, Callers callers, ResponseHeaders headers, WatchSendTimes times, ServerCall call, ApiOptions options, TimeProvider clock)
     {
         _headers = headers;
         _times = times;
         _call = call;
-        _output = new EventOutput(call, eventMemory);
+        _output = new EventOutput(call);
         _progressInterval = options.WatchProgressInterval;
         _clock = clock;
         _stream = member.Kv.Watches.OpenStream(_wake.Set, options.WatchFragmentBytes);
@@ -89,7 +90,6 @@ internal sealed class WatchSession : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        _output.Dispose();
         // The reader may be waiting for the client or for the writer; the call must outlive it.
         if (!_reading.IsCompleted)
             _call.Abort(CallStatus.Canceled);

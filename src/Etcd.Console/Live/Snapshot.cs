@@ -44,6 +44,9 @@ internal static class Snapshot
         return output.WrittenSpan.ToArray();
     }
 
+    private static double StateFigure(MemberFacts member, string metric) =>
+        member.Metrics.All(metric).Where(static sample => sample.Label("use") == "state").Sum(static sample => sample.Value);
+
     private static void WriteMember(Utf8JsonWriter json, MemberFacts member, ulong leader, ulong behind, ClusterRates rates)
     {
         json.WriteStartObject();
@@ -66,6 +69,13 @@ internal static class Snapshot
         WriteMilliseconds(json, member.Answers ? member.SlowestSyncs ?? (member with { Earlier = null }).SlowestSyncs : null);
         json.WriteNumber("watchers", member.Metrics.Sum("etcd_debugging_mvcc_watcher_total"));
         json.WriteNumber("lagging", member.Metrics.Sum("etcd_debugging_mvcc_slow_watcher_total"));
+        if (StateFigure(member, "etcd_server_memory_limit_bytes") is > 0 and var limit)
+        {
+            json.WriteStartObject("memory");
+            json.WriteNumber("stateBytes", StateFigure(member, "etcd_server_memory_bytes"));
+            json.WriteNumber("stateLimitBytes", limit);
+            json.WriteEndObject();
+        }
         json.WriteStartArray("certificates");
         foreach (CertificateFacts certificate in member.Certificates)
         {

@@ -1,7 +1,7 @@
+using Etcd.Api.Pipeline;
 using Etcd.Server;
 using Etcd.Store.Auth;
 using Etcd.Store.Watch;
-using Microsoft.AspNetCore.Http;
 
 namespace Etcd.Console.Live;
 
@@ -11,11 +11,12 @@ internal sealed class WatchList(IMember member)
 {
     private const int MostWatches = 200, MostKeyBytes = 256, MostProgramCharacters = 60;
 
-    public Task HandleAsync(HttpContext context, Identity visitor)
+    public Task HandleAsync(HttpCall call)
     {
+        Identity visitor = call.Caller is { } user ? new Identity(user.Name, user.AuthRevision) : Identity.None;
         bool seesAll = member.Auth.Current.CheckAdmin(visitor) is null;
         IReadOnlyList<WatchReport> watches = member.Kv.Watches.Report(client => seesAll || (client.User.Length > 0 && client.User == visitor.UserName), MostWatches, out int count);
-        return JsonAnswer.SendAsync(context, json =>
+        return JsonAnswer.SendAsync(call.Context, json =>
         {
             json.WriteBoolean("all", seesAll);
             json.WriteNumber("count", count);

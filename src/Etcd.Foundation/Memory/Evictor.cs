@@ -87,9 +87,9 @@ internal sealed class Evictor(MemoryAccountant accountant, Logger log) : IThread
             // An eighth more than needed, so that the next block does not start this again.
             long wanted = accountant.IsOverLimit(MemoryUse.Backlog) ? limit / 8 * 7 : long.MaxValue;
             List<MemoryHolder> chosen = [];
-            // One tick may have passed in an instant, so two are the least that shows a pause.
-            foreach ((MemoryHolder holder, long bytes, long secondsStill) in
-                candidates.OrderBy(static each => each.SecondsStill < 2).ThenByDescending(static each => each.Bytes))
+            // Clients with one small request come last. One tick may have passed in an instant, so two are the least that shows a pause.
+            foreach ((MemoryHolder holder, long bytes, long secondsStill) in candidates.OrderBy(static each => each.Bytes < LargePartBytes)
+                .ThenBy(static each => each.SecondsStill < 2).ThenByDescending(static each => each.Bytes))
             {
                 bool isInTheWay = holder.KeepsOthersWaiting?.Invoke() ?? (bytes >= LargePartBytes && kept > limit / 2);
                 if (!(isInTheWay && secondsStill > PatienceSeconds) && !(bytes > 0 && kept > wanted))

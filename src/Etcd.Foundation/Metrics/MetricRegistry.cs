@@ -55,6 +55,11 @@ public sealed class MetricRegistry
     public void AddSampledCounters(string name, string help, string labelName, Func<IEnumerable<(string Label, double Value)>> sample) =>
         Register(new SampledCounters(new MetricDescription(name, "counter", help), labelName, sample));
 
+    /// <summary>The same for gauges.</summary>
+    /// <inheritdoc cref="AddSampledGauge"/>
+    public void AddSampledGauges(string name, string help, string labelName, Func<IEnumerable<(string Label, double Value)>> sample) =>
+        Register(new SampledCounters(new MetricDescription(name, "gauge", help), labelName, sample));
+
     /// <summary>A gauge that is 1 and says something in its labels.</summary>
     /// <param name="labelNames">Of every row.</param>
     /// <param name="sample">The rows of the moment, each with a value per label. As for <see cref="AddSampledGauge"/>.</param>

@@ -1,6 +1,6 @@
 namespace Etcd.Foundation.Metrics;
 
-/// <summary>Counters with one label, whose values are asked for at each scrape.</summary>
+/// <summary>Counters or gauges with one label, whose values are asked for at each scrape.</summary>
 internal sealed class SampledCounters(MetricDescription description, string labelName, Func<IEnumerable<(string, double)>> sample)
     : IMetricFamily
 {

@@ -1,7 +1,7 @@
 using System.Buffers;
-using System.Diagnostics;
 using System.Runtime.CompilerServices;
-using Etcd.Foundation.Threading;
+using Etcd.Foundation;
+using Etcd.Foundation.Memory;
 using Etcd.Http;
 using Etcd.Http.Http2;
 using Etcd.Http.Http2.Headers;
@@ -13,6 +13,12 @@ namespace Etcd.Grpc.Server;
 /// <summary>A call on an HTTP/2 stream. One instance serves many unary calls of a connection, one after the other.</summary>
 internal sealed class StreamCall : ServerCall, IThreadPoolWorkItem
 {
+    /// <summary>Memory of an open call with a tiny message.</summary>
+    private const int CallBytes = 6 << 10;
+
+    /// <summary>As it was received, and as a log entry or parsed.</summary>
+    private const int MessageCopies = 2;
+
     private static readonly TimeSpan s_longestTimer = TimeSpan.FromMilliseconds(uint.MaxValue - 20);
     // Clients report a reset as "deadline exceeded" only if their own clock agrees, and some read a clock value that is a few milliseconds old.
     private static readonly TimeSpan s_grace = TimeSpan.FromMilliseconds(10);
@@ -27,11 +33,10 @@ internal sealed class StreamCall : ServerCall, IThreadPoolWorkItem
     private ConfiguredValueTaskAwaitable<GrpcStatus>.ConfiguredValueTaskAwaiter _answering;
     private CallRoute? _route;
     private MessageReader? _reader;
-    private MemoryTurn? _turn;
     private ReadOnlyMemory<byte> _message;
     private GrpcStatus? _abortStatus;
     private CancellationTokenSource? _lateEnd;
-    private long _startedAt;
+    private bool _isCounted;
     private bool _hasBegun;
     // Position in the answer at which the message that was begun last must end.
     private long _messageEnd;
@@ -50,33 +55,33 @@ internal sealed class StreamCall : ServerCall, IThreadPoolWorkItem
 
     public override CancellationToken CancellationToken => _stream.Cancellation;
 
-    public override MemoryTurn RequestTurn => _turn ?? MemoryTurn.None;
-
     /// <summary>Its message had arrived when the call began.</summary>
     public bool IsWhole => _reader is null;
-
-    /// <summary>See <see cref="GrpcApplication.TryWeigh"/>.</summary>
-    public int ExtraWeight { get; set; }
-
-    /// <summary>Time since the handler was called; zero if it was not called.</summary>
-    public TimeSpan Elapsed => _startedAt == 0 ? TimeSpan.Zero : Stopwatch.GetElapsedTime(_startedAt);
 
     /// <summary>Binds this object to a call that has just arrived.</summary>
     public void Open(CallRoute route)
     {
-        _route = route;
-        _startedAt = 0;
-        ExtraWeight = 0;
+        Invariant.Holds(!_isCounted && _reader is null && Memory.WorkBytes == 0, "a call object has nothing left of its last call");
+        Reset();
+        (_route, Metrics, FlushesSmallParts) = (route, route.Metrics, false);
         _hasBegun = false;
         _messageEnd = 0;
         RequiresLeader = false;
-        RetryAfter = TimeSpan.Zero;
-        ResponseBytes = 0;
         if (Method.IsStreaming)
             _stream.IsHeld = true; // Streams are ended from outside, perhaps after they have ended by themselves.
         if (route.Timeout < s_longestTimer)
             _stream.CancelAfter(route.Timeout.Value + s_grace);
     }
+
+    /// <summary>Counts the call among the sessions until its end.</summary>
+    /// <returns>False if there is no memory for it.</returns>
+    public bool TryCount() => _isCounted =
+        Method.IsStreaming ? Connection.Accountant.TryChargeSession(SessionKind.Bulk, CallBytes) : Connection.TryBeginCall(CallBytes);
+
+    /// <summary>Counts a message for which no work memory is reserved, in place of the call's last one.</summary>
+    /// <returns>False if there is no memory for it.</returns>
+    public bool TryHoldMessage(long bytes) =>
+        Memory.TryHold(Method.IsStreaming ? SessionKind.Bulk : SessionKind.Call, bytes <= CallMemory.TinyBytes ? 0 : MessageCopies * bytes);
 
     /// <summary>Goes on in the thread pool with <see cref="GrpcApplication.RunAsync"/>.</summary>
     public void RunInPool() => _stream.RunInPool();
@@ -110,11 +115,9 @@ internal sealed class StreamCall : ServerCall, IThreadPoolWorkItem
         return ReadUncountedAsync();
     }
 
-    /// <summary>Counts the call as started; without it, its end is not counted either.</summary>
-    public void CountStart()
+    public override void Start()
     {
-        _route!.Metrics!.Started.Increment();
-        _startedAt = Stopwatch.GetTimestamp();
+        base.Start();
         if (Method.HasSingleRequest)
             CountMessage();
     }
@@ -136,7 +139,7 @@ internal sealed class StreamCall : ServerCall, IThreadPoolWorkItem
         FramePrefix.Write(_stream, messageBytes);
         _messageEnd = _stream.WrittenBytes + messageBytes;
         ResponseBytes += messageBytes;
-        _route!.Metrics!.Sent.Increment();
+        Metrics!.Sent.Increment();
         _application.Metrics.SentBytes.Add(messageBytes);
         return _stream;
     }
@@ -173,13 +176,6 @@ internal sealed class StreamCall : ServerCall, IThreadPoolWorkItem
     /// <summary>Sends the status and ends the call. Nothing may be done with it afterwards.</summary>
     public void Close(GrpcStatus status)
     {
-        _reader?.Release();
-        _reader = null;
-        _turn?.Dispose();
-        _turn = null;
-        _lateEnd?.Dispose();
-        _lateEnd = null;
-        _message = default;
         if (Method.IsStreaming)
         {
             lock (_abortLock)
@@ -187,11 +183,11 @@ internal sealed class StreamCall : ServerCall, IThreadPoolWorkItem
         }
         if (_stream.IsReset && !status.IsOk)
             status = CallStatus.Canceled; // Nobody reads it, but the metrics count it.
-        if (_startedAt != 0)
-        {
-            _route!.Metrics!.Handled(status.Code);
-            _route.Metrics.Handling?.Observe(Stopwatch.GetElapsedTime(_startedAt));
-        }
+        _application.Recorder.Record(this, status);
+        _reader?.Release();
+        _lateEnd?.Dispose();
+        (_reader, _lateEnd, _message) = (null, null, default);
+        ReleaseMemory();
         if (!_hasBegun)
         {
             // Nothing was sent: one header block with the status in it, and the stream is over.
@@ -240,51 +236,52 @@ internal sealed class StreamCall : ServerCall, IThreadPoolWorkItem
         _stream.Begin(_route!.ResponseHead);
     }
 
-    /// <summary>Reads the next message; a large one when its turn has come. Until then the client's window stays closed.</summary>
+    /// <summary>Reads the next message; a large one when there is memory for it.</summary>
     private async ValueTask<bool> ReadUncountedAsync()
     {
         _message = default;
-        Weigh(0);
+        Memory.Release();
         long bytes = await _reader!.PeekSizeAsync(_stream.Cancellation);
-        if (!MemoryLine.IsLarge(bytes))
-            Weigh(bytes);
-        bool hasRead = await (MemoryLine.IsLarge(bytes) ? ReadLargeAsync(bytes) : _reader.ReadAsync(_stream.Cancellation));
+        bool hasRead;
+        if (bytes <= CallMemory.SmallBodyBytes)
+        {
+            HoldMessage(bytes);
+            hasRead = await _reader.ReadAsync(_stream.Cancellation);
+        }
+        else
+        {
+            await _application.Gate.AdmitLargeAsync(this);
+            hasRead = await Memory.ReceiveAsync(bytes, MessageCopies, _stream, _reader.ReadAsync);
+            // A stream may last for hours, and a compressed message may have turned out small.
+            if (Method.IsStreaming || _reader.Current.Length <= CallMemory.SmallBodyBytes)
+            {
+                Memory.Release();
+                HoldMessage(_reader.Current.Length);
+            }
+        }
         _message = _reader.Current;
         return hasRead;
     }
 
-    private async ValueTask<bool> ReadLargeAsync(long bytes)
+    private void HoldMessage(long bytes)
     {
-        MemoryTurn turn = _turn = await _application.LargeRequests.TakeTurnAsync(_stream, bytes, _stream.Cancellation) ?? throw new RpcException(EtcdError.TooManyLargeRequests);
-        try
-        {
-            bool hasRead = await turn.WaitForClientAsync(_reader!.ReadAsync, TimeProvider.System, _stream.Cancellation);
-            if (MemoryLine.IsLarge(_reader.Current.Length) && !Method.IsStreaming)
-                return hasRead;
-            turn.Dispose(); // A stream may last for hours, and so may a small call for a lock that was compressed.
-            Weigh(_reader.Current.Length);
-            return hasRead;
-        }
-        catch (OperationCanceledException cutOff) when (!_stream.Cancellation.IsCancellationRequested)
-        {
-            throw new RpcException(EtcdError.RequestSentTooSlowly, cutOff);
-        }
-        finally
-        {
-            if (Method.IsStreaming)
-                turn.Dispose();
-        }
+        if (!TryHoldMessage(bytes))
+            throw new RpcException(EtcdError.TooManyLargeRequests);
     }
 
-    private void Weigh(long messageBytes)
+    private void ReleaseMemory()
     {
-        if (!_application.TryWeigh(this, messageBytes))
-            throw new RpcException(EtcdError.TooManyLargeRequests);
+        Memory.Release();
+        if (_isCounted && Method.IsStreaming)
+            Connection.Accountant.Charge(MemoryUse.Sessions, -CallBytes);
+        else if (_isCounted)
+            Connection.EndCall(CallBytes);
+        _isCounted = false;
     }
 
     private void CountMessage()
     {
-        _route!.Metrics!.Received.Increment();
+        Metrics!.Received.Increment();
         _application.Metrics.ReceivedBytes.Add(_message.Length);
     }
 }

@@ -11,7 +11,7 @@ public enum MethodKind
 
 /// <summary>Answers one call. Each service lists its methods and their handlers in a property <c>Methods</c>.</summary>
 /// <param name="call">Valid until the returned task ends. For a method whose client sends one message, that message has
-/// been read already and is in <see cref="ServerCall.Message"/>.</param>
+/// been read already and is in <see cref="Call.Message"/>.</param>
 /// <returns>How the call ends. A handler may as well throw <see cref="RpcException"/> or
 /// <see cref="Etcd.Protocol.Errors.EtcdException"/>; returning is cheaper.</returns>
 public delegate ValueTask<GrpcStatus> GrpcHandler(ServerCall call);

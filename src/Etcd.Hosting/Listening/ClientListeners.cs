@@ -1,11 +1,8 @@
 using System.Net;
 using Etcd.Api;
-using Etcd.Api.Http;
-using Etcd.Console;
 using Etcd.Grpc.Server;
 using Etcd.Hosting.Configuration;
 using Etcd.Tls;
-using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 
 namespace Etcd.Hosting.Listening;
@@ -15,22 +12,15 @@ internal static class ClientListeners
 {
     /// <summary>Adds every listener to the host, in the order of the URLs. URLs of one address share a listener: the first byte of a connection
     /// tells TLS from clear text.</summary>
-    /// <param name="console">Null if it is switched off.</param>
-    public static void AddTo(GrpcHost host, EtcdApi api, WebConsole? console, ServerOptions options, TlsPolicy tls)
+    public static void AddTo(GrpcHost host, EtcdApi api, ServerOptions options, TlsPolicy tls)
     {
         // With HTTP on listeners of its own, the others serve only gRPC, so that requests of one kind cannot starve the other.
         bool isSplit = options.ListenClientHttpUrls.Count > 0;
         bool namesUsers = options.ClientTls.ClientCertAuth;
-        ListenerRole clients = isSplit ? ListenerRole.GrpcOnly : HttpAnd(servesGrpc: true);
+        ListenerRole clients = isSplit ? ListenerRole.GrpcOnly : api.Http.ForClients(servesGrpc: true);
         Add(options.ListenClientUrls, clients with { CertificateNamesUser = namesUsers }, ListenerKind.Client);
-        Add(options.ListenClientHttpUrls, HttpAnd(servesGrpc: false) with { CertificateNamesUser = namesUsers }, ListenerKind.Client);
+        Add(options.ListenClientHttpUrls, api.Http.ForClients(servesGrpc: false) with { CertificateNamesUser = namesUsers }, ListenerKind.Client);
         Add(options.ListenMetricsUrls, new ListenerRole(ServesGrpc: false, api.Http.HandleMetricsAsync) { IsForMonitoring = true }, ListenerKind.Metrics);
-
-        ListenerRole HttpAnd(bool servesGrpc)
-        {
-            ListenerRole role = api.Http.ForClients(servesGrpc);
-            return console is null ? role : role with { Http = WithConsole(role.Http!, console, new AccessPolicy(options.Api.HostWhitelist, options.Api.CorsOrigins)) };
-        }
 
         void Add(IEnumerable<Uri> urls, ListenerRole role, ListenerKind kind)
         {
@@ -43,8 +33,4 @@ internal static class ClientListeners
             }
         }
     }
-
-    /// <summary>The console's requests pass the same checks of host and origin as all others.</summary>
-    private static RequestDelegate WithConsole(RequestDelegate api, WebConsole console, AccessPolicy access) => context =>
-        !WebConsole.Owns(context.Request.Path) ? api(context) : access.TryHandle(context, out Task answering) ? answering : console.HandleAsync(context);
 }

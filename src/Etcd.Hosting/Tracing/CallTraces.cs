@@ -11,10 +11,10 @@ using StatusCode = Etcd.Protocol.Errors.StatusCode;
 
 namespace Etcd.Hosting.Tracing;
 
-/// <summary>Sends a span for each sampled gRPC call to an OpenTelemetry collector (<c>--enable-distributed-tracing</c>), with the names that Go's
+/// <summary>Sends a span for each sampled call of the v3 API to an OpenTelemetry collector (<c>--enable-distributed-tracing</c>), with the names that Go's
 /// server gives them.</summary>
 /// <remarks>A span is made when its call has ended: a call that is not sampled costs one decision.</remarks>
-internal sealed class CallTraces : IDisposable
+internal sealed class CallTraces : ICallListener, IDisposable
 {
     private const double Million = 1_000_000;
     private const string SourceName = "etcd.calls";
@@ -49,17 +49,18 @@ internal sealed class CallTraces : IDisposable
         return new CallTraces(settings, collector);
     }
 
-    /// <summary>To be called when a call has ended.</summary>
-    public void Add(ServerCall call, GrpcStatus status, TimeSpan elapsed)
+    public void Ended(Call call, GrpcStatus status)
     {
+        if (call is not ServerCall { Method: var method })
+            return;
         _ = ActivityContext.TryParse(call.GetHeader("traceparent"), call.GetHeader("tracestate"), isRemote: true, out ActivityContext caller);
-        using Activity? span = _source.CreateActivity($"{call.Method.Service}/{call.Method.Name}", ActivityKind.Server, caller);
+        using Activity? span = _source.CreateActivity($"{method.Service}/{method.Name}", ActivityKind.Server, caller);
         if (span is null)
             return;
         DateTime ended = DateTime.UtcNow;
-        span.SetStartTime(ended - elapsed);
+        span.SetStartTime(ended - call.Elapsed);
         span.Start();
-        span.SetTag("rpc.system", "grpc").SetTag("rpc.service", call.Method.Service).SetTag("rpc.method", call.Method.Name).SetTag("rpc.grpc.status_code", (int)status.Code);
+        span.SetTag("rpc.system", "grpc").SetTag("rpc.service", method.Service).SetTag("rpc.method", method.Name).SetTag("rpc.grpc.status_code", (int)status.Code);
         if (status.Code is StatusCode.Unknown or StatusCode.DeadlineExceeded or StatusCode.Unimplemented or StatusCode.Internal or StatusCode.Unavailable or StatusCode.DataLoss)
             span.SetStatus(ActivityStatusCode.Error, status.Message);
         span.SetEndTime(ended);

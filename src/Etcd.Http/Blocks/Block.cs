@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Collections.Concurrent;
 using System.Runtime.InteropServices;
+using Etcd.Foundation;
 using Etcd.Http.Http2.Frames;
 
 namespace Etcd.Http.Blocks;
@@ -63,6 +64,7 @@ internal sealed class Block : IMemoryOwner<byte>
     /// <summary>Takes a released block into use again, empty.</summary>
     public Block Reuse()
     {
+        Invariant.Holds(!_isInUse && Holder is null, "a block has one owner");
         _isInUse = true;
         return this;
     }

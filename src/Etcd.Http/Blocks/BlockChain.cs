@@ -1,3 +1,5 @@
+using Etcd.Foundation;
+
 namespace Etcd.Http.Blocks;
 
 /// <summary>Bytes in the order in which they will be sent.</summary>
@@ -14,6 +16,7 @@ internal struct BlockChain
 
     public void Append(Block block)
     {
+        Invariant.Holds(block.IsInUse && block.Next is null && block != _last, "a block is in one chain, and not in the pool");
         if (_last is null)
             _first = block;
         else

@@ -1,6 +1,8 @@
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
 using Etcd.Cryptography.Certificates;
+using Etcd.Foundation;
+using Etcd.Foundation.Memory;
 using Etcd.Http.Blocks;
 
 namespace Etcd.Http;
@@ -8,7 +10,15 @@ namespace Etcd.Http;
 /// <summary>The client at the other end of a connection. Thread-safe.</summary>
 public sealed class ClientConnection
 {
+    /// <summary>Memory of a connection, twice with TLS; and of a plain HTTP request on an HTTP/2 connection.</summary>
+    public const int Bytes = 16 << 10;
+
+    private const int FewCalls = 32;
+
+    private static readonly MemoryAccountant s_unlimited = new();
+
     private string? _commonName;
+    private int _calls;
 
     /// <summary>The client's address; null for a unix socket or a call from inside the process.</summary>
     public EndPoint? RemoteEndPoint { get; init; }
@@ -25,21 +35,39 @@ public sealed class ClientConnection
     /// <summary>Whether that common name is the user of the client's calls; else the certificate only permits the connection.</summary>
     public bool CertificateNamesUser { get; init; }
 
-    /// <summary>Null for a call from inside the process, as <see cref="Limit"/>.</summary>
+    /// <summary>Owns the memory of the connection and of its calls.</summary>
+    public MemoryAccountant Accountant { get; init; } = s_unlimited;
+
+    /// <summary>Null for a call from inside the process.</summary>
     internal ConnectionMemory? Memory { get; init; }
 
-    internal ConnectionLimit? Limit { get; init; }
+    /// <summary>Before a long response is written as a whole: waits while connections are being evicted.</summary>
+    public ValueTask WaitForRoomAsync() => Memory?.WaitForRoomAsync() ?? default;
 
-    /// <summary>Before a long answer is written as a whole: waits while the buffers of all connections are full.</summary>
-    public ValueTask WaitForBuffersAsync() => Memory?.WaitForRoomAsync() ?? default;
+    /// <summary>Counts buffers that a handler keeps for the client.</summary>
+    /// <param name="bytes">Negative for memory that is given back.</param>
+    public void AddBacklog(long bytes) => Memory?.Add(bytes);
 
-    /// <summary>Counts the connection as several until <see cref="EndWeighing"/>, because what it begins takes more memory.</summary>
-    /// <returns>False if there is none.</returns>
-    public bool TryWeigh(int moreConnections) => Limit is not { Claim: not null } || Limit.TryBeginRequest(moreConnections);
-
-    public void EndWeighing(int moreConnections)
+    /// <summary>Counts a short call among the sessions until <see cref="EndCall"/>. A connection may always make one at a time.</summary>
+    /// <returns>False if there is no memory for it.</returns>
+    public bool TryBeginCall(long bytes)
     {
-        if (Limit is { Claim: not null })
-            Limit.EndRequest(moreConnections);
+        int calls = Interlocked.Increment(ref _calls);
+        if (calls == 1)
+        {
+            Accountant.Charge(MemoryUse.Sessions, bytes);
+        }
+        else if (!Accountant.TryChargeSession(calls <= FewCalls ? SessionKind.Call : SessionKind.Bulk, bytes))
+        {
+            Interlocked.Decrement(ref _calls);
+            return false;
+        }
+        return true;
+    }
+
+    public void EndCall(long bytes)
+    {
+        Invariant.Holds(Interlocked.Decrement(ref _calls) >= 0, "a call ends once");
+        Accountant.Charge(MemoryUse.Sessions, -bytes);
     }
 }

@@ -17,7 +17,7 @@ namespace Etcd.Http;
 /// connections are accepted meanwhile.</remarks>
 /// <param name="next">Kestrel.</param>
 /// <param name="onTop">A protocol on top of HTTP/2; null if the listener serves only HTTP.</param>
-internal sealed class ConnectionMux(ConnectionDelegate next, HttpRole role, IProtocolOnHttp2? onTop, HttpLimits limits, ConnectionLimit connections, Logger logger, TimeProvider clock)
+internal sealed class ConnectionMux(ConnectionDelegate next, HttpRole role, IProtocolOnHttp2? onTop, HttpLimits limits, Logger logger, TimeProvider clock)
 {
     // No HTTP/1.1 method begins like this.
     private static ReadOnlySpan<byte> PrefaceStart => "PRI "u8;
@@ -45,7 +45,7 @@ internal sealed class ConnectionMux(ConnectionDelegate next, HttpRole role, IPro
             RemoteEndPoint = connection.RemoteEndPoint,
             IsSecure = isSecure,
             Memory = memory,
-            Limit = connections,
+            Accountant = limits.Memory,
             CertificateNamesUser = role.CertificateNamesUser,
             ClientCertificate = isSecure ? connection.Features.Get<ITlsConnectionFeature>()?.ClientCertificate : null,
         };
@@ -56,7 +56,7 @@ internal sealed class ConnectionMux(ConnectionDelegate next, HttpRole role, IPro
         CancellationToken closing = connection.Features.Get<IConnectionLifetimeNotificationFeature>()?.ConnectionClosedRequested ?? CancellationToken.None;
         if (!isHttp2)
         {
-            if (role.Quick is not null && !await new QuickHttp1(connection.Transport, socket, memory, role.Quick, limits.HeaderTimeout, log).ServeAsync(closing))
+            if (role.Quick is not null && !await new QuickHttp1(connection.Transport, socket, client, role.Quick, limits.HeaderTimeout, log).ServeAsync(closing))
                 return;
             var heads = new HeadCounter(connection.Transport, memory, limits.MaxHeaderBytes);
             connection.Features.Set(heads);
@@ -64,7 +64,7 @@ internal sealed class ConnectionMux(ConnectionDelegate next, HttpRole role, IPro
             await next(connection);
             return;
         }
-        HttpRouter? http = role.Http is null ? null : new HttpRouter(role, connection.Features, connections, log);
+        HttpRouter? http = role.Http is null ? null : new HttpRouter(role, connection.Features, client, log);
         IRequestRouter router = onTop?.Open(client, http) ?? http ?? throw new InvalidOperationException("the listener has nothing to serve");
         await new Http2Connection(connection.Transport, socket, memory, connection.Abort, router, limits, clock, log).RunAsync(closing);
     }

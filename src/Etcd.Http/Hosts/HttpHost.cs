@@ -1,6 +1,5 @@
 using System.Net;
 using Etcd.Foundation.Logging;
-using Etcd.Http.Blocks;
 using Etcd.Networking.Sockets;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 
@@ -9,7 +8,7 @@ namespace Etcd.Http;
 /// <summary>Listens, and answers HTTP/1.1 and HTTP/2 requests. Add listeners, then start it once.</summary>
 public sealed class HttpHost : IAsyncDisposable
 {
-    private const int ClientsPerMonitor = 16, LeastMonitors = 64;
+    private const int HeapBytesPerMonitor = 1 << 20, LeastMonitors = 64;
 
     private readonly HttpLimits _limits;
     private readonly Logger _logger;
@@ -20,14 +19,11 @@ public sealed class HttpHost : IAsyncDisposable
     public HttpHost(HttpLimits limits, ListenSockets? sockets, Logger logger)
     {
         (_limits, _logger) = (limits, logger);
-        _clients = new ConnectionLimit(DescriptorBudget.OfProcess, limits.MaxConnections, ConnectionLimit.ReservedFromClients, logger)
-        {
-            Claim = limits.ConnectionsClaim,
-            Cure = ConnectionLimit.MoreMemory,
-        };
-        long mostMonitors = Math.Max((limits.MaxConnections ?? long.MaxValue) / ClientsPerMonitor, LeastMonitors);
-        _monitors = new ConnectionLimit(DescriptorBudget.OfProcess, mostMonitors, ConnectionLimit.ReservedFromMonitoring, logger);
-        _kestrel = new KestrelHost(logger, sockets) { Buffers = limits.MaxBufferedBytes is { } bytes ? new BufferBudget(bytes, logger) : null };
+        DescriptorBudget descriptors = DescriptorBudget.OfProcess;
+        _clients = new ConnectionLimit(descriptors, configured: null, ConnectionLimit.ReservedFromClients, logger) { Memory = limits.Memory };
+        long mostMonitors = Math.Max(limits.Memory.HeapBytes / HeapBytesPerMonitor, LeastMonitors);
+        _monitors = new ConnectionLimit(descriptors, mostMonitors, ConnectionLimit.ReservedFromMonitoring, logger);
+        _kestrel = new KestrelHost(logger, sockets) { Memory = limits.Memory };
     }
 
     /// <summary>The addresses on which the server listens, in the order of the <see cref="Listen"/> calls; empty before the start.</summary>
@@ -42,12 +38,11 @@ public sealed class HttpHost : IAsyncDisposable
     {
         // Compat: only gRPC servers count pings.
         HttpLimits ownLimits = onTop is null ? _limits with { MinPingInterval = TimeSpan.Zero } : _limits;
-        ConnectionLimit connections = role.IsForMonitoring ? _monitors : _clients;
         _kestrel.Listen(
             endPoint,
             secure,
-            listener => listener.Use(next => new ConnectionMux(next, role, onTop, ownLimits, connections, _logger, TimeProvider.System).OnConnectionAsync),
-            connections);
+            listener => listener.Use(next => new ConnectionMux(next, role, onTop, ownLimits, _logger, TimeProvider.System).OnConnectionAsync),
+            role.IsForMonitoring ? _monitors : _clients);
     }
 
     /// <exception cref="IOException">An address is in use, or is not an address of this machine.</exception>

@@ -1,6 +1,6 @@
 using System.Net;
 using Etcd.Foundation.Logging;
-using Etcd.Http.Blocks;
+using Etcd.Foundation.Memory;
 using Etcd.Http.Sockets;
 using Etcd.Networking.Sockets;
 using Microsoft.AspNetCore.Hosting.Server;
@@ -24,7 +24,7 @@ public sealed class KestrelHost(Logger logger, ListenSockets? sockets = null, Co
     public IEnumerable<EndPoint> EndPoints => _listeners.Select(static listener => listener.EndPoint);
 
     /// <summary>Limits the buffers of all connections together; null for no limit.</summary>
-    internal BufferBudget? Buffers { get; init; }
+    internal MemoryAccountant? Memory { get; init; }
 
     /// <summary>Adds a listener.</summary>
     /// <param name="endPoint">An <see cref="IPEndPoint"/> (port 0: the kernel chooses) or a unix socket.</param>
@@ -70,7 +70,7 @@ public sealed class KestrelHost(Logger logger, ListenSockets? sockets = null, Co
                 _listens.ForEach(listen => listen(kestrel));
             },
             new KestrelLog(logger),
-            new SocketListeners(sockets ?? new ListenSockets(), Buffers));
+            new SocketListeners(sockets ?? new ListenSockets(), Memory));
         _server = _services.GetRequiredService<IServer>();
         return _server.StartAsync(application, cancellationToken);
     }

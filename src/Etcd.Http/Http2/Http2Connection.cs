@@ -53,7 +53,7 @@ internal sealed class Http2Connection
         _router = router;
         _limits = limits;
         _clock = clock;
-        _streams = new StreamTable(socket is null ? new PipeSink(transport.Output) : new SocketSink(socket), memory, limits.StreamWindowBytes, limits.MaxUnreadAnswers, OnIdle);
+        _streams = new StreamTable(socket is null ? new PipeSink(transport.Output) : new SocketSink(socket), memory, limits.StreamWindowBytes, OnIdle);
         _writer = _streams.Writer;
         _decoder = new HeaderDecoder(limits.MaxHeaderBytes);
         _block = new HeaderBlock(limits.MaxHeaderBytes, memory);

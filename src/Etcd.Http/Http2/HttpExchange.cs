@@ -21,7 +21,7 @@ internal sealed class HttpExchange : HttpResponseFeature,
 
     private readonly Http2Stream _stream;
     private readonly ConnectionLog _log;
-    private readonly ConnectionLimit _limit;
+    private readonly ClientConnection _client;
     private readonly RequestDelegate _handler;
     private readonly ResponseWriter _writer;
     private readonly RequestFeature _request = new();
@@ -33,7 +33,7 @@ internal sealed class HttpExchange : HttpResponseFeature,
 
     public HttpExchange(Http2Stream stream, HttpRouter connection)
     {
-        (_stream, _handler, _log, _limit) = (stream, connection.Role.Http!, connection.Log, connection.Limit);
+        (_stream, _handler, _log, _client) = (stream, connection.Role.Http!, connection.Log, connection.Client);
         _writer = new ResponseWriter(this, stream);
         _features = new FeatureCollection(connection.Features);
         _features.Set<IHttpRequestFeature>(_request);
@@ -149,7 +149,7 @@ internal sealed class HttpExchange : HttpResponseFeature,
     {
         Start();
         _context.Uninitialize();
-        _limit.EndRequest();
+        _client.EndCall(ClientConnection.Bytes);
         _stream.End();
     }
 

@@ -24,7 +24,7 @@ internal sealed class HttpRoute(RequestHead head, HttpRouter connection) : Reque
 
 /// <summary>Answers all requests of an HTTP/2 connection as ordinary HTTP.</summary>
 /// <param name="Features">What all requests of the connection share.</param>
-internal sealed record HttpRouter(HttpRole Role, IFeatureCollection Features, ConnectionLimit Limit, ConnectionLog Log) : IRequestRouter
+internal sealed record HttpRouter(HttpRole Role, IFeatureCollection Features, ClientConnection Client, ConnectionLog Log) : IRequestRouter
 {
     public RequestRoute Find(RequestHead head) => new HttpRoute(head, this);
 }

@@ -10,7 +10,6 @@ internal sealed class QuickHttp2 : QuickReply
 {
     private readonly Http2Stream _stream;
     private readonly ConnectionLog _log;
-    private readonly ConnectionLimit _limit;
     private readonly Action _goOn;
     private ConfiguredValueTaskAwaitable.ConfiguredValueTaskAwaiter _answering;
     private QuickHead? _head;
@@ -18,8 +17,9 @@ internal sealed class QuickHttp2 : QuickReply
     private int _bodyBytes;
 
     public QuickHttp2(Http2Stream stream, HttpRouter connection)
+        : base(connection.Client)
     {
-        (_stream, _log, _limit) = (stream, connection.Log, connection.Limit);
+        (_stream, _log) = (stream, connection.Log);
         _goOn = End;
     }
 
@@ -49,8 +49,6 @@ internal sealed class QuickHttp2 : QuickReply
         _fields[^2] = new HeaderField("date", HttpDate.Now.Text);
     }
 
-    public override ValueTask WaitForBuffersAsync() => _stream.Memory.WaitForRoomAsync();
-
     public override Memory<byte> GetMemory(int sizeHint = 0) => _stream.GetMemory(sizeHint);
 
     public override Span<byte> GetSpan(int sizeHint = 0) => _stream.GetSpan(sizeHint);
@@ -76,7 +74,7 @@ internal sealed class QuickHttp2 : QuickReply
             _log.RequestFailed(problem);
             _stream.Fail();
         }
-        _limit.EndRequest();
+        Connection.EndCall(ClientConnection.Bytes);
         _stream.End();
     }
 }

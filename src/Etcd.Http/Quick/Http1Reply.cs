@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Buffers.Text;
-using Etcd.Http.Blocks;
 
 namespace Etcd.Http;
 
@@ -9,7 +8,7 @@ namespace Etcd.Http;
 /// <code>
 /// [unused][status line, fields, numbers, date, "Content-Length: "][digits, CR LF CR LF][body]
 /// </code></remarks>
-internal sealed class Http1Reply(ConnectionMemory memory) : QuickReply
+internal sealed class Http1Reply(ClientConnection connection) : QuickReply(connection)
 {
     private const int OwnBytes = 2048, MaxDigits = 20;
 
@@ -50,15 +49,13 @@ internal sealed class Http1Reply(ConnectionMemory memory) : QuickReply
         _bodyStart = _end;
     }
 
-    public override ValueTask WaitForBuffersAsync() => memory.WaitForRoomAsync();
-
     public override Memory<byte> GetMemory(int sizeHint = 0)
     {
         int needed = _end + Math.Max(sizeHint, 256);
         if (needed > Bytes.Length)
         {
             byte[] larger = ArrayPool<byte>.Shared.Rent(needed);
-            memory.Add(larger.Length);
+            Connection.AddBacklog(larger.Length);
             Bytes.AsSpan(0, _end).CopyTo(larger);
             Shrink();
             _rented = larger;
@@ -88,7 +85,7 @@ internal sealed class Http1Reply(ConnectionMemory memory) : QuickReply
     {
         if (_rented is null)
             return;
-        memory.Add(-_rented.Length);
+        Connection.AddBacklog(-_rented.Length);
         ArrayPool<byte>.Shared.Return(_rented);
         _rented = null;
     }

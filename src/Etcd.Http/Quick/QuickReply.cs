@@ -3,13 +3,12 @@ using System.Buffers;
 namespace Etcd.Http;
 
 /// <summary>Where the answer to a <see cref="QuickRequest"/> goes: first its head, then the body, if there is one.</summary>
-public abstract class QuickReply : IBufferWriter<byte>
+public abstract class QuickReply(ClientConnection connection) : IBufferWriter<byte>
 {
+    public ClientConnection Connection => connection;
+
     /// <param name="numbers">One for each of the head's <see cref="QuickHead.NumberNames"/>.</param>
     public abstract void Begin(QuickHead head, params ReadOnlySpan<ulong> numbers);
-
-    /// <summary>See <see cref="ClientConnection.WaitForBuffersAsync"/>.</summary>
-    public abstract ValueTask WaitForBuffersAsync();
 
     public abstract Memory<byte> GetMemory(int sizeHint = 0);
 

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.IO.Pipelines;
 using System.Net;
 using System.Net.Sockets;
+using Etcd.Foundation.Memory;
 using Etcd.Foundation.Threading;
 using Etcd.Http.Blocks;
 using Etcd.Networking.Sockets;
@@ -38,17 +39,16 @@ internal sealed class SocketConnection : ConnectionContext, IDuplexPipe, IConnec
     private volatile ConnectionAbortedException? _abortReason;
 
     /// <param name="openings">Opening or ending a connection takes as long as dozens of requests, and clients often come and leave together.</param>
-    /// <param name="buffers">Null for no limit.</param>
-    public SocketConnection(Socket socket, SlowLane openings, SlowLane ends, BufferBudget? buffers)
+    /// <param name="accountant">Null for no limit.</param>
+    public SocketConnection(Socket socket, SlowLane openings, SlowLane ends, MemoryAccountant? accountant)
     {
         (Socket, LocalEndPoint, RemoteEndPoint) =
             (socket, HostAddresses.Plain(socket.LocalEndPoint), HostAddresses.Plain(socket.RemoteEndPoint));
         socket.Blocking = false;
         if (LocalEndPoint is IPEndPoint)
             socket.NoDelay = true;
-        _memory = new ConnectionMemory(buffers);
+        _memory = new ConnectionMemory(accountant, () => Abort(new ConnectionAbortedException("the connection holds too much memory")));
         _input = new Pipe(new PipeOptions(_memory, s_readers, PipeScheduler.ThreadPool, ReadAheadBytes, ReadAheadBytes / 2, useSynchronizationContext: false));
-        buffers?.Join(_memory, () => Abort(new ConnectionAbortedException("the connection holds too much memory")));
         Transport = this;
         ConnectionClosed = _closed.Token;
         Features.Set<IConnectionSocketFeature>(this);

@@ -1,6 +1,7 @@
 using Etcd.Foundation;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
+using Etcd.Foundation.Memory;
 using Etcd.GoText;
 using Etcd.Protocol.Raft;
 using Etcd.Raft;
@@ -27,7 +28,8 @@ namespace Etcd.Server.Boot;
 ///                      └ yes → newest .snap the log vouches for → database at least as new → the entries after it
 /// </code></remarks>
 internal sealed class MemberBoot(
-    IFileSystem files, MemberOptions options, IPeerCalls calls, IMemberObserver observer, CommitRelay commits, IAuthTokens tokens, TimeProvider clock, Logger log)
+    IFileSystem files, MemberOptions options, IPeerCalls calls, IMemberObserver observer, CommitRelay commits, IAuthTokens tokens,
+    MemoryAccountant memory, TimeProvider clock, Logger log)
 {
     /// <summary>As in etcd.</summary>
     private static readonly TimeSpan s_slowSync = TimeSpan.FromSeconds(1);
@@ -310,7 +312,7 @@ internal sealed class MemberBoot(
 
     private StoreRooms OpenRooms(BatchingBackend backend, ReadOnlyMemory<byte>? v2Json, MembershipSource source)
     {
-        var v2 = new V2Store(options.AllWatchQueuesBytes);
+        var v2 = new V2Store(memory);
         if (v2Json is { } json)
             v2.Recover(json);
         long minimumTtl = (long)Math.Ceiling(1.5 * options.ElectionTimeout.TotalSeconds);
@@ -318,9 +320,7 @@ internal sealed class MemberBoot(
         MvccStore mvcc = MvccStore.Open(backend, leases, new MvccOptions
         {
             CompactionBatchLimit = options.CompactionBatchLimit,
-            AllWatchQueuesBytes = options.AllWatchQueuesBytes,
-            AllWatchesBytes = options.AllWatchesBytes,
-            WatchesClaim = options.WatchesClaim,
+            Memory = memory,
         });
         var auth = new AuthStore(backend, tokens, options.BcryptCost);
         var alarms = new AlarmStore(backend);

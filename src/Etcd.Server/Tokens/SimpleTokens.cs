@@ -25,6 +25,8 @@ internal sealed class SimpleTokens(TimeProvider clock, TimeSpan ttl, long maxByt
     private readonly Lock _lock = new();
     private bool _enabled;
 
+    public override long Bytes => (long)_tokens.Count * TokenBytes;
+
     /// <summary>The random half of a new token.</summary>
     public static string NewPrefix() => SecureRandom.GetText(Letters, PrefixLength);
 

@@ -44,6 +44,9 @@ internal abstract class TokenProvider : IAuthTokens
     /// <returns>Null if the token is the one that applying the login gave.</returns>
     public virtual string? Sign(string userName, ulong authRevision) => null;
 
+    /// <summary>Memory of the tokens that it remembers.</summary>
+    public virtual long Bytes => 0;
+
     /// <summary>Forgets what has expired; called every second or so.</summary>
     public virtual void Sweep()
     {

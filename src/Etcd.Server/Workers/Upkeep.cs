@@ -1,5 +1,6 @@
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
+using Etcd.Foundation.Memory;
 using Etcd.Protocol.Errors;
 using Etcd.Server.Applying;
 using Etcd.Server.Capabilities;
@@ -59,6 +60,8 @@ internal sealed class Upkeep : IDisposable
         _timers.Every(_options.ElectionTimeout, "quorum", quorum.Look);
         _timers.Every(ClusterCapabilities.Interval, "capabilities", () => capabilities.RefreshAsync(_stopping));
     }
+
+    public void ScheduleMemory(MemoryAccountant memory) => _timers.Every(TimeSpan.FromSeconds(1), "memory", memory.Tick);
 
     public void ScheduleTimeouts(Proposer proposer, ReadBarrier barrier, TokenProvider tokens)
     {

@@ -1,4 +1,4 @@
-using Etcd.Foundation.Threading;
+using Etcd.Foundation.Memory;
 
 namespace Etcd.Store.Mvcc;
 
@@ -14,12 +14,6 @@ public sealed record MvccOptions
     /// memory.</summary>
     public long WatchQueueBytes { get; init; } = 8 << 20;
 
-    /// <summary>The same for all streams together.</summary>
-    public long AllWatchQueuesBytes { get; init; } = long.MaxValue;
-
-    /// <summary>Memory of all watches; further ones are refused.</summary>
-    public long AllWatchesBytes { get; init; } = long.MaxValue;
-
-    /// <summary>Lowers that limit while other things take much memory.</summary>
-    public MemoryClaim? WatchesClaim { get; init; }
+    /// <summary>Limits watches, and the events of all streams together.</summary>
+    public MemoryAccountant Memory { get; init; } = new();
 }

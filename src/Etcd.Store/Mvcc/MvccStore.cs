@@ -1,5 +1,6 @@
-using Etcd.Foundation.FailPoints;
 using Etcd.Foundation;
+using Etcd.Foundation.FailPoints;
+using Etcd.Foundation.Memory;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Wire;
 using Etcd.Store.Apply;
@@ -40,7 +41,7 @@ public sealed class MvccStore : IDisposable
         _backend = backend;
         _leases = leases;
         _options = options;
-        _changes = new ChangeLog(options.AllWatchQueuesBytes);
+        _changes = new ChangeLog(options.Memory.LimitOf(MemoryUse.Backlog) / 4);
         (_index, _writer, _compactor) = Load();
         Watches = new WatchHub(this, options);
     }

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Globalization;
+using Etcd.Foundation.Memory;
 
 namespace Etcd.Store.V2;
 
@@ -7,14 +8,14 @@ namespace Etcd.Store.V2;
 /// <remarks>Thread-safe: the apply thread changes it, any thread gets and watches. Knows no clock: <c>now</c> is Unix
 /// time in nanoseconds and only serves to show remaining TTLs; what expires is decided by
 /// <see cref="DeleteExpired"/>, whose time comes from the log.</remarks>
-/// <param name="maxUnreadBytes">Of the events that only slow watchers keep in memory.</param>
-public sealed class V2Store(long maxUnreadBytes = long.MaxValue)
+/// <param name="memory">Limits the events that only slow watchers keep in memory.</param>
+public sealed class V2Store(MemoryAccountant? memory = null)
 {
     // Expirations before the year 2000 mean none: JavaScript clients used to send such times.
     private const long EarliestExpiration = 946_684_800_000_000_000;
 
     private readonly Lock _lock = new();
-    private readonly V2UnreadEvents _unread = new(maxUnreadBytes);
+    private readonly V2UnreadEvents _unread = new(memory ?? new MemoryAccountant());
     private V2StoreState _state = new();
 
     /// <summary>Number of changes so far.</summary>
@@ -42,6 +43,9 @@ public sealed class V2Store(long maxUnreadBytes = long.MaxValue)
 
     /// <summary>Members of the cluster: each of them may need a copy of this store.</summary>
     public int MemberCount => CountChildren(V2Path.MembersRoot);
+
+    /// <summary>Memory of the events that have left the history and are still unread.</summary>
+    public long UnreadBytes => _unread.Bytes;
 
     /// <summary>Memory of the keys, by <see cref="V2Sizes"/>. Without the lock, because every put asks.</summary>
     public long TreeBytes => _state.TreeSize.MemoryBytes;

@@ -1,8 +1,10 @@
+using Etcd.Foundation.Memory;
 using Etcd.Store.Mvcc;
 
 namespace Etcd.Store.Watch;
 
 /// <summary>The memory for watches, and for the events that wait; those are shared among all streams in equal parts.</summary>
+/// <remarks>It cuts streams off itself: they share their events, so only the hub knows whose end frees any.</remarks>
 internal sealed class WatchBudget(MvccOptions options)
 {
     /// <summary>With less, clients that keep up would be sent to history by every batch of writes.</summary>
@@ -13,10 +15,10 @@ internal sealed class WatchBudget(MvccOptions options)
 
     private const long MostCopiedAtOnce = 64 << 20;
 
-    private long _bytesInRound;
+    private long _bytesInRound, _mostKeptBytes;
 
     /// <summary>Of the events that are encoded for one batch of writes or of history.</summary>
-    public long MaxCopiedBytes => Math.Min(options.AllWatchQueuesBytes / 2, MostCopiedAtOnce);
+    public long MaxCopiedBytes => Math.Min(AllQueuesBytes / 2, MostCopiedAtOnce);
 
     /// <summary>Responses without events that may wait in one stream. Any thread.</summary>
     public long MaxAnswers => Math.Max(QueueBytes, LeastBytes) >> 10;
@@ -24,35 +26,36 @@ internal sealed class WatchBudget(MvccOptions options)
     /// <summary>Stands in for time: it grows whenever many events have been copied. Any thread.</summary>
     public long Round { get; private set; }
 
-    /// <summary>Of all watches. Any thread.</summary>
-    public long UsedBytes { get; private set; }
-
     /// <summary>What one stream's queue may hold. Any thread.</summary>
     public long QueueBytes { get; private set; }
 
+    private long AllQueuesBytes => options.Memory.LimitOf(MemoryUse.Backlog) / 4;
+
     /// <summary>Under the hub's lock.</summary>
-    public void ShareAmong(int streams) => QueueBytes = Math.Min(options.WatchQueueBytes, Math.Max(LeastBytes, options.AllWatchQueuesBytes / Math.Max(streams, 1)));
+    public void ShareAmong(int streams) => QueueBytes = Math.Min(options.WatchQueueBytes, Math.Max(LeastBytes, AllQueuesBytes / Math.Max(streams, 1)));
 
-    /// <summary>Under the hub's lock, as <see cref="RemoveWatch"/>.</summary>
-    public bool TryAddWatch(byte[] key, byte[]? end)
+    public bool TryAddWatch(byte[] key, byte[]? end) => options.Memory.TryChargeSession(SessionKind.Bulk, BytesOf(key, end));
+
+    public void RemoveWatch(byte[] key, byte[]? end) => options.Memory.Charge(MemoryUse.Sessions, -BytesOf(key, end));
+
+    /// <summary>At most so much do the events of these streams take. Their sum alone counts shared events many times. Under the hub's
+    /// lock.</summary>
+    public long MeasureEvents(IReadOnlyCollection<WatchStream> streams)
     {
-        if (BytesOf(key, end) > options.AllWatchesBytes - UsedBytes || options.WatchesClaim is { IsExhausted: true })
-            return false;
-        UsedBytes += BytesOf(key, end);
-        return true;
+        long queued = streams.Sum(static stream => stream.Queue.Bytes);
+        return _mostKeptBytes = Math.Min(Math.Min(queued, _mostKeptBytes), 2 * AllQueuesBytes);
     }
-
-    public void RemoveWatch(byte[] key, byte[]? end) => UsedBytes -= BytesOf(key, end);
 
     /// <summary>After events were queued. Equal parts alone do not bound the sum: a stream always has some kilobytes, and keeps what it got while
     /// there were fewer streams. Under the hub's lock.</summary>
     public void CountCopies(long bytes, IReadOnlyCollection<WatchStream> streams)
     {
-        if ((_bytesInRound += bytes) <= options.AllWatchQueuesBytes / 4)
+        _mostKeptBytes += bytes;
+        if ((_bytesInRound += bytes) <= AllQueuesBytes / 4)
             return;
         (_bytesInRound, Round) = (0, Round + 1);
-        if (streams.Sum(static stream => stream.Queue.Bytes) / 2 > options.AllWatchQueuesBytes)
-            CutOffSlowest(streams, keptBytes: 2 * options.AllWatchQueuesBytes);
+        if (streams.Sum(static stream => stream.Queue.Bytes) / 2 > AllQueuesBytes)
+            CutOffSlowest(streams, keptBytes: 2 * AllQueuesBytes);
     }
 
     private static void CutOffSlowest(IEnumerable<WatchStream> streams, long keptBytes)

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Etcd.Foundation.FailPoints;
+using Etcd.Foundation.Memory;
 using Etcd.Protocol.Errors;
 using Etcd.Store.Mvcc;
 
@@ -34,7 +35,11 @@ public sealed class WatchHub : IDisposable
     {
         Store = store;
         _budget = new WatchBudget(options);
-        options.WatchesClaim?.Count = () => _budget.UsedBytes;
+        options.Memory.Follow(MemoryUse.Backlog, () =>
+        {
+            lock (_lock)
+                return _budget.MeasureEvents(_streams);
+        });
         _revision = store.CurrentRevision;
     }
 

@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Etcd.Api.Services;
+using Etcd.Api.Pipeline;
 using Etcd.Api.Tests.Support;
 using Etcd.Grpc.Server;
 using Etcd.Http;
@@ -74,7 +74,7 @@ public sealed class CallersTests
     {
         await using ApiServer server = await ApiServer.StartAsync();
         using X509Certificate2 certificate = CertificateFor("CN=root");
-        var call = new GateCall(PutPath, MethodKind.Unary, null, ("token", "nonsense")) { Caller = new ClientConnection { ClientCertificate = certificate } };
+        var call = new GateCall(PutPath, MethodKind.Unary, null, ("token", "nonsense")) { Client = new ClientConnection { ClientCertificate = certificate } };
         Assert.Equal(Identity.None, await new Callers(server.Member).ResolveAsync(call));
     }
 
@@ -82,7 +82,7 @@ public sealed class CallersTests
     {
         using X509Certificate2? certificate = subject is null ? null : CertificateFor(subject);
         var connection = new ClientConnection { IsSecure = true, CertificateNamesUser = true, ClientCertificate = certificate };
-        var call = new GateCall(PutPath, MethodKind.Unary, null, headers) { Caller = connection };
+        var call = new GateCall(PutPath, MethodKind.Unary, null, headers) { Client = connection };
         return await new Callers(server.Server.Member).ResolveAsync(call);
     }
 

@@ -1,6 +1,7 @@
 using System.Net;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
+using Etcd.Foundation.Memory;
 using Etcd.Foundation.Metrics;
 using Etcd.Grpc;
 using Etcd.Grpc.Client;
@@ -48,8 +49,11 @@ public sealed class ApiServer : IAsyncDisposable
     /// <summary>HTTP/1.1 on a port that serves metrics and health only.</summary>
     public HttpClient MetricsHttp { get; }
 
+    /// <param name="clients">Limits connections and calls in place of the member's own accountant.</param>
     /// <param name="through">What stands between the API and the member.</param>
-    public static async Task<ApiServer> StartAsync(ApiOptions? options = null, Func<MemberOptions, MemberOptions>? configure = null, Func<IMember, IMember>? through = null)
+    public static async Task<ApiServer> StartAsync(
+        ApiOptions? options = null, Func<MemberOptions, MemberOptions>? configure = null, Func<IMember, IMember>? through = null,
+        MemoryAccountant? clients = null)
     {
         var folder = new TempDirectory();
         var memberOptions = new MemberOptions
@@ -72,12 +76,15 @@ public sealed class ApiServer : IAsyncDisposable
         MemberMetrics.Sample(registry, member);
         var api = new EtcdApi(through?.Invoke(member) ?? member, options ?? new ApiOptions(), registry, TimeProvider.System);
         var host = new GrpcHost(
-            api.Methods, api.Gate, new GrpcServerMetrics(registry, api.Methods, withHandlingTime: false), new GrpcServerOptions { KeepAliveMinTime = TimeSpan.Zero }, Logger.None);
+            api.Methods, api.Gate, new GrpcServerMetrics(registry, api.Methods, withHandlingTime: false),
+            new GrpcServerOptions { KeepAliveMinTime = TimeSpan.Zero, Memory = clients ?? member.Memory, Recorder = api.Recorder }, Logger.None);
         host.Listen(new IPEndPoint(IPAddress.Loopback, 0), api.Http.ForClients(servesGrpc: true));
         host.Listen(new IPEndPoint(IPAddress.Loopback, 0), new ListenerRole(ServesGrpc: false, api.Http.HandleMetricsAsync));
         await host.StartAsync(CancellationToken.None);
         return new ApiServer(folder, member, api, host, registry);
     }
+
+    public static Task<ApiServer> WithHeapAsync(long bytes) => StartAsync(configure: options => options with { HeapBytes = bytes });
 
     /// <summary>Puts the keys <c>k0</c>, <c>k1</c> and so on, with more bytes than the kernel holds for a client that does not read.</summary>
     public async Task PutMuchAsync()

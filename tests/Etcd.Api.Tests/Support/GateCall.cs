@@ -13,9 +13,9 @@ internal sealed class GateCall(string path, MethodKind kind, IMessage? request =
 
     public override ReadOnlyMemory<byte> Message { get; } = request?.ToByteArray() ?? [];
 
-    public override ClientConnection Connection => Caller;
+    public override ClientConnection Connection => Client;
 
-    public ClientConnection Caller { get; init; } = new ClientConnection();
+    public ClientConnection Client { get; init; } = new ClientConnection();
 
     public override CancellationToken CancellationToken => CancellationToken.None;
 

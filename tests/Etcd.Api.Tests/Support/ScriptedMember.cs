@@ -1,4 +1,5 @@
 using System.Text;
+using Etcd.Foundation.Memory;
 using Etcd.Protocol.Raft;
 using Etcd.Protocol.Rpc;
 using Etcd.Raft;
@@ -58,6 +59,8 @@ internal sealed class ScriptedMember(bool isLearner = false, bool hasVersion = t
     public ReadOnlyBackend Backend => throw NotScripted();
 
     public bool IsDiskFull => false;
+
+    public MemoryAccountant Memory { get; } = new();
 
     public bool IsMemoryFull => false;
 

@@ -1,3 +1,4 @@
+using Etcd.Foundation.Memory;
 using Etcd.Grpc;
 using Etcd.Grpc.Client;
 using Etcd.Protocol.Auth;
@@ -28,9 +29,9 @@ internal sealed class SecuredServer : IAsyncDisposable
 
     public static async Task<SecuredServer> StartAsync(
         Func<MemberOptions, MemberOptions>? configure = null, Func<ApiClient, Task>? prepare = null, Func<IMember, IMember>? through = null,
-        ApiOptions? options = null)
+        ApiOptions? options = null, MemoryAccountant? clients = null)
     {
-        var secured = new SecuredServer(await ApiServer.StartAsync(options, configure, through));
+        var secured = new SecuredServer(await ApiServer.StartAsync(options, configure, through, clients));
         ApiClient client = secured.Client;
         await client.CallAsync<AuthUserAddResponse>(Auth + "UserAdd", new AuthUserAddRequest { Name = "root", Password = "rootpw" });
         await client.CallAsync<AuthUserGrantRoleResponse>(Auth + "UserGrantRole", new AuthUserGrantRoleRequest { User = "root", Role = "root" });

@@ -1,5 +1,6 @@
 using Etcd.Api.Tests.Support;
 using Etcd.Protocol.Errors;
+using Etcd.TestKit;
 
 namespace Etcd.Api.Tests.V2;
 
@@ -42,17 +43,18 @@ public sealed class V2MemoryTests
     [Fact]
     public async Task Client_ThatDoesNotRead_LosesItsListWhenOthersWait()
     {
-        await using ApiServer server = await ApiServer.StartAsync(new ApiOptions { MaxLargeJsonBytes = 1 });
+        await using ApiServer server = await ApiServer.StartAsync();
         // More than the kernel holds for a client.
         for (int i = 0; i < 200; i++)
             await server.SendAsync("PUT", $"/v2/keys/large/{i}", s_large);
+        await server.Member.Memory.LeaveLargeWorkAsync(100_000_000);
         using HttpResponseMessage stalled = await server.Http.GetAsync("/v2/keys/large", HttpCompletionOption.ResponseHeadersRead);
 
-        Assert.Equal(200, (await server.SendAsync("GET", "/v2/keys/large/0")).Status);
+        Assert.Equal(200, (await server.Member.Memory.TickUntilAsync(server.SendAsync("GET", "/v2/keys/large"))).Status);
         await Assert.ThrowsAsync<HttpRequestException>(stalled.Content.ReadAsByteArrayAsync);
     }
 
-    private static Task<ApiServer> StartAsync() => ApiServer.StartAsync(configure: static options => options with { MaxDataBytes = 4_000_000 });
+    private static Task<ApiServer> StartAsync() => ApiServer.WithHeapAsync(Heaps.WithState(4_000_000));
 
     private static void AssertRefused(V2Answer answer) => Assert.Contains(EtcdError.V2MemoryFull.Message, answer.Body, StringComparison.Ordinal);
 }

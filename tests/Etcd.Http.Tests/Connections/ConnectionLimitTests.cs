@@ -1,5 +1,5 @@
 using Etcd.Foundation.Logging;
-using Etcd.Foundation.Threading;
+using Etcd.Foundation.Memory;
 using Etcd.Http.Tests.Support;
 using Microsoft.AspNetCore.Connections;
 
@@ -8,18 +8,18 @@ namespace Etcd.Http.Tests.Connections;
 public sealed class ConnectionLimitTests
 {
     [Theory]
-    [InlineData(0, 100)]
-    [InlineData(600, 40)]
-    [InlineData(5000, 5)]
-    public void Memory_TakenByOtherThings_LeavesFewerConnections(long othersBytes, int expected)
+    [InlineData(0, 448)]
+    [InlineData(8 << 20, 224)]
+    [InlineData(20 << 20, 56)]
+    public void Memory_TakenByTheState_LeavesFewerConnections(long stateBytes, int expected)
     {
         var lines = new LogLines();
-        var claims = new MemoryClaim[2];
-        claims[0] = new MemoryClaim(claims, unitBytes: 10, sureBytes: 50, togetherBytes: 1000);
-        claims[1] = new MemoryClaim(claims, unitBytes: 1, sureBytes: 0, togetherBytes: 1000) { Count = () => othersBytes };
-        var limit = new ConnectionLimit(new DescriptorBudget(descriptors: 1000), configured: null, 0, new Logger(lines, LogLevel.Info, TimeProvider.System)) { Claim = claims[0] };
+        var memory = new MemoryAccountant(24 << 20);
+        memory.Charge(MemoryUse.State, stateBytes);
+        var log = new Logger(lines, LogLevel.Info, TimeProvider.System);
+        var limit = new ConnectionLimit(new DescriptorBudget(descriptors: 1000), configured: null, 0, log) { Memory = memory };
         ConnectionDelegate serve = limit.Guard(static _ => new TaskCompletionSource().Task);
-        Assert.Equal(expected, Enumerable.Range(0, 200).Count(_ => !serve(new DefaultConnectionContext()).IsCompleted));
+        Assert.Equal(expected, Enumerable.Range(0, 500).Count(_ => !serve(new DefaultConnectionContext()).IsCompleted));
         Assert.Single(lines.All);
     }
 

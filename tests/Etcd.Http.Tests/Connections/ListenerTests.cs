@@ -3,7 +3,9 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using Etcd.Foundation.Logging;
+using Etcd.Foundation.Memory;
 using Etcd.Http.Tests.Support;
+using Etcd.TestKit;
 
 namespace Etcd.Http.Tests.Connections;
 
@@ -41,7 +43,7 @@ public sealed class ListenerTests
     [Fact]
     public async Task Monitoring_WhileClientsAreRefused_IsAnswered()
     {
-        await using var server = new TestHost(new HttpHost(new HttpLimits { MaxConnections = 0 }, sockets: null, Logger.None));
+        await using var server = new TestHost(new HttpHost(WithRoomFor(connections: 0), sockets: null, Logger.None));
         var role = new HttpRole(static _ => Task.CompletedTask);
         server.Host.Listen(new IPEndPoint(IPAddress.Loopback, 0), role);
         server.Host.Listen(new IPEndPoint(IPAddress.Loopback, 0), role with { IsForMonitoring = true });
@@ -54,12 +56,14 @@ public sealed class ListenerTests
     }
 
     [Fact]
-    public async Task Http2Requests_BeyondTheLimitOfConnections_AreRefusedUntilOneEnds()
+    public async Task Http2Requests_WithoutMemory_AreServedOneAtATime()
     {
         TaskCompletionSource begun = new(), goOn = new();
-        await using TestHost server = await TestHost.StartAsync(_ => begun.TrySetResult() ? goOn.Task : Task.CompletedTask, new HttpLimits { MaxConnections = 2 });
+        var limits = new HttpLimits();
+        await using TestHost server = await TestHost.StartAsync(_ => begun.TrySetResult() ? goOn.Task : Task.CompletedTask, limits);
         Task<string> first = server.Client.GetStringAsync("/");
         await begun.Task;
+        limits.Memory.LeaveSessions(SessionKind.Call, 0);
         await Assert.ThrowsAsync<HttpRequestException>(() => server.Client.GetStringAsync("/"));
         goOn.SetResult();
         await first;
@@ -70,7 +74,7 @@ public sealed class ListenerTests
     public async Task Clients_BeyondTheLimit_AreRefusedUntilOneLeaves_AndTheLogSaysItOnce()
     {
         var lines = new MemoryStream();
-        await using TestHost server = await TestHost.StartAsync(limits: new HttpLimits { MaxConnections = 2 }, log: new Logger(new ZapSink([lines], console: false), LogLevel.Info, TimeProvider.System));
+        await using TestHost server = await TestHost.StartAsync(limits: WithRoomFor(connections: 2), log: new Logger(new ZapSink([lines], console: false), LogLevel.Info, TimeProvider.System));
         using Socket first = await ConnectAsync(server.EndPoint), second = await ConnectAsync(server.EndPoint);
         Assert.StartsWith("HTTP/1.1 200", await AskAsync(first));
         Assert.StartsWith("HTTP/1.1 200", await AskAsync(second));
@@ -105,6 +109,9 @@ public sealed class ListenerTests
         Assert.StartsWith(
             $"closed a connection remote-addr={client.LocalEndPoint} reason={reason}", Assert.Single(lines.All, static line => line.StartsWith("closed ", StringComparison.Ordinal)));
     }
+
+    private static HttpLimits WithRoomFor(int connections) =>
+        new() { Memory = new MemoryAccountant().LeaveSessions(SessionKind.Connection, connections * ClientConnection.Bytes) };
 
     private static async Task<Socket> ConnectAsync(IPEndPoint server)
     {

@@ -25,7 +25,7 @@ public sealed class SocketConnectionTests : IAsyncDisposable
         listener.Server.ReceiveBufferSize = listener.Server.SendBufferSize = 1 << 18;
         listener.Start();
         _client.Connect((IPEndPoint)listener.LocalEndpoint);
-        _server = new SocketConnection(listener.AcceptSocket(), new SlowLane(), new SlowLane(), buffers: null);
+        _server = new SocketConnection(listener.AcceptSocket(), new SlowLane(), new SlowLane(), accountant: null);
     }
 
     public async ValueTask DisposeAsync()

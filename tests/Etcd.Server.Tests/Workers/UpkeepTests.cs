@@ -4,6 +4,7 @@ using Etcd.Server.Tests.Clusters;
 using Etcd.Server.Tests.Crashes;
 using Etcd.Store.Apply;
 using Etcd.Store.Auth;
+using Etcd.TestKit;
 using Etcd.TestKit.Cluster;
 using Etcd.TestKit.Disks;
 using Google.Protobuf;
@@ -76,7 +77,7 @@ public sealed class UpkeepTests
     [Fact]
     public async Task V2Write_ThatASnapshotToAnotherMemberHasNoMemoryFor_IsRejected()
     {
-        await using var cluster = new TestCluster { Settings = static options => options with { MaxDataBytes = 2_000_000 } };
+        await using var cluster = new TestCluster { Settings = static options => options with { HeapBytes = Heaps.WithState(2_000_000) } };
         await cluster.StartAsync("a", "b");
         var write = new Request { Method = "PUT", Path = "/1/k", Val = new string('x', 200_000) };
         Assert.NotNull((await cluster["a"].ProposeV2Async(write, CancellationToken.None)).Event);

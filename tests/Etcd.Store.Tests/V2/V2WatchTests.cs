@@ -1,4 +1,6 @@
+using Etcd.Foundation.Memory;
 using Etcd.Store.V2;
+using Etcd.TestKit;
 
 namespace Etcd.Store.Tests.V2;
 
@@ -191,7 +193,7 @@ public sealed class V2WatchTests
     [Fact]
     public void Watchers_FarBehindTheHistory_LoseTheirEventsWhenThoseTakeTooMuch()
     {
-        var store = new V2Store(maxUnreadBytes: 40_000);
+        var store = new V2Store(new MemoryAccountant(Heaps.WithEvents(40_000)));
         V2Watcher[] watchers = [.. Enumerable.Range(0, 5).Select(WatchAndWrite)];
 
         for (int i = 0; i < 1200; i++)

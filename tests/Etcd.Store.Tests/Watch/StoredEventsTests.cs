@@ -5,6 +5,7 @@ using Etcd.Protocol.Rpc;
 using Etcd.Store.Mvcc;
 using Etcd.Store.Tests.Mvcc;
 using Etcd.Store.Watch;
+using Etcd.TestKit;
 using Google.Protobuf;
 
 namespace Etcd.Store.Tests.Watch;
@@ -14,7 +15,7 @@ public sealed class StoredEventsTests
 {
     private const int Keys = 40, ValueBytes = 50_000;
 
-    private static readonly MvccOptions s_little = new() { AllWatchQueuesBytes = 100_000 };
+    private static MvccOptions Little => new() { Memory = new(Heaps.WithEvents(100_000)) };
 
     [Theory]
     [InlineData(WatchFlags.PreviousKeyValue, false)]
@@ -23,7 +24,7 @@ public sealed class StoredEventsTests
     [InlineData(WatchFlags.PreviousKeyValue | WatchFlags.Fragment, true)]
     public void LargeDeletion_ComesAsWithMuchMemory(WatchFlags flags, bool isFromHistory)
     {
-        Assert.Equal(Read(new MvccOptions()), Read(s_little));
+        Assert.Equal(Read(new MvccOptions()), Read(Little));
 
         List<WatchResponse> Read(MvccOptions options)
         {
@@ -36,7 +37,7 @@ public sealed class StoredEventsTests
             fixture.Store.Watches.CatchUpStep();
             List<WatchResponse> responses = reader.ReadAll()[1..];
             Assert.Equal(20, responses.Sum(static response => response.Events.Count(static change => change.PrevKv.Value.Length == ValueBytes)));
-            Assert.Equal(options == s_little, reader.StoredPieces > 0);
+            Assert.Equal(options == Little, reader.StoredPieces > 0);
             return responses;
         }
     }
@@ -44,7 +45,7 @@ public sealed class StoredEventsTests
     [Fact]
     public void LargeDeletion_IsNotCopied()
     {
-        using StoreFixture fixture = Fill(s_little);
+        using StoreFixture fixture = Fill(Little);
         using var reader = new WatchReader(fixture.Store.Watches);
         Watch(reader.Stream, "k", "l", WatchFlags.PreviousKeyValue);
         Watch(reader.Stream, "k", "l", WatchFlags.PreviousKeyValue, start: Keys + 2);
@@ -64,7 +65,7 @@ public sealed class StoredEventsTests
     [InlineData(3 * ValueBytes)]
     public void Compaction_AmidAResponse_BreaksItOff(int writtenBytes)
     {
-        using StoreFixture fixture = Fill(s_little);
+        using StoreFixture fixture = Fill(Little);
         using WatchStream stream = fixture.Store.Watches.OpenStream(static () => { }, fragmentBytes: 5 * ValueBytes);
         Watch(stream, "k", "l", WatchFlags.PreviousKeyValue | WatchFlags.Fragment);
         stream.TryRead(out _);
@@ -84,7 +85,7 @@ public sealed class StoredEventsTests
     [Fact]
     public void Compaction_OfEventsThatWait_EndsTheStreamWithoutAGap()
     {
-        using StoreFixture fixture = Fill(s_little);
+        using StoreFixture fixture = Fill(Little);
         using var reader = new WatchReader(fixture.Store.Watches);
         Watch(reader.Stream, "k", "l", WatchFlags.PreviousKeyValue);
         reader.ReadAll();
@@ -98,7 +99,7 @@ public sealed class StoredEventsTests
     [Fact]
     public void Batch_OfMoreRecordsThanFit_IsReadFromHistory()
     {
-        using StoreFixture fixture = Fill(s_little);
+        using StoreFixture fixture = Fill(Little);
         using var reader = new WatchReader(fixture.Store.Watches);
         Watch(reader.Stream, "k00", "", WatchFlags.None);
         fixture.PublishesAtOnce = false;
@@ -116,7 +117,7 @@ public sealed class StoredEventsTests
     [InlineData(true)]
     public void Streams_ThatDoNotRead_AreCutOffUnlessTheyShareTheirEvents(bool share)
     {
-        using var fixture = new StoreFixture(options: s_little);
+        using var fixture = new StoreFixture(options: Little);
         using var quick = new WatchReader(fixture.Store.Watches);
         Watch(quick.Stream, "k", "l", WatchFlags.None);
         List<int> cutOff = [];
@@ -143,7 +144,7 @@ public sealed class StoredEventsTests
     [Fact]
     public void Stream_WithManyUnreadAnswers_IsBacklogged_AndGetsNoMoreProgress()
     {
-        using var fixture = new StoreFixture(options: s_little);
+        using var fixture = new StoreFixture(options: Little);
         using var reader = new WatchReader(fixture.Store.Watches);
         Watch(reader.Stream, "k", "", WatchFlags.ProgressNotify);
 

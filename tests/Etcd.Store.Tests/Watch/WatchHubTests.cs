@@ -6,6 +6,7 @@ using Etcd.Store.Apply;
 using Etcd.Store.Mvcc;
 using Etcd.Store.Tests.Mvcc;
 using Etcd.Store.Watch;
+using Etcd.TestKit;
 using Google.Protobuf;
 
 namespace Etcd.Store.Tests.Watch;
@@ -15,7 +16,7 @@ public class WatchHubTests
     [Fact]
     public void Watches_MoreThanFit_AreRefusedUntilOthersEnd()
     {
-        using var fixture = new StoreFixture(options: new MvccOptions { AllWatchesBytes = 100_000 });
+        using var fixture = new StoreFixture(options: new MvccOptions { Memory = new(Heaps.WithSessions(133_000)) });
         using var greedy = new WatchReader(fixture.Store.Watches);
         using var other = new WatchReader(fixture.Store.Watches);
         for (int i = 0; i < 1000; i++)
@@ -54,7 +55,7 @@ public class WatchHubTests
     [Fact]
     public void Streams_ShareOneBudget()
     {
-        using var fixture = new StoreFixture(options: new MvccOptions { AllWatchQueuesBytes = 100_000 });
+        using var fixture = new StoreFixture(options: new MvccOptions { Memory = new(Heaps.WithEvents(100_000)) });
         using var first = new WatchReader(fixture.Store.Watches);
         using var second = new WatchReader(fixture.Store.Watches);
         Watch(first, "a");

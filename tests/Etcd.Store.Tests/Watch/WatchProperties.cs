@@ -6,6 +6,7 @@ using Etcd.Store.Backend;
 using Etcd.Store.Mvcc;
 using Etcd.Store.Tests.Mvcc;
 using Etcd.Store.Watch;
+using Etcd.TestKit;
 using Google.Protobuf;
 
 namespace Etcd.Store.Tests.Watch;
@@ -43,7 +44,7 @@ public class WatchProperties
     private sealed class Run(int seed, long allQueuesBytes)
     {
         private readonly Random _random = new(seed);
-        private readonly StoreFixture _fixture = new(options: new MvccOptions { WatchQueueBytes = 40_000, AllWatchQueuesBytes = allQueuesBytes });
+        private readonly StoreFixture _fixture = new(options: new MvccOptions { WatchQueueBytes = 40_000, Memory = new(Heaps.WithEvents(allQueuesBytes)) });
         private readonly NaiveStore _twin = new();
         private readonly List<Client> _clients = [];
         private int _fellBehind, _storedPieces;

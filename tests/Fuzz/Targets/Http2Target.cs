@@ -33,7 +33,7 @@ internal sealed class Http2Target : FuzzTarget, IRequestRouter
         _hasAnswered = false;
         var output = new MemoryStream();
         var transport = new Ends(PipeReader.Create(new ReadOnlySequence<byte>([.. "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8, .. input])), PipeWriter.Create(output));
-        Task running = new Http2Connection(transport, socket: null, new ConnectionMemory(budget: null), abort: static () => { }, this, new HttpLimits(), TimeProvider.System, new ConnectionLog(Logger.None, client: null)).RunAsync(CancellationToken.None);
+        Task running = new Http2Connection(transport, socket: null, new ConnectionMemory(), abort: static () => { }, this, new HttpLimits(), TimeProvider.System, new ConnectionLog(Logger.None, client: null)).RunAsync(CancellationToken.None);
         if (!running.Wait(s_patience))
             throw new InvalidOperationException("the connection does not end");
         return _hasAnswered;

@@ -7,7 +7,7 @@ namespace Etcd.Api.V2.Auth;
 
 /// <summary><c>/v2/auth</c>: users, roles and the switch (docs/formats/v2.md#users-and-roles).</summary>
 /// <exception cref="V2HttpException">Refused.</exception>
-internal sealed class AuthEndpoint(V2Reply reply, V2Transfers transfers, V2Callers callers, AuthDocuments documents, AuthAccounts accounts)
+internal sealed class AuthEndpoint(V2Reply reply, V2Callers callers, AuthDocuments documents, AuthAccounts accounts)
 {
     private const string Items = "GET,PUT,DELETE";
 
@@ -143,7 +143,7 @@ internal sealed class AuthEndpoint(V2Reply reply, V2Transfers transfers, V2Calle
     {
         try
         {
-            T document = read(await JsonBody.ReadAsync(request, transfers));
+            T document = read(await JsonBody.ReadAsync(request));
             await callers.ConfirmAsync(request.HttpContext, V2Right.Accounts);
             return document;
         }

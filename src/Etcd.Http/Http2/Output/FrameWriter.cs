@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Text;
+using Etcd.Foundation;
 using Etcd.Foundation.Threading;
 using Etcd.Http.Blocks;
 using Etcd.Http.Http2.Frames;
@@ -12,23 +13,18 @@ namespace Etcd.Http.Http2.Output;
 /// <remarks>Everything here that touches a frame needs <see cref="Gate"/>, which is also the lock of the connection's streams. Bytes are sent
 /// outside of it, by one thread at a time; frames that others write meanwhile leave with the next send.</remarks>
 /// <param name="closed">Called, under the gate, when a stream's answer has been written to its end.</param>
-/// <param name="maxUnreadAnswers">See <see cref="HttpLimits.MaxUnreadAnswers"/>.</param>
-internal sealed class FrameWriter(IByteSink sink, ConnectionMemory memory, Action<Http2Stream> closed, long maxUnreadAnswers) : IBatchEnd, IThreadPoolWorkItem
+internal sealed class FrameWriter(IByteSink sink, ConnectionMemory memory, Action<Http2Stream> closed) : IBatchEnd, IThreadPoolWorkItem
 {
     /// <summary>Bytes that may wait to be sent. With more, streams hold their data back, and the client's next frames are not read.</summary>
     private const int MaxWaitingBytes = 256 * 1024;
 
-    /// <summary>Data that may wait on every connection, about one block. Only some connections may have a longer queue.</summary>
+    /// <summary>Data that may wait on every connection, about one block. A longer queue needs room in the backlog.</summary>
     private const int ShortQueueBytes = 14 * 1024;
-
-    /// <summary>Long queues, and what is being sent from them, take half the memory of unread answers.</summary>
-    private const int AnswersPerLongQueue = 4 * MaxWaitingBytes / FrameHeader.MaxPayloadBytes;
 
     private const int FewBlocked = 4;
 
-    // Each holds a block of the pool, which is the process's, too.
-    private static long s_blockedInProcess;
-    private static long s_longQueuesInProcess;
+    /// <summary>A stream that is held back, with its own block: its call may have ended, and then nothing else counts it.</summary>
+    private const int BlockedStreamBytes = 2048;
 
     /// <summary>Smaller pieces are copied, larger ones sent from where they are.</summary>
     private const int MaxCopiedBytes = Http2Stream.OwnBlockBytes;
@@ -43,7 +39,6 @@ internal sealed class FrameWriter(IByteSink sink, ConnectionMemory memory, Actio
     private bool _isFlushComing;
     private bool _isSending;
     private bool _isOver;
-    private bool _hasLongQueue;
 
     public Lock Gate { get; } = new();
 
@@ -115,6 +110,7 @@ internal sealed class FrameWriter(IByteSink sink, ConnectionMemory memory, Actio
     /// <returns>False if the client's windows, or too many waiting bytes, hold some of it back. It is written later without another call.</returns>
     public bool Pump(Http2Stream stream)
     {
+        Invariant.Holds(Gate.IsHeldByCurrentThread && !stream.IsReset, "frames are written under the gate, and none after a reset");
         if (stream.UnsentHead is { } head)
         {
             stream.UnsentHead = null;
@@ -152,7 +148,7 @@ internal sealed class FrameWriter(IByteSink sink, ConnectionMemory memory, Actio
     }
 
     /// <summary>Whether too many answers of all connections wait for their clients, and several of them for this one.</summary>
-    public bool IsBehind => _blocked.Count > FewBlocked && Volatile.Read(ref s_blockedInProcess) > maxUnreadAnswers;
+    public bool IsBehind => _blocked.Count > FewBlocked && !memory.HasRoom;
 
     /// <summary>Takes a stream out of those that are held back.</summary>
     public void TakeOut(Http2Stream stream)
@@ -160,7 +156,7 @@ internal sealed class FrameWriter(IByteSink sink, ConnectionMemory memory, Actio
         if (!stream.IsBlocked)
             return;
         _blocked.Remove(stream.TurnToSend);
-        Interlocked.Decrement(ref s_blockedInProcess);
+        memory.Add(-BlockedStreamBytes);
     }
 
     /// <summary>Whether the caller has to call <see cref="Flush"/> after leaving the gate: no other thread is about to send.</summary>
@@ -222,7 +218,6 @@ internal sealed class FrameWriter(IByteSink sink, ConnectionMemory memory, Actio
                 {
                     _isOver = true;
                     _waiting.Release();
-                    EndLongQueue();
                     return;
                 }
             }
@@ -249,10 +244,8 @@ internal sealed class FrameWriter(IByteSink sink, ConnectionMemory memory, Actio
                 PumpBlocked();
                 _isSending = TryTake(out blocks);
                 ReportProgress();
-                if (_isSending)
-                    continue;
-                EndLongQueue();
-                return;
+                if (!_isSending)
+                    return;
             }
         }
     }
@@ -261,21 +254,7 @@ internal sealed class FrameWriter(IByteSink sink, ConnectionMemory memory, Actio
     {
         if ((_isSending || _waitingBytes > 0) && memory.MustWait)
             return false; // The end of that send asks again.
-        if (_waitingBytes <= ShortQueueBytes)
-            return true;
-        if (!_hasLongQueue && !_isOver && Volatile.Read(ref s_longQueuesInProcess) < maxUnreadAnswers / AnswersPerLongQueue)
-        {
-            _hasLongQueue = true;
-            Interlocked.Increment(ref s_longQueuesInProcess);
-        }
-        return _hasLongQueue && _waitingBytes <= MaxWaitingBytes;
-    }
-
-    private void EndLongQueue()
-    {
-        if (_hasLongQueue)
-            Interlocked.Decrement(ref s_longQueuesInProcess);
-        _hasLongQueue = false;
+        return _waitingBytes <= ShortQueueBytes || (_waitingBytes <= MaxWaitingBytes && memory.HasRoom);
     }
 
     private bool TryTake(out BlockChain blocks)
@@ -303,7 +282,7 @@ internal sealed class FrameWriter(IByteSink sink, ConnectionMemory memory, Actio
     private void HoldBack(Http2Stream stream)
     {
         _blocked.AddLast(stream.TurnToSend);
-        Interlocked.Increment(ref s_blockedInProcess);
+        memory.Add(BlockedStreamBytes);
     }
 
     private void WriteData(Http2Stream stream, Block block, int bytes, FrameFlags flags)

@@ -2,10 +2,12 @@ using System.Buffers;
 using System.IO.Pipelines;
 using System.Runtime.CompilerServices;
 using System.Threading.Tasks.Sources;
+using Etcd.Foundation;
 using Etcd.Http.Blocks;
 using Etcd.Http.Http2.Frames;
 using Etcd.Http.Http2.Headers;
 using Etcd.Http.Http2.Output;
+using Microsoft.AspNetCore.Http;
 
 namespace Etcd.Http.Http2.Streams;
 
@@ -110,6 +112,9 @@ public sealed class Http2Stream : IBufferWriter<byte>, IValueTaskSource
         }
     }
 
+    /// <returns>The stream on which the request's body is still arriving; null for any other request.</returns>
+    public static Http2Stream? Of(HttpRequest request) => (request.BodyReader as RequestBody)?.Stream;
+
     /// <summary>The request body as it arrives. Call it once.</summary>
     public PipeReader OpenBody() => _body ?? PipeReader.Create(new ReadOnlySequence<byte>(_content, 0, _contentBytes));
 
@@ -185,6 +190,7 @@ public sealed class Http2Stream : IBufferWriter<byte>, IValueTaskSource
     /// <summary>Ends the answer with everything written so far. Nothing may be done with this object afterwards.</summary>
     public void End(HeaderList? trailers = null)
     {
+        Invariant.Holds(!IsEnding, "a response ends once");
         _body?.Complete();
         bool mustFlush;
         lock (_writer.Gate)
@@ -222,6 +228,9 @@ public sealed class Http2Stream : IBufferWriter<byte>, IValueTaskSource
     /// <summary>Makes the object ready for a request.</summary>
     internal void Open(int id, RequestHead head, int sendBytes, int receiveBytes, bool isRequestOver)
     {
+        Invariant.Holds(
+            _written.IsEmpty && _unsent.IsEmpty && !_isFlushing && !IsBlocked && !IsReset && _body is null,
+            "a stream object has nothing left of its last request");
         (Id, Head, IsRequestOver) = (id, head, isRequestOver);
         (_sendWindow, _receiveWindow) = (new FlowWindow(sendBytes), new FlowWindow(receiveBytes));
         (IsStarted, IsEnding) = (false, false);
@@ -252,7 +261,7 @@ public sealed class Http2Stream : IBufferWriter<byte>, IValueTaskSource
 
     /// <summary>While a request waits for others, its bytes count against its own window alone. A few such requests would else use up the
     /// connection's window, and those they wait for could never be sent.</summary>
-    internal void SetParked(bool isParked)
+    public void SetParked(bool isParked)
     {
         bool mustFlush;
         lock (_writer.Gate)

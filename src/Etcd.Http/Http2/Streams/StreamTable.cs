@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using Etcd.Foundation;
 using Etcd.Http.Blocks;
 using Etcd.Http.Http2.Headers;
 using Etcd.Http.Http2.Output;
@@ -26,12 +27,12 @@ internal sealed class StreamTable
 
     /// <param name="streamWindowBytes">What the client may send on a stream before its reader looks at it.</param>
     /// <param name="emptied">Called when the last open stream has ended.</param>
-    public StreamTable(IByteSink sink, ConnectionMemory memory, int streamWindowBytes, long maxUnreadAnswers, Action emptied)
+    public StreamTable(IByteSink sink, ConnectionMemory memory, int streamWindowBytes, Action emptied)
     {
         _streamWindowBytes = streamWindowBytes;
         _receiveWindow = new FlowWindow(ConnectionWindowBytes);
         Memory = memory;
-        Writer = new FrameWriter(sink, memory, Close, maxUnreadAnswers);
+        Writer = new FrameWriter(sink, memory, Close);
         _emptied = emptied;
     }
 
@@ -112,7 +113,7 @@ internal sealed class StreamTable
     /// <summary>A request has ended that its client had cancelled.</summary>
     public void AbandonedWorkEnded()
     {
-        _abandoned--;
+        Invariant.Holds(--_abandoned >= 0, "a cancelled request ends once");
         Writer.ReportProgress();
     }
 
@@ -149,6 +150,7 @@ internal sealed class StreamTable
     {
         if (!stream.IsRequestOver)
             Writer.WriteReset(stream.Id, ErrorCode.NoError); // The client need not send the rest (RFC 9113 §8.1).
+        Invariant.Holds(stream.IsEnding && !stream.IsReset, "only a stream that its handler has ended is closed");
         Forget(stream);
         stream.ReleaseContent();
         if (stream.IsReusable && _idle.Count < MaxIdle)

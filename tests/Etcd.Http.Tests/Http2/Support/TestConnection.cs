@@ -30,7 +30,7 @@ internal sealed class TestConnection : IRequestRouter, IAsyncDisposable
     {
         _application = application;
         _toClient = new Pipe(new PipeOptions(pauseWriterThreshold: unreadBytes, resumeWriterThreshold: unreadBytes / 2));
-        Running = RunAsync(new Http2Connection(new Ends(_toServer.Reader, _toClient.Writer), socket: null, new ConnectionMemory(budget: null), Abort, this, limits ?? new HttpLimits(), TimeProvider.System, new ConnectionLog(new Logger(Log, LogLevel.Debug, TimeProvider.System), new IPEndPoint(IPAddress.Loopback, 7))));
+        Running = RunAsync(new Http2Connection(new Ends(_toServer.Reader, _toClient.Writer), socket: null, new ConnectionMemory(), Abort, this, limits ?? new HttpLimits(), TimeProvider.System, new ConnectionLog(new Logger(Log, LogLevel.Debug, TimeProvider.System), new IPEndPoint(IPAddress.Loopback, 7))));
     }
 
     /// <summary>What the server logs of this connection.</summary>

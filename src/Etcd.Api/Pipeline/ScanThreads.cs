@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 
-namespace Etcd.Api.Admission;
+namespace Etcd.Api.Pipeline;
 
 /// <summary>Threads for reads that go through many keys, one for each core. In the thread pool, which has as many, a few such reads would
 /// keep leases, health checks and the messages of other members waiting.</summary>

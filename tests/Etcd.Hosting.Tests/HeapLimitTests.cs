@@ -3,15 +3,15 @@ using Etcd.Server.Boot;
 
 namespace Etcd.Hosting.Tests;
 
-/// <summary>How the memory that the server may use is shared.</summary>
-public sealed class MemoryPlanTests
+/// <summary>How large the heap of a member may be.</summary>
+public sealed class HeapLimitTests
 {
     [Theory]
     [InlineData(1000)]
     [InlineData(-1)]
     public void Limit_NoServerCanLiveWith_IsRefused(long bytes)
     {
-        var refusal = Assert.Throws<BootException>(() => MemoryPlan.Apply(new ServerOptions { MemoryLimitBytes = bytes }));
+        var refusal = Assert.Throws<BootException>(() => HeapLimit.Apply(new ServerOptions { MemoryLimitBytes = bytes }));
         Assert.Equal($"--memory-limit={bytes} is less than a server needs", refusal.Message);
     }
 
@@ -20,19 +20,19 @@ public sealed class MemoryPlanTests
     {
         long heap = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
         var options = new ServerOptions { MemoryLimitBytes = 128 << 20 };
-        MemoryPlan.Apply(options);
+        HeapLimit.Apply(options);
         GC.Collect(0);
         Assert.Equal(heap, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
-        Assert.Equal((48 << 20, 24 << 20), (options.Member.MaxDataBytes, options.Member.LogBudget()));
+        Assert.Equal(96 << 20, options.Member.HeapBytes);
     }
 
     [Theory]
-    [InlineData(true, 2)]
-    [InlineData(false, 4)]
-    public void NoLimit_GivesTheDataAPartOfTheHeap(bool ownsProcess, int parts)
+    [InlineData(true, 1)]
+    [InlineData(false, 2)]
+    public void NoLimit_GivesAnEmbeddedMemberHalfOfTheHeap(bool ownsProcess, int parts)
     {
         var options = new ServerOptions { OwnsProcess = ownsProcess };
-        MemoryPlan.Apply(options);
-        Assert.Equal(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / parts, options.Member.MaxDataBytes);
+        HeapLimit.Apply(options);
+        Assert.Equal(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / parts, options.Member.HeapBytes);
     }
 }

@@ -4,7 +4,7 @@ using Etcd.Protocol.Errors;
 namespace Etcd.Grpc.Server;
 
 /// <summary>The <c>grpc_server_*</c> family and the byte counters of clients.</summary>
-public sealed class GrpcServerMetrics
+public sealed class GrpcServerMetrics : ICallListener
 {
     private readonly Dictionary<string, MethodMetrics> _byPath;
 
@@ -43,6 +43,14 @@ public sealed class GrpcServerMetrics
     public Counter SentBytes { get; }
 
     public MethodMetrics For(ServerMethod method) => _byPath[method.Path];
+
+    public void Ended(Call call, GrpcStatus status)
+    {
+        if (call is not ServerCall { HasStarted: true, Metrics: { } metrics })
+            return;
+        metrics.Handled(status.Code);
+        metrics.Handling?.Observe(call.Elapsed);
+    }
 }
 
 /// <summary>Counters of one method.</summary>

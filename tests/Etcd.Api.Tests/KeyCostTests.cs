@@ -1,14 +1,16 @@
 using System.Net;
 using Etcd.Api.Tests.Support;
+using Etcd.Foundation.Memory;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
+using Etcd.TestKit;
 using Google.Protobuf;
 using static Etcd.Api.Tests.Support.Requests;
 
 namespace Etcd.Api.Tests;
 
 /// <summary>Requests for many keys on a member that has memory for one of them at a time.</summary>
-public sealed class ListLaneTests
+public sealed class KeyCostTests
 {
     private const int Keys = 4000;
 
@@ -27,7 +29,7 @@ public sealed class ListLaneTests
     [Fact]
     public async Task Deletion_OfFewLongKeys_CountsTheirLength()
     {
-        await using ApiServer server = await ApiServer.StartAsync(new ApiOptions { MaxListBytes = 100_000 });
+        await using ApiServer server = await ApiServer.StartAsync(clients: Heaps.WithWork(500_000));
         foreach (int[] keys in Enumerable.Range(0, 300).Chunk(100))
             await server.Client.CallAsync<TxnResponse>(TxnPath, Txn([.. keys.Select(static key => Op(Put($"k{key:000}".PadRight(3000))))]));
         static TxnRequest DeleteUpTo(string end) => Txn(Op(new DeleteRangeRequest { Key = Bytes("k"), RangeEnd = Bytes(end) }));
@@ -69,7 +71,7 @@ public sealed class ListLaneTests
     [Fact]
     public async Task Txn_ThatWritesTooMuchAgain_IsRefusedBeforeItWrites()
     {
-        await using ApiServer server = await ApiServer.StartAsync(new ApiOptions { MaxListBytes = 100_000 });
+        await using ApiServer server = await ApiServer.StartAsync(clients: Heaps.WithWork(500_000));
         string[] keys = ["a", "b", "c", "d"];
         foreach (string key in keys)
             await server.Client.CallAsync<PutResponse>(PutPath, Put(key, new string('v', 90_000)));
@@ -83,7 +85,7 @@ public sealed class ListLaneTests
     [Fact]
     public async Task Txn_OfTooManyNestedReads_IsRefused()
     {
-        await using ApiServer server = await ApiServer.StartAsync(new ApiOptions { MaxListBytes = 100_000 });
+        await using ApiServer server = await ApiServer.StartAsync(clients: Heaps.WithWork(500_000));
         static TxnRequest Reads(int each) => Txn([.. Enumerable.Repeat(Op(Txn([.. Enumerable.Repeat(Op(Get("k")), each)])), each)]);
 
         await server.Client.AssertRefusedAsync(EtcdError.AnswerTooLarge, TxnPath, Reads(40));
@@ -95,7 +97,8 @@ public sealed class ListLaneTests
     public async Task Roles_CountAsData_AndLargeOnesAreListedInTurn()
     {
         const string Auth = "/etcdserverpb.Auth/";
-        await using ApiServer server = await ApiServer.StartAsync(new ApiOptions { MaxListBytes = 1 }, static options => options with { MaxDataBytes = 1_000_000 });
+        await using ApiServer server = await ApiServer.StartAsync(
+            configure: static options => options with { HeapBytes = Heaps.WithState(1_000_000) }, clients: Heaps.WithWork(1));
         var grant = new AuthRoleGrantPermissionRequest { Name = "r", Perm = new() { Key = Bytes(new string('k', 200_000)) } };
         await server.Client.CallAsync<AuthRoleAddResponse>(Auth + "RoleAdd", new AuthRoleAddRequest { Name = "r" });
         await server.Client.CallAsync<AuthRoleGrantPermissionResponse>(Auth + "RoleGrantPermission", grant);
@@ -113,7 +116,8 @@ public sealed class ListLaneTests
     [Fact]
     public async Task Client_ThatDoesNotRead_LosesItsAnswerWhenAnotherListWaits()
     {
-        await using ApiServer server = await StartAsync();
+        MemoryAccountant memory = Heaps.WithWork(Keys * 200);
+        await using ApiServer server = await StartAsync(memory);
         await server.Client.CallAsync<LeaseGrantResponse>("/etcdserverpb.Lease/LeaseGrant", new LeaseGrantRequest { ID = 1, TTL = 600 });
         await server.Client.CallAsync<PutResponse>(PutPath, new PutRequest(Put(new string('a', 100_000))) { Lease = 1 });
         byte[] message = GetPrefix("k").ToByteArray();
@@ -126,14 +130,15 @@ public sealed class ListLaneTests
         using HttpResponseMessage stalled = await server.Http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
 
         var keysOfLease = new LeaseTimeToLiveRequest { ID = 1, Keys = true };
-        Assert.Single((await server.Client.CallAsync<LeaseTimeToLiveResponse>("/etcdserverpb.Lease/LeaseTimeToLive", keysOfLease)).Keys);
+        Assert.Single((await memory.TickUntilAsync(
+            server.Client.CallAsync<LeaseTimeToLiveResponse>("/etcdserverpb.Lease/LeaseTimeToLive", keysOfLease))).Keys);
         await Assert.ThrowsAsync<HttpRequestException>(stalled.Content.ReadAsByteArrayAsync);
         Assert.Equal(Keys, (await server.Client.CallAsync<RangeResponse>(RangePath, GetPrefix("k"))).Kvs.Count);
     }
 
-    private static async Task<ApiServer> StartAsync()
+    private static async Task<ApiServer> StartAsync(MemoryAccountant? clients = null)
     {
-        ApiServer server = await ApiServer.StartAsync(new ApiOptions { MaxListBytes = Keys * 40 });
+        ApiServer server = await ApiServer.StartAsync(clients: clients ?? Heaps.WithWork(Keys * 200));
         foreach (int[] keys in Enumerable.Range(0, Keys).Chunk(100))
             await server.Client.CallAsync<TxnResponse>(TxnPath, Txn([.. keys.Select(static key => Op(Put($"k{key}", new string('v', 200))))]));
         return server;

@@ -1,39 +1,37 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using System.Net;
-using System.Threading.Channels;
 using Etcd.Foundation.Logging;
+using Etcd.Foundation.Memory;
 using Etcd.Http.Blocks;
 using Etcd.Http.Tests.Support;
+using Etcd.TestKit;
 using Microsoft.AspNetCore.Http;
 
 namespace Etcd.Http.Tests.Blocks;
 
-public sealed class BufferBudgetTests
+public sealed class BacklogTests
 {
     private static readonly TimeSpan s_limit = TimeSpan.FromMinutes(1);
 
     [Fact]
-    public async Task Exceeded_CutsOffTheLargestHolder_AndOthersWaitUntilItHasEnded()
+    public async Task Exceeded_EvictsTheLargestHolder_AndOthersWaitUntilItHasEnded()
     {
-        var budget = new BufferBudget(800, Logger.None);
-        var cutOff = Channel.CreateUnbounded<ConnectionMemory>();
-        using ConnectionMemory idle = new(budget), small = new(budget), large = new(budget);
-        foreach (ConnectionMemory connection in (ConnectionMemory[])[idle, small, large])
-            budget.Join(connection, () => cutOff.Writer.TryWrite(connection));
+        var memory = new MemoryAccountant(Heaps.WithBacklog(900));
+        var evicted = new TaskCompletionSource();
+        using ConnectionMemory idle = new(memory, static () => { }), small = new(memory, static () => { }), large = new(memory, evicted.SetResult);
 
-        large.Add(700);
+        large.Add(800);
         small.Add(200);
 
-        Assert.Same(large, await cutOff.Reader.ReadAsync().AsTask().WaitAsync(s_limit));
+        await evicted.Task.WaitAsync(s_limit);
         Assert.Equal((false, true), (idle.MustWait, small.MustWait));
         Task answering = idle.WaitForRoomAsync().AsTask();
         await large.WaitForRoomAsync().AsTask().WaitAsync(s_limit);
         Assert.False(answering.IsCompleted);
         large.Dispose();
         await answering.WaitAsync(s_limit);
-        large.Add(-700); // A block that comes back late.
-        Assert.Equal((200, false, 0), (budget.Bytes, small.MustWait, cutOff.Reader.Count));
+        Assert.Equal((false, 1), (small.MustWait, memory.RejectionsOf(MemoryUse.Backlog)));
     }
 
     [Theory]
@@ -41,7 +39,7 @@ public sealed class BufferBudgetTests
     [InlineData(2, 0)]
     public async Task Requests_ThatHaveEnded_DoNotCount(int major, int minor)
     {
-        await using TestHost server = await TestHost.StartAsync(EchoAsync, new HttpLimits { MaxBufferedBytes = 1 << 20 });
+        await using TestHost server = await TestHost.StartAsync(EchoAsync, WithBacklog(1 << 20));
         server.Client.DefaultRequestVersion = new Version(major, minor);
         for (int i = 0; i < 200; i++)
         {
@@ -56,14 +54,14 @@ public sealed class BufferBudgetTests
     public async Task Request_ThatHoldsTooMuch_LosesItsConnection_AndTheNextIsServed(int major, int minor)
     {
         var lines = new LogLines();
-        await using TestHost server = await TestHost.StartAsync(EchoAsync, new HttpLimits { MaxBufferedBytes = 1 << 20 }, log: new Logger(lines, LogLevel.Warn, TimeProvider.System));
+        await using TestHost server = await TestHost.StartAsync(EchoAsync, WithBacklog(1 << 20, new Logger(lines, LogLevel.Warn, TimeProvider.System)));
         server.Client.DefaultRequestVersion = new Version(major, minor);
 
         await Assert.ThrowsAsync<HttpRequestException>(() => server.Client.PostAsync("/", new ByteArrayContent(new byte[16 << 20])).WaitAsync(s_limit));
 
         using HttpResponseMessage next = await server.Client.PostAsync("/", new ByteArrayContent(new byte[50_000])).WaitAsync(s_limit);
         Assert.Equal(HttpStatusCode.OK, next.StatusCode);
-        Assert.Contains("closed the connections that hold most", Assert.Single(lines.All), StringComparison.Ordinal);
+        Assert.Contains("cut off the slowest clients", Assert.Single(lines.All), StringComparison.Ordinal);
     }
 
     [Theory]
@@ -71,7 +69,7 @@ public sealed class BufferBudgetTests
     [InlineData(2, 0)]
     public async Task LongHeaders_Count(int major, int minor)
     {
-        await using TestHost server = await TestHost.StartAsync(static context => Task.Delay(Timeout.Infinite, context.RequestAborted), new HttpLimits { MaxBufferedBytes = 100_000 });
+        await using TestHost server = await TestHost.StartAsync(static context => Task.Delay(Timeout.Infinite, context.RequestAborted), WithBacklog(100_000));
         server.Client.DefaultRequestVersion = new Version(major, minor);
         for (int i = 0; i < 50; i++)
             server.Client.DefaultRequestHeaders.Add($"x-{i}", new string('v', 1000));
@@ -82,16 +80,19 @@ public sealed class BufferBudgetTests
     [Fact]
     public void QuickAnswer_CountsUntilItIsSent()
     {
-        using var memory = new ConnectionMemory(new BufferBudget(1 << 20, Logger.None));
-        var reply = new Http1Reply(memory);
+        var accountant = new MemoryAccountant();
+        using var memory = new ConnectionMemory(accountant, static () => { });
+        var reply = new Http1Reply(new ClientConnection { Memory = memory });
         reply.Begin(new QuickHead(200, []));
 
         reply.Write(new byte[30_000]);
-        Assert.InRange(memory.Bytes, reply.Finish().Length, 65_536);
+        Assert.InRange(accountant.BytesOf(MemoryUse.Backlog), reply.Finish().Length, 65_536);
 
         reply.Shrink();
-        Assert.Equal(0, memory.Bytes);
+        Assert.Equal(0, accountant.BytesOf(MemoryUse.Backlog));
     }
+
+    private static HttpLimits WithBacklog(long bytes, Logger? log = null) => new() { Memory = new MemoryAccountant(Heaps.WithBacklog(bytes), log) };
 
     /// <summary>Leaves the body with the connection until it is whole.</summary>
     private static async Task EchoAsync(HttpContext context)

@@ -2,7 +2,7 @@ using System.Text;
 using Etcd.Cryptography;
 using Etcd.Server;
 
-namespace Etcd.Api.Http;
+namespace Etcd.Api.Pipeline;
 
 /// <summary>Checks passwords, which HTTP clients send with every request, and remembers the last right ones: bcrypt takes 50 ms.</summary>
 /// <remarks>Keeps no password: a digest of it and of the stored hash, under a key that is random per process and never leaves it. A changed

@@ -1,18 +1,16 @@
 using System.Text;
-using Microsoft.AspNetCore.Http;
 
-namespace Etcd.Api.Http;
+namespace Etcd.Api.Pipeline;
 
 /// <summary>User name and password of an <c>Authorization: Basic</c> header.</summary>
 internal readonly record struct BasicCredentials(string Name, string Password)
 {
     private const string Basic = "Basic ";
 
-    /// <returns>Null if the request has no such header, or a malformed one.</returns>
-    public static BasicCredentials? Of(HttpRequest request)
+    /// <returns>Null for another or a malformed header.</returns>
+    public static BasicCredentials? Of(string? header)
     {
-        string header = request.Headers.Authorization.ToString();
-        if (!header.StartsWith(Basic, StringComparison.OrdinalIgnoreCase))
+        if (header is null || !header.StartsWith(Basic, StringComparison.OrdinalIgnoreCase))
             return null;
         byte[] decoded = new byte[header.Length];
         if (!Convert.TryFromBase64String(header[Basic.Length..], decoded, out int length))

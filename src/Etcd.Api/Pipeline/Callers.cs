@@ -1,0 +1,116 @@
+using Etcd.Grpc.Server;
+using Etcd.Protocol.Errors;
+using Etcd.Server;
+using Etcd.Store.Apply;
+using Etcd.Store.Auth;
+
+namespace Etcd.Api.Pipeline;
+
+/// <summary>Finds out who makes a call, on every route, and proposes in that name.</summary>
+/// <remarks>Of the credentials that the call accepts, the first that is there decides (docs/formats/api.md#tokens):
+/// <list type="number">
+/// <item>a password, in a basic <c>authorization</c> header;</item>
+/// <item>a token in <c>token</c>, also an empty one, or in <c>authorization</c>, with or without <c>Bearer </c>;</item>
+/// <item>with <c>--client-cert-auth</c>, the common name of the client's certificate.</item>
+/// </list></remarks>
+public sealed class Callers(IMember member)
+{
+    private const string Bearer = "Bearer ";
+
+    private readonly VerifiedPasswords _passwords = new(member);
+
+    /// <summary>Sets <see cref="Call.Caller"/>. It stays until users or roles change, unless the call may outlast its token.</summary>
+    /// <returns>At once, and nobody, while authentication is off.</returns>
+    /// <exception cref="EtcdException">The token is invalid.</exception>
+    public ValueTask<Identity> ResolveAsync(Call call)
+    {
+        AuthView view = member.Auth.Current;
+        return !view.Enabled ? new(Identity.None)
+            : call.Caller is { } known && known.ResolvedAt == view.Revision && !known.Proof.HasFlag(Credentials.V2User) && !call.IsLasting
+                ? new(IdentityOf(known))
+            : LookUpAsync(call, view);
+    }
+
+    /// <summary>Refuses callers without credentials; any user will do.</summary>
+    /// <returns>Who it is; nobody while authentication is off.</returns>
+    public async ValueTask<Identity> RequireUserAsync(Call call)
+    {
+        Identity identity = await ResolveAsync(call);
+        return identity.UserName.Length > 0 || !member.Auth.Current.Enabled ? identity : throw new EtcdException(EtcdError.UserEmpty);
+    }
+
+    /// <summary>For plain HTTP. False while authentication is off: nobody is a user then.</summary>
+    public async ValueTask<bool> IsRootAsync(Call call)
+    {
+        AuthView view = member.Auth.Current;
+        try
+        {
+            // As for v3's keys, a JSON web token ends with the next change of users.
+            return view.Enabled && await ResolveAsync(call) is var who && who.AuthRevision >= view.Revision && view.CheckAdmin(who) is null;
+        }
+        catch (EtcdException)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>Whether the caller is root, or need not be. A member that has not caught up may not know that authentication is on.</summary>
+    public async ValueTask<bool> MaySeeAllAsync(Call call) => (member.IsReady && !member.Auth.Current.Enabled) || await IsRootAsync(call);
+
+    /// <summary>Proposes a request in the caller's name.</summary>
+    public ValueTask<ApplyResult> ProposeAsync(ServerCall call, RequestKind kind, ReadOnlyMemory<byte> request)
+    {
+        ValueTask<Identity> identity = ResolveAsync(call);
+        return identity.IsCompletedSuccessfully
+            ? ProposeAsync(call, kind, request, identity.Result)
+            : ProposeSlowAsync(call, kind, request, identity);
+    }
+
+    private ValueTask<ApplyResult> ProposeAsync(ServerCall call, RequestKind kind, ReadOnlyMemory<byte> request, Identity identity)
+    {
+        // Members of older versions overlook parts of a transaction (see KeyPermissions): an entry that some apply and others refuse
+        // would make them differ, so it must not get into the log (docs/formats/peer.md#mixed-versions).
+        AuthView view = member.Auth.Current;
+        return kind == RequestKind.Txn && view.Enabled && KeyPermissions.CheckTxn(view, identity, request.Span, member.Leases) is { } refusal
+            ? new ValueTask<ApplyResult>(ApplyResult.Refused(refusal))
+            : member.ProposeAsync(kind, request, identity, call.CancellationToken);
+    }
+
+    private async ValueTask<ApplyResult> ProposeSlowAsync(ServerCall call, RequestKind kind, ReadOnlyMemory<byte> request, ValueTask<Identity> identity) =>
+        await ProposeAsync(call, kind, request, await identity);
+
+    /// <summary>The token that the call brings, be it good or not; null if it brings none.</summary>
+    public static string? TokenOf(Call call)
+    {
+        string? token = call.GetHeader("token") ?? call.GetHeader("authorization");
+        return token is not null && token.StartsWith(Bearer, StringComparison.Ordinal) ? token[Bearer.Length..] : token;
+    }
+
+    private static Identity IdentityOf(Caller? caller) => caller is null ? Identity.None : new Identity(caller.Name, caller.AuthRevision);
+
+    private async ValueTask<Identity> LookUpAsync(Call call, AuthView view)
+    {
+        Caller? caller = null;
+        string? token = TokenOf(call);
+        if (BasicCredentials.Of(token) is (string name, string password) && call.Accepts.HasFlag(Credentials.Password))
+        {
+            // Only root has a use for one, and the same name may be that of a v2 user, whose every request would cost a bcrypt.
+            if (view.CheckAdmin(new Identity(name, view.Revision)) is null && view.PasswordHashOf(name) is { IsEmpty: false } hash
+                && await _passwords.IsRightAsync(hash.ToStringUtf8(), password, call.CancellationToken))
+            {
+                caller = new Caller(name, Credentials.Password, view.Revision, view.Revision);
+            }
+        }
+        else if (token is not null)
+        {
+            Identity found = await member.Tokens.FindAsync(token, call.CancellationToken) ?? throw new EtcdException(EtcdError.InvalidAuthToken);
+            caller = new Caller(found.UserName, Credentials.Token, found.AuthRevision, view.Revision);
+        }
+        else if (call.Connection is { CertificateNamesUser: true, CommonName.Length: > 0 } client && call.Accepts.HasFlag(Credentials.Certificate))
+        {
+            caller = new Caller(client.CommonName, Credentials.Certificate, view.Revision, view.Revision);
+        }
+        call.Caller = caller ?? (call.Caller?.Proof.HasFlag(Credentials.V2User) == true ? call.Caller : null);
+        return IdentityOf(caller);
+    }
+}

@@ -1,0 +1,50 @@
+using Etcd.Grpc.Server;
+using Etcd.Http;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+
+namespace Etcd.Api.Pipeline;
+
+/// <summary>A call whose result is an HTTP status.</summary>
+public abstract class PlainCall : Call
+{
+    public abstract int HttpStatus { get; }
+}
+
+/// <summary>A request for an <see cref="HttpRoute"/>.</summary>
+public sealed class HttpCall : PlainCall
+{
+    internal HttpCall(HttpContext context, HttpRoute route)
+    {
+        (Context, Served, Connection) = (context, route, context.Features.Get<ClientConnection>() ?? new ClientConnection());
+        context.Features.Set(this);
+    }
+
+    public HttpContext Context { get; }
+
+    public override string Route => Served.Path;
+
+    public override ClientConnection Connection { get; }
+
+    public override CancellationToken CancellationToken => Context.RequestAborted;
+
+    public override bool IsLasting => Served.IsLasting;
+
+    public override int HttpStatus => Context.Response.StatusCode;
+
+    // A proxy shows its own certificate for all its clients, and a browser shows its user's for any page that asks.
+    public override Credentials Accepts => Context.Request.Headers is var headers && (headers.ContainsKey("X-Forwarded-For") || headers.Origin.Count > 0)
+        ? Served.Accepts & ~Credentials.Certificate
+        : Served.Accepts;
+
+    internal HttpRoute Served { get; }
+
+    /// <summary>The call that a handler's request belongs to.</summary>
+    public static HttpCall Of(HttpContext context) => context.Features.GetRequiredFeature<HttpCall>();
+
+    public override string? GetHeader(string name) => Context.Request.Headers[name].ToString() is { Length: > 0 } value ? value : null;
+
+    public override async ValueTask FlushAsync() => await Context.Response.BodyWriter.FlushAsync(CancellationToken);
+
+    public override void CutOff() => Context.Abort();
+}

@@ -1,0 +1,25 @@
+using System.Collections.Concurrent;
+using System.Globalization;
+using Etcd.Foundation.Metrics;
+using Etcd.Grpc;
+using Etcd.Grpc.Server;
+
+namespace Etcd.Api.Pipeline;
+
+/// <summary>Counts plain HTTP requests, as <see cref="GrpcServerMetrics"/> counts the calls of the v3 API.</summary>
+internal sealed class HttpCallMetrics(MetricRegistry registry) : ICallListener
+{
+    private readonly ConcurrentDictionary<(string Route, int Status), Counter> _counters = new();
+    private readonly MetricFamily<Counter> _family =
+        registry.AddCounterFamily("etcd_server_http_requests_total", "HTTP requests that ended, by route and status.", "route", "code");
+
+    public void Ended(Call call, GrpcStatus status)
+    {
+        if (call is not PlainCall plain)
+            return;
+        _counters.GetOrAdd(
+            (plain.Route, plain.HttpStatus),
+            static (key, family) => family.With(key.Route, key.Status.ToString(CultureInfo.InvariantCulture)),
+            _family).Increment();
+    }
+}

@@ -1,0 +1,98 @@
+using System.Runtime.CompilerServices;
+using Etcd.Api.Admission;
+using Etcd.Grpc;
+using Etcd.Grpc.Server;
+using Etcd.Protocol.Errors;
+using Etcd.Server;
+
+namespace Etcd.Api.Pipeline;
+
+/// <summary>The way of every client request to its handler: identify and authorize, rate-limit, reserve, run, record
+/// (docs/development/pipeline.md).</summary>
+internal sealed class RequestPipeline(IMember member, RateLimiter limits, CallRecorder recorder)
+{
+    /// <summary>Runs a call whose transport records it and releases its memory, when its status is final.</summary>
+    public ValueTask<GrpcStatus> RunAsync(Route route, Call call)
+    {
+        ValueTask<EtcdError?> denial = route.Right(call);
+        if (!denial.IsCompletedSuccessfully)
+            return RunStepsAsync(route, call, denial, known: null);
+        if (denial.Result is var denied && (denied is not null || limits.Counts(route)))
+            return RunStepsAsync(route, call, new ValueTask<EtcdError?>(denied), known: null);
+        // Nearly all calls wait for nothing here, and need no state machine.
+        Need need = route.Cost(call);
+        return need.IsNothing ? route.RunAsync(call) : RunStepsAsync(route, call, denial: default, need);
+    }
+
+    /// <summary>Runs a plain HTTP request from its start to its record.</summary>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
+    public async ValueTask ServeAsync(Route route, Call call, Func<Call, GrpcStatus, Task> reject)
+    {
+        GrpcStatus status = CallStatus.Broken;
+        call.Start();
+        try
+        {
+            try
+            {
+                status = await RunAsync(route, call);
+            }
+            catch (EtcdException rejection)
+            {
+                status = rejection.Error;
+            }
+            if (!status.IsOk)
+                await reject(call, status);
+        }
+        catch (OperationCanceledException)
+        {
+            status = CallStatus.Canceled;
+            throw;
+        }
+        finally
+        {
+            call.Memory.Release();
+            recorder.Record(call, status);
+        }
+    }
+
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    private async ValueTask<GrpcStatus> RunStepsAsync(Route route, Call call, ValueTask<EtcdError?> denial, Need? known)
+    {
+        if (await denial is { } denied && await ConfirmAsync(route, call, denied) is { } confirmed)
+            return confirmed;
+        using RateLimiter.Admission? admission = limits.Admit(route, call);
+        if (admission?.Rejection is { } tooFast)
+            return tooFast;
+
+        Need need = known ?? route.Cost(call);
+        if (need.Kind == NeedKind.Parked)
+            return call.Memory.TryPark(need.Bytes) ? await route.RunAsync(call) : EtcdError.TooManyLargeRequests;
+        for (long reserved = 0; need.Bytes >= 2 * reserved && need.Bytes > CallMemory.TinyBytes;)
+        {
+            ValueTask reserving = call.Memory.ReserveAsync(need.Bytes - reserved);
+            bool waits = !reserving.IsCompleted;
+            await reserving;
+            // A list may grow while its request waits. One that has doubled waits for more.
+            (reserved, need) = (need.Bytes, waits ? route.Cost(call) : need);
+        }
+
+        call.IsScan = need.Kind == NeedKind.Scan;
+        if (need.Kind != NeedKind.Whole || need.Bytes <= CallMemory.SmallBodyBytes)
+            return await route.RunAsync(call);
+        await ScanThreads.Enter(call.CancellationToken);
+        GrpcStatus status = await route.RunAsync(call);
+        if (status.IsOk)
+            await call.Memory.FlushAsync(need.Bytes);
+        return status;
+    }
+
+    /// <summary>The right may have been granted, or authentication switched off, in an entry that is not applied here yet.</summary>
+    private async ValueTask<EtcdError?> ConfirmAsync(Route route, Call call, EtcdError denied)
+    {
+        bool isAboutUsers = denied == EtcdError.PermissionDenied || denied == EtcdError.UserEmpty || denied == EtcdError.UserNotFound;
+        if (!isAboutUsers || !member.IsReady || !member.HasLeader || Rights.IsSerializable(route, call))
+            return denied;
+        await member.ReadBarrierAsync(call.CancellationToken);
+        return await route.Right(call);
+    }
+}

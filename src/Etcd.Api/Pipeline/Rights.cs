@@ -1,0 +1,83 @@
+using Etcd.Grpc;
+using Etcd.Grpc.Server;
+using Etcd.Protocol.Errors;
+using Etcd.Protocol.Wire;
+using Etcd.Server;
+using Etcd.Store.Apply;
+using Etcd.Store.Auth;
+using Etcd.Store.Mvcc;
+
+namespace Etcd.Api.Pipeline;
+
+/// <summary>The rights that routes can need while authentication is on (docs/security.md#routes).</summary>
+/// <remarks>They keep callers from the member's memory and log. What applies an entry, or reads after a barrier, checks again.</remarks>
+public sealed class Rights(IMember member, Callers callers, ApiOptions options)
+{
+    public static Right Anybody { get; } = static _ => default;
+
+    /// <summary>It carries requests that are authorized one by one: the messages of a stream, or the calls of the JSON gateway.</summary>
+    public static Right PerMessage => Anybody;
+
+    /// <summary>Any user.</summary>
+    public Right User => call => member.Auth.Current.Enabled ? CheckAsync(call, static (view, who, _) => CheckUser(view, who)) : default;
+
+    /// <summary>A user with the role root.</summary>
+    public Right Root => call => member.Auth.Current.Enabled ? CheckAsync(call, static (view, who, _) => view.CheckAdmin(who)) : default;
+
+    /// <summary>For what nothing checks when it is applied: a member that lags may not know that authentication is on.</summary>
+    public Right RootAfterCatchingUp => async call =>
+    {
+        if (!member.Auth.Current.Enabled && member.HasLeader)
+            await member.ReadBarrierAsync(call.CancellationToken);
+        return await Root(call);
+    };
+
+    /// <summary>Rights to all keys that the request names.</summary>
+    public Right Keys(RequestOpKind kind)
+    {
+        Func<AuthView, Identity, Call, EtcdError?> check = (view, who, call) => kind switch
+        {
+            RequestOpKind.Range => KeyPermissions.CheckRange(view, who, call.Message.Span),
+            RequestOpKind.Put => KeyPermissions.CheckPut(view, who, call.Message.Span, member.Leases),
+            RequestOpKind.DeleteRange => KeyPermissions.CheckDeleteRange(view, who, call.Message.Span),
+            _ => KeyPermissions.CheckTxn(view, who, call.Message.Span, member.Leases),
+        };
+        // Compat: an invalid request is reported before a missing right.
+        return call => !member.Auth.Current.Enabled ? default : Validate(kind, call.Message.Span) is { } invalid ? new(invalid) : CheckAsync(call, check);
+    }
+
+    /// <summary>Whether the client wants this member's own view, also if that is old. Only for a request that was validated.</summary>
+    internal static bool IsSerializable(Route route, Call call) => route.RatedAs switch
+    {
+        RequestOpKind.Range => RangeRequestFields.Parse(call.Message.Span).Serializable,
+        RequestOpKind.Txn => RequestValidation.IsSerializable(call.Message.Span),
+        _ => false,
+    };
+
+    private static EtcdError? CheckUser(AuthView view, Identity who) => view.Enabled && who.UserName.Length == 0 ? EtcdError.UserEmpty : null;
+
+    private async ValueTask<EtcdError?> CheckAsync(Call call, Func<AuthView, Identity, Call, EtcdError?> check)
+    {
+        // The view first: an identity that is older than it would be rejected.
+        AuthView view = member.Auth.Current;
+        return check(view, await callers.ResolveAsync(call), call);
+    }
+
+    private EtcdError? Validate(RequestOpKind kind, ReadOnlySpan<byte> request)
+    {
+        try
+        {
+            return kind switch
+            {
+                RequestOpKind.Range => RequestValidation.Range(request),
+                RequestOpKind.Put => RequestValidation.Put(request),
+                RequestOpKind.DeleteRange => RequestValidation.DeleteRange(request),
+                _ => RequestValidation.Txn(request, options.MaxTxnOps),
+            };
+        }
+        catch (WireFormatException problem)
+        {
+            throw new RpcException(CallStatus.BadRequestMessage(problem.Message), problem);
+        }
+    }
+}

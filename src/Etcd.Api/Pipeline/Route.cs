@@ -1,0 +1,41 @@
+using Etcd.Grpc;
+using Etcd.Grpc.Server;
+using Etcd.Protocol.Errors;
+using Etcd.Protocol.Wire;
+
+namespace Etcd.Api.Pipeline;
+
+/// <summary>Who may call a route; the usual ones are in <see cref="Rights"/>.</summary>
+/// <returns>Null to go on.</returns>
+public delegate ValueTask<EtcdError?> Right(Call call);
+
+/// <summary>The memory that a call needs; the usual ones are in <see cref="Costs"/>. Asked only after its caller is authorized.</summary>
+/// <exception cref="EtcdException">There will never be so much.</exception>
+public delegate Need Cost(Call call);
+
+/// <summary>Something that clients can call (docs/development/pipeline.md).</summary>
+public abstract class Route(string path)
+{
+    public string Path => path;
+
+    public required Right Right { get; init; }
+
+    public required Cost Cost { get; init; }
+
+    /// <summary>The kind of key-value request as which it counts against <c>--limits-file</c>; null if it does not.</summary>
+    public RequestOpKind? RatedAs { get; init; }
+
+    internal abstract ValueTask<GrpcStatus> RunAsync(Call call);
+}
+
+/// <summary>A method of the v3 API, over gRPC, JSON and WebSockets.</summary>
+internal sealed class Rpc(string service, string name, GrpcHandler handler, MethodKind kind = MethodKind.Unary) : Route($"/{service}/{name}")
+{
+    /// <inheritdoc cref="ServerMethod.IsQuick"/>
+    public RequestTest? IsQuick { get; init; }
+
+    /// <summary>The only way from a transport to the handler.</summary>
+    public ServerMethod Through(RequestPipeline pipeline) => new(service, name, kind, call => pipeline.RunAsync(this, call)) { IsQuick = IsQuick };
+
+    internal override ValueTask<GrpcStatus> RunAsync(Call call) => handler((ServerCall)call);
+}

@@ -1,0 +1,70 @@
+using System.Diagnostics;
+using Etcd.Http;
+
+namespace Etcd.Grpc.Server;
+
+/// <summary>One request of a client, whatever its protocol: what the request pipeline and its listeners see.</summary>
+public abstract class Call
+{
+    private long _startedAt;
+
+    /// <summary>The path of its method, or of its HTTP route. Clients cannot invent one.</summary>
+    public abstract string Route { get; }
+
+    /// <summary>The client, as far as the transport knows it.</summary>
+    public abstract ClientConnection Connection { get; }
+
+    /// <summary>Fires when the client is gone, its deadline has passed or the call was aborted.</summary>
+    public abstract CancellationToken CancellationToken { get; }
+
+    /// <summary>The request message last read, not copied: valid until the next read or the end of the call. Empty in plain HTTP.</summary>
+    public virtual ReadOnlyMemory<byte> Message => default;
+
+    /// <summary>The kinds of credentials that can name its caller.</summary>
+    public abstract Credentials Accepts { get; }
+
+    /// <summary>Whether it may last for hours, so that its credentials can expire meanwhile.</summary>
+    public abstract bool IsLasting { get; }
+
+    /// <summary>Who makes it. Null without credentials, while authentication is off, and on routes that are open to anybody.</summary>
+    public Caller? Caller { get; set; }
+
+    /// <summary>What it holds of the member's memory.</summary>
+    public CallMemory Memory => field ??= new CallMemory(this);
+
+    /// <summary>How many times its size a response takes in memory while it is sent.</summary>
+    public virtual int ResponseCopies => 1;
+
+    /// <summary>Bytes of the response messages that have been begun.</summary>
+    public long ResponseBytes { get; protected set; }
+
+    /// <summary>Set with a rejection: when the client may try again. Zero says nothing.</summary>
+    public TimeSpan RetryAfter { get; set; }
+
+    /// <summary>It goes through so many keys that it must leave the thread pool.</summary>
+    public bool IsScan { get; set; }
+
+    /// <summary>Whether it got as far as the pipeline.</summary>
+    public bool HasStarted => _startedAt != 0;
+
+    /// <summary>Time since then; zero before.</summary>
+    public TimeSpan Elapsed => HasStarted ? Stopwatch.GetElapsedTime(_startedAt) : TimeSpan.Zero;
+
+    /// <summary>First value of a request header; null if absent.</summary>
+    /// <param name="name">Lower case.</param>
+    public abstract string? GetHeader(string name);
+
+    /// <summary>Sends what was written and waits while the client is slower than we are.</summary>
+    /// <exception cref="OperationCanceledException">The client is gone.</exception>
+    public abstract ValueTask FlushAsync();
+
+    /// <summary>Drops what the client has not read, and ends a flush that waits for it. Callable from any thread while the handler runs.</summary>
+    public virtual void CutOff()
+    {
+    }
+
+    public virtual void Start() => _startedAt = Stopwatch.GetTimestamp();
+
+    /// <summary>Before the object serves another request.</summary>
+    protected void Reset() => (_startedAt, Caller, ResponseBytes, RetryAfter, IsScan) = (0, null, 0, TimeSpan.Zero, false);
+}

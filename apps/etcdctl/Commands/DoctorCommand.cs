@@ -20,11 +20,11 @@ internal static class DoctorCommand
     public static Command Create() => new Command
     {
         Use = "doctor",
-        Short = "Says what is wrong with the cluster, and which command mends it",
+        Short = "Says what is wrong with the cluster, and which command fixes it",
         Long = """
             Asks every member of the cluster and reports what is wrong: members, quorum, versions, clocks, disks,
-            quota, fragmentation, alarms, certificates, leases and watchers. Each finding comes with a command that
-            can be pasted into a shell. It changes nothing.
+            quota, fragmentation, memory, alarms, certificates, leases and watchers. Each finding comes with a command
+            that can be pasted into a shell. It changes nothing.
 
             Exit code 0: healthy; 1: warnings; 2: something does not work. --write-out=json is for programs.
             """,

@@ -367,10 +367,9 @@ public sealed class Member : IMember, IAsyncDisposable
         _upkeep.Dispose();
         await _network.StopAsync();
         _raftThread.Stop();
-        _logThread.Stop();
         _applyThread.Stop();
         _snapshots.Finish();
-        _logThread.Stop();
+        _logThread.Stop(); // Last: a snapshot that ended just now needs its record.
         _proposer.Stop(); // What slipped in while the threads ended.
         _retirement.Dispose();
         CloseFiles();

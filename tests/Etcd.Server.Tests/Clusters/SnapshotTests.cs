@@ -1,3 +1,4 @@
+using Etcd.Foundation.Threading;
 using Etcd.Protocol.Errors;
 using Etcd.Server.Feed;
 using Etcd.Store.Membership;
@@ -114,6 +115,43 @@ public sealed class SnapshotTests
             cluster.Network.Reconnect(lagging.MemberId);
             await cluster.AssertSameStateAsync();
             await TestCluster.WaitUntilAsync(() => cluster.Network.SnapshotsDelivered > delivered, "the whole log was kept");
+        }
+    }
+
+    [Fact]
+    public async Task Snapshot_ThatEndsDuringTheStop_GetsItsRecordInTheLog()
+    {
+        var lines = new LogLines();
+        bool Has(string message) => lines.Heads.Any(head => head.Message == message);
+        await using var cluster = new TestCluster
+        {
+            Log = lines.Log,
+            Settings = static options => options with { SnapshotCount = 10, Executor = new LateJobs() },
+        };
+        await cluster.StartAsync("a");
+        for (int i = 0; i < 20; i++)
+            await cluster["a"].PutSoonAsync("k");
+        Assert.Equal((true, false), (Has("triggering snapshot"), Has("saved snapshot")));
+        await cluster.StopAsync("a");
+        Assert.True(Has("saved snapshot"));
+    }
+
+    /// <summary>Background jobs run only when somebody waits for them.</summary>
+    private sealed class LateJobs : IExecutor
+    {
+        public bool HasThreads => true;
+
+        public IOwnerLoop NewLoop(string name, Action<Exception> failed) => ThreadExecutor.Instance.NewLoop(name, failed);
+
+        public void Post(IThreadPoolWorkItem work) => ThreadExecutor.Instance.Post(work);
+
+        public IBackgroundJob Start(Action work) => new Job(work);
+
+        private sealed class Job(Action work) : IBackgroundJob
+        {
+            public bool IsFinished => false;
+
+            public void Finish() => work();
         }
     }
 }

@@ -14,6 +14,14 @@ public static class Heaps
     /// <summary>For the events that wait for watchers.</summary>
     public static long WithEvents(long bytes) => bytes == long.MaxValue ? MemoryAccountant.Unlimited : WithBacklog(4 * bytes);
 
+    /// <summary>So much for the events that wait. Watches do not run short.</summary>
+    public static MemoryAccountant ForEvents(long bytes)
+    {
+        var memory = new MemoryAccountant(WithEvents(bytes));
+        memory.Charge(MemoryUse.Sessions, int.MinValue);
+        return memory;
+    }
+
     /// <summary>One request can reserve so much. Sessions and backlog do not run short.</summary>
     public static MemoryAccountant WithWork(long bytes)
     {

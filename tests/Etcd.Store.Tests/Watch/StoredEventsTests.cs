@@ -24,9 +24,9 @@ public sealed class StoredEventsTests
     [InlineData(WatchFlags.PreviousKeyValue | WatchFlags.Fragment, true)]
     public void LargeDeletion_ComesAsWithMuchMemory(WatchFlags flags, bool isFromHistory)
     {
-        Assert.Equal(Read(new MvccOptions()), Read(Little));
+        Assert.Equal(Read(new MvccOptions(), isStored: false), Read(Little, isStored: true));
 
-        List<WatchResponse> Read(MvccOptions options)
+        List<WatchResponse> Read(MvccOptions options, bool isStored)
         {
             using StoreFixture fixture = Fill(options);
             using var reader = new WatchReader(fixture.Store.Watches, fragmentBytes: 3 * ValueBytes);
@@ -37,7 +37,7 @@ public sealed class StoredEventsTests
             fixture.Store.Watches.CatchUpStep();
             List<WatchResponse> responses = reader.ReadAll()[1..];
             Assert.Equal(20, responses.Sum(static response => response.Events.Count(static change => change.PrevKv.Value.Length == ValueBytes)));
-            Assert.Equal(options == Little, reader.StoredPieces > 0);
+            Assert.Equal(isStored, reader.StoredPieces > 0);
             return responses;
         }
     }

@@ -44,7 +44,7 @@ public class WatchProperties
     private sealed class Run(int seed, long allQueuesBytes)
     {
         private readonly Random _random = new(seed);
-        private readonly StoreFixture _fixture = new(options: new MvccOptions { WatchQueueBytes = 40_000, Memory = new(Heaps.WithEvents(allQueuesBytes)) });
+        private readonly StoreFixture _fixture = new(options: new MvccOptions { WatchQueueBytes = 40_000, Memory = Heaps.ForEvents(allQueuesBytes) });
         private readonly NaiveStore _twin = new();
         private readonly List<Client> _clients = [];
         private int _fellBehind, _storedPieces;

@@ -17,7 +17,7 @@ tests:
         eval_time: 8m
         exp_alerts:
           - exp_labels: {severity: warning, job: etcd, instance: c}
-            exp_annotations: {summary: etcd member c does not answer}
+            exp_annotations: {summary: etcd member c does not respond}
       - {alertname: EtcdNoQuorum, eval_time: 9m}
 
   - name: two of three members are down
@@ -34,7 +34,38 @@ tests:
         eval_time: 5m
         exp_alerts:
           - exp_labels: {severity: critical, job: etcd}
-            exp_annotations: {summary: 'cluster etcd has lost its majority and refuses writes: 1 members are left'}
+            exp_annotations: {summary: 'cluster etcd has lost its majority and rejects writes: 1 members are left'}
+
+  - name: the state grows until writes are rejected, while another use is busy but rejects nothing
+    interval: 1m
+    input_series:
+      - series: etcd_server_memory_bytes{instance="a", use="state"}
+        values: 80x9 90x9 100x4 50x15
+      - series: etcd_server_memory_bytes{instance="a", use="work"}
+        values: 100x40
+      - series: etcd_server_memory_limit_bytes{instance="a", use="state"}
+        values: 100x40
+      - series: etcd_server_memory_limit_bytes{instance="a", use="work"}
+        values: 100x40
+      - series: etcd_server_memory_rejections_total{instance="a", use="state"}
+        values: 0x19 7x20
+      - series: etcd_server_memory_rejections_total{instance="a", use="work"}
+        values: 3x40
+    alert_rule_test:
+      - {alertname: EtcdMemoryNearLimit, eval_time: 9m}
+      - alertname: EtcdMemoryNearLimit
+        eval_time: 16m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a, use: state}
+            exp_annotations: {summary: 'keys, leases and users take 90% of their memory on a; at 100 % it rejects writes'}
+      - {alertname: EtcdMemoryRejections, eval_time: 19m}
+      - alertname: EtcdMemoryRejections
+        eval_time: 21m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a, use: state}
+            exp_annotations: {summary: 'etcd member a rejects requests or disconnects clients: its memory for "state" is full'}
+      - {alertname: EtcdMemoryNearLimit, eval_time: 30m}
+      - {alertname: EtcdMemoryRejections, eval_time: 30m}
 
   - name: quota, certificate, backup
     interval: 1m
@@ -52,12 +83,12 @@ tests:
         eval_time: 24h
         exp_alerts:
           - exp_labels: {severity: warning, instance: a}
-            exp_annotations: {summary: 'the database of a fills 90% of its quota; at 100 % etcd refuses writes'}
+            exp_annotations: {summary: 'the database of a fills 90% of its quota; at 100 % etcd rejects writes'}
       - alertname: EtcdCertificateExpires
         eval_time: 24h
         exp_alerts:
           - exp_labels: {severity: warning, instance: a, subject: CN=a}
-            exp_annotations: {summary: 'the certificate CN=a of a ends in 9.0 days'}
+            exp_annotations: {summary: 'the certificate CN=a of a expires in 9.0 days'}
       - {alertname: EtcdBackupMissing, eval_time: 25h}
       - alertname: EtcdBackupMissing
         eval_time: 27h

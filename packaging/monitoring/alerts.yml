@@ -1,5 +1,5 @@
 # Alerts for etcd clusters: add this file to rule_files in prometheus.yml. Members are all targets of one job whose name contains "etcd".
-# docs/operations.md says what to do about each. `promtool test rules alerts.test.yml` tests them.
+# docs/troubleshooting.md says what to do about each. `promtool test rules alerts.test.yml` tests them.
 groups:
   - name: etcd
     rules:
@@ -8,14 +8,14 @@ groups:
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: 'etcd member {{ $labels.instance }} does not answer'
+          summary: 'etcd member {{ $labels.instance }} does not respond'
 
       - alert: EtcdNoQuorum
         expr: sum by (job) (up{job=~".*etcd.*"}) < floor(count by (job) (up{job=~".*etcd.*"}) / 2) + 1
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: 'cluster {{ $labels.job }} has lost its majority and refuses writes: {{ $value }} members are left'
+          summary: 'cluster {{ $labels.job }} has lost its majority and rejects writes: {{ $value }} members are left'
 
       - alert: EtcdNoLeader
         expr: etcd_server_has_leader == 0
@@ -60,7 +60,7 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: 'the database of {{ $labels.instance }} fills {{ $value | humanizePercentage }} of its quota; at 100 % etcd refuses writes'
+          summary: 'the database of {{ $labels.instance }} fills {{ $value | humanizePercentage }} of its quota; at 100 % etcd rejects writes'
 
       - alert: EtcdQuotaWillBeReached
         expr: predict_linear(etcd_mvcc_db_total_size_in_use_in_bytes[4h], 4 * 3600) > etcd_server_quota_backend_bytes and etcd_mvcc_db_total_size_in_use_in_bytes / etcd_server_quota_backend_bytes > 0.5
@@ -80,7 +80,7 @@ groups:
         expr: etcd_debugging_server_alarms > 0
         labels: {severity: critical}
         annotations:
-          summary: 'the cluster of {{ $labels.instance }} has the alarm {{ $labels.alarm_type }} and refuses writes'
+          summary: 'the cluster of {{ $labels.instance }} has the alarm {{ $labels.alarm_type }} and rejects writes'
 
       - alert: EtcdFewFileDescriptors
         expr: process_open_fds{job=~".*etcd.*"} / process_max_fds > 0.8
@@ -89,12 +89,25 @@ groups:
         annotations:
           summary: 'etcd member {{ $labels.instance }} has few file descriptors left: each client connection needs one'
 
-      # Not in etcd in Go.
+      # Go's etcd has none of the metrics of the next three alerts.
+      - alert: EtcdMemoryNearLimit
+        expr: etcd_server_memory_bytes{use="state"} / etcd_server_memory_limit_bytes{use="state"} > 0.8
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'keys, leases and users take {{ $value | humanizePercentage }} of their memory on {{ $labels.instance }}; at 100 % it rejects writes'
+
+      - alert: EtcdMemoryRejections
+        expr: increase(etcd_server_memory_rejections_total[5m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: 'etcd member {{ $labels.instance }} rejects requests or disconnects clients: its memory for "{{ $labels.use }}" is full'
+
       - alert: EtcdCertificateExpires
         expr: (etcd_tls_certificate_not_after_seconds - time()) / 86400 < 14
         labels: {severity: warning}
         annotations:
-          summary: 'the certificate {{ $labels.subject }} of {{ $labels.instance }} ends in {{ $value | printf "%.1f" }} days'
+          summary: 'the certificate {{ $labels.subject }} of {{ $labels.instance }} expires in {{ $value | printf "%.1f" }} days'
 
       # Needs node_exporter on the members' machines.
       - alert: EtcdDiskFull

@@ -22,12 +22,14 @@ public sealed class MemoryTests
             finding.What);
     }
 
-    [Fact]
-    public void State_FarAboveTheLimit_IsAnErrorAndNeedsMoreThanTwiceTheMemory()
+    [Theory]
+    [InlineData(97, "512 MiB")]
+    [InlineData(192, "1.0 GiB")]
+    public void State_AboveTheLimit_IsAnErrorAndNeedsAMultipleOfTheMemory(long mebibytes, string needed)
     {
-        Finding finding = Holding(stateMebibytes: 192).OnlyFinding();
+        Finding finding = Holding(mebibytes).OnlyFinding();
         Assert.Equal(Severity.Error, finding.Severity);
-        Assert.EndsWith("from 256 MiB to 1.0 GiB", finding.What, StringComparison.Ordinal);
+        Assert.EndsWith($"from 256 MiB to {needed}", finding.What, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -60,7 +60,8 @@ internal static class MemoryCheck
     private static string Remedy(MemberFacts member, double fraction)
     {
         double memory = member.Metrics.Sum("etcd_server_memory_heap_limit_bytes") / HeapFraction;
-        return $"delete keys and compact, or raise its memory from {ByteText.Of(memory)} to {ByteText.Of(2 * Math.Max(1, fraction) * memory)}";
+        double needed = 2 * Math.Round(fraction) * memory;
+        return $"delete keys and compact, or raise its memory from {ByteText.Of(memory)} to {ByteText.Of(needed)}";
     }
 
     private static double Read(MemberFacts member, string metric, string use) =>

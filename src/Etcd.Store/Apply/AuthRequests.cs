@@ -5,110 +5,103 @@ using Etcd.Protocol.Auth;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
 using Etcd.Store.Auth;
+using Etcd.Store.Mvcc;
 using Google.Protobuf;
 
 namespace Etcd.Store.Apply;
 
 /// <summary>Applies the requests of the Auth service.</summary>
-internal sealed class AuthRequests(AuthStore auth)
+internal sealed class AuthRequests(AuthStore auth, MvccStore mvcc)
 {
-    /// <summary>Refuses callers who may not make the request; done before anything else is looked at.</summary>
-    public static EtcdError? CheckCaller(AuthView auth, Identity identity, RequestKind kind) => kind switch
-    {
-        RequestKind.AuthEnable or RequestKind.AuthDisable
-            or RequestKind.AuthUserAdd or RequestKind.AuthUserDelete or RequestKind.AuthUserChangePassword or RequestKind.AuthUserGrantRole or RequestKind.AuthUserRevokeRole
-            or RequestKind.AuthRoleAdd or RequestKind.AuthRoleDelete or RequestKind.AuthRoleGrantPermission or RequestKind.AuthRoleRevokePermission
-            or RequestKind.AuthUserList or RequestKind.AuthRoleList => auth.CheckAdmin(identity),
-        _ => null,
-    };
+    /// <summary>Users may read their own record.</summary>
+    public static EtcdError? CheckGetUser(AuthView auth, Identity identity, ReadOnlySpan<byte> request) =>
+        AuthUserGetRequest.Parser.ParseFrom(request).Name == identity.UserName ? null : auth.CheckAdmin(identity);
 
-    /// <param name="requestId">With <paramref name="index"/> the seed of a salt that is the same on every member.</param>
-    /// <param name="index">Of the entry.</param>
-    /// <param name="body">Response fields that follow the header.</param>
-    public EtcdError? Apply(RequestKind kind, ReadOnlySpan<byte> request, Identity identity, ulong requestId, ulong index, out ReadOnlyMemory<byte> body)
+    /// <summary>Users may read the roles that they have.</summary>
+    public static EtcdError? CheckGetRole(AuthView auth, Identity identity, ReadOnlySpan<byte> request) =>
+        auth.HasRole(identity.UserName, AuthRoleGetRequest.Parser.ParseFrom(request).Role) ? null : auth.CheckAdmin(identity);
+
+    public AppliedEntry Enable(in LoggedRequest logged) => Respond(logged, auth.Enable());
+
+    public AppliedEntry Disable(in LoggedRequest logged)
     {
-        body = default;
-        switch (kind)
-        {
-            case RequestKind.AuthEnable:
-                return auth.Enable();
-            case RequestKind.AuthDisable:
-                auth.Disable();
-                return null;
-            case RequestKind.AuthStatus:
-                body = new AuthStatusResponse { Enabled = auth.Current.Enabled, AuthRevision = auth.Current.Revision }.ToByteArray();
-                return null;
-            case RequestKind.Authenticate:
-                EtcdError? refusal = auth.Authenticate(InternalAuthenticateRequest.Parser.ParseFrom(request), index, out string token);
-                body = new AuthenticateResponse { Token = token }.ToByteArray();
-                return refusal;
-            case RequestKind.AuthUserAdd:
-                AuthUserAddRequest added = AuthUserAddRequest.Parser.ParseFrom(request);
-                return auth.AddUser(added, Salt(added.Name, requestId, index));
-            case RequestKind.AuthUserDelete:
-                return auth.DeleteUser(AuthUserDeleteRequest.Parser.ParseFrom(request).Name);
-            case RequestKind.AuthUserGet:
-                return GetUser(AuthUserGetRequest.Parser.ParseFrom(request).Name, identity, out body);
-            case RequestKind.AuthUserChangePassword:
-                AuthUserChangePasswordRequest changed = AuthUserChangePasswordRequest.Parser.ParseFrom(request);
-                return auth.ChangePassword(changed, Salt(changed.Name, requestId, index));
-            case RequestKind.AuthUserGrantRole:
-                AuthUserGrantRoleRequest granted = AuthUserGrantRoleRequest.Parser.ParseFrom(request);
-                return auth.GrantRole(granted.User, granted.Role);
-            case RequestKind.AuthUserRevokeRole:
-                AuthUserRevokeRoleRequest revoked = AuthUserRevokeRoleRequest.Parser.ParseFrom(request);
-                return auth.RevokeRole(revoked.Name, revoked.Role);
-            case RequestKind.AuthUserList:
-                body = new AuthUserListResponse { Users = { auth.Current.Users.Keys } }.ToByteArray();
-                return null;
-            default:
-                return ApplyRole(kind, request, identity, out body);
-        }
+        auth.Disable();
+        return Respond(logged, refusal: null);
     }
 
-    private EtcdError? ApplyRole(RequestKind kind, ReadOnlySpan<byte> request, Identity identity, out ReadOnlyMemory<byte> body)
+    public AppliedEntry Status(in LoggedRequest logged) =>
+        Respond(logged, refusal: null, new AuthStatusResponse { Enabled = auth.Current.Enabled, AuthRevision = auth.Current.Revision });
+
+    public AppliedEntry Authenticate(in LoggedRequest logged)
     {
-        body = default;
-        switch (kind)
-        {
-            case RequestKind.AuthRoleList:
-                body = new AuthRoleListResponse { Roles = { auth.Current.Roles.Keys } }.ToByteArray();
-                return null;
-            case RequestKind.AuthRoleAdd:
-                return auth.AddRole(AuthRoleAddRequest.Parser.ParseFrom(request).Name);
-            case RequestKind.AuthRoleDelete:
-                return auth.DeleteRole(AuthRoleDeleteRequest.Parser.ParseFrom(request).Role);
-            case RequestKind.AuthRoleGet:
-                return GetRole(AuthRoleGetRequest.Parser.ParseFrom(request).Role, identity, out body);
-            case RequestKind.AuthRoleGrantPermission:
-                AuthRoleGrantPermissionRequest granted = AuthRoleGrantPermissionRequest.Parser.ParseFrom(request);
-                return auth.GrantPermission(granted.Name, granted.Perm);
-            default:
-                AuthRoleRevokePermissionRequest revoked = AuthRoleRevokePermissionRequest.Parser.ParseFrom(request);
-                return auth.RevokePermission(revoked.Role, revoked.Key, revoked.RangeEnd);
-        }
+        EtcdError? refusal = auth.Authenticate(logged.Read(InternalAuthenticateRequest.Parser), logged.Index, out string token);
+        return Respond(logged, refusal, new AuthenticateResponse { Token = token });
     }
 
-    private EtcdError? GetUser(string name, Identity identity, out ReadOnlyMemory<byte> body)
+    public AppliedEntry ListUsers(in LoggedRequest logged) =>
+        Respond(logged, refusal: null, new AuthUserListResponse { Users = { auth.Current.Users.Keys } });
+
+    public AppliedEntry ListRoles(in LoggedRequest logged) =>
+        Respond(logged, refusal: null, new AuthRoleListResponse { Roles = { auth.Current.Roles.Keys } });
+
+    public AppliedEntry GetUser(in LoggedRequest logged) =>
+        auth.Current.Users.TryGetValue(logged.Read(AuthUserGetRequest.Parser).Name, out User? user)
+            ? Respond(logged, refusal: null, new AuthUserGetResponse { Roles = { user.Roles } })
+            : Respond(logged, EtcdError.UserNotFound);
+
+    public AppliedEntry GetRole(in LoggedRequest logged)
     {
-        body = default;
-        if (name != identity.UserName && auth.Current.CheckAdmin(identity) is { } refusal)
-            return refusal;
-        if (!auth.Current.Users.TryGetValue(name, out User? user))
-            return EtcdError.UserNotFound;
-        body = new AuthUserGetResponse { Roles = { user.Roles } }.ToByteArray();
-        return null;
+        EtcdError? missing = auth.GetRole(logged.Read(AuthRoleGetRequest.Parser).Role, out IReadOnlyList<Permission> permissions);
+        return Respond(logged, missing, new AuthRoleGetResponse { Perm = { permissions } });
     }
 
-    private EtcdError? GetRole(string name, Identity identity, out ReadOnlyMemory<byte> body)
+    public AppliedEntry AddUser(in LoggedRequest logged)
     {
-        body = default;
-        if (auth.Current.CheckAdmin(identity) is { } refusal && !auth.Current.HasRole(identity.UserName, name))
-            return refusal;
-        EtcdError? missing = auth.GetRole(name, out IReadOnlyList<Permission> permissions);
-        body = new AuthRoleGetResponse { Perm = { permissions } }.ToByteArray();
-        return missing;
+        AuthUserAddRequest request = logged.Read(AuthUserAddRequest.Parser);
+        return Respond(logged, auth.AddUser(request, Salt(request.Name, logged.Id, logged.Index)));
     }
+
+    public AppliedEntry DeleteUser(in LoggedRequest logged) =>
+        Respond(logged, auth.DeleteUser(logged.Read(AuthUserDeleteRequest.Parser).Name));
+
+    public AppliedEntry ChangePassword(in LoggedRequest logged)
+    {
+        AuthUserChangePasswordRequest request = logged.Read(AuthUserChangePasswordRequest.Parser);
+        return Respond(logged, auth.ChangePassword(request, Salt(request.Name, logged.Id, logged.Index)));
+    }
+
+    public AppliedEntry GrantRole(in LoggedRequest logged)
+    {
+        AuthUserGrantRoleRequest request = logged.Read(AuthUserGrantRoleRequest.Parser);
+        return Respond(logged, auth.GrantRole(request.User, request.Role));
+    }
+
+    public AppliedEntry RevokeRole(in LoggedRequest logged)
+    {
+        AuthUserRevokeRoleRequest request = logged.Read(AuthUserRevokeRoleRequest.Parser);
+        return Respond(logged, auth.RevokeRole(request.Name, request.Role));
+    }
+
+    public AppliedEntry AddRole(in LoggedRequest logged) =>
+        Respond(logged, auth.AddRole(logged.Read(AuthRoleAddRequest.Parser).Name));
+
+    public AppliedEntry DeleteRole(in LoggedRequest logged) =>
+        Respond(logged, auth.DeleteRole(logged.Read(AuthRoleDeleteRequest.Parser).Role));
+
+    public AppliedEntry GrantPermission(in LoggedRequest logged)
+    {
+        AuthRoleGrantPermissionRequest request = logged.Read(AuthRoleGrantPermissionRequest.Parser);
+        return Respond(logged, auth.GrantPermission(request.Name, request.Perm));
+    }
+
+    public AppliedEntry RevokePermission(in LoggedRequest logged)
+    {
+        AuthRoleRevokePermissionRequest request = logged.Read(AuthRoleRevokePermissionRequest.Parser);
+        return Respond(logged, auth.RevokePermission(request.Role, request.Key, request.RangeEnd));
+    }
+
+    private AppliedEntry Respond(in LoggedRequest logged, EtcdError? refusal, IMessage? response = null) =>
+        logged.Respond(refusal is null ? ApplyResult.Done(mvcc.AppliedRevision, response?.ToByteArray()) : ApplyResult.Refused(refusal));
 
     // A salt need not be secret, only unlike any other. It must not depend on the password, which it would help to guess.
     private static byte[] Salt(string userName, ulong requestId, ulong index)

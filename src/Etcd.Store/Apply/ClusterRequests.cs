@@ -18,22 +18,21 @@ internal sealed class ClusterRequests(Cluster cluster, ulong localMemberId)
         return (null, isOwnRemoval ? ApplyEffects.MembersChanged | ApplyEffects.RemovedSelf : ApplyEffects.MembersChanged);
     }
 
-    /// <summary>Applies a v3 variant of this kind.</summary>
-    public ApplyEffects Apply(RequestKind kind, ReadOnlySpan<byte> request, bool inDatabase)
+    public ApplyEffects SetVersion(LoggedRequest logged) =>
+        SetVersion(logged.Read(ClusterVersionSetRequest.Parser).Ver, logged.Context.InDatabase);
+
+    public ApplyEffects SetAttributes(LoggedRequest logged)
     {
-        switch (kind)
-        {
-            case RequestKind.ClusterVersionSet:
-                return SetVersion(ClusterVersionSetRequest.Parser.ParseFrom(request).Ver, inDatabase);
-            case RequestKind.ClusterMemberAttrSet:
-                ClusterMemberAttrSetRequest published = ClusterMemberAttrSetRequest.Parser.ParseFrom(request);
-                Attributes attributes = published.MemberAttributes ?? new Attributes();
-                return SetAttributes(published.MemberID, attributes.Name, [.. attributes.ClientUrls], inDatabase);
-            default:
-                DowngradeInfoSetRequest downgrade = DowngradeInfoSetRequest.Parser.ParseFrom(request);
-                cluster.SetDowngrade(downgrade.Enabled ? new DowngradeInfo(true, downgrade.Ver) : DowngradeInfo.None, inDatabase);
-                return ApplyEffects.None;
-        }
+        ClusterMemberAttrSetRequest published = logged.Read(ClusterMemberAttrSetRequest.Parser);
+        Attributes attributes = published.MemberAttributes ?? new Attributes();
+        return SetAttributes(published.MemberID, attributes.Name, [.. attributes.ClientUrls], logged.Context.InDatabase);
+    }
+
+    public ApplyEffects SetDowngrade(LoggedRequest logged)
+    {
+        DowngradeInfoSetRequest downgrade = logged.Read(DowngradeInfoSetRequest.Parser);
+        cluster.SetDowngrade(downgrade.Enabled ? new DowngradeInfo(true, downgrade.Ver) : DowngradeInfo.None, logged.Context.InDatabase);
+        return ApplyEffects.None;
     }
 
     /// <exception cref="InvariantException">Not a version.</exception>

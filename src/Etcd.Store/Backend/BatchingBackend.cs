@@ -315,6 +315,9 @@ public sealed class BatchingBackend : IBackend, IDisposable
 
     // ---- for Mvcc ----
 
+    /// <summary>Apply thread: grows with each write within one entry.</summary>
+    internal int ActiveOperations => _active.Operations;
+
     /// <summary>Apply thread: memory for one record's value, to be filled and then appended.</summary>
     internal Memory<byte> TakeRecordMemory(int bytes) => _recordMemory.Take(bytes);
 

@@ -90,6 +90,9 @@ public sealed class MvccStore : IDisposable
     /// <summary>A compaction is scheduled and not finished.</summary>
     public bool HasCompactionWork => Volatile.Read(ref _compactor).HasWork;
 
+    /// <summary>Within one entry, grows with each write to any bucket. Apply thread.</summary>
+    internal int DatabaseWrites => _backend.ActiveOperations;
+
     /// <summary>The next <see cref="Publish"/> also compacts the index. Apply thread.</summary>
     public bool HasIndexWork => _compactor.IndexBacklog > 0;
 

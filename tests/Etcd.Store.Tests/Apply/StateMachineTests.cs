@@ -3,6 +3,7 @@ using Etcd.Foundation;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Raft;
 using Etcd.Protocol.Rpc;
+using Etcd.Protocol.Wire;
 using Etcd.Store.Apply;
 using Etcd.Store.Auth;
 using Etcd.Store.Backend;
@@ -318,7 +319,6 @@ public sealed class StateMachineTests : IDisposable
         Assert.Equal(3ul, applied.RequestId);
         Assert.Equal("x", applied.Result.V2.Event!.Node.Value);
         Assert.Equal(V2ErrorCode.KeyNotFound, ErrorOf(_rooms.Apply(V2Entry(2, new Request { Method = "DELETE", Path = "/1/b" }))));
-        Assert.Equal(3ul, StateMachine.RequestIdOf(V2Entry(3, new Request { ID = 3, Method = "POST", Path = "/1/q" })));
         Assert.Null(_rooms.Apply(V2Entry(3, new Request { ID = 3, Method = "SYNC", Time = 5 })).Result.V2.Event);
     }
 
@@ -408,6 +408,15 @@ public sealed class StateMachineTests : IDisposable
         Assert.Equal(5ul, applied.RequestId);
         Assert.Equal(StatusCode.Internal, applied.Result.Error!.Code);
         Assert.Equal(1, _rooms.Mvcc.AppliedRevision);
+    }
+
+    [Fact]
+    public void Request_FoundMalformedAfterItsFirstWrite_StopsTheMember()
+    {
+        _rooms.Apply(new InternalRaftRequest { AuthUserAdd = new AuthUserAddRequest { Name = "bob" } });
+        _rooms.Tokens.Failure = new WireFormatException("too late");
+        var delete = new InternalRaftRequest { AuthUserDelete = new AuthUserDeleteRequest { Name = "bob" } };
+        Assert.Contains("half applied", Assert.Throws<InvariantException>(() => _rooms.Apply(delete)).Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -8,6 +8,9 @@ internal sealed class RecordedTokens : IAuthTokens
 {
     public List<string> Calls { get; } = [];
 
+    /// <summary>Thrown by <see cref="InvalidateUser"/>.</summary>
+    public Exception? Failure { get; set; }
+
     public EtcdError? Assign(string userName, string simpleToken, ulong index, ulong authRevision, out string token)
     {
         token = $"{simpleToken}.{index}";
@@ -15,7 +18,7 @@ internal sealed class RecordedTokens : IAuthTokens
         return null;
     }
 
-    public void InvalidateUser(string userName) => Calls.Add($"invalidate {userName}");
+    public void InvalidateUser(string userName) => Calls.Add(Failure is null ? $"invalidate {userName}" : throw Failure);
 
     public void Enable() => Calls.Add("enable");
 

@@ -39,8 +39,8 @@ internal sealed class MemberLoop
     private readonly MemoryStorage _storage;
     private readonly ulong _memberId;
     private readonly LoopInbox _inbox;
-    private readonly LogInbox _logWriter;
-    private readonly ApplyInbox _applyLoop;
+    private readonly LogInbox _logInbox;
+    private readonly ApplyInbox _applyInbox;
     private readonly PeerSender _peerSender;
     private readonly PeerOutbox _peers;
     private readonly RaftView _view;
@@ -85,7 +85,7 @@ internal sealed class MemberLoop
         Logger log)
     {
         (_raft, _storage, _memberId) = (raft, storage, raft.BasicStatus().Id);
-        (_inbox, _logWriter, _applyLoop, _peerSender) = (inbox, logWriter, applyLoop, peers);
+        (_inbox, _logInbox, _applyInbox, _peerSender) = (inbox, logWriter, applyLoop, peers);
         (_view, _barrier, _clients, _observer, _trace) = (view, barrier, clients, observer, new LoopTrace(log));
         _peers = new PeerOutbox(peers);
         _parked = new ParkedProposals(clients);
@@ -187,7 +187,7 @@ internal sealed class MemberLoop
                 if (appended.Message.Snapshot is { IsEmpty: false } snapshot)
                 {
                     _view.SetVoters(_memberId, snapshot.Metadata.ConfState);
-                    _applyLoop.Committed.Add(appended.Message);
+                    _applyInbox.Committed.Add(appended.Message);
                 }
                 Deliver(appended.Message.Responses);
                 break;
@@ -255,13 +255,13 @@ internal sealed class MemberLoop
     }
 
     /// <summary>Takes proposals that another member forwards to the leader.</summary>
-    /// <remarks>Our members write their term into the message's LogTerm, which raft ignores here. A proposal that was under way for so long
-    /// that another term has begun is dropped: its client may have given up, and a newer write may have been acknowledged since.</remarks>
+    /// <remarks>A proposal that was under way for so long that another term has begun is dropped: its client may have given up, and a
+    /// newer write may have been acknowledged since.</remarks>
     private void TakeForwarded(Message message)
     {
         BasicStatus status = _raft.BasicStatus();
         ulong term = status.HardState.Term;
-        if (message.LogTerm != 0 && (message.LogTerm != term || status.SoftState.Role != RaftRole.Leader))
+        if (message.ForwardingTerm() is { } sentIn && (sentIn != term || status.SoftState.Role != RaftRole.Leader))
             return;
         if (status.SoftState.Role == RaftRole.Leader && _raft.HasUnappliedConfChange && message.Entries.Any(static entry => entry.Type != EntryType.Normal))
         {
@@ -337,18 +337,18 @@ internal sealed class MemberLoop
         if (message.To == RaftIds.AppendThread)
         {
             _backlog.Saving(message);
-            _logWriter.Appends.Add(message);
+            _logInbox.Appends.Add(message);
         }
         else if (message.To == RaftIds.ApplyThread)
         {
             _backlog.Applying();
-            _applyLoop.Committed.Add(message);
+            _applyInbox.Committed.Add(message);
         }
         else
         {
             SendToPeer(message switch
             {
-                { Type: MessageType.Prop, LogTerm: 0 } => message with { LogTerm = _raft.BasicStatus().HardState.Term },
+                { Type: MessageType.Prop } when message.ForwardingTerm() is null => message.WithForwardingTerm(_raft.BasicStatus().HardState.Term),
                 { Type: MessageType.TimeoutNow } => _slowDisk.Explain(message),
                 _ => message,
             });

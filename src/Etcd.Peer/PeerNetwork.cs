@@ -108,15 +108,6 @@ public sealed class PeerNetwork : IPeerNetwork
             _log.Info("removed remote peer", ("local-member-id", Started().LocalId), ("removed-remote-peer-id", NetworkContext.Hex(memberId)));
     }
 
-    public void RemoveAllPeers()
-    {
-        lock (_lock)
-        {
-            foreach (ulong memberId in _links.Peers.Keys)
-                Drop(memberId);
-        }
-    }
-
     public TimeSpan? ConnectedFor(ulong memberId)
     {
         Links links = _links;

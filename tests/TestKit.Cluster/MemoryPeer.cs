@@ -44,8 +44,6 @@ internal sealed class MemoryPeer(MemoryNetwork network) : IPeerNetwork
 
     public void RemovePeer(ulong memberId) => _known.TryRemove(memberId, out _);
 
-    public void RemoveAllPeers() => _known.Clear();
-
     public TimeSpan? ConnectedFor(ulong memberId) =>
         _known.ContainsKey(memberId) && network.Reach(Member.MemberId, memberId) is not null ? TimeSpan.FromHours(1) : null;
 

@@ -53,8 +53,6 @@ internal sealed class PeerPort(VirtualNetwork network, SimMember self, SimProces
 
     public void RemovePeer(ulong memberId) => _peers.Remove(memberId);
 
-    public void RemoveAllPeers() => _peers.Clear();
-
     public TimeSpan? ConnectedFor(ulong memberId) =>
         Find(memberId) is { } target ? network.ConnectedFor(self, target) : null;
 

@@ -25,6 +25,9 @@ internal sealed record BootedMember
     /// <summary>Where the replay starts: index and term of the snapshot, 0 and 0 without one.</summary>
     public required SnapshotMetadata Start { get; init; }
 
+    /// <summary>At its start it had neither an entry nor a term from any other member: it is new, restored, or has lost its disk.</summary>
+    public required bool HadNoLeader { get; init; }
+
     /// <summary>First configuration; empty on a restart.</summary>
     public IReadOnlyList<Peer> Bootstrap { get; init; } = [];
 

@@ -9,13 +9,13 @@ internal static class FirstStart
     /// <summary>Term of the entries that a new or restored member writes for itself. Every leader has a later one.</summary>
     public const ulong BootstrapTerm = 1;
 
-    /// <summary>Whether a member has neither an entry nor a term from any other: it is new, restored, or has lost its disk.</summary>
-    public static bool HadNoLeader(BootedMember booted)
+    /// <inheritdoc cref="BootedMember.HadNoLeader"/>
+    public static bool HadNoLeader(MemoryStorage storage, ulong memberId)
     {
-        HardState state = booted.Storage.InitialState().HardState;
+        HardState state = storage.InitialState().HardState;
         // Without pre-votes, its own campaigns raise the term.
-        return booted.Storage.Term(booted.Storage.LastIndex, out ulong lastTerm) is null && lastTerm <= BootstrapTerm
-            && (state.Term <= BootstrapTerm || state.Vote == booted.MemberId);
+        return storage.Term(storage.LastIndex, out ulong lastTerm) is null && lastTerm <= BootstrapTerm
+            && (state.Term <= BootstrapTerm || state.Vote == memberId);
     }
 
     /// <summary>Whether a log holds nothing but what its first start wrote for itself: no vote was given, no entry was taken from or sent to

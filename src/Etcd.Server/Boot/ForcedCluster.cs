@@ -9,7 +9,8 @@ namespace Etcd.Server.Boot;
 /// changes that the lost members cannot vote for (docs/formats/disk.md#start-decisions).</summary>
 internal sealed class ForcedCluster(Logger log)
 {
-    private const string DefaultPeerUrl = "http://localhost:2380";
+    /// <summary>Of a member that nobody gave one.</summary>
+    public const string DefaultPeerUrl = "http://localhost:2380";
 
     /// <summary>Appends the removal of everybody else, promotes this member if it is a learner, and commits the log.</summary>
     /// <returns>The log as it is now.</returns>

@@ -149,6 +149,7 @@ internal sealed class MemberBoot(
                 Storage = new MemoryStorage(),
                 Rooms = rooms,
                 Start = new SnapshotMetadata(ConfState.Empty, 0, 0),
+                HadNoLeader = true,
                 Bootstrap = self.Peers,
                 Remotes = self.Remotes,
             };
@@ -192,15 +193,17 @@ internal sealed class MemberBoot(
                 recovery = new ForcedCluster(log).Take(recovery, start, backend.ConsistentIndex);
             CheckNotBehind(recovery, start, backend.ConsistentIndex);
             recovery = CommitUpTo(backend.ConsistentIndex, recovery);
+            MemoryStorage storage = FillStorage(snapshot?.Metadata ?? start, recovery);
             return new BootedMember
             {
                 MemberId = recovery.Metadata.NodeId,
                 ClusterId = recovery.Metadata.ClusterId,
                 Log = recovery.Log,
                 Snapshots = _snapshots,
-                Storage = FillStorage(snapshot?.Metadata ?? start, recovery),
+                Storage = storage,
                 Rooms = rooms,
                 Start = start,
+                HadNoLeader = FirstStart.HadNoLeader(storage, recovery.Metadata.NodeId),
             };
         }
         catch

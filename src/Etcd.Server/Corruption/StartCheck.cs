@@ -27,7 +27,7 @@ internal sealed class StartCheck(
     private const int ElectionTimeoutsBetweenRounds = 5;
 
     // This member forms its cluster with data of its own, or with none. One that joins takes its data from the leader.
-    private readonly bool _isFounder = FirstStart.HadNoLeader(booted) && (booted.Bootstrap.Count > 0 || booted.Storage.LastIndex > 0);
+    private readonly bool _isFounder = booted.HadNoLeader && (booted.Bootstrap.Count > 0 || booted.Storage.LastIndex > 0);
     private bool _hasPassed;
     private volatile bool _foundDifference;
 

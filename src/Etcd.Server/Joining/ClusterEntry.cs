@@ -16,12 +16,9 @@ internal sealed class ClusterEntry(
     BootedMember booted, AppliedPosition applied, EmptyLogGuard guard, Publisher publisher, StartCheck check, MemberOptions options,
     TimeProvider clock, Logger log)
 {
-    private const string DefaultPeerUrl = "http://localhost:2380";
-
     private static readonly TimeSpan s_poll = TimeSpan.FromMilliseconds(2);
     private static readonly TimeSpan s_longestPoll = TimeSpan.FromMilliseconds(50);
 
-    private readonly bool _beganEmpty = FirstStart.HadNoLeader(booted);
     private readonly ulong _committedAtStart = booted.Storage.InitialState().HardState.Commit;
 
     // Only entries on this member's disk are applied, so nothing after this one was ever shown. The saved commit index may lag behind what was.
@@ -56,13 +53,13 @@ internal sealed class ClusterEntry(
             return Readiness.Starting;
         bool hasAll = index >= _lastAtStart;
         Planted.Bug("LocalReadAfterCrash", ref hasAll, wrong: true);
-        return hasAll && !_beganEmpty && !check.FoundDifference ? Readiness.Readable : Readiness.HasData;
+        return hasAll && !booted.HadNoLeader && !check.FoundDifference ? Readiness.Readable : Readiness.HasData;
     }
 
     /// <summary>A restore or a forced start can leave an address on which nobody listens. Nothing fails until the next member is added.</summary>
     private void WarnOfStalePeerUrls()
     {
-        if (Self is not { } self || options.PeerUrls is [] or [DefaultPeerUrl] || self.PeerUrls.Intersect(options.PeerUrls).Any())
+        if (Self is not { } self || options.PeerUrls is [] or [ForcedCluster.DefaultPeerUrl] || self.PeerUrls.Intersect(options.PeerUrls).Any())
             return;
         string update = $"member update {self.Id:x} --peer-urls={string.Join(',', options.PeerUrls)}";
         log.Warn(

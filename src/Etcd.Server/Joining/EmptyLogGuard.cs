@@ -27,13 +27,12 @@ internal sealed class EmptyLogGuard(
     /// <summary>A caller chooses its id itself.</summary>
     private const int MaxPeers = 256;
 
-    private readonly bool _beganEmpty = FirstStart.HadNoLeader(booted);
     private readonly ulong _firstLastIndex = booted.Storage.LastIndex + (ulong)booted.Bootstrap.Count;
     private readonly Lock _lock = new();
     private readonly Dictionary<ulong, Peer> _peers = [];
 
     /// <summary>The member has nothing but its first configuration. It must not publish its client URLs meanwhile.</summary>
-    public bool IsActive => _beganEmpty && applied.Term <= FirstStart.BootstrapTerm;
+    public bool IsActive => booted.HadNoLeader && applied.Term <= FirstStart.BootstrapTerm;
 
     /// <summary>Gives a message to raft: at once, when its sender has been asked, or never.</summary>
     public void Receive(Message message)

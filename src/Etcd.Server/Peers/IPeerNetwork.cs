@@ -27,9 +27,6 @@ public interface IPeerNetwork
 
     void RemovePeer(ulong memberId);
 
-    /// <summary>Forgets all peers, e.g. before the members of a received snapshot are added.</summary>
-    void RemoveAllPeers();
-
     /// <summary>For how long the peer has answered without a failure; null if it does not, or is unknown.</summary>
     TimeSpan? ConnectedFor(ulong memberId);
 

@@ -32,10 +32,6 @@ internal sealed class Unconnected : IPeerNetwork, IPeerCalls
     {
     }
 
-    public void RemoveAllPeers()
-    {
-    }
-
     public TimeSpan? ConnectedFor(ulong memberId) => null;
 
     public IReadOnlyList<string> UrlsOf(ulong memberId) => [];

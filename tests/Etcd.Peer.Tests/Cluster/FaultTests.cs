@@ -137,7 +137,6 @@ public sealed class FaultTests
         nodes[0].Network.RemovePeer(2);
         await TestNode.Eventually(() => nodes[0].Log.Count("stopped remote peer", "remote-peer-id=2") == 1);
         nodes[0].Network.Send(new Message { Type = MessageType.Heartbeat, From = 1, To = 2, Term = 1 });
-        nodes[0].Network.RemoveAllPeers();
         nodes[0].Network.AddPeer(2, [nodes[1].Url]);
         nodes[1].Network.AddPeer(1, [nodes[0].Url]);
         await TestNode.Eventually(() => nodes[0].Log.Count("established TCP streaming connection", "stream-writer-type", "remote-peer-id=2;") >= 4);

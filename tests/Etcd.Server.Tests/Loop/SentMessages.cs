@@ -34,10 +34,6 @@ internal sealed class SentMessages : IPeerNetwork
     {
     }
 
-    public void RemoveAllPeers()
-    {
-    }
-
     /// <summary>The others that answer; they have done so for <see cref="Uptime"/>.</summary>
     public HashSet<ulong> Connected { get; } = [];
 

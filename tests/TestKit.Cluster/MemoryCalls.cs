@@ -33,7 +33,7 @@ internal sealed class MemoryCalls(MemoryNetwork network) : IPeerCalls
 
     public async Task<PeerHash> HashKvAsync(string peerUrl, ulong clusterId, long revision, CancellationToken cancellationToken)
     {
-        await Task.CompletedTask;
+        await network.DelaysHash(peerUrl, cancellationToken);
         return network.Tampers(peerUrl, network.Ask(peerUrl).HashKv(revision));
     }
 }

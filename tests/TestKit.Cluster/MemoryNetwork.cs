@@ -22,6 +22,9 @@ public sealed class MemoryNetwork
     /// <summary>Changes a member's hash on its way to the member that asked; by the URL that was asked.</summary>
     public Func<string, PeerHash, PeerHash> Tampers { get; set; } = static (_, hash) => hash;
 
+    /// <summary>Awaited before a member hashes its keys; by the URL that was asked.</summary>
+    public Func<string, CancellationToken, Task> DelaysHash { get; set; } = static (_, _) => Task.CompletedTask;
+
     /// <summary>What a member says of its versions: by the URL that was asked.</summary>
     public Func<string, PeerVersions, PeerVersions> Disguises { get; set; } = static (_, versions) => versions;
 

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
 using Etcd.Server.Boot;
@@ -19,7 +20,10 @@ public sealed class CorruptionTests
         await using var cluster = new TestCluster { Settings = static options => options with { CorruptCheckInterval = s_often } };
         await cluster.StartAsync("a", "b", "c");
         await cluster["a"].PutSoonAsync("k");
-        await Task.Delay(3 * s_often, CancellationToken.None);
+        int questions = 0;
+        cluster.Network.DelaysHash = (_, _) => Task.FromResult(Interlocked.Increment(ref questions));
+        // Checks do not overlap, so the third one's questions show that a whole one has ended.
+        await TestCluster.WaitUntilAsync(() => Volatile.Read(ref questions) > 4, "the leader does not check");
         Assert.All(cluster.Running.Values, static member => Assert.False(member.Alarms.HasCorrupt));
         Member leader = await cluster.WaitForLeaderAsync();
         (string name, Member wrong) = cluster.Running.First(pair => pair.Value != leader);
@@ -37,14 +41,19 @@ public sealed class CorruptionTests
         await cluster.StartAsync("a", "b", "c");
         for (int i = 0; i < 10; i++)
             await cluster["a"].PutSoonAsync("k", $"{i}");
-        await CompactAsync(cluster["a"], 5);
-        await Task.Delay(5 * s_often, CancellationToken.None);
-        Assert.All(cluster.Running.Values, static member => Assert.False(member.Alarms.HasCorrupt));
         Member leader = await cluster.WaitForLeaderAsync();
         (string name, Member wrong) = cluster.Running.First(pair => pair.Value != leader);
-        cluster.Network.Tampers = (url, hash) => url == TestCluster.PeerUrl(name) ? hash with { Hash = hash.Hash + 1 } : hash;
+        var alarmAtFirstQuestion = new ConcurrentDictionary<long, bool>();
+        cluster.Network.Tampers = (url, hash) =>
+        {
+            alarmAtFirstQuestion.TryAdd(hash.HashRevision, leader.Alarms.HasCorrupt);
+            return url == TestCluster.PeerUrl(name) && hash.HashRevision == 8 ? hash with { Hash = hash.Hash + 1 } : hash;
+        };
+        await CompactAsync(cluster["a"], 5);
+        await TestCluster.WaitUntilAsync(() => alarmAtFirstQuestion.ContainsKey(5), "the leader does not check");
         await CompactAsync(cluster["a"], 8);
         await TestCluster.WaitUntilAsync(() => leader.Alarms.HasCorrupt, "no alarm");
+        Assert.False(alarmAtFirstQuestion[8]);
         Assert.Equal(wrong.MemberId, Assert.Single(leader.Alarms.Get(AlarmType.Corrupt)).MemberID);
     }
 

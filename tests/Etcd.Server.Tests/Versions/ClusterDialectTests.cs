@@ -31,7 +31,6 @@ public sealed class ClusterDialectTests : IDisposable
         Add(1);
         Add(2);
         Task<bool> answer = _dialect.SpeaksV2Async(CancellationToken.None);
-        await Task.Delay(50);
         Assert.False(answer.IsCompleted);
         _cluster.SetVersion(new ClusterVersion(3, 4, 0), inDatabase: false);
         Assert.True(await answer);
@@ -45,9 +44,9 @@ public sealed class ClusterDialectTests : IDisposable
         _cluster.SetVersion(new ClusterVersion(3, 0, 0), inDatabase: false);
         _answers.Version = null;
         Task<bool> answer = _dialect.SpeaksV2Async(CancellationToken.None);
-        await Task.Delay(50);
-        _answers.Version = "3.4.23";
-        Assert.True(await answer);
+        Assert.NotEqual(0, _answers.VersionQuestions);
+        _answers.Version = "3.5.16";
+        Assert.False(await answer); // Silence would have meant v2.
     }
 
     [Fact]

@@ -36,21 +36,29 @@ internal sealed record ComparedPeer(StoredMember Member, Likeness Likeness, Peer
 /// is a difference in the hash, because each record holds its revision. Members of Go's etcd respond to these questions, too.</remarks>
 internal sealed class PeerComparison(StoreRooms rooms, PeerHashes peers, Func<CancellationToken, ValueTask> readBarrier)
 {
+    /// <summary>Begins the comparison with each of the members.</summary>
     /// <param name="withUsers">Also compare the revisions of users and roles. Releases of Go's etcd have let them drift without harm.</param>
-    /// <exception cref="EtcdException">There is no leader.</exception>
-    public async Task<ComparedPeer> CompareAsync(StoredMember member, bool withUsers, CancellationToken cancellationToken)
+    /// <returns>Tasks that fail with <see cref="EtcdException"/> if there is no leader.</returns>
+    public List<Task<ComparedPeer>> Begin(IEnumerable<StoredMember> members, bool withUsers, CancellationToken cancellationToken)
+    {
+        var own = new OwnHashes(revision => rooms.Mvcc.HashKv(revision, out KeyValueHash hash) is null ? hash : null);
+        return [.. members.Select(member => CompareAsync(member, own, withUsers, cancellationToken))];
+    }
+
+    private async Task<ComparedPeer> CompareAsync(StoredMember member, OwnHashes own, bool withUsers, CancellationToken cancellationToken)
     {
         Revisions before = await ReadAsync(cancellationToken);
         bool isCurrent = await peers.WaitUntilCurrentAsync(member, cancellationToken);
         PeerHash? theirs = await peers.AskAsync(member, cancellationToken);
         Revisions after = await ReadAsync(cancellationToken);
+        cancellationToken.ThrowIfCancellationRequested();
         if (theirs is null)
             return new ComparedPeer(member, Likeness.Unknown, Hash: null);
         Likeness likeness = Place(theirs.CurrentRevision, before.Keys, after.Keys, isCurrent);
         if (likeness == Likeness.Same && withUsers && theirs.AuthRevision is { } users)
             likeness = Place(users, before.Users, after.Users, isCurrent);
         if (likeness is Likeness.Same or Likeness.Unknown)
-            likeness = CompareHashes(theirs, ifEqual: likeness);
+            likeness = CompareHashes(theirs, own, ifEqual: likeness);
         return new ComparedPeer(member, likeness, theirs);
     }
 
@@ -63,10 +71,10 @@ internal sealed class PeerComparison(StoreRooms rooms, PeerHashes peers, Func<Ca
         return isCurrent ? Likeness.Less : Likeness.Unknown;
     }
 
-    private Likeness CompareHashes(PeerHash theirs, Likeness ifEqual)
+    private static Likeness CompareHashes(PeerHash theirs, OwnHashes hashes, Likeness ifEqual)
     {
         long revision = theirs.HashRevision > 0 ? theirs.HashRevision : theirs.CurrentRevision;
-        if (rooms.Mvcc.HashKv(revision, out KeyValueHash own) is not null || own.CompactRevision != theirs.CompactRevision)
+        if (hashes.At(revision) is not { } own || own.CompactRevision != theirs.CompactRevision)
             return Likeness.Unknown;
         return own.Hash == theirs.Hash ? ifEqual : Likeness.Other;
     }

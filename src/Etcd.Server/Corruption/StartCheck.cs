@@ -132,9 +132,21 @@ internal sealed class StartCheck(
     /// <summary>Until a quorum agrees. A founding member then waits a little for the other voters.</summary>
     private async Task<IReadOnlyList<ComparedPeer>> CompareAsync(CancellationToken stopping)
     {
+        using var round = CancellationTokenSource.CreateLinkedTokenSource(stopping);
+        try
+        {
+            IEnumerable<StoredMember> others = Cluster.Voters.Where(voter => voter.Id != booted.MemberId);
+            return await CollectAsync([.. comparison.Begin(others, withUsers: _isFounder, round.Token)]);
+        }
+        finally
+        {
+            round.Cancel(); // The rest would hash all keys for nothing. Not CancelAsync, which would leave the simulator's thread.
+        }
+    }
+
+    private async Task<IReadOnlyList<ComparedPeer>> CollectAsync(List<Task> open)
+    {
         List<ComparedPeer> peers = [];
-        IEnumerable<StoredMember> others = Cluster.Voters.Where(voter => voter.Id != booted.MemberId);
-        List<Task> open = [.. others.Select(voter => comparison.CompareAsync(voter, withUsers: _isFounder, stopping))];
         Task? patience = null;
         while (open.Count > 0 && (_isFounder || !HasQuorum(peers)))
         {

@@ -86,6 +86,27 @@ public sealed class CorruptionTests
         await TestCluster.WaitUntilAsync(() => restarted.IsReady, "it does not serve");
     }
 
+    [Fact]
+    public async Task Restart_ConfirmedByAQuorum_CancelsTheOtherComparisons()
+    {
+        await using var cluster = new TestCluster();
+        await cluster.StartAsync("a", "b", "c");
+        await cluster.StopAsync("b");
+        await cluster["a"].PutSoonAsync("k");
+        // c never responds; a responds to its question after the start only when c has that question, too.
+        var toC = new ConcurrentQueue<CancellationToken>();
+        int toA = 0;
+        cluster.Network.DelaysHash = (url, token) =>
+        {
+            if (url == TestCluster.PeerUrl("a"))
+                return Interlocked.Increment(ref toA) == 1 ? Task.CompletedTask : TestCluster.WaitUntilAsync(() => toC.Count > 1, "c is not asked");
+            toC.Enqueue(token);
+            return Task.Delay(Timeout.Infinite, token);
+        };
+        await (await cluster.StartOneAsync("b", "")).Ready;
+        Assert.True(toC.Count > 1 && toC.All(static token => token.IsCancellationRequested));
+    }
+
     /// <summary>The cluster may have run like this for years under Go's etcd.</summary>
     [Fact]
     public async Task Restart_AllMembersDiffer_ServesNothingAndLeavesTheOthersWritable()

@@ -1,3 +1,5 @@
+using Etcd.Foundation;
+
 namespace Etcd.Server.Applying;
 
 /// <summary>How far this member has applied its log. Written by the apply loop; any thread may read it.</summary>
@@ -16,5 +18,9 @@ internal sealed class AppliedPosition
         set => Volatile.Write(ref _term, value);
     }
 
-    public void Publish(ulong index) => Volatile.Write(ref _index, index);
+    public void Publish(ulong index)
+    {
+        Invariant.Holds(index >= _index, $"the applied index goes back from {_index} to {index}");
+        Volatile.Write(ref _index, index);
+    }
 }

@@ -1,3 +1,4 @@
+using Etcd.Foundation;
 using Etcd.Foundation.FailPoints;
 using Etcd.Foundation.Threading;
 using Etcd.Protocol.Raft;
@@ -43,7 +44,7 @@ internal sealed class ApplyLoop(
             ulong last = applied.Index;
             times.BatchBegins();
             foreach (Message batch in batches)
-                last = batch.Snapshot is { IsEmpty: false } snapshot ? Install(snapshot) : ApplyAll(batch.Entries, last);
+                last = batch.Snapshot is { IsEmpty: false } snapshot ? Install(snapshot, last) : ApplyAll(batch.Entries, last);
             if (rooms.Mvcc.HasIndexWork)
                 times.MeasureIndexCompaction(rooms.Mvcc.Publish);
             else
@@ -67,8 +68,9 @@ internal sealed class ApplyLoop(
         effects.StepEnded(applied);
     }
 
-    private ulong Install(Snapshot snapshot)
+    private ulong Install(Snapshot snapshot, ulong last)
     {
+        Invariant.Holds(snapshot.Metadata.Index > last, $"snapshot {snapshot.Metadata.Index} would undo entries up to {last}");
         installer.Install(snapshot);
         effects.StateReplaced(snapshot.Metadata.Index);
         applied.Term = snapshot.Metadata.Term;
@@ -85,6 +87,7 @@ internal sealed class ApplyLoop(
             Entry entry = entries[i];
             if (entry.Index <= last)
                 continue; // Raft may hand out an entry again.
+            Invariant.Holds(entry.Index == last + 1, $"entry {entry.Index} does not follow the applied entry {last}");
             ApplyOne(entry, now, unixNanoseconds);
             last = entry.Index;
             applied.Term = entry.Term;

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Etcd.Foundation;
 using Etcd.Foundation.FailPoints;
 using Etcd.Foundation.Logging;
 using Etcd.Protocol.Errors;
@@ -341,6 +342,9 @@ internal sealed class MemberLoop
         }
         else if (message.To == RaftIds.ApplyThread)
         {
+            ulong last = message.Entries[^1].Index;
+            Invariant.Holds(last <= _raft.BasicStatus().HardState.Commit, $"entry {last} is to be applied before it is committed");
+            Invariant.Holds(last <= _storage.LastIndex, $"entry {last} is to be applied before it is on this member's disk");
             _backlog.Applying();
             _applyInbox.Committed.Add(message);
         }

@@ -1,3 +1,4 @@
+using Etcd.Foundation;
 using Etcd.Foundation.FailPoints;
 using Etcd.Protocol.Raft;
 using Etcd.Raft;
@@ -76,6 +77,10 @@ internal sealed class RaftView(TimeProvider clock)
 
     public void Update(in BasicStatus status)
     {
+        Invariant.Holds(
+            status.HardState.Term >= _term && status.HardState.Commit >= _committedIndex,
+            $"raft goes back from term {_term} and commit {_committedIndex} to {status.HardState}");
+        Invariant.Holds(status.AppliedIndex <= status.HardState.Commit, $"entry {status.AppliedIndex} is applied, but {status.HardState}");
         ulong before = _leaderId;
         bool wasLeader = _isLeader;
         if (before != RaftIds.None && status.SoftState.LeaderId == RaftIds.None)

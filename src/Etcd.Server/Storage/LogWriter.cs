@@ -1,3 +1,4 @@
+using Etcd.Foundation;
 using Etcd.Foundation.FailPoints;
 using Etcd.Foundation.Logging;
 using Etcd.Protocol.Raft;
@@ -24,6 +25,7 @@ internal sealed class LogWriter(WriteAheadLog log, SnapshotDirectory directory, 
     private readonly List<Entry> _entries = [];
     private long _entryBytes;
     private ulong _snapshotIndex;
+    private HardState _promised;
 
     /// <summary>Makes everything that waits durable.</summary>
     public void Step()
@@ -52,6 +54,7 @@ internal sealed class LogWriter(WriteAheadLog log, SnapshotDirectory directory, 
         ulong received = 0;
         foreach (Message append in appends)
         {
+            Check(append);
             if (append.Snapshot is { IsEmpty: false } snapshot)
             {
                 SaveBatch(ref state);
@@ -84,6 +87,24 @@ internal sealed class LogWriter(WriteAheadLog log, SnapshotDirectory directory, 
         }
         foreach (Message append in appends)
             raft.Tell(new LoopEvent.Appended(append));
+    }
+
+    /// <summary>Before anything is written: no append may take back what an earlier one has promised.</summary>
+    private void Check(Message append)
+    {
+        IReadOnlyList<Entry> entries = append.Entries;
+        if (entries.Count > 0)
+        {
+            ulong first = entries[0].Index, last = entries[^1].Index;
+            Invariant.Holds(first > _promised.Commit, $"entry {first} would replace one that is committed: {_promised}");
+            Invariant.Holds(last - first == (ulong)entries.Count - 1, $"{entries.Count} entries are not those from {first} to {last}");
+        }
+        var state = new HardState(append.Term, append.Vote, append.Commit);
+        if (state.IsEmpty)
+            return;
+        bool keepsVote = state.Term > _promised.Term || _promised.Vote == 0 || state.Vote == _promised.Vote;
+        Invariant.Holds(state.Term >= _promised.Term && state.Commit >= _promised.Commit && keepsVote, $"{state} contradicts {_promised}");
+        _promised = state;
     }
 
     private void SaveBatch(ref HardState state)

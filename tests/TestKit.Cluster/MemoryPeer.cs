@@ -68,7 +68,8 @@ internal sealed class MemoryPeer(MemoryNetwork network) : IPeerNetwork
                 await snapshot.WriteDatabaseAsync(database, CancellationToken.None);
                 database.Position = 0;
                 await target.Member.SaveSnapshotDatabaseAsync(snapshot.Message.Snapshot!.Metadata.Index, database, CancellationToken.None);
-                arrived = target.Member.Receive(snapshot.Message) is null;
+                Snapshot whole = snapshot.Message.Snapshot with { Data = snapshot.Document.ToArray() };
+                arrived = target.Member.Receive(snapshot.Message with { Snapshot = whole }) is null;
                 network.CountSnapshot();
             }
         }

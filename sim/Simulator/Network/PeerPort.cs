@@ -84,7 +84,7 @@ internal sealed class PeerPort(VirtualNetwork network, SimMember self, SimProces
 
     private async Task SendSnapshotAsync(OutgoingSnapshot snapshot)
     {
-        Message message = snapshot.Message;
+        Message message = snapshot.Message with { Snapshot = snapshot.Message.Snapshot! with { Data = snapshot.Document.ToArray() } };
         bool succeeded = false;
         try
         {

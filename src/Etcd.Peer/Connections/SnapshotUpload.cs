@@ -15,24 +15,23 @@ namespace Etcd.Peer.Connections;
 internal sealed class SnapshotUpload : HttpContent
 {
     private readonly OutgoingSnapshot _snapshot;
-    private readonly byte[] _envelope;
+    private readonly SnapshotFrame _frame;
     private readonly StallLimit _limit;
 
     public SnapshotUpload(OutgoingSnapshot snapshot, WireDialect dialect, StallLimit limit)
     {
         (_snapshot, _limit) = (snapshot, limit);
-        var envelope = new System.Buffers.ArrayBufferWriter<byte>();
-        GeneralEncoder.WriteFrame(snapshot.Message, dialect, envelope);
-        _envelope = envelope.WrittenSpan.ToArray();
+        _frame = SnapshotFrame.Around(checked((int)snapshot.Document.Length), snapshot.Message, dialect);
         Headers.ContentType = new MediaTypeHeaderValue("application/octet-stream");
     }
 
-    public long Bytes => _envelope.Length + _snapshot.DatabaseBytes;
+    public long Bytes => _frame.Head.Length + _snapshot.Document.Length + _frame.Tail.Length + _snapshot.DatabaseBytes;
 
     protected override async Task SerializeToStreamAsync(Stream stream, TransportContext? context, CancellationToken cancellationToken)
     {
-        await stream.WriteAsync(_envelope, cancellationToken);
         await using var output = new StallLimitedStream(stream, _limit);
+        foreach (ReadOnlyMemory<byte> piece in _snapshot.Document.Pieces().Prepend(_frame.Head).Append(_frame.Tail))
+            await output.WriteAsync(piece, cancellationToken);
         await _snapshot.WriteDatabaseAsync(output, cancellationToken);
         await stream.FlushAsync(cancellationToken);
         _limit.UploadEnded();

@@ -98,8 +98,11 @@ internal sealed class FrameReader(Stream stream, TimeSpan idleLimit, Cancellatio
 
     private void MakeRoom(int count)
     {
-        int believed = Math.Min(count, Math.Max(BelievedBytes, Available * 2));
-        var block = new byte[Math.Max(BlockBytes, believed)];
+        // Halves of the claimed length, so that the block before the last is half as large, not nearly as large.
+        int believed = count;
+        while (believed > Math.Max(BelievedBytes, 2L * Available))
+            believed -= believed / 2;
+        var block = new byte[Math.Max(believed, Math.Clamp(count, BlockBytes, BelievedBytes))];
         _block.AsSpan(_start, Available).CopyTo(block);
         (_block, _end, _start) = (block, Available, 0);
     }

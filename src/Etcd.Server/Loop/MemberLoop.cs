@@ -371,7 +371,7 @@ internal sealed class MemberLoop
         if (append.Snapshot is { IsEmpty: false } snapshot)
         {
             FailPoint.Reach("raftBeforeApplySnap");
-            _storage.ApplySnapshot(snapshot);
+            _storage.ApplySnapshot(snapshot with { Data = default }); // It would stay in memory until the next snapshot.
             FailPoint.Reach("raftAfterApplySnap");
         }
         if (append.Term != 0 || append.Vote != 0 || append.Commit != 0)

@@ -1,4 +1,5 @@
 using Etcd.Protocol.Raft;
+using Etcd.Store.V2;
 
 namespace Etcd.Server.Peers;
 
@@ -38,9 +39,10 @@ public interface IPeerNetwork
 }
 
 /// <summary>A snapshot on its way to a member: the raft message, then the database.</summary>
-/// <param name="Message">MsgSnap with the metadata and the v2 store's document of this very database.</param>
+/// <param name="Message">MsgSnap with the metadata of this very database, and without data.</param>
+/// <param name="Document">The v2 store of the same moment: the data of the message, kept apart so that it is never whole in memory.</param>
 /// <param name="DatabaseBytes">Length of what <paramref name="WriteDatabaseAsync"/> will write.</param>
 /// <param name="WriteDatabaseAsync">Copies a consistent database; called once, or not at all if the peer cannot be reached.</param>
 /// <param name="Release">Called once when the copy is no longer needed.</param>
 public sealed record OutgoingSnapshot(
-    Message Message, long DatabaseBytes, Func<Stream, CancellationToken, Task> WriteDatabaseAsync, Action Release);
+    Message Message, V2Capture Document, long DatabaseBytes, Func<Stream, CancellationToken, Task> WriteDatabaseAsync, Action Release);

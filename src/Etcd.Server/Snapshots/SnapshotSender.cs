@@ -89,9 +89,10 @@ internal sealed class SnapshotSender(
             return false;
         }
         var metadata = new SnapshotMetadata(rooms.Cluster.Current.ConfState, appliedIndex, applied.Term);
-        Message message = wanted with { Snapshot = new Snapshot(metadata, rooms.V2.Save()) };
+        Message message = wanted with { Snapshot = new Snapshot(metadata, Data: default) };
         log.Info("sending database snapshot", ("snapshot-index", appliedIndex), LogField.Hex("remote-peer-id", wanted.To), ("bytes", database.Length));
-        network.SendSnapshot(new OutgoingSnapshot(message, database.Length, (target, token) => CopyAsync(database, target, token), database.Dispose));
+        network.SendSnapshot(new OutgoingSnapshot(
+            message, rooms.V2.Capture(), database.Length, (target, token) => CopyAsync(database, target, token), database.Dispose));
         return true;
     }
 

@@ -1,5 +1,6 @@
 using Etcd.Protocol.Raft;
 using Etcd.Server.Peers;
+using Etcd.Store.V2;
 
 namespace Etcd.Peer.Tests.Cluster;
 
@@ -24,7 +25,7 @@ public sealed class SnapshotTests : IAsyncLifetime
         await ReportedAsync(succeeded: true);
         Assert.Equal(database, _nodes[1].Member.Databases[77]);
         Message received = Assert.Single(_nodes[1].Member.Received, static message => message.Type == MessageType.Snap);
-        Assert.Equal("{}"u8.ToArray(), received.Snapshot!.Data.ToArray());
+        Assert.Equal(new V2Store().Save(), received.Snapshot!.Data.ToArray());
         Assert.Equal((77ul, 3ul), (received.Snapshot.Metadata.Index, received.Snapshot.Metadata.Term));
         Assert.True(wasThere);
         Assert.Contains("etcd_network_snapshot_send_success{To=\"2\"} 1", _nodes[0].MetricsText, StringComparison.Ordinal);
@@ -148,8 +149,9 @@ public sealed class SnapshotTests : IAsyncLifetime
             From = 1,
             To = 2,
             Term = 3,
-            Snapshot = new Snapshot(new SnapshotMetadata(new ConfState { Voters = [1, 2] }, 77, 3), "{}"u8.ToArray()),
+            Snapshot = new Snapshot(new SnapshotMetadata(new ConfState { Voters = [1, 2] }, 77, 3), Data: default),
         },
+        new V2Store().Capture(),
         database.Length,
         async (stream, cancellationToken) =>
         {

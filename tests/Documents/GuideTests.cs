@@ -14,7 +14,8 @@ public sealed partial class GuideTests
     public void Guide_EveryCommand_PrintsWhatThePageShows(string page)
     {
         _ = RealTool.Require("ip", "iproute2");
-        Match[] steps = [.. Block().Matches(File.ReadAllText(Paths.Guide(page))).SelectMany(static block => Command().Matches(block.Value))];
+        string text = File.ReadAllText(Paths.Guide(page));
+        Match[] steps = [.. Block().Matches(text).SelectMany(static block => Command().Matches(block.Value))];
         Assert.NotEmpty(steps);
 
         string[] outputs = Run(steps.Select(static step => step.Groups["command"].Value)).Split(EndOfStep);
@@ -31,7 +32,8 @@ public sealed partial class GuideTests
     private static string Run(IEnumerable<string> commands)
     {
         using var folder = new TempDirectory();
-        string script = "exec 2>&1; ip link set lo up\n" + string.Concat(commands.Select(static command => $"{command}\necho {EndOfStep}\n"));
+        string script = "exec 2>&1; ip link set lo up\n"
+            + string.Concat(commands.Select(static command => $"{command}\necho {EndOfStep}\n"));
         var environment = new Dictionary<string, string>(StringComparer.Ordinal)
         {
             ["PATH"] = Paths.OurPrograms,

@@ -124,9 +124,9 @@ public sealed partial class PackageTests(Packages packages) : IClassFixture<Pack
         Assert.Empty(Directory.GetFiles(manual, "*.md", SearchOption.AllDirectories).SelectMany(static page => Links(page)
             .Where(link => !Path.Exists(Path.Combine(Path.GetDirectoryName(page)!, link))).Select(link => $"{page}: {link}")));
         // Only links to source code may have become plain text.
-        Assert.All(Directory.GetFiles(sources, "*.md"), page => Assert.Empty(Links(page)
-            .Except(Links(Path.Combine(manual, "docs", Path.GetFileName(page))), StringComparer.Ordinal)
-            .Where(static link => !SourceCode().IsMatch(link))));
+        Assert.All(Directory.GetFiles(sources, "*.md"), page => Assert.All(
+            Links(page).Except(Links(Path.Combine(manual, "docs", Path.GetFileName(page))), StringComparer.Ordinal),
+            static link => Assert.Matches(SourceCode(), link)));
     }
 
     private static IEnumerable<string> Links(string page) =>

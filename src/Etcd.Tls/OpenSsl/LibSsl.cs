@@ -7,7 +7,7 @@ namespace Etcd.Tls.OpenSsl;
 /// <c>await</c> between.</remarks>
 internal static unsafe partial class LibSsl
 {
-    public const int VerifyNone = 0, VerifyPeer = 1, VerifyFailIfNoPeerCertificate = 2;
+    public const int VerifyPeer = 1, VerifyFailIfNoPeerCertificate = 2;
     public const int ErrorWantRead = 2, ErrorSyscall = 5, ErrorZeroReturn = 6;
     public const int AlpnOk = 0, AlpnAlertFatal = 2, AlpnNone = 3;
 

@@ -56,7 +56,4 @@ internal sealed record Setting(string Name, string Section, SettingKind Kind, st
         bool isDefault = value == Default || (IsBool && FlagValues.ParseBool(value) == FlagValues.ParseBool(Default));
         return NoEffect is null || isDefault ? null : $"it has no effect here: {NoEffect}";
     }
-
-    /// <summary>Old names: they work, and the help text leaves them out.</summary>
-    public bool IsOld => Replacement is not null || Section == FlagSections.Old;
 }

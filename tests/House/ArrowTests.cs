@@ -22,6 +22,22 @@ public sealed partial class ArrowTests
             Assert.DoesNotContain(room, Reachable(rooms, room));
     }
 
+    [Theory]
+    [InlineData("Etcd.Raft")]
+    [InlineData("Etcd.Bolt")]
+    [InlineData("Etcd.Wal")]
+    public void ConsensusAndStorage_FollowedAlongTheArrows_ReachOnlyFoundationAndProtocol(string project) =>
+        Assert.Empty(Reachable(ProjectRooms(), project).Except(["Etcd.Foundation", "Etcd.Protocol"]));
+
+    /// <summary>docs/adr/0042-what-stays-in-hosting.md</summary>
+    [Fact]
+    public void Hosting_TheMembersFiles_DoNotUseTheProxies() =>
+        Assert.Equal(
+            ["Configuration/ProxySettings.cs", "ServerStart.cs"],
+            Repository.Sources("src/Etcd.Hosting").Where(static path => ProxyNamespace().IsMatch(File.ReadAllText(path)))
+                .Select(static path => Path.GetRelativePath(Repository.Combine("src/Etcd.Hosting"), path))
+                .Where(static path => !ProxyNamespace().IsMatch($"Etcd.Hosting.{path}")).Order(StringComparer.Ordinal));
+
     private static HashSet<string> Reachable(SortedDictionary<string, string[]> rooms, string start)
     {
         var seen = new HashSet<string>(StringComparer.Ordinal);
@@ -58,6 +74,9 @@ public sealed partial class ArrowTests
         }
         return rooms;
     }
+
+    [GeneratedRegex(@"\bEtcd\.(Proxy|Hosting\.(Commands|DiscoveryServing|Gateway|GrpcProxying|V2Proxying))\b", RegexOptions.ExplicitCapture)]
+    private static partial Regex ProxyNamespace();
 
     [GeneratedRegex(@"^\| (?<room>Etcd\.[\w.]+) \|[^|]*\| (?<uses>[^|]*) \|$", RegexOptions.Multiline | RegexOptions.ExplicitCapture)]
     private static partial Regex TableRow();

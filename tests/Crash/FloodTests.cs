@@ -10,6 +10,8 @@ public sealed class FloodTests
     [Theory]
     [InlineData("follower", "large-puts+unfinished-json-bodies")]
     [InlineData("leader", "observers+v2-reads")]
+    [InlineData("leader", "short-lists+websockets-that-stall")]
+    [InlineData("follower", "large-roles+long-grpc-headers")]
     public void TwoFloods_OnThreeMembersWith256Megabytes_OrdinaryRequestsAreServed(string member, string floods) =>
         Assert.EndsWith("| ok |\n", Flood("--members", "3", "--at", member, "--seconds", "2", floods).Succeeded().Output);
 

@@ -4,22 +4,31 @@
 # take several servers and measure how fast these react.
 projects_that_run_alone=" Crash Interop Documents "
 
+# The longest come first, so that no worker is left alone with one at the end. The first four need no published server: they run while
+# it is published.
+projects_that_start_first="DotnetSamples Sim.Tests Cfssl.Tests Etcd.Server.Tests Etcdctl.Tests Etcd.Console.Tests Twin Packaging"
+
 # These listen on wildcard addresses, so they get a network namespace that has only loopback.
 projects_with_a_private_network=" Twin Etcd.Hosting.Tests "
 
-# run_tests LINES: each "PROJECT [FILTER]". Ends with "N passed, N failed, N skipped" alone on a line.
+# run_tests LINES [COMMAND]: each line is "PROJECT [FILTER]". The first worker runs COMMAND before any project. Ends with
+# "N passed, N failed, N skipped" alone on a line.
 run_tests() {
-  local selected=$1 projects side_by_side= alone= project
+  local selected=$1 first_job=${2:-true} projects side_by_side= alone= project
   work=$(mktemp -d)
   projects=$(cut -d' ' -f1 <<<"$selected" | uniq)
-  for project in $projects; do
+  # No test runs long enough to gain from profile-guided compilation, which costs a quarter of their processor time.
+  export DOTNET_TieredPGO=0
+  for project in $projects_that_start_first $projects; do
+    if ! grep -qxF "$project" <<<"$projects"; then continue; fi
     case $projects_that_run_alone in *" $project "*) alone+=" $project" ;; *) side_by_side+=" $project" ;; esac
   done
   trap 'stop_tests; exit 130' INT TERM
   # Job control: without it, background processes would ignore SIGINT, and so would the servers that tests stop by it.
   set -m
   local worker
-  for worker in $(seq "${TEST_JOBS:-2}"); do run_each "$side_by_side" & done
+  { $first_job || touch "$work/first-job-failed"; run_each "$side_by_side"; } &
+  for ((worker = 1; worker < ${TEST_JOBS:-2}; worker++)); do run_each "$side_by_side" & done
   wait
   run_each "$alone" &
   wait
@@ -29,6 +38,7 @@ run_tests() {
     read -r total errors bad skip <"$work/$project/result"
     passed=$((passed + total - bad - skip)); failed=$((failed + bad + errors)); skipped=$((skipped + skip))
   done
+  if [ -e "$work/first-job-failed" ]; then say "$first_job failed"; failed=$((failed + 1)); fi
   repeat_failures "$work"/*/log >&2
   rm -rf "$work"
   printf '%d passed, %d failed, %d skipped\n' "$passed" "$failed" "$skipped"

@@ -44,7 +44,7 @@ public sealed class UpTests
     [Fact]
     public async Task Rotate_OurMembersUnderLoad_NoRestartAndNoFailure()
     {
-        await using SecureCluster cluster = await SecureCluster.StartAsync(OurServer.Path);
+        await using SecureCluster cluster = await SecureCluster.StartAsync(OurProgram.Path("etcd"));
         string stale = cluster.P("stale.pem");
         File.Copy(cluster.P("client/client.pem"), stale);
         var pair = new TestPair(cluster.P("client/client.pem"), cluster.P("client/client-key.pem"), "");
@@ -65,7 +65,7 @@ public sealed class UpTests
     [Fact]
     public async Task Rotate_ClientWithItsOldCertificate_IsNamedUntilItHasSwitched()
     {
-        await using SecureCluster cluster = await SecureCluster.StartAsync(OurServer.Path);
+        await using SecureCluster cluster = await SecureCluster.StartAsync(OurProgram.Path("etcd"));
         await cluster.UpAsync(SecureCluster.Members, "--client-name", "coredns");
         Assert.True(Passes(cluster, cluster.ClientPort, "clients/coredns/client"));
         await RotateAsync(cluster, 1);

@@ -5,7 +5,6 @@ using Etcd.Grpc.Client;
 using Etcd.Protocol.Errors;
 using Etcd.TestKit;
 using Etcdctl.Cli;
-using Etcdctl.Tests.Pki;
 
 namespace Etcdctl.Tests.Real;
 
@@ -116,7 +115,7 @@ public sealed class FailureTests(RealEtcdFixture fixture)
 
     private static async Task WithServerAsync(string[] flags, Func<Task> use)
     {
-        using Process server = Process.Start(new ProcessStartInfo(OurServer.Path, flags) { UseShellExecute = false })!;
+        using Process server = Process.Start(new ProcessStartInfo(OurProgram.Path("etcd"), flags) { UseShellExecute = false })!;
         try
         {
             await use();

@@ -50,9 +50,9 @@ repeat_failures() { grep -haE -A 12 '\[FAIL\]$' "$@" | cut -c -400 || true; }
 
 stop_tests() {
   trap '' INT TERM
-  local running; running=$(jobs -p)
-  # Workers first, so that they start nothing more.
-  kill $running 2>/dev/null || true
+  local running; running=$(jobs -p | sed "s|^|-|")
+  # Workers first, each with its process group, so that they start nothing more.
+  kill -- $running 2>/dev/null || true
   cat "$work"/*/pid 2>/dev/null | xargs -r kill 2>/dev/null || true
   wait
   rm -rf "$work"

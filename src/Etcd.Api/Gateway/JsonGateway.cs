@@ -18,6 +18,9 @@ public sealed class JsonGateway
 {
     private const string Root = "/v3/", OldRoot = "/v3beta/";
 
+    /// <summary>Memory of a stream that was posted. A WebSocket has counted its own.</summary>
+    private const int StreamBytes = 12 << 10;
+
     private readonly IMember _member;
     private readonly ICallGate _gate;
     private readonly int _maxJsonBytes;
@@ -71,6 +74,8 @@ public sealed class JsonGateway
             await RefuseAsync(context, new GrpcStatus(StatusCode.NotFound, "Not Found"));
         else if (!HttpMethods.IsPost(context.Request.Method))
             await RefuseAsync(context, new GrpcStatus(StatusCode.Unimplemented, "Method Not Allowed"));
+        else if (route.Method.IsStreaming && context.Features.Get<HttpCall>()?.Memory.TryPark(StreamBytes) == false)
+            await RefuseAsync(context, EtcdError.TooManyCalls);
         else
             await CallAsync(context, route);
     }

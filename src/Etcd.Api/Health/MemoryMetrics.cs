@@ -25,8 +25,13 @@ internal static class MemoryMetrics
             "etcd_server_lists_waiting", "The sum of etcd_server_memory_waiting.", () => memory.SmallQueue.Count + memory.LargeQueue.Count);
         registry.AddSampledGauge("etcd_server_memory_heap_limit_bytes", "The heap that the uses share.", () => memory.HeapBytes);
         registry.AddSampledGauge(
-            "etcd_server_memory_heap_live_bytes", "What the process's heap held after the last garbage collection.",
-            static () => GC.GetGCMemoryInfo() is var last ? last.HeapSizeBytes - last.FragmentedBytes : 0);
+            "etcd_server_memory_heap_live_bytes", "What the process's heap held after the last full garbage collection.", LiveBytes);
+    }
+
+    private static double LiveBytes()
+    {
+        (GCMemoryInfo blocking, GCMemoryInfo background) = (GC.GetGCMemoryInfo(GCKind.FullBlocking), GC.GetGCMemoryInfo(GCKind.Background));
+        return (blocking.Index > background.Index ? blocking : background).PromotedBytes;
     }
 
     private static Func<IEnumerable<(string, double)>> ByUse(Func<MemoryUse, long> figure) =>

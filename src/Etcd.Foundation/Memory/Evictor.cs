@@ -15,17 +15,22 @@ internal sealed class Evictor(MemoryAccountant accountant, Logger log) : IThread
     private const int SecondsBetweenWarnings = 10;
 
     private readonly Lock _lock = new();
-    private readonly HashSet<MemoryHolder> _holders = [];
+    // Numbered in the order in which they came.
+    private readonly Dictionary<MemoryHolder, long> _holders = [];
+    private TaskCompletionSource? _change;
     private bool _isAwake;
-    private long _nextWarningAt;
+    private long _nextWarningAt, _added;
 
     /// <summary>Seconds since the start.</summary>
     public long Now { get; private set; }
 
+    /// <summary>Completes when the backlog has room again, after evictions, and at the next tick.</summary>
+    public Task Change => LazyInitializer.EnsureInitialized(ref _change, static () => new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+
     public void Add(MemoryHolder holder)
     {
         lock (_lock)
-            _holders.Add(holder);
+            _holders.Add(holder, _added++);
     }
 
     public void Remove(MemoryHolder holder)
@@ -39,6 +44,14 @@ internal sealed class Evictor(MemoryAccountant accountant, Logger log) : IThread
         Now++;
         if (!accountant.HasBacklogRoom || accountant.SmallQueue.Count + accountant.LargeQueue.Count > 0)
             Evict();
+        ReportChange();
+    }
+
+    /// <summary>After backlog was given back. Not at the very limit, where thousands would wake for each block.</summary>
+    public void Released()
+    {
+        if (Volatile.Read(ref _change) is not null && accountant.Fits(MemoryUse.Backlog, accountant.BytesOf(MemoryUse.Backlog), eighths: 7))
+            ReportChange();
     }
 
     /// <summary>Evicts soon: not here, because the caller may hold its connection's lock, but before the work in the pool takes more.</summary>
@@ -53,6 +66,8 @@ internal sealed class Evictor(MemoryAccountant accountant, Logger log) : IThread
         Evict();
         Volatile.Write(ref _isAwake, false);
     }
+
+    private void ReportChange() => Interlocked.Exchange(ref _change, null)?.SetResult();
 
     private void Evict()
     {
@@ -69,6 +84,8 @@ internal sealed class Evictor(MemoryAccountant accountant, Logger log) : IThread
             accountant.CountRejection(holder.KeepsOthersWaiting is null ? MemoryUse.Backlog : MemoryUse.Work);
             holder.Evict();
         }
+        if (chosen.Count > 0)
+            ReportChange();
     }
 
     private List<MemoryHolder> Choose()
@@ -76,20 +93,23 @@ internal sealed class Evictor(MemoryAccountant accountant, Logger log) : IThread
         lock (_lock)
         {
             long limit = accountant.LimitOf(MemoryUse.Backlog), kept = accountant.BytesOf(MemoryUse.Backlog), now = Now;
-            List<(MemoryHolder Holder, long Bytes, long SecondsStill)> candidates = [];
-            foreach (MemoryHolder holder in _holders)
+            List<(MemoryHolder Holder, long Bytes, long SecondsStill, long Number)> candidates = [];
+            foreach ((MemoryHolder holder, long number) in _holders)
             {
                 if (holder.IsEvicted)
                     kept -= holder.Bytes;
                 else if (holder.Bytes > 0 || holder.KeepsOthersWaiting is not null)
-                    candidates.Add((holder, holder.Bytes, now - holder.MovedAt));
+                    candidates.Add((holder, holder.Bytes, now - holder.MovedAt, number));
             }
-            // An eighth more than needed, so that the next block does not start this again.
-            long wanted = accountant.IsOverLimit(MemoryUse.Backlog) ? limit / 8 * 7 : long.MaxValue;
+            // A quarter more than needed, so that the next block does not start this again.
+            long wanted = accountant.IsOverLimit(MemoryUse.Backlog) ? limit / 4 * 3 : long.MaxValue;
             List<MemoryHolder> chosen = [];
-            // Clients with one small request come last. One tick may have passed in an instant, so two are the least that shows a pause.
-            foreach ((MemoryHolder holder, long bytes, long secondsStill) in candidates.OrderBy(static each => each.Bytes < LargePartBytes)
-                .ThenBy(static each => each.SecondsStill < 2).ThenByDescending(static each => each.Bytes))
+            // One tick may have passed in an instant, so two are the least that shows a pause. Holders of one small request may be
+            // waiting for us, and among those the clients that were there before the crowd are spared longest.
+            var large = candidates.Where(static each => each.Bytes >= LargePartBytes)
+                .OrderBy(static each => each.SecondsStill < 2).ThenByDescending(static each => each.Bytes);
+            var small = candidates.Where(static each => each.Bytes < LargePartBytes).OrderByDescending(static each => each.Number);
+            foreach ((MemoryHolder holder, long bytes, long secondsStill, _) in large.Concat(small))
             {
                 bool isInTheWay = holder.KeepsOthersWaiting?.Invoke() ?? (bytes >= LargePartBytes && kept > limit / 2);
                 if (!(isInTheWay && secondsStill > PatienceSeconds) && !(bytes > 0 && kept > wanted))

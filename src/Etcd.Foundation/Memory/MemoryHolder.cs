@@ -22,8 +22,11 @@ public sealed class MemoryHolder : IDisposable
     /// <summary>Of the backlog.</summary>
     public long Bytes => Math.Max(Volatile.Read(ref _bytes), 0);
 
-    /// <summary>Its work must not wait any more, so that its memory comes back.</summary>
+    /// <summary>The evictor has chosen it.</summary>
     public bool IsEvicted { get => _isEvicted; internal set => _isEvicted = value; }
+
+    /// <summary>Whether the backlog of all holders is over its limit. Evictions are then under way.</summary>
+    public bool IsBacklogFull => _accountant.IsOverLimit(MemoryUse.Backlog);
 
     internal Action Evict { get; }
 
@@ -40,17 +43,23 @@ public sealed class MemoryHolder : IDisposable
             return;
         MovedAt = _accountant.Evictor.Now;
         _accountant.Charge(MemoryUse.Backlog, bytes);
-        if (bytes > 0)
-            IsBacklogFull();
+        if (bytes < 0)
+            _accountant.Evictor.Released();
+        else if (IsBacklogFull)
+            _accountant.Evictor.Wake();
     }
 
-    /// <summary>Whether the backlog of all holders is over its limit. Evictions are then under way.</summary>
-    public bool IsBacklogFull()
+    /// <summary>Waits while the backlog is full, unless this holder is evicted or has ended: then its memory has to come back.</summary>
+    public async ValueTask WaitForRoomAsync()
     {
-        bool isFull = _accountant.IsOverLimit(MemoryUse.Backlog);
-        if (isFull)
+        while (IsBacklogFull)
+        {
+            Task change = _accountant.Evictor.Change;
+            if (IsEvicted || Volatile.Read(ref _bytes) < Ended / 2 || !IsBacklogFull)
+                return;
             _accountant.Evictor.Wake();
-        return isFull;
+            await change;
+        }
     }
 
     /// <summary>Whatever it still holds is garbage.</summary>
@@ -60,5 +69,6 @@ public sealed class MemoryHolder : IDisposable
             return;
         _accountant.Evictor.Remove(this);
         _accountant.Charge(MemoryUse.Backlog, -held);
+        _accountant.Evictor.Released();
     }
 }

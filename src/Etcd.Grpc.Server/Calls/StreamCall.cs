@@ -58,6 +58,9 @@ internal sealed class StreamCall : ServerCall, IThreadPoolWorkItem
     /// <summary>Its message had arrived when the call began.</summary>
     public bool IsWhole => _reader is null;
 
+    /// <summary>With its head, which stays until the handler has ended, also if the connection is gone before.</summary>
+    private int OwnBytes => CallBytes + _stream.Head.ExtraBytes;
+
     /// <summary>Binds this object to a call that has just arrived.</summary>
     public void Open(CallRoute route)
     {
@@ -76,7 +79,7 @@ internal sealed class StreamCall : ServerCall, IThreadPoolWorkItem
     /// <summary>Counts the call among the sessions until its end.</summary>
     /// <returns>False if there is no memory for it.</returns>
     public bool TryCount() => _isCounted =
-        Method.IsStreaming ? Connection.Accountant.TryChargeSession(SessionKind.Bulk, CallBytes) : Connection.TryBeginCall(CallBytes);
+        Method.IsStreaming ? Connection.Accountant.TryChargeSession(SessionKind.Bulk, OwnBytes) : Connection.TryBeginCall(OwnBytes);
 
     /// <summary>Counts a message for which no work memory is reserved, in place of the call's last one.</summary>
     /// <returns>False if there is no memory for it.</returns>
@@ -273,9 +276,9 @@ internal sealed class StreamCall : ServerCall, IThreadPoolWorkItem
     {
         Memory.Release();
         if (_isCounted && Method.IsStreaming)
-            Connection.Accountant.Charge(MemoryUse.Sessions, -CallBytes);
+            Connection.Accountant.Charge(MemoryUse.Sessions, -OwnBytes);
         else if (_isCounted)
-            Connection.EndCall(CallBytes);
+            Connection.EndCall(OwnBytes);
         _isCounted = false;
     }
 

@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Collections.Concurrent;
-using System.Runtime.InteropServices;
 using Etcd.Foundation;
 using Etcd.Http.Http2.Frames;
 
@@ -13,8 +12,8 @@ internal sealed class Block : IMemoryOwner<byte>
 {
     public const int Capacity = FrameHeader.Size + FrameHeader.MaxPayloadBytes;
 
-    /// <summary>Blocks kept: 24 MB. Under rare peaks more are made, which the garbage collector frees again.</summary>
-    private const int MaxKept = 1536;
+    /// <summary>Blocks kept: 24 MB, or what the memory accountant's spare parts can bear.</summary>
+    private static readonly long s_maxKept = Math.Min(1536, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 48 / Capacity);
 
     private static readonly ConcurrentQueue<Block> s_kept = new();
 
@@ -24,16 +23,15 @@ internal sealed class Block : IMemoryOwner<byte>
 
     private Block(int bytes, bool isPooled)
     {
-        // Pinned: the kernel reads and writes them where they are.
-        Bytes = GC.AllocateUninitializedArray<byte>(bytes, pinned: isPooled);
-        Memory = isPooled ? MemoryMarshal.CreateFromPinnedArray(Bytes, 0, bytes) : Bytes;
+        // Not pinned: after a peak, those that are kept would leave holes that no collection can close.
+        Bytes = GC.AllocateUninitializedArray<byte>(bytes);
         _isPooled = isPooled;
     }
 
     public byte[] Bytes { get; }
 
     /// <summary>All <see cref="Bytes"/>.</summary>
-    public Memory<byte> Memory { get; }
+    public Memory<byte> Memory => Bytes;
 
     /// <summary>Where the content begins.</summary>
     public int Start { get; set; }
@@ -77,7 +75,7 @@ internal sealed class Block : IMemoryOwner<byte>
         Holder?.Add(-Bytes.Length);
         (Start, End, Next, Holder) = (0, 0, null, null);
         _isInUse = false; // Last, because from here on the block may have another owner.
-        if (_isPooled && s_kept.Count < MaxKept)
+        if (_isPooled && s_kept.Count < s_maxKept)
             s_kept.Enqueue(this);
     }
 

@@ -7,22 +7,19 @@ namespace Etcd.Http.Blocks;
 /// <param name="evict">Ends the connection.</param>
 internal sealed class ConnectionMemory(MemoryAccountant? accountant = null, Action? evict = null) : BlockPool
 {
-    private const int MillisecondsBetweenLooks = 10;
-
     private readonly MemoryHolder? _holder = accountant is null ? null : new MemoryHolder(accountant, evict!);
 
     /// <inheritdoc cref="MemoryAccountant.HasBacklogRoom"/>
     public bool HasRoom => accountant?.HasBacklogRoom != false;
 
-    /// <summary>Connections that were evicted have not given their memory back yet. One that holds nothing may always read.</summary>
-    public bool MustWait => _holder is { Bytes: > 0 } && _holder.IsBacklogFull();
+    /// <summary>Connections that were evicted have not given their memory back yet.</summary>
+    public bool IsFull => _holder is { IsBacklogFull: true };
 
-    /// <summary>Before a response of several blocks is made: thousands of them would be there before the first eviction.</summary>
-    public async ValueTask WaitForRoomAsync()
-    {
-        while (_holder is { IsEvicted: false } && _holder.IsBacklogFull())
-            await Task.Delay(MillisecondsBetweenLooks);
-    }
+    /// <summary>The same, for a connection that holds something.</summary>
+    public bool MustWait => _holder is { Bytes: > 0, IsBacklogFull: true };
+
+    /// <summary>Before several blocks are read or made: thousands of them would be there before the first eviction.</summary>
+    public ValueTask WaitForRoomAsync() => _holder?.WaitForRoomAsync() ?? default;
 
     public override Block RentBlock() => Count(Block.Rent());
 

@@ -10,8 +10,8 @@ namespace Etcd.Http;
 /// <summary>The client at the other end of a connection. Thread-safe.</summary>
 public sealed class ClientConnection
 {
-    /// <summary>Memory of a connection, twice with TLS; and of a plain HTTP request on an HTTP/2 connection.</summary>
-    public const int Bytes = 16 << 10;
+    /// <summary>Memory of a connection that is in use, what TLS adds to it, and of a plain HTTP request on an HTTP/2 connection.</summary>
+    public const int Bytes = 24 << 10, TlsBytes = 16 << 10, RequestBytes = 16 << 10;
 
     private const int FewCalls = 32;
 

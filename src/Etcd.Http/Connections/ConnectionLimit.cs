@@ -31,7 +31,7 @@ public sealed class ConnectionLimit(DescriptorBudget budget, long? configured, i
 
     /// <summary>The first connection middleware of a listener.</summary>
     public ConnectionDelegate Guard(ConnectionDelegate next, bool isSecure = false) =>
-        connection => ServeAsync(connection, next, isSecure ? 2 * ClientConnection.Bytes : ClientConnection.Bytes);
+        connection => ServeAsync(connection, next, ClientConnection.Bytes + (isSecure ? ClientConnection.TlsBytes : 0));
 
     private async Task ServeAsync(ConnectionContext connection, ConnectionDelegate next, int bytes)
     {

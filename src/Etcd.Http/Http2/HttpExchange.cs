@@ -149,7 +149,7 @@ internal sealed class HttpExchange : HttpResponseFeature,
     {
         Start();
         _context.Uninitialize();
-        _client.EndCall(ClientConnection.Bytes);
+        _client.EndCall(ClientConnection.RequestBytes);
         _stream.End();
     }
 

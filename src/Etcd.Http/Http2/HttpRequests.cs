@@ -11,7 +11,7 @@ internal sealed class HttpRequests(Http2Stream stream, HttpRouter connection) : 
     /// <summary>Begins to answer the request that has just arrived.</summary>
     public void Start(bool mayBeQuick, bool hasForm)
     {
-        if (!connection.Client.TryBeginCall(ClientConnection.Bytes))
+        if (!connection.Client.TryBeginCall(ClientConnection.RequestBytes))
         {
             stream.Fail(ErrorCode.RefusedStream);
             stream.End();

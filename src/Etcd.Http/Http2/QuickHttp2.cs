@@ -74,7 +74,7 @@ internal sealed class QuickHttp2 : QuickReply
             _log.RequestFailed(problem);
             _stream.Fail();
         }
-        Connection.EndCall(ClientConnection.Bytes);
+        Connection.EndCall(ClientConnection.RequestBytes);
         _stream.End();
     }
 }

@@ -21,6 +21,9 @@ internal sealed class SocketConnection : ConnectionContext, IDuplexPipe, IConnec
     /// <summary>Read from a connection before anybody asks for it: what an HTTP/1.1 request costs while it waits for its turn.</summary>
     private const int ReadAheadBytes = 32 * 1024;
 
+    /// <summary>So much is read from a connection that holds nothing even while the backlog is full.</summary>
+    private const int SmallRequestBytes = 2048;
+
     /// <summary>The handshake, the greeting and the first request.</summary>
     private const int OpeningReads = 3;
 
@@ -109,8 +112,8 @@ internal sealed class SocketConnection : ConnectionContext, IDuplexPipe, IConnec
                     await openings;
                     await Task.Yield(); // A lane is one thread, and handshakes need all cores.
                 }
-                while (_abortReason is null && _memory.MustWait)
-                    await Task.Delay(1);
+                if (_memory.MustWait || (_memory.IsFull && Socket.Available > SmallRequestBytes))
+                    await _memory.WaitForRoomAsync();
                 if (!TryReceive(out error) || (await ReaderScheduler.HandOverAsync(_input.Writer)).IsCompleted)
                     break;
             }

@@ -151,10 +151,29 @@ public sealed class MemoryAccountantTests
 
         await last.Task.WaitAsync(TimeSpan.FromMinutes(1));
 
-        Assert.Equal((true, false, true), (stalled.IsEvicted, small.IsEvicted, small.IsBacklogFull()));
+        Assert.Equal((true, false, true), (stalled.IsEvicted, small.IsEvicted, small.IsBacklogFull));
         large.Dispose();
         large.Add(-4 * Part); // A block that comes back late.
         Assert.Equal((2 * Part) + (Part / 8), _memory.BytesOf(MemoryUse.Backlog));
+    }
+
+    [Fact]
+    public async Task Backlog_FullOfSmallHolders_LosesTheNewestFirst()
+    {
+        var last = new TaskCompletionSource();
+        using MemoryHolder regular = Connect(20_000);
+        Tick(3);
+        MemoryHolder[] crowd = [.. Enumerable.Range(0, 2500).Select(_ => Connect(20_000))];
+        using var newest = new MemoryHolder(_memory, last.SetResult);
+        newest.Add(20_000);
+        _memory.Charge(MemoryUse.Backlog, Part);
+        Task waiting = regular.WaitForRoomAsync().AsTask();
+
+        await last.Task.WaitAsync(TimeSpan.FromMinutes(1));
+
+        Assert.Equal((false, false), (regular.IsEvicted, waiting.IsCompleted));
+        Assert.All(crowd.Where(static holder => holder.IsEvicted), static holder => holder.Dispose());
+        await waiting.WaitAsync(TimeSpan.FromMinutes(1));
     }
 
     private void Tick(int seconds)

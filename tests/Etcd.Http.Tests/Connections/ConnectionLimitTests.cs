@@ -8,9 +8,9 @@ namespace Etcd.Http.Tests.Connections;
 public sealed class ConnectionLimitTests
 {
     [Theory]
-    [InlineData(0, 448)]
-    [InlineData(8 << 20, 224)]
-    [InlineData(20 << 20, 56)]
+    [InlineData(0, 298)]
+    [InlineData(8 << 20, 149)]
+    [InlineData(20 << 20, 37)]
     public void Memory_TakenByTheState_LeavesFewerConnections(long stateBytes, int expected)
     {
         var lines = new LogLines();

@@ -32,7 +32,7 @@ public sealed class RequestHead
     public IReadOnlyList<HeaderField> Fields => _fields;
 
     /// <summary>Memory that a long head takes beyond the usual.</summary>
-    internal int ExtraBytes { get; }
+    public int ExtraBytes { get; }
 
     /// <summary>What answers requests with this head; null before the first one. Belongs to the thread that reads the connection.</summary>
     internal RequestRoute? Route { get; set; }

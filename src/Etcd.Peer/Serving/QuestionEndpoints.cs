@@ -46,7 +46,8 @@ internal sealed class QuestionEndpoints(IPeerAnswers answers, TimeProvider clock
             : (features.Contains(PeerVersions.V2Feature) ? ",\"v2\":true" : "")
                 + $",\"features\":[{string.Join(',', features.Select(static name => $"\"{name}\""))}]";
         // Version texts and feature names need no JSON escapes.
-        return PlainReply.TextAsync(http, $$"""{"etcdserver":"{{versions.Server}}","etcdcluster":"{{versions.Cluster}}","storage":"{{storage}}"{{ours}}}""", PlainReply.Json);
+        string json = $$"""{"etcdserver":"{{versions.Server}}","etcdcluster":"{{versions.Cluster}}","storage":"{{storage}}"{{ours}}}""";
+        return PlainReply.TextAsync(http, json, PlainReply.Json);
     }
 
     /// <param name="idText">The rest of the path.</param>

@@ -37,8 +37,9 @@ internal sealed class RunningCluster(MemberOptions options, PeerQuestions questi
     public async Task CheckNotBootstrappedAsync(IReadOnlyList<StoredMember> listed, StoredMember self, CancellationToken cancellationToken)
     {
         // All of them: the first to respond may have lost its data as well.
-        IEnumerable<string> urls = UrlsOfOthers(listed, self);
-        foreach (PeerMembers? found in await Task.WhenAll(urls.Select(url => TryFetchAsync(url, PeerQuestions.QuickLimit, cancellationToken))))
+        IEnumerable<Task<PeerMembers?>> asked =
+            UrlsOfOthers(listed, self).Select(url => TryFetchAsync(url, PeerQuestions.QuickLimit, cancellationToken));
+        foreach (PeerMembers? found in await Task.WhenAll(asked))
         {
             if (found is not null)
                 CheckNeverRan(found, self.Id);
@@ -138,8 +139,8 @@ internal sealed class RunningCluster(MemberOptions options, PeerQuestions questi
         member.PeerUrls,
         options.RequestTimeout,
         static (calls, url, token) => calls.VersionAsync(url, token),
-        (url, failure) =>
-            log.Warn("failed to reach the peer URL", ("address", url), LogField.Hex("remote-member-id", member.Id), LogField.Error(failure)),
+        (url, failure) => log.Warn(
+            "failed to reach the peer URL", ("address", url), LogField.Hex("remote-member-id", member.Id), LogField.Error(failure)),
         cancellationToken);
 
     private static BootException Incompatible(string reason) => new(

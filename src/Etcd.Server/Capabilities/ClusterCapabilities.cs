@@ -83,7 +83,8 @@ internal sealed class ClusterCapabilities(
         if (!feature.FailsOpen || !_findings.TryGetValue(member.Id, out Finding? last))
             return false;
         TimeSpan age = clock.GetElapsedTime(last.AskedAt);
-        bool isWorthAsking = connections.IsConnected(member.Id, TimeSpan.Zero) && (age >= Interval || !connections.IsConnected(member.Id, age));
+        bool isWorthAsking = connections.IsConnected(member.Id, TimeSpan.Zero)
+            && (age >= Interval || !connections.IsConnected(member.Id, age));
         return !isWorthAsking && (last.Program is null || feature.IsSupportedBy(last.Program));
     }
 

@@ -74,8 +74,8 @@ internal sealed class CorruptionMonitor(
         {
             if (own.Revision <= _checkedRevision)
                 return;
-            IReadOnlyList<(ulong MemberId, PeerHash Hash)> answers =
-                [.. (await peers.AskAsync(own.Revision, term.Cancellation)).Where(answer => answer.Hash.CompactRevision == own.CompactRevision)];
+            IReadOnlyList<(ulong MemberId, PeerHash Hash)> answers = await peers.AskAsync(own.Revision, term.Cancellation);
+            answers = [.. answers.Where(answer => answer.Hash.CompactRevision == own.CompactRevision)];
             if (answers.Count == 0)
                 continue;
             if (answers.All(answer => answer.Hash.Hash == own.Hash))

@@ -59,7 +59,8 @@ internal sealed class ClusterEntry(
     /// <summary>A restore or a forced start can leave an address on which nobody listens. Nothing fails until the next member is added.</summary>
     private void WarnOfStalePeerUrls()
     {
-        if (Self is not { } self || options.PeerUrls is [] or [ForcedCluster.DefaultPeerUrl] || self.PeerUrls.Intersect(options.PeerUrls).Any())
+        if (Self is not { } self || options.PeerUrls is [] or [ForcedCluster.DefaultPeerUrl]
+            || self.PeerUrls.Intersect(options.PeerUrls).Any())
             return;
         string update = $"member update {self.Id:x} --peer-urls={string.Join(',', options.PeerUrls)}";
         log.Warn(

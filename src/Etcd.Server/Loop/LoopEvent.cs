@@ -51,7 +51,8 @@ internal abstract record LoopEvent
     /// <summary>Hand leadership to another member.</summary>
     public sealed record TransferLeader(ulong Target) : LoopEvent;
 
-    /// <summary>A request that only makes sense while this member leads in that term; rejected otherwise. Its id is 0 if nobody waits for it.</summary>
+    /// <summary>A request that only makes sense while this member leads in that term; rejected otherwise. Its id is 0 if nobody
+    /// waits for it.</summary>
     public sealed record ProposeAsLeader(Proposal Proposal, ulong Term) : LoopEvent;
 
     /// <summary>Answers the client of a membership change; sent after the <see cref="Applied"/> of its entry, so that the next

@@ -42,7 +42,6 @@ internal sealed class MemberLoop
     private readonly LoopInbox _inbox;
     private readonly LogInbox _logInbox;
     private readonly ApplyInbox _applyInbox;
-    private readonly PeerSender _peerSender;
     private readonly PeerOutbox _peers;
     private readonly RaftView _view;
     private readonly ReadBarrier _barrier;
@@ -86,7 +85,7 @@ internal sealed class MemberLoop
         Logger log)
     {
         (_raft, _storage, _memberId) = (raft, storage, raft.BasicStatus().Id);
-        (_inbox, _logInbox, _applyInbox, _peerSender) = (inbox, logWriter, applyLoop, peers);
+        (_inbox, _logInbox, _applyInbox) = (inbox, logWriter, applyLoop);
         (_view, _barrier, _clients, _observer, _trace) = (view, barrier, clients, observer, new LoopTrace(log));
         _peers = new PeerOutbox(peers);
         _parked = new ParkedProposals(clients);
@@ -352,7 +351,8 @@ internal sealed class MemberLoop
         {
             SendToPeer(message switch
             {
-                { Type: MessageType.Prop } when message.ForwardingTerm() is null => message.WithForwardingTerm(_raft.BasicStatus().HardState.Term),
+                { Type: MessageType.Prop } when message.ForwardingTerm() is null =>
+                    message.WithForwardingTerm(_raft.BasicStatus().HardState.Term),
                 { Type: MessageType.TimeoutNow } => _slowDisk.Explain(message),
                 _ => message,
             });

@@ -25,7 +25,8 @@ internal sealed class RaftView(TimeProvider clock)
     /// <summary>Raised on the member loop when the new leader is not the last known one.</summary>
     public event Action? LeaderReplaced;
 
-    /// <summary>Raised on the member loop, with the term, when this member leads and has applied everything decided before. May repeat.</summary>
+    /// <summary>Raised on the member loop, with the term, when this member leads and has applied everything decided before.
+    /// May repeat.</summary>
     public event Action<ulong>? TookOver;
 
     public ulong Term => Volatile.Read(ref _term);

@@ -89,8 +89,8 @@ internal sealed class MembershipCalls(
             MembershipAction.AddLearner => id => new ConfChange(id, ConfChangeType.AddLearnerNode, changedId, MemberJson.Encode(member)),
             MembershipAction.Remove => id => new ConfChange(id, ConfChangeType.RemoveNode, changedId, default),
             MembershipAction.Update => id => new ConfChange(id, ConfChangeType.UpdateNode, changedId, MemberJson.Encode(member)),
-            MembershipAction.Promote =>
-                id => new ConfChange(id, ConfChangeType.AddNode, changedId, MemberJson.Encode(new StoredMember(changedId), isPromote: true)),
+            MembershipAction.Promote => id => new ConfChange(
+                id, ConfChangeType.AddNode, changedId, MemberJson.Encode(new StoredMember(changedId), isPromote: true)),
             _ => throw new ArgumentOutOfRangeException(nameof(request), request.Action, "unknown action"),
         };
     }

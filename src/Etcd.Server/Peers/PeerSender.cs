@@ -18,7 +18,7 @@ internal sealed class PeerSender(Cluster cluster, IPeerNetwork network, Snapshot
         if (message.Type == MessageType.Snap)
             snapshots.Send(message);
         else if (message.Type == MessageType.App && message.Entries.Count > 0)
-            network.Send(message with { Entries = message.Entries.ToArray() }); // In a stuck queue, raft's slice would keep its whole array.
+            network.Send(message with { Entries = message.Entries.ToArray() }); // A queued slice would keep raft's whole array alive.
         else
             network.Send(message);
         if (message.Type == MessageType.Heartbeat && heartbeats.IsLate(message.To))

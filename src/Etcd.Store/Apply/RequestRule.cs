@@ -21,7 +21,7 @@ internal enum WhenCorrupt
 }
 
 /// <summary>One row of the <see cref="RequestTable"/>. No column has a default.</summary>
-/// <param name="Cost">Null for what never needs space. A request that costs something is rejected while the NOSPACE alarm is active.</param>
+/// <param name="Cost">Null for what never needs space. The NOSPACE alarm rejects a request that costs something.</param>
 internal sealed record RequestRule(RequestKind Kind, RequestRight Right, WhenCorrupt WhenCorrupt, QuotaCost? Cost, RequestWork Apply)
 {
     /// <summary>Only members propose it, and it also changes the v2 store, so it is applied again in a replay.</summary>

@@ -190,7 +190,8 @@ public sealed class EndpointTests : IAsyncLifetime
     {
         _node.Answers.Versions = new PeerVersions("3.7.1", "3.7.0") { Features = ["v2", "archive"] };
         using HttpResponseMessage response = await SendAsync(HttpMethod.Get, "/version");
-        Assert.EndsWith(""","v2":true,"features":["v2","archive"]}""", await response.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+        string json = await response.Content.ReadAsStringAsync();
+        Assert.EndsWith(""","v2":true,"features":["v2","archive"]}""", json, StringComparison.Ordinal);
         using var calls = new PeerCalls(TestNode.QuickOptions);
         Assert.Equal(["v2", "archive"], (await calls.VersionAsync(_node.Url, CancellationToken.None)).Features);
     }

@@ -99,7 +99,10 @@ public sealed class CorruptionTests
         cluster.Network.DelaysHash = (url, token) =>
         {
             if (url == TestCluster.PeerUrl("a"))
-                return Interlocked.Increment(ref toA) == 1 ? Task.CompletedTask : TestCluster.WaitUntilAsync(() => toC.Count > 1, "c is not asked");
+            {
+                bool isFirst = Interlocked.Increment(ref toA) == 1;
+                return TestCluster.WaitUntilAsync(() => isFirst || toC.Count > 1, "c is not asked");
+            }
             toC.Enqueue(token);
             return Task.Delay(Timeout.Infinite, token);
         };

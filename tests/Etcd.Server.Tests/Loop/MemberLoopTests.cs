@@ -53,7 +53,8 @@ public sealed class MemberLoopTests : IDisposable
         var peers = new PeerSender(cluster, _sent, snapshots, new AppendTraffic(TimeProvider.System), heartbeats, new Unobserved());
         var barrier = new ReadBarrier(static () => 1, _inbox, ThreadExecutor.Instance, TimeProvider.System);
         var limits = new LogLimits(options, cluster);
-        _loop = new MemberLoop(raft, storage, _inbox, _log, _apply, peers, _view, barrier, _clients, _feed, limits, options, new Unobserved(), Logger.None);
+        _loop = new MemberLoop(
+            raft, storage, _inbox, _log, _apply, peers, _view, barrier, _clients, _feed, limits, options, new Unobserved(), Logger.None);
     }
 
     public void Dispose() => _backend.Dispose();
@@ -261,7 +262,8 @@ public sealed class MemberLoopTests : IDisposable
     }
 
     private void Forward(byte value, ulong term, int bytes = 1) => _inbox.Tell(new LoopEvent.Received(
-        new Message { Type = MessageType.Prop, From = 2, To = Self, LogTerm = term, Entries = [new Entry(0, 0, EntryType.Normal, Data(value, bytes))] }));
+        new Message { Type = MessageType.Prop, From = 2, To = Self, Entries = [new Entry(0, 0, EntryType.Normal, Data(value, bytes))] }
+            .WithForwardingTerm(term)));
 
     private void DoAllStorageWork()
     {

@@ -18,8 +18,11 @@ public sealed class RequestTableTests : IDisposable
 
     private readonly Rooms _rooms = new();
 
-    public RequestTableTests() => _rooms.Apply(new Entry(1, 1, EntryType.ConfChange, ConfChangeCodec.Encode(
-        new ConfChange(0, ConfChangeType.AddNode, 1, MemberJson.Encode(new StoredMember(1) { PeerUrls = ["http://a:1"] })), WireDialect.V37)));
+    public RequestTableTests()
+    {
+        var add = new ConfChange(0, ConfChangeType.AddNode, 1, MemberJson.Encode(new StoredMember(1) { PeerUrls = ["http://a:1"] }));
+        _rooms.Apply(new Entry(1, 1, EntryType.ConfChange, ConfChangeCodec.Encode(add, WireDialect.V37)));
+    }
 
     public void Dispose() => _rooms.Dispose();
 
@@ -47,7 +50,8 @@ public sealed class RequestTableTests : IDisposable
         _rooms.EnableAuth();
         _rooms.Apply(new InternalRaftRequest { LeaseGrant = new LeaseGrantRequest { ID = 7, TTL = 60 } });
         _rooms.Put("secret", lease: 7, identity: _rooms.As("root"));
-        IEnumerable<FieldDescriptor> open = s_variants.Where(variant => Apply(variant, _rooms.As("bob")).Result.Error != EtcdError.PermissionDenied);
+        IEnumerable<FieldDescriptor> open =
+            s_variants.Where(variant => Apply(variant, _rooms.As("bob")).Result.Error != EtcdError.PermissionDenied);
         Assert.Equal(
             "Compaction LeaseGrant Alarm LeaseCheckpoint Authenticate AuthStatus ClusterVersionSet ClusterMemberAttrSet DowngradeInfoSet "
                 + "DowngradeVersionTest",
@@ -62,10 +66,11 @@ public sealed class RequestTableTests : IDisposable
     private AppliedEntry Apply(FieldDescriptor variant, Identity identity)
     {
         var request = new InternalRaftRequest();
+        var put = new PutRequest { Key = ByteString.CopyFromUtf8("k") };
         variant.Accessor.SetValue(request, (RequestKind)variant.FieldNumber switch
         {
-            RequestKind.Txn => new TxnRequest { Success = { new RequestOp { RequestPut = new PutRequest { Key = ByteString.CopyFromUtf8("k") } } } },
-            RequestKind.Put => new PutRequest { Key = ByteString.CopyFromUtf8("k") },
+            RequestKind.Txn => new TxnRequest { Success = { new RequestOp { RequestPut = put } } },
+            RequestKind.Put => put,
             RequestKind.LeaseRevoke => new LeaseRevokeRequest { ID = 7 },
             RequestKind.ClusterVersionSet => new ClusterVersionSetRequest { Ver = "3.7.0" },
             RequestKind.ClusterMemberAttrSet => new ClusterMemberAttrSetRequest { MemberID = 1 },

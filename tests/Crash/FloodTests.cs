@@ -9,9 +9,9 @@ public sealed class FloodTests
     /// <summary>Each pair presses on two uses of memory at once.</summary>
     [Theory]
     [InlineData("follower", "large-puts+unfinished-json-bodies")]
-    [InlineData("leader", "observers+v2-reads")]
+    [InlineData("leader", "long-grpc-headers+v2-reads")]
     [InlineData("leader", "short-lists+websockets-that-stall")]
-    [InlineData("follower", "large-roles+long-grpc-headers")]
+    [InlineData("follower", "unread-watch-responses+txns-of-many-reads")]
     public void TwoFloods_OnThreeMembersWith256Megabytes_OrdinaryRequestsAreServed(string member, string floods) =>
         Assert.EndsWith("| ok |\n", Flood("--members", "3", "--at", member, "--seconds", "2", floods).Succeeded().Output);
 

@@ -18,7 +18,6 @@ internal sealed class WaitingReader(ReadBarrier barrier) : IValueTaskSource
     /// <summary>Makes a pooled reader wait again.</summary>
     public ValueTask Begin(ulong batch, long startedAt)
     {
-        _source.Reset();
         StartedAt = startedAt;
         Volatile.Write(ref _batch, batch);
         return new ValueTask(this, _source.Version);
@@ -61,6 +60,8 @@ internal sealed class WaitingReader(ReadBarrier barrier) : IValueTaskSource
         }
         finally
         {
+            // Not at its next use: the pool would keep thousands of responses in memory, through their continuations.
+            _source.Reset();
             barrier.Return(this);
         }
     }

@@ -30,6 +30,31 @@ public sealed class ReadBarrierTests
     }
 
     [Fact]
+    public async Task Reader_BackInThePool_KeepsNoResponseAlive()
+    {
+        WeakReference response = await Task.Run(async () =>
+        {
+            Task<object> reading = ReadAsync();
+            _barrier.AppliedUpTo(10);
+            _barrier.IndexKnown(new ReadState(10, _barrier.TakeBatch()!));
+            return new WeakReference(await reading);
+        });
+        // The thread that resumed the reader may have it on its stack for a moment.
+        for (int i = 0; i < 200 && response.IsAlive; i++)
+        {
+            await Task.Delay(10);
+            GC.Collect();
+        }
+        Assert.False(response.IsAlive);
+
+        async Task<object> ReadAsync()
+        {
+            await _barrier.WaitAsync(CancellationToken.None);
+            return new object();
+        }
+    }
+
+    [Fact]
     public async Task Wait_IndexAheadOfApply_WaitsUntilApplied()
     {
         Task reader = Wait();

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.IO.Pipelines;
 using System.Runtime.CompilerServices;
 using Microsoft.AspNetCore.Connections;
@@ -66,10 +67,15 @@ internal sealed class DecryptingReader(SslSession session, PipeReader ciphertext
     {
         if (_isWriterCompleted)
             return false;
-        while (true)
+        // Not into the pipe at first: it would keep a block for as long as nothing comes.
+        Span<byte> first = stackalloc byte[1024];
+        for (bool isFirst = true; ; isFirst = false)
         {
-            switch (session.Read(_plaintext.Writer.GetSpan(), out int count))
+            switch (session.Read(isFirst ? first : _plaintext.Writer.GetSpan(), out int count))
             {
+                case ReadOutcome.Bytes when isFirst:
+                    _plaintext.Writer.Write(first[..count]);
+                    continue;
                 case ReadOutcome.Bytes:
                     _plaintext.Writer.Advance(count);
                     continue;

@@ -43,7 +43,8 @@ internal sealed class AdapterFixture : IDisposable
     public OpenSslHandshake Handshake { get; }
 
     /// <summary>A good handshake; the caller disposes both ends.</summary>
-    public async Task<(SslStream Client, SecuredConnection Server, DuplexPair Wire)> ConnectAsync(SslProtocols protocols)
+    public async Task<(SslStream Client, SecuredConnection Server, DuplexPair Wire)> ConnectAsync(
+        SslProtocols protocols, PipeOptions? input = null)
     {
         var wire = new DuplexPair();
         var client = new SslStream(new DuplexStream(wire.Client));
@@ -51,7 +52,7 @@ internal sealed class AdapterFixture : IDisposable
         options.TargetHost = "127.0.0.1";
         options.ClientCertificateContext = _clientContext;
         Task greeting = client.AuthenticateAsClientAsync(options, TestContext.Current.CancellationToken);
-        HandshakeResult result = await Handshake.RunAsync(wire.Server, PipeOptions.Default, new FirstBytes(true, 0), speaksHttp2: true, TestContext.Current.CancellationToken);
+        HandshakeResult result = await Handshake.RunAsync(wire.Server, input ?? PipeOptions.Default, new FirstBytes(true, 0), speaksHttp2: true, TestContext.Current.CancellationToken);
         Assert.Null(result.Refusal);
         await greeting;
         return (client, result.Connection!, wire);

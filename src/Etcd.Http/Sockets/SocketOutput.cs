@@ -11,6 +11,9 @@ internal sealed class SocketOutput
     /// <summary>Bytes wait here only when the kernel's own buffer is full.</summary>
     private const int MaxUnsentBytes = 4 * 1024;
 
+    /// <summary>Then others get the thread. The kernel takes megabytes from each of thousands of writers without making one wait.</summary>
+    private const int TurnBytes = 64 * 1024;
+
     private readonly Pipe _pipe;
     private readonly Task _sending;
 
@@ -35,11 +38,17 @@ internal sealed class SocketOutput
         try
         {
             ReadResult read;
+            long bytesInTurn = 0;
             do
             {
                 read = await _pipe.Reader.ReadAsync();
                 for (ReadOnlySequence<byte> rest = read.Buffer; !rest.IsEmpty;)
                     rest = rest.Slice(rest.IsSingleSegment ? await socket.SendAsync(rest.First) : await socket.SendAsync(PiecesOf(rest)));
+                if ((bytesInTurn += read.Buffer.Length) > TurnBytes)
+                {
+                    bytesInTurn = 0;
+                    await Task.Yield();
+                }
                 _pipe.Reader.AdvanceTo(read.Buffer.End);
             }
             while (!read.IsCompleted);

@@ -14,7 +14,7 @@ internal sealed class DataMemory
     /// <summary>Such writes are how large values leave the history of the v2 store, so that history must not keep them out.</summary>
     private const int SmallV2WriteBytes = 4 << 10;
 
-    /// <summary>The sender of a snapshot has the v2 document in memory twice, and so has its receiver.</summary>
+    /// <summary>While a member installs a snapshot, it holds the v2 document and the new tree beside the old tree.</summary>
     private const int DocumentCopies = 2;
 
     /// <summary>Of the heap: what the state may take with the v2 history, and together with those copies.</summary>

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Globalization;
+using Etcd.Api.Gateway;
 using Etcd.Foundation.Metrics;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
@@ -17,8 +18,10 @@ internal sealed class HttpCallMetrics(MetricRegistry registry) : ICallListener
     {
         if (call is not PlainCall plain)
             return;
+        // A request that was broken off has no status of its own.
+        int code = status.IsOk || plain.HttpStatus >= 400 ? plain.HttpStatus : GatewayJson.HttpStatusOf(status.Code);
         _counters.GetOrAdd(
-            (plain.Route, plain.HttpStatus),
+            (plain.Route, code),
             static (key, family) => family.With(key.Route, key.Status.ToString(CultureInfo.InvariantCulture)),
             _family).Increment();
     }

@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net.Http.Headers;
 using Etcd.Api.Pipeline;
-using Etcd.Api.Tests.Security;
 using Etcd.Api.Tests.Support;
 using Etcd.Foundation.Memory;
 using Etcd.Grpc;

@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using System.Net.Sockets;
-using Etcd.Http.Blocks;
 
 namespace Etcd.Http;
 

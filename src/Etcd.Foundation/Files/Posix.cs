@@ -6,7 +6,7 @@ namespace Etcd.Foundation.Files;
 /// <summary>The few system calls that .NET does not offer: fdatasync, fallocate, flock, OFD locks, mmap with a reserve.</summary>
 internal static unsafe partial class Posix
 {
-    private const int LockShared = 1, LockExclusive = 2, LockNonBlocking = 4;
+    private const int LockShared = 1, LockExclusive = 2, LockNonBlocking = 4, LockRelease = 8;
     private const int OfdSetLock = 37; // F_OFD_SETLK, the same number on every Linux architecture.
     private const short WriteLock = 1; // F_WRLCK
     private const int ProtectRead = 1, MapShared = 1, AdviceRandom = 1, AdviceWillNeed = 3, AdviceDontNeed = 4;
@@ -75,6 +75,9 @@ internal static unsafe partial class Posix
         int error = Marshal.GetLastPInvokeError();
         return error is TryAgain or AccessDenied ? false : throw Failure("lock", path);
     }
+
+    /// <summary>Ends a flock. It cannot fail on a descriptor that has one.</summary>
+    public static void Unlock(SafeFileHandle handle) => _ = flock(handle, LockRelease);
 
     private static int OfdLock(SafeFileHandle handle)
     {

@@ -6,6 +6,7 @@ namespace Etcd.Foundation.Files;
 internal sealed class RealFile(string path, SafeFileHandle handle) : IFile
 {
     private readonly SafeFileHandle _handle = handle;
+    private bool _hasFlock;
 
     public string Path { get; } = path;
 
@@ -49,7 +50,14 @@ internal sealed class RealFile(string path, SafeFileHandle handle) : IFile
 
     public void Sync() => RandomAccess.FlushToDisk(_handle);
 
-    public bool TryLock(FileLockKind kind) => OperatingSystem.IsWindows() || Posix.TryLock(_handle, kind, Path);
+    public bool TryLock(FileLockKind kind)
+    {
+        if (OperatingSystem.IsWindows())
+            return true;
+        bool isLocked = Posix.TryLock(_handle, kind, Path);
+        _hasFlock |= isLocked && kind is FileLockKind.FlockExclusive or FileLockKind.FlockShared;
+        return isLocked;
+    }
 
     public IFileMapping Map(long length) => new RealFileMapping(_handle, length, Path);
 
@@ -66,7 +74,13 @@ internal sealed class RealFile(string path, SafeFileHandle handle) : IFile
         }
     }
 
-    public void Dispose() => _handle.Dispose();
+    public void Dispose()
+    {
+        // Closing is not enough while another thread starts a process: until its exec, the child shares the descriptor and its lock.
+        if (_hasFlock && !_handle.IsClosed)
+            Posix.Unlock(_handle);
+        _handle.Dispose();
+    }
 }
 
 internal sealed unsafe class RealFileMapping : IFileMapping

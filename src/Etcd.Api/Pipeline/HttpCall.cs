@@ -5,14 +5,8 @@ using Microsoft.AspNetCore.Http.Features;
 
 namespace Etcd.Api.Pipeline;
 
-/// <summary>A call whose result is an HTTP status.</summary>
-public abstract class PlainCall : Call
-{
-    public abstract int HttpStatus { get; }
-}
-
 /// <summary>A request for an <see cref="HttpRoute"/>.</summary>
-public sealed class HttpCall : PlainCall
+public sealed class HttpCall : Call
 {
     internal HttpCall(HttpContext context, HttpRoute route)
     {
@@ -30,7 +24,7 @@ public sealed class HttpCall : PlainCall
 
     public override bool IsLasting => Served.IsLasting;
 
-    public override int HttpStatus => Context.Response.StatusCode;
+    public override int? HttpStatus => Context.Response.StatusCode;
 
     // A proxy shows its own certificate for all its clients, and a browser shows its user's for any page that asks.
     public override Credentials Accepts => Context.Request.Headers is var headers && (headers.ContainsKey("X-Forwarded-For") || headers.Origin.Count > 0)

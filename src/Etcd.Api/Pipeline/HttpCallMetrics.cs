@@ -16,12 +16,12 @@ internal sealed class HttpCallMetrics(MetricRegistry registry) : ICallListener
 
     public void Ended(Call call, GrpcStatus status)
     {
-        if (call is not PlainCall plain)
+        if (call.HttpStatus is not { } sent)
             return;
         // A request that was broken off has no status of its own.
-        int code = status.IsOk || plain.HttpStatus >= 400 ? plain.HttpStatus : GatewayJson.HttpStatusOf(status.Code);
+        int code = status.IsOk || sent >= 400 ? sent : GatewayJson.HttpStatusOf(status.Code);
         _counters.GetOrAdd(
-            (plain.Route, code),
+            (call.Route, code),
             static (key, family) => family.With(key.Route, key.Status.ToString(CultureInfo.InvariantCulture)),
             _family).Increment();
     }

@@ -1,4 +1,3 @@
-using Etcd.Grpc;
 using Etcd.Grpc.Server;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Wire;
@@ -63,21 +62,11 @@ public sealed class Rights(IMember member, Callers callers, ApiOptions options)
         return check(view, await callers.ResolveAsync(call), call);
     }
 
-    private EtcdError? Validate(RequestOpKind kind, ReadOnlySpan<byte> request)
+    private EtcdError? Validate(RequestOpKind kind, ReadOnlySpan<byte> request) => kind switch
     {
-        try
-        {
-            return kind switch
-            {
-                RequestOpKind.Range => RequestValidation.Range(request),
-                RequestOpKind.Put => RequestValidation.Put(request),
-                RequestOpKind.DeleteRange => RequestValidation.DeleteRange(request),
-                _ => RequestValidation.Txn(request, options.MaxTxnOps),
-            };
-        }
-        catch (WireFormatException problem)
-        {
-            throw new RpcException(CallStatus.BadRequestMessage(problem.Message), problem);
-        }
-    }
+        RequestOpKind.Range => RequestValidation.Range(request),
+        RequestOpKind.Put => RequestValidation.Put(request),
+        RequestOpKind.DeleteRange => RequestValidation.DeleteRange(request),
+        _ => RequestValidation.Txn(request, options.MaxTxnOps),
+    };
 }

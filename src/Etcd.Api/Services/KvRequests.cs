@@ -18,8 +18,6 @@ namespace Etcd.Api.Services;
 /// refusal is in the result.</remarks>
 public sealed class KvRequests(IMember member, Callers callers, SpaceGuard space, ReadTimes times, ApiOptions options)
 {
-    private delegate EtcdError? Check(ReadOnlySpan<byte> request);
-
     /// <param name="request">Encoded PutRequest; may be reused when this returns.</param>
     public ValueTask<ApplyResult> PutAsync(ServerCall call, ReadOnlyMemory<byte> request)
     {
@@ -38,7 +36,7 @@ public sealed class KvRequests(IMember member, Callers callers, SpaceGuard space
 
     /// <param name="request">Encoded DeleteRangeRequest; may be reused when this returns.</param>
     public ValueTask<ApplyResult> DeleteRangeAsync(ServerCall call, ReadOnlyMemory<byte> request) =>
-        Run(request, static request => RequestValidation.DeleteRange(request)) is { } refusal
+        RequestValidation.DeleteRange(request.Span) is { } refusal
             ? Refused(refusal)
             : callers.ProposeAsync(call, RequestKind.DeleteRange, request);
 
@@ -77,25 +75,35 @@ public sealed class KvRequests(IMember member, Callers callers, SpaceGuard space
         }
     }
 
-    /// <summary>Whether a Range is valid at all.</summary>
-    /// <param name="request">Encoded RangeRequest.</param>
-    public static EtcdError? CheckRange(ReadOnlyMemory<byte> request) => Run(request, static request => RequestValidation.Range(request));
-
     /// <summary>Makes sure that an encoded CompactionRequest is one.</summary>
-    public static void CheckCompaction(ReadOnlyMemory<byte> request) => Run(request, static request =>
+    public static void CheckCompaction(ReadOnlyMemory<byte> request)
     {
-        CompactionRequestFields.Parse(request);
-        return null;
-    });
+        try
+        {
+            CompactionRequestFields.Parse(request.Span);
+        }
+        catch (WireFormatException problem)
+        {
+            throw Malformed(problem);
+        }
+    }
 
     /// <summary>Opens the answer to a Range; the caller disposes it.</summary>
     /// <param name="request">Encoded RangeRequest; must stay as it is until the result is there.</param>
     /// <param name="isLong">It reads many keys: see <see cref="ScanThreads"/>.</param>
     public ValueTask<RangeOutcome> RangeAsync(ServerCall call, ReadOnlyMemory<byte> request, bool isLong = false)
     {
-        if (CheckRange(request) is { } refusal)
+        RangeRequestFields range;
+        try
+        {
+            range = RangeRequestFields.Parse(request.Span);
+        }
+        catch (WireFormatException)
+        {
+            return new ValueTask<RangeOutcome>(new RangeOutcome(RequestValidation.Range(request.Span), null));
+        }
+        if (RequestValidation.Check(range) is { } refusal)
             return new ValueTask<RangeOutcome>(new RangeOutcome(refusal, null));
-        RangeRequestFields range = RangeRequestFields.Parse(request.Span);
         ValueTask barrier = range.Serializable
             ? ValueTask.CompletedTask
             : member.ReadBarrierAsync(call.CancellationToken);
@@ -105,23 +113,24 @@ public sealed class KvRequests(IMember member, Callers callers, SpaceGuard space
         AuthView view = member.Auth.Current;
         ValueTask<Identity> caller = isOpen && view.Enabled ? callers.ResolveAsync(call) : default;
         if (!isOpen)
-            return FinishRangeAsync(call, request, barrier, caller: null, isLong);
+            return FinishRangeAsync(call, request, barrier, caller: null, range.RangeEnd.IsEmpty, isLong);
         if (!caller.IsCompletedSuccessfully || isLong)
-            return FinishRangeAsync(call, request, barrier, caller, isLong);
+            return FinishRangeAsync(call, request, barrier, caller, range.RangeEnd.IsEmpty, isLong);
         return new ValueTask<RangeOutcome>(
             view.Enabled && view.CheckRead(caller.Result, range.Key, range.RangeEnd) is { } denied ? new RangeOutcome(denied, null) : Open(request, view));
     }
 
     /// <param name="caller">Being looked up; null while the barrier is closed, because it may change until the barrier opens.</param>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    private async ValueTask<RangeOutcome> FinishRangeAsync(ServerCall call, ReadOnlyMemory<byte> request, ValueTask barrier, ValueTask<Identity>? caller, bool isLong)
+    private async ValueTask<RangeOutcome> FinishRangeAsync(
+        ServerCall call, ReadOnlyMemory<byte> request, ValueTask barrier, ValueTask<Identity>? caller, bool isOfOneKey, bool isLong)
     {
         await barrier;
         long openedAt = times.Now;
         Identity identity = await (caller ?? callers.ResolveAsync(call));
         if (isLong)
             await ScanThreads.Enter(call.CancellationToken);
-        else if (!IsOfOneKey(request.Span))
+        else if (!isOfOneKey)
             WorkBatch.FinishEarly(); // Others that waited for the same barrier need not wait for this one, too.
         AuthView view = member.Auth.Current;
         return KeyPermissions.CheckRange(view, identity, request.Span) is { } denied ? new RangeOutcome(denied, null) : Open(request, view) with { OpenedAt = openedAt };
@@ -170,18 +179,6 @@ public sealed class KvRequests(IMember member, Callers callers, SpaceGuard space
             return result;
         result.Large?.Dispose();
         return ApplyResult.Refused(EtcdError.AuthOldRevision);
-    }
-
-    private static EtcdError? Run(ReadOnlyMemory<byte> request, Check check)
-    {
-        try
-        {
-            return check(request.Span);
-        }
-        catch (WireFormatException problem)
-        {
-            throw Malformed(problem);
-        }
     }
 
     private static ValueTask<ApplyResult> Refused(EtcdError refusal) => new(ApplyResult.Refused(refusal));

@@ -20,7 +20,7 @@ internal sealed class RangeStreamHandler(IMember member, Callers callers, Respon
 
     public async ValueTask<GrpcStatus> HandleAsync(ServerCall call)
     {
-        if ((KvRequests.CheckRange(call.Message) ?? RequestValidation.RangeStream(call.Message.Span)) is { } refusal)
+        if (RequestValidation.RangeStream(call.Message.Span) is { } refusal)
             return refusal;
         if (!RangeRequestFields.Parse(call.Message.Span).Serializable)
             await member.ReadBarrierAsync(call.CancellationToken);

@@ -102,7 +102,7 @@ internal sealed class QuickKeys(
 
     /// <summary>Has no credentials, and does not end when its client leaves: a write is carried out in any case.</summary>
     /// <param name="invalid">Why there is no request.</param>
-    private sealed class QuickCall(QuickReply reply, KeyRequest? request, V2Error? invalid) : PlainCall
+    private sealed class QuickCall(QuickReply reply, KeyRequest? request, V2Error? invalid) : Call
     {
         public QuickReply Reply => reply;
 
@@ -114,7 +114,7 @@ internal sealed class QuickKeys(
 
         public int Status { get; set; }
 
-        public override int HttpStatus => Status;
+        public override int? HttpStatus => Status;
 
         public override string Route => Keys;
 

@@ -44,6 +44,12 @@ public abstract class Call
     /// <summary>It goes through so many keys that it must leave the thread pool.</summary>
     public bool IsScan { get; set; }
 
+    /// <summary>The counters of its method; null in plain HTTP.</summary>
+    public MethodMetrics? Metrics { get; set; }
+
+    /// <summary>Of its response in plain HTTP; null in the v3 API, which has a status of its own.</summary>
+    public virtual int? HttpStatus => null;
+
     /// <summary>Whether it got as far as the pipeline.</summary>
     public bool HasStarted => _startedAt != 0;
 

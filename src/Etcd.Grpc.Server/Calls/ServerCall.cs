@@ -17,9 +17,6 @@ public abstract class ServerCall : Call
     /// <summary>Set by the handler: it flushes after a kilobyte at most, so a long message needs no large buffer.</summary>
     public bool FlushesSmallParts { get; set; }
 
-    /// <summary>Null if its method is not counted.</summary>
-    public MethodMetrics? Metrics { get; set; }
-
     public override string Route => Method.Path;
 
     public override bool IsLasting => Method.IsStreaming || Memory.IsParked;

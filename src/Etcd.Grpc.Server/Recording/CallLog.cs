@@ -10,7 +10,7 @@ internal sealed class CallLog(Logger log, TimeSpan slowCall) : ICallListener
 
     public void Ended(Call call, GrpcStatus status)
     {
-        if (slowCall > TimeSpan.Zero && call is ServerCall { Method.IsStreaming: false } && call.Elapsed > slowCall)
+        if (slowCall > TimeSpan.Zero && call.Elapsed > slowCall && call is ServerCall { Method.IsStreaming: false })
         {
             // Compat: etcd's line, with those of its fields that need no look into the message.
             log.Warn(

@@ -46,7 +46,7 @@ public sealed class GrpcServerMetrics : ICallListener
 
     public void Ended(Call call, GrpcStatus status)
     {
-        if (call is not ServerCall { HasStarted: true, Metrics: { } metrics })
+        if (call is not { HasStarted: true, Metrics: { } metrics })
             return;
         metrics.Handled(status.Code);
         metrics.Handling?.Observe(call.Elapsed);

@@ -70,7 +70,8 @@ public static class RequestValidation
         }
     }
 
-    private static EtcdError? Check(in RangeRequestFields request)
+    /// <summary>As <see cref="Range"/>, of a request that is parsed already.</summary>
+    public static EtcdError? Check(in RangeRequestFields request)
     {
         if (request.Key.IsEmpty)
             return EtcdError.EmptyKey;

@@ -229,7 +229,7 @@ public sealed class Http2Stream : IBufferWriter<byte>, IValueTaskSource
     internal void Open(int id, RequestHead head, int sendBytes, int receiveBytes, bool isRequestOver)
     {
         Invariant.Holds(
-            _written.IsEmpty && _unsent.IsEmpty && !_isFlushing && !IsBlocked && !IsReset && _body is null,
+            _written.IsEmpty && _unsent.IsEmpty && !_isFlushing && !IsReset && _body is null,
             "a stream object has nothing left of its last request");
         (Id, Head, IsRequestOver) = (id, head, isRequestOver);
         (_sendWindow, _receiveWindow) = (new FlowWindow(sendBytes), new FlowWindow(receiveBytes));

@@ -50,7 +50,7 @@ internal sealed class RequestPipeline(IMember member, RateLimiter limits, CallRe
         }
         finally
         {
-            call.Memory.Release();
+            call.ReleaseMemory();
             recorder.Record(call, status);
         }
     }

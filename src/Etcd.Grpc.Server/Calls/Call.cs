@@ -6,6 +6,7 @@ namespace Etcd.Grpc.Server;
 /// <summary>One request of a client, whatever its protocol: what the request pipeline and its listeners see.</summary>
 public abstract class Call
 {
+    private CallMemory? _memory;
     private long _startedAt;
 
     /// <summary>The path of its method, or of its HTTP route. Clients cannot invent one.</summary>
@@ -30,7 +31,7 @@ public abstract class Call
     public Caller? Caller { get; set; }
 
     /// <summary>What it holds of the member's memory.</summary>
-    public CallMemory Memory => field ??= new CallMemory(this);
+    public CallMemory Memory => _memory ??= new CallMemory(this);
 
     /// <summary>How many times its size a response takes in memory while it is sent.</summary>
     public virtual int ResponseCopies => 1;
@@ -70,6 +71,9 @@ public abstract class Call
     }
 
     public virtual void Start() => _startedAt = Stopwatch.GetTimestamp();
+
+    /// <summary>Gives back what <see cref="Memory"/> holds. Most calls never make one.</summary>
+    public void ReleaseMemory() => _memory?.Release();
 
     /// <summary>Before the object serves another request.</summary>
     protected void Reset() => (_startedAt, Caller, ResponseBytes, RetryAfter, IsScan) = (0, null, 0, TimeSpan.Zero, false);

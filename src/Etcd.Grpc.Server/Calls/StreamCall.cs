@@ -64,7 +64,7 @@ internal sealed class StreamCall : ServerCall, IThreadPoolWorkItem
     /// <summary>Binds this object to a call that has just arrived.</summary>
     public void Open(CallRoute route)
     {
-        Invariant.Holds(!_isCounted && _reader is null && Memory.WorkBytes == 0, "a call object has nothing left of its last call");
+        Invariant.Holds(!_isCounted && _reader is null, "a call object has nothing left of its last call");
         Reset();
         (_route, Metrics, FlushesSmallParts) = (route, route.Metrics, false);
         _hasBegun = false;
@@ -81,10 +81,10 @@ internal sealed class StreamCall : ServerCall, IThreadPoolWorkItem
     public bool TryCount() => _isCounted =
         Method.IsStreaming ? Connection.Accountant.TryChargeSession(SessionKind.Bulk, OwnBytes) : Connection.TryBeginCall(OwnBytes);
 
-    /// <summary>Counts a message for which no work memory is reserved, in place of the call's last one.</summary>
+    /// <summary>Counts a message for which no work memory is reserved.</summary>
     /// <returns>False if there is no memory for it.</returns>
     public bool TryHoldMessage(long bytes) =>
-        Memory.TryHold(Method.IsStreaming ? SessionKind.Bulk : SessionKind.Call, bytes <= CallMemory.TinyBytes ? 0 : MessageCopies * bytes);
+        bytes <= CallMemory.TinyBytes || Memory.TryHold(Method.IsStreaming ? SessionKind.Bulk : SessionKind.Call, MessageCopies * bytes);
 
     /// <summary>Goes on in the thread pool with <see cref="GrpcApplication.RunAsync"/>.</summary>
     public void RunInPool() => _stream.RunInPool();
@@ -191,6 +191,7 @@ internal sealed class StreamCall : ServerCall, IThreadPoolWorkItem
         _lateEnd?.Dispose();
         (_reader, _lateEnd, _message) = (null, null, default);
         ReleaseMemory();
+        EndCount();
         if (!_hasBegun)
         {
             // Nothing was sent: one header block with the status in it, and the stream is over.
@@ -243,7 +244,7 @@ internal sealed class StreamCall : ServerCall, IThreadPoolWorkItem
     private async ValueTask<bool> ReadUncountedAsync()
     {
         _message = default;
-        Memory.Release();
+        ReleaseMemory();
         long bytes = await _reader!.PeekSizeAsync(_stream.Cancellation);
         bool hasRead;
         if (bytes <= CallMemory.SmallBodyBytes)
@@ -272,9 +273,8 @@ internal sealed class StreamCall : ServerCall, IThreadPoolWorkItem
             throw new RpcException(EtcdError.TooManyLargeRequests);
     }
 
-    private void ReleaseMemory()
+    private void EndCount()
     {
-        Memory.Release();
         if (_isCounted && Method.IsStreaming)
             Connection.Accountant.Charge(MemoryUse.Sessions, -OwnBytes);
         else if (_isCounted)

@@ -113,15 +113,13 @@ internal sealed class ClusterRun
         CompactionSleepInterval = TimeSpan.FromMilliseconds(chance.Between(1, 50)),
         MaxSnapshotFiles = chance.Between(1, 5),
         MaxWalFiles = chance.Between(1, 5),
-        LogBudget = Constant(chance.Between(16, 1600) << 10),
+        HeapBytes = 6 * (chance.Between(16, 1600) << 10), // The log gets a sixth, and waiting events a sixteenth.
         MaxRequestBytes = 1 << 10,
         PreVote = !chance.Chance(2000),
         LeastSurplusBytes = chance.Between(1, 64) << 10,
         SurplusWindow = TimeSpan.FromMilliseconds(chance.Between(100, 5000)),
         BootDefragmentationBytes = chance.Chance(5000) ? 1 : 0,
     };
-
-    private static Func<long> Constant(long value) => () => value;
 
     /// <summary>Ends all faults and waits until every member has what the others have.</summary>
     /// <returns>Since when that is so.</returns>

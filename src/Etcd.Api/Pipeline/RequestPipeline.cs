@@ -81,8 +81,9 @@ internal sealed class RequestPipeline(IMember member, RateLimiter limits, CallRe
             return await route.RunAsync(call);
         await ScanThreads.Enter(call.CancellationToken);
         GrpcStatus status = await route.RunAsync(call);
-        if (status.IsOk)
-            await call.Memory.FlushAsync(need.Bytes);
+        long bytes = call.ResponseBytes > 0 ? call.ResponseBytes : need.Bytes;
+        if (status.IsOk && bytes > CallMemory.SmallBodyBytes)
+            await call.Memory.FlushAsync(bytes);
         return status;
     }
 

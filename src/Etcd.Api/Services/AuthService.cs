@@ -1,6 +1,6 @@
-using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using Etcd.Api.Pipeline;
+using Etcd.Foundation.Memory;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
 using Etcd.Http;
@@ -17,16 +17,12 @@ namespace Etcd.Api.Services;
 
 /// <summary>etcdserverpb.Auth (docs/formats/api.md#users-and-roles). All but logging in and the status go through the log, reads too, as in
 /// etcd.</summary>
-[SuppressMessage("Design", "CA1001", Justification = "A semaphore without a wait handle holds nothing to release.")]
 internal sealed class AuthService(IMember member, Rights rights, Callers callers, ResponseHeaders headers, SpaceGuard space)
 {
     private const string Service = "etcdserverpb.Auth";
 
     /// <summary>A password can be changed on a full member, too, unless its hash is absurdly long.</summary>
     private const int UsualChangeBytes = 1024;
-
-    // Few are in the log at once: changes that are ahead of them there can make each response much larger than it was measured.
-    private readonly SemaphoreSlim _listings = new(4);
 
     // Weak, so that what was remembered goes with the connection.
     private readonly ConditionalWeakTable<ClientConnection, LoginMemory> _memories = [];
@@ -61,36 +57,24 @@ internal sealed class AuthService(IMember member, Rights rights, Callers callers
     private static long BytesOf(IEnumerable<string> names) => names.Sum(static name => 1L + CodedOutputStream.ComputeStringSize(name));
 
     private Rpc Replicated(string name, RequestKind kind) =>
-        new(Service, name, call => ChangeAsync(call, kind)) { Right = rights.Root, Cost = Costs.Small };
+        new(Service, name, call => CheckAndProposeAsync(call, kind)) { Right = rights.Root, Cost = Costs.Small };
 
     /// <param name="responseBytes">At present. The response is in memory where it is applied, and again on its way out.</param>
     private Rpc Listing(string name, RequestKind kind, Right right, Func<ServerCall, AuthView, long> responseBytes) =>
-        new(Service, name, call => ListAsync(call, kind))
+        new(Service, name, call => CheckAndProposeAsync(call, kind))
         {
             Right = right,
-            Cost = Costs.Whole(call => responseBytes((ServerCall)call, member.Auth.Current) * (1 + call.ResponseCopies)),
+            // Few may be in the log at once: changes that are ahead of them there can make each response much larger.
+            Cost = Costs.Whole(call => Math.Max(
+                responseBytes((ServerCall)call, member.Auth.Current) * (1 + call.ResponseCopies),
+                call.Connection.Accountant.FloorOf(MemoryUse.Work) / 2)),
         };
 
-    private ValueTask<GrpcStatus> ChangeAsync(ServerCall call, RequestKind kind)
+    private ValueTask<GrpcStatus> CheckAndProposeAsync(ServerCall call, RequestKind kind)
     {
         AuthRequests.Check(kind, call.Message.Span);
         bool adds = kind is RequestKind.AuthUserGrantRole or RequestKind.AuthRoleAdd or RequestKind.AuthRoleGrantPermission;
         return adds && space.CheckMemory() is { } full ? new ValueTask<GrpcStatus>(full) : ProposeAsync(call, kind);
-    }
-
-    private async ValueTask<GrpcStatus> ListAsync(ServerCall call, RequestKind kind)
-    {
-        AuthRequests.Check(kind, call.Message.Span);
-        await _listings.WaitAsync(call.CancellationToken);
-        try
-        {
-            await call.Connection.WaitForRoomAsync();
-            return await ProposeAsync(call, kind);
-        }
-        finally
-        {
-            _listings.Release();
-        }
     }
 
     private async ValueTask<GrpcStatus> ProposeAsync(ServerCall call, RequestKind kind) => headers.Reply(call, await callers.ProposeAsync(call, kind, call.Message));

@@ -95,7 +95,9 @@ internal sealed class MemberLoop
         _leaderEnd = new LeaderEnd(raft, _memberId);
         _slowDisk = new SlowDiskTransfer(raft, options, log);
         _backlog = new LogBacklog(() => limits.UnappliedBytes);
-        _window = new ProposalWindow(raft, _backlog, clients, limits, options.ElectionTicks);
+        var pace = new FollowerPace(
+            raft, storage, () => limits.FollowerLagBytes, options.SnapshotCatchUpEntries, patienceTicks: 2 * options.ElectionTicks);
+        _window = new ProposalWindow(raft, _backlog, pace, clients, limits, options.ElectionTicks);
         (_feed, _retention) = (feed, new LogRetention(storage, feed, limits, options.SnapshotCatchUpEntries));
         _readRounds = (int)(options.RequestTimeout / options.HeartbeatInterval) / ReadIndexRetryTicks;
     }

@@ -7,7 +7,8 @@ namespace Etcd.Server.Loop;
 /// <remarks>A leader can only drop a forwarded proposal that it has no room for, and its client then waits for the timeout. So each
 /// follower keeps within a window, and the leader keeps room for all windows.</remarks>
 /// <param name="ticksToKeep">After which a forwarded batch no longer counts: it may have been lost.</param>
-internal sealed class ProposalWindow(RaftNode raft, LogBacklog backlog, ProposalTable clients, LogLimits limits, int ticksToKeep)
+internal sealed class ProposalWindow(
+    RaftNode raft, LogBacklog backlog, FollowerPace pace, ProposalTable clients, LogLimits limits, int ticksToKeep)
 {
     private readonly Queue<Forwarded> _forwarded = new();
     private long _forwardedBytes;
@@ -25,7 +26,7 @@ internal sealed class ProposalWindow(RaftNode raft, LogBacklog backlog, Proposal
     {
         BasicStatus status = raft.BasicStatus();
         if (status.SoftState.Role == RaftRole.Leader)
-            return limits.OwnProposalBytes - UnappliedBytes is > 0 and var room ? Math.Max(room, firstBytes) : -1;
+            return limits.OwnProposalBytes - UnappliedBytes is > 0 and var room && !pace.MustWait(_tick) ? Math.Max(room, firstBytes) : -1;
         while (_forwarded.TryPeek(out Forwarded oldest) && IsOver(oldest, status.HardState.Term))
             _forwardedBytes -= _forwarded.Dequeue().Bytes;
         return _forwarded.Count == 0 ? Math.Max(limits.ForwardedBytes, firstBytes) : limits.ForwardedBytes - _forwardedBytes;
@@ -39,6 +40,7 @@ internal sealed class ProposalWindow(RaftNode raft, LogBacklog backlog, Proposal
         if (status.SoftState.Role == RaftRole.Leader)
         {
             _enteringBytes += bytes;
+            pace.Count(bytes);
         }
         else if (lastRequestId != 0)
         {

@@ -13,6 +13,7 @@ namespace Etcd.Api.Gateway;
 internal sealed class GatewayCall : ServerCall, IDisposable
 {
     private const string MetadataPrefix = "Grpc-Metadata-";
+    private const int FlushesPerTurn = 4;
 
     private readonly HttpContext _context;
     private readonly GatewayRoute _route;
@@ -21,7 +22,7 @@ internal sealed class GatewayCall : ServerCall, IDisposable
     private readonly CancellationTokenSource _ending;
     private OpenResponse? _response;
     private byte[] _message = [];
-    private long _countedBytes;
+    private long _countedBytes, _flushes;
     private bool _hasWritten;
     private bool _isOver;
 
@@ -99,6 +100,9 @@ internal sealed class GatewayCall : ServerCall, IDisposable
     {
         WriteStarted();
         await _context.Response.BodyWriter.FlushAsync(CancellationToken);
+        // Each part is a system call that does not wait. Thousands of calls in small parts would keep the pool from the other members.
+        if (++_flushes % FlushesPerTurn == 0)
+            await Task.Yield();
     }
 
     public override void Abort(GrpcStatus status)

@@ -16,7 +16,7 @@ public class LiveTests(RealEtcdFixture fixture)
     {
         string endpoint = (await fixture.ServerAsync()).Endpoint;
         await RunAsync(endpoint, "put", "live/exec", "x y");
-        long revision = await RevisionAsync(endpoint);
+        long revision = await RevisionAsync(endpoint, "live/exec");
         await RunAsync(endpoint, "del", "live/exec");
         Task<ToolResult> watching = Tool.RunAsync(
             "watch", "live/exec", "--rev", $"{revision}", "--endpoints", endpoint, "--", "sh", "-c", "env | grep ^ETCD_WATCH | sort; test $ETCD_WATCH_EVENT_TYPE = '\"PUT\"'");
@@ -36,7 +36,7 @@ public class LiveTests(RealEtcdFixture fixture)
     {
         string endpoint = (await fixture.ServerAsync()).Endpoint;
         await RunAsync(endpoint, "put", "live/interactive", "1");
-        long revision = await RevisionAsync(endpoint);
+        long revision = await RevisionAsync(endpoint, "live/interactive");
         var lines = new Pipe();
         RunningTool watching = Tool.Start(new ToolInput { Stream = lines.Reader.AsStream() }, "watch", "-i", "--endpoints", endpoint);
         async Task TypeAsync(string text) => await lines.Writer.WriteAsync(Encoding.UTF8.GetBytes(text), TestContext.Current.CancellationToken);
@@ -343,9 +343,10 @@ public class LiveTests(RealEtcdFixture fixture)
 
     private static Task<ToolResult> RunAsync(string endpoint, params string[] arguments) => Tool.RunAsync([arguments[0], "--endpoints", endpoint, .. arguments[1..]]);
 
-    private static async Task<long> RevisionAsync(string endpoint, string key = "nosuch")
+    /// <summary>Of the key's last change. That of the store would not do: other tests write to the same server.</summary>
+    private static async Task<long> RevisionAsync(string endpoint, string key)
     {
         string json = (await RunAsync(endpoint, "get", key, "-w", "json")).Output;
-        return long.Parse(Regex.Match(json, key == "nosuch" ? "\"revision\":(\\d+)" : "\"mod_revision\":(\\d+)", RegexOptions.None, TimeSpan.FromSeconds(1)).Groups[1].Value);
+        return long.Parse(Regex.Match(json, "\"mod_revision\":(\\d+)", RegexOptions.None, TimeSpan.FromSeconds(1)).Groups[1].Value);
     }
 }

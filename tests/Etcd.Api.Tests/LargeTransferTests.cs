@@ -73,6 +73,44 @@ public sealed class LargeTransferTests
     }
 
     [Theory]
+    [InlineData("/v3/election/campaign")]
+    [InlineData("/v3/lock/lock")]
+    public async Task WaitingCall_ThatTookTheLastMemory_GetsItsTurn(string path)
+    {
+        const int NameBytes = 150_000;
+        await using ApiServer server = await ApiServer.StartAsync();
+        string call = $$"""{"name":"{{Convert.ToBase64String(new byte[NameBytes])}}"}""";
+        var all = new RangeRequest { Key = Bytes("\0"), RangeEnd = Bytes("\0") };
+        using HttpResponseMessage owner = await PostAsync(server, path, call, isChunked: false);
+        var leave = new DeleteRangeRequest { Key = (await server.Client.CallAsync<RangeResponse>(RangePath, all)).Kvs.Single().Key };
+        server.Member.Memory.LeaveSessions(SessionKind.Bulk, (6 * NameBytes) + (NameBytes / 2));
+
+        Task<HttpResponseMessage> waiting = PostAsync(server, path, call, isChunked: false);
+        while (!waiting.IsCompleted && server.Member.Kv.Watches.WatcherCount == 0)
+            await Task.Delay(10);
+        await server.Client.CallAsync<DeleteRangeResponse>(DeletePath, leave);
+
+        using HttpResponseMessage next = await waiting;
+        Assert.True(next.IsSuccessStatusCode, await next.Content.ReadAsStringAsync());
+    }
+
+    [Theory]
+    [InlineData("/v3/election/campaign")]
+    [InlineData("/v3/lock/lock")]
+    public async Task WaitingCall_WithoutMemoryForALongKeyBeforeIt_SaysSoAndLeavesTheQueue(string path)
+    {
+        await using ApiServer server = await ApiServer.StartAsync();
+        await server.Client.CallAsync<PutResponse>(PutPath, Put("a/" + new string('k', 200_000)));
+        server.Member.Memory.LeaveSessions(SessionKind.Bulk, 100_000);
+
+        using HttpResponseMessage rejected = await PostAsync(server, path, """{"name":"YQ=="}""", isChunked: false);
+
+        Assert.Contains("too many watches", await rejected.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+        Assert.Equal(HttpStatusCode.TooManyRequests, rejected.StatusCode);
+        Assert.Equal(1, (await server.Client.CallAsync<RangeResponse>(RangePath, GetPrefix("a/"))).Count);
+    }
+
+    [Theory]
     [InlineData("/v3/kv/range")]
     [InlineData("/v2/keys/queue")]
     public async Task Client_ThatStallsItsBody_IsCutOffWhenOthersWait(string path)

@@ -43,7 +43,7 @@ internal sealed class ElectionService(
         {
             await queue.WaitForOlderAsync(call, leader.Rev);
         }
-        catch (OperationCanceledException)
+        catch (Exception ended) when (ended is OperationCanceledException or RpcException)
         {
             await DeleteOwnAsync(new AfterCall(call), leader);
             throw;

@@ -2,6 +2,7 @@ using System.Buffers;
 using Etcd.Api.Pipeline;
 using Etcd.Api.Services;
 using Etcd.Api.Watching;
+using Etcd.Grpc;
 using Etcd.Grpc.Server;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
@@ -18,6 +19,9 @@ namespace Etcd.Api.Recipes;
 /// <remarks>Refusals are thrown as <see cref="EtcdException"/>.</remarks>
 internal sealed class InProcessKv(IMember member, KvRequests requests, Callers callers)
 {
+    /// <summary>What a recipe adds to a name to make a key: a slash and a lease id in hex.</summary>
+    private const int KeySuffixBytes = 17;
+
     /// <returns>The answer, its header with nothing but the revision.</returns>
     public async ValueTask<TxnResponse> TxnAsync(ServerCall call, TxnRequest request)
     {
@@ -57,6 +61,7 @@ internal sealed class InProcessKv(IMember member, KvRequests requests, Callers c
     /// <summary>All events of a key or range from a revision on, until the caller stops or its call ends.</summary>
     /// <param name="rangeEnd">Empty: only the key.</param>
     /// <exception cref="EtcdException">History from that revision on is gone, or the call's caller may not read the range (any more).</exception>
+    /// <exception cref="RpcException">The key is longer than those of the call's own name, and there is no memory for it.</exception>
     public async IAsyncEnumerable<KeyEvent> WatchAsync(ServerCall call, ByteString key, ByteString rangeEnd, long startRevision)
     {
         AuthView rights = await RequireReadAsync(call, key, rangeEnd);
@@ -65,11 +70,15 @@ internal sealed class InProcessKv(IMember member, KvRequests requests, Callers c
         if (call.Method.IsStreaming)
             stream.CutOff = () => call.Abort(EtcdError.EventsReadTooSlowly);
         await using CancellationTokenRegistration ending = call.CancellationToken.UnsafeRegister(static wake => ((WakeSignal)wake!).Set(), wake);
-        stream.Create(new WatchCreate(key.Memory, rangeEnd.Memory, startRevision, WatchId: 0, WatchFlags.None));
+        // Costs.Parked includes this watch. A waiter must not lose its place because other clients have taken the memory since.
+        bool isReserved = key.Length <= call.Message.Length + KeySuffixBytes;
+        stream.Create(new WatchCreate(key.Memory, rangeEnd.Memory, startRevision, WatchId: 0, WatchFlags.None) { IsReserved = isReserved });
         while (true)
         {
             while (stream.TryRead(out WatchPiece piece))
             {
+                if (piece.CancelReason == EtcdError.TooManyWatches)
+                    throw new RpcException(new GrpcStatus(StatusCode.ResourceExhausted, EtcdError.TooManyWatches));
                 if (piece.Canceled)
                     throw new EtcdException(EtcdError.Compacted);
                 // As in WatchGuard: looked at after the piece was taken.

@@ -34,7 +34,14 @@ internal sealed class WatchBudget(MvccOptions options)
     /// <summary>Under the hub's lock.</summary>
     public void ShareAmong(int streams) => QueueBytes = Math.Min(options.WatchQueueBytes, Math.Max(LeastBytes, AllQueuesBytes / Math.Max(streams, 1)));
 
-    public bool TryAddWatch(byte[] key, byte[]? end) => options.Memory.TryChargeSession(SessionKind.Bulk, BytesOf(key, end));
+    /// <param name="isReserved">See <see cref="WatchCreate.IsReserved"/>.</param>
+    public bool TryAddWatch(byte[] key, byte[]? end, bool isReserved)
+    {
+        if (!isReserved)
+            return options.Memory.TryChargeSession(SessionKind.Bulk, BytesOf(key, end));
+        options.Memory.Charge(MemoryUse.Sessions, BytesOf(key, end));
+        return true;
+    }
 
     public void RemoveWatch(byte[] key, byte[]? end) => options.Memory.Charge(MemoryUse.Sessions, -BytesOf(key, end));
 

@@ -199,7 +199,8 @@ public sealed class WatchHub : IDisposable
         {
             if (stream.Closing is not null)
                 return -1;
-            string? refusal = WhyNot(stream, key, end, request) ?? (_budget.TryAddWatch(key, end) ? null : EtcdError.TooManyWatches);
+            string? refusal = WhyNot(stream, key, end, request)
+                ?? (_budget.TryAddWatch(key, end, request.IsReserved) ? null : EtcdError.TooManyWatches);
             if (refusal is not null)
             {
                 RefuseLocked(stream, refusal);

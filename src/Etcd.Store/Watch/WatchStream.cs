@@ -115,7 +115,11 @@ public readonly record struct WatchCreate(
     ReadOnlyMemory<byte> RangeEnd,
     long StartRevision,
     long WatchId,
-    WatchFlags Flags);
+    WatchFlags Flags)
+{
+    /// <summary>Its call was admitted with memory for it, so it is not rejected for lack of memory.</summary>
+    public bool IsReserved { get; init; }
+}
 
 [Flags]
 public enum WatchFlags

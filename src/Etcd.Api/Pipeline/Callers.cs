@@ -10,7 +10,7 @@ namespace Etcd.Api.Pipeline;
 /// <remarks>Of the credentials that the call accepts, the first that is there decides (docs/formats/api.md#tokens):
 /// <list type="number">
 /// <item>a password, in a basic <c>authorization</c> header;</item>
-/// <item>a token in <c>token</c>, also an empty one, or in <c>authorization</c>, with or without <c>Bearer </c>;</item>
+/// <item>a token in the metadata <c>token</c>, also an empty one, or in <c>authorization</c>, with or without <c>Bearer </c>;</item>
 /// <item>with <c>--client-cert-auth</c>, the common name of the client's certificate.</item>
 /// </list></remarks>
 public sealed class Callers(IMember member)
@@ -82,7 +82,8 @@ public sealed class Callers(IMember member)
     /// <summary>The token that the call brings, be it good or not; null if it brings none.</summary>
     public static string? TokenOf(Call call)
     {
-        string? token = call.GetHeader("token") ?? call.GetHeader("authorization");
+        // That name is gRPC's metadata. In plain HTTP such a header is meant for something else, a proxy for example.
+        string? token = (call is ServerCall ? call.GetHeader("token") : null) ?? call.GetHeader("authorization");
         return token is not null && token.StartsWith(Bearer, StringComparison.Ordinal) ? token[Bearer.Length..] : token;
     }
 

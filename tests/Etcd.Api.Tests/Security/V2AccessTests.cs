@@ -43,6 +43,18 @@ public sealed class V2AccessTests
     }
 
     [Fact]
+    public async Task Keys_WithAHeaderNamedToken_IgnoreIt()
+    {
+        await using SecuredServer secured = await SecuredServer.StartAsync();
+        secured.Server.Http.DefaultRequestHeaders.Add("token", secured.Root.Value);
+        Assert.Equal(401, await SendAsync(secured.Server, "GET", "/v2/keys/"));
+
+        secured.Server.Http.DefaultRequestHeaders.Clear();
+        secured.Server.Http.DefaultRequestHeaders.Add("token", "meant for a proxy");
+        Assert.Equal(200, await SendAsync(secured.Server, "GET", "/v2/keys/", null, Root));
+    }
+
+    [Fact]
     public async Task Keys_AfterRootLostItsRole_AreClosed()
     {
         await using SecuredServer secured = await SecuredServer.StartAsync();

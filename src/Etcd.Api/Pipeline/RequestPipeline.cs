@@ -88,10 +88,11 @@ internal sealed class RequestPipeline(IMember member, RateLimiter limits, CallRe
     }
 
     /// <summary>The right may have been granted, or authentication switched off, in an entry that is not applied here yet.</summary>
+    /// <remarks>A client takes a denial as final, but tries another member after a timeout.</remarks>
     private async ValueTask<EtcdError?> ConfirmAsync(Route route, Call call, EtcdError denied)
     {
         bool isAboutUsers = denied == EtcdError.PermissionDenied || denied == EtcdError.UserEmpty || denied == EtcdError.UserNotFound;
-        if (!isAboutUsers || !member.IsReady || !member.HasLeader || Rights.IsSerializable(route, call))
+        if (!isAboutUsers || !member.IsReady || !(member.HasLeader || route.NeedsLeader) || Rights.IsSerializable(route, call))
             return denied;
         await member.ReadBarrierAsync(call.CancellationToken);
         return await route.Right(call);

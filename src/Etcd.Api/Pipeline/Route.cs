@@ -25,6 +25,10 @@ public abstract class Route(string path)
     /// <summary>The kind of key-value request as which it counts against <c>--limits-file</c>; null if it does not.</summary>
     public RequestOpKind? RatedAs { get; init; }
 
+    /// <summary>Its requests go through raft, unless they ask to be serializable. Without a leader they wait for one before they are
+    /// denied.</summary>
+    public bool NeedsLeader { get; init; }
+
     internal abstract ValueTask<GrpcStatus> RunAsync(Call call);
 }
 

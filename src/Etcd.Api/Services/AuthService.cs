@@ -33,7 +33,7 @@ internal sealed class AuthService(IMember member, Rights rights, Callers callers
         Replicated("AuthDisable", RequestKind.AuthDisable),
         new(Service, "AuthStatus", StatusAsync) { Right = Rights.Anybody, Cost = Costs.Small },
         new(Service, "Authenticate", AuthenticateAsync) { Right = Rights.Anybody, Cost = Costs.Small },
-        new(Service, "UserAdd", UserAddAsync) { Right = rights.Root, Cost = Costs.Small },
+        new(Service, "UserAdd", UserAddAsync) { Right = rights.Root, Cost = Costs.Small, NeedsLeader = true },
         // Users may see themselves and their roles, which the state machine checks.
         Listing("UserGet", RequestKind.AuthUserGet, rights.User, static (call, view) =>
             view.Users.GetValueOrDefault(call.Parse(AuthUserGetRequest.Parser).Name)?.CalculateSize() ?? 0),
@@ -42,7 +42,7 @@ internal sealed class AuthService(IMember member, Rights rights, Callers callers
         Listing("UserList", RequestKind.AuthUserList, rights.Root, static (_, view) => BytesOf(view.Users.Keys)),
         Listing("RoleList", RequestKind.AuthRoleList, rights.Root, static (_, view) => BytesOf(view.Roles.Keys)),
         Replicated("UserDelete", RequestKind.AuthUserDelete),
-        new(Service, "UserChangePassword", ChangePasswordAsync) { Right = rights.Root, Cost = Costs.Small },
+        new(Service, "UserChangePassword", ChangePasswordAsync) { Right = rights.Root, Cost = Costs.Small, NeedsLeader = true },
         Replicated("UserGrantRole", RequestKind.AuthUserGrantRole),
         Replicated("UserRevokeRole", RequestKind.AuthUserRevokeRole),
         Replicated("RoleAdd", RequestKind.AuthRoleAdd),
@@ -57,13 +57,14 @@ internal sealed class AuthService(IMember member, Rights rights, Callers callers
     private static long BytesOf(IEnumerable<string> names) => names.Sum(static name => 1L + CodedOutputStream.ComputeStringSize(name));
 
     private Rpc Replicated(string name, RequestKind kind) =>
-        new(Service, name, call => CheckAndProposeAsync(call, kind)) { Right = rights.Root, Cost = Costs.Small };
+        new(Service, name, call => CheckAndProposeAsync(call, kind)) { Right = rights.Root, Cost = Costs.Small, NeedsLeader = true };
 
     /// <param name="responseBytes">At present. The response is in memory where it is applied, and again on its way out.</param>
     private Rpc Listing(string name, RequestKind kind, Right right, Func<ServerCall, AuthView, long> responseBytes) =>
         new(Service, name, call => CheckAndProposeAsync(call, kind))
         {
             Right = right,
+            NeedsLeader = true,
             // Few may be in the log at once: changes that are ahead of them there can make each response much larger.
             Cost = Costs.Whole(call => Math.Max(
                 responseBytes((ServerCall)call, member.Auth.Current) * (1 + call.ResponseCopies),

@@ -30,12 +30,13 @@ internal sealed class KvService(
             Right = rights.Keys(RequestOpKind.Range),
             Cost = Costs.Small,
             RatedAs = RequestOpKind.Range,
+            NeedsLeader = true,
         },
         new(Service, "Compact", CompactAsync) { Right = rights.Root, Cost = Costs.Small },
     ];
 
     private Rpc OnKeys(string name, RequestOpKind kind, GrpcHandler handler, RequestTest isQuick, Cost cost) =>
-        new(Service, name, handler) { Right = rights.Keys(kind), Cost = cost, RatedAs = kind, IsQuick = isQuick };
+        new(Service, name, handler) { Right = rights.Keys(kind), Cost = cost, RatedAs = kind, NeedsLeader = true, IsQuick = isQuick };
 
     private Cost CostOf(RequestOpKind kind) => call => KeyCosts.Measure(member, call, kind);
 

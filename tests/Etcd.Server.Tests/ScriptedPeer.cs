@@ -17,6 +17,9 @@ internal sealed class ScriptedPeer : IPeerCalls
 
     public PeerMembers? Members { get; set; }
 
+    /// <summary>By peer URL, for members whose list is not <see cref="Members"/>.</summary>
+    public Dictionary<string, PeerMembers> MembersAt { get; } = [];
+
     public Task<PeerVersions> VersionAsync(string peerUrl, CancellationToken cancellationToken)
     {
         VersionQuestions++;
@@ -24,7 +27,7 @@ internal sealed class ScriptedPeer : IPeerCalls
     }
 
     public Task<PeerMembers> MembersAsync(string peerUrl, CancellationToken cancellationToken) =>
-        Members is { } members ? Task.FromResult(members) : throw new PeerCallException("busy");
+        (MembersAt.GetValueOrDefault(peerUrl) ?? Members) is { } members ? Task.FromResult(members) : throw new PeerCallException("busy");
 
     public Task<bool> DowngradeEnabledAsync(string peerUrl, CancellationToken cancellationToken) => throw new NotSupportedException();
 

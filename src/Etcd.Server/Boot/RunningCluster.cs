@@ -18,15 +18,7 @@ internal sealed class RunningCluster(MemberOptions options, PeerQuestions questi
     /// <exception cref="BootException">No member answers, or the cluster is not the one listed.</exception>
     public async Task<NewMember> JoinAsync(IReadOnlyList<StoredMember> listed, CancellationToken cancellationToken)
     {
-        StoredMember self = listed.Single(member => member.Name == options.Name);
-        if (await FetchAsync(listed, self, cancellationToken) is not { } found)
-        {
-            throw new BootException(
-                "cannot fetch cluster info from peer urls: could not retrieve cluster information from the given URLs",
-                "start a member of the running cluster first, and check its peer URLs in --initial-cluster");
-        }
-        ulong ownId = await MatchAsync(listed, found, cancellationToken);
-        CheckNeverRan(found, ownId);
+        (PeerMembers found, ulong ownId) = await FindOwnPlaceAsync(listed, cancellationToken);
         await CheckVersionsAsync(found.Members, ownId, cancellationToken);
         log.Info("joining an existing cluster", LogField.Hex("local-member-id", ownId), LogField.Hex("cluster-id", found.ClusterId), ("members", found.Members.Count));
         return new NewMember(ownId, found.ClusterId) { Remotes = [.. found.Members.Where(member => member.Id != ownId)] };
@@ -57,14 +49,35 @@ internal sealed class RunningCluster(MemberOptions options, PeerQuestions questi
     private static IEnumerable<string> UrlsOfOthers(IReadOnlyList<StoredMember> listed, StoredMember self) =>
         listed.Where(member => member != self).SelectMany(static member => member.PeerUrls).Order(GoStringComparer.Instance);
 
-    private async Task<PeerMembers?> FetchAsync(IReadOnlyList<StoredMember> listed, StoredMember self, CancellationToken cancellationToken)
+    /// <summary>Asks one member after the other until one lists this member as new. Right after <c>member add</c>, only the member that
+    /// responded to it is sure to have applied the change.</summary>
+    /// <exception cref="BootException">None does; the error is about the first response.</exception>
+    private async Task<(PeerMembers Found, ulong OwnId)> FindOwnPlaceAsync(
+        IReadOnlyList<StoredMember> listed, CancellationToken cancellationToken)
     {
-        foreach (string url in UrlsOfOthers(listed, self))
+        List<PeerMembers> responses = [];
+        BootException? first = null;
+        foreach (string url in UrlsOfOthers(listed, listed.Single(member => member.Name == options.Name)))
         {
-            if (await TryFetchAsync(url, s_joinPatience, cancellationToken) is { } found)
-                return found;
+            if (await TryFetchAsync(url, s_joinPatience, cancellationToken) is not { } found)
+                continue;
+            responses.Add(found);
+            try
+            {
+                ulong ownId = await MatchAsync(listed, found, cancellationToken);
+                // Earlier responses too: this one may come from a member that has not learned yet that the id has run.
+                responses.ForEach(response => CheckNeverRan(response, ownId));
+                return (found, ownId);
+            }
+            catch (BootException mismatch)
+            {
+                log.Info("cannot join by this member's list of members", ("address", url), LogField.Error(mismatch));
+                first ??= mismatch;
+            }
         }
-        return null;
+        throw first ?? new BootException(
+            "cannot fetch cluster info from peer urls: could not retrieve cluster information from the given URLs",
+            "start a member of the running cluster first, and check its peer URLs in --initial-cluster");
     }
 
     private async Task<PeerMembers?> TryFetchAsync(string url, TimeSpan patience, CancellationToken cancellationToken)

@@ -56,6 +56,22 @@ public sealed class NewMemberTests
         Assert.Contains(cure, refusal.Cure, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Decide_FirstPeerHasNotAppliedTheAddition_JoinsByTheNext() =>
+        Assert.Equal(7ul, (await JoinAsync(atFirstPeer: [], atSecondPeer: [Self(7)])).MemberId);
+
+    [Fact]
+    public async Task Decide_FirstPeerStillListsTheReplacedMember_JoinsByTheNext() =>
+        Assert.Equal(7ul, (await JoinAsync(atFirstPeer: [Self(6, hasRun: true)], atSecondPeer: [Self(7)])).MemberId);
+
+    [Fact]
+    public async Task Decide_OnlyTheFirstPeerKnowsThatTheMemberHasRun_IsRejected()
+    {
+        BootException rejection = await Assert.ThrowsAsync<BootException>(
+            () => JoinAsync(atFirstPeer: [Self(7, hasRun: true)], atSecondPeer: [Self(7)]));
+        Assert.Contains("has already been bootstrapped", rejection.Message, StringComparison.Ordinal);
+    }
+
     /// <summary>Several members begin with one entry each, in the order of their ids, and know the same ids everywhere.</summary>
     [Fact]
     public async Task Decide_SeveralMembers_ListsAllByAscendingId()
@@ -75,6 +91,23 @@ public sealed class NewMemberTests
         MemberOptions options = Options("m1=http://127.0.0.1:1,m2=http://127.0.0.1:2", ["http://127.0.0.1:1"], "t") with { JoinExisting = true };
         BootException refusal = await Assert.ThrowsAsync<BootException>(() => DecideAsync(options));
         Assert.Equal("cannot fetch cluster info from peer urls: could not retrieve cluster information from the given URLs", refusal.Message);
+    }
+
+    private static StoredMember Self(ulong id, bool hasRun = false) =>
+        new(id) { PeerUrls = ["http://127.0.0.1:1"], ClientUrls = hasRun ? ["http://127.0.0.1:11"] : [] };
+
+    /// <summary>Joins two members, each of which lists these besides the two.</summary>
+    private static Task<NewMember> JoinAsync(StoredMember[] atFirstPeer, StoredMember[] atSecondPeer)
+    {
+        const string Own = "http://127.0.0.1:1", First = "http://127.0.0.1:2", Second = "http://127.0.0.1:3";
+        StoredMember[] running = [new(2) { PeerUrls = [First] }, new(3) { PeerUrls = [Second] }];
+        var peers = new ScriptedPeer
+        {
+            Version = "3.7.0",
+            MembersAt = { [First] = new(0xc1, [.. running, .. atFirstPeer]), [Second] = new(0xc1, [.. running, .. atSecondPeer]) },
+        };
+        MemberOptions options = Options($"m1={Own},m2={First},m3={Second}", [Own], "t") with { JoinExisting = true };
+        return NewMember.DecideAsync(options, peers, TimeProvider.System, Logger.None, CancellationToken.None);
     }
 
     private static Task<NewMember> DecideAsync(MemberOptions options) =>

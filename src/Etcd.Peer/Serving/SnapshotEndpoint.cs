@@ -1,3 +1,4 @@
+using Etcd.Foundation.Memory;
 using Etcd.Http;
 using Etcd.Peer.Connections;
 using Etcd.Peer.Wire;
@@ -12,6 +13,9 @@ internal sealed class SnapshotEndpoint(PeerNetwork network, Gatekeeper gate)
 {
     /// <summary>A new leader may begin while the transfer of the old one hangs; more at a time would only fill the disk.</summary>
     private const int MaxAtATime = 2;
+
+    /// <summary>While a message arrives, its first half is copied into a block for the whole (<see cref="FrameReader"/>).</summary>
+    private const double ReceivingCopies = 1.5;
 
     private int _running;
 
@@ -69,7 +73,9 @@ internal sealed class SnapshotEndpoint(PeerNetwork network, Gatekeeper gate)
         Message message;
         try
         {
-            message = (await GeneralDecoder.ReadFrameAsync(input, GeneralDecoder.MaxMessageBytes, http.RequestAborted)).Message;
+            LogIfTooLarge(await input.PeekNumberAsync(http.RequestAborted), context, sender);
+            // The message holds the whole v2 store, so the limit of other messages does not apply.
+            message = (await GeneralDecoder.ReadFrameAsync(input, Array.MaxLength, http.RequestAborted)).Message;
         }
         catch (Exception e) when (e is IOException or WireFormatException)
         {
@@ -97,5 +103,20 @@ internal sealed class SnapshotEndpoint(PeerNetwork network, Gatekeeper gate)
         return context.Member.Receive(message) is { } refusal
             ? (StatusCodes.Status500InternalServerError, $"failed to process raft message ({refusal})")
             : (StatusCodes.Status204NoContent, "");
+    }
+
+    /// <summary>Only explains what follows: a length alone must not end the process. It exits when the bytes arrive and do not fit.</summary>
+    private static void LogIfTooLarge(ulong messageBytes, NetworkContext context, string sender)
+    {
+        long heapBytes = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
+        if (messageBytes > (ulong)Array.MaxLength)
+            Log("the leader's snapshot holds a v2 store of more than 2 GB, which this server cannot read", "delete v2 keys");
+        else if (messageBytes * ReceivingCopies > heapBytes)
+            Log("the leader's snapshot is too large for this member's memory", $"{MemoryAccountant.Fix}; or delete v2 keys");
+
+        void Log(string problem, string fix) => context.Log.Error(
+            problem,
+            ("local-member-id", context.LocalId), ("remote-snapshot-sender-id", sender), ("v2-store-bytes", messageBytes),
+            ("heap-bytes", heapBytes), ("cure", fix));
     }
 }

@@ -54,6 +54,13 @@ internal sealed class FrameReader(Stream stream, TimeSpan idleLimit, Cancellatio
         return piece;
     }
 
+    /// <summary>The number that <see cref="ReadNumberAsync"/> would read, which stays to be read.</summary>
+    public async ValueTask<ulong> PeekNumberAsync(CancellationToken cancellationToken)
+    {
+        await FillAsync(sizeof(ulong), cancellationToken);
+        return BinaryPrimitives.ReadUInt64BigEndian(_block.AsSpan(_start));
+    }
+
     /// <summary>Reads a number of 8 bytes, big-endian.</summary>
     public async ValueTask<ulong> ReadNumberAsync(CancellationToken cancellationToken)
     {

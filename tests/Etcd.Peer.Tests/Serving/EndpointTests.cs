@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Net;
 using System.Text;
 using System.Text.Json;
@@ -149,6 +150,17 @@ public sealed class EndpointTests : IAsyncLifetime
         Assert.Equal((400, "wrong raft message type\n"), ((int)wrong.StatusCode, await wrong.Content.ReadAsStringAsync()));
         using HttpResponseMessage cut = await SendAsync(HttpMethod.Post, "/raft/snapshot", [0, 0, 0], Signed());
         Assert.Equal((400, "failed to decode raft message (unexpected EOF)\n"), ((int)cut.StatusCode, await cut.Content.ReadAsStringAsync()));
+    }
+
+    [Theory]
+    [InlineData(600_000_000, "unexpected EOF")]
+    [InlineData(3_000_000_000, "rafthttp: error limit exceeded")]
+    public async Task Snapshot_WithALargeV2Store_IsReadUpTo2Gigabytes(long length, string error)
+    {
+        byte[] start = new byte[sizeof(long) + 1];
+        BinaryPrimitives.WriteInt64BigEndian(start, length);
+        using HttpResponseMessage response = await SendAsync(HttpMethod.Post, "/raft/snapshot", start, Signed());
+        Assert.Equal($"failed to decode raft message ({error})\n", await response.Content.ReadAsStringAsync());
     }
 
     [Fact]

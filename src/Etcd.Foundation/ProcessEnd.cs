@@ -21,6 +21,8 @@ public static unsafe partial class ProcessEnd
     /// <summary>Another thread than the caller's may be the one that takes the signal.</summary>
     private static readonly TimeSpan s_signalDelivery = TimeSpan.FromSeconds(1);
 
+    private static readonly AsyncLocal<bool> s_isEssential = new();
+
     // Looked up before it is needed: with a full heap, the first call of an imported function may fail.
     private static delegate* unmanaged<int, void> s_exit;
     private static delegate* unmanaged<int, byte*, nint, nint> s_write;
@@ -38,13 +40,17 @@ public static unsafe partial class ProcessEnd
         s_exit = (delegate* unmanaged<int, void>)NativeLibrary.GetExport(program, "_exit");
         s_deadlineMoved = new AutoResetEvent(initialState: false);
         ReadHeapLimit();
-        AppDomain.CurrentDomain.FirstChanceException += static (_, thrown) => EndIfHeapIsFull(thrown);
+        AppDomain.CurrentDomain.FirstChanceException += static (_, thrown) => EndIfOutOfMemory(thrown);
         // A thread that exists already: a process that is out of memory or threads cannot start one.
         new Thread(EndAtDeadline) { Name = "etcd-end", IsBackground = true }.Start();
     }
 
     /// <summary>Call it after the limit of the heap has changed.</summary>
     public static void ReadHeapLimit() => s_fullHeapBytes = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 4 * 3;
+
+    /// <summary>The process is of no use without the calling async method. If that method, or anything that it calls or starts, runs out
+    /// of memory, the process exits before any <c>catch</c> can retry.</summary>
+    public static void MarkEssential() => s_isEssential.Value = true;
 
     /// <summary>The process cannot go on. Returns at once, so that the caller can stop in order; after four seconds the process is gone, with
     /// <see cref="BrokenStatus"/>. Out of memory, it is gone before this returns. Callable from any thread, any number of times.</summary>
@@ -102,10 +108,13 @@ public static unsafe partial class ProcessEnd
     }
 
     /// <summary>A request handler that catches the exception would go on in a process where the next allocation fails, too. The same
-    /// exception also says that one array would be too long; then there is room on the heap.</summary>
-    private static void EndIfHeapIsFull(FirstChanceExceptionEventArgs thrown)
+    /// exception also says that one array would be too long; then there is room on the heap, and only essential work ends the
+    /// process.</summary>
+    private static void EndIfOutOfMemory(FirstChanceExceptionEventArgs thrown)
     {
-        if (thrown.Exception is OutOfMemoryException && GC.GetTotalMemory(forceFullCollection: false) > s_fullHeapBytes)
+        if (thrown.Exception is not OutOfMemoryException)
+            return;
+        if (s_isEssential.Value || GC.GetTotalMemory(forceFullCollection: false) > s_fullHeapBytes)
             Begin(thrown.Exception);
     }
 

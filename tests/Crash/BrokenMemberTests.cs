@@ -47,6 +47,33 @@ public sealed class BrokenMemberTests
         await AssertGoneAsync(member, "");
     }
 
+    /// <summary>The allocation that fails is so large that most of the heap is free.</summary>
+    [Fact]
+    public async Task SnapshotLargerThanTheHeap_ProcessSaysSoAndIsGone()
+    {
+        using TestCluster cluster = await TestCluster.StartAsync(
+            3, Programs.Ours, "--enable-v2", "--snapshot-count=50", "--snapshot-catchup-entries=1");
+        MemberProcess member = cluster.Members[0];
+        member.StopInOrder();
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        using var large = new FormUrlEncodedContent([new("value", new string('x', 500_000))]);
+        using var small = new FormUrlEncodedContent([]);
+        // The small writes make the leader drop the entries that the member lacks, long before it starts again.
+        for (int written = 0, attempt = 0; written < 130; attempt++)
+        {
+            Assert.True(attempt < 150, cluster.Logs);
+            using HttpResponseMessage response =
+                await http.PutAsync($"http://{cluster.Members[1].Endpoint}/v2/keys/{attempt}", written < 50 ? small : large);
+            written += response.IsSuccessStatusCode ? 1 : 0;
+        }
+
+        cluster.StartWith(member, "DOTNET_GCHeapHardLimit", "4000000");
+
+        Assert.True(member.WaitForEnd(TimeSpan.FromMinutes(1)), $"still runs\n{member.Log}");
+        Assert.Equal(2, member.ExitCode);
+        Assert.Contains("the leader's snapshot is too large for this member's memory", member.Log, StringComparison.Ordinal);
+    }
+
     private static async Task WriteAsync(TestCluster cluster)
     {
         using EtcdClient client = cluster.Connect(cluster.Members[0], s_limit);

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Etcd.Foundation;
 using Etcd.Foundation.FailPoints;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Metrics;
@@ -37,6 +38,7 @@ internal sealed class IncomingStream(
     /// <summary>Ends when <paramref name="stopping"/> fires, never with an exception.</summary>
     public async Task RunAsync(CancellationToken stopping)
     {
+        ProcessEnd.MarkEssential();
         context.Log.Info("started stream reader with remote peer", Fields());
         while (!stopping.IsCancellationRequested)
         {

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Http.Headers;
 using System.Threading.Channels;
+using Etcd.Foundation;
 using Etcd.Foundation.Logging;
 using Etcd.Peer.Dialling;
 using Etcd.Protocol.Raft;
@@ -53,6 +54,7 @@ internal sealed class Pipeline
 
     private async Task WorkAsync()
     {
+        ProcessEnd.MarkEssential();
         await Task.Yield();
         try
         {

@@ -1,4 +1,5 @@
 using System.Net;
+using Etcd.Foundation;
 using Etcd.Peer.Dialling;
 using Etcd.Protocol.Raft;
 using Etcd.Server.Peers;
@@ -49,6 +50,7 @@ internal sealed class SnapshotPost(ulong peerId, UrlPicker urls, PeerStatus stat
 
     private async Task SendAsync(OutgoingSnapshot snapshot)
     {
+        ProcessEnd.MarkEssential();
         string url = urls.Pick();
         ulong index = snapshot.Message.Snapshot?.Metadata.Index ?? 0;
         context.Log.Info(

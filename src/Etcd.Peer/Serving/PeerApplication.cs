@@ -1,3 +1,4 @@
+using Etcd.Foundation;
 using Etcd.Foundation.Logging;
 using Etcd.Http;
 using Etcd.Peer.Connections;
@@ -51,8 +52,8 @@ internal sealed class PeerApplication(
         string path = context.Request.Path.Value ?? "";
         return path switch
         {
-            Pipeline.Path => WithRaft(context, raft.PostAsync),
-            SnapshotPost.Path => WithRaft(context, snapshots.HandleAsync),
+            Pipeline.Path => WithRaftAsync(context, raft.PostAsync),
+            SnapshotPost.Path => WithRaftAsync(context, snapshots.HandleAsync),
             Prober.Path => questions.ProbeAsync(context),
             "/members" => questions.MembersAsync(context),
             "/members/hashkv" => questions.HashKvAsync(context),
@@ -61,16 +62,18 @@ internal sealed class PeerApplication(
             "/leases/internal" => leases.TimeToLiveAsync(context),
             "/downgrade/enabled" => questions.DowngradeEnabledAsync(context),
             _ when path.StartsWith(StreamKinds.PathPrefix, StringComparison.Ordinal) =>
-                WithRaft(context, (http, started) => raft.StreamAsync(http, started, stopping)),
+                WithRaftAsync(context, (http, started) => raft.StreamAsync(http, started, stopping)),
             _ when path.StartsWith(PromotePrefix, StringComparison.Ordinal) => questions.PromoteAsync(context, path[PromotePrefix.Length..]),
             _ => PlainReply.NotFoundAsync(context),
         };
     }
 
-    private Task WithRaft(HttpContext http, Func<HttpContext, NetworkContext, Task> handle)
+    private async Task WithRaftAsync(HttpContext http, Func<HttpContext, NetworkContext, Task> handle)
     {
+        ProcessEnd.MarkEssential();
         if (network.Context is { } started)
-            return handle(http, started);
-        return PlainReply.ErrorAsync(http, StatusCodes.Status503ServiceUnavailable, "the member is starting");
+            await handle(http, started);
+        else
+            await PlainReply.ErrorAsync(http, StatusCodes.Status503ServiceUnavailable, "the member is starting");
     }
 }

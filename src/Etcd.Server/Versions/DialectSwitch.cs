@@ -14,8 +14,8 @@ internal sealed class DialectSwitch(ulong clusterId, Cluster cluster, BatchingBa
     {
         if (cluster.Current.Version is not { } version)
             return;
-        if (!replayed && (version.Major, version.Minor).CompareTo((3, 6)) >= 0)
-            StorageVersion.Write(backend, version);
+        if (!replayed)
+            StorageVersion.Follow(backend, version);
         Follow();
         log.Info("updated cluster version", ("cluster-id", clusterId.ToString("x")), ("cluster-version", $"{version.Major}.{version.Minor}"));
     }

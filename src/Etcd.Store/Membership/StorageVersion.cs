@@ -17,5 +17,12 @@ public static class StorageVersion
     public static void Write(IBackend backend, ClusterVersion version) =>
         backend.Put(Bucket.Meta, s_key, Encoding.ASCII.GetBytes((version with { Patch = 0 }).ToString()));
 
+    /// <summary>Inside the entry that decided on a cluster version.</summary>
+    public static void Follow(IBackend backend, ClusterVersion decided)
+    {
+        if (decided >= ClusterVersion.V36)
+            Write(backend, decided);
+    }
+
     private static string Decode(ReadOnlyMemory<byte>? record) => record is { } text ? Encoding.UTF8.GetString(text.Span) : "";
 }

@@ -1,0 +1,27 @@
+namespace Etcd.Archive;
+
+public enum ArchiveError
+{
+    /// <summary>The folder or bucket cannot be reached, or rejects the request.</summary>
+    Unavailable,
+
+    /// <summary>An object is missing, altered or foreign.</summary>
+    Damaged,
+
+    /// <summary>The archive is sound, and does not allow what was asked for.</summary>
+    Rejected,
+}
+
+/// <param name="fix">What to do about it, in one line.</param>
+public sealed class ArchiveException(ArchiveError error, string message, string fix, Exception? cause = null) : Exception(message, cause)
+{
+    public ArchiveError Error => error;
+
+    public string Fix => fix;
+
+    internal static ArchiveException Damaged(IObjectStore store, string name, string problem, Exception? cause = null) => new(
+        ArchiveError.Damaged,
+        $"{store.Url.TrimEnd('/')}/{name} {problem}",
+        $"put the original object back, or choose a moment that does not need it; `etcdutl archive verify {store.Url}` lists all damage",
+        cause);
+}

@@ -1,0 +1,47 @@
+using Etcd.Archive.Format;
+
+namespace Etcd.Archive;
+
+/// <summary>What one member knows of the archive that its cluster writes.</summary>
+public sealed record ArchiveStatus
+{
+    public required string Url { get; init; }
+
+    /// <summary>0 until the member has found its cluster's timeline.</summary>
+    public int Timeline { get; init; }
+
+    /// <summary>The member that wrote the last segment; 0 if unknown.</summary>
+    public ulong WriterId { get; init; }
+
+    /// <summary>What can be restored, oldest first; between two spans lies a gap, or the clock was set back. Empty until the first base is
+    /// complete.</summary>
+    public IReadOnlyList<RecoverableSpan> Spans { get; init; } = [];
+
+    /// <summary>For how long this member has known of a write that cannot be restored from the archive; zero if there is none.</summary>
+    public TimeSpan Lag { get; init; }
+
+    public int Bases { get; init; }
+
+    public DateTimeOffset? LastBaseTime { get; init; }
+
+    /// <summary>Zero if proofs are switched off.</summary>
+    public TimeSpan ProofInterval { get; init; }
+
+    /// <summary>The last attempt, by any member.</summary>
+    public Proof? LastProof { get; init; }
+
+    /// <summary>What fails at present: writing, a base, a proof or the retention.</summary>
+    public IReadOnlyList<ArchiveProblem> Problems { get; init; } = [];
+
+    /// <summary>Since the member started.</summary>
+    public long WrittenBytes { get; init; }
+
+    /// <summary>Failed attempts of any kind since the member started.</summary>
+    public long Failures { get; init; }
+}
+
+public sealed record ArchiveProblem(string Message, string Fix);
+
+/// <summary>Every moment from one mark to another can be restored.</summary>
+/// <param name="FollowsGap">Entries between the span before and this one are lost.</param>
+public sealed record RecoverableSpan(Mark From, Mark To, bool FollowsGap);

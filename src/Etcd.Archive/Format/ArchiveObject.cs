@@ -1,0 +1,110 @@
+using System.Globalization;
+using System.Text;
+using System.Text.Json;
+using Etcd.Cryptography;
+using ZstdSharp;
+
+namespace Etcd.Archive.Format;
+
+/// <summary>An object that was read or written.</summary>
+/// <param name="Hash">Covers its header and its payload.</param>
+public sealed record Hashed<T>(T Header, string Hash);
+
+/// <summary>An object whose payload matches its hash.</summary>
+public sealed record WholeObject<T>(T Header, string Hash, ReadOnlyMemory<byte> Compressed, int PayloadBytes)
+{
+    /// <param name="buffer">Replaced if it is too small.</param>
+    /// <exception cref="InvalidDataException">The payload is not what its first line says.</exception>
+    public ReadOnlyMemory<byte> Unpack(ref byte[] buffer)
+    {
+        if (buffer.Length < PayloadBytes)
+            buffer = GC.AllocateUninitializedArray<byte>(PayloadBytes);
+        using var decompressor = new Decompressor();
+        try
+        {
+            if (decompressor.Unwrap(Compressed.Span, buffer.AsSpan(0, PayloadBytes)) == PayloadBytes)
+                return buffer.AsMemory(0, PayloadBytes);
+        }
+        catch (ZstdException failure)
+        {
+            throw new InvalidDataException(failure.Message, failure);
+        }
+        throw new InvalidDataException("the payload is shorter than it says");
+    }
+}
+
+/// <summary>Reads and checks the frame that all objects share (docs/formats/archive.md#objects).</summary>
+/// <remarks><code>
+/// etcd-archive VERSION HASH PAYLOAD-SHA256 PAYLOAD-BYTES \n  HEADER-JSON \n  zstd frame
+///                           └───────────── HASH covers this ─────────────┘
+/// </code></remarks>
+public static class ArchiveObject
+{
+    public const int Version = 1;
+
+    /// <summary>Both lines together.</summary>
+    public const int MostHeaderBytes = 4096;
+
+    internal const string Magic = "etcd-archive";
+
+    /// <returns>Null if the object does not exist.</returns>
+    public static async Task<Hashed<T>?> ReadHeaderAsync<T>(IObjectStore store, string name, CancellationToken cancellationToken)
+        where T : IHeader<T>
+    {
+        if (await store.ReadAsync(name, MostHeaderBytes, cancellationToken) is not { } start)
+            return null;
+        WholeObject<T> parsed = Parse<T>(store, name, start, out _);
+        return new Hashed<T>(parsed.Header, parsed.Hash);
+    }
+
+    public static async Task<WholeObject<T>> ReadAsync<T>(IObjectStore store, string name, CancellationToken cancellationToken)
+        where T : IHeader<T>
+    {
+        byte[] content = await store.ReadAsync(name, Array.MaxLength, cancellationToken) ?? throw Missing(store, name);
+        WholeObject<T> parsed = Parse<T>(store, name, content, out string payloadHash);
+        return HashOf(parsed.Compressed.Span) == payloadHash
+            ? parsed
+            : throw ArchiveException.Damaged(store, name, "was altered or cut off: its content does not match its SHA-256");
+    }
+
+    internal static ArchiveException Missing(IObjectStore store, string name) => ArchiveException.Damaged(store, name, "is missing");
+
+    internal static string HashOf(ReadOnlySpan<byte> bytes)
+    {
+        var digest = Digest.StartSha256();
+        digest.Append(bytes);
+        return Convert.ToHexStringLower(digest.Finish());
+    }
+
+    private static WholeObject<T> Parse<T>(IObjectStore store, string name, byte[] content, out string payloadHash)
+        where T : IHeader<T>
+    {
+        ReadOnlySpan<byte> lines = content.AsSpan(0, Math.Min(content.Length, MostHeaderBytes));
+        int jsonStart = lines.IndexOf((byte)'\n') + 1, end = jsonStart + lines[jsonStart..].IndexOf((byte)'\n') + 1;
+        string[] words = Encoding.ASCII.GetString(lines[..jsonStart]).TrimEnd('\n').Split(' ');
+        if (words is not [Magic, _, _, ..] || !int.TryParse(words[1], NumberStyles.None, CultureInfo.InvariantCulture, out int version))
+            throw ArchiveException.Damaged(store, name, "is not an object of an etcd archive");
+        if (version > Version)
+        {
+            throw new ArchiveException(
+                ArchiveError.Rejected, $"{store.Url.TrimEnd('/')}/{name} has format version {version}, and this program reads {Version}",
+                "use the version of etcd that wrote the archive, or a newer one");
+        }
+        if (version != Version || words.Length != 5 || end == jsonStart
+            || HashOf(lines[words.Take(3).Sum(static word => word.Length + 1)..end]) != words[2]
+            || !int.TryParse(words[4], NumberStyles.None, CultureInfo.InvariantCulture, out int payloadBytes))
+        {
+            throw ArchiveException.Damaged(store, name, "was altered or cut off: its header does not match its SHA-256");
+        }
+        payloadHash = words[3];
+        try
+        {
+            T header = JsonSerializer.Deserialize(lines[jsonStart..end], T.Json) ?? throw new JsonException("the header is null");
+            return new WholeObject<T>(header, words[2], content.AsMemory(end), payloadBytes);
+        }
+        catch (JsonException failure)
+        {
+            throw ArchiveException.Damaged(store, name, "is another kind of object than its name says", failure);
+        }
+    }
+}

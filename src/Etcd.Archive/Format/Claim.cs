@@ -1,0 +1,44 @@
+using System.Text.Json;
+using Etcd.Foundation.Files;
+
+namespace Etcd.Archive.Format;
+
+/// <summary>The file by which a member remembers which timeline is its cluster's (docs/formats/archive.md#the-claim).</summary>
+/// <param name="Timeline">Null in a restored member: its cluster may begin a new timeline.</param>
+public sealed record Claim(int Version, TimelineName? Timeline)
+{
+    /// <summary>In the folder <c>member</c> of the data directory.</summary>
+    public const string FileName = "archive.json";
+
+    private const int MostBytes = 1024;
+
+    public static Claim Restored { get; } = new(ArchiveObject.Version, Timeline: null);
+
+    /// <returns>Null if there is none, or it is unreadable: such a member only continues what it can compare with its log.</returns>
+    public static Claim? Read(IFileSystem files, string memberDirectory)
+    {
+        try
+        {
+            using IFile file = files.OpenFile(Path.Combine(memberDirectory, FileName), FileOpenMode.Read);
+            byte[] json = new byte[MostBytes];
+            Claim? claim = JsonSerializer.Deserialize(json.AsSpan(0, file.Read(0, json)), HeaderJson.Default.Claim);
+            return claim?.Version == ArchiveObject.Version ? claim : null;
+        }
+        catch (Exception unreadable) when (unreadable is JsonException or IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
+    }
+
+    public void Write(IFileSystem files, string memberDirectory)
+    {
+        string path = Path.Combine(memberDirectory, FileName), draft = path + ".tmp";
+        using (IFile file = files.OpenFile(draft, FileOpenMode.Truncate))
+        {
+            file.Write(0, JsonSerializer.SerializeToUtf8Bytes(this, HeaderJson.Default.Claim));
+            file.Sync();
+        }
+        files.Rename(draft, path);
+        files.SyncDirectory(memberDirectory);
+    }
+}

@@ -1,0 +1,120 @@
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+
+namespace Etcd.Archive.Format;
+
+/// <summary>The JSON line of an object (docs/formats/archive.md). Names of properties are part of the format.</summary>
+public interface IHeader<TSelf>
+    where TSelf : IHeader<TSelf>
+{
+    static abstract JsonTypeInfo<TSelf> Json { get; }
+}
+
+/// <summary>Ties a raft index to a revision and to a time at which the member had applied it.</summary>
+/// <param name="Since">The entries after the previous mark were committed after this time.</param>
+public sealed record Mark(ulong Index, long Revision, DateTimeOffset Time, DateTimeOffset Since);
+
+/// <summary>One history of one cluster. A restore begins the next.</summary>
+/// <param name="Id">Tells apart timelines of equal number in different archives.</param>
+public sealed record TimelineName(int Number, string Id, ulong ClusterId);
+
+/// <summary>One link of a timeline's chain: consecutive entries, or none.</summary>
+public sealed record SegmentHeader : IHeader<SegmentHeader>
+{
+    public static JsonTypeInfo<SegmentHeader> Json => HeaderJson.Default.SegmentHeader;
+
+    public required TimelineName Timeline { get; init; }
+
+    /// <summary>From 1, without holes.</summary>
+    public required long Sequence { get; init; }
+
+    /// <summary>Hash of the segment before; empty if there is none, or it was unreadable.</summary>
+    public required string Previous { get; init; }
+
+    public required ulong FirstIndex { get; init; }
+
+    /// <summary>One less than <see cref="FirstIndex"/> in a segment without entries.</summary>
+    public required ulong LastIndex { get; init; }
+
+    /// <summary>Of the entry at <see cref="LastIndex"/>, so that a member recognizes its own history; empty if unknown.</summary>
+    public required string Fingerprint { get; init; }
+
+    /// <summary>The newest mark up to <see cref="LastIndex"/>.</summary>
+    public required Mark Mark { get; init; }
+
+    /// <summary>The first segment after the last gap, or the first of all.</summary>
+    public required long ChainStart { get; init; }
+
+    /// <summary>The first segment after the last gap or step back of the clock. From there on the marks' times ascend.</summary>
+    public required long RunStart { get; init; }
+
+    /// <summary>How long the timeline has been written. Pauses and jumps of the clock do not count.</summary>
+    public required long AgeMilliseconds { get; init; }
+
+    /// <summary>Of all entries in the timeline so far, uncompressed.</summary>
+    public required long TotalBytes { get; init; }
+
+    public required ulong WriterId { get; init; }
+}
+
+/// <summary>A complete copy of the state: the database, then the v2 document, cut into parts.</summary>
+public sealed record BaseHeader : IHeader<BaseHeader>
+{
+    public static JsonTypeInfo<BaseHeader> Json => HeaderJson.Default.BaseHeader;
+
+    public required string Name { get; init; }
+
+    public required Mark Mark { get; init; }
+
+    /// <summary>The last segment when the copy was taken. It ends at or before the copy's index; a replay continues after it.</summary>
+    public required SegmentHeader Anchor { get; init; }
+
+    public required string AnchorHash { get; init; }
+
+    public required long DatabaseBytes { get; init; }
+
+    public required long V2Bytes { get; init; }
+
+    /// <summary>This and <see cref="MaxLearners"/> are the settings that the effect of an entry depends on.</summary>
+    public required long MinimumLeaseSeconds { get; init; }
+
+    public required int MaxLearners { get; init; }
+}
+
+public sealed record PartHeader(string Base, int Number) : IHeader<PartHeader>
+{
+    public static JsonTypeInfo<PartHeader> Json => HeaderJson.Default.PartHeader;
+}
+
+/// <summary>A member restored the archive up to a mark, and compared the result with its own state.</summary>
+public sealed record Proof : IHeader<Proof>
+{
+    public static JsonTypeInfo<Proof> Json => HeaderJson.Default.Proof;
+
+    public required Mark Mark { get; init; }
+
+    public required ulong MemberId { get; init; }
+
+    /// <summary>The name of the base that it began with.</summary>
+    public required string Base { get; init; }
+
+    /// <summary>Of the timeline when the proof began.</summary>
+    public required long AgeMilliseconds { get; init; }
+
+    public required long TookMilliseconds { get; init; }
+
+    /// <summary>Empty if the states were equal.</summary>
+    public required string Failure { get; init; }
+
+    /// <summary>The time of the last proof that passed, which may be this one.</summary>
+    public required DateTimeOffset? LastPassed { get; init; }
+}
+
+[JsonSourceGenerationOptions(
+    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true)]
+[JsonSerializable(typeof(SegmentHeader))]
+[JsonSerializable(typeof(BaseHeader))]
+[JsonSerializable(typeof(PartHeader))]
+[JsonSerializable(typeof(Proof))]
+[JsonSerializable(typeof(Claim))]
+internal sealed partial class HeaderJson : JsonSerializerContext;

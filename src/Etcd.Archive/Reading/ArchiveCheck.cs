@@ -1,0 +1,80 @@
+using System.Runtime.CompilerServices;
+using Etcd.Archive.Format;
+
+namespace Etcd.Archive.Reading;
+
+/// <summary>Reads every object that a recoverable moment needs, and checks its hash and its place in the chain, without a replay.</summary>
+public sealed class ArchiveCheck(Timeline timeline, IProgress<ArchiveProgress>? progress)
+{
+    private const long ReadAheadBytes = 64 << 20;
+
+    private readonly TimelineReader _reader = timeline.Reader;
+    private readonly List<ArchiveException> _damage = [.. timeline.Damage];
+
+    public long Segments { get; private set; }
+
+    /// <summary>Uncompressed, of segments and bases.</summary>
+    public long Bytes { get; private set; }
+
+    /// <returns>All damage; empty if there is none.</returns>
+    public async Task<IReadOnlyList<ArchiveException>> RunAsync(CancellationToken cancellationToken)
+    {
+        long total = timeline.Bases.Sum(static each => each.DatabaseBytes + each.V2Bytes);
+        foreach (BaseHeader each in timeline.Bases)
+            await NoteDamageAsync(() => CheckBaseAsync(each, total, cancellationToken));
+        long first = timeline.Bases.Count > 0 ? timeline.Bases[0].Anchor.Sequence : timeline.Head.Sequence;
+        // Damage ends one pass, and the next begins behind it.
+        for (long next = first; next <= timeline.Head.Sequence; next++)
+        {
+            await NoteDamageAsync(async () =>
+            {
+                await foreach (long sequence in CheckSegmentsAsync(next, cancellationToken))
+                {
+                    next = sequence + 1;
+                    progress?.Report(new ArchiveProgress(ArchiveStep.Segments, next - first, timeline.Head.Sequence + 1 - first));
+                }
+            });
+        }
+        return [.. _damage.DistinctBy(static each => each.Message)];
+    }
+
+    private async Task NoteDamageAsync(Func<Task> check)
+    {
+        try
+        {
+            await check();
+        }
+        catch (ArchiveException failure) when (failure.Error == ArchiveError.Damaged)
+        {
+            _damage.Add(failure);
+        }
+    }
+
+    private async Task CheckBaseAsync(BaseHeader header, long total, CancellationToken cancellationToken)
+    {
+        await foreach (ReadOnlyMemory<byte> part in _reader.ReadBaseAsync(header, ReadAheadBytes, cancellationToken))
+            progress?.Report(new ArchiveProgress(ArchiveStep.Base, Bytes += part.Length, total));
+        if ((await _reader.ReadHeaderAsync(header.Anchor.Sequence, timeline.Name.Id, cancellationToken)).Hash != header.AnchorHash)
+        {
+            string anchor = _reader.Names.Segment(header.Anchor.Sequence);
+            throw ArchiveException.Damaged(_reader.Store, anchor, $"is not the segment that base {header.Name} follows");
+        }
+    }
+
+    private async IAsyncEnumerable<long> CheckSegmentsAsync(long first, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        Hashed<SegmentHeader>? previous = null;
+        byte[] buffer = [];
+        await foreach (WholeObject<SegmentHeader> segment in ReadAhead.RunAsync(
+            first, timeline.Head.Sequence, ReadAheadBytes,
+            (sequence, token) => _reader.ReadSegmentAsync(sequence, timeline.Name.Id, token), cancellationToken))
+        {
+            if (previous is not null)
+                _reader.CheckLink(previous, segment.Header);
+            previous = new Hashed<SegmentHeader>(segment.Header, segment.Hash);
+            Bytes += _reader.Unpack(_reader.Names.Segment(segment.Header.Sequence), segment, ref buffer).Length;
+            Segments++;
+            yield return segment.Header.Sequence;
+        }
+    }
+}

@@ -1,0 +1,168 @@
+using System.Globalization;
+using Etcd.Archive.Format;
+using Etcd.Archive.Reading;
+
+namespace Etcd.Archive.Recovery;
+
+/// <summary>Finds a moment in an archive, or says why it is not there. It never picks another one instead.</summary>
+/// <param name="timelines">All of the archive, oldest first.</param>
+public sealed class RecoveryPlanner(IObjectStore store, IReadOnlyList<Timeline> timelines)
+{
+    /// <summary>Marks are a second apart. For longer than this before a mark, its entries must be known not to have existed.</summary>
+    private static readonly TimeSpan s_precision = TimeSpan.FromSeconds(3);
+
+    private string ListCommand => $"`etcdutl archive list {store.Url}` shows what can be restored";
+
+    /// <exception cref="ArchiveException">The archive does not have the moment, or has it twice.</exception>
+    public async Task<RecoveryPlan> PlanAsync(RecoveryTarget target, CancellationToken cancellationToken)
+    {
+        Timeline[] chosen = [.. timelines.Where(each => each.Name.Number == (target.Timeline ?? each.Name.Number))];
+        if (chosen.Length == 0 && timelines.Count > 0)
+            throw Rejected($"the archive has no timeline {target.Timeline}", ListCommand);
+        (Timeline Timeline, Run Run)[] runs = [.. chosen.SelectMany(static each => each.Runs.Select(run => (each, run)))];
+        if (runs.Length == 0)
+        {
+            throw chosen.SelectMany(static each => each.Damage).FirstOrDefault() ?? Rejected(
+                chosen.Length == 0 ? $"{store.Url} holds no archive" : $"{store.Url} has no complete base yet",
+                "use the members' --archive-url; `etcdctl archive status` shows it, and whether they write to it");
+        }
+        if (target is { Revision: null, Time: null, Index: null })
+            return Newest(chosen);
+        (Timeline timeline, Run found) = Choose(runs, target);
+        return await PlanWithinAsync(timeline, found, target, cancellationToken);
+    }
+
+    private static string Print(DateTimeOffset time) =>
+        time.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
+
+    private static string Print(Mark mark) => $"revision {mark.Revision} at {Print(mark.Time)}";
+
+    private static ArchiveException Rejected(string message, string fix) => new(ArchiveError.Rejected, message, fix);
+
+    /// <returns>Negative if the mark is before the target.</returns>
+    private static int Compare(Mark mark, RecoveryTarget target) =>
+        target.Revision is { } revision ? mark.Revision.CompareTo(revision)
+        : target.Time is { } time ? mark.Time.CompareTo(time)
+        : mark.Index.CompareTo(target.Index!.Value);
+
+    private static bool Has(Run run, RecoveryTarget target) =>
+        Compare(run.From, target) <= 0 && (Compare(run.To, target) >= 0 || target.Index <= run.Last?.LastIndex);
+
+    private static RecoveryPlan Plan(Timeline timeline, Run run, long lastSequence, ulong lastIndex, long? revision, DateTimeOffset time)
+    {
+        IEnumerable<BaseHeader> bases = timeline.Bases.Where(each =>
+            each.Anchor.ChainStart == run.ChainStart && each.Mark.Index <= lastIndex && !(each.Mark.Revision > revision)
+            && (run.Last is not null || each.Mark.Index == lastIndex));
+        return new RecoveryPlan(timeline, [.. bases.Reverse()], lastSequence, lastIndex, revision, time);
+    }
+
+    private RecoveryPlan Newest(Timeline[] chosen)
+    {
+        Timeline newest = chosen[^1];
+        if (newest.Runs.Count == 0)
+            throw Rejected($"timeline {newest.Name.Number} has no complete base yet", $"choose another with --timeline; {ListCommand}");
+        if (chosen.FirstOrDefault(each => each.Head.Mark.Time > newest.Runs[0].From.Time && each != newest) is { } rival)
+        {
+            throw Rejected(
+                $"timeline {rival.Name.Number} was still written after timeline {newest.Name.Number} began: two clusters used this archive",
+                $"choose one with --timeline; {ListCommand}");
+        }
+        Run run = newest.Runs[^1];
+        if (newest.End.Damage is { } damage)
+        {
+            string fix = $"put the original object back, or take the last moment before it: --rev {run.To.Revision}";
+            throw new ArchiveException(ArchiveError.Damaged, damage.Message, fix);
+        }
+        if (run.ChainStart != newest.Head.ChainStart)
+        {
+            throw Rejected(
+                $"the archive ends in a gap: the cluster reached {Print(newest.Head.Mark)}, but no base was completed after the gap",
+                $"take the last moment before the gap, {Print(run.To.Time)}: --rev {run.To.Revision}");
+        }
+        return Plan(newest, run, run.Last?.Sequence ?? 0, run.Last?.LastIndex ?? run.To.Index, revision: null, run.To.Time);
+    }
+
+    private (Timeline, Run) Choose((Timeline Timeline, Run Run)[] runs, RecoveryTarget target)
+    {
+        string wanted = target.Revision is { } revision ? $"revision {revision}"
+            : target.Time is { } time ? Print(time)
+            : $"index {target.Index}";
+        (Timeline Timeline, Run Run)[] having = [.. runs.Where(each => Has(each.Run, target))];
+        if (having.Select(static each => each.Timeline.Name.Number).Distinct().ToArray() is { Length: > 1 } numbers)
+            throw Rejected($"timelines {string.Join(" and ", numbers)} each have {wanted}", "choose one with --timeline");
+        if (having.Length > 1 && target.Time is not null)
+            throw Rejected($"the archive has {wanted} more than once: a member's clock was set back", $"use --rev; {ListCommand}");
+        if (having.Length > 0)
+            return having[0];
+        Mark? before = runs.Select(static each => each.Run.To).LastOrDefault(mark => Compare(mark, target) < 0);
+        Mark? after = runs.Select(static each => each.Run.From).FirstOrDefault(mark => Compare(mark, target) > 0);
+        throw (before, after) switch
+        {
+            (null, _) => Rejected(
+                $"{wanted} is before the oldest recoverable moment, {Print(after!)}", $"the oldest is --rev {after!.Revision}"),
+            (_, null) => Rejected(
+                $"{wanted} is after the newest recoverable moment, {Print(before)}", $"the newest is --rev {before.Revision}"),
+            _ => Rejected(
+                $"{wanted} lies in a gap between {Print(before)} and {Print(after)}",
+                $"use --rev {before.Revision} or --rev {after.Revision}"),
+        };
+    }
+
+    private static async Task<RecoveryPlan> PlanWithinAsync(
+        Timeline timeline, Run run, RecoveryTarget target, CancellationToken cancellationToken)
+    {
+        if (run.Last is null)
+            return Plan(timeline, run, 0, run.To.Index, revision: null, run.To.Time);
+        // The nearest base bounds the search, so that damage before it is not in the way.
+        BaseHeader? nearest = timeline.Bases.LastOrDefault(each =>
+            each.Anchor.RunStart == run.Last.RunStart && each.Mark.Index <= run.Last.LastIndex && Compare(each.Mark, target) <= 0);
+        Mark start = nearest?.Mark ?? run.From;
+        if (Compare(start, target) == 0)
+            return Plan(timeline, run, run.Last.Sequence, start.Index, revision: null, start.Time);
+        Func<SegmentHeader, bool> isReached =
+            target.Index is { } index ? header => header.LastIndex >= index
+            : target.Time is null ? header => Compare(header.Mark, target) >= 0
+            : header => Compare(header.Mark, target) > 0;
+        (SegmentHeader? before, SegmentHeader? reached) =
+            await SearchAsync(timeline, nearest?.Anchor.Sequence ?? run.FirstSequence, run.Last, isReached, cancellationToken);
+        if (target.Time is not { } time)
+            return Plan(timeline, run, reached!.Sequence, target.Index ?? reached.LastIndex, target.Revision, reached.Mark.Time);
+        Mark mark = before is not null && before.Mark.Index >= start.Index ? before.Mark : start;
+        if (reached?.Mark is { } next && next.Revision != mark.Revision
+            && time - next.Since > s_precision && time - mark.Time > s_precision)
+        {
+            throw Rejected(
+                $"no member noted the time between {Print(mark)} and {Print(next)}: they were down, had no quorum, or their clock jumped",
+                $"use --rev with a revision from {mark.Revision} to {next.Revision}");
+        }
+        return Plan(timeline, run, reached?.Sequence ?? run.Last.Sequence, mark.Index, revision: null, mark.Time);
+    }
+
+    /// <returns>The first segment for which the condition holds, and the one before it; null where there is none.</returns>
+    private static async Task<(SegmentHeader? Before, SegmentHeader? Reached)> SearchAsync(
+        Timeline timeline, long low, SegmentHeader last, Func<SegmentHeader, bool> isReached, CancellationToken cancellationToken)
+    {
+        if (!isReached(last))
+            return (last, null);
+        (SegmentHeader? before, SegmentHeader reached) = (null, last);
+        ArchiveException? damage = null;
+        for (long high = last.Sequence; low < high;)
+        {
+            long middle = low + ((high - low) / 2);
+            try
+            {
+                SegmentHeader header = (await timeline.Reader.ReadHeaderAsync(middle, last.Timeline.Id, cancellationToken)).Header;
+                if (isReached(header))
+                    (reached, high, damage) = (header, middle, null);
+                else
+                    (before, low) = (header, middle + 1);
+            }
+            catch (ArchiveException failure) when (failure.Error == ArchiveError.Damaged)
+            {
+                // No replay passes this segment, so only an earlier moment can be restored.
+                (high, damage) = (middle, failure);
+            }
+        }
+        return damage is null ? (before, reached) : throw damage;
+    }
+}

@@ -1,0 +1,168 @@
+using Etcd.Archive.Format;
+using Etcd.Archive.Reading;
+using Etcd.Foundation;
+using Etcd.Foundation.Files;
+using Etcd.Protocol.Raft;
+
+namespace Etcd.Archive.Recovery;
+
+/// <summary>Carries out a plan: copies a base into a file and applies the entries after it. Its memory is that of the key index and the v2
+/// store, plus <see cref="BufferBytes"/>.</summary>
+/// <param name="databasePath">Is overwritten, and deleted if the replay fails.</param>
+public sealed class Replay(RecoveryPlan plan, IFileSystem files, string databasePath, TimeProvider clock)
+{
+    private readonly TimelineReader _reader = plan.Timeline.Reader;
+
+    /// <summary>Half for objects that are read ahead, half for writes that wait for their commit.</summary>
+    public long BufferBytes { get; init; } = 64 << 20;
+
+    public IProgress<ArchiveProgress>? Progress { get; init; }
+
+    /// <summary>Awaited after each object. A member rests here, so that its clients come first.</summary>
+    public Func<Task>? Pause { get; init; }
+
+    /// <summary>Told of a damaged base when an older one is tried instead.</summary>
+    public Action<ArchiveException>? SkippedBase { get; init; }
+
+    /// <returns>The state at the planned moment, committed to the file.</returns>
+    /// <exception cref="IOException">The local disk refuses.</exception>
+    public async Task<ReplayedState> RunAsync(CancellationToken cancellationToken)
+    {
+        ReplayedState? state = null;
+        try
+        {
+            (BaseHeader start, byte[] v2Document) = await CopyAnyBaseAsync(cancellationToken);
+            Progress?.Report(new ArchiveProgress(ArchiveStep.Index, 0, 1));
+            state = Open(start, v2Document);
+            CheckMark(state, start.Mark, _reader.Names.Base(start.Name));
+            await ApplySegmentsAsync(start, state, cancellationToken);
+            state.Settle(cancellationToken);
+            state.Commit();
+            return state;
+        }
+        catch
+        {
+            state?.Abandon();
+            files.DeleteFile(databasePath);
+            throw;
+        }
+    }
+
+    private async Task<(BaseHeader, byte[])> CopyAnyBaseAsync(CancellationToken cancellationToken)
+    {
+        for (int i = 0; ; i++)
+        {
+            try
+            {
+                return (plan.Bases[i], await CopyBaseAsync(plan.Bases[i], cancellationToken));
+            }
+            catch (ArchiveException damage) when (damage.Error == ArchiveError.Damaged && i + 1 < plan.Bases.Count)
+            {
+                SkippedBase?.Invoke(damage);
+            }
+        }
+    }
+
+    /// <returns>The v2 document.</returns>
+    private async Task<byte[]> CopyBaseAsync(BaseHeader start, CancellationToken cancellationToken)
+    {
+        using IFile file = files.OpenFile(databasePath, FileOpenMode.Truncate);
+        using var v2Document = new MemoryStream();
+        long done = 0, synced = 0;
+        await foreach (ReadOnlyMemory<byte> part in _reader.ReadBaseAsync(start, BufferBytes / 2, cancellationToken))
+        {
+            int ofDatabase = (int)Math.Clamp(start.DatabaseBytes - done, 0, part.Length);
+            if (ofDatabase > 0)
+                file.Write(done, part.Span[..ofDatabase]);
+            v2Document.Write(part.Span[ofDatabase..]);
+            done += part.Length;
+            // Gigabytes of unwritten pages would hold up the syncs of a member on the same disk.
+            if (done - synced >= BufferBytes / 2)
+            {
+                file.SyncData();
+                synced = done;
+            }
+            await ReportAsync(ArchiveStep.Base, done, start.DatabaseBytes + start.V2Bytes);
+        }
+        return v2Document.ToArray();
+    }
+
+    private ReplayedState Open(BaseHeader start, byte[] v2Document)
+    {
+        try
+        {
+            return new ReplayedState(files, databasePath, start, v2Document, BufferBytes / 2, clock);
+        }
+        catch (CorruptException damage)
+        {
+            string problem = $"is a copy of a damaged database: {damage.Message}";
+            throw ArchiveException.Damaged(_reader.Store, _reader.Names.Base(start.Name), problem, damage);
+        }
+    }
+
+    private bool HasArrived(ReplayedState state) =>
+        plan.Revision is { } revision ? state.Kv.AppliedRevision == revision : state.Index == plan.LastIndex;
+
+    private async Task ApplySegmentsAsync(BaseHeader start, ReplayedState state, CancellationToken cancellationToken)
+    {
+        if (HasArrived(state))
+            return;
+        long anchor = start.Anchor.Sequence;
+        var previous = new Hashed<SegmentHeader>(start.Anchor, start.AnchorHash);
+        await foreach (WholeObject<SegmentHeader> segment in ReadAhead.RunAsync(
+            anchor + 1, plan.LastSequence, BufferBytes / 2,
+            (sequence, token) => _reader.ReadSegmentAsync(sequence, plan.Timeline.Name.Id, token), cancellationToken))
+        {
+            _reader.CheckLink(previous, segment.Header);
+            previous = new Hashed<SegmentHeader>(segment.Header, segment.Hash);
+            Apply(segment, state);
+            await ReportAsync(ArchiveStep.Segments, segment.Header.Sequence - anchor, plan.LastSequence - anchor);
+            if (HasArrived(state))
+                return;
+            state.Settle(cancellationToken);
+        }
+        string end = $"ends at index {state.Index} and revision {state.Kv.AppliedRevision}, not at the moment that its header promises";
+        throw ArchiveException.Damaged(_reader.Store, _reader.Names.Segment(plan.LastSequence), end);
+    }
+
+    private void Apply(WholeObject<SegmentHeader> segment, ReplayedState state)
+    {
+        SegmentHeader header = segment.Header;
+        string name = _reader.Names.Segment(header.Sequence);
+        long unixNanoseconds = (header.Mark.Time - DateTimeOffset.UnixEpoch).Ticks * TimeSpan.NanosecondsPerTick;
+        byte[] buffer = []; // A new one each time, because the stores keep slices of it.
+        try
+        {
+            foreach (Entry entry in SegmentPayload.Read(header, _reader.Unpack(name, segment, ref buffer)))
+            {
+                if (entry.Index <= state.Index)
+                    continue;
+                Invariant.Holds(entry.Index == state.Index + 1, $"entry {entry.Index} does not follow {state.Index}");
+                state.Apply(entry, unixNanoseconds);
+                if (entry.Index == header.Mark.Index)
+                    CheckMark(state, header.Mark, name);
+                if (HasArrived(state))
+                    return;
+            }
+        }
+        catch (Exception failure) when (failure is InvalidDataException or InvariantException)
+        {
+            throw ArchiveException.Damaged(_reader.Store, name, $"cannot be replayed: {failure.Message}", failure);
+        }
+    }
+
+    private void CheckMark(ReplayedState state, Mark mark, string name)
+    {
+        if (state.Index == mark.Index && state.Kv.AppliedRevision == mark.Revision)
+            return;
+        throw ArchiveException.Damaged(
+            _reader.Store, name,
+            $"leads to revision {state.Kv.AppliedRevision} at index {state.Index}, where its writer had {mark.Revision} at {mark.Index}");
+    }
+
+    private Task ReportAsync(ArchiveStep step, long done, long total)
+    {
+        Progress?.Report(new ArchiveProgress(step, done, total));
+        return Pause?.Invoke() ?? Task.CompletedTask;
+    }
+}

@@ -1,0 +1,138 @@
+using Etcd.Archive.Format;
+using Etcd.Foundation.Files;
+using Etcd.Protocol.Errors;
+using Etcd.Protocol.Raft;
+using Etcd.Store.Alarms;
+using Etcd.Store.Apply;
+using Etcd.Store.Auth;
+using Etcd.Store.Backend;
+using Etcd.Store.Lease;
+using Etcd.Store.Membership;
+using Etcd.Store.Mvcc;
+using Etcd.Store.V2;
+
+namespace Etcd.Archive.Recovery;
+
+/// <summary>A member's state machine on a database file, without a member. No lease expires here, except by an entry. One thread at a
+/// time.</summary>
+/// <remarks>After <see cref="Dispose"/> the file is an ordinary member's database. The v2 store is only in memory.</remarks>
+public sealed class ReplayedState : IDisposable
+{
+    private const int CompactionBatchRecords = 100_000;
+
+    private readonly BatchingBackend _backend;
+    private readonly StateMachine _machine;
+
+    internal ReplayedState(
+        IFileSystem files, string path, BaseHeader start, ReadOnlyMemory<byte> v2Document, long pendingBytes, TimeProvider clock)
+    {
+        _backend = BatchingBackend.Open(files, path, new BackendOptions { MaxPendingBytes = () => pendingBytes }, clock);
+        try
+        {
+            V2.Recover(v2Document);
+            Leases = new Lessor(_backend, new LessorOptions { MinimumTtlSeconds = start.MinimumLeaseSeconds });
+            Kv = MvccStore.Open(_backend, Leases, new MvccOptions { CompactionBatchLimit = CompactionBatchRecords });
+            Auth = new AuthStore(_backend, new NoTokens(), Bcrypt.DefaultCost);
+            Alarms = new AlarmStore(_backend);
+            Cluster = new Cluster(_backend, V2, start.MaxLearners);
+            Cluster.Load(Cluster.ChooseSource(_backend));
+            _machine = new StateMachine(Kv, Leases, Auth, Cluster, V2, Alarms, new StateMachineOptions { LocalMemberId = 0 });
+        }
+        catch
+        {
+            Abandon();
+            throw;
+        }
+    }
+
+    /// <summary>Of the last entry that is applied.</summary>
+    public ulong Index => _backend.ConsistentIndex;
+
+    public MvccStore Kv { get; }
+
+    public Lessor Leases { get; }
+
+    public AuthStore Auth { get; }
+
+    public AlarmStore Alarms { get; }
+
+    public Cluster Cluster { get; }
+
+    public V2Store V2 { get; } = new();
+
+    public void Dispose()
+    {
+        Kv.Dispose();
+        _backend.Dispose();
+    }
+
+    /// <summary>Closes the file without a commit.</summary>
+    internal void Abandon()
+    {
+        _backend.Abandon();
+        _backend.Dispose();
+    }
+
+    /// <param name="entry">The stores may keep its data.</param>
+    internal void Apply(in Entry entry, long unixNanoseconds)
+    {
+        _backend.BeginApply(entry.Index, entry.Term);
+        AppliedEntry done = _machine.Apply(entry, new ApplyContext(InDatabase: false, TimeSpan.Zero, unixNanoseconds));
+        done.Result.Large?.Dispose();
+        if (done.ConfChange is not null)
+            _backend.SetConfState(Cluster.Current.ConfState);
+        if (done.Effects.HasFlag(ApplyEffects.ClusterVersionChanged) && Cluster.Current.Version is { } version)
+            StorageVersion.Follow(_backend, version);
+        _backend.EndApply();
+        if (_backend.IsFull)
+            Commit();
+    }
+
+    /// <summary>Does what a member's other loops would: makes the writes visible, and finishes compactions.</summary>
+    internal void Settle(CancellationToken cancellationToken)
+    {
+        Kv.Publish();
+        while (Kv.HasCompactionWork || Kv.HasIndexWork)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            if (!Kv.HasIndexWork)
+                Kv.CompactionStep();
+            CheckRoom();
+            Kv.Publish();
+        }
+    }
+
+    internal void Commit()
+    {
+        Kv.Publish();
+        _backend.CommitNow();
+        CheckRoom();
+    }
+
+    private void CheckRoom()
+    {
+        if (_backend.Health == BackendHealth.OutOfSpace)
+            throw new IOException("no space left on device");
+    }
+
+    private sealed class NoTokens : IAuthTokens
+    {
+        public EtcdError? Assign(string userName, string simpleToken, ulong index, ulong authRevision, out string token)
+        {
+            token = "";
+            return null;
+        }
+
+        public void InvalidateUser(string userName)
+        {
+        }
+
+        public void Enable()
+        {
+        }
+
+        public void Disable()
+        {
+        }
+    }
+}

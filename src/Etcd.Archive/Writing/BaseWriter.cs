@@ -1,0 +1,47 @@
+using System.Text;
+using Etcd.Archive.Format;
+
+namespace Etcd.Archive.Writing;
+
+/// <summary>Stores one base: its parts, and last the object that names them. Without that object the parts count for nothing.</summary>
+/// <param name="partBytes">Uncompressed.</param>
+public sealed class BaseWriter(ObjectWriter writer, BaseHeader header, int partBytes)
+{
+    private readonly ObjectNames _names = new(header.Anchor.Timeline.Number);
+    private readonly StringBuilder _hashes = new();
+    private readonly byte[] _part = GC.AllocateUninitializedArray<byte>((int)Math.Min(partBytes, header.DatabaseBytes + header.V2Bytes));
+    private int _used, _parts;
+
+    /// <summary>First all bytes of the database, then those of the v2 document.</summary>
+    public async Task AppendAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancellationToken)
+    {
+        while (!bytes.IsEmpty)
+        {
+            int taken = Math.Min(bytes.Length, _part.Length - _used);
+            bytes[..taken].CopyTo(_part.AsMemory(_used));
+            bytes = bytes[taken..];
+            _used += taken;
+            if (_used == _part.Length)
+                await WritePartAsync(cancellationToken);
+        }
+    }
+
+    public async Task CompleteAsync(CancellationToken cancellationToken)
+    {
+        if (_used > 0)
+            await WritePartAsync(cancellationToken);
+        await CreateAsync(_names.Base(header.Name), header, Encoding.ASCII.GetBytes(_hashes.ToString()), cancellationToken);
+    }
+
+    private async Task WritePartAsync(CancellationToken cancellationToken)
+    {
+        var part = new PartHeader(header.Name, _parts);
+        _hashes.Append(await CreateAsync(_names.Part(header.Name, _parts), part, _part.AsMemory(0, _used), cancellationToken));
+        (_parts, _used) = (_parts + 1, 0);
+    }
+
+    // The names are this attempt's own. One is taken only if the store repeated a request whose response it had lost.
+    private async Task<string> CreateAsync<T>(string name, T content, ReadOnlyMemory<byte> payload, CancellationToken cancellationToken)
+        where T : IHeader<T> =>
+        (await writer.CreateAsync(name, content, payload, cancellationToken)).Object.Hash;
+}

@@ -1,0 +1,79 @@
+using Etcd.Archive.Format;
+using Etcd.Archive.Reading;
+
+namespace Etcd.Archive.Writing;
+
+/// <summary>Deletes what no moment within the retention needs.</summary>
+/// <remarks>It counts the time for which the timeline was written, not the calendar's, so that neither a wrong clock nor a long outage
+/// deletes anything early. A base's own object goes first and segments last: an interruption leaves no base that lacks something.</remarks>
+public sealed class Retention(Timeline timeline, TimeSpan period)
+{
+    private readonly IObjectStore _store = timeline.Reader.Store;
+    private readonly ObjectNames _names = timeline.Reader.Names;
+
+    /// <summary>The newest base that is older than the period, if any: the first moment of the period is replayed from it.</summary>
+    private BaseHeader? OldestNeeded =>
+        timeline.Bases.LastOrDefault(each => timeline.Head.AgeMilliseconds - each.Anchor.AgeMilliseconds >= period.TotalMilliseconds);
+
+    /// <summary>Deletes a base, complete or not.</summary>
+    public static async Task DeleteBaseAsync(IObjectStore store, ObjectNames names, string name, CancellationToken cancellationToken)
+    {
+        await store.DeleteAsync([names.Base(name)], cancellationToken);
+        await DeleteInAsync(store, names.PartsOf(name), static _ => true, cancellationToken);
+    }
+
+    public async Task RunAsync(CancellationToken cancellationToken)
+    {
+        if (OldestNeeded is not { } oldest)
+            return;
+        // If what would stay has failed its proof, what would go may be all that can be restored.
+        if (timeline.LastProof is { Failure.Length: > 0 } failed && failed.AgeMilliseconds >= oldest.Anchor.AgeMilliseconds)
+            return;
+        HashSet<string> kept = [.. timeline.Bases.SkipWhile(each => each != oldest).Select(static each => each.Name)];
+        await DeleteBasesAsync(_names, name => string.CompareOrdinal(name, oldest.Name) < 0 && !kept.Contains(name), cancellationToken);
+        await DeleteSegmentsAsync(timeline.Reader, oldest.Anchor.Sequence, cancellationToken);
+        long lastProof = (await timeline.Reader.ListNumbersAsync(_names.Proofs, cancellationToken)).LastOrDefault();
+        await DeleteInAsync(_store, _names.Proofs, Below(Math.Min(lastProof, oldest.Anchor.Sequence)), cancellationToken);
+        foreach (int number in await TimelineReader.ListTimelinesAsync(_store, cancellationToken))
+        {
+            if (number < timeline.Name.Number)
+                await DeleteIfEndedAsync(new TimelineReader(_store, number), oldest.Mark.Time, cancellationToken);
+        }
+    }
+
+    private static Func<string, bool> Below(long sequence) => name => ObjectNames.NumbersIn([name]).Any(number => number < sequence);
+
+    private static async Task DeleteInAsync(
+        IObjectStore store, string folder, Func<string, bool> isUnneeded, CancellationToken cancellationToken)
+    {
+        string[] names = [.. (await store.ListAsync(folder, cancellationToken)).Where(isUnneeded).Select(name => $"{folder}/{name}")];
+        if (names.Length > 0)
+            await store.DeleteAsync(names, cancellationToken);
+    }
+
+    // Another cluster may still write an earlier timeline: after a trial restore, that is the real one.
+    private async Task DeleteIfEndedAsync(TimelineReader earlier, DateTimeOffset before, CancellationToken cancellationToken)
+    {
+        if (await earlier.FindEndAsync(id: null, long.MaxValue, cancellationToken) is not { } end || end.Head.Header.Mark.Time >= before)
+            return;
+        await DeleteBasesAsync(earlier.Names, static _ => true, cancellationToken);
+        await DeleteInAsync(_store, earlier.Names.Proofs, Below(long.MaxValue), cancellationToken);
+        await DeleteSegmentsAsync(earlier, end.NextSequence, cancellationToken);
+    }
+
+    // Lists the parts' folders, not the bases, to find those of interrupted uploads too.
+    private async Task DeleteBasesAsync(ObjectNames names, Func<string, bool> isUnneeded, CancellationToken cancellationToken)
+    {
+        foreach (string name in (await _store.ListAsync(names.Parts, cancellationToken)).Where(isUnneeded))
+            await DeleteBaseAsync(_store, names, name, cancellationToken);
+    }
+
+    private async Task DeleteSegmentsAsync(TimelineReader reader, long before, CancellationToken cancellationToken)
+    {
+        foreach (long folder in await reader.ListNumbersAsync(reader.Names.Log, cancellationToken))
+        {
+            if (folder <= before / ObjectNames.SegmentsPerFolder)
+                await DeleteInAsync(_store, reader.Names.LogFolder(folder), Below(before), cancellationToken);
+        }
+    }
+}

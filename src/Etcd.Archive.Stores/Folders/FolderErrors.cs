@@ -1,0 +1,60 @@
+using Etcd.Foundation;
+using Etcd.Foundation.Files;
+
+namespace Etcd.Archive.Stores.Folders;
+
+/// <summary>What an operator is told when the archive's folder fails.</summary>
+/// <remarks>The texts name the archive and not the object, so a failure that lasts has one message.</remarks>
+internal static class FolderErrors
+{
+    private const int ReadOnlyFileSystem = 30; // EROFS
+
+    public static ArchiveException Explain(string root, FileAccess access, Exception error)
+    {
+        string path = Quoted(root), user = FileStatus.CurrentUser;
+        // A folder behind one that may not be entered looks missing.
+        AccessProblem? closed = AccessProblem.FindForReading(root);
+        if (closed is not null && closed.Path != root)
+            return Unavailable($"cannot reach the archive {root}: {closed.Reason}", $"sudo chmod o+x {Quoted(closed.Path)}", error);
+        if (File.Exists(root))
+            return Unavailable($"the archive {root} is a file", "give the URL of a folder", error);
+        if (!Directory.Exists(root))
+        {
+            return Unavailable(
+                $"the archive's folder {root} does not exist",
+                $"check the path and that its volume is mounted; for a new archive: sudo install -d -m 700 -o {user} {path}", error);
+        }
+        if (DiskErrors.IsNoSpace(error))
+            return Unavailable($"the disk of the archive {root} is full", MakeRoom(root), error);
+        if (error.HResult == ReadOnlyFileSystem)
+        {
+            return Unavailable(
+                $"the archive {root} is on a file system that is read-only",
+                $"mount it for writing; under systemd, add ReadWritePaths={path} to [Service] with: sudo systemctl edit etcd", error);
+        }
+        if (error is not UnauthorizedAccessException)
+            return Unavailable($"the archive {root} fails: {error.Message}", $"check its volume: findmnt --target {path}", error);
+        return access == FileAccess.Read
+            ? Unavailable($"user {user} may not read the archive {root}", $"run this as its owner, {FileStatus.Read(root)?.Owner}", error)
+            : Unavailable(
+                $"user {user} may not write to the archive {root}", $"sudo chown -R {user} {path} && sudo chmod -R u+rwX {path}", error);
+    }
+
+    public static ArchiveException BelowReserve(string root, long reserve) => Unavailable(
+        $"the disk of the archive {root} is full: its last {reserve >> 20} MiB are left to other files, such as a member's",
+        MakeRoom(root));
+
+    public static ArchiveException TimedOut(string root, TimeSpan limit) => Unavailable(
+        $"the archive {root} did not respond within {GoDuration.Format(limit)}",
+        "check its disk, or the server of its mount: findmnt --types nfs,nfs4,cifs");
+
+    private static string MakeRoom(string root) => $"free or add space (df -h {Quoted(root)}), or lower --archive-retention";
+
+    private static string Quoted(string path) =>
+        path.All(static letter => char.IsAsciiLetterOrDigit(letter) || "/._-".Contains(letter, StringComparison.Ordinal))
+            ? path
+            : $"'{path.Replace("'", "'\\''", StringComparison.Ordinal)}'";
+
+    private static ArchiveException Unavailable(string message, string fix, Exception? cause = null) =>
+        new(ArchiveError.Unavailable, message, fix, cause);
+}

@@ -1,0 +1,16 @@
+using Etcd.Archive.Stores.Folders;
+
+namespace Etcd.Archive.Stores;
+
+/// <summary>The store behind an archive's URL. Neither method touches a disk or the network.</summary>
+public static class ObjectStores
+{
+    /// <summary>For one call. It lets the largest object pass at about 300 kB a second.</summary>
+    private static readonly TimeSpan s_timeLimit = TimeSpan.FromSeconds(30);
+
+    /// <exception cref="ArchiveException">The URL is malformed. The message repeats no part that may be a secret.</exception>
+    public static void Check(string url) => ArchiveUrl.Parse(url);
+
+    /// <inheritdoc cref="Check"/>
+    public static IObjectStore Open(string url) => new FolderStore(url, ArchiveUrl.Parse(url).Path, s_timeLimit);
+}

@@ -71,6 +71,9 @@ public sealed record MemberOptions
     /// <summary>A leader whose disk is much slower than those of a quorum of the others transfers leadership.</summary>
     public bool TransfersLeadershipOnSlowDisk { get; set; } = true;
 
+    /// <summary>A leader with little memory pauses writes briefly for a voter that would otherwise need a snapshot.</summary>
+    public bool WaitsForSlowFollowers { get; set; } = true;
+
     /// <summary>A sole voter campaigns at once instead of waiting for an election timeout.</summary>
     public bool InitialElectionTickAdvance { get; set; } = true;
 

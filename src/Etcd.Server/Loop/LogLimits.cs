@@ -22,9 +22,9 @@ internal sealed class LogLimits(MemberOptions options, Cluster cluster)
     /// <summary>Applied entries that are kept for slow followers.</summary>
     public long CatchUpBytes => Math.Min(Budget / 4, MostBytes) / (Followers > 0 ? 1 : 8);
 
-    /// <summary>Committed entries that a follower may lack before the leader waits for it; null where memory does not shorten the log. With
-    /// the proposals that are under way it stays within <see cref="CatchUpBytes"/>.</summary>
-    public long? FollowerLagBytes => Followers > 0 && Budget / 4 < MostBytes ? Budget / 16 : null;
+    /// <summary>Committed entries that a follower may lack before the leader waits for it; null if it never waits, as where memory does not
+    /// shorten the log. With the proposals that are under way it stays within <see cref="CatchUpBytes"/>.</summary>
+    public long? FollowerLagBytes => options.WaitsForSlowFollowers && Followers > 0 && Budget / 4 < MostBytes ? Budget / 16 : null;
 
     /// <summary>Applied entries that are kept for subscribers of the feed. Never less than <see cref="CatchUpBytes"/>.</summary>
     public long FeedBytes => Budget / 4;

@@ -96,7 +96,7 @@ internal sealed class MemberLoop
         _slowDisk = new SlowDiskTransfer(raft, options, log);
         _backlog = new LogBacklog(() => limits.UnappliedBytes);
         var pace = new FollowerPace(
-            raft, storage, () => limits.FollowerLagBytes, options.SnapshotCatchUpEntries, patienceTicks: 2 * options.ElectionTicks);
+            raft, storage, () => limits.FollowerLagBytes, options.SnapshotCatchUpEntries, savedTicks: options.ElectionTicks / 2);
         _window = new ProposalWindow(raft, _backlog, pace, clients, limits, options.ElectionTicks);
         (_feed, _retention) = (feed, new LogRetention(storage, feed, limits, options.SnapshotCatchUpEntries));
         _readRounds = (int)(options.RequestTimeout / options.HeartbeatInterval) / ReadIndexRetryTicks;

@@ -26,7 +26,7 @@ internal sealed class ProposalWindow(
     {
         BasicStatus status = raft.BasicStatus();
         if (status.SoftState.Role == RaftRole.Leader)
-            return limits.OwnProposalBytes - UnappliedBytes is > 0 and var room && !pace.MustWait(_tick) ? Math.Max(room, firstBytes) : -1;
+            return limits.OwnProposalBytes - UnappliedBytes is > 0 and var room && !pace.MustWait() ? Math.Max(room, firstBytes) : -1;
         while (_forwarded.TryPeek(out Forwarded oldest) && IsOver(oldest, status.HardState.Term))
             _forwardedBytes -= _forwarded.Dequeue().Bytes;
         return _forwarded.Count == 0 ? Math.Max(limits.ForwardedBytes, firstBytes) : limits.ForwardedBytes - _forwardedBytes;
@@ -52,7 +52,11 @@ internal sealed class ProposalWindow(
     /// <summary>Raft has handed out all its entries.</summary>
     public void StepEnded() => _enteringBytes = 0;
 
-    public void Tick() => _tick++;
+    public void Tick()
+    {
+        _tick++;
+        pace.Tick();
+    }
 
     private bool IsOver(in Forwarded batch, ulong term) =>
         batch.Term != term || _tick - batch.Tick > ticksToKeep || !clients.IsWaiting(batch.LastRequestId);

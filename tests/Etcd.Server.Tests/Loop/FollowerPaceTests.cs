@@ -8,7 +8,7 @@ namespace Etcd.Server.Tests.Loop;
 public sealed class FollowerPaceTests
 {
     private const ulong Leader = 1, Quick = 2, Slow = 3;
-    private const int PatienceTicks = 20;
+    private const int SavedTicks = 5, Inflight = 8;
 
     private readonly MemoryStorage _storage = new();
     private readonly RaftNode _raft;
@@ -19,8 +19,8 @@ public sealed class FollowerPaceTests
     {
         _storage.ApplySnapshot(Snapshot.Empty with { Metadata = new(new ConfState { Voters = [Leader, Quick, Slow] }, Index: 1, Term: 1) });
         _storage.SetHardState(new HardState { Term = 1, Commit = 1 });
-        _raft = new RaftNode(new RaftConfig { Id = Leader, Storage = _storage });
-        _pace = new FollowerPace(_raft, _storage, () => _allowedLag, catchUpEntries: 50, PatienceTicks);
+        _raft = new RaftNode(new RaftConfig { Id = Leader, Storage = _storage, MaxInflightMsgs = Inflight });
+        _pace = new FollowerPace(_raft, _storage, () => _allowedLag, catchUpEntries: 50, SavedTicks);
         _raft.Campaign();
         Save();
         Receive(MessageType.VoteResp, Quick, index: 0);
@@ -31,22 +31,57 @@ public sealed class FollowerPaceTests
     public void Follower_BehindByLargeEntries_IsWaitedForUntilItHasCaughtUp()
     {
         Write(entries: 4, bytes: 1000);
-        Assert.False(_pace.MustWait(tick: 0));
+        Assert.False(_pace.MustWait());
         Write(entries: 2, bytes: 1000);
-        Assert.True(_pace.MustWait(tick: 0));
+        Assert.True(_pace.MustWait());
         Receive(MessageType.AppResp, Slow, _storage.LastIndex - 5);
-        Assert.True(_pace.MustWait(tick: 5 * PatienceTicks));
+        Assert.True(_pace.MustWait());
         Receive(MessageType.AppResp, Slow, _storage.LastIndex - 4);
-        Assert.False(_pace.MustWait(tick: 5 * PatienceTicks));
+        Assert.False(_pace.MustWait());
     }
 
     [Fact]
-    public void Follower_ThatStandsStill_IsWaitedForOnlyOnce()
+    public void Follower_ThatIsAlwaysBehind_TakesAFifthOfTheTime()
     {
-        Write(entries: 6, bytes: 1000);
-        Assert.Equal((true, true, false), (_pace.MustWait(0), _pace.MustWait(PatienceTicks), _pace.MustWait(PatienceTicks + 1)));
-        Write(entries: 6, bytes: 1000);
-        Assert.False(_pace.MustWait(PatienceTicks + 2));
+        const int Ticks = 500;
+        int waited = 0;
+        for (int tick = 0; tick < Ticks; tick++)
+        {
+            if (_pace.MustWait())
+                waited++;
+            else
+                Write(entries: 10, bytes: 1000);
+            _pace.Tick();
+            Receive(MessageType.AppResp, Slow, _storage.LastIndex - 9);
+        }
+        Assert.InRange(waited, Ticks / 5, (Ticks / 5) + SavedTicks);
+    }
+
+    [Fact]
+    public void Follower_ThatPausesNowAndThen_IsWaitedForAsLongEachTime()
+    {
+        for (int pause = 0; pause < 3; pause++)
+        {
+            Write(entries: 6, bytes: 1000);
+            int waited = 0;
+            for (; waited < 100 && _pace.MustWait(); waited++)
+                _pace.Tick();
+            Assert.Equal(SavedTicks, waited);
+            Receive(MessageType.AppResp, Slow, _storage.LastIndex);
+            for (int tick = 0; tick < 100; tick++)
+                _pace.Tick();
+        }
+    }
+
+    [Fact]
+    public void Follower_WhoseNextEntryHasLeftTheLog_IsNotWaitedFor()
+    {
+        // More messages than may be on their way to it.
+        for (int i = 0; i < 2 * Inflight; i++)
+            Write(entries: 1, bytes: 1000);
+        Assert.True(_pace.MustWait());
+        _storage.Compact(_storage.LastIndex - 1);
+        Assert.False(_pace.MustWait());
     }
 
     [Fact]
@@ -54,14 +89,14 @@ public sealed class FollowerPaceTests
     {
         Write(entries: 6, bytes: 1000);
         _raft.ReportUnreachable(Slow);
-        Assert.False(_pace.MustWait(0));
+        Assert.False(_pace.MustWait());
     }
 
     [Fact]
     public void Follower_BehindByManySmallEntries_IsNotWaitedFor()
     {
         Write(entries: 60, bytes: 100);
-        Assert.False(_pace.MustWait(0));
+        Assert.False(_pace.MustWait());
     }
 
     [Fact]
@@ -69,7 +104,7 @@ public sealed class FollowerPaceTests
     {
         _allowedLag = null;
         Write(entries: 6, bytes: 1000);
-        Assert.False(_pace.MustWait(0));
+        Assert.False(_pace.MustWait());
     }
 
     private void Write(int entries, int bytes)

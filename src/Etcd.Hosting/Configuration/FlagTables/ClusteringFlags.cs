@@ -19,6 +19,9 @@ internal static class ClusteringFlags
         Bool("hold-cluster-version", Clustering, true, "Keep the cluster version that an older etcd wrote, so that you can go back to that etcd.", static (o, v) => o.Member.HoldClusterVersion = v) with { Since = Setting.OnlyHere },
         Bool("transfer-leadership-on-slow-disk", Clustering, true, "A leader whose disk is much slower than those of the other members transfers leadership.",
             static (o, v) => o.Member.TransfersLeadershipOnSlowDisk = v) with { Since = Setting.OnlyHere },
+        Bool("wait-for-slow-followers", Clustering, true,
+            "A leader with less than 4 GB of memory pauses writes briefly for a voter that would otherwise need a snapshot.",
+            static (o, v) => o.Member.WaitsForSlowFollowers = v) with { Since = Setting.OnlyHere },
         Bool("elect-on-leader-exit", Clustering, true, "Start an election at once when the leader's machine rejects connections (needs --pre-vote).",
             static (o, v) => o.Member.ElectsWhenLeaderExits = v) with { Since = Setting.OnlyHere },
         Bool("next-cluster-version-compatible", Clustering, true, "Join clusters, and open data directories, of the next minor version.", Nowhere) with

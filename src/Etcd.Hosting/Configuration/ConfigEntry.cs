@@ -1,5 +1,6 @@
 using System.Globalization;
 using Etcd.Hosting.Configuration.FlagTables;
+using Etcd.Settings;
 
 namespace Etcd.Hosting.Configuration;
 

@@ -1,8 +1,7 @@
 using System.Globalization;
 using Etcd.Cli;
-using Etcd.Foundation.Files;
 using Etcd.Hosting.Configuration.FlagTables;
-using YamlDotNet.Core;
+using Etcd.Settings;
 
 namespace Etcd.Hosting.Configuration;
 
@@ -25,42 +24,16 @@ internal static class ConfigFile
     /// <returns>Null, or why the server must not start: file, line, key and cure.</returns>
     public static string? Apply(string path, ServerOptions options, List<Notice> notices)
     {
-        string content = "";
-        try
+        if (YamlFile.Read(path, out YamlMap? root) is { } problem)
+            return OptionRules.Refusal(problem);
+        if (root is null)
         {
-            content = TextFile.Read(path);
-            YamlItem? document = YamlReader.Read(content);
-            if (document is null or YamlText { IsNull: true } || (document is YamlMap map && !map.Pairs.Any()))
-            {
-                notices.Add(Notice.Warn(
-                    $"{path} has no settings, so this member starts with the defaults and keeps its data in default.etcd"));
-                return null;
-            }
-            if (document is not YamlMap root)
-                return FindStrayCharacter(content) is { } stray ? OptionRules.Refusal($"{path} {stray}") : Refuse(path, document, NotSettings(document));
-            WarnOfRepeated(root, path, notices);
-            return ConfigEntry.Of(root).Select(entry => Apply(entry, path, options, notices)).FirstOrDefault(static refusal => refusal is not null);
+            notices.Add(Notice.Warn(
+                $"{path} has no settings, so this member starts with the defaults and keeps its data in default.etcd"));
+            return null;
         }
-        catch (YamlException) when (FindStrayCharacter(content) is { } stray)
-        {
-            return OptionRules.Refusal($"{path} {stray}");
-        }
-        catch (YamlException exception)
-        {
-            return OptionRules.Refusal($"{path} line {exception.Start.Line}: {exception.Message.TrimEnd('.')}; indent with spaces, write 'key: value', and put values with special characters in quotes");
-        }
-        catch (TextEncodingException exception)
-        {
-            return OptionRules.Refusal($"{path}: {exception.Message}");
-        }
-        catch (Exception exception) when (exception is FileNotFoundException or DirectoryNotFoundException)
-        {
-            return OptionRules.Refusal($"open {path}: no such file or directory");
-        }
-        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
-        {
-            return OptionRules.Refusal($"open {path}: {(AccessProblem.FindForReading(path) is { } problem ? $"permission denied: {problem.Reason}" : exception.Message.TrimEnd('.'))}");
-        }
+        WarnOfRepeated(root, path, notices);
+        return ConfigEntry.Of(root).Select(entry => Apply(entry, path, options, notices)).FirstOrDefault(static refusal => refusal is not null);
     }
 
     private static string? Apply(ConfigEntry entry, string path, ServerOptions options, List<Notice> notices)
@@ -94,34 +67,8 @@ internal static class ConfigFile
             WarnOfRepeated(inner, path, notices);
     }
 
-    /// <summary>Looks for what editors and web pages leave in a file. The YAML reader blames another line for it, or none.</summary>
-    /// <returns>The first such line, with cause and cure; null if there is none.</returns>
-    private static string? FindStrayCharacter(string content)
-    {
-        foreach ((int index, string line) in content.Split('\n').Index())
-        {
-            string? problem = line.TrimStart(' ') switch
-            {
-                ['#', ..] => null,
-                ['\t', ..] => "is indented with a tab, which YAML does not allow; use spaces",
-                ['`', '`', '`', ..] => "is the fence of a Markdown code block; remove it",
-                var text when text.StartsWith('\u00a0') || text.Contains(":\u00a0", StringComparison.Ordinal) =>
-                    "has a no-break space (U+00A0), as text copied from a web page does; replace it with a space",
-                _ => null,
-            };
-            if (problem is not null)
-                return string.Create(CultureInfo.InvariantCulture, $"line {index + 1} {problem}");
-        }
-        return null;
-    }
-
     private static string Refuse(string path, YamlItem item, string problem) =>
         OptionRules.Refusal(string.Create(CultureInfo.InvariantCulture, $"{path} line {item.Line}: {problem}"));
-
-    private static string NotSettings(YamlItem root) =>
-        root is YamlText { Value: var text } && text.StartsWith("ETCD_", StringComparison.Ordinal)
-            ? "this is an environment file, not YAML; name it in EnvironmentFile= of the unit, or export its lines, instead of --config-file"
-            : "expected settings as 'key: value' lines";
 
     private static string Cure(Setting flag) => flag.Kind switch
     {

@@ -1,5 +1,6 @@
 using Etcd.Cli;
 using Etcd.Hosting.Configuration.FlagTables;
+using Etcd.Settings;
 
 namespace Etcd.Hosting.Configuration;
 
@@ -29,7 +30,7 @@ internal static class EnvironmentSettings
                 notices.Add(Notice.Warn($"recognized environment variable {variable}, but unused: shadowed by corresponding flag"));
                 continue;
             }
-            string value = Clean(variable, given, setting, notices);
+            string value = VariableValue.Clean(variable, given, setting.IsSecret, warning => notices.Add(Notice.Warn(warning)));
             if (setting.Set(options, value) is { } reason)
                 return $"invalid value \"{setting.Show(value)}\" for {variable}: {reason}";
             options.Explicit.Add(setting.Name);
@@ -41,52 +42,4 @@ internal static class EnvironmentSettings
 
     public static bool IsSetting(string variable) =>
         variable.StartsWith(Prefix, StringComparison.Ordinal) && !s_quiet.Contains(variable);
-
-    private static string Clean(string variable, string given, Setting setting, List<Notice> notices)
-    {
-        List<Notice> removals = [];
-        string value = WithoutQuotes(variable, WithoutMargins(variable, given, setting, removals), removals);
-        // Go's etcd takes quotes and blanks as part of the path. Without them this member would start empty beside its data.
-        if (value != given && HasData(setting, given) && !HasData(setting, value))
-        {
-            notices.Add(Notice.Warn($"{variable} has quotes or blanks around its value; they were kept, because the data is in that path"));
-            return given;
-        }
-        notices.AddRange(removals);
-        // Not removed: a path may contain it, and Go's etcd may have put the data there.
-        if (!setting.IsSecret && (value.Contains(" #", StringComparison.Ordinal) || value.Contains("\t#", StringComparison.Ordinal)))
-        {
-            notices.Add(Notice.Warn(
-                $"{variable} seems to end with a comment, which systemd and docker keep in the value; move it to a line of its own"));
-        }
-        return value;
-    }
-
-    private static bool HasData(Setting setting, string value) => setting.Name switch
-    {
-        "data-dir" => Directory.Exists(Path.Combine(value, "member")),
-        "name" => Directory.Exists(Path.Combine(value + ".etcd", "member")),
-        "wal-dir" => Directory.Exists(value) && Directory.EnumerateFiles(value, "*.wal", new EnumerationOptions()).Any(),
-        _ => false,
-    };
-
-    /// <summary>A Kubernetes secret often ends with a line break, and <c>docker --env-file</c> keeps blanks at the end of a line. A password may begin
-    /// or end with a blank.</summary>
-    private static string WithoutMargins(string variable, string value, Setting setting, List<Notice> notices)
-    {
-        string trimmed = setting.IsSecret ? value.TrimEnd('\r', '\n') : value.Trim();
-        if (trimmed.Length != value.Length)
-            notices.Add(Notice.Warn($"{variable} had blanks or line breaks around its value; they were removed"));
-        return trimmed;
-    }
-
-    /// <summary>systemd and shells take the quotes of an environment file away; <c>docker --env-file</c> and others hand them over, and no
-    /// setting begins and ends with one.</summary>
-    private static string WithoutQuotes(string variable, string value, List<Notice> notices)
-    {
-        if (value.Length < 2 || value[0] is not ('"' or '\'') || value[^1] != value[0])
-            return value;
-        notices.Add(Notice.Warn($"{variable} was enclosed in quotes; they were removed"));
-        return value[1..^1];
-    }
 }

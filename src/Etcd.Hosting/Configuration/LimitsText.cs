@@ -1,6 +1,7 @@
 using System.Globalization;
 using Etcd.Api.Admission;
 using Etcd.Cli;
+using Etcd.Settings;
 using YamlDotNet.Core;
 
 namespace Etcd.Hosting.Configuration;

@@ -1,28 +1,28 @@
 using YamlDotNet.Core;
 using YamlDotNet.Core.Events;
 
-namespace Etcd.Hosting.Configuration;
+namespace Etcd.Settings;
 
 /// <summary>A value of a YAML document, with the line that it stands in.</summary>
-internal abstract record YamlItem(long Line);
+public abstract record YamlItem(long Line);
 
-internal sealed record YamlText(string Value, bool IsPlain, long Line) : YamlItem(Line)
+public sealed record YamlText(string Value, bool IsPlain, long Line) : YamlItem(Line)
 {
     /// <summary>Nothing, or a word for nothing: the setting keeps its default.</summary>
     public bool IsNull => IsPlain && Value is "" or "~" or "null" or "Null" or "NULL";
 }
 
-internal sealed record YamlList(IReadOnlyList<YamlItem> Items, long Line) : YamlItem(Line);
+public sealed record YamlList(IReadOnlyList<YamlItem> Items, long Line) : YamlItem(Line);
 
 /// <summary>Pairs in the order of the file. A key that comes twice is in it once, with its last value, as Go's YAML reader has it.</summary>
-internal sealed record YamlMap(IReadOnlyList<(string Key, YamlItem Value)> Pairs, long Line) : YamlItem(Line)
+public sealed record YamlMap(IReadOnlyList<(string Key, YamlItem Value)> Pairs, long Line) : YamlItem(Line)
 {
     /// <summary>Keys that came twice, and where the second one stands.</summary>
     public IReadOnlyList<(string Key, long Line)> Repeated { get; init; } = [];
 }
 
 /// <summary>Builds the items of a document's first value. YamlDotNet's own tree refuses what Go's reader takes: repeated keys.</summary>
-internal sealed class YamlReader
+public sealed class YamlReader
 {
     private const string MergeKey = "<<";
 

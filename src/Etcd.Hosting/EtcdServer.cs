@@ -1,5 +1,7 @@
 using System.Net;
 using Etcd.Api;
+using Etcd.Archive;
+using Etcd.Archive.Stores;
 using Etcd.Console;
 using Etcd.Console.Live;
 using Etcd.Foundation;
@@ -38,6 +40,7 @@ public sealed class EtcdServer : IRunningServer
     private readonly Task _expiryWatch;
     private readonly Task _limitsWatch;
     private Task _heapWatch = Task.CompletedTask;
+    private IObjectStore? _archive;
 
     private EtcdServer(Member member, EtcdApi api, WebConsole? console, GrpcHost host, PeerSide peers, TransportPolicies policies, CallTraces? traces, CertificateExpiry expiry, LimitsFile? limits, Logger log)
     {
@@ -73,10 +76,13 @@ public sealed class EtcdServer : IRunningServer
         var peers = new PeerSide(options, policies.Peer, sockets, registry, log);
         Member? member = null;
         EtcdServer? server = null;
+        IObjectStore? archive = null;
         try
         {
             (MemberOptions setup, IRegistry? found) = await DiscoverySetup.PrepareAsync(options, log, cancellationToken);
             using IRegistry? registryOfMembers = found;
+            archive = options.ArchiveUrl.Length > 0 ? ObjectStores.Open(options.ArchiveUrl) : null;
+            setup = setup with { Archive = setup.Archive with { Store = archive } };
             member = await Member.StartAsync(
                 RealFileSystem.Instance, setup, peers.Links, new MemberMetrics(registry), TimeProvider.System, log, cancellationToken);
             await peers.ListenAsync(member, options.ListenPeerUrls, cancellationToken);
@@ -89,7 +95,7 @@ public sealed class EtcdServer : IRunningServer
             WebConsole? console = options.Console.IsEnabled ? NewConsole(member, api, registry, policies.Client) : null;
             api.Http.Add(console?.Routes ?? []);
             GrpcHost host = NewHost(api, member.Memory, options, sockets, policies.Client, traces, registry, log);
-            server = new EtcdServer(member, api, console, host, peers, policies, traces, expiry, limits, log);
+            server = new EtcdServer(member, api, console, host, peers, policies, traces, expiry, limits, log) { _archive = archive };
             api.Health.Set(isServing: false);
             await host.StartAsync(cancellationToken);
             await WaitUntilReadyAsync(member, setup, cancellationToken);
@@ -114,6 +120,7 @@ public sealed class EtcdServer : IRunningServer
             }
             if (member is not null)
                 await member.DisposeAsync();
+            archive?.Dispose();
             await peers.DisposeAsync();
             policies.Dispose();
             traces?.Dispose();
@@ -135,6 +142,7 @@ public sealed class EtcdServer : IRunningServer
         await _host.DisposeAsync();
         _api.Dispose();
         await _member.DisposeAsync();
+        _archive?.Dispose();
         await _peers.DisposeAsync();
         _policies.Dispose();
         _traces?.Dispose();

@@ -1,3 +1,4 @@
+using Etcd.Archive;
 using Etcd.Foundation.Memory;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
@@ -97,6 +98,9 @@ public interface IMember
 
     /// <summary><see cref="MemoryUse.State"/> is over its limit.</summary>
     bool IsMemoryFull { get; }
+
+    /// <summary>Null unless the member archives.</summary>
+    ArchiveStatus? Archive { get; }
 
     /// <summary>Whether the quota has room for a write; the API refuses early, raising a NOSPACE alarm first
     /// (<see cref="RaiseNoSpace"/>).</summary>

@@ -1,3 +1,4 @@
+using Etcd.Archive;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Memory;
@@ -6,6 +7,7 @@ using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
 using Etcd.Raft;
 using Etcd.Server.Applying;
+using Etcd.Server.Archiving;
 using Etcd.Server.Boot;
 using Etcd.Server.Capabilities;
 using Etcd.Server.Corruption;
@@ -87,6 +89,7 @@ public sealed class Member : IMember, IAsyncDisposable
     private readonly StallWatch _stalls;
     private readonly StartCheck _startCheck;
     private readonly ClusterEntry _entry;
+    private readonly Archiver? _archiver;
 
     private Member(BootedMember booted, IFileSystem files, DiskReserve reserve, MemberOptions options, PeerLinks peers, TokenProvider tokens, MemoryAccountant memory, IMemberObserver observer, TimeProvider clock, Logger log)
     {
@@ -189,6 +192,14 @@ public sealed class Member : IMember, IAsyncDisposable
         _upkeep.ScheduleMemory(memory);
         _upkeep.ScheduleTimeouts(_proposer, _barrier, tokens);
         _upkeep.ScheduleLeaderJobs(_view, _v2Calls, versions, leaseWorker, corruption, autoCompactor);
+
+        if (options.Archive.Store is { } store)
+        {
+            var unarchived = new UnarchivedEntries(Feed, booted.Storage);
+            var source = new ArchiveSource(MemberId, ClusterId, _rooms, applyInbox, _applied, _view, ReadBarrierAsync, clock);
+            _archiver = new Archiver(store, source, unarchived, memory, files, options, clock, log.For("server/archive"));
+            _snapshots.DelayWhile(unarchived.AreNeededUpTo);
+        }
 
         _end.Failing += RefuseRequests;
         _end.Failing += _rooms.Backend.Abandon;
@@ -304,6 +315,8 @@ public sealed class Member : IMember, IAsyncDisposable
 
     public AppliedFeed Feed { get; }
 
+    public ArchiveStatus? Archive => _archiver?.Status;
+
     /// <summary>What counts against <see cref="MemberOptions.LogBudget"/> now: raft's entries, received messages and the database's
     /// uncommitted writes. Without a lock.</summary>
     internal long LogBytes => _memberLoop.EntryBytes + _inbox.ReceivedBytes + _rooms.Backend.PendingBytes;
@@ -362,6 +375,8 @@ public sealed class Member : IMember, IAsyncDisposable
         // A refusal resumes its caller on the thread that found out: one of those that are about to be stopped, and waited for.
         if (_options.Executor.HasThreads)
             await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        if (_archiver is not null)
+            await _archiver.StopAsync(flushes: !_end.Task.IsCompleted);
         _stopping.Cancel(); // Whoever waits for it continues on this thread: CancelAsync would take one of the pool's.
         RefuseRequests();
         _upkeep.Dispose();
@@ -433,6 +448,7 @@ public sealed class Member : IMember, IAsyncDisposable
         _logThread.Start(_logWriter.Step);
         _raftThread.Start(_memberLoop.Step);
         _upkeep.Start();
+        _archiver?.Start();
         Ready = EnterAsync();
         if (!_options.InitialElectionTickAdvance)
             return;

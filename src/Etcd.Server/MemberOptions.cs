@@ -1,5 +1,6 @@
 using Etcd.Foundation.Memory;
 using Etcd.Foundation.Threading;
+using Etcd.Server.Archiving;
 using Etcd.Server.Boot;
 using Etcd.Store.Backend;
 using Etcd.Store.Membership;
@@ -109,6 +110,8 @@ public sealed record MemberOptions
     /// <summary>How the database batches and bounds its work.</summary>
     public BackendOptions Backend { get; init; } = new();
 
+    public ArchiveOptions Archive { get; init; } = new();
+
     /// <summary>Free bytes in the database that are worth giving back while the member runs, if nobody needed them for a
     /// <see cref="SurplusWindow"/>; zero is never.</summary>
     public long LeastSurplusBytes { get; set; } = 32L << 20;
@@ -148,6 +151,9 @@ public sealed record MemberOptions
 
     /// <summary>How long a client waits for its proposal at most: 5 s + 2 × election timeout.</summary>
     public TimeSpan RequestTimeout => TimeSpan.FromSeconds(5) + 2 * ElectionTimeout;
+
+    /// <summary>A lease must outlive an election.</summary>
+    public long MinimumLeaseSeconds => (long)Math.Ceiling(1.5 * ElectionTimeout.TotalSeconds);
 
     public int ElectionTicks => (int)(ElectionTimeout / HeartbeatInterval);
 

@@ -75,6 +75,9 @@ public sealed record BaseHeader : IHeader<BaseHeader>
 
     public required long V2Bytes { get; init; }
 
+    /// <summary>The memory that this state took in its member, and will take in a replay.</summary>
+    public required long StateBytes { get; init; }
+
     /// <summary>This and <see cref="MaxLearners"/> are the settings that the effect of an entry depends on.</summary>
     public required long MinimumLeaseSeconds { get; init; }
 

@@ -13,6 +13,9 @@ public sealed record ChainEnd(Hashed<SegmentHeader> Head, long NextSequence, Arc
 /// <summary>Finds and reads the objects of one timeline. One caller at a time.</summary>
 public sealed class TimelineReader(IObjectStore store, int number)
 {
+    /// <summary>Behind so many unreadable segments, nobody looks for a sound one.</summary>
+    private const int MostUnreadable = 100;
+
     // Objects never change, and a member asks for these every minute.
     private Dictionary<string, BaseHeader> _bases = [];
 
@@ -45,7 +48,7 @@ public sealed class TimelineReader(IObjectStore store, int number)
                 {
                     return new ChainEnd(await ReadHeaderAsync(sequence, id, cancellationToken), last.Value + 1, damage);
                 }
-                catch (ArchiveException failure) when (failure.Error == ArchiveError.Damaged)
+                catch (ArchiveException failure) when (failure.Error == ArchiveError.Damaged && last - sequence < MostUnreadable)
                 {
                     damage = failure;
                 }

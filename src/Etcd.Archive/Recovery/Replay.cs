@@ -18,8 +18,9 @@ public sealed class Replay(RecoveryPlan plan, IFileSystem files, string database
 
     public IProgress<ArchiveProgress>? Progress { get; init; }
 
-    /// <summary>Awaited after each object. A member rests here, so that its clients come first.</summary>
-    public Func<Task>? Pause { get; init; }
+    /// <summary>Awaited after each object, with the memory that the state takes or is about to. A member rests here, so that its clients
+    /// come first.</summary>
+    public Func<long, Task>? Pause { get; init; }
 
     /// <summary>Told of a damaged base when an older one is tried instead.</summary>
     public Action<ArchiveException>? SkippedBase { get; init; }
@@ -82,7 +83,7 @@ public sealed class Replay(RecoveryPlan plan, IFileSystem files, string database
                 file.SyncData();
                 synced = done;
             }
-            await ReportAsync(ArchiveStep.Base, done, start.DatabaseBytes + start.V2Bytes);
+            await ReportAsync(ArchiveStep.Base, done, start.DatabaseBytes + start.V2Bytes, start.StateBytes + (3 * start.V2Bytes));
         }
         return v2Document.ToArray();
     }
@@ -116,7 +117,7 @@ public sealed class Replay(RecoveryPlan plan, IFileSystem files, string database
             _reader.CheckLink(previous, segment.Header);
             previous = new Hashed<SegmentHeader>(segment.Header, segment.Hash);
             Apply(segment, state);
-            await ReportAsync(ArchiveStep.Segments, segment.Header.Sequence - anchor, plan.LastSequence - anchor);
+            await ReportAsync(ArchiveStep.Segments, segment.Header.Sequence - anchor, plan.LastSequence - anchor, state.Bytes);
             if (HasArrived(state))
                 return;
             state.Settle(cancellationToken);
@@ -160,9 +161,9 @@ public sealed class Replay(RecoveryPlan plan, IFileSystem files, string database
             $"leads to revision {state.Kv.AppliedRevision} at index {state.Index}, where its writer had {mark.Revision} at {mark.Index}");
     }
 
-    private Task ReportAsync(ArchiveStep step, long done, long total)
+    private Task ReportAsync(ArchiveStep step, long done, long total, long stateBytes)
     {
         Progress?.Report(new ArchiveProgress(step, done, total));
-        return Pause?.Invoke() ?? Task.CompletedTask;
+        return Pause?.Invoke(stateBytes) ?? Task.CompletedTask;
     }
 }

@@ -60,6 +60,8 @@ public sealed class ReplayedState : IDisposable
 
     public V2Store V2 { get; } = new();
 
+    internal long Bytes => Kv.IndexBytes + Leases.Bytes + Auth.Bytes + V2.TreeBytes + V2.CountHistoryBytes();
+
     public void Dispose()
     {
         Kv.Dispose();

@@ -24,6 +24,7 @@ internal static class OptionRules
                 .Select(CheckBinding).FirstOrDefault(static r => r is not null)
             ?? CheckAdvertised(options)
             ?? CheckCompaction(options, notices)
+            ?? ArchiveFlags.Check(options, notices)
             ?? CheckRotation(options);
     }
 

@@ -144,6 +144,9 @@ public sealed class ServerOptions
     /// <summary><c>--limits-file</c>; empty for none.</summary>
     public string LimitsFile { get; set; } = "";
 
+    /// <summary><c>file:///folder</c> or <c>s3://bucket/prefix</c> of the continuous backup; empty for none.</summary>
+    public string ArchiveUrl { get; set; } = "";
+
     /// <summary>Keep the process's memory in RAM.</summary>
     public bool MemoryLock { get; set; }
 

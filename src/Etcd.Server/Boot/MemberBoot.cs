@@ -318,8 +318,7 @@ internal sealed class MemberBoot(
         var v2 = new V2Store(memory);
         if (v2Json is { } json)
             v2.Recover(json);
-        long minimumTtl = (long)Math.Ceiling(1.5 * options.ElectionTimeout.TotalSeconds);
-        var leases = new Lessor(backend, new LessorOptions { MinimumTtlSeconds = minimumTtl, ExpiredRetryInterval = options.RequestTimeout, Granted = observer.LeaseGranted });
+        var leases = new Lessor(backend, new LessorOptions { MinimumTtlSeconds = options.MinimumLeaseSeconds, ExpiredRetryInterval = options.RequestTimeout, Granted = observer.LeaseGranted });
         MvccStore mvcc = MvccStore.Open(backend, leases, new MvccOptions
         {
             CompactionBatchLimit = options.CompactionBatchLimit,

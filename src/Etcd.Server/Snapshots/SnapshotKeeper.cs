@@ -25,15 +25,35 @@ internal sealed class SnapshotKeeper(
     private long _lastBytes;
     private bool _dueAtOnce;
     private IBackgroundJob? _writing;
+    private Func<ulong, bool> _mustWait = static _ => false;
+    private (SnapshotMetadata Position, V2Capture Document)? _captured;
 
     /// <summary>The snapshot that the member started from. Before the first <see cref="Consider"/>.</summary>
-    public void StartAt(ulong index) => _lastIndex = index;
+    public void StartAt(ulong index) => (_lastIndex, _captured) = (index, null);
+
+    /// <summary>A start reads only the entries after the last snapshot. Whoever needs earlier ones then has it written later.</summary>
+    /// <param name="mustWait">Asked with the snapshot's index after each batch. A forced snapshot does not wait.</param>
+    public void DelayWhile(Func<ulong, bool> mustWait) => _mustWait = mustWait;
 
     /// <summary>The next <see cref="Consider"/> takes one whatever was applied since the last.</summary>
     public void Force() => _dueAtOnce = true;
 
     /// <summary>Apply thread, between batches: takes a snapshot if one is due.</summary>
     public void Consider(ulong appliedIndex, ulong appliedTerm)
+    {
+        bool isForced = _dueAtOnce;
+        if (_captured is null || isForced)
+            CaptureIfDue(appliedIndex, appliedTerm);
+        if (_captured is not { } captured || (!isForced && _mustWait(captured.Position.Index)))
+            return;
+        _captured = null;
+        StartWriting(captured.Position, captured.Document);
+    }
+
+    /// <summary>Waits for a snapshot that is being written.</summary>
+    public void Finish() => _writing?.Finish();
+
+    private void CaptureIfDue(ulong appliedIndex, ulong appliedTerm)
     {
         // While entries that the database has are replayed, the membership may be ahead of them, and a snapshot would mix two states.
         if (appliedIndex < rooms.Backend.ConsistentIndex)
@@ -47,13 +67,12 @@ internal sealed class SnapshotKeeper(
         _lastIndex = appliedIndex;
         if (appliedIndex >= _replayEnd)
             _lastBytes = storage.AppendedBytes;
-        var position = new SnapshotMetadata(rooms.Cluster.Current.ConfState, appliedIndex, appliedTerm);
-        V2Capture document = rooms.V2.Capture();
-        _writing = options.Executor.Start(() => Write(position, document));
+        _captured = (new SnapshotMetadata(rooms.Cluster.Current.ConfState, appliedIndex, appliedTerm), rooms.V2.Capture());
     }
 
-    /// <summary>Waits for a snapshot that is being written.</summary>
-    public void Finish() => _writing?.Finish();
+    // A method of its own, so that only snapshots pay for the closure.
+    private void StartWriting(SnapshotMetadata position, V2Capture document) =>
+        _writing = options.Executor.Start(() => Write(position, document));
 
     private void Write(SnapshotMetadata position, V2Capture document)
     {

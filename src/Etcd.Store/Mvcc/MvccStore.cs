@@ -355,8 +355,11 @@ public sealed class MvccStore : IDisposable
                 return null;
             }
         }
-        return new StoreReader(this).Hash(revision, out hash);
+        return ComputeHash(revision, out hash);
     }
+
+    /// <summary>As <see cref="HashKv"/>, but always from the records.</summary>
+    public EtcdError? ComputeHash(long revision, out KeyValueHash hash) => new StoreReader(this).Hash(revision, out hash);
 
     /// <summary>One batch of a scheduled compaction: deletes some records and commits. The owner pauses about 10 ms
     /// between batches so that other commits get their turn. One thread at a time.</summary>

@@ -1,4 +1,5 @@
 using System.Text;
+using Etcd.Archive;
 using Etcd.Foundation.Memory;
 using Etcd.Protocol.Raft;
 using Etcd.Protocol.Rpc;
@@ -63,6 +64,8 @@ internal sealed class ScriptedMember(bool isLearner = false, bool hasVersion = t
     public MemoryAccountant Memory { get; } = new();
 
     public bool IsMemoryFull => false;
+
+    public ArchiveStatus? Archive { get; set; }
 
     public IQuota Quota => throw NotScripted();
 

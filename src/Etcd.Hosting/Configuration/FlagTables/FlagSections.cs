@@ -6,6 +6,8 @@ internal static class FlagSections
     public const string Member = "Member", Clustering = "Clustering", Discovery = "Discovery", Upkeep = "Compaction, watch and corruption checks",
         Security = "Security", Logging = "Logging, metrics and tracing", Proxy = "v2 API and v2 proxy", Unsafe = "Unsafe features";
 
+    public const string Archive = "Continuous backup";
+
     /// <summary>Names of older releases.</summary>
     public const string Old = "Old names";
 }

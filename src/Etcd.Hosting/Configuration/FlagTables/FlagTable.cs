@@ -10,6 +10,7 @@ internal static class FlagTable
         .. ClusteringFlags.All,
         .. DiscoveryFlags.All,
         .. UpkeepFlags.All,
+        .. ArchiveFlags.All,
         .. SecurityFlags.All,
         .. LoggingFlags.All,
         .. V2Flags.All,

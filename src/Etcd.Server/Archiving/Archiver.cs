@@ -1,0 +1,259 @@
+using Etcd.Archive;
+using Etcd.Archive.Format;
+using Etcd.Archive.Reading;
+using Etcd.Archive.Writing;
+using Etcd.Foundation.Files;
+using Etcd.Foundation.Logging;
+using Etcd.Foundation.Memory;
+using Etcd.Server.Workers;
+
+namespace Etcd.Server.Archiving;
+
+/// <summary>A member's part in the continuous backup: runs its jobs, and says how they are.</summary>
+/// <remarks><code>
+/// etcd-archive         a mark every second (PendingMarks); follows or extends the chain (SegmentWriter)
+/// etcd-archive-base    reads what the archive holds; in the writer: bases (BaseUpload), retention
+/// etcd-archive-proof   in the writer: proofs (ProofRun)
+/// </code>
+/// Each is a thread, so that a long job holds up no other. They share only immutable values.</remarks>
+internal sealed class Archiver
+{
+    private static readonly TimeSpan s_stepInterval = TimeSpan.FromMilliseconds(100), s_jobInterval = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan s_firstRead = TimeSpan.FromSeconds(1), s_longestRead = TimeSpan.FromMinutes(1);
+
+    /// <summary>A stop waits this long for the last entries to be stored, and as long again for the jobs to end.</summary>
+    private static readonly TimeSpan s_stopLimit = TimeSpan.FromSeconds(2);
+
+    private readonly IObjectStore _store;
+    private readonly UnarchivedEntries _entries;
+    private readonly MemberOptions _options;
+    private readonly TimeProvider _clock;
+    private readonly Logger _log;
+    private readonly CancellationTokenSource _stopping = new();
+    private readonly PendingMarks _marks;
+    private readonly ChainFollower _chain;
+    private readonly SegmentWriter _segments;
+    private readonly BaseUpload _bases;
+    private readonly Func<ProofRun> _newProof;
+    private readonly JobHealth _writing, _reading, _basing, _pruning, _proving;
+    private Task _writingJob = Task.CompletedTask, _allJobs = Task.CompletedTask;
+    private volatile bool _isFlushing;
+    private volatile Position _position;
+    private volatile Timeline? _timeline;
+    private int _proofs;
+
+    public Archiver(
+        IObjectStore store, ArchiveSource source, UnarchivedEntries entries, MemoryAccountant memory, IFileSystem files,
+        MemberOptions options, TimeProvider clock, Logger log)
+    {
+        (_store, _entries, _options, _clock, _log) = (store, entries, options, clock, log);
+        _position = new Position(null, null, clock.GetTimestamp());
+        _marks = new PendingMarks(source, clock);
+        _chain = new ChainFollower(store, new TimelineClaim(source, entries, files, options, log), clock);
+        _segments = new SegmentWriter(store, source, _chain, _marks, entries, () => ObjectBytes, clock, log);
+        _bases = new BaseUpload(store, source, memory, files, options, () => ObjectBytes, clock, log);
+        _newProof = () => new ProofRun(
+            store, source, () => _position.Head!.Header, memory, files, options, 4L * ObjectBytes, clock, log, _stopping.Token);
+        _writing = new JobHealth("write to the archive", TimeSpan.FromSeconds(2), clock, log);
+        _reading = new JobHealth("read the archive", s_longestRead, clock, log);
+        _basing = new JobHealth("archive a base", TimeSpan.FromMinutes(5), clock, log);
+        _pruning = new JobHealth("delete old objects of the archive", TimeSpan.FromHours(1), clock, log);
+        _proving = new JobHealth("run the archive's proof", TimeSpan.FromHours(1), clock, log);
+    }
+
+    /// <summary>Any thread.</summary>
+    public ArchiveStatus Status
+    {
+        get
+        {
+            Position position = _position;
+            SegmentHeader? head = position.Head?.Header;
+            Timeline? timeline = _timeline is { } read && read.Name == head?.Timeline ? read : null;
+            bool hasBase = head is not null && ArchiveSchedule.LastBase(timeline, head) is not null;
+            JobHealth[] jobs = [_writing, _reading, _basing, _pruning, _proving];
+            return new ArchiveStatus
+            {
+                Url = _store.Url,
+                Timeline = head?.Timeline.Number ?? 0,
+                WriterId = head?.WriterId ?? 0,
+                Spans = timeline?.SpansUpTo(head!) ?? [],
+                Lag = (hasBase ? position.WaitingSince : position.ChainSince) is { } since ? _clock.GetElapsedTime(since) : TimeSpan.Zero,
+                Bases = timeline?.Bases.Count ?? 0,
+                LastBaseTime = timeline?.Bases is [.., var last] ? last.Mark.Time : null,
+                ProofInterval = _options.Archive.ProofInterval,
+                LastProof = timeline?.LastProof,
+                Problems = [.. jobs.Select(static job => job.Problem).OfType<ArchiveProblem>()],
+                WrittenBytes = _segments.WrittenBytes + _bases.WrittenBytes,
+                Failures = jobs.Sum(static job => job.Failures),
+            };
+        }
+    }
+
+    /// <summary>Of a segment or a part. Their four buffers fit the eighth of the log's budget that is left for buffers.</summary>
+    private int ObjectBytes => (int)Math.Clamp(_options.LogBudget() / 32, 256 << 10, 8 << 20);
+
+    public void Start()
+    {
+        _log.Info("archiving", ("url", _store.Url), ("retention", _options.Archive.Retention));
+        var written = new TaskCompletionSource();
+        _writingJob = written.Task;
+        _allJobs = Task.WhenAll(
+            Run("etcd-archive", () => Task.WhenAll(TakeMarksAsync(), WriteSegmentsAsync(written))),
+            Run("etcd-archive-base", KeepBasesAsync),
+            Run("etcd-archive-proof", ProveAsync));
+    }
+
+    /// <summary>A job that computes for longer than the limit ends by itself later; what it reads stays mapped until then.</summary>
+    /// <param name="flushes">The member's loops still run: the last entries are stored first, if the store responds.</param>
+    public async Task StopAsync(bool flushes)
+    {
+        _isFlushing = flushes && _writing.Problem is null;
+        if (_isFlushing)
+            await WaitBrieflyAsync(_writingJob);
+        _stopping.Cancel();
+        await WaitBrieflyAsync(_allJobs);
+    }
+
+    private async Task WaitBrieflyAsync(Task job) =>
+        await job.WaitAsync(s_stopLimit, _clock)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+
+    private Task Run(string name, Func<Task> job)
+    {
+        var thread = new JobThread(_options.Executor, name, failure => Task.FromException(failure).LogFailure(name, _log));
+        Task running = thread.RunAsync(job);
+        running.LogFailure(name, _log);
+        return running;
+    }
+
+    private async Task TakeMarksAsync()
+    {
+        using var second = new PeriodicTimer(PendingMarks.Interval, _clock);
+        while (await second.WaitForNextTickAsync(_stopping.Token))
+        {
+            await _marks.TakeAsync(confirms: true, _stopping.Token);
+            _entries.ReleaseIfBroken();
+            Publish();
+        }
+    }
+
+    private async Task WriteSegmentsAsync(TaskCompletionSource written)
+    {
+        try
+        {
+            while (!_isFlushing)
+            {
+                if (_writing.IsResting || !await StepAsync(isStopping: false))
+                    await Task.Delay(s_stepInterval, _clock, _stopping.Token);
+            }
+            await _marks.TakeAsync(confirms: false, _stopping.Token);
+            // One race may be lost to a member that stops at the same time.
+            for (int idleSteps = 0; idleSteps < 2 && _chain.IsOwn && _marks.Next is not null;)
+                idleSteps += await StepAsync(isStopping: true) ? 0 : 1;
+        }
+        finally
+        {
+            _entries.Dispose();
+            _segments.Dispose();
+            written.SetResult();
+        }
+    }
+
+    private async Task<bool> StepAsync(bool isStopping)
+    {
+        bool hasMore = false;
+        await _writing.TryAsync(async () => hasMore = await _segments.StepAsync(isStopping, _stopping.Token), _stopping.Token);
+        Publish();
+        return hasMore;
+    }
+
+    private void Publish()
+    {
+        Position last = _position;
+        Hashed<SegmentHeader>? head = _chain.IsOwn ? _chain.End!.Head : last.Head;
+        bool isNewChain = last.Head is not null && head!.Header.ChainStart != last.Head.Header.ChainStart;
+        bool hadBase = isNewChain && ArchiveSchedule.LastBase(_timeline, last.Head!.Header) is not null;
+        long chainSince = hadBase ? last.WaitingSince ?? _clock.GetTimestamp() : last.ChainSince;
+        if (head != last.Head || _marks.WaitingSince != last.WaitingSince)
+            _position = new Position(head, _marks.WaitingSince, chainSince);
+    }
+
+    // Reads less and less often while nothing changes: each read is several listings, which a bucket charges for.
+    private async Task KeepBasesAsync()
+    {
+        TimelineReader? reader = null;
+        (long readAt, TimeSpan interval, (long ChainStart, int Proofs) seen) = (0, TimeSpan.Zero, default);
+        while (true)
+        {
+            await Task.Delay(s_jobInterval, _clock, _stopping.Token);
+            if (_position.Head is not { } head || _reading.IsResting)
+                continue;
+            if (reader?.Number != head.Header.Timeline.Number)
+                reader = new TimelineReader(_store, head.Header.Timeline.Number);
+            if (seen != (head.Header.ChainStart, Volatile.Read(ref _proofs)))
+                (seen, interval) = ((head.Header.ChainStart, Volatile.Read(ref _proofs)), TimeSpan.Zero);
+            bool isBaseDue = IsBaseDue(head.Header);
+            if (_clock.GetElapsedTime(readAt) < interval && (!isBaseDue || _basing.IsResting))
+                continue;
+            if (!await _reading.TryAsync(async () => _timeline = await Timeline.ReadAsync(reader, _stopping.Token), _stopping.Token))
+                continue;
+            (readAt, interval) = (_clock.GetTimestamp(), TimeSpan.FromTicks(Math.Clamp(2 * interval.Ticks, s_firstRead.Ticks, s_longestRead.Ticks)));
+            if (await TakeBaseIfDueAsync(reader))
+                interval = TimeSpan.Zero;
+            await PruneAsync();
+        }
+    }
+
+    private bool IsBaseDue(SegmentHeader head) =>
+        _segments.IsWriter && _timeline is { } timeline && ArchiveSchedule.IsBaseDue(timeline, head, _options.Archive);
+
+    private async Task<bool> TakeBaseIfDueAsync(TimelineReader reader)
+    {
+        Hashed<SegmentHeader> head = _position.Head!;
+        if (!IsBaseDue(head.Header))
+        {
+            _basing.Clear();
+            return false;
+        }
+        return !_basing.IsResting && await _basing.TryAsync(
+            async () =>
+            {
+                await _bases.RunAsync(head, _stopping.Token);
+                _timeline = await Timeline.ReadAsync(reader, _stopping.Token);
+            },
+            _stopping.Token);
+    }
+
+    private async Task PruneAsync()
+    {
+        if (!_segments.IsWriter || _options.Archive.Retention <= TimeSpan.Zero || _timeline is not { } timeline)
+            _pruning.Clear();
+        else if (!_pruning.IsResting)
+            await _pruning.TryAsync(() => new Retention(timeline, _options.Archive.Retention).RunAsync(_stopping.Token), _stopping.Token);
+    }
+
+    private async Task ProveAsync()
+    {
+        // What was read before the last proof ended does not show it.
+        for (Timeline? outdated = null; ;)
+        {
+            await Task.Delay(s_jobInterval, _clock, _stopping.Token);
+            if (_timeline is not { } timeline || timeline == outdated || _position.Head is not { } head)
+                continue;
+            if (!ArchiveSchedule.IsProofDue(timeline, head.Header, _options.Archive))
+            {
+                _proving.Clear();
+            }
+            else if (_segments.IsWriter && !_proving.IsResting && await _proving.TryAsync(_newProof().RunAsync, _stopping.Token))
+            {
+                outdated = _timeline;
+                Interlocked.Increment(ref _proofs);
+            }
+        }
+    }
+
+    /// <param name="Head">The last segment that was known to be this cluster's.</param>
+    /// <param name="WaitingSince">The timestamp of the oldest mark that the chain lacks.</param>
+    /// <param name="ChainSince">The timestamp from which on nothing is recoverable as long as the head has no base.</param>
+    private sealed record Position(Hashed<SegmentHeader>? Head, long? WaitingSince, long ChainSince);
+}

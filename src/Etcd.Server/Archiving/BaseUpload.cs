@@ -1,0 +1,118 @@
+using Etcd.Archive;
+using Etcd.Archive.Format;
+using Etcd.Archive.Writing;
+using Etcd.Foundation.Files;
+using Etcd.Foundation.Logging;
+using Etcd.Foundation.Memory;
+using Etcd.Store.Backend;
+using Etcd.Store.V2;
+
+namespace Etcd.Server.Archiving;
+
+/// <summary>Copies the member's state into the archive, from a view of the database that later writes do not touch.</summary>
+/// <param name="partBytes">Uncompressed.</param>
+internal sealed class BaseUpload(
+    IObjectStore store, ArchiveSource source, MemoryAccountant memory, IFileSystem files, MemberOptions options, Func<int> partBytes,
+    TimeProvider clock, Logger log)
+{
+    private const int CopyBytes = 64 << 10;
+
+    /// <summary>Any commit may hold this much for a moment.</summary>
+    private const long HarmlessBytes = 16 << 20;
+
+    public long WrittenBytes { get; private set; }
+
+    /// <param name="anchor">The chain's head before this call.</param>
+    public async Task RunAsync(Hashed<SegmentHeader> anchor, CancellationToken cancellationToken)
+    {
+        if (source.Rooms.Alarms.HasCorrupt)
+            throw Rejected("the cluster has a CORRUPT alarm, and this member may be the damaged one", "run `etcdctl doctor`");
+        long began = clock.GetTimestamp();
+        Copy? copy = await source.CaptureAsync(mark => Capture(mark, anchor), cancellationToken);
+        if (copy is null)
+            return;
+        using var objects = new ObjectWriter(store);
+        try
+        {
+            using (copy)
+                await UploadAsync(copy, new BaseWriter(objects, copy.Header, partBytes()), cancellationToken);
+        }
+        catch (ArchiveException)
+        {
+            await RemoveAsync(copy.Header, cancellationToken);
+            throw;
+        }
+        finally
+        {
+            WrittenBytes += objects.WrittenBytes;
+        }
+        log.Info(
+            "archived a base", ("revision", copy.Header.Mark.Revision), ("database-bytes", copy.Header.DatabaseBytes),
+            ("stored-bytes", objects.WrittenBytes), ("took", clock.GetElapsedTime(began)));
+    }
+
+    private static ArchiveException Rejected(string message, string fix) => new(ArchiveError.Rejected, message, fix);
+
+    private Copy Capture(Mark mark, Hashed<SegmentHeader> anchor)
+    {
+        V2Capture v2 = source.Rooms.V2.Capture();
+        BackendSnapshot database = source.Rooms.Backend.OpenSnapshot();
+        var header = new BaseHeader
+        {
+            Name = ObjectNames.NewBase(mark, source.MemberId),
+            Mark = mark,
+            Anchor = anchor.Header,
+            AnchorHash = anchor.Hash,
+            DatabaseBytes = database.Length,
+            V2Bytes = v2.Length,
+            StateBytes = memory.BytesOf(MemoryUse.State),
+            MinimumLeaseSeconds = options.MinimumLeaseSeconds,
+            MaxLearners = options.MaxLearners,
+        };
+        return new Copy(header, database, v2);
+    }
+
+    private async Task UploadAsync(Copy copy, BaseWriter writer, CancellationToken cancellationToken)
+    {
+        byte[] chunk = new byte[CopyBytes];
+        for (int read; (read = copy.Database.Read(chunk)) > 0;)
+        {
+            await writer.AppendAsync(chunk.AsMemory(0, read), cancellationToken);
+            CheckRoom();
+        }
+        foreach (ReadOnlyMemory<byte> piece in copy.V2.Pieces())
+            await writer.AppendAsync(piece, cancellationToken);
+        await writer.CompleteAsync(cancellationToken);
+    }
+
+    // The pages that the copy sees are not reused, so the database grows under a slow store. It may take half of the room that there is.
+    private void CheckRoom()
+    {
+        BatchingBackend backend = source.Rooms.Backend;
+        long held = backend.PendingPageBytes;
+        if (held > HarmlessBytes && (held > backend.QuotaBytes - backend.NeededBytes || held > files.FreeBytes(options.SnapDirectory)))
+        {
+            throw Rejected(
+                $"the database grew by {held >> 20} MB during the upload, and has little room left",
+                "give the archive a faster store or network, raise --quota-backend-bytes, or free disk space");
+        }
+    }
+
+    // Attempt after attempt would fill the store. What cannot be removed now is left to the retention.
+    private async Task RemoveAsync(BaseHeader header, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await Retention.DeleteBaseAsync(store, new ObjectNames(header.Anchor.Timeline.Number), header.Name, cancellationToken);
+        }
+        catch (ArchiveException failure)
+        {
+            log.Debug("failed to remove an incomplete base", ("base", header.Name), LogField.Error(failure));
+        }
+    }
+
+    private sealed record Copy(BaseHeader Header, BackendSnapshot Database, V2Capture V2) : IDisposable
+    {
+        public void Dispose() => Database.Dispose();
+    }
+}

@@ -1,0 +1,131 @@
+using Etcd.Archive;
+using Etcd.Archive.Format;
+using Etcd.Archive.Reading;
+
+namespace Etcd.Server.Archiving;
+
+/// <summary>Knows where the chain ends, and whether it is this cluster's. The archive's thread.</summary>
+internal sealed class ChainFollower(IObjectStore store, TimelineClaim claim, TimeProvider clock)
+{
+    /// <summary>A chain that has not grown for three of an idle cluster's segments has no cluster that writes it.</summary>
+    private static readonly TimeSpan s_silence = 3 * SegmentWriter.IdleInterval;
+
+    /// <summary>More new segments than these are found faster by a listing.</summary>
+    private const int MostReadsAhead = 8;
+
+    private TimelineReader? _reader;
+    private long _changedAt;
+    private bool _mustList = true;
+
+    /// <summary>Null if the archive is empty, or has not been read yet.</summary>
+    public ChainEnd? End { get; private set; }
+
+    /// <summary>This cluster may continue <see cref="End"/>.</summary>
+    public bool IsOwn { get; private set; }
+
+    /// <summary>The number of the timeline that this cluster may begin now; null if it may not.</summary>
+    public int? FreeTimeline { get; private set; }
+
+    /// <summary>For how long the store has responded and the chain has not grown.</summary>
+    public TimeSpan Standstill => clock.GetElapsedTime(_changedAt);
+
+    /// <summary>After a failure nothing that was seen before counts: a segment may have been created, or the retention may have passed.</summary>
+    public void Forget() => _mustList = true;
+
+    public void Wrote(Hashed<SegmentHeader> segment)
+    {
+        if (_reader?.Number != segment.Header.Timeline.Number)
+            _reader = new TimelineReader(store, segment.Header.Timeline.Number);
+        (End, IsOwn, FreeTimeline, _changedAt) = (new ChainEnd(segment, segment.Header.Sequence + 1, null), true, null, clock.GetTimestamp());
+        claim.Take(segment.Header.Timeline);
+    }
+
+    /// <param name="lists">Also finds segments behind a missing one.</param>
+    /// <exception cref="ArchiveException">Also if the archive is another cluster's.</exception>
+    public async Task RefreshAsync(bool lists, CancellationToken cancellationToken)
+    {
+        ChainEnd? found = IsOwn && !lists && !_mustList ? await ReadAheadAsync(cancellationToken) : null;
+        if (IsOwn)
+            found ??= await _reader!.FindEndAsync(End!.Head.Header.Timeline.Id, long.MaxValue, cancellationToken);
+        int newest = 0;
+        if (found is null)
+        {
+            IsOwn = false;
+            (found, newest) = await FindTimelineAsync(cancellationToken);
+        }
+        bool hasChanged = found?.Head.Hash != End?.Head.Hash || found?.NextSequence != End?.NextSequence;
+        if (hasChanged || _mustList)
+            _changedAt = clock.GetTimestamp();
+        (End, FreeTimeline, _mustList) = (found, found is null ? Math.Max(newest, 1) : null, false);
+        if (found is not null && (hasChanged || !IsOwn))
+            await JudgeAsync(found.Head.Header, newest, cancellationToken);
+    }
+
+    /// <returns>Null if a listing is needed.</returns>
+    private async Task<ChainEnd?> ReadAheadAsync(CancellationToken cancellationToken)
+    {
+        ChainEnd end = End!;
+        try
+        {
+            for (int reads = 0; reads < MostReadsAhead; reads++)
+            {
+                if (await _reader!.FindHeaderAsync(end.NextSequence, end.Head.Header.Timeline.Id, cancellationToken) is not { } next)
+                    return end;
+                end = new ChainEnd(next, end.NextSequence + 1, null);
+            }
+            return null;
+        }
+        catch (ArchiveException failure) when (failure.Error == ArchiveError.Damaged)
+        {
+            return null;
+        }
+    }
+
+    /// <returns>The end of the claimed timeline if the archive has it, else of the newest; and the highest number in use.</returns>
+    private async Task<(ChainEnd? End, int Newest)> FindTimelineAsync(CancellationToken cancellationToken)
+    {
+        IReadOnlyList<int> numbers = await TimelineReader.ListTimelinesAsync(store, cancellationToken);
+        int newest = numbers.Count > 0 ? numbers[^1] : 0;
+        if (claim.Timeline is { } claimed && numbers.Contains(claimed.Number)
+            && await FindEndAsync(claimed.Number) is { } own && own.Head.Header.Timeline == claimed)
+        {
+            return (own, newest);
+        }
+        // A folder may exist a moment before its first segment.
+        foreach (int number in numbers.Reverse())
+        {
+            if (await FindEndAsync(number) is { } end)
+                return (end, number);
+        }
+        return (null, newest);
+
+        Task<ChainEnd?> FindEndAsync(int number) =>
+            (_reader = new TimelineReader(store, number)).FindEndAsync(id: null, long.MaxValue, cancellationToken);
+    }
+
+    private async Task JudgeAsync(SegmentHeader head, int newest, CancellationToken cancellationToken)
+    {
+        bool wasOwn = IsOwn;
+        IsOwn = false;
+        Ownership ownership = await claim.JudgeAsync(head, cancellationToken);
+        if (ownership == Ownership.Foreign)
+            claim.GiveUp(head.Timeline);
+        bool isSilent = Standstill >= s_silence, isClaimed = claim.Timeline == head.Timeline;
+        IsOwn = ownership == Ownership.Own || (ownership == Ownership.Unknown && isClaimed && (wasOwn || isSilent));
+        if (IsOwn)
+            claim.Take(head.Timeline);
+        else if (ownership == Ownership.Undecided)
+            return;
+        else if (claim.MayBeginTimeline)
+            FreeTimeline = isSilent ? Math.Max(newest, head.Timeline.Number) + 1 : null;
+        else if (ownership == Ownership.Foreign || isSilent)
+            throw NotOurs(head);
+    }
+
+    private ArchiveException NotOurs(SegmentHeader head) => new(
+        ArchiveError.Rejected,
+        $"{store.Url} holds the history of another cluster, or of this one before its data was replaced "
+        + $"(timeline {head.Timeline.Number}, cluster {head.Timeline.ClusterId:x}); nothing is archived",
+        $"to get that data back, stop all members and run `etcdutl restore {store.Url}` on each; "
+        + "to keep this cluster's data, give it an --archive-url of its own");
+}

@@ -1,0 +1,171 @@
+using Etcd.Archive;
+using Etcd.Archive.Format;
+using Etcd.Archive.Reading;
+using Etcd.Archive.Recovery;
+using Etcd.Foundation.Files;
+using Etcd.Foundation.Logging;
+using Etcd.Foundation.Memory;
+using Etcd.Store.Mvcc;
+
+namespace Etcd.Server.Archiving;
+
+/// <summary>One proof: restores the archive into a scratch file, compares the result with the member's own state at the same index, and
+/// stores the verdict in the archive.</summary>
+/// <remarks>It rests for as long as it works, and gives up before the member runs short of memory or disk space. That, and a store that
+/// is down, is no verdict: the proof is tried again.</remarks>
+/// <param name="head">The chain's end as this member knows it at the moment.</param>
+internal sealed class ProofRun(
+    IObjectStore store, ArchiveSource source, Func<SegmentHeader> head, MemoryAccountant memory, IFileSystem files, MemberOptions options,
+    long bufferBytes, TimeProvider clock, Logger log, CancellationToken stopping)
+{
+    /// <summary>Both this program and Go's etcd remove files that begin with <c>db.tmp</c> when they start.</summary>
+    private const string ScratchName = "db.tmp.proof";
+
+    private const long DiskMarginBytes = 128 << 20;
+    private const int MostFailureCharacters = 400;
+
+    private static readonly TimeSpan s_shift = TimeSpan.FromMilliseconds(20), s_archivingLimit = TimeSpan.FromMinutes(1);
+
+    private long _chargedBytes, _shiftBegan;
+
+    private string ScratchPath => Path.Combine(options.SnapDirectory, ScratchName);
+
+    private string Elsewhere => $"or run `etcdutl archive verify {store.Url}` on another machine and set --archive-proof-interval=0";
+
+    /// <summary>Returns without a verdict if the moment is unsuitable.</summary>
+    public async Task RunAsync()
+    {
+        long began = _shiftBegan = clock.GetTimestamp();
+        SegmentHeader start = head();
+        CheckDisk(2 * source.Rooms.Backend.SizeBytes);
+        Charge(memory.BytesOf(MemoryUse.State));
+        try
+        {
+            if (await CaptureAsync() is not var (mark, live) || await WaitForArchiveAsync(start.Timeline, mark) is not { } timeline)
+                return;
+            (string baseName, string failure) = await CompareAsync(timeline, mark, live);
+            await StoreAsync(timeline.Reader.Names, new Proof
+            {
+                Mark = mark,
+                MemberId = source.MemberId,
+                Base = baseName,
+                AgeMilliseconds = start.AgeMilliseconds,
+                TookMilliseconds = (long)clock.GetElapsedTime(began).TotalMilliseconds,
+                Failure = failure[..Math.Min(failure.Length, MostFailureCharacters)],
+                LastPassed = failure.Length == 0 ? mark.Time : timeline.LastProof?.LastPassed,
+            });
+        }
+        finally
+        {
+            memory.Charge(MemoryUse.State, -_chargedBytes);
+        }
+    }
+
+    private async Task<(Mark, Summary)?> CaptureAsync()
+    {
+        StoreRooms rooms = source.Rooms;
+        Tuple<Mark, Summary>? captured = await source.CaptureAsync(
+            mark => Tuple.Create(mark, new Summary(0, rooms.Mvcc.CompactedRevision, rooms.Auth.Current.Revision, rooms.Leases.Count, rooms.V2.Index)),
+            stopping);
+        // Compat: the hash of a store without keys counts the records that a compaction has not removed yet.
+        if (captured is not var (mark, live) || (rooms.Mvcc.HasCompactionWork && rooms.Mvcc.KeyCount == 0))
+            return null;
+        return rooms.Mvcc.ComputeHash(mark.Revision, out KeyValueHash hash) is null && hash.CompactRevision == live.CompactedRevision
+            ? (mark, live with { Hash = hash.Hash })
+            : null;
+    }
+
+    /// <returns>Null if the mark is not archived in time, or a gap came first.</returns>
+    private async Task<Timeline?> WaitForArchiveAsync(TimelineName name, Mark mark)
+    {
+        long chainStart = head().ChainStart;
+        for (long began = clock.GetTimestamp(); head().Mark.Index < mark.Index; await Task.Delay(PendingMarks.Interval / 4, clock, stopping))
+        {
+            if (clock.GetElapsedTime(began) > s_archivingLimit)
+                return null;
+        }
+        Timeline? timeline = await Timeline.ReadAsync(new TimelineReader(store, name.Number), stopping);
+        return timeline?.Name == name && timeline.Head.ChainStart == chainStart && ArchiveSchedule.LastBase(timeline, timeline.Head) is not null
+            ? timeline
+            : null;
+    }
+
+    private async Task<(string Base, string Failure)> CompareAsync(Timeline timeline, Mark mark, Summary live)
+    {
+        BaseHeader start = timeline.Bases[^1];
+        try
+        {
+            RecoveryPlan plan = await new RecoveryPlanner(store, [timeline]).PlanAsync(new RecoveryTarget { Index = mark.Index }, stopping);
+            start = ArchiveSchedule.ProofStart(plan.Bases, timeline.LastProof);
+            if (start != plan.Bases[0])
+            {
+                // A restore would begin with this one.
+                await foreach (ReadOnlyMemory<byte> _ in timeline.Reader.ReadBaseAsync(plan.Bases[0], bufferBytes / 2, stopping))
+                    await PauseAsync(stateBytes: 0);
+            }
+            Summary restored = await ReplayAsync(plan with { Bases = [start] });
+            return (start.Name, restored == live ? "" : $"at index {mark.Index} the archive gives {restored}, and the member has {live}");
+        }
+        catch (ArchiveException damage) when (damage.Error == ArchiveError.Damaged)
+        {
+            return (start.Name, damage.Message);
+        }
+    }
+
+    private async Task<Summary> ReplayAsync(RecoveryPlan plan)
+    {
+        using ReplayedState state =
+            await new Replay(plan, files, ScratchPath, clock) { BufferBytes = bufferBytes, Pause = PauseAsync }.RunAsync(stopping);
+        files.DeleteFile(ScratchPath); // It stays readable until it is closed.
+        state.Kv.ComputeHash(0, out KeyValueHash hash);
+        return new Summary(hash.Hash, state.Kv.CompactedRevision, state.Auth.Current.Revision, state.Leases.Count, state.V2.Index);
+    }
+
+    private async Task PauseAsync(long stateBytes)
+    {
+        Charge(stateBytes);
+        TimeSpan worked = clock.GetElapsedTime(_shiftBegan);
+        if (worked < s_shift)
+            return;
+        CheckDisk(0);
+        await Task.Delay(worked, clock, stopping);
+        _shiftBegan = clock.GetTimestamp();
+    }
+
+    // The charge lowers the limits of other uses. Whether writes are rejected depends on the member's own state alone.
+    private void Charge(long stateBytes)
+    {
+        long bytes = stateBytes + (2 * bufferBytes);
+        if (!memory.Fits(MemoryUse.State, memory.BytesOf(MemoryUse.State) - _chargedBytes + bytes, eighths: 6))
+        {
+            throw new ArchiveException(
+                ArchiveError.Rejected, $"the member cannot spare the {bytes >> 20} MB of memory that a second copy of its state takes",
+                $"{MemoryAccountant.Fix}; {Elsewhere}");
+        }
+        memory.Charge(MemoryUse.State, bytes - _chargedBytes);
+        _chargedBytes = bytes;
+    }
+
+    private void CheckDisk(long neededBytes)
+    {
+        if (files.FreeBytes(options.SnapDirectory) is { } free && free < neededBytes + DiskMarginBytes)
+        {
+            throw new ArchiveException(
+                ArchiveError.Rejected, $"the data directory's disk has {free >> 20} MB free, too little for a second copy of the database",
+                $"keep twice the database's size and {DiskMarginBytes >> 20} MB free; {Elsewhere}");
+        }
+    }
+
+    private async Task StoreAsync(ObjectNames names, Proof proof)
+    {
+        if (proof.Failure.Length == 0)
+            log.Info("proved the archive", ("revision", proof.Mark.Revision), ("took", TimeSpan.FromMilliseconds(proof.TookMilliseconds)));
+        else
+            log.Error("the archive failed its proof; a new base follows", ("error", proof.Failure));
+        using var objects = new ObjectWriter(store);
+        await objects.CreateAsync(names.Proof(head().Sequence), proof, payload: default, stopping);
+    }
+
+    /// <param name="Hash">As HashKV computes it.</param>
+    private sealed record Summary(uint Hash, long CompactedRevision, ulong AuthRevision, int Leases, ulong V2Index);
+}

@@ -1,0 +1,169 @@
+using System.Buffers;
+using Etcd.Archive;
+using Etcd.Archive.Format;
+using Etcd.Archive.Reading;
+using Etcd.Foundation.Logging;
+
+namespace Etcd.Server.Archiving;
+
+/// <summary>Decides when this member appends to the chain, and what (docs/adr/0043-the-archive-is-one-chain.md). The archive's
+/// thread.</summary>
+/// <remarks>Who writes is a matter of cost alone: if two members try, one creates the segment and the other follows it.</remarks>
+/// <param name="segmentBytes">A segment ends with the entry that passes this size.</param>
+internal sealed class SegmentWriter(
+    IObjectStore store, ArchiveSource source, ChainFollower chain, PendingMarks marks, UnarchivedEntries entries, Func<int> segmentBytes,
+    TimeProvider clock, Logger log) : IDisposable
+{
+    /// <summary>Between the segments of an idle cluster. They show that nothing was written, and that the timeline is in use.</summary>
+    public static readonly TimeSpan IdleInterval = TimeSpan.FromSeconds(10);
+
+    /// <summary>What the chain lacks for this long, any member writes.</summary>
+    private static readonly TimeSpan s_takeoverDelay = TimeSpan.FromSeconds(2);
+
+    /// <summary>Longer than a takeover needs: a member that has lost a race or some entries leaves the others time.</summary>
+    private static readonly TimeSpan s_deference = TimeSpan.FromSeconds(5);
+
+    private readonly ObjectWriter _objects = new(store);
+    private readonly ArrayBufferWriter<byte> _payload = new();
+    private long? _lookedAt, _lostRaceAt;
+    private volatile bool _isWriter;
+
+    /// <summary>This member wrote the last segment. Any thread.</summary>
+    public bool IsWriter => _isWriter;
+
+    public long WrittenBytes => _objects.WrittenBytes;
+
+    /// <summary>Looks at the chain if that is due, and writes at most one segment.</summary>
+    /// <param name="isStopping">Writes what the chain lacks without waiting for another member.</param>
+    /// <returns>True if the next step should follow at once.</returns>
+    public async Task<bool> StepAsync(bool isStopping, CancellationToken cancellationToken)
+    {
+        try
+        {
+            // A writer that has paused for long may have been replaced, and its next name may have been deleted again.
+            if (_isWriter && chain.Standstill < 2 * IdleInterval)
+                return await ContinueAsync(cancellationToken);
+            if (!isStopping && _lookedAt is { } last && clock.GetElapsedTime(last) < PendingMarks.Interval)
+                return false;
+            await LookAsync(lists: _isWriter, cancellationToken);
+            if (chain.FreeTimeline is { } number)
+                return await StartChainAsync(number, cancellationToken);
+            return chain.IsOwn && await MayWriteAsync(isStopping, cancellationToken) && await ContinueAsync(cancellationToken);
+        }
+        catch (ArchiveException failure)
+        {
+            _isWriter = false;
+            if (failure.Error == ArchiveError.Rejected)
+                entries.Dispose();
+            else
+                chain.Forget();
+            throw;
+        }
+    }
+
+    public void Dispose() => _objects.Dispose();
+
+    private async Task LookAsync(bool lists, CancellationToken cancellationToken)
+    {
+        (_isWriter, _lookedAt) = (false, clock.GetTimestamp());
+        await chain.RefreshAsync(lists, cancellationToken);
+        if (chain.IsOwn)
+            FollowHead();
+    }
+
+    private void FollowHead()
+    {
+        SegmentHeader head = chain.End!.Head.Header;
+        marks.Follow(head);
+        entries.KeepFrom(head.LastIndex);
+    }
+
+    private async Task<bool> MayWriteAsync(bool isStopping, CancellationToken cancellationToken)
+    {
+        if (chain.End!.Head.Header.WriterId == source.MemberId)
+            return true;
+        bool isLate = (marks.WaitingSince is { } since && clock.GetElapsedTime(since) >= s_takeoverDelay)
+            || chain.Standstill >= IdleInterval + s_takeoverDelay;
+        bool defers = _lostRaceAt is { } lost && clock.GetElapsedTime(lost) < s_deference;
+        if (!isStopping && (!isLate || defers))
+            return false;
+        // The writer may be well, and far ahead behind a segment that somebody deleted.
+        long seen = chain.End.NextSequence;
+        await LookAsync(lists: true, cancellationToken);
+        return chain.IsOwn && (isStopping || chain.End.NextSequence == seen);
+    }
+
+    private async Task<bool> ContinueAsync(CancellationToken cancellationToken)
+    {
+        ChainEnd end = chain.End!;
+        SegmentHeader head = end.Head.Header;
+        if (end.Damage is not null)
+            return await StartChainAsync(timeline: null, cancellationToken);
+        Mark? due = marks.Next ?? (chain.Standstill >= IdleInterval && marks.Current is { } idle ? idle with { Since = default } : null);
+        Mark? mark = due?.Index >= head.LastIndex ? due : null;
+        ulong last = mark?.Index ?? source.AppliedIndex;
+        if (mark is null && (last <= head.LastIndex || entries.NewBytes < segmentBytes()))
+        {
+            _isWriter = head.WriterId == source.MemberId;
+            return false;
+        }
+        _payload.ResetWrittenCount();
+        (ulong reached, string fingerprint) = (head.LastIndex, head.Fingerprint);
+        if (last > head.LastIndex)
+        {
+            if (await entries.ReadAsync(head.LastIndex + 1, last, _payload, segmentBytes(), cancellationToken) is not { } entry)
+                return await StartChainAsync(timeline: null, cancellationToken);
+            (reached, fingerprint) = (entry.Index, SegmentPayload.Fingerprint(entry));
+        }
+        mark = reached == last ? mark : null;
+        SegmentHeader header = SegmentChain.Continue(end.Head, source.MemberId, reached, fingerprint, _payload.WrittenCount, mark);
+        if (!await CreateAsync(header, _payload.WrittenMemory, cancellationToken))
+            return false;
+        if (header.RunStart != head.RunStart)
+            log.Warn("the clock is behind the archive's last mark; some times can be restored only by revision", ("last-mark", head.Mark.Time));
+        return true;
+    }
+
+    /// <summary>Writes a segment without entries at the present state, which the next base copies.</summary>
+    /// <param name="timeline">Null: after a gap in the present one.</param>
+    private async Task<bool> StartChainAsync(int? timeline, CancellationToken cancellationToken)
+    {
+        _isWriter = false;
+        if ((timeline is null && chain.Standstill < s_deference) || !await source.ConfirmAsync(cancellationToken))
+            return false;
+        using IDisposable kept = entries.KeepAlso(Math.Max(source.AppliedIndex, 1));
+        if (await source.CaptureAsync(static mark => mark, cancellationToken) is not { } mark)
+            return false;
+        string fingerprint = await entries.FingerprintAsync(mark.Index, cancellationToken);
+        ChainEnd? end = chain.End;
+        SegmentHeader header = timeline is { } number
+            ? SegmentChain.Begin(number, source.ClusterId, source.MemberId, mark, fingerprint)
+            : SegmentChain.AfterGap(end!.Head, end.NextSequence, source.MemberId, mark, fingerprint);
+        if (!await CreateAsync(header, payload: default, cancellationToken))
+            return false;
+        if (timeline is not null)
+        {
+            log.Info("began a timeline in the archive", ("url", store.Url), ("timeline", header.Timeline.Number));
+            return true;
+        }
+        log.Warn(
+            "the archive has a gap; it continues from a new base",
+            ("url", store.Url), ("last-revision-before", end!.Head.Header.Mark.Revision), ("first-revision-after", mark.Revision),
+            ("cause", end.Damage?.Message ?? "the entries left the log before they could be archived"));
+        return true;
+    }
+
+    private async Task<bool> CreateAsync(SegmentHeader header, ReadOnlyMemory<byte> payload, CancellationToken cancellationToken)
+    {
+        string name = new ObjectNames(header.Timeline.Number).Segment(header.Sequence);
+        (Hashed<SegmentHeader> segment, _isWriter) = await _objects.CreateAsync(name, header, payload, cancellationToken);
+        if (!_isWriter)
+        {
+            (_lostRaceAt, _lookedAt) = (clock.GetTimestamp(), null);
+            return false;
+        }
+        chain.Wrote(segment);
+        FollowHead();
+        return true;
+    }
+}

@@ -1,0 +1,77 @@
+using Etcd.Archive.Format;
+using Etcd.Foundation.Files;
+using Etcd.Foundation.Logging;
+
+namespace Etcd.Server.Archiving;
+
+/// <summary>What a member can tell about the end of a chain.</summary>
+internal enum Ownership
+{
+    /// <summary>The member cannot tell yet: it has no quorum.</summary>
+    Undecided,
+
+    /// <summary>Its log no longer has the chain's last entry.</summary>
+    Unknown,
+    Own,
+    Foreign,
+}
+
+/// <summary>Tells the cluster's own history from any other, and remembers it in the data directory
+/// (docs/adr/0043-the-archive-is-one-chain.md). The archive's thread.</summary>
+internal sealed class TimelineClaim(ArchiveSource source, UnarchivedEntries entries, IFileSystem files, MemberOptions options, Logger log)
+{
+    private Claim? _claim = Claim.Read(files, options.MemberDirectory);
+    private bool _isForced = options.ForceNewCluster;
+
+    public TimelineName? Timeline => _claim?.Timeline;
+
+    /// <summary>An operator has replaced this cluster's history, and it has no timeline since.</summary>
+    public bool MayBeginTimeline => _isForced || _claim == Claim.Restored;
+
+    public async Task<Ownership> JudgeAsync(SegmentHeader head, CancellationToken cancellationToken)
+    {
+        if (head.Timeline.ClusterId != source.ClusterId)
+            return Ownership.Foreign;
+        if (source.AppliedIndex < head.LastIndex && !await source.ConfirmAsync(cancellationToken))
+            return Ownership.Undecided;
+        // Only committed entries are archived, and this member has all that its cluster has committed.
+        if (source.AppliedIndex < head.LastIndex)
+            return Ownership.Foreign;
+        string own = await entries.FingerprintAsync(head.LastIndex, cancellationToken);
+        return own.Length == 0 || head.Fingerprint.Length == 0 ? Ownership.Unknown
+            : own == head.Fingerprint ? Ownership.Own
+            : Ownership.Foreign;
+    }
+
+    public void Take(TimelineName timeline)
+    {
+        _isForced = false;
+        if (timeline != Timeline)
+            Store(new Claim(ArchiveObject.Version, timeline));
+    }
+
+    /// <summary>The chain went on without this cluster: it was copied, or set back. Later, when its log can no longer show that, the claim
+    /// must not let it in.</summary>
+    public void GiveUp(TimelineName timeline)
+    {
+        if (timeline == Timeline)
+            Store(_isForced ? Claim.Restored : null);
+    }
+
+    private void Store(Claim? claim)
+    {
+        _claim = claim;
+        try
+        {
+            if (claim is null)
+                files.DeleteFile(Path.Combine(options.MemberDirectory, Claim.FileName));
+            else
+                claim.Write(files, options.MemberDirectory);
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            // A full disk is no reason to stop the backup.
+            log.Warn("cannot note the archive's timeline in the data directory", LogField.Error(failure));
+        }
+    }
+}

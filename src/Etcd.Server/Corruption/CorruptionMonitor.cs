@@ -16,8 +16,13 @@ namespace Etcd.Server.Corruption;
 internal sealed class CorruptionMonitor(
     ulong memberId, MvccStore store, PeerHashes peers, ReadBarrier barrier, Proposer proposer, Logger log)
 {
+    /// <summary>Checks of one compaction for which some member has no comparable hash. It may still be compacting; but after a restart it
+    /// never will have one, and reads all its keys for each question.</summary>
+    private const int MostIncompleteChecks = 5;
+
     private int _isRunning;
     private long _checkedRevision;
+    private (long Revision, int Checks) _agreed;
     private bool _wasUndecided;
 
     /// <summary>Stops writes because members differ and nobody knows whose data is right.</summary>
@@ -80,7 +85,9 @@ internal sealed class CorruptionMonitor(
                 continue;
             if (answers.All(answer => answer.Hash.Hash == own.Hash))
             {
-                _checkedRevision = own.Revision;
+                _agreed = (own.Revision, _agreed.Revision == own.Revision ? _agreed.Checks + 1 : 1);
+                if (answers.Count >= peers.Count || _agreed.Checks >= MostIncompleteChecks)
+                    _checkedRevision = own.Revision;
                 _wasUndecided = false;
                 return;
             }

@@ -7,6 +7,9 @@ namespace Etcd.Server.Corruption;
 /// <summary>Asks other members for the hash of their key space.</summary>
 internal sealed class PeerHashes(ulong memberId, ulong clusterId, Cluster cluster, PeerQuestions questions, MemberOptions options, Logger log)
 {
+    /// <summary>Members that are asked.</summary>
+    public int Count => cluster.Current.Members.Count(member => member.Id != memberId);
+
     /// <summary>The responses of those that had one.</summary>
     public Task<IReadOnlyList<(ulong MemberId, PeerHash Hash)>> AskAsync(long revision, CancellationToken cancellationToken) =>
         AskAsync(revision, options.RequestTimeout, cancellationToken);

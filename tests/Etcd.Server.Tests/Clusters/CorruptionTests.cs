@@ -43,6 +43,8 @@ public sealed class CorruptionTests
             await cluster["a"].PutSoonAsync("k", $"{i}");
         Member leader = await cluster.WaitForLeaderAsync();
         (string name, Member wrong) = cluster.Running.First(pair => pair.Value != leader);
+        // On a busy machine a member can miss several of these frequent checks, and two members alone cannot tell who is wrong.
+        cluster.Network.DelaysHash = (_, _) => AllHaveCompactedAsync(cluster, leader);
         var alarmAtFirstQuestion = new ConcurrentDictionary<long, bool>();
         cluster.Network.Tampers = (url, hash) =>
         {
@@ -55,6 +57,25 @@ public sealed class CorruptionTests
         await TestCluster.WaitUntilAsync(() => leader.Alarms.HasCorrupt, "no alarm");
         Assert.False(alarmAtFirstQuestion[8]);
         Assert.Equal(wrong.MemberId, Assert.Single(leader.Alarms.Get(AlarmType.Corrupt)).MemberID);
+    }
+
+    [Fact]
+    public async Task Leader_MemberThatCompactsLater_IsComparedAtTheNextCheck()
+    {
+        await using var cluster = new TestCluster { Settings = static options => options with { CompactHashCheckInterval = s_often } };
+        await cluster.StartAsync("a", "b", "c");
+        for (int i = 0; i < 10; i++)
+            await cluster["a"].PutSoonAsync("k", $"{i}");
+        Member leader = await cluster.WaitForLeaderAsync();
+        (string name, Member late) = cluster.Running.First(pair => pair.Value != leader);
+        int questions = 0;
+        cluster.Network.DelaysHash = (_, _) => AllHaveCompactedAsync(cluster, leader);
+        cluster.Network.Tampers = (url, hash) => url != TestCluster.PeerUrl(name) || hash.HashRevision != 8 ? hash
+            : Interlocked.Increment(ref questions) == 1 ? hash with { CompactRevision = 8 } // As while its compaction runs.
+            : hash with { Hash = hash.Hash + 1 };
+        await CompactAsync(cluster["a"], 8);
+        await TestCluster.WaitUntilAsync(() => leader.Alarms.HasCorrupt, "no alarm");
+        Assert.Equal(late.MemberId, Assert.Single(leader.Alarms.Get(AlarmType.Corrupt)).MemberID);
     }
 
     [Fact]
@@ -135,6 +156,13 @@ public sealed class CorruptionTests
         cluster.Network.Tampers = static (_, hash) => hash with { Hash = hash.Hash + 1 };
         await TestCluster.WaitUntilAsync(() => leader.Alarms.Get(AlarmType.Corrupt).Any(alarm => alarm.MemberID == leader.MemberId), "no alarm");
     }
+
+    /// <summary>A compaction that has ended leaves a hash, which names the compaction before it.</summary>
+    private static Task AllHaveCompactedAsync(TestCluster cluster, Member leader) => TestCluster.WaitUntilAsync(
+        () => leader.Kv.CompactedRevision is var revision && cluster.Running.Values.All(member =>
+            member.Kv.CompactedRevision == revision && member.PeerAnswers.HashKv(revision) is { Refusal: null } hash
+            && hash.CompactRevision < revision),
+        "a member does not compact");
 
     private static async Task CompactAsync(Member member, long revision)
     {

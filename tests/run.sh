@@ -9,7 +9,7 @@ projects_that_run_alone=" Crash Interop Documents "
 projects_that_start_first="DotnetSamples Sim.Tests Cfssl.Tests Etcd.Server.Tests Etcdctl.Tests Etcd.Console.Tests Twin Packaging"
 
 # These listen on wildcard addresses, so they get a network namespace that has only loopback.
-projects_with_a_private_network=" Twin Etcd.Hosting.Tests "
+projects_with_a_private_network=" Twin Etcd.Archive.Stores.Tests Etcd.Hosting.Tests "
 
 # run_tests LINES [COMMAND]: each line is "PROJECT [FILTER]". The first worker runs COMMAND before any project. Ends with
 # "N passed, N failed, N skipped" alone on a line.

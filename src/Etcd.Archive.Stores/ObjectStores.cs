@@ -1,3 +1,4 @@
+using Etcd.Archive.Stores.Buckets;
 using Etcd.Archive.Stores.Folders;
 
 namespace Etcd.Archive.Stores;
@@ -12,5 +13,11 @@ public static class ObjectStores
     public static void Check(string url) => ArchiveUrl.Parse(url);
 
     /// <inheritdoc cref="Check"/>
-    public static IObjectStore Open(string url) => new FolderStore(url, ArchiveUrl.Parse(url).Path, s_timeLimit);
+    public static IObjectStore Open(string url) => Open(url, s_timeLimit);
+
+    internal static IObjectStore Open(string url, TimeSpan timeLimit)
+    {
+        (string? bucket, string path) = ArchiveUrl.Parse(url);
+        return bucket is null ? new FolderStore(url, path, timeLimit) : new BucketStore(url, bucket, path, timeLimit);
+    }
 }

@@ -27,16 +27,12 @@ public static class RealTool
     }
 
     /// <summary>The path of a program of etcd 3.5 (etcd, etcdctl or etcdutl), which <c>./dev setup</c> unpacks beside the tree.</summary>
-    public static string RequireEtcd35(string name)
-    {
-        for (DirectoryInfo? folder = new(AppContext.BaseDirectory); folder is not null; folder = folder.Parent)
-        {
-            string path = Path.Combine(folder.FullName, ".peers", "etcd-3.5", "usr", "bin", name);
-            if (File.Exists(path))
-                return path;
-        }
-        throw Missing($"{name} 3.5 is not unpacked in .peers (./dev setup)");
-    }
+    public static string RequireEtcd35(string name) =>
+        FindPeer($"etcd-3.5/usr/bin/{name}") ?? throw Missing($"{name} 3.5 is not unpacked in .peers (./dev setup)");
+
+    /// <summary>The path of a program that <c>./dev setup</c> installs from conda-forge beside the tree.</summary>
+    public static string RequireFromConda(string name, string package) =>
+        FindPeer($"{package}/bin/{name}") ?? throw Missing($"{package} is not installed in .peers (./dev setup, which needs micromamba)");
 
     /// <summary>For a test that listens on a wildcard address: it runs only where no other machine can connect.</summary>
     public static void RequirePrivateNetwork()
@@ -46,6 +42,17 @@ public static class RealTool
         {
             throw Missing("this test needs a network namespace with only loopback, which ./dev test makes with unshare and ip");
         }
+    }
+
+    private static string? FindPeer(string file)
+    {
+        for (DirectoryInfo? folder = new(AppContext.BaseDirectory); folder is not null; folder = folder.Parent)
+        {
+            string path = Path.Combine(folder.FullName, ".peers", file);
+            if (File.Exists(path))
+                return path;
+        }
+        return null;
     }
 
     private static InvalidOperationException Missing(string message) =>

@@ -78,6 +78,7 @@ internal sealed class ArchiveFolder(string root)
         RequireRoot();
         foreach (IGrouping<string, string> files in names.Select(PathOf).GroupBy(Path.GetDirectoryName, StringComparer.Ordinal)!)
         {
+            const int NotFound = 2; // ENOENT
             try
             {
                 foreach (string file in files)
@@ -85,7 +86,7 @@ internal sealed class ArchiveFolder(string root)
                 // Retention relies on the order of its deletes: a base's header goes before its parts.
                 s_disk.SyncDirectory(files.Key);
             }
-            catch (IOException) when (!Directory.Exists(files.Key))
+            catch (IOException error) when (error is DirectoryNotFoundException or { HResult: NotFound })
             {
                 // Somebody else has deleted all of them.
             }

@@ -34,10 +34,16 @@ internal static class FolderErrors
         }
         if (error is not UnauthorizedAccessException)
             return Unavailable($"the archive {root} fails: {error.Message}", $"check its volume: findmnt --target {path}", error);
-        return access == FileAccess.Read
-            ? Unavailable($"user {user} may not read the archive {root}", $"run this as its owner, {FileStatus.Read(root)?.Owner}", error)
-            : Unavailable(
-                $"user {user} may not write to the archive {root}", $"sudo chown -R {user} {path} && sudo chmod -R u+rwX {path}", error);
+        if (access == FileAccess.Read)
+            return Unavailable($"user {user} may not read the archive {root}", $"run this as {FileStatus.Read(root)?.Owner}", error);
+        // Only the archive's own names: the folder may hold other things.
+        string names = $"-path {Quoted(root + "/timeline-*")} -o -path {Quoted($"{root}/{ArchiveFolder.Incoming}*")}";
+        return Unavailable(
+            $"user {user} may not write to the archive {root}",
+            AccessProblem.Find(root) is not null
+                ? $"sudo chown {user} {path} && sudo chmod u+rwx {path}"
+                : $"sudo find {path} \\( {names} \\) -exec chown {user} {{}} + -exec chmod u+rwX {{}} +",
+            error);
     }
 
     public static ArchiveException BelowReserve(string root, long reserve) => Unavailable(

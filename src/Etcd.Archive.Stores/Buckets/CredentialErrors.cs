@@ -1,0 +1,44 @@
+using Amazon.Runtime;
+using Amazon.Runtime.CredentialManagement;
+using Amazon.RuntimeDependencies;
+using Amazon.SecurityToken;
+using Etcd.Foundation;
+
+namespace Etcd.Archive.Stores.Buckets;
+
+/// <summary>What an operator is told when AWS's credential chain yields nothing.</summary>
+/// <remarks>The SDK's exceptions are neither quoted nor kept as causes: they may hold a token, or a credential process's output.</remarks>
+internal static class CredentialErrors
+{
+    private const string SetKeys = "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFILE, or give the machine or pod a role";
+
+    public static ArchiveException Explain(Exception error)
+    {
+        string? tokenFile = Environment.GetEnvironmentVariable("AWS_WEB_IDENTITY_TOKEN_FILE");
+        string profile = Environment.GetEnvironmentVariable("AWS_PROFILE") ?? "default";
+        return error switch
+        {
+            _ when BucketErrors.Find<AmazonSecurityTokenServiceException>(error) is { } rejection => Unavailable(
+                $"the token service does not grant the role for the archive: {BucketErrors.StatusOf(rejection)}",
+                "check AWS_ROLE_ARN, and that the role's trust policy admits this identity"),
+            _ when BucketErrors.Find<HttpRequestException>(error) is { } failure => Unavailable(
+                $"cannot reach the service that issues credentials for the archive: {BucketErrors.OneLine(failure.Message)}",
+                "check the network, AWS_REGION and AWS_ENDPOINT_URL_STS"),
+            { InnerException: IOException or UnauthorizedAccessException } when !string.IsNullOrEmpty(tokenFile) => Unavailable(
+                $"cannot read AWS_WEB_IDENTITY_TOKEN_FILE={tokenFile}", "mount the token there, readable for this user"),
+            ProfileNotFoundException => Unavailable(
+                $"AWS's files have no profile \"{profile}\"", "correct AWS_PROFILE, or name the file in AWS_SHARED_CREDENTIALS_FILE"),
+            ProcessAWSCredentialException => Unavailable(
+                $"the credential_process of AWS's profile \"{profile}\" fails", "run it by hand, as this user, to see why"),
+            _ when error is MissingRuntimeDependencyException || error.Message.Contains("AWSSDK.S", StringComparison.Ordinal) => Unavailable(
+                $"AWS's profile \"{profile}\" needs a sign-in, which this program cannot use",
+                "eval \"$(aws configure export-credentials --format env)\""),
+            _ => Unavailable("found no credentials for the archive's bucket", SetKeys),
+        };
+    }
+
+    public static ArchiveException TimedOut(TimeSpan limit) =>
+        Unavailable($"found no credentials for the archive's bucket within {GoDuration.Format(limit)}", SetKeys);
+
+    private static ArchiveException Unavailable(string message, string fix) => new(ArchiveError.Unavailable, message, fix);
+}

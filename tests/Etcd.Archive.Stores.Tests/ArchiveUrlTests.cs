@@ -1,0 +1,35 @@
+namespace Etcd.Archive.Stores.Tests;
+
+public sealed class ArchiveUrlTests
+{
+    [Theory]
+    [InlineData("file:///var/backups/etcd/", null, "/var/backups/etcd")]
+    [InlineData("file:///mnt//a%20b/etcd@1", null, "/mnt/a b/etcd@1")]
+    [InlineData("s3://backups", "backups", "")]
+    [InlineData("s3://backups/", "backups", "")]
+    [InlineData("s3://my.backups/prod/etcd/", "my.backups", "prod/etcd/")]
+    public void Parse_ValidUrl_GivesBucketAndPath(string url, string? bucket, string path) =>
+        Assert.Equal(new ArchiveUrl(bucket, path), ArchiveUrl.Parse(url));
+
+    [Theory]
+    [InlineData("", "file:///absolute/path")]
+    [InlineData("/var/backups", "write file:///var/backups")]
+    [InlineData("file://var/backups", "three slashes")]
+    [InlineData("file:///a%00b", "three slashes")]
+    [InlineData("gs://backups", "s3://bucket/prefix")]
+    [InlineData("https://s3.example.com/backups", "AWS_ENDPOINT_URL")]
+    [InlineData("s3://", "s3://bucket/prefix")]
+    [InlineData("s3://minio:9000/backups", "AWS_ENDPOINT_URL")]
+    [InlineData("s3://backups/a//b", "single slashes")]
+    [InlineData("s3://backups/../other", "single slashes")]
+    [InlineData("s3://user:secret@backups/etcd", "AWS_SECRET_ACCESS_KEY")]
+    [InlineData("s3://user:secret/secret@backups/etcd", "AWS_SECRET_ACCESS_KEY")]
+    [InlineData("user:secret@backups", "AWS_SECRET_ACCESS_KEY")]
+    [InlineData("s3://backups/etcd?key=secret", "AWS_REGION")]
+    public void Check_MalformedUrl_GivesAFixAndNoSecret(string url, string fix)
+    {
+        ArchiveException error = Assert.Throws<ArchiveException>(() => ObjectStores.Check(url));
+        Assert.Contains(fix, error.Fix, StringComparison.Ordinal);
+        Assert.DoesNotContain("secret", error.Message + error.Fix, StringComparison.Ordinal);
+    }
+}

@@ -1,0 +1,155 @@
+using System.Diagnostics;
+using System.Net;
+using System.Text;
+
+namespace Etcd.TestKit;
+
+/// <summary>A real S3 server with one empty bucket, in a folder and on ports of its own.</summary>
+public sealed class RealS3 : IAsyncDisposable
+{
+    public const string Bucket = "archive", AccessKey = "test-access-key", SecretKey = "test-secret-key";
+
+    private static readonly TimeSpan s_startLimit = TimeSpan.FromSeconds(120);
+
+    private readonly TempDirectory _folder = new();
+    private readonly StringBuilder _log = new();
+    private readonly ProcessStartInfo _start;
+    private Process? _process;
+
+    private RealS3(string program, IPEndPoint address)
+    {
+        Address = address;
+        _start = new ProcessStartInfo(program) { RedirectStandardError = true, RedirectStandardOutput = true };
+        _start.WorkingDirectory = _folder.Path;
+        _start.Environment.Clear();
+        _start.Environment["HOME"] = _folder.Path;
+    }
+
+    public IPEndPoint Address { get; }
+
+    public string Endpoint => $"http://{Address}";
+
+    /// <summary>For a program that uses the bucket.</summary>
+    public IReadOnlyDictionary<string, string> Environment => EnvironmentFor(Endpoint);
+
+    public string Log
+    {
+        get
+        {
+            lock (_log)
+                return _log.ToString();
+        }
+    }
+
+    /// <summary>An archive's URL.</summary>
+    public static string Url(string prefix) => $"s3://{Bucket}/{prefix}";
+
+    /// <summary>Static credentials and one server, so that nothing of the machine's own AWS settings counts.</summary>
+    public static Dictionary<string, string> EnvironmentFor(string endpoint) => new(StringComparer.Ordinal)
+    {
+        ["AWS_ENDPOINT_URL"] = endpoint,
+        ["AWS_ENDPOINT_URL_S3"] = endpoint,
+        ["AWS_ACCESS_KEY_ID"] = AccessKey,
+        ["AWS_SECRET_ACCESS_KEY"] = SecretKey,
+        ["AWS_SESSION_TOKEN"] = "",
+        ["AWS_REGION"] = "us-east-1",
+        ["AWS_EC2_METADATA_DISABLED"] = "true",
+        ["AWS_CONFIG_FILE"] = "/nonexistent/config",
+        ["AWS_SHARED_CREDENTIALS_FILE"] = "/nonexistent/credentials",
+        ["AWS_CA_BUNDLE"] = "",
+        ["NO_PROXY"] = new Uri(endpoint).Host,
+        ["no_proxy"] = new Uri(endpoint).Host,
+    };
+
+    /// <param name="address">Where it listens; by default on loopback.</param>
+    public static Task<RealS3> StartMinioAsync(IPAddress? address = null)
+    {
+        var server = new RealS3(RealTool.RequireFromConda("minio", "minio-server"), new(address ?? IPAddress.Loopback, Ports.Next()));
+        server.Add("server", "--quiet", "--address", server.Address.ToString(), "data");
+        server.Set(
+            ("MINIO_ROOT_USER", AccessKey), ("MINIO_ROOT_PASSWORD", SecretKey), ("MINIO_SITE_REGION", "us-east-1"), ("MINIO_UPDATE", "off"),
+            ("MINIO_BROWSER", "off"), ("MINIO_CALLHOME_ENABLE", "off"),
+            // Without it MinIO takes a folder on the system's disk for a failed drive, and reserves memory for many requests.
+            ("MINIO_CI_CD", "on"));
+        return server.StartFirstAsync();
+    }
+
+    /// <summary>On loopback.</summary>
+    public static Task<RealS3> StartSeaweedAsync()
+    {
+        var server = new RealS3(RealTool.RequireFromConda("weed", "seaweedfs"), new(IPAddress.Loopback, Ports.Next()));
+        server.Add(
+            "-logtostderr", "server", "-dir=.", "-ip=127.0.0.1", "-ip.bind=127.0.0.1", "-master.telemetry=false",
+            "-master.volumeSizeLimitMB=256", "-master.raftHashicorp", "-master.electionTimeout=200ms", "-master.heartbeatInterval=100ms",
+            "-volume.max=32", "-volume.minFreeSpace=0", "-filer", "-filer.localSocket=filer.sock",
+            "-s3", $"-s3.port={server.Address.Port}", "-s3.port.iceberg=0", "-s3.localSocket=s3.sock");
+        foreach (string port in "master.port master.port.grpc volume.port volume.port.grpc filer.port filer.port.grpc s3.port.grpc".Split(' '))
+            server.Add($"-{port}={Ports.Next()}");
+        server.Set(("AWS_ACCESS_KEY_ID", AccessKey), ("AWS_SECRET_ACCESS_KEY", SecretKey), ("AWS_EC2_METADATA_DISABLED", "true"));
+        return server.StartFirstAsync();
+    }
+
+    /// <summary>Ends the server at once; its data stays.</summary>
+    public async Task KillAsync()
+    {
+        if (_process is null)
+            return;
+        _process.Kill();
+        await _process.WaitForExitAsync();
+        _process.Dispose();
+        _process = null;
+    }
+
+    /// <summary>Starts it on its data and ports, and waits until it has the bucket.</summary>
+    public async Task StartAgainAsync()
+    {
+        string curl = RealTool.Require("curl", "curl");
+        _process = Process.Start(_start)!;
+        _process.OutputDataReceived += Collect;
+        _process.ErrorDataReceived += Collect;
+        _process.BeginErrorReadLine();
+        _process.BeginOutputReadLine();
+        string[] createBucket =
+        [
+            "--silent", "--noproxy", "*", "--max-time", "20", "--output", "/dev/null", "--write-out", "%{http_code}", "--request", "PUT",
+            "--aws-sigv4", "aws:amz:us-east-1:s3", "--user", $"{AccessKey}:{SecretKey}",
+            "--header", "x-amz-content-sha256: UNSIGNED-PAYLOAD", $"{Endpoint}/{Bucket}",
+        ];
+        for (var waited = Stopwatch.StartNew(); RealTool.Run(curl, createBucket).Output is not ("200" or "409"); await Task.Delay(100))
+        {
+            if (_process.HasExited || waited.Elapsed > s_startLimit)
+                throw new InvalidOperationException($"{_start.FileName} does not start: {Log}");
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await KillAsync();
+        _folder.Dispose();
+    }
+
+    private async Task<RealS3> StartFirstAsync()
+    {
+        try
+        {
+            await StartAgainAsync();
+            return this;
+        }
+        catch
+        {
+            await DisposeAsync();
+            throw;
+        }
+    }
+
+    private void Add(params string[] arguments) => Array.ForEach(arguments, _start.ArgumentList.Add);
+
+    private void Set(params (string Name, string Value)[] variables) =>
+        Array.ForEach(variables, variable => _start.Environment[variable.Name] = variable.Value);
+
+    private void Collect(object sender, DataReceivedEventArgs line)
+    {
+        lock (_log)
+            _log.AppendLine(line.Data);
+    }
+}

@@ -64,7 +64,9 @@ internal sealed class WatchFeed
     private static WatchResponse Decode(in WatchPiece piece)
     {
         var events = new ArrayBufferWriter<byte>();
-        for (int i = 0; i < piece.EventCount; i++)
+        while (piece.Stored is { BytesLeft: > 0 } stored)
+            stored.WriteNext(events, maxBytes: 100);
+        for (int i = 0; piece.Stored is null && i < piece.EventCount; i++)
             events.Write(piece.Event(i).Span);
         WatchResponse response = WatchResponse.Parser.ParseFrom(events.WrittenSpan);
         response.Header = new ResponseHeader { Revision = piece.HeaderRevision };

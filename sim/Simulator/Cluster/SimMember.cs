@@ -29,6 +29,7 @@ internal sealed class SimMember
     private SimExecutor? _executor;
     private SimObserver? _observer;
     private SimClock? _clock;
+    private SimProcess? _stopping;
     private bool _bootIsPlanned;
     private bool _diskWasFaulty;
     private bool _hasStarted;
@@ -52,6 +53,8 @@ internal sealed class SimMember
     public string Name => _options.Name;
 
     public SimRandom Chance { get; }
+
+    public IFileSystem Disk => _disk;
 
     /// <summary>How far the machine's time of day is off.</summary>
     public TimeSpan Skew { get; private set; }
@@ -123,15 +126,7 @@ internal sealed class SimMember
     {
         if (Running is not { } member || Process is not { } process)
             return;
-        process.Soon("stop", () =>
-        {
-            // Nothing in it waits for a thread when the executor has none, so it has ended when this returns.
-            Task stopping = member.DisposeAsync().AsTask();
-            if (!stopping.IsCompleted)
-                _findings.Add("simulator", "an orderly stop waits for something");
-            Kill();
-            Boot(s_supervisorPause);
-        });
+        process.Soon("stop", () => _ = StopAsync(member, process));
     }
 
     public void Pause(TimeSpan time)
@@ -229,6 +224,28 @@ internal sealed class SimMember
         _executor?.Stall("", TimeSpan.Zero);
         SlowDisk(TimeSpan.Zero);
         Boot(TimeSpan.FromMilliseconds(10));
+    }
+
+    private async Task StopAsync(Member member, SimProcess process)
+    {
+        if (_stopping == process)
+            return;
+        _stopping = process;
+        // Nothing in it waits for a thread when the executor has none. Only the archive's last segment takes time.
+        Task stopping = member.DisposeAsync().AsTask();
+        if (!stopping.IsCompleted && member.Archive is null)
+            _findings.Add("simulator", "an orderly stop waits for something");
+        try
+        {
+            await stopping;
+        }
+        catch (Exception exception)
+        {
+            OnCrash(exception); // Nothing awaits this method.
+            return;
+        }
+        Kill();
+        Boot(s_supervisorPause);
     }
 
     private void StartLife()

@@ -85,4 +85,12 @@ internal enum PlantedBug
 
     /// <summary>A leader with a slow disk transfers leadership to whoever is there, and so does its successor.</summary>
     TransferWithoutEvidence,
+
+    // From here on only a cluster that archives can show them.
+
+    /// <summary>A member that replays its log at a start pairs an old index with its database's revision.</summary>
+    ArchiveMarksReplay,
+
+    /// <summary>A member that loses the race for a segment goes on as if it had written it.</summary>
+    ArchiveIgnoresLostRace,
 }

@@ -24,6 +24,7 @@ internal sealed class ClusterRun
     private readonly FaultInjector _faults;
     private readonly List<WatchClient> _watchers = [];
     private readonly Operator _operator;
+    private readonly ArchiveChecker? _archive;
 
     private ClusterRun(RunPlan plan, TextWriter? text)
     {
@@ -32,6 +33,7 @@ internal sealed class ClusterRun
         _world = new World(plan, _scheduler);
         _faults = new FaultInjector(_world);
         _operator = new Operator(_world);
+        _archive = plan.Archives ? new ArchiveChecker(_world) : null;
     }
 
     /// <param name="text">Where to write what happens; null: nowhere.</param>
@@ -59,6 +61,8 @@ internal sealed class ClusterRun
             _scheduler.RunUntil(calmSince + s_calm, Failed);
         bool undecided = Check(calmSince);
         if (!Failed())
+            _archive?.Check();
+        if (!Failed())
             new LeadershipChecker(_world).Check();
         return new RunResult(
             _plan,
@@ -79,6 +83,7 @@ internal sealed class ClusterRun
     {
         var chance = SimRandom.For(_plan.Seed, "settings");
         _world.Settings = Settings(chance, World.InitialCluster(_plan.Members));
+        _archive?.Begin();
         for (int i = 0; i < _plan.Members; i++)
             _world.Add().Boot(chance.Between(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(500)));
         for (int i = 0; i < _plan.Clients; i++)

@@ -20,6 +20,9 @@ internal sealed record RunPlan(ulong Seed, int Members, int Clients, TimeSpan Lo
     public static RunPlan For(ulong seed, int members, int clients, TimeSpan load, PlantedBug bug) =>
         new(seed, members, clients, load, FaultPlan.Draw(seed, members, load), bug);
 
+    /// <summary>Every third seed archives. A planted bug elsewhere is looked for without that cost.</summary>
+    public bool Archives => Bug == PlantedBug.None ? Seed % 3 == 0 : Bug >= PlantedBug.ArchiveMarksReplay;
+
     /// <summary>The command that repeats this run.</summary>
     public string Command
     {

@@ -1,4 +1,5 @@
 using Etcd.Server;
+using Etcd.Simulation.Archiving;
 using Etcd.Simulation.Checkers;
 using Etcd.Simulation.Clients;
 using Etcd.Simulation.Cluster;
@@ -63,6 +64,9 @@ internal sealed class World
     /// <summary>What every member is set up like; names and addresses come on top.</summary>
     public MemberOptions? Settings { get; set; }
 
+    /// <summary>Null if the members do not archive.</summary>
+    public SimBucket? Bucket { get; set; }
+
     public bool LoadIsOver { get; set; }
 
     /// <summary>Highest revision at which anybody asked for a compaction.</summary>
@@ -106,6 +110,7 @@ internal sealed class World
     {
         int number = _machines++;
         MemberOptions options = For(number, Settings!) with { JoinExisting = joins, InitialCluster = joins ? initialCluster : Settings!.InitialCluster };
+        options = options with { Archive = options.Archive with { Store = Bucket?.For(number) } };
         var member = new SimMember(Scheduler, Network, number, options, Findings, Plan.Seed);
         Members.Add(member);
         member.Started += _feeds.Follow;

@@ -19,7 +19,8 @@ public sealed class RecoveryPlanner(IObjectStore store, IReadOnlyList<Timeline> 
         Timeline[] chosen = [.. timelines.Where(each => each.Name.Number == (target.Timeline ?? each.Name.Number))];
         if (chosen.Length == 0 && timelines.Count > 0)
             throw Rejected($"the archive has no timeline {target.Timeline}", ListCommand);
-        (Timeline Timeline, Run Run)[] runs = [.. chosen.SelectMany(static each => each.Runs.Select(run => (each, run)))];
+        (Timeline Timeline, Run Run)[] runs =
+            [.. chosen.SelectMany(each => (target.Time is null ? JoinAcrossClockSteps(each.Runs) : each.Runs).Select(run => (each, run)))];
         if (runs.Length == 0)
         {
             throw chosen.SelectMany(static each => each.Damage).FirstOrDefault() ?? Rejected(
@@ -44,6 +45,20 @@ public sealed class RecoveryPlanner(IObjectStore store, IReadOnlyList<Timeline> 
         target.Revision is { } revision ? mark.Revision.CompareTo(revision)
         : target.Time is { } time ? mark.Time.CompareTo(time)
         : mark.Index.CompareTo(target.Index!.Value);
+
+    // Revisions and indexes ascend whatever the clock does.
+    private static List<Run> JoinAcrossClockSteps(IReadOnlyList<Run> runs)
+    {
+        List<Run> joined = [];
+        foreach (Run run in runs)
+        {
+            if (joined is [.., { Last: not null } before] && before.ChainStart == run.ChainStart && run.Last is not null)
+                joined[^1] = before with { To = run.To, Last = run.Last };
+            else
+                joined.Add(run);
+        }
+        return joined;
+    }
 
     private static bool Has(Run run, RecoveryTarget target) =>
         Compare(run.From, target) <= 0 && (Compare(run.To, target) >= 0 || target.Index <= run.Last?.LastIndex);
@@ -113,18 +128,18 @@ public sealed class RecoveryPlanner(IObjectStore store, IReadOnlyList<Timeline> 
     {
         if (run.Last is null)
             return Plan(timeline, run, 0, run.To.Index, revision: null, run.To.Time);
-        // The nearest base bounds the search, so that damage before it is not in the way.
-        BaseHeader? nearest = timeline.Bases.LastOrDefault(each =>
-            each.Anchor.RunStart == run.Last.RunStart && each.Mark.Index <= run.Last.LastIndex && Compare(each.Mark, target) <= 0);
-        Mark start = nearest?.Mark ?? run.From;
+        Mark start = run.From;
         if (Compare(start, target) == 0)
             return Plan(timeline, run, run.Last.Sequence, start.Index, revision: null, start.Time);
+        // The nearest base bounds the search, so that damage before it is not in the way.
+        long low = timeline.Bases.Select(static each => each.Anchor)
+            .LastOrDefault(each => each.Sequence > run.FirstSequence && each.Sequence <= run.Last.Sequence
+                && (target.Index is null ? Compare(each.Mark, target) < 0 : each.LastIndex < target.Index))?.Sequence ?? run.FirstSequence;
         Func<SegmentHeader, bool> isReached =
             target.Index is { } index ? header => header.LastIndex >= index
             : target.Time is null ? header => Compare(header.Mark, target) >= 0
             : header => Compare(header.Mark, target) > 0;
-        (SegmentHeader? before, SegmentHeader? reached) =
-            await SearchAsync(timeline, nearest?.Anchor.Sequence ?? run.FirstSequence, run.Last, isReached, cancellationToken);
+        (SegmentHeader? before, SegmentHeader? reached) = await SearchAsync(timeline, low, run.Last, isReached, cancellationToken);
         if (target.Time is not { } time)
             return Plan(timeline, run, reached!.Sequence, target.Index ?? reached.LastIndex, target.Revision, reached.Mark.Time);
         Mark mark = before is not null && before.Mark.Index >= start.Index ? before.Mark : start;

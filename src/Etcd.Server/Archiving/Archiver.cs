@@ -55,7 +55,7 @@ internal sealed class Archiver
         _newProof = () => new ProofRun(
             store, source, () => _position.Head!.Header, memory, files, options, 4L * ObjectBytes, clock, log, _stopping.Token);
         _writing = new JobHealth("write to the archive", TimeSpan.FromSeconds(2), clock, log);
-        _reading = new JobHealth("read the archive", s_longestRead, clock, log);
+        _reading = new JobHealth("read the archive", TimeSpan.FromSeconds(5), clock, log);
         _basing = new JobHealth("archive a base", TimeSpan.FromMinutes(5), clock, log);
         _pruning = new JobHealth("delete old objects of the archive", TimeSpan.FromHours(1), clock, log);
         _proving = new JobHealth("run the archive's proof", TimeSpan.FromHours(1), clock, log);
@@ -90,7 +90,7 @@ internal sealed class Archiver
     }
 
     /// <summary>Of a segment or a part. Their four buffers fit the eighth of the log's budget that is left for buffers.</summary>
-    private int ObjectBytes => (int)Math.Clamp(_options.LogBudget() / 32, 256 << 10, 8 << 20);
+    private int ObjectBytes => (int)Math.Clamp(_options.LogBudget() / 32, 1 << 10, 8 << 20);
 
     public void Start()
     {
@@ -128,12 +128,13 @@ internal sealed class Archiver
 
     private async Task TakeMarksAsync()
     {
-        using var second = new PeriodicTimer(PendingMarks.Interval, _clock);
-        while (await second.WaitForNextTickAsync(_stopping.Token))
+        while (true)
         {
+            Task second = Task.Delay(PendingMarks.Interval, _clock, _stopping.Token);
             await _marks.TakeAsync(confirms: true, _stopping.Token);
             _entries.ReleaseIfBroken();
             Publish();
+            await second;
         }
     }
 

@@ -15,7 +15,7 @@ internal sealed class ChainFollower(IObjectStore store, TimelineClaim claim, Tim
 
     private TimelineReader? _reader;
     private long _changedAt;
-    private bool _mustList = true;
+    private bool _mustList = true, _hasSeenGrowth;
 
     /// <summary>Null if the archive is empty, or has not been read yet.</summary>
     public ChainEnd? End { get; private set; }
@@ -54,6 +54,7 @@ internal sealed class ChainFollower(IObjectStore store, TimelineClaim claim, Tim
             (found, newest) = await FindTimelineAsync(cancellationToken);
         }
         bool hasChanged = found?.Head.Hash != End?.Head.Hash || found?.NextSequence != End?.NextSequence;
+        _hasSeenGrowth |= hasChanged && End is not null;
         if (hasChanged || _mustList)
             _changedAt = clock.GetTimestamp();
         (End, FreeTimeline, _mustList) = (found, found is null ? Math.Max(newest, 1) : null, false);
@@ -116,11 +117,21 @@ internal sealed class ChainFollower(IObjectStore store, TimelineClaim claim, Tim
             claim.Take(head.Timeline);
         else if (ownership == Ownership.Undecided)
             return;
+        else if (claim.MayBeginTimeline && isSilent)
+            FreeTimeline = Math.Max(newest, head.Timeline.Number) + 1;
+        else if (claim.MayBeginTimeline && ownership == Ownership.Foreign && _hasSeenGrowth)
+            throw StillWritten(head);
         else if (claim.MayBeginTimeline)
-            FreeTimeline = isSilent ? Math.Max(newest, head.Timeline.Number) + 1 : null;
+            return;
         else if (ownership == Ownership.Foreign || isSilent)
             throw NotOurs(head);
     }
+
+    private ArchiveException StillWritten(SegmentHeader head) => new(
+        ArchiveError.Rejected,
+        $"another cluster still writes to {store.Url} (timeline {head.Timeline.Number}, cluster {head.Timeline.ClusterId:x}); "
+        + "this restored one is not archived",
+        $"stop the old members, and this cluster takes over after {s_silence.TotalSeconds} s; if it is a trial, remove its --archive-url");
 
     private ArchiveException NotOurs(SegmentHeader head) => new(
         ArchiveError.Rejected,

@@ -2,6 +2,7 @@ using System.Buffers;
 using Etcd.Archive;
 using Etcd.Archive.Format;
 using Etcd.Archive.Reading;
+using Etcd.Foundation.FailPoints;
 using Etcd.Foundation.Logging;
 
 namespace Etcd.Server.Archiving;
@@ -156,8 +157,10 @@ internal sealed class SegmentWriter(
     private async Task<bool> CreateAsync(SegmentHeader header, ReadOnlyMemory<byte> payload, CancellationToken cancellationToken)
     {
         string name = new ObjectNames(header.Timeline.Number).Segment(header.Sequence);
-        (Hashed<SegmentHeader> segment, _isWriter) = await _objects.CreateAsync(name, header, payload, cancellationToken);
-        if (!_isWriter)
+        (Hashed<SegmentHeader> segment, bool isCreated) = await _objects.CreateAsync(name, header, payload, cancellationToken);
+        Planted.Bug("ArchiveIgnoresLostRace", ref isCreated, wrong: true);
+        _isWriter = isCreated;
+        if (!isCreated)
         {
             (_lostRaceAt, _lookedAt) = (clock.GetTimestamp(), null);
             return false;

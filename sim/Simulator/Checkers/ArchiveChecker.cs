@@ -1,0 +1,119 @@
+using Etcd.Archive;
+using Etcd.Archive.Format;
+using Etcd.Archive.Reading;
+using Etcd.Archive.Recovery;
+using Etcd.Protocol.Kv;
+using Etcd.Simulation.Archiving;
+using Etcd.Simulation.Runs;
+using Etcd.Simulation.Scheduling;
+
+namespace Etcd.Simulation.Checkers;
+
+/// <summary>Lets the members archive to a bucket that fails and stalls. When all is calm the archive must be whole and current, no proof
+/// may have failed, and the revisions that it offers must be those that the cluster had.</summary>
+internal sealed class ArchiveChecker(World world)
+{
+    private const int RevisionsPerSpan = 3;
+
+    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(120);
+
+    private readonly SimRandom _chance = SimRandom.For(world.Plan.Seed, "archive");
+    private readonly SimBucket _bucket = new(world.NewClientProcess("bucket"), SimRandom.For(world.Plan.Seed, "bucket"));
+
+    /// <summary>Before the first member is added.</summary>
+    public void Begin()
+    {
+        world.Bucket = _bucket;
+        world.Settings!.Archive.BaseInterval = TimeSpan.FromSeconds(_chance.Between(3, 60));
+        world.Settings.Archive.ProofInterval = TimeSpan.FromSeconds(_chance.Between(3, 30));
+        world.Settings.Archive.Retention = TimeSpan.FromSeconds(_chance.Between(20, 120));
+        _bucket.Objects.BeforeRequest = (_, name, _) =>
+        {
+            if (name.Contains("/proofs/", StringComparison.Ordinal))
+                world.At(world.Scheduler.Now, "proof", () => CheckProof(name));
+            return Task.CompletedTask;
+        };
+        for (TimeSpan at = TimeSpan.Zero; at < world.Plan.Load; at += _chance.Between(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(10)))
+            world.At(at, "the bucket changes", Disturb);
+        world.At(world.Plan.Load, "the bucket heals", Heal);
+    }
+
+    public void Check()
+    {
+        IReadOnlyList<Timeline> timelines = [];
+        for (TimeSpan end = world.Scheduler.Now + s_patience; !IsCurrent(timelines = Restored.Timelines(_bucket.Objects));)
+        {
+            if (world.Scheduler.Now >= end)
+            {
+                IEnumerable<string> problems = world.Members.SelectMany(static m => m.Running?.Archive?.Problems ?? []).Select(static p => p.Message);
+                world.Findings.Add("archive: behind", $"it does not reach revision {world.Log.Last}: {string.Join("; ", problems)}");
+                return;
+            }
+            world.Scheduler.RunUntil(world.Scheduler.Now + TimeSpan.FromSeconds(1));
+        }
+        foreach (ArchiveException damage in new ArchiveCheck(timelines[0], progress: null).RunAsync(default).GetAwaiter().GetResult())
+            world.Findings.Add("archive: damaged", damage.Message);
+        foreach (RecoverableSpan span in timelines[0].Spans)
+        {
+            for (int i = 0; i < RevisionsPerSpan; i++)
+                CheckRevision(i == 0 ? span.To.Revision : _chance.Between((int)span.From.Revision, (int)span.To.Revision + 1));
+        }
+    }
+
+    private bool IsCurrent(IReadOnlyList<Timeline> timelines) => timelines is [{ Spans: [.., var last] }] && last.To.Revision >= world.Log.Last;
+
+    private void Heal() =>
+        (_bucket.FailuresPer10000, _bucket.LongestDelay, _bucket.IsUnreachable) = (0, TimeSpan.FromMilliseconds(20), static (_, _) => false);
+
+    private void Disturb()
+    {
+        Heal();
+        int cutOff = _chance.Between(0, world.Plan.Members + 1);
+        switch (_chance.Between(0, 6))
+        {
+            case 0:
+                _bucket.FailuresPer10000 = 2000;
+                break;
+            case 1:
+                _bucket.LongestDelay = TimeSpan.FromSeconds(2);
+                break;
+            case 2:
+                _bucket.IsUnreachable = (machine, _) => machine == cutOff || cutOff == world.Plan.Members;
+                break;
+        }
+    }
+
+    private void CheckProof(string name)
+    {
+        Func<string, string, CancellationToken, Task>? watching = _bucket.Objects.BeforeRequest;
+        _bucket.Objects.BeforeRequest = null;
+        if (ArchiveObject.ReadHeaderAsync<Proof>(_bucket.Objects, name, default).GetAwaiter().GetResult() is { Header.Failure.Length: > 0 } proof)
+            world.Findings.Add("archive: proof failed", proof.Header.Failure);
+        _bucket.Objects.BeforeRequest = watching;
+    }
+
+    private void CheckRevision(long revision)
+    {
+        Restored restored;
+        try
+        {
+            restored = Restored.From(_bucket.Objects, new RecoveryTarget { Revision = revision });
+        }
+        catch (ArchiveException failure)
+        {
+            world.Findings.Add("archive: not restored", $"revision {revision}: {failure.Message}");
+            return;
+        }
+        if (restored.Revision != revision)
+            world.Findings.Add("archive: wrong data", $"revision {revision} was asked for, and {restored.Revision} restored");
+        var keys = restored.Keys.Select(static kv => RevisionLog.ToChange(new Event { Kv = kv })).ToDictionary(static each => each.Key);
+        foreach (string key in world.Log.Keys.Union(keys.Keys))
+        {
+            (long Revision, LoggedChange Change)? logged = world.Log.At(key, revision);
+            LoggedChange expected = logged?.Change.Value is null ? default : logged.Value.Change;
+            // The log may lack changes up to MissingUpTo.
+            if ((world.Log.MissingUpTo == 1 || logged?.Revision > world.Log.MissingUpTo) && keys.GetValueOrDefault(key) != expected)
+                world.Findings.Add("archive: wrong data", $"at revision {revision} {key} was {expected}, not {keys.GetValueOrDefault(key)}");
+        }
+    }
+}

@@ -1,0 +1,137 @@
+using Etcd.Archive;
+using Etcd.Archive.Reading;
+using Etcd.Archive.Recovery;
+using Etcd.Protocol.Errors;
+using Etcd.Protocol.Rpc;
+using Etcd.Server;
+using Etcd.Server.Archiving;
+using Etcd.Simulation.Archiving;
+using Etcd.Simulation.Clients;
+using Etcd.Simulation.Cluster;
+using Etcd.Simulation.Network;
+using Etcd.Simulation.Runs;
+using Etcd.Simulation.Scheduling;
+using Etcd.Store.Apply;
+using Etcd.Store.Auth;
+using Google.Protobuf;
+using Member = Etcd.Server.Member;
+
+namespace Etcd.Simulation.Tests.Archiving;
+
+/// <summary>Members that archive, on the virtual clock, for tests that say themselves what happens when.</summary>
+internal sealed class ArchivingCluster
+{
+    private static readonly TimeSpan s_putInterval = TimeSpan.FromMilliseconds(100);
+
+    private readonly Scheduler _scheduler;
+    private readonly Findings _findings = new();
+    private readonly List<ArchivingCluster> _neighbours;
+    private int _puts;
+
+    /// <param name="beside">Shares its clock and bucket, but not its network.</param>
+    public ArchivingCluster(int members = 3, Func<int, MemberOptions, MemberOptions>? settings = null, ArchivingCluster? beside = null)
+    {
+        _scheduler = beside?._scheduler ?? new Scheduler(1, new Trace(null));
+        _neighbours = beside?._neighbours ?? [];
+        _neighbours.Add(this);
+        ulong seed = (ulong)_neighbours.Count;
+        var service = new SimProcess(_scheduler, "bucket") { Crashed = exception => _findings.Add("bucket", exception.ToString()) };
+        Bucket = beside?.Bucket ?? new SimBucket(service, SimRandom.For(seed, "bucket"));
+        var network = new VirtualNetwork(_scheduler, SimRandom.For(seed, "network"));
+        Members = [.. Enumerable.Range(0, members).Select(i =>
+        {
+            MemberOptions options = World.For(i, new MemberOptions
+            {
+                DataDirectory = "/data",
+                InitialCluster = World.InitialCluster(members),
+                WalSegmentBytes = 64 << 10,
+                SnapshotCount = 5,
+                SnapshotCatchUpEntries = 2,
+                MaxRequestBytes = 2 << 10,
+                Archive = new ArchiveOptions { Store = Bucket.For(i) },
+            });
+            var member = new SimMember(_scheduler, network, i, settings?.Invoke(i, options) ?? options, _findings, seed);
+            member.JumpClock(-member.Skew);
+            member.Boot(TimeSpan.FromMilliseconds(i + 1));
+            return member;
+        })];
+        Idle(5);
+    }
+
+    public SimBucket Bucket { get; }
+
+    public IReadOnlyList<SimMember> Members { get; }
+
+    /// <summary>The highest that a put was acknowledged with.</summary>
+    public long Revision { get; private set; }
+
+    public int RejectedPuts { get; private set; }
+
+    /// <summary>By the first running member's clock.</summary>
+    public DateTimeOffset Now => Members.First(static member => member.Running is not null).Clock!.GetUtcNow();
+
+    public Timeline Timeline => Restored.Timelines(Bucket.Objects)[^1];
+
+    public SimMember Writer => Members.Single(member => member.MemberId == Timeline.Head.WriterId);
+
+    public IEnumerable<ArchiveStatus> Statuses => Members.Select(static member => member.Running?.Archive).OfType<ArchiveStatus>();
+
+    public void Idle(double seconds)
+    {
+        _scheduler.RunUntil(_scheduler.Now + TimeSpan.FromSeconds(seconds));
+        Assert.Empty(_neighbours.SelectMany(static each => each._findings.All));
+    }
+
+    /// <summary>Ten new keys a second, each in a revision of its own.</summary>
+    public void Write(double seconds, int valueBytes = 10)
+    {
+        for (int left = (int)(seconds / s_putInterval.TotalSeconds); left > 0; left--)
+        {
+            var put = new PutRequest { Key = KvCodec.Bytes($"k{++_puts}"), Value = ByteString.CopyFrom(new byte[valueBytes]) };
+            if (Members.FirstOrDefault(static member => member.Running is { IsReady: true }) is { Running: { } running } machine)
+                machine.Process!.Soon("put", () => _ = PutAsync(running, put.ToByteArray()));
+            Idle(s_putInterval.TotalSeconds);
+        }
+    }
+
+    public void Kill()
+    {
+        foreach (SimMember member in Members)
+            member.CutPower();
+    }
+
+    public void Boot()
+    {
+        foreach (SimMember member in Members)
+            member.Boot(TimeSpan.FromMilliseconds(1));
+    }
+
+    /// <returns>The revision that was restored, after its keys were counted.</returns>
+    public long Restore(RecoveryTarget? target = null)
+    {
+        Restored restored = Restored.From(Bucket.Objects, target ?? new RecoveryTarget());
+        Assert.Equal(restored.Revision - 1, restored.Keys.Count);
+        return restored.Revision;
+    }
+
+    public void AssertWholeAndCurrent()
+    {
+        Idle(15);
+        Assert.Equal(1, Assert.Single(Timeline.Spans).From.Revision);
+        Assert.InRange(Restore(), Revision, long.MaxValue);
+        Assert.All(Statuses, static status => Assert.Equal((TimeSpan.Zero, 0), (status.Lag, status.Problems.Count)));
+    }
+
+    private async Task PutAsync(Member member, byte[] request)
+    {
+        try
+        {
+            ApplyResult result = await member.ProposeAsync(RequestKind.Put, request, Identity.None, CancellationToken.None);
+            Revision = Math.Max(Revision, result.Revision);
+        }
+        catch (EtcdException)
+        {
+            RejectedPuts++;
+        }
+    }
+}

@@ -1,0 +1,80 @@
+using Etcd.Archive;
+using Etcd.Archive.Format;
+using Etcd.Archive.Recovery;
+using Etcd.Simulation.Archiving;
+using Etcd.Simulation.Cluster;
+
+namespace Etcd.Simulation.Tests.Archiving;
+
+/// <summary>Two clusters never write one history.</summary>
+public sealed class OwnershipTests
+{
+    [Fact]
+    public void OtherCluster_SameUrl_IsRejected()
+    {
+        var first = new ArchivingCluster();
+        var second = new ArchivingCluster(settings: static (_, options) => options with { InitialClusterToken = "other" }, beside: first);
+        second.Write(5);
+        first.Write(2);
+        AssertRejected(second);
+        first.AssertWholeAndCurrent();
+    }
+
+    /// <summary>The same peer URLs and token give the same cluster id.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void ClusterLostAllDisks_StartsEmptyAndOvertakesTheArchive_IsRejected(bool whileBucketIsDown)
+    {
+        var lost = new ArchivingCluster();
+        lost.Write(3);
+        lost.Idle(2);
+        lost.Kill();
+        IReadOnlyList<string> objects = lost.Bucket.Objects.Names;
+        lost.Bucket.IsUnreachable = (_, _) => whileBucketIsDown;
+        var empty = new ArchivingCluster(settings: static (_, options) => options with { LogBudget = static () => 20_000 }, beside: lost);
+        empty.Write(30, valueBytes: 100);
+        lost.Bucket.IsUnreachable = static (_, _) => false;
+        empty.Write(60, valueBytes: 100);
+        Assert.Equal(lost.Timeline.Name.ClusterId, empty.Members[0].Running!.ClusterId);
+        AssertRejected(empty);
+        Assert.Equal(objects, lost.Bucket.Objects.Names);
+    }
+
+    [Fact]
+    public void RestoredCluster_BeginsATimeline_OnlyWhenTheOldOneHasEnded()
+    {
+        var old = new ArchivingCluster();
+        old.Write(2);
+        var restored = new ArchivingCluster(settings: static (_, options) => options with { InitialClusterToken = "restored" }, beside: old);
+        restored.Kill();
+        foreach (SimMember member in restored.Members)
+            Claim.Restored.Write(member.Disk, "/data/member");
+        restored.Boot();
+        restored.Write(60);
+        Assert.Single(Restored.Timelines(old.Bucket.Objects));
+        Assert.All(restored.Statuses, static status => Assert.Contains("another cluster still writes", status.Problems[0].Message, StringComparison.Ordinal));
+        old.Kill();
+        restored.Write(40);
+        restored.Idle(2);
+        Assert.All(restored.Statuses, static status => Assert.Equal((2, 0), (status.Timeline, status.Problems.Count)));
+        Assert.Equal((restored.Revision, old.Revision), (restored.Restore(), restored.Restore(new RecoveryTarget { Timeline = 1 })));
+
+        old.Boot();
+        old.Write(10);
+        old.Idle(2);
+        Assert.Equal(old.Revision, old.Restore(new RecoveryTarget { Timeline = 1 }));
+        Assert.Contains("two clusters", Assert.Throws<ArchiveException>(() => old.Restore()).Message, StringComparison.Ordinal);
+    }
+
+    private static void AssertRejected(ArchivingCluster cluster)
+    {
+        Assert.Equal(0, cluster.RejectedPuts);
+        Assert.All(cluster.Statuses, static status =>
+        {
+            Assert.Contains("holds the history of another cluster", Assert.Single(status.Problems).Message, StringComparison.Ordinal);
+            Assert.Empty(status.Spans);
+            Assert.True(status.Lag > TimeSpan.FromSeconds(5));
+        });
+    }
+}

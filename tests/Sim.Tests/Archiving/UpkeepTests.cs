@@ -1,0 +1,119 @@
+using Etcd.Archive;
+using Etcd.Archive.Format;
+using Etcd.Archive.Reading;
+using Etcd.Archive.Recovery;
+using Etcd.Simulation.Cluster;
+
+namespace Etcd.Simulation.Tests.Archiving;
+
+/// <summary>Bases, retention and proofs, also under a wrong clock.</summary>
+public sealed class UpkeepTests
+{
+    [Fact]
+    public void Retention_AfterSeveralPeriods_KeepsThePeriodAndLittleMore()
+    {
+        ArchivingCluster cluster = NewCluster(retentionSeconds: 40, baseSeconds: 10);
+        cluster.Write(140);
+        Timeline timeline = cluster.Timeline;
+        RecoverableSpan span = Assert.Single(timeline.Spans);
+        Assert.InRange((cluster.Now - span.From.Time).TotalSeconds, 40, 65);
+        Assert.Equal(span.From.Revision + 1, cluster.Restore(new RecoveryTarget { Revision = span.From.Revision + 1 }));
+        Assert.InRange(cluster.Bucket.Objects.Names.Count(static name => name.Contains("/log/", StringComparison.Ordinal)), 40, 70);
+        Assert.Equal(timeline.Bases.Count, cluster.Bucket.Objects.Names.Count(static name => name.Contains("/parts/", StringComparison.Ordinal)));
+        ArchiveException tooOld = Assert.Throws<ArchiveException>(() => cluster.Restore(new RecoveryTarget { Revision = 2 }));
+        Assert.Contains("before the oldest", tooOld.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void ClockJumpsAYearAhead_NothingIsDeleted()
+    {
+        ArchivingCluster cluster = NewCluster(retentionSeconds: 600, baseSeconds: 10);
+        cluster.Write(30);
+        DateTimeOffset skipped = cluster.Now.AddDays(1);
+        cluster.Members[0].JumpClock(TimeSpan.FromDays(365));
+        cluster.Write(30);
+        cluster.AssertWholeAndCurrent();
+        ArchiveException never = Assert.Throws<ArchiveException>(() => cluster.Restore(new RecoveryTarget { Time = skipped }));
+        Assert.Contains("no member noted the time", never.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void ClockIsSetBack_TimeThatCameTwice_IsRejectedAndOthersWork()
+    {
+        var cluster = new ArchivingCluster(1);
+        cluster.Write(10);
+        (DateTimeOffset once, long revision) = (cluster.Now, cluster.Revision);
+        cluster.Write(20);
+        DateTimeOffset twice = cluster.Now.AddSeconds(-5);
+        cluster.Members[0].JumpClock(TimeSpan.FromSeconds(-10));
+        cluster.Write(20);
+        Assert.Contains("set back", Assert.Throws<ArchiveException>(() => cluster.Restore(new() { Time = twice })).Message, StringComparison.Ordinal);
+        Assert.InRange(cluster.Restore(new() { Time = once }), revision - 11, revision);
+        for (long each = 280; each < 330; each++)
+            Assert.Equal(each, cluster.Restore(new() { Revision = each }));
+    }
+
+    [Fact]
+    public void IdleCluster_TimeLongAfterTheLastWrite_IsRestored()
+    {
+        var cluster = new ArchivingCluster();
+        cluster.Write(2);
+        cluster.Idle(100);
+        Assert.Equal(cluster.Revision, cluster.Restore(new() { Time = cluster.Now.AddSeconds(-15) }));
+        Assert.InRange(cluster.Timeline.Head.Sequence, 10, 20);
+    }
+
+    [Fact]
+    public void SegmentDeleted_ProofFails_AndANewBaseRepairsTheArchive()
+    {
+        ArchivingCluster cluster = NewCluster(proofSeconds: 20);
+        cluster.Write(10);
+        Assert.Equal("", cluster.Timeline.LastProof!.Failure);
+        string deleted = new ObjectNames(1).Segment(5);
+        cluster.Bucket.Objects[deleted] = null;
+        cluster.Write(20);
+        Assert.EndsWith($"{deleted} is missing", cluster.Statuses.Single().LastProof!.Failure, StringComparison.Ordinal);
+        cluster.Write(20);
+        Assert.Equal((2, ""), (cluster.Timeline.Bases.Count, cluster.Timeline.LastProof!.Failure));
+    }
+
+    [Fact]
+    public void Proof_AfterANewBase_AlsoReplaysTheSegmentsBeforeIt()
+    {
+        ArchivingCluster cluster = NewCluster(baseSeconds: 20, proofSeconds: 25);
+        cluster.Write(10);
+        cluster.Bucket.Objects[new ObjectNames(1).Segment(5)] = [];
+        cluster.Write(20);
+        Assert.Contains("is not an object of an etcd archive", cluster.Timeline.LastProof!.Failure, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Proof_MemberDiffersFromItsLog_Fails()
+    {
+        ArchivingCluster cluster = NewCluster(proofSeconds: 20);
+        SimMember machine = cluster.Members[0];
+        machine.Process!.Soon("a lease from nowhere", () => machine.Running!.Rooms.Leases.Grant(7, 1000, TimeSpan.FromDays(1), out _));
+        cluster.Write(25);
+        Assert.Matches("the archive gives .*Leases = 0.* the member has .*Leases = 1", cluster.Timeline.LastProof!.Failure);
+    }
+
+    [Fact]
+    public void Proof_NoMemoryForASecondCopy_IsPutOffAndSaysSo()
+    {
+        var cluster = new ArchivingCluster(1, static (_, options) => options with { HeapBytes = 20_000 });
+        cluster.Write(5);
+        Assert.Null(cluster.Timeline.LastProof);
+        Assert.Contains("cannot spare", Assert.Single(cluster.Statuses.Single().Problems).Message, StringComparison.Ordinal);
+    }
+
+    private static ArchivingCluster NewCluster(int retentionSeconds = 0, int baseSeconds = 3600, int proofSeconds = 0) =>
+        new(1, (_, options) => options with
+        {
+            Archive = options.Archive with
+            {
+                Retention = TimeSpan.FromSeconds(retentionSeconds),
+                BaseInterval = TimeSpan.FromSeconds(baseSeconds),
+                ProofInterval = TimeSpan.FromSeconds(proofSeconds),
+            },
+        });
+}

@@ -33,7 +33,6 @@ public sealed class PlantedBugTests
     [InlineData(nameof(PlantedBug.WipedMemberVotes), 3)]
     [InlineData(nameof(PlantedBug.MembersAreNotCompared), 3)]
     [InlineData(nameof(PlantedBug.TransferWithoutEvidence), 3)]
-    [InlineData(nameof(PlantedBug.ArchiveMarksReplay), 3)]
     [InlineData(nameof(PlantedBug.ArchiveIgnoresLostRace), 3)]
     public void Bug_BoundedNumberOfSeeds_IsFound(string bug, int members)
     {

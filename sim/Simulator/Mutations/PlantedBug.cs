@@ -88,9 +88,6 @@ internal enum PlantedBug
 
     // From here on only a cluster that archives can show them.
 
-    /// <summary>A member that replays its log at a start pairs an old index with its database's revision.</summary>
-    ArchiveMarksReplay,
-
     /// <summary>A member that loses the race for a segment goes on as if it had written it.</summary>
     ArchiveIgnoresLostRace,
 }

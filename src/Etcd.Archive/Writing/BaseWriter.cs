@@ -12,6 +12,9 @@ public sealed class BaseWriter(ObjectWriter writer, BaseHeader header, int partB
     private readonly byte[] _part = GC.AllocateUninitializedArray<byte>((int)Math.Min(partBytes, header.DatabaseBytes + header.V2Bytes));
     private int _used, _parts;
 
+    /// <summary>The last request was sent. Even if it has failed, the base may appear, and must then have its parts.</summary>
+    public bool MayBeComplete { get; private set; }
+
     /// <summary>First all bytes of the database, then those of the v2 document.</summary>
     public async Task AppendAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancellationToken)
     {
@@ -30,6 +33,7 @@ public sealed class BaseWriter(ObjectWriter writer, BaseHeader header, int partB
     {
         if (_used > 0)
             await WritePartAsync(cancellationToken);
+        MayBeComplete = true;
         await CreateAsync(_names.Base(header.Name), header, Encoding.ASCII.GetBytes(_hashes.ToString()), cancellationToken);
     }
 

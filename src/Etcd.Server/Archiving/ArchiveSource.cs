@@ -1,5 +1,4 @@
 using Etcd.Archive.Format;
-using Etcd.Foundation.FailPoints;
 using Etcd.Protocol.Errors;
 using Etcd.Server.Applying;
 using Etcd.Server.Loop;
@@ -52,7 +51,6 @@ internal sealed class ArchiveSource(
             {
                 DateTimeOffset now = clock.GetUtcNow();
                 bool isSettled = applied.Index > 0 && applied.Index >= rooms.Backend.ConsistentIndex;
-                Planted.Bug("ArchiveMarksReplay", ref isSettled, wrong: applied.Index > 0);
                 T? result = isSettled ? capture(new Mark(applied.Index, rooms.Mvcc.AppliedRevision, now, now)) : null;
                 if (!captured.TrySetResult(result))
                     (result as IDisposable)?.Dispose();

@@ -28,16 +28,16 @@ internal sealed class BaseUpload(
         if (source.Rooms.Alarms.HasCorrupt)
             throw Rejected("the cluster has a CORRUPT alarm, and this member may be the damaged one", "run `etcdctl doctor`");
         long began = clock.GetTimestamp();
-        Copy? copy = await source.CaptureAsync(mark => Capture(mark, anchor), cancellationToken);
+        using Copy? copy = await source.CaptureAsync(mark => Capture(mark, anchor), cancellationToken);
         if (copy is null)
             return;
         using var objects = new ObjectWriter(store);
+        var writer = new BaseWriter(objects, copy.Header, partBytes());
         try
         {
-            using (copy)
-                await UploadAsync(copy, new BaseWriter(objects, copy.Header, partBytes()), cancellationToken);
+            await UploadAsync(copy, writer, cancellationToken);
         }
-        catch (ArchiveException)
+        catch (ArchiveException) when (!writer.MayBeComplete)
         {
             await RemoveAsync(copy.Header, cancellationToken);
             throw;

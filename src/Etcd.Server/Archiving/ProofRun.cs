@@ -44,6 +44,9 @@ internal sealed class ProofRun(
             if (await CaptureAsync() is not var (mark, live) || await WaitForArchiveAsync(start.Timeline, mark) is not { } timeline)
                 return;
             (string baseName, string failure) = await CompareAsync(timeline, mark, live);
+            // The retention may have taken the base meanwhile.
+            if (!(await store.ListAsync(timeline.Reader.Names.Bases, stopping)).Contains(baseName))
+                return;
             await StoreAsync(timeline.Reader.Names, new Proof
             {
                 Mark = mark,

@@ -159,10 +159,25 @@ public sealed class ClusterTests
     {
         int port = Ports.Next();
         string added = await RunSoonAsync(cluster.Ctl, "member", "add", name, "--peer-urls", $"http://127.0.0.1:{port}");
+        if (program != EtcdProgram.Ours)
+            await AllListAsync(cluster, $"http://127.0.0.1:{port}");
         EtcdProcess member = cluster.Join(program, name, port, InitialClusterIn(added), flags);
         member.Start();
         await cluster.AssertOneHashAsync();
         return member;
+    }
+
+    /// <summary>Go's etcd exits if the first member that it asks has not applied its addition.</summary>
+    private static async Task AllListAsync(ProcessCluster cluster, string peerUrl)
+    {
+        foreach (EtcdProcess member in cluster.Members)
+        {
+            for (int attempt = 0; !member.Ctl.Run("member", "list").Contains(peerUrl, StringComparison.Ordinal); attempt++)
+            {
+                Assert.True(attempt < 100, $"{member.Endpoint} does not list {peerUrl}");
+                await Task.Delay(100);
+            }
+        }
     }
 
     /// <summary>What <c>member add</c> prints for the new member's environment.</summary>

@@ -105,7 +105,7 @@ internal sealed class SnapshotEndpoint(PeerNetwork network, Gatekeeper gate)
             : (StatusCodes.Status204NoContent, "");
     }
 
-    /// <summary>Only explains what follows: a length alone must not end the process. It exits when the bytes arrive and do not fit.</summary>
+    /// <summary>Only logs: a length alone must not end the process. It exits when the bytes arrive and do not fit.</summary>
     private static void LogIfTooLarge(ulong messageBytes, NetworkContext context, string sender)
     {
         long heapBytes = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;

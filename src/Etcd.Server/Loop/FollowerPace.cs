@@ -40,6 +40,7 @@ internal sealed class FollowerPace(RaftNode raft, MemoryStorage storage, Func<lo
         // One whose next entry has left the log needs a snapshot, however long the leader waits.
         return status.Progress.Any(follower =>
             follower is { State: ProgressState.Replicate, IsLearner: false } && follower.Id != status.Basic.Id
-            && follower.MatchIndex < needed && committed - follower.MatchIndex <= catchUpEntries && follower.NextIndex >= storage.FirstIndex);
+            && follower.MatchIndex < needed && committed - follower.MatchIndex <= catchUpEntries
+            && follower.NextIndex >= storage.FirstIndex);
     }
 }

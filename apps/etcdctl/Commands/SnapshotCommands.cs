@@ -8,6 +8,7 @@ using Etcd.Protocol.Rpc;
 using Etcd.Protocol.Wire;
 using Etcdctl.Cli;
 using Etcdctl.Globals;
+using SnapshotTarget = Etcdutl.SnapshotTarget;
 
 namespace Etcdctl.Commands;
 

@@ -5,7 +5,6 @@ using Etcd.Networking.Dns;
 using Etcd.Protocol.Raft;
 using Etcd.Store.AtRest;
 using Etcd.Store.Membership;
-using Etcd.Wal;
 using Etcd.Wal.Snapshots;
 
 namespace Etcd.Offline.Restore;
@@ -20,9 +19,6 @@ namespace Etcd.Offline.Restore;
 /// Each member restores the same file with its own name, and they start as one cluster. Any version of etcd from 3.4 on may.</remarks>
 public sealed class SnapshotRestore(IFileSystem files, RestoreRequest request, TimeProvider clock, Logger log)
 {
-    // Every etcd reads the oldest dialect.
-    private const WireDialect Dialect = WireDialect.Gogo;
-
     // What an empty disk has in it where it is mounted.
     private const string FileSystemsOwn = "lost+found";
 
@@ -35,7 +31,7 @@ public sealed class SnapshotRestore(IFileSystem files, RestoreRequest request, T
         log.Info("restoring snapshot", Places());
         using SnapshotFile snapshot = SnapshotFile.Open(files, request.SnapshotPath, request.StandardInput);
         using var draft = new DraftFolder(files, request.DataDirectory);
-        CopyDatabase(snapshot, draft.Folders.Database, cancellationToken);
+        SnapshotCopy.Write(files, snapshot, draft.Folders.Database, request.SkipsHashCheck, cancellationToken);
         var cluster = new NewCluster(members);
         TakeOver(draft.Folders.Database, cluster, cancellationToken);
         var position = new SnapshotMetadata(cluster.ConfState, cluster.LastIndex, NewCluster.Term);
@@ -75,31 +71,11 @@ public sealed class SnapshotRestore(IFileSystem files, RestoreRequest request, T
             throw new OfflineException($"wal-dir \"{elsewhere}\" exists", "the log goes into a directory that restore makes itself: name one that does not exist yet");
     }
 
-    private void CopyDatabase(SnapshotFile snapshot, string path, CancellationToken cancellationToken)
-    {
-        using IFile target = files.OpenFile(path, FileOpenMode.Truncate);
-        SnapshotChecksum checksum = snapshot.ReadInto(target, cancellationToken);
-        if (!checksum.IsPresent && !request.SkipsHashCheck)
-        {
-            throw new OfflineException(
-                "snapshot missing hash but --skip-hash-check=false",
-                "the file does not end in a checksum. If it is the database of a member that was stopped when it was copied, add --skip-hash-check; "
-                + "if it came from `etcdctl snapshot save`, it was cut off: copy it again");
-        }
-        if (checksum.FindMismatch() is { } mismatch && !request.SkipsHashCheck)
-            throw new OfflineException(mismatch, "the file has changed since it was saved: copy it again, or use another snapshot");
-    }
-
     private void TakeOver(string path, NewCluster cluster, CancellationToken cancellationToken)
     {
         using BoltDatabase database = new OfflineDatabase(files, OfflineDatabase.DefaultLockTimeout, cancellationToken).Write(path, request.InitialMapBytes);
-        if (request.SkipsHashCheck && database.Check(cancellationToken) is { Count: > 0 } faults)
-        {
-            throw new OfflineException(
-                $"snapshot file integrity check failed. {faults.Count} errors found.\n{string.Join('\n', faults)}",
-                "the file is damaged, or was copied while etcd wrote to it: take a snapshot with `etcdctl snapshot save` instead. "
-                + $"If there is no other, `etcdutl bbolt compact -o salvaged.db {request.SnapshotPath}` copies what can be read");
-        }
+        if (request.SkipsHashCheck)
+            SnapshotCopy.CheckPages(database, request.SnapshotPath, cancellationToken);
         log.Info("Trimming membership information from the backend...");
         cluster.TakeOver(database, request.RevisionBump == 0 ? null : Bump(NewCluster.LastRevision(database)));
     }
@@ -139,24 +115,12 @@ public sealed class SnapshotRestore(IFileSystem files, RestoreRequest request, T
 
     private void WriteLog(string directory, IReadOnlyList<StoredMember> members, SnapshotMetadata position)
     {
-        ulong clusterId = ClusterIdentity.ClusterId(members.Select(static member => member.Id));
-        var identity = new MemberMetadata(members.Single(member => member.Name == request.Name).Id, clusterId);
-        var options = new WalOptions { Dialect = Dialect, PreparesSegmentsInBackground = false };
-        using WriteAheadLog wal = WriteAheadLog.Create(files, directory, identity.Encode(), options);
-        Entry[] entries = [.. members.Select(static (member, i) => EntryFor(member, (ulong)i + 1))];
-        wal.Save(new HardState(position.Term, members[0].Id, position.Index), entries);
-        wal.SaveSnapshot(new WalSnapshot(position.Index, position.Term, position.ConfState));
+        ulong clusterId = FirstLog.Write(files, directory, members, request.Name, position).ClusterId;
         foreach (StoredMember member in members)
         {
             log.Info("added member",
                 LogField.Hex("cluster-id", clusterId), ("local-member-id", "0"), LogField.Hex("added-peer-id", member.Id), ("added-peer-peer-urls", member.PeerUrls));
         }
-    }
-
-    private static Entry EntryFor(StoredMember member, ulong index)
-    {
-        var change = new ConfChange(0, ConfChangeType.AddNode, member.Id, MemberJson.Encode(member));
-        return new Entry(NewCluster.Term, index, EntryType.ConfChange, ConfChangeCodec.Encode(change, Dialect));
     }
 
     private LogField[] Places()

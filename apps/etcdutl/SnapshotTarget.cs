@@ -2,9 +2,9 @@ using Etcd.Cli;
 using Etcd.Foundation.Files;
 using Etcd.Offline;
 
-namespace Etcdctl.Commands;
+namespace Etcdutl;
 
-/// <summary>Where <c>snapshot save</c> writes: standard output, a pipe, or a file that gets its name when it is complete
+/// <summary>Where a snapshot is written: standard output, a pipe, or a file that gets its name when it is complete
 /// and verified.</summary>
 /// <remarks>Failures of the disk are thrown as <see cref="ExitException"/>.</remarks>
 internal sealed class SnapshotTarget : IDisposable

@@ -2,9 +2,8 @@ using System.Security.Cryptography;
 using Etcd.Cli;
 using Etcd.Offline;
 using Etcd.TestKit;
-using Etcdctl.Commands;
 
-namespace Etcdctl.Tests.Commands;
+namespace Etcdutl.Tests;
 
 /// <summary>Where <c>snapshot save</c> writes.</summary>
 public sealed class SnapshotTargetTests : IDisposable

@@ -1,0 +1,37 @@
+using Etcd.Bolt;
+using Etcd.Foundation.Files;
+
+namespace Etcd.Offline.Restore;
+
+/// <summary>Makes a database file of a snapshot, and rejects one that is not sound.</summary>
+internal static class SnapshotCopy
+{
+    public static SnapshotChecksum Write(
+        IFileSystem files, SnapshotFile snapshot, string path, bool skipsHashCheck, CancellationToken cancellationToken)
+    {
+        using IFile target = files.OpenFile(path, FileOpenMode.Truncate);
+        SnapshotChecksum checksum = snapshot.ReadInto(target, cancellationToken);
+        if (!checksum.IsPresent && !skipsHashCheck)
+        {
+            throw new OfflineException(
+                "snapshot missing hash but --skip-hash-check=false",
+                "the file does not end in a checksum. If it is the database of a member that was stopped when it was copied, add --skip-hash-check; "
+                + "if it came from `etcdctl snapshot save`, it was cut off: copy it again");
+        }
+        if (checksum.FindMismatch() is { } mismatch && !skipsHashCheck)
+            throw new OfflineException(mismatch, "the file has changed since it was saved: copy it again, or use another snapshot");
+        return checksum;
+    }
+
+    /// <summary>For a copy that no checksum vouches for.</summary>
+    public static void CheckPages(BoltDatabase database, string snapshotPath, CancellationToken cancellationToken)
+    {
+        if (database.Check(cancellationToken) is { Count: > 0 } faults)
+        {
+            throw new OfflineException(
+                $"snapshot file integrity check failed. {faults.Count} errors found.\n{string.Join('\n', faults)}",
+                "the file is damaged, or was copied while etcd wrote to it: take a snapshot with `etcdctl snapshot save` instead. "
+                + $"If there is no other, `etcdutl bbolt compact -o salvaged.db {snapshotPath}` copies what can be read");
+        }
+    }
+}

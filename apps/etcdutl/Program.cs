@@ -1,3 +1,4 @@
+using Etcd.Archive;
 using Etcd.Bolt;
 using Etcd.Cli;
 using Etcd.Foundation;
@@ -28,6 +29,10 @@ internal static class Program
         catch (OfflineException refused)
         {
             return Complain(terminal, refused.Message, refused.Cure);
+        }
+        catch (ArchiveException refused)
+        {
+            return Complain(terminal, refused.Message, refused.Fix);
         }
         catch (CorruptException damage)
         {

@@ -18,6 +18,7 @@ public static class ConsoleProgram
             StandardStream.OpenInput(), new ByteWriter(StandardStream.OpenOutput()), new ByteWriter(StandardStream.OpenError()), ReadEnvironment())
         {
             IsConsole = true,
+            IsErrorOnScreen = static () => !Console.IsErrorRedirected && Environment.GetEnvironmentVariable("TERM") != "dumb",
         };
         return await run(RawArguments.Restore(arguments), terminal, interruption);
     }

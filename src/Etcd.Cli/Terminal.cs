@@ -13,4 +13,7 @@ public sealed class Terminal(Stream input, ByteWriter output, ByteWriter error, 
 
     /// <summary>The program runs as a process of its own, so its commands may start others on the same terminal.</summary>
     public bool IsConsole { get; init; }
+
+    /// <summary>Whether standard error is a terminal that can erase a line. Asked only when needed, because it costs start-up time.</summary>
+    public Func<bool> IsErrorOnScreen { get; init; } = static () => false;
 }

@@ -20,6 +20,9 @@ public sealed class SnapshotChecksum
     /// <summary>Length without the checksum.</summary>
     public long DatabaseBytes => IsPresent ? Length - ChecksumBytes : Length;
 
+    /// <summary>The SHA-256 of the database, after <see cref="FindMismatch"/>.</summary>
+    public byte[] Computed { get; private set; } = [];
+
     private int RestBytes => (int)(Length % SectorBytes);
 
     public void Append(ReadOnlySpan<byte> bytes)
@@ -36,12 +39,14 @@ public sealed class SnapshotChecksum
         bytes.CopyTo(_rest.AsSpan(rest));
     }
 
-    /// <summary>Called once, after the last piece.</summary>
+    /// <summary>Called after the last piece.</summary>
     /// <returns>Null if the checksum is right, or there is none; otherwise etcd's text.</returns>
     public string? FindMismatch()
     {
-        byte[] stored = _rest[..ChecksumBytes], computed = _hash.Finish();
-        return !IsPresent || stored.AsSpan().SequenceEqual(computed) ? null : $"expected sha256 {Print(stored)}, got {Print(computed)}";
+        byte[] stored = _rest[..ChecksumBytes];
+        if (Computed.Length == 0)
+            Computed = _hash.Finish();
+        return !IsPresent || stored.AsSpan().SequenceEqual(Computed) ? null : $"expected sha256 {Print(stored)}, got {Print(Computed)}";
     }
 
     // As Go prints a list of bytes.

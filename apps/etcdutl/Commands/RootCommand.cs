@@ -1,6 +1,8 @@
 using Etcd.Cli;
 using Etcd.Foundation;
+using Etcdutl.Archive;
 using Etcdutl.Commands.Bbolt;
+using Etcdutl.Restore;
 
 namespace Etcdutl.Commands;
 
@@ -17,7 +19,7 @@ internal static class RootCommand
         return root.Add(
             SnapshotCommands.Create(), DefragCommand.Create(), HashKvCommand.Create(), MigrateCommand.Create(), BackupCommand.Create(),
             CheckCommands.Create(), BboltCommands.Create(), DumpCommands.Create(), DumpCommands.ListBucket(), DumpCommands.IterateBucket(), DumpCommands.Hash(),
-            HelpCommand.Create(root), VersionCommand());
+            ArchiveCommands.Create(), RestoreCommand.Create(), HelpCommand.Create(root), VersionCommand());
     }
 
     private static Command VersionCommand() => new()

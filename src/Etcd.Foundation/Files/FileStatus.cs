@@ -12,7 +12,9 @@ public readonly unsafe partial record struct FileStatus(uint UserId, int Mode)
     private const int CurrentDirectory = -100; // AT_FDCWD
     private const int OfDescriptor = 0x1000; // AT_EMPTY_PATH
     private const uint BasicFields = 0x7FF; // STATX_BASIC_STATS
-    private const int StatusBytes = 256, UserOffset = 20, ModeOffset = 28;
+    private const int StatusBytes = 256, UserOffset = 20, GroupOffset = 24, ModeOffset = 28;
+
+    public uint GroupId { get; private init; }
 
     public bool IsSocket => (Mode & TypeMask) == Socket;
 
@@ -33,7 +35,9 @@ public readonly unsafe partial record struct FileStatus(uint UserId, int Mode)
         if (!OperatingSystem.IsLinux())
             return null;
         byte* status = stackalloc byte[StatusBytes];
-        return statx(CurrentDirectory, path, 0, BasicFields, status) == 0 ? new FileStatus(*(uint*)(status + UserOffset), *(ushort*)(status + ModeOffset)) : null;
+        return statx(CurrentDirectory, path, 0, BasicFields, status) == 0
+            ? new FileStatus(*(uint*)(status + UserOffset), *(ushort*)(status + ModeOffset)) { GroupId = *(uint*)(status + GroupOffset) }
+            : null;
     }
 
     /// <summary>Whether the last link to an open file is gone; false if the system does not say.</summary>

@@ -36,6 +36,9 @@ internal sealed class DraftFolder : IDisposable
 
     public MemberFolders Folders => new(Path.Combine(Member, "snap"), Path.Combine(Member, "wal"));
 
+    /// <summary>The directories that were made for it, outermost first.</summary>
+    public IReadOnlyList<string> Made => _made;
+
     private string FinalMember => Path.Combine(_dataDirectory, "member");
 
     /// <summary>Gives the folder its name; durable when this returns.</summary>
@@ -50,6 +53,9 @@ internal sealed class DraftFolder : IDisposable
             _files.SyncDirectory(Path.GetDirectoryName(made)!);
         _isComplete = true;
     }
+
+    /// <summary>Whatever happens next, nothing is deleted.</summary>
+    public void Keep() => _isComplete = true;
 
     public void Dispose()
     {

@@ -22,9 +22,19 @@ public sealed class NewCluster(IReadOnlyList<StoredMember> members)
     public ConfState ConfState { get; } = new() { Voters = [.. members.Select(static member => member.Id)] };
 
     /// <summary>The members as the v2 store has them: etcd up to 3.5 believes only this.</summary>
-    public byte[] MakeV2Document()
+    public byte[] MakeV2Document() => MakeV2Document(new V2Store(), version: null);
+
+    /// <param name="store">Of the other cluster. Its keys and users stay, and its members are replaced.</param>
+    /// <param name="version">The cluster version to begin with; null lets the members decide.</param>
+    public byte[] MakeV2Document(V2Store store, ClusterVersion? version)
     {
-        var store = new V2Store();
+        if (store.MemberCount > 0)
+        {
+            foreach (V2NodeView node in store.Peek(V2Path.ClusterRoot)!.Nodes)
+                store.Delete(node.Key, directory: true, recursive: true, now: 0);
+        }
+        if (version is { } kept)
+            MembershipV2.SetVersion(store, kept);
         foreach (StoredMember member in members)
             MembershipV2.Add(store, member);
         return store.Save();
@@ -51,6 +61,14 @@ public sealed class NewCluster(IReadOnlyList<StoredMember> members)
             transaction.Bucket(BucketNames.Of(Bucket.Meta)).Put(MetaRecords.ScheduledCompaction, MetaRecords.Encode(revision));
         }
         CommitWriter.WritePosition(transaction, new LogPosition(LastIndex, Term), ConfState);
+        transaction.Commit();
+    }
+
+    /// <summary>Alarms name members of the other cluster, and would keep the new one from writing.</summary>
+    public static void ClearAlarms(BoltDatabase database)
+    {
+        using BoltWriteTransaction transaction = database.BeginWrite();
+        Clear(transaction, Bucket.Alarm);
         transaction.Commit();
     }
 

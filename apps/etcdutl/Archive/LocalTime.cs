@@ -1,0 +1,23 @@
+using System.Globalization;
+using Etcd.Archive.Format;
+using Etcd.Cli;
+
+namespace Etcdutl.Archive;
+
+/// <summary>Times in the user's zone, in a form that <c>--at</c> reads.</summary>
+internal sealed class LocalTime(Terminal terminal)
+{
+    public TimeZoneInfo Zone { get; } =
+        terminal.Environment.TryGetValue("TZ", out string? name) && TimeZoneInfo.TryFindSystemTimeZoneById(name, out TimeZoneInfo? named)
+            ? named
+            : TimeZoneInfo.Local;
+
+    /// <summary>Rounded up to what is printed, so that the start of a span, as printed, lies inside it.</summary>
+    public static Mark RoundUp(Mark mark) =>
+        mark with { Time = DateTimeOffset.FromUnixTimeMilliseconds(mark.Time.AddTicks(9999).ToUnixTimeMilliseconds()) };
+
+    public string Print(DateTimeOffset time) =>
+        TimeZoneInfo.ConvertTime(time, Zone).ToString("yyyy-MM-dd HH:mm:ss.fff zzz", CultureInfo.InvariantCulture);
+
+    public string Print(Mark mark) => $"{Print(mark.Time)} (revision {mark.Revision})";
+}

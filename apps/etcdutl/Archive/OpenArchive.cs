@@ -1,0 +1,78 @@
+using Etcd.Archive;
+using Etcd.Archive.Reading;
+using Etcd.Archive.Recovery;
+using Etcd.Archive.Stores;
+using Etcd.Cli;
+using Etcd.Cli.Text;
+
+namespace Etcdutl.Archive;
+
+/// <summary>An archive as one command sees it: its timelines at the time of opening, and replays that show their progress.</summary>
+internal sealed class OpenArchive : IDisposable, IProgress<ArchiveProgress>
+{
+    private readonly CommandRun _run;
+
+    private OpenArchive(CommandRun run, string url)
+    {
+        _run = run;
+        Store = ObjectStores.Open(url);
+        Time = new LocalTime(run.Terminal);
+        Progress = new ProgressLine(run.Terminal, TimeProvider.System);
+    }
+
+    public IObjectStore Store { get; }
+
+    /// <summary>Oldest first; at least one.</summary>
+    public IReadOnlyList<Timeline> Timelines { get; private set; } = [];
+
+    public LocalTime Time { get; }
+
+    /// <summary>Also the way to print while the archive is open.</summary>
+    public ProgressLine Progress { get; }
+
+    /// <exception cref="ArchiveException">It cannot be read, or holds nothing.</exception>
+    public static async Task<OpenArchive> OpenAsync(CommandRun run, string url)
+    {
+        var archive = new OpenArchive(run, url);
+        try
+        {
+            archive.Progress.Show(static () => "reading the archive's timelines");
+            archive.Timelines = await Timeline.ReadAllAsync(archive.Store, run.Interrupted);
+            return archive.Timelines.Count > 0 ? archive : throw new ArchiveException(
+                ArchiveError.Rejected, $"{url} holds no archive",
+                "use the members' --archive-url; `etcdctl archive status` shows it, and whether they write to it");
+        }
+        catch
+        {
+            archive.Dispose();
+            throw;
+        }
+    }
+
+    public Task<RecoveryPlan> PlanAsync(RecoveryTarget target) =>
+        new RecoveryPlanner(Store, Timelines).PlanAsync(target, _run.Interrupted);
+
+    /// <param name="path">Becomes the database of that moment.</param>
+    public Task<ReplayedState> ReplayAsync(RecoveryPlan plan, string path) =>
+        new Replay(plan, Invocation.Files, path, TimeProvider.System)
+        {
+            Progress = this,
+            SkippedBase = damage => Progress.Warn($"{damage.Message}; an older base is used instead"),
+        }.RunAsync(_run.Interrupted);
+
+    public string Describe(RecoveryPlan plan, long revision) =>
+        $"revision {revision} of timeline {plan.Timeline.Name.Number}, {Time.Print(plan.Time)}";
+
+    public void Report(ArchiveProgress value) => Progress.Show(() => value.Step switch
+    {
+        ArchiveStep.Base => $"reading a base: {ByteCount.Format((ulong)value.Done)} of {ByteCount.Format((ulong)value.Total)}",
+        ArchiveStep.Index => "indexing the keys",
+        _ => $"reading the log: segment {value.Done} of {value.Total}",
+    });
+
+    public void Dispose()
+    {
+        Progress.Dispose();
+        Store.Dispose();
+    }
+}

@@ -1,0 +1,143 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+
+namespace Etcdutl.Archive;
+
+/// <summary>Reads a time as people type it, and as <c>date</c>, logs and this program print it. It guesses at nothing that has two
+/// meanings.</summary>
+/// <param name="zone">Of a time without a zone.</param>
+internal sealed partial class TypedTime(DateTimeOffset now, TimeZoneInfo zone)
+{
+    private const string Examples = "write \"2026-12-26 14:05\", 2026-12-26T14:05:00+01:00, \"yesterday 14:05\" or \"10m ago\"";
+    private const RegexOptions Options = RegexOptions.ExplicitCapture | RegexOptions.IgnoreCase | RegexOptions.IgnorePatternWhitespace;
+
+    /// <exception cref="FormatException">With the cause and what to write instead.</exception>
+    public DateTimeOffset Parse(string typed)
+    {
+        string text = string.Join(' ', typed.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries)).Trim('"', '\'', '“', '”');
+        try
+        {
+            if (Ago().Match(text) is { Success: true } ago)
+                return now - Sum(ago);
+            if (UnixSeconds().Match(text) is { Success: true } unix)
+                return DateTimeOffset.FromUnixTimeSeconds(Number(unix, "seconds")) + Fraction(unix);
+            if (text.Length > 0 && Calendar().Match(text) is { Success: true } calendar)
+                return InZone(WallClock(calendar), calendar);
+        }
+        catch (Exception problem) when (problem is ArgumentException or OverflowException)
+        {
+            throw new FormatException($"there is no such date or time; {Examples}", problem);
+        }
+        throw new FormatException(
+            DayOrMonthFirst().IsMatch(text) ? "write the year first, then month and day: \"2026-12-26 14:05\""
+            : text.Length > 0 && text.All(char.IsAsciiDigit) ? $"for a revision write --rev {text}, for Unix seconds --at @{text}"
+            : $"it is not a time; {Examples}");
+    }
+
+    private static long Number(Match match, string group) =>
+        match.Groups[group].Success ? long.Parse(match.Groups[group].ValueSpan, CultureInfo.InvariantCulture) : 0;
+
+    private static TimeSpan Fraction(Match match) =>
+        new(long.Parse(match.Groups["fraction"].Value.PadRight(7, '0').AsSpan(0, 7), CultureInfo.InvariantCulture));
+
+    private static TimeSpan Sum(Match ago)
+    {
+        TimeSpan sum = TimeSpan.Zero;
+        foreach ((Capture count, Capture unit) in ago.Groups["count"].Captures.Zip(ago.Groups["unit"].Captures))
+        {
+            double times = char.IsAsciiDigit(count.Value[0]) ? double.Parse(count.ValueSpan, CultureInfo.InvariantCulture) : 1;
+            sum += times * (char.ToLowerInvariant(unit.Value[0]) switch
+            {
+                's' => TimeSpan.FromSeconds(1),
+                'm' => TimeSpan.FromMinutes(1),
+                'h' => TimeSpan.FromHours(1),
+                'd' => TimeSpan.FromDays(1),
+                _ => TimeSpan.FromDays(7),
+            });
+        }
+        return sum;
+    }
+
+    private DateTime WallClock(Match match)
+    {
+        DateTime day = match.Groups["year"].Success
+            ? new DateTime((int)Number(match, "year"), (int)Number(match, "month"), (int)Number(match, "day"))
+            : Today(match).AddDays(match.Groups["yesterday"].Success ? -1 : 0);
+        int hour = (int)Number(match, "hour");
+        if (match.Groups["half"] is { Success: true } half)
+        {
+            ArgumentOutOfRangeException.ThrowIfGreaterThan(hour, 12);
+            hour = (hour % 12) + (half.Value is "p" or "P" ? 12 : 0);
+        }
+        return day + new TimeOnly(hour, (int)Number(match, "minute"), (int)Number(match, "second")).ToTimeSpan() + Fraction(match);
+    }
+
+    private DateTime Today(Match match) =>
+        (OffsetOf(match) is { } offset ? now.ToOffset(offset) : TimeZoneInfo.ConvertTime(now, ZoneOf(match))).Date;
+
+    private static TimeSpan? OffsetOf(Match match)
+    {
+        if (!match.Groups["sign"].Success)
+            return match.Groups["utc"].Success ? TimeSpan.Zero : null;
+        TimeSpan offset = new TimeOnly((int)Number(match, "offsetHours"), (int)Number(match, "offsetMinutes")).ToTimeSpan();
+        return match.Groups["sign"].Value == "+" ? offset : -offset;
+    }
+
+    private TimeZoneInfo ZoneOf(Match match)
+    {
+        if (match.Groups["zone"] is not { Success: true, Value: var name })
+            return zone;
+        // CST and IST each name three zones.
+        if (!name.Contains('/', StringComparison.Ordinal))
+            throw new FormatException($"\"{name}\" does not name one zone; write an offset such as +01:00, UTC, or Europe/Berlin");
+        return TimeZoneInfo.TryFindSystemTimeZoneById(name, out TimeZoneInfo? named)
+            ? named
+            : throw new FormatException($"this machine does not know the zone {name}; write an offset such as +01:00");
+    }
+
+    private DateTimeOffset InZone(DateTime wall, Match match)
+    {
+        if (OffsetOf(match) is { } offset)
+            return new DateTimeOffset(wall, offset);
+        TimeZoneInfo meant = ZoneOf(match);
+        // The offsets before and after any change of that day; the time exists once for each that is in force at it.
+        var noon = new DateTimeOffset(wall, TimeSpan.Zero);
+        DateTimeOffset[] readings =
+        [
+            .. new[] { noon.AddDays(-1), noon.AddDays(1) }.Select(meant.GetUtcOffset).Distinct()
+                .Select(each => new DateTimeOffset(wall, each)),
+        ];
+        DateTimeOffset[] real = Array.FindAll(readings, reading => meant.GetUtcOffset(reading) == reading.Offset);
+        if (real is [var only])
+            return only;
+        IEnumerable<string> choices = readings.Select(
+            static each => $"\"{each.ToString("yyyy-MM-dd HH:mm:ss zzz", CultureInfo.InvariantCulture)}\"");
+        string problem = real.Length == 0 ? "skipped that time" : "showed that time twice";
+        throw new FormatException($"the clocks of {meant.Id} {problem}; write {string.Join(" or ", choices)}");
+    }
+
+    [GeneratedRegex(
+        """
+        ^(now\ ?)?-?\ ?
+        ((?<count>[0-9]{1,9}(\.[0-9]+)?|an?(?=\ ))\ ?(?<unit>s|secs?|seconds?|(?-i:m)|mins?|minutes?|h|hrs?|hours?|d|days?|w|weeks?)
+         (?![a-z]),?\ ?(and\ )?)+
+        (ago)?$
+        """, Options)]
+    private static partial Regex Ago();
+
+    [GeneratedRegex(@"^@(?<seconds>[0-9]{1,18})([.,](?<fraction>[0-9]+))?$", Options)]
+    private static partial Regex UnixSeconds();
+
+    [GeneratedRegex(
+        """
+        ^((?<year>[0-9]{4})[-/.](?<month>[0-9]{1,2})[-/.](?<day>[0-9]{1,2})($|[t_\ ]|,\ )|(today|(?<yesterday>yesterday)),?\ )?(at\ )?
+        ((?<hour>[0-9]{1,2}):(?<minute>[0-9]{2})(:(?<second>[0-9]{2})([.,](?<fraction>[0-9]+))?)?(\ ?(?<half>[ap])m)?
+         \ ?((?<utc>z|utc|gmt)
+            |(utc|gmt)?(?<sign>[-+−])(?<offsetHours>[0-9]{1,2}?)(:?(?<offsetMinutes>[0-9]{2}))?(\ [a-z]{3,5})?
+            |(?<zone>[a-z][a-z0-9_/+-]+))?)?$
+        """, Options)]
+    private static partial Regex Calendar();
+
+    [GeneratedRegex(@"^[0-9]{1,2}[-/.][0-9]{1,2}[-/.]", Options)]
+    private static partial Regex DayOrMonthFirst();
+}

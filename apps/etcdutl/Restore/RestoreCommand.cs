@@ -1,0 +1,186 @@
+using Etcd.Archive.Format;
+using Etcd.Archive.Recovery;
+using Etcd.Cli;
+using Etcd.Foundation.Files;
+using Etcd.Offline;
+using Etcd.Offline.Restore;
+using Etcd.Pki.Text;
+using Etcd.Protocol.Rpc;
+using Etcd.Settings;
+using Etcd.Store.AtRest;
+using Etcd.Store.Membership;
+using Etcd.Protocol.Raft;
+using Etcdutl.Archive;
+
+namespace Etcdutl.Restore;
+
+/// <summary><c>restore</c> (docs/adr/0045-restore-in-one-command.md).</summary>
+internal static class RestoreCommand
+{
+    private const int MostUsersShown = 20;
+
+    public static Command Create() => new Command
+    {
+        Use = "restore <archive url | snapshot file> [--rev N | --at TIME]",
+        Short = "Replaces a stopped member's data with a backup; run it on every member",
+        Run = RunAsync,
+        CleansUp = true,
+    }.With(
+    [
+        .. MomentFlags.All(),
+        .. RestoredMember.Flags(),
+        Flag.Text(RestoreSource.Point, "", "The point that another member was restored to, as its restore printed it"),
+        Flag.Number(RestoreSource.Bump, RestorePoint.UsualBump, "Raise the revision by at least this much"),
+        Flag.Bool(RestoreSource.SkipHashCheck, value: false, "Accept a snapshot file without a checksum, such as a copied database"),
+    ]);
+
+    private static async Task RunAsync(Invocation invocation)
+    {
+        FlagSet flags = invocation.Flags;
+        CheckArguments(invocation);
+        RecoveryTarget moment = MomentFlags.Read(invocation);
+        RestorePoint? pinned = flags.IsChanged(RestoreSource.Point) ? RestorePoint.Parse(flags.Text(RestoreSource.Point)) : null;
+        long bump = MomentFlags.Positive(flags, RestoreSource.Bump, long.MaxValue / 4) ?? RestorePoint.UsualBump;
+        string? given = flags.IsChanged(MemberSettings.InitialCluster) ? flags.Text(MemberSettings.InitialCluster) : null;
+        var member = RestoredMember.Read(invocation);
+        MemberChoice.CheckEarly(member, given);
+        UseCredentialsOf(member, invocation.Terminal);
+
+        FileOwner? placeOwner = FileOwner.Of(NearestExisting(member.DataDirectory));
+        using var replacement = new MemberReplacement(Invocation.Files, member.DataDirectory, member.WalDirectory);
+        FileOwner? owner = ChooseOwner(member, replacement, placeOwner);
+        var restore = new MemberRestore(Invocation.Files, replacement.Draft, invocation.Interrupted);
+        RestoreSource source = RestoreSource.IsArchive(invocation.Arguments[0])
+            ? await RestoreSource.FromArchiveAsync(invocation, moment, pinned, restore, replacement.Draft.Database, bump)
+            : RestoreSource.FromSnapshot(invocation, restore, bump);
+        CheckRevision(replacement.OldRevision, source, isPinned: pinned is not null);
+        InitialCluster cluster = MemberChoice.Choose(member, given, source.Content.Members);
+        if (!cluster.TryMakeMembers(source.Token, out IReadOnlyList<StoredMember>? members, out string? error))
+            throw new OfflineException(error);
+        MemberMetadata ids = restore.Write(members, member.Name, source.Revision, source.V2, source.Content.Version);
+        Claim.Restored.Write(Invocation.Files, replacement.DraftMember);
+        invocation.Interrupted.ThrowIfCancellationRequested();
+        IReadOnlyList<string> asides = replacement.Complete(TimeProvider.System.GetUtcNow(), path => owner?.Take(path));
+
+        ByteWriter output = invocation.Terminal.Out;
+        output.WriteLine($"Restored {source.Moment}");
+        output.WriteLine($"  member    {member.Name} ({ids.NodeId:x}), from {member.Origin}");
+        output.WriteLine($"  cluster   {ids.ClusterId:x}: {cluster}");
+        output.WriteLine($"  data      {member.DataDirectory}{(member.WalDirectory.Length > 0 ? $", log in {member.WalDirectory}" : "")}"
+            + (owner is { } user ? $", owner {user.Name}" : ""));
+        output.WriteLine($"  old data  {(asides.Count > 0 ? string.Join(", ", asides) : "none")}");
+        foreach (string line in DescribeContent(source).Concat(DescribeNextSteps(invocation, member, source, cluster)))
+            output.WriteLine(line);
+    }
+
+    private static void CheckArguments(Invocation invocation)
+    {
+        MomentFlags.RequireArguments(invocation, 1, "etcdutl restore SOURCE [--rev N | --at TIME]; SOURCE is an archive's URL or a snapshot");
+        invocation.RequireSimpleFormat();
+        string source = invocation.Arguments[0];
+        if (Directory.Exists(source))
+            throw CommandRun.BadArguments($"{source} is a directory; if it is an archive, write file://{Path.GetFullPath(source)}");
+        void Reject(IEnumerable<string> names, string reason)
+        {
+            if (names.FirstOrDefault(invocation.Flags.IsChanged) is { } name)
+                throw CommandRun.BadArguments($"--{name} cannot be used {reason}");
+        }
+        if (RestoreSource.IsArchive(source))
+            Reject([RestoreSource.SkipHashCheck], "with an archive");
+        else
+            Reject([.. MomentFlags.Names, RestoreSource.Point], "with a snapshot file, which has only one moment");
+        if (invocation.Flags.IsChanged(RestoreSource.Point))
+            Reject([.. MomentFlags.Names, RestoreSource.Bump], "with --point, which includes it");
+    }
+
+    /// <summary>The bucket's credentials are often only in the member's environment file. The caller's own win, as a whole.</summary>
+    private static void UseCredentialsOf(RestoredMember member, Terminal terminal)
+    {
+        if (!terminal.IsConsole)
+            return;
+        string[] login = ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN", "AWS_PROFILE"];
+        bool hasOwnLogin = login.Any(terminal.Environment.ContainsKey);
+        foreach ((string name, string value) in member.Variables)
+        {
+            if (name.StartsWith("AWS_", StringComparison.Ordinal) && !terminal.Environment.ContainsKey(name)
+                && !(hasOwnLogin && login.Contains(name)))
+            {
+                Environment.SetEnvironmentVariable(name, value);
+            }
+        }
+    }
+
+    private static string NearestExisting(string path) => Path.Exists(path) ? path : NearestExisting(Path.GetDirectoryName(path)!);
+
+    /// <returns>Null if the files stay with the user who runs this.</returns>
+    private static FileOwner? ChooseOwner(RestoredMember member, MemberReplacement replacement, FileOwner? placeOwner)
+    {
+        FileOwner? known = (replacement.OldMember is { } old ? FileOwner.Of(old) : null)
+            ?? (member.Unit is { User.Length: > 0 } unit ? FileOwner.Find(unit.User) : null);
+        if (FileOwner.CanBeSet)
+            return (known ?? placeOwner) is { IsCurrentUser: false } other ? other : null;
+        return known is { IsCurrentUser: false } owner
+            ? throw new OfflineException($"the member's data must belong to user {owner.Name}", $"run this as {owner.Name}, or as root")
+            : null;
+    }
+
+    /// <summary>Clients that saw a higher revision would miss every change up to it.</summary>
+    private static void CheckRevision(long? old, RestoreSource source, bool isPinned)
+    {
+        if (old is not { } reached || reached <= source.Revision)
+            return;
+        long needed = RestorePoint.Raise(reached, RestorePoint.UsualBump);
+        throw new OfflineException(
+            $"this member's present data has revision {reached}, and the restored cluster would continue at {source.Revision}",
+            (isPinned ? "if it has already run in the restored cluster, replace it with `etcdctl member remove` and `add`. Otherwise " : "")
+            + $"restore all members, the first one with --{RestoreSource.Bump} {needed}");
+    }
+
+    private static IEnumerable<string> DescribeContent(RestoreSource source)
+    {
+        StoredContent content = source.Content;
+        yield return $"  revision  raised to {source.Revision} and marked compacted, so that watchers read everything again";
+        string more = content.Users.Count > MostUsersShown ? $" and {content.Users.Count - MostUsersShown} more" : "";
+        string users = content.Users.Count == 0 ? "none"
+            : $"{string.Join(", ", content.Users.Take(MostUsersShown))}{more}, with the passwords and roles of that moment";
+        yield return $"  users     {users}; authentication is {(content.IsAuthEnabled ? "on" : "off")}";
+        yield return "  leases    "
+            + (content.Leases == 0 ? "none" : $"{content.Leases}, with their keys and locks; their time to live begins again at the start");
+        if (source.V2.HasKeys)
+            yield return "  v2 keys   kept";
+        if (content.Version is { } version)
+            yield return $"  version   {version.Major}.{version.Minor}, as the old cluster had";
+        if (content.Alarms.Count > 0)
+        {
+            yield return $"  alarms    cleared: {string.Join(", ", content.Alarms).ToUpperInvariant()}"
+                + (content.Alarms.Contains(AlarmType.Corrupt) ? ". The old members' data differed, so check this copy's keys" : "");
+        }
+    }
+
+    private static IEnumerable<string> DescribeNextSteps(
+        Invocation invocation, RestoredMember member, RestoreSource source, InitialCluster cluster)
+    {
+        string how = member.Unit is not { } unit ? "" : $": systemctl start --no-block {Path.GetFileNameWithoutExtension(unit.Name)}";
+        FlagSet flags = invocation.Flags;
+        string[] others = [.. cluster.PeerUrlsByName.Keys.Where(name => name != member.Name)];
+        if (others.Length == 0 || flags.IsChanged(RestoreSource.Point))
+        {
+            yield return $"Start the member{how}";
+            yield break;
+        }
+        string CommandFor(string other) => $"  etcdutl restore {ShellWord.Quote(invocation.Arguments[0])}{source.Pin}" + string.Concat(
+            RestoredMember.Flags().Select(static flag => flag.Name)
+                .Where(name => name == MemberSettings.InitialCluster || flags.IsChanged(name))
+                .Select(name => $" --{name} " + ShellWord.Quote(name switch
+                {
+                    MemberSettings.Name => other,
+                    MemberSettings.PeerUrls => string.Join(',', cluster.PeerUrlsByName[other]),
+                    MemberSettings.InitialCluster => cluster.ToString(),
+                    _ => flags.Text(name),
+                })));
+        yield return $"On {string.Join(", ", others)} run this, with the paths of that member:";
+        foreach (string command in others.Select(CommandFor).Distinct())
+            yield return command;
+        yield return $"Then start all members{how}";
+    }
+}

@@ -1,0 +1,122 @@
+using System.Net;
+using Etcd.Cli;
+using Etcd.Offline;
+using Etcd.Settings;
+
+namespace Etcdutl.Restore;
+
+/// <summary>The member that a restore is for: its settings, with the command's flags over them.</summary>
+/// <param name="PeerUrls">Null if nothing says them.</param>
+/// <param name="InitialCluster">Of the settings; null if they have none.</param>
+/// <param name="JoinsOthers">It found its cluster by joining or by discovery, so its settings need not list that.</param>
+/// <param name="Origin">Where the settings are from.</param>
+/// <param name="Unit">Null if they are not from a unit.</param>
+/// <param name="Variables">The server's.</param>
+internal sealed record RestoredMember(
+    string Name, string DataDirectory, string WalDirectory, string? PeerUrls, string? InitialCluster, bool JoinsOthers, string Origin,
+    ServiceUnit? Unit, IReadOnlyDictionary<string, string> Variables)
+{
+    private const string EnvFile = "env-file", UnitFlag = "unit", UsualUnit = "etcd.service";
+    private const string Fix = "name the member's settings with --config-file, --env-file or --unit, or give --name and --data-dir";
+
+    public static Flag[] Flags() =>
+    [
+        Flag.Text(MemberSettings.ConfigFile, "", "Read the member's settings from this YAML file"),
+        Flag.Text(EnvFile, "", "Read the member's settings from this file of ETCD_* variables"),
+        Flag.Text(UnitFlag, "", $"Read the member's settings from this systemd unit, a name or a path (default: {UsualUnit})"),
+        Flag.Text(MemberSettings.Name, "", "The member's name, instead of the one in its settings"),
+        Flag.Text(MemberSettings.DataDirectory, "", $"Its data directory. With this flag {UsualUnit} is not read"),
+        Flag.Text(MemberSettings.WalDirectory, "", "Its directory for the write-ahead log, if it has one"),
+        Flag.Text(MemberSettings.PeerUrls, "", "Its peer URLs"),
+        Flag.Text(MemberSettings.InitialCluster, "", "All members of the restored cluster: name=url,…"),
+    ];
+
+    /// <exception cref="OfflineException">There are no settings, or they cannot be read.</exception>
+    public static RestoredMember Read(CommandRun run)
+    {
+        FlagSet flags = run.Flags;
+        // An empty one is a script's unset variable, and must not turn a trial into a restore of this machine's member.
+        if (Flags().FirstOrDefault(flag => flag.Name != MemberSettings.WalDirectory && flags.Find(flag.Name) is { IsChanged: true, Value: "" })
+            is { } empty)
+        {
+            throw CommandRun.BadArguments($"--{empty.Name} is empty");
+        }
+        if (new[] { MemberSettings.ConfigFile, EnvFile, UnitFlag }.Count(flags.IsChanged) > 1)
+            throw CommandRun.BadArguments("--config-file, --env-file and --unit cannot be set at the same time, choose one");
+        try
+        {
+            return Combine(flags, FindSource(run));
+        }
+        catch (SettingsException problem)
+        {
+            throw new OfflineException(problem.Message, Fix, problem);
+        }
+    }
+
+    private static Source FindSource(CommandRun run)
+    {
+        FlagSet flags = run.Flags;
+        Source From(string origin, IReadOnlyList<string> arguments, IReadOnlyDictionary<string, string> variables, ServiceUnit? unit = null)
+        {
+            MemberSettings settings = MemberSettings.Read(
+                arguments, variables, unit?.WorkingDirectory ?? "", warning => run.Terminal.Error.WriteLine($"warning: {warning}"));
+            return new Source(settings.FilePath ?? origin, settings, variables, unit);
+        }
+        Source Required(Source source) =>
+            source.Settings.IsEmpty ? throw new SettingsException($"{source.Origin} has no settings of an etcd member") : source;
+
+        if (flags.IsChanged(MemberSettings.ConfigFile))
+            return Required(From("", ["--config-file", flags.Text(MemberSettings.ConfigFile)], run.Terminal.Environment));
+        if (flags.IsChanged(EnvFile))
+        {
+            Dictionary<string, string> variables = [];
+            EnvironmentFile.Read(flags.Text(EnvFile), variables, skipsOtherLines: false);
+            return Required(From(flags.Text(EnvFile), [.. ServiceUnit.Words(variables.GetValueOrDefault("DAEMON_ARGS", ""))], variables));
+        }
+        if (!flags.IsChanged(UnitFlag))
+        {
+            Source environment = From("the ETCD_* variables", [], run.Terminal.Environment);
+            if (!environment.Settings.IsEmpty)
+                return environment;
+            if (flags.IsChanged(MemberSettings.DataDirectory))
+                return environment with { Origin = "the flags" };
+        }
+        (string path, ServiceUnit unit) = ReadUnit(flags.IsChanged(UnitFlag) ? flags.Text(UnitFlag) : UsualUnit);
+        return From(path, [.. unit.Command.Skip(1)], unit.Variables, unit);
+    }
+
+    private static (string Path, ServiceUnit Unit) ReadUnit(string name)
+    {
+        bool isPath = name.Contains('/', StringComparison.Ordinal);
+        string path = isPath ? Path.GetFullPath(name)
+            : ServiceUnit.Find(Path.ChangeExtension(name, "service"), ServiceUnit.Folders)
+            ?? throw new SettingsException($"found no settings of a member: this machine has no unit {name}");
+        string folder = Path.GetDirectoryName(path)!;
+        ServiceUnit unit = ServiceUnit.Read(path, ServiceUnit.Folders.Contains(folder) ? ServiceUnit.Folders : [folder], Dns.GetHostName());
+        // A shell or a container engine may give the server any other settings.
+        return Path.GetFileName(unit.Command[0].TrimStart('-', '+', '!', ':')).StartsWith("etcd", StringComparison.Ordinal)
+            ? (path, unit)
+            : throw new SettingsException($"{path} starts {unit.Command[0]}, so the settings of its etcd are unknown");
+    }
+
+    private static RestoredMember Combine(FlagSet flags, Source source)
+    {
+        MemberSettings settings = source.Settings;
+        string InServer(string path) => Path.GetFullPath(Path.Combine(source.Unit?.WorkingDirectory ?? "", path));
+        string name = flags.IsChanged(MemberSettings.Name) ? flags.Text(MemberSettings.Name) : settings[MemberSettings.Name] ?? "default";
+        string ownData = InServer(settings[MemberSettings.DataDirectory] ?? name + ".etcd");
+        string data = flags.IsChanged(MemberSettings.DataDirectory) ? Path.GetFullPath(flags.Text(MemberSettings.DataDirectory)) : ownData;
+        // A restore into another directory leaves the member's log alone.
+        bool isOwnData = Invocation.Files.ResolvePath(data) == Invocation.Files.ResolvePath(ownData);
+        string wal = flags.IsChanged(MemberSettings.WalDirectory) ? flags.Text(MemberSettings.WalDirectory)
+            : isOwnData && settings[MemberSettings.WalDirectory] is { } ownWal ? InServer(ownWal)
+            : "";
+        return new RestoredMember(
+            name, data, wal,
+            flags.IsChanged(MemberSettings.PeerUrls) ? flags.Text(MemberSettings.PeerUrls) : settings[MemberSettings.PeerUrls],
+            settings[MemberSettings.InitialCluster], settings.UsesDiscovery || settings[MemberSettings.ClusterState] == "existing",
+            source.Origin, isOwnData ? source.Unit : null, source.Variables);
+    }
+
+    private sealed record Source(string Origin, MemberSettings Settings, IReadOnlyDictionary<string, string> Variables, ServiceUnit? Unit);
+}

@@ -1,0 +1,44 @@
+using System.Globalization;
+using System.Runtime.InteropServices;
+
+namespace Etcd.Foundation.Files;
+
+/// <summary>The user and the group that a file belongs to.</summary>
+public readonly partial record struct FileOwner(uint UserId, uint GroupId)
+{
+    /// <summary>Only root may give files away.</summary>
+    public static bool CanBeSet => OperatingSystem.IsLinux() && geteuid() == 0;
+
+    public bool IsCurrentUser => geteuid() == UserId;
+
+    /// <summary>The user's name, or number where it has none.</summary>
+    public string Name => new FileStatus(UserId, Mode: 0).Owner;
+
+    /// <returns>Null if the file is not there, or the system does not say.</returns>
+    public static FileOwner? Of(string path) => FileStatus.Read(path) is { } status ? new FileOwner(status.UserId, status.GroupId) : null;
+
+    /// <param name="user">A name or a number.</param>
+    /// <returns>With the user's primary group; null if <c>/etc/passwd</c> has no such user.</returns>
+    public static FileOwner? Find(string user) =>
+        File.Exists("/etc/passwd")
+        && File.ReadLines("/etc/passwd").Select(static line => line.Split(':'))
+            .FirstOrDefault(entry => entry.Length > 3 && (entry[0] == user || entry[2] == user)) is { } found
+        && uint.TryParse(found[2], CultureInfo.InvariantCulture, out uint userId)
+        && uint.TryParse(found[3], CultureInfo.InvariantCulture, out uint groupId)
+            ? new FileOwner(userId, groupId)
+            : null;
+
+    /// <summary>Of a link, the link itself changes its owner.</summary>
+    /// <exception cref="IOException">The system refuses.</exception>
+    public void Take(string path)
+    {
+        if (lchown(path, UserId, GroupId) != 0)
+            throw new IOException($"chown {Name} {path}: {Marshal.GetLastPInvokeErrorMessage()}");
+    }
+
+    [LibraryImport("libc", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int lchown(string path, uint user, uint group);
+
+    [LibraryImport("libc")]
+    private static partial uint geteuid();
+}

@@ -1,0 +1,55 @@
+using Etcd.Bolt;
+using Etcd.Foundation.Files;
+using Etcd.Protocol.Raft;
+using Etcd.Store.AtRest;
+using Etcd.Store.Membership;
+using Etcd.Store.V2;
+using Etcd.Wal;
+using Etcd.Wal.Snapshots;
+
+namespace Etcd.Offline.Restore;
+
+/// <summary>Turns the database in the draft of a <see cref="MemberReplacement"/> into a member of a new cluster
+/// (docs/formats/disk.md#restoring-in-place).</summary>
+public sealed class MemberRestore(IFileSystem files, MemberFolders draft, CancellationToken cancellationToken)
+{
+    private readonly OfflineDatabase _databases = new(files, OfflineDatabase.DefaultLockTimeout, cancellationToken);
+
+    /// <summary>Makes the database of a snapshot.</summary>
+    /// <returns>Its SHA-256.</returns>
+    /// <exception cref="OfflineException">The snapshot is not sound.</exception>
+    public byte[] Copy(SnapshotFile snapshot, string snapshotPath, bool skipsHashCheck)
+    {
+        SnapshotChecksum checksum = SnapshotCopy.Write(files, snapshot, draft.Database, skipsHashCheck, cancellationToken);
+        if (skipsHashCheck)
+        {
+            using BoltDatabase database = _databases.Write(draft.Database);
+            SnapshotCopy.CheckPages(database, snapshotPath, cancellationToken);
+        }
+        return checksum.Computed;
+    }
+
+    public StoredContent ReadContent()
+    {
+        using BoltDatabase database = _databases.Read(draft.Database);
+        using BoltReadTransaction transaction = database.BeginRead();
+        return StoredContent.Read(transaction);
+    }
+
+    /// <param name="name">Of this member.</param>
+    /// <param name="revision">The store continues here, and all before counts as compacted.</param>
+    /// <param name="v2">Of the old cluster; gets the new members.</param>
+    /// <param name="version">The old cluster's; null lets the members decide.</param>
+    public MemberMetadata Write(IReadOnlyList<StoredMember> members, string name, long revision, V2Store v2, ClusterVersion? version)
+    {
+        var cluster = new NewCluster(members);
+        using (BoltDatabase database = _databases.Write(draft.Database))
+        {
+            cluster.TakeOver(database, revision);
+            NewCluster.ClearAlarms(database);
+        }
+        var position = new SnapshotMetadata(cluster.ConfState, cluster.LastIndex, NewCluster.Term);
+        new SnapshotDirectory(files, draft.Snap).Save(new Snapshot(position, cluster.MakeV2Document(v2, version)));
+        return FirstLog.Write(files, draft.Wal, members, name, position);
+    }
+}

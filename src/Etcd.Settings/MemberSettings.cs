@@ -1,0 +1,101 @@
+namespace Etcd.Settings;
+
+/// <summary>The settings that say who a member is and where its data lies, as its server would read them: a config file alone, or else
+/// flags before variables. Values are not checked, and other settings are skipped.</summary>
+public sealed class MemberSettings
+{
+    public const string Name = "name", DataDirectory = "data-dir", WalDirectory = "wal-dir", PeerUrls = "initial-advertise-peer-urls";
+    public const string InitialCluster = "initial-cluster", ClusterState = "initial-cluster-state", ConfigFile = "config-file";
+
+    private static readonly string[] s_discovery = ["discovery", "discovery-srv", "discovery-token"];
+    private static readonly string[] s_names = [Name, DataDirectory, WalDirectory, PeerUrls, InitialCluster, ClusterState, .. s_discovery];
+
+    private readonly Dictionary<string, string> _values = [];
+
+    private MemberSettings()
+    {
+    }
+
+    /// <summary>Of the config file, if the settings are from one.</summary>
+    public string? FilePath { get; private set; }
+
+    public bool IsEmpty => _values.Count == 0;
+
+    public bool UsesDiscovery => s_discovery.Any(_values.ContainsKey);
+
+    /// <returns>Null if it is not set, or empty.</returns>
+    public string? this[string name] => _values.GetValueOrDefault(name);
+
+    /// <param name="arguments">The server's, without its name.</param>
+    /// <param name="workingDirectory">The server's.</param>
+    /// <exception cref="SettingsException">The config file cannot be used.</exception>
+    public static MemberSettings Read(
+        IReadOnlyList<string> arguments, IReadOnlyDictionary<string, string> variables, string workingDirectory, Action<string> warn)
+    {
+        string? Find(string name)
+        {
+            string variable = "ETCD_" + name.ToUpperInvariant().Replace('-', '_');
+            return FindFlag(arguments, name) ?? (variables.GetValueOrDefault(variable) is { Length: > 0 } given
+                ? VariableValue.Clean(variable, given, isSecret: false, warn)
+                : null);
+        }
+        var settings = new MemberSettings();
+        if (Find(ConfigFile) is { Length: > 0 } file)
+            settings.ReadFile(Path.Combine(workingDirectory, file));
+        else
+            Array.ForEach(s_names, name => settings.Set(name, Find(name)));
+        return settings;
+    }
+
+    /// <summary>Each of these flags has a value, and the last one counts.</summary>
+    private static string? FindFlag(IReadOnlyList<string> arguments, string name)
+    {
+        string? value = null;
+        for (int i = 0; i < arguments.Count; i++)
+        {
+            string[] parts = arguments[i].TrimStart('-').Split('=', 2);
+            if (arguments[i].StartsWith('-') && parts[0] == name)
+                value = parts.Length == 2 ? parts[1] : arguments.ElementAtOrDefault(++i);
+        }
+        return value;
+    }
+
+    private void ReadFile(string path)
+    {
+        FilePath = path;
+        if (YamlFile.Read(path, out YamlMap? root) is { } problem)
+            throw new SettingsException(problem);
+        // As in the server: of two spellings the one in small letters counts, and so does a line that is indented too far.
+        foreach ((string key, YamlItem item) in (root?.Pairs ?? []).OrderByDescending(static pair => pair.Key.Any(char.IsAsciiLetterUpper)))
+        {
+            if (item is not YamlMap section || IsKnown(key))
+            {
+                Take(key, item);
+                continue;
+            }
+            bool isDiscovery = key.Equals("discovery-config", StringComparison.OrdinalIgnoreCase);
+            foreach ((string inner, YamlItem value) in section.Pairs)
+                Take(isDiscovery ? "discovery-" + inner : inner, value);
+        }
+    }
+
+    private static bool IsKnown(string key) => s_names.Contains(key, StringComparer.OrdinalIgnoreCase);
+
+    private void Take(string key, YamlItem item)
+    {
+        if (!IsKnown(key))
+            return;
+        Set(key.ToLowerInvariant(), item switch
+        {
+            YamlText text => text.IsNull ? null : text.Value,
+            YamlList list => string.Join(',', list.Items.Select(static each => (each as YamlText)?.Value)),
+            _ => throw new SettingsException($"{FilePath} line {item.Line}: {key} has one value and not settings of its own"),
+        });
+    }
+
+    private void Set(string name, string? value)
+    {
+        if (value is { Length: > 0 })
+            _values[name] = value;
+    }
+}

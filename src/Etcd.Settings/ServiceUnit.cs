@@ -1,0 +1,94 @@
+using System.Text.RegularExpressions;
+
+namespace Etcd.Settings;
+
+/// <summary>How a systemd unit, with its drop-ins and environment files, starts its program.</summary>
+/// <param name="Command">The program and its arguments, with variables replaced.</param>
+/// <param name="User">Empty for root.</param>
+public sealed partial record ServiceUnit(
+    string Name, IReadOnlyList<string> Command, IReadOnlyDictionary<string, string> Variables, string WorkingDirectory, string User)
+{
+    /// <summary>Where systemd looks for units; the first wins.</summary>
+    public static IReadOnlyList<string> Folders { get; } =
+        ["/etc/systemd/system", "/run/systemd/system", "/usr/local/lib/systemd/system", "/usr/lib/systemd/system", "/lib/systemd/system"];
+
+    /// <returns>Null if no folder has it. A masked unit is passed over: people mask a service to keep it stopped.</returns>
+    public static string? Find(string name, IEnumerable<string> folders) => folders.Select(folder => Path.Combine(folder, name))
+        .FirstOrDefault(static path => File.Exists(path) && new FileInfo(path).LinkTarget != "/dev/null");
+
+    /// <param name="folders">Searched for drop-ins.</param>
+    /// <exception cref="SettingsException">A file is unreadable, or the unit starts nothing.</exception>
+    public static ServiceUnit Read(string path, IEnumerable<string> folders, string hostName)
+    {
+        IEnumerable<string> dropIns = folders.Select(folder => Path.Combine(folder, Path.GetFileName(path) + ".d")).Where(Directory.Exists)
+            .SelectMany(static folder => Directory.EnumerateFiles(folder, "*.conf"))
+            .DistinctBy(Path.GetFileName).OrderBy(Path.GetFileName, StringComparer.Ordinal);
+        Dictionary<string, List<string>> settings = [];
+        foreach (string file in dropIns.Prepend(path))
+            ReadSettings(file, settings);
+        IEnumerable<string> All(string key) => settings.GetValueOrDefault(key, []).Select(value => Specify(value, path, hostName));
+
+        Dictionary<string, string> variables = [];
+        foreach (string[] pair in All("Environment").SelectMany(Words).Select(static word => word.Split('=', 2)))
+            variables[pair[0]] = pair.ElementAtOrDefault(1) ?? "";
+        foreach (string file in All("EnvironmentFile").Where(static file => file[0] != '-' || IsThere(file[1..])))
+            EnvironmentFile.Read(file.TrimStart('-'), variables, skipsOtherLines: true);
+        string start = All("ExecStart").LastOrDefault() ?? throw new SettingsException($"{path} is not a unit with an ExecStart= line");
+        return new ServiceUnit(
+            Path.GetFileName(path), [.. Words(start).SelectMany(word => Expand(word, variables))], variables,
+            All("WorkingDirectory").LastOrDefault("/").TrimStart('-'), All("User").LastOrDefault(""));
+    }
+
+    /// <summary>Splits at blanks outside quotes, and removes the quotes.</summary>
+    public static IEnumerable<string> Words(string line) =>
+        Word().Matches(line).Select(static word => Quoted().Replace(word.Value, "${text}"));
+
+    /// <summary>A file in a folder that this user may not enter counts as there: skipping it would give other settings than the
+    /// member's.</summary>
+    private static bool IsThere(string path) => File.Exists(path) || Foundation.Files.AccessProblem.FindForReading(path) is not null;
+
+    private static void ReadSettings(string path, Dictionary<string, List<string>> settings)
+    {
+        IEnumerable<string> lines = EnvironmentFile.ReadText(path).Split('\n', StringSplitOptions.TrimEntries)
+            .Where(static line => line is not ['#' or ';', ..]);
+        string section = "";
+        foreach (string line in string.Join('\n', lines).Replace("\\\n", " ", StringComparison.Ordinal).Split('\n'))
+        {
+            section = line is ['[', ..] ? line : section;
+            if (section != "[Service]" || line.Split('=', 2, StringSplitOptions.TrimEntries) is not [var key, var value])
+                continue;
+            // An empty value takes back the earlier ones.
+            settings[key] = value.Length == 0 ? [] : [.. settings.GetValueOrDefault(key, []), value];
+        }
+    }
+
+    /// <summary>Replaces the specifiers that units of etcd use. Others stay as they are.</summary>
+    private static string Specify(string value, string path, string hostName) => Specifier().Replace(value, match => match.Value switch
+    {
+        "%H" => hostName,
+        "%l" => hostName.Split('.')[0],
+        "%n" => Path.GetFileName(path),
+        "%N" or "%p" => Path.GetFileNameWithoutExtension(path),
+        "%S" => "/var/lib",
+        "%E" => "/etc",
+        "%%" => "%",
+        _ => match.Value,
+    });
+
+    private static IEnumerable<string> Expand(string word, Dictionary<string, string> variables) =>
+        word is ['$', not '{', ..]
+            ? Words(variables.GetValueOrDefault(word[1..], ""))
+            : [Variable().Replace(word, match => variables.GetValueOrDefault(match.Groups["name"].Value, ""))];
+
+    [GeneratedRegex("""("(\\.|[^"\\])*"|'[^']*'|\S)+""", RegexOptions.ExplicitCapture)]
+    private static partial Regex Word();
+
+    [GeneratedRegex("""("(?<text>(\\.|[^"\\])*)"|'(?<text>[^']*)')""", RegexOptions.ExplicitCapture)]
+    private static partial Regex Quoted();
+
+    [GeneratedRegex("%.")]
+    private static partial Regex Specifier();
+
+    [GeneratedRegex(@"\$\{(?<name>\w+)\}", RegexOptions.ExplicitCapture)]
+    private static partial Regex Variable();
+}

@@ -1,0 +1,4 @@
+namespace Etcd.Settings;
+
+/// <summary>A file of settings cannot be used. The message names the file, and the line if there is one.</summary>
+public sealed class SettingsException(string message, Exception? cause = null) : Exception(message, cause);

@@ -1,0 +1,54 @@
+using System.Text;
+using Etcd.Bolt;
+using Etcd.Foundation;
+using Etcd.Protocol.Rpc;
+using Etcd.Store.Backend;
+using Etcd.Store.Membership;
+using Etcd.Store.Mvcc;
+
+namespace Etcd.Store.AtRest;
+
+/// <summary>What a database holds besides its keys. Reading it builds no index.</summary>
+public sealed record StoredContent(
+    long Revision, bool IsAuthEnabled, IReadOnlyList<string> Users, long Leases, IReadOnlyList<AlarmType> Alarms,
+    IReadOnlyList<StoredMember> Members, ClusterVersion? Version)
+{
+    /// <exception cref="CorruptException">A record is damaged.</exception>
+    /// <exception cref="BoltException">It is not a database of etcd.</exception>
+    public static StoredContent Read(BoltReadTransaction transaction)
+    {
+        try
+        {
+            return new StoredContent(
+                ReadRevision(transaction),
+                All(transaction, Bucket.Auth, static (key, value) => key.SequenceEqual("authEnabled"u8) && value is [1]).Contains(true),
+                All(transaction, Bucket.AuthUsers, static (key, _) => Encoding.UTF8.GetString(key)),
+                All(transaction, Bucket.Lease, static (_, _) => true).Count,
+                [.. All(transaction, Bucket.Alarm, static (key, _) => AlarmMember.Parser.ParseFrom(key).Alarm).Distinct()],
+                All(transaction, Bucket.Members, static (_, value) => MemberJson.Decode(value, new StoredMember(0))),
+                StoredVersions.Read(transaction).Cluster);
+        }
+        catch (Exception damage) when (damage is FormatException or Google.Protobuf.InvalidProtocolBufferException)
+        {
+            throw new CorruptException("db", -1, $"the record of a member or an alarm cannot be read: {damage.Message}");
+        }
+    }
+
+    /// <summary>Of the last record, or of the last compaction if that has removed the record.</summary>
+    public static long ReadRevision(BoltReadTransaction transaction) => Math.Max(
+        Math.Max(1, DatabaseSummary.LastRevision(transaction)),
+        transaction.Bucket(BucketNames.Of(Bucket.Meta)).TryGet(MetaRecords.ScheduledCompaction, out ReadOnlySpan<byte> compacted)
+            ? RevisionKey.Parse(compacted, out _).Main
+            : 0);
+
+    private static List<T> All<T>(BoltReadTransaction transaction, Bucket name, Func<ReadOnlySpan<byte>, ReadOnlySpan<byte>, T> read)
+    {
+        List<T> all = [];
+        if (!transaction.TryGetBucket(BucketNames.Of(name), out BoltBucket bucket))
+            return all;
+        BoltCursor records = bucket.Cursor();
+        for (bool found = records.First(); found; found = records.Next())
+            all.Add(read(records.Key, records.Value));
+        return all;
+    }
+}

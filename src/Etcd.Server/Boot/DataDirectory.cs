@@ -13,6 +13,9 @@ internal static class DataDirectory
     /// <summary>Names that a new file system has, and that are nobody's data.</summary>
     private const string RecoveryFolder = "lost+found";
 
+    /// <summary>What <c>etcdutl restore</c> calls the new and the old <c>member</c> (docs/formats/disk.md#restoring-in-place).</summary>
+    private const string RestoreDraft = "member.restoring", RestoreAsidePrefix = "member.before-restore-";
+
     /// <exception cref="BootException">This user may not use the folders or a file in them, or they hold something else.</exception>
     public static void Check(IFileSystem files, MemberOptions options, Logger log)
     {
@@ -138,14 +141,20 @@ internal static class DataDirectory
 
     private static void CheckLayout(IFileSystem files, string dataDirectory, Logger log)
     {
-        bool member = false, proxy = false;
+        bool member = false, proxy = false, draft = false, aside = false;
         foreach (string name in files.List(dataDirectory))
         {
             member |= name == "member";
             proxy |= name == "proxy";
-            if (name is not ("member" or "proxy" or "fixtures" or RecoveryFolder))
+            draft |= name == RestoreDraft;
+            bool isAside = name.StartsWith(RestoreAsidePrefix, StringComparison.Ordinal);
+            aside |= isAside;
+            if (!isAside && name is not ("member" or "proxy" or "fixtures" or RecoveryFolder))
                 log.Warn("found invalid file under data directory", ("filename", name), ("data-dir", dataDirectory));
         }
+        // Without its folder the member would begin again, empty.
+        if (draft && aside && !member)
+            throw new BootException($"a restore into {dataDirectory} was interrupted", "run the same `etcdutl restore` again");
         if (member && proxy)
         {
             throw new BootException(

@@ -1,4 +1,5 @@
 using Etcd.Cli;
+using Etcdctl.Commands.Archive;
 using Etcdctl.Commands.Checks;
 using Etcdctl.Commands.Transactions;
 using Etcdctl.Globals;
@@ -20,6 +21,7 @@ internal static class RootCommand
         return root.Add(
             TxnCommand.Create(), WatchCommand.Create(), LeaseCommands.Create(), MemberCommands.Create(), EndpointCommands.Create(),
             SnapshotCommands.Create(), AuthCommands.Create(), UserCommands.Create(), RoleCommands.Create(), LockCommand.Create(),
-            ElectCommand.Create(), CheckCommands.Create(), DoctorCommand.Create(), MakeMirrorCommand.Create(), PkiCommands.Create());
+            ElectCommand.Create(), CheckCommands.Create(), DoctorCommand.Create(), MakeMirrorCommand.Create(), PkiCommands.Create(),
+            ArchiveCommands.Create());
     }
 }

@@ -49,7 +49,7 @@ internal static class EnvironmentFlags
         _ => flag.Value,
     };
 
-    private static string VariableOf(Flag flag) => Prefix + flag.Name.ToUpperInvariant().Replace('-', '_');
+    public static string VariableOf(Flag flag) => Prefix + flag.Name.ToUpperInvariant().Replace('-', '_');
 
     private static IEnumerable<Flag> Inherited(Command command)
     {

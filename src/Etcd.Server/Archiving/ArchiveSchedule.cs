@@ -48,5 +48,6 @@ internal static class ArchiveSchedule
 
     private static bool IsAfter(BaseHeader header, Proof proof) => header.Anchor.AgeMilliseconds > proof.AgeMilliseconds;
 
-    private static TimeSpan Since(long ageMilliseconds, SegmentHeader head) => TimeSpan.FromMilliseconds(head.AgeMilliseconds - ageMilliseconds);
+    private static TimeSpan Since(long ageMilliseconds, SegmentHeader head) =>
+        TimeSpan.FromMilliseconds(head.AgeMilliseconds - ageMilliseconds);
 }

@@ -198,7 +198,8 @@ internal sealed class Archiver
                 continue;
             if (!await _reading.TryAsync(async () => _timeline = await Timeline.ReadAsync(reader, _stopping.Token), _stopping.Token))
                 continue;
-            (readAt, interval) = (_clock.GetTimestamp(), TimeSpan.FromTicks(Math.Clamp(2 * interval.Ticks, s_firstRead.Ticks, s_longestRead.Ticks)));
+            readAt = _clock.GetTimestamp();
+            interval = TimeSpan.FromTicks(Math.Clamp(2 * interval.Ticks, s_firstRead.Ticks, s_longestRead.Ticks));
             if (await TakeBaseIfDueAsync(reader))
                 interval = TimeSpan.Zero;
             await PruneAsync();

@@ -29,14 +29,15 @@ internal sealed class ChainFollower(IObjectStore store, TimelineClaim claim, Tim
     /// <summary>For how long the store has responded and the chain has not grown.</summary>
     public TimeSpan Standstill => clock.GetElapsedTime(_changedAt);
 
-    /// <summary>After a failure nothing that was seen before counts: a segment may have been created, or the retention may have passed.</summary>
+    /// <summary>After a failure: a segment may have been created, or the retention may have passed.</summary>
     public void Forget() => _mustList = true;
 
     public void Wrote(Hashed<SegmentHeader> segment)
     {
         if (_reader?.Number != segment.Header.Timeline.Number)
             _reader = new TimelineReader(store, segment.Header.Timeline.Number);
-        (End, IsOwn, FreeTimeline, _changedAt) = (new ChainEnd(segment, segment.Header.Sequence + 1, null), true, null, clock.GetTimestamp());
+        End = new ChainEnd(segment, segment.Header.Sequence + 1, Damage: null);
+        (IsOwn, FreeTimeline, _changedAt) = (true, null, clock.GetTimestamp());
         claim.Take(segment.Header.Timeline);
     }
 

@@ -4,8 +4,8 @@ using Etcd.Protocol.Errors;
 
 namespace Etcd.Server.Archiving;
 
-/// <summary>Runs the attempts of one of the archive's jobs: notes and logs what fails, and says when to try again. No failure of the archive
-/// stops the member.</summary>
+/// <summary>Runs the attempts of one of the archive's jobs: notes and logs what fails, and says when to try again. No failure of the
+/// archive stops the member.</summary>
 /// <param name="job">Completes "failed to …".</param>
 /// <param name="longestRest">After failures the rest doubles from a second up to this.</param>
 internal sealed class JobHealth(string job, TimeSpan longestRest, TimeProvider clock, Logger log)

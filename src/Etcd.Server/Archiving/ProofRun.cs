@@ -10,9 +10,9 @@ using Etcd.Store.Mvcc;
 namespace Etcd.Server.Archiving;
 
 /// <summary>One proof: restores the archive into a scratch file, compares the result with the member's own state at the same index, and
-/// stores the verdict in the archive.</summary>
-/// <remarks>It rests for as long as it works, and gives up before the member runs short of memory or disk space. That, and a store that
-/// is down, is no verdict: the proof is tried again.</remarks>
+/// stores the result in the archive.</summary>
+/// <remarks>It rests for as long as it works, and gives up before the member runs short of memory or disk space. Then, and when the store
+/// is down, it is tried again later.</remarks>
 /// <param name="head">The chain's end as this member knows it at the moment.</param>
 internal sealed class ProofRun(
     IObjectStore store, ArchiveSource source, Func<SegmentHeader> head, MemoryAccountant memory, IFileSystem files, MemberOptions options,
@@ -32,7 +32,7 @@ internal sealed class ProofRun(
 
     private string Elsewhere => $"or run `etcdutl archive verify {store.Url}` on another machine and set --archive-proof-interval=0";
 
-    /// <summary>Returns without a verdict if the moment is unsuitable.</summary>
+    /// <summary>Returns without a result if the moment is unsuitable.</summary>
     public async Task RunAsync()
     {
         long began = _shiftBegan = clock.GetTimestamp();
@@ -67,9 +67,8 @@ internal sealed class ProofRun(
     private async Task<(Mark, Summary)?> CaptureAsync()
     {
         StoreRooms rooms = source.Rooms;
-        Tuple<Mark, Summary>? captured = await source.CaptureAsync(
-            mark => Tuple.Create(mark, new Summary(0, rooms.Mvcc.CompactedRevision, rooms.Auth.Current.Revision, rooms.Leases.Count, rooms.V2.Index)),
-            stopping);
+        Summary Summarize() => new(Hash: 0, rooms.Mvcc.CompactedRevision, rooms.Auth.Current.Revision, rooms.Leases.Count, rooms.V2.Index);
+        Tuple<Mark, Summary>? captured = await source.CaptureAsync(mark => Tuple.Create(mark, Summarize()), stopping);
         // Compat: the hash of a store without keys counts the records that a compaction has not removed yet.
         if (captured is not var (mark, live) || (rooms.Mvcc.HasCompactionWork && rooms.Mvcc.KeyCount == 0))
             return null;
@@ -82,15 +81,15 @@ internal sealed class ProofRun(
     private async Task<Timeline?> WaitForArchiveAsync(TimelineName name, Mark mark)
     {
         long chainStart = head().ChainStart;
-        for (long began = clock.GetTimestamp(); head().Mark.Index < mark.Index; await Task.Delay(PendingMarks.Interval / 4, clock, stopping))
+        for (long began = clock.GetTimestamp(); head().Mark.Index < mark.Index;)
         {
             if (clock.GetElapsedTime(began) > s_archivingLimit)
                 return null;
+            await Task.Delay(PendingMarks.Interval / 4, clock, stopping);
         }
         Timeline? timeline = await Timeline.ReadAsync(new TimelineReader(store, name.Number), stopping);
-        return timeline?.Name == name && timeline.Head.ChainStart == chainStart && ArchiveSchedule.LastBase(timeline, timeline.Head) is not null
-            ? timeline
-            : null;
+        bool isSameChain = timeline?.Name == name && timeline.Head.ChainStart == chainStart;
+        return isSameChain && ArchiveSchedule.LastBase(timeline, timeline!.Head) is not null ? timeline : null;
     }
 
     private async Task<(string Base, string Failure)> CompareAsync(Timeline timeline, Mark mark, Summary live)

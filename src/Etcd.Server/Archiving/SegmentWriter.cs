@@ -121,7 +121,7 @@ internal sealed class SegmentWriter(
         if (!await CreateAsync(header, _payload.WrittenMemory, cancellationToken))
             return false;
         if (header.RunStart != head.RunStart)
-            log.Warn("the clock is behind the archive's last mark; some times can be restored only by revision", ("last-mark", head.Mark.Time));
+            log.Warn("the clock is behind the archive's last mark; restore the overlap by revision", ("last-mark", head.Mark.Time));
         return true;
     }
 

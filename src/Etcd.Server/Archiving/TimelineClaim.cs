@@ -70,7 +70,7 @@ internal sealed class TimelineClaim(ArchiveSource source, UnarchivedEntries entr
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            // A full disk is no reason to stop the backup.
+            // The backup goes on, also with a full disk.
             log.Warn("cannot note the archive's timeline in the data directory", LogField.Error(failure));
         }
     }

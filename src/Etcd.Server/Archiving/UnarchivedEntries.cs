@@ -28,7 +28,7 @@ internal sealed class UnarchivedEntries : IDisposable
     /// <summary>About how much the log has grown since <see cref="ReadAsync"/>.</summary>
     public long NewBytes => _storage.AppendedBytes - _appendedAtLastRead;
 
-    /// <summary>Whether a snapshot at this index would keep the next start from reading entries that are still wanted. Any thread.</summary>
+    /// <summary>Whether a snapshot at this index would keep the next start from reading wanted entries. Any thread.</summary>
     public bool AreNeededUpTo(ulong index) => Volatile.Read(ref _keptFrom) is var from && from <= index && !IsGone(from);
 
     /// <param name="index">The chain's last entry: it is kept to be compared.</param>

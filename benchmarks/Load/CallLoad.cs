@@ -43,6 +43,27 @@ internal static class CallLoad
         await RunAsync(transports, transport => new CallConnection(transport, "/etcdserverpb.KV/Put", RandomPuts(keys), token: null), Calls, duration, perSecond);
     }
 
+    /// <summary>As <see cref="ChurnAsync"/> at full speed, with 500 calls in flight and a <see cref="RandomText"/> in each.</summary>
+    public static async Task ChurnRandomTextAsync(Uri url, int keys, TimeSpan duration)
+    {
+        const int Connections = 10, Calls = 50;
+        RandomText.Take(0); // Makes the pool before the clock runs.
+        Stream[] transports = await ConnectAllAsync(url, Connections, certificates: null);
+        await RunAsync(transports, Connect, Calls, duration, double.PositiveInfinity);
+
+        CallConnection Connect(Stream transport)
+        {
+            Func<byte[]> nextPut = RandomPuts(keys);
+            return new CallConnection(transport, "/etcdserverpb.KV/Put", () => WithRandomValue(nextPut()), token: null);
+        }
+    }
+
+    private static byte[] WithRandomValue(byte[] put)
+    {
+        RandomText.Take(ValueBytes).CopyTo(put.AsMemory(put.Length - ValueBytes));
+        return put;
+    }
+
     private static Func<byte[]> RandomPuts(int keys)
     {
         byte[] body = Frames.WithGrpcPrefix(new PutRequest { Key = Text("fill/00000000"), Value = Value(ValueBytes) }.ToByteArray());

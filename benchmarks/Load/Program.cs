@@ -28,6 +28,7 @@ internal static class Program
                             renew ENDPOINT SECONDS              expire ENDPOINT LEASES SECONDS      churn ENDPOINT KEYS SECONDS PUTS-PER-SECOND
                             leader ENDPOINT,…    failover ENDPOINT,… PID    add ENDPOINT PEER-URL    caught-up ENDPOINT OTHER
                             calls URL put|range|login[+token] SECONDS CONNECTIONS CALLS [CERTIFICATES]
+                            fill-random ENDPOINT KEYS VALUE-BYTES                                   churn-random ENDPOINT KEYS SECONDS
                             floods --help
                 """);
             return 2;
@@ -37,6 +38,8 @@ internal static class Program
         {
             case "frame": WriteFrame(endpoint, arguments[2]); break;
             case "fill": await FillAsync(endpoint, first, second, arguments.ElementAtOrDefault(4) ?? "fill/"); break;
+            case "fill-random": await FillAsync(endpoint, first, () => UnsafeByteOperations.UnsafeWrap(RandomText.Take(second)), "fill/"); break;
+            case "churn-random": await CallLoad.ChurnRandomTextAsync(new Uri($"http://{endpoint}"), first, TimeSpan.FromSeconds(second)); break;
             case "watch": await Crowds.WatchOneKeyAsync(endpoint, first, TimeSpan.FromSeconds(second)); break;
             case "revision": await RevisionAsync(endpoint); break;
             case "single" when arguments[2] == "until": await SingleAsync(endpoint, _ => !File.Exists(arguments[3])); break;
@@ -75,10 +78,15 @@ internal static class Program
         File.WriteAllBytes(path, Frames.WithGrpcPrefix(message));
     }
 
-    private static async Task FillAsync(string endpoint, int keys, int valueBytes, string prefix)
+    private static Task FillAsync(string endpoint, int keys, int valueBytes, string prefix)
+    {
+        ByteString value = Value(valueBytes);
+        return FillAsync(endpoint, keys, () => value, prefix);
+    }
+
+    private static async Task FillAsync(string endpoint, int keys, Func<ByteString> value, string prefix)
     {
         using var client = new EtcdClient(endpoint);
-        ByteString value = Value(valueBytes);
         long started = Stopwatch.GetTimestamp();
         int next = 0;
         await Task.WhenAll(Enumerable.Range(0, FillTasks).Select(async _ =>
@@ -87,7 +95,7 @@ internal static class Program
             {
                 var batch = new TxnRequest();
                 for (int key = start; key < Math.Min(start + FillBatch, keys); key++)
-                    batch.Success.Add(Operation.Put(Text($"{prefix}{key:D8}"), value));
+                    batch.Success.Add(Operation.Put(Text($"{prefix}{key:D8}"), value()));
                 await client.Kv.TxnAsync(batch, CancellationToken.None);
             }
         }));

@@ -61,9 +61,9 @@ internal static class ExportCommand
         progress.Show(() => $"writing the snapshot: {ByteCount.Format(done)} of {ByteCount.Format(total)}");
         for (int read; (read = snapshot.Read(chunk)) > 0; done += (ulong)read)
         {
-            cancellationToken.ThrowIfCancellationRequested();
             hash.Append(chunk.AsSpan(0, read));
             target.Write(chunk.AsSpan(0, read));
+            cancellationToken.ThrowIfCancellationRequested();
         }
         target.Write(hash.Finish());
     }

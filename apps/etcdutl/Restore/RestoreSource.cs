@@ -74,8 +74,9 @@ internal sealed record RestoreSource(StoredContent Content, V2Store V2, string M
     {
         // The timeline that the other members have begun is written, as it should be.
         Timeline? last = archive.Timelines.LastOrDefault(each => each.Name.Number != pinned?.NextTimeline);
-        if (last is not null && (TimeProvider.System.GetUtcNow() - last.Head.Mark.Time).Duration() is var age && age < s_stillWritten)
+        if (last is not null && TimeProvider.System.GetUtcNow() - last.Head.Mark.Time is var age && age < s_stillWritten)
         {
+            age = age > TimeSpan.Zero ? age : TimeSpan.Zero; // The writer's clock is ahead.
             archive.Progress.Warn($"timeline {last.Name.Number} was written {age.TotalSeconds:0} s ago. If a member of the old cluster "
                 + "still runs, stop it: its later writes are not restored, and the restored cluster cannot archive until it is silent");
         }

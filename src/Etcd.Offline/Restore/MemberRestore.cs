@@ -13,6 +13,9 @@ namespace Etcd.Offline.Restore;
 /// (docs/formats/disk.md#restoring-in-place).</summary>
 public sealed class MemberRestore(IFileSystem files, MemberFolders draft, CancellationToken cancellationToken)
 {
+    /// <summary>The database gains only a few pages, and a larger one is mapped whole.</summary>
+    private const long FirstMapBytes = 1 << 20;
+
     private readonly OfflineDatabase _databases = new(files, OfflineDatabase.DefaultLockTimeout, cancellationToken);
 
     /// <summary>Makes the database of a snapshot.</summary>
@@ -23,7 +26,7 @@ public sealed class MemberRestore(IFileSystem files, MemberFolders draft, Cancel
         SnapshotChecksum checksum = SnapshotCopy.Write(files, snapshot, draft.Database, skipsHashCheck, cancellationToken);
         if (skipsHashCheck)
         {
-            using BoltDatabase database = _databases.Write(draft.Database);
+            using BoltDatabase database = _databases.Write(draft.Database, FirstMapBytes);
             SnapshotCopy.CheckPages(database, snapshotPath, cancellationToken);
         }
         return checksum.Computed;
@@ -43,7 +46,7 @@ public sealed class MemberRestore(IFileSystem files, MemberFolders draft, Cancel
     public MemberMetadata Write(IReadOnlyList<StoredMember> members, string name, long revision, V2Store v2, ClusterVersion? version)
     {
         var cluster = new NewCluster(members);
-        using (BoltDatabase database = _databases.Write(draft.Database))
+        using (BoltDatabase database = _databases.Write(draft.Database, FirstMapBytes))
         {
             cluster.TakeOver(database, revision);
             NewCluster.ClearAlarms(database);

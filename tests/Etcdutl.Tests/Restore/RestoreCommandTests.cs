@@ -1,0 +1,242 @@
+using System.Text.RegularExpressions;
+using Etcd.Archive.Format;
+using Etcd.Client;
+using Etcd.Client.V2;
+using Etcd.Foundation.Files;
+using Etcd.Protocol.Errors;
+using Etcd.Protocol.Rpc;
+using Etcd.TestKit;
+using Etcdutl.Tests.Archive;
+using Google.Protobuf;
+using Interop.Servers;
+
+namespace Etcdutl.Tests.Restore;
+
+/// <summary>Every command line here names its settings, so that none finds this machine's etcd.service.</summary>
+[Collection(RecordedArchive.Name)]
+public sealed partial class RestoreCommandTests(RecordedArchive archive) : IDisposable
+{
+    private const string Two = "a=http://10.0.0.1:2380,b=http://10.0.0.2:2380";
+
+    private readonly TempDirectory _folder = new();
+
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    private string Data => _folder.Combine("data");
+
+    public void Dispose() => _folder.Dispose();
+
+    [Fact]
+    public async Task Restore_Archive_ServesItsContentInANewClusterAndThenRejectsARestore()
+    {
+        string wal = _folder.Combine("wal"), settings = _folder.Combine("etcd.yaml");
+        File.WriteAllText(settings, $"name: a\ndata-dir: {Data}\nwal-dir: {wal}\ninitial-cluster-state: existing\n");
+
+        string report = (await Tool.RunAsync("restore", archive.Url, "--config-file", settings)).Succeeded().Output;
+
+        Assert.Contains("  users     alice, with the passwords", report, StringComparison.Ordinal);
+        Assert.Contains("  leases    1, with their keys", report, StringComparison.Ordinal);
+        Assert.Contains("  alarms    cleared: CORRUPT", report, StringComparison.Ordinal);
+        Assert.Equal(Claim.Restored, Claim.Read(RealFileSystem.Instance, Path.Combine(Data, "member")));
+        using var server = new EtcdProcess(EtcdProgram.Ours, Data, "a", "--wal-dir", wal, "--enable-v2");
+        server.Start();
+        using EtcdClient client = ArchivingServer.ClientOf(server);
+        using var v2 = new V2Client(new V2ClientOptions { Endpoints = [new Uri("http://" + server.Endpoint)] });
+        Assert.Equal("late", await client.Kv.GetStringAsync("k", Token));
+        Assert.Equal("kept", (await v2.Keys.GetAsync("/old", new V2GetOptions(), Token)).Node!.Value);
+        Assert.Equal(3600, (await client.Lease.TimeToLiveAsync(7, withKeys: false, Token)).GrantedTTL);
+        ResponseHeader header = (await client.Kv.PutAsync("k", "restored", Token)).Header;
+        Assert.Equal((2_000_000_001, ClusterOf(report)), (header.Revision, $"{header.ClusterId:x}"));
+        Assert.NotEqual(archive.ClusterId, header.ClusterId);
+        var before = new RangeRequest { Key = ByteString.CopyFromUtf8("k"), Revision = archive.Late };
+        Assert.True((await Assert.ThrowsAsync<EtcdClientException>(() => client.Kv.RangeAsync(before, Token))).Is(EtcdError.Compacted));
+
+        await AssertRejectedAsync("the member is running", archive.Url, "--config-file", settings);
+        server.Stop();
+        await AssertRejectedAsync("--bump-revision 4000000000", archive.Url, "--config-file", settings);
+        Assert.Contains(
+            "raised to 5000000000",
+            (await Tool.RunAsync("restore", archive.Url, "--config-file", settings, "--bump-revision", "4000000000")).Succeeded().Output,
+            StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Restore_SnapshotOfGosEtcd_RunsThereAfterThisServer()
+    {
+        string wal = _folder.Combine("wal");
+        string report = await RestoreAsync(Tool.Snapshot(_folder, "v35-mixed"), "--wal-dir", wal);
+
+        Assert.Contains("  version   3.5,", report, StringComparison.Ordinal);
+        foreach (string program in new[] { RealTool.RequireEtcd35("etcd"), EtcdProgram.Ours, RealTool.RequireEtcd35("etcd") })
+        {
+            using var server = new EtcdProcess(program, Data, "default", "--wal-dir", wal);
+            server.Start();
+            using var http = new HttpClient();
+            Assert.Contains("\"3.5.0\"", await http.GetStringAsync($"http://{server.Endpoint}/version", Token), StringComparison.Ordinal);
+            server.Stop();
+        }
+    }
+
+    [Fact]
+    public async Task Restore_PrintedCommand_GivesTheSameClusterAndOtherPointsDoNot()
+    {
+        string[] member = ["--initial-cluster", Two, "--name", "a"];
+        string first = await RestoreAsync([archive.Url, "--rev", $"{archive.Early}", .. member]);
+        string[] printed = first.Split('\n').Single(static line => line.StartsWith("  etcdutl ", StringComparison.Ordinal)).Trim().Split(' ');
+
+        string second = (await Tool.RunAsync(printed[1..])).Succeeded().Output;
+
+        Assert.Contains("  member    b ", second, StringComparison.Ordinal);
+        Assert.Equal(first.Split('\n')[0], second.Split('\n')[0]);
+        Assert.Equal(ClusterOf(first), ClusterOf(second));
+        Assert.NotEqual(ClusterOf(first), ClusterOf(await RestoreAsync([archive.Url, "--rev", $"{archive.Early - 1}", .. member])));
+        Assert.NotEqual(ClusterOf(first), ClusterOf(await RestoreAsync([Tool.Snapshot(_folder, "v35-mixed"), .. member])));
+        await AssertRejectedAsync(
+            "is not a point of", [.. printed[2..].Select(static word => word.Replace("-2000000000-", "-200000000-", StringComparison.Ordinal))]);
+    }
+
+    [Fact]
+    public async Task Restore_AfterTheNewTimelineBegan_ArrivesAtTheSamePointOnlyWithThePoint()
+    {
+        string url = "file://" + archive.CopyTo(_folder);
+        string[] member = ["--initial-cluster", Two, "--name", "a"];
+        string first = await RestoreAsync([url, .. member]);
+        using (Etcd.Archive.IObjectStore store = Etcd.Archive.Stores.ObjectStores.Open(url))
+        using (var writer = new ObjectWriter(store))
+        {
+            var mark = new Mark(10, 2_000_000_005, DateTimeOffset.UtcNow, DateTimeOffset.UtcNow);
+            await writer.CreateAsync(new ObjectNames(2).Segment(1), SegmentChain.Begin(2, 1, 1, mark, ""), default, Token);
+        }
+
+        ToolResult late = await Tool.RunAsync(["restore", url, "--data-dir", Data, "--point", Point().Match(first).Value, .. member]);
+        string again = await RestoreAsync([url, "--timeline", "1", .. member]);
+
+        Assert.Equal(ClusterOf(first), ClusterOf(late.Succeeded().Output));
+        Assert.DoesNotContain("timeline 2 was written", late.Error, StringComparison.Ordinal);
+        Assert.NotEqual(ClusterOf(first), ClusterOf(again));
+        Assert.Contains("raised to 4000000000", again, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Restore_ArchiveThatIsStillWritten_Warns()
+    {
+        string url = "file://" + archive.CopyTo(_folder);
+        using (Etcd.Archive.IObjectStore store = Etcd.Archive.Stores.ObjectStores.Open(url))
+        using (var writer = new ObjectWriter(store))
+        {
+            // A clock that is ahead keeps the warning due on a slow machine.
+            DateTimeOffset time = DateTimeOffset.UtcNow.AddMinutes(5);
+            await writer.CreateAsync(
+                new ObjectNames(2).Segment(1), SegmentChain.Begin(2, 1, 1, new Mark(1, 1, time, time), ""), default, Token);
+        }
+
+        ToolResult result = (await Tool.RunAsync("restore", url, "--timeline", "1", "--data-dir", Data)).Succeeded();
+
+        Assert.StartsWith("warning: timeline 2 was written", result.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Restore_Unit_UsesItsSettingsAndKeepsOldDataAndOwner()
+    {
+        string wal = _folder.Combine("wal"), unit = _folder.Combine("etcd.service"), old = Path.Combine(Data, "member");
+        File.WriteAllText(unit, $"[Service]\nWorkingDirectory={_folder.Path}\nEnvironment=ETCD_NAME=a\nExecStart=/usr/bin/etcd \\\n"
+            + "  --data-dir data --wal-dir=wal\n");
+        Directory.CreateDirectory(Path.Combine(old, "snap"));
+        Directory.CreateDirectory(wal);
+        File.WriteAllText(Path.Combine(old, "snap", "db"), "damaged");
+        File.WriteAllText(Path.Combine(wal, "0000000000000001-0000000000000009.wal"), "old log");
+        FileOwner owner = FileOwner.CanBeSet ? new FileOwner(4711, 4712) : FileOwner.Of(old)!.Value;
+        owner.Take(old);
+
+        string report = (await Tool.RunAsync("restore", archive.Url, "--unit", unit)).Succeeded().Output;
+
+        Assert.Contains($": a={archive.PeerUrl}\n", report, StringComparison.Ordinal);
+        Assert.EndsWith("systemctl start --no-block etcd\n", report, StringComparison.Ordinal);
+        Assert.Equal("damaged", File.ReadAllText(Directory.GetDirectories(Data, "member.before-restore-*").Single() + "/snap/db"));
+        Assert.Equal("old log", File.ReadAllText(Directory.GetFiles(Directory.GetDirectories(wal, "before-*").Single()).Single()));
+        Assert.All(
+            Directory.GetFileSystemEntries(old, "*", SearchOption.AllDirectories).Concat(Directory.GetFiles(wal)).Append(old),
+            path => Assert.Equal(owner, FileOwner.Of(path)));
+    }
+
+    [Fact]
+    public async Task Restore_OtherDataDirectory_LeavesTheMembersLogAlone()
+    {
+        string wal = Directory.CreateDirectory(_folder.Combine("wal")).FullName, settings = _folder.Combine("etcd.conf");
+        File.WriteAllText(settings, $"ETCD_DATA_DIR={_folder.Combine("real")}\nETCD_WAL_DIR={wal}\n");
+
+        await RestoreAsync(archive.Url, "--env-file", settings);
+
+        Assert.Empty(Directory.GetFileSystemEntries(wal));
+    }
+
+    [Theory]
+    [InlineData("before the oldest recoverable moment", "--at", "2020-01-01 00:00")]
+    [InlineData("is not a point;", "--point", "1-2")]
+    [InlineData("--rev cannot be used with --point", "--point", "1-2-3-4-5", "--rev", "2")]
+    [InlineData("couldn't find local name \"c\"", "--name", "c", "--initial-cluster", Two)]
+    [InlineData("--name is empty", "--name", "")]
+    [InlineData("open /no/such.yaml: no such file or directory", "--config-file", "/no/such.yaml")]
+    [InlineData("/dev/null has no settings of an etcd member", "--env-file", "/dev/null")]
+    [InlineData("this machine has no unit no-such-unit", "--unit", "no-such-unit")]
+    public async Task Restore_BadRequest_ChangesNothing(string error, params string[] flags)
+    {
+        await AssertRejectedAsync(error, [archive.Url, "--data-dir", Data, .. flags]);
+        Directory.CreateDirectory(Path.Combine(Data, "member"));
+        await AssertRejectedAsync(error, [archive.Url, "--data-dir", Data, .. flags]);
+    }
+
+    [Fact]
+    public async Task Restore_UnusableSource_ChangesNothing()
+    {
+        string copy = archive.CopyTo(_folder), snapshot = Tool.Snapshot(_folder, "v35-mixed");
+        await RestoreAsync(snapshot);
+        RecordedArchive.Alter(RecordedArchive.Objects(copy, "log")[^2]);
+        RecordedArchive.Alter(snapshot);
+
+        await AssertRejectedAsync("was altered or cut off", "file://" + copy, "--data-dir", Data);
+        await AssertRejectedAsync("expected sha256", snapshot, "--data-dir", Data);
+        await AssertRejectedAsync($"write file://{copy}", copy, "--data-dir", Data);
+        await AssertRejectedAsync("--rev cannot be used with a snapshot file", snapshot, "--data-dir", Data, "--rev", "2");
+    }
+
+    [Fact]
+    public async Task Start_BetweenTheRenames_IsRejectedUntilTheRestoreIsRepeated()
+    {
+        Directory.CreateDirectory(Path.Combine(Data, "member.restoring"));
+        File.WriteAllText(Path.Combine(Data, "member.restoring", "lock"), "");
+        Directory.CreateDirectory(Path.Combine(Data, "member.before-restore-20261226T000000Z"));
+        await AssertRejectedAsync("after the newest", archive.Url, "--data-dir", Data, "--rev", "1000");
+        using var server = new EtcdProcess(EtcdProgram.Ours, Data);
+
+        Assert.NotEqual(0, server.RunToEnd());
+
+        Assert.Contains("was interrupted", server.Log, StringComparison.Ordinal);
+        Assert.Contains("member.before-restore-20261226T000000Z\n", await RestoreAsync(archive.Url), StringComparison.Ordinal);
+    }
+
+    private static string ClusterOf(string report) => Assert.Single(Cluster().Matches(report)).Value;
+
+    [GeneratedRegex("(?<=  cluster   )[0-9a-f]+")]
+    private static partial Regex Cluster();
+
+    [GeneratedRegex(@"(?<=--point )\S+")]
+    private static partial Regex Point();
+
+    private async Task<string> RestoreAsync(params string[] arguments) =>
+        (await Tool.RunAsync(["restore", "--data-dir", Data, .. arguments])).Succeeded().Output;
+
+    private async Task AssertRejectedAsync(string error, params string[] arguments)
+    {
+        // A running member prepares log segments under such names.
+        string[] List() => [.. Directory.GetFileSystemEntries(_folder.Path, "*", SearchOption.AllDirectories)
+            .Where(static path => !path.EndsWith(".tmp", StringComparison.Ordinal)).Order(StringComparer.Ordinal)];
+        string[] before = List();
+
+        ToolResult result = await Tool.RunAsync(["restore", .. arguments]);
+
+        Assert.NotEqual(0, result.ExitCode);
+        Assert.Contains(error, result.Error, StringComparison.Ordinal);
+        Assert.Equal(before, List());
+    }
+}

@@ -22,7 +22,8 @@ internal sealed record Restored(long Revision, IReadOnlyList<KeyValue> Keys)
     public static Restored From(IObjectStore store, RecoveryTarget target)
     {
         RecoveryPlan plan = new RecoveryPlanner(store, Timelines(store)).PlanAsync(target, default).GetAwaiter().GetResult();
-        using ReplayedState state = new Replay(plan, new CrashDisk(0), "/db", TimeProvider.System).RunAsync(default).GetAwaiter().GetResult();
+        var replay = new Replay(plan, new CrashDisk(0), "/db", TimeProvider.System);
+        using ReplayedState state = replay.RunAsync(default).GetAwaiter().GetResult();
         var all = new RangeRequest { Key = ByteString.CopyFrom(0), RangeEnd = ByteString.CopyFrom(0) };
         if (state.Kv.Range(all.ToByteArray(), out RangeReply? reply) is { } refusal)
             throw new EtcdException(refusal);

@@ -45,7 +45,7 @@ internal sealed class ArchiveChecker(World world)
         {
             if (world.Scheduler.Now >= end)
             {
-                IEnumerable<string> problems = world.Members.SelectMany(static m => m.Running?.Archive?.Problems ?? []).Select(static p => p.Message);
+                IEnumerable<ArchiveProblem> problems = world.Members.SelectMany(static m => m.Running?.Archive?.Problems ?? []);
                 world.Findings.Add("archive: behind", $"it does not reach revision {world.Log.Last}: {string.Join("; ", problems)}");
                 return;
             }
@@ -60,10 +60,14 @@ internal sealed class ArchiveChecker(World world)
         }
     }
 
-    private bool IsCurrent(IReadOnlyList<Timeline> timelines) => timelines is [{ Spans: [.., var last] }] && last.To.Revision >= world.Log.Last;
+    private bool IsCurrent(IReadOnlyList<Timeline> timelines) =>
+        timelines is [{ Spans: [.., var last] }] && last.To.Revision >= world.Log.Last;
 
-    private void Heal() =>
-        (_bucket.FailuresPer10000, _bucket.LongestDelay, _bucket.IsUnreachable) = (0, TimeSpan.FromMilliseconds(20), static (_, _) => false);
+    private void Heal()
+    {
+        (_bucket.FailuresPer10000, _bucket.LongestDelay) = (0, TimeSpan.FromMilliseconds(20));
+        _bucket.IsUnreachable = static (_, _) => false;
+    }
 
     private void Disturb()
     {
@@ -87,7 +91,8 @@ internal sealed class ArchiveChecker(World world)
     {
         Func<string, string, CancellationToken, Task>? watching = _bucket.Objects.BeforeRequest;
         _bucket.Objects.BeforeRequest = null;
-        if (ArchiveObject.ReadHeaderAsync<Proof>(_bucket.Objects, name, default).GetAwaiter().GetResult() is { Header.Failure.Length: > 0 } proof)
+        Hashed<Proof>? proof = ArchiveObject.ReadHeaderAsync<Proof>(_bucket.Objects, name, default).GetAwaiter().GetResult();
+        if (proof is { Header.Failure.Length: > 0 })
             world.Findings.Add("archive: proof failed", proof.Header.Failure);
         _bucket.Objects.BeforeRequest = watching;
     }
@@ -113,7 +118,7 @@ internal sealed class ArchiveChecker(World world)
             LoggedChange expected = logged?.Change.Value is null ? default : logged.Value.Change;
             // The log may lack changes up to MissingUpTo.
             if ((world.Log.MissingUpTo == 1 || logged?.Revision > world.Log.MissingUpTo) && keys.GetValueOrDefault(key) != expected)
-                world.Findings.Add("archive: wrong data", $"at revision {revision} {key} was {expected}, not {keys.GetValueOrDefault(key)}");
+                world.Findings.Add("archive: wrong data", $"at {revision}, {key} was {expected}, not {keys.GetValueOrDefault(key)}");
         }
     }
 }

@@ -64,5 +64,5 @@ internal sealed class Follower(TestCluster cluster, MemberProcess member, long r
     }
 
     /// <summary>What fills a disk is long and need not be kept.</summary>
-    private static string Begin(string value) => value.Length <= KeptCharacters ? value : value[..KeptCharacters];
+    public static string Begin(string value) => value.Length <= KeptCharacters ? value : value[..KeptCharacters];
 }

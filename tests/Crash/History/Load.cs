@@ -49,6 +49,9 @@ internal sealed class Load : IAsyncDisposable
     /// <summary>Requests that ended without an answer: they may or may not have happened.</summary>
     public long Unanswered => _workers.Sum(static worker => worker.Unanswered);
 
+    /// <summary>By revision, as one member's watcher saw them.</summary>
+    public IReadOnlyDictionary<long, Change> Changes => _followers[0].Seen;
+
     /// <param name="cluster">Whole, for the moment.</param>
     public static async Task<Load> StartAsync(TestCluster cluster, int clients)
     {

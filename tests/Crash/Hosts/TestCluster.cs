@@ -49,9 +49,7 @@ internal sealed class TestCluster : IDisposable
         var cluster = new TestCluster(size, program, hosts, flags);
         try
         {
-            foreach (MemberProcess member in cluster.Members)
-                cluster.Start(member);
-            await cluster.WaitUntilHealthyAsync();
+            await cluster.StartAllAsync([]);
             return cluster;
         }
         catch
@@ -59,6 +57,19 @@ internal sealed class TestCluster : IDisposable
             cluster.Dispose();
             throw;
         }
+    }
+
+    /// <summary>Makes the hosts, for a test that has to start something on their network before the members.</summary>
+    public static TestCluster Prepare(int size, string program, HostKind hosts, params string[] flags) => new(size, program, hosts, flags);
+
+    /// <param name="environment">For this start and all later ones.</param>
+    public async Task StartAllAsync(IEnumerable<KeyValuePair<string, string>> environment)
+    {
+        foreach ((string name, string value) in environment)
+            _environment[name] = value;
+        foreach (MemberProcess member in Members)
+            Start(member);
+        await WaitUntilHealthyAsync();
     }
 
     /// <summary>Stops a member in order and starts another program on its data.</summary>

@@ -46,14 +46,14 @@ public sealed class OwnershipTests
     {
         var old = new ArchivingCluster();
         old.Write(2);
-        var restored = new ArchivingCluster(settings: static (_, options) => options with { InitialClusterToken = "restored" }, beside: old);
+        var restored = new ArchivingCluster(settings: static (_, options) => options with { InitialClusterToken = "new" }, beside: old);
         restored.Kill();
         foreach (SimMember member in restored.Members)
             Claim.Restored.Write(member.Disk, "/data/member");
         restored.Boot();
         restored.Write(60);
         Assert.Single(Restored.Timelines(old.Bucket.Objects));
-        Assert.All(restored.Statuses, static status => Assert.Contains("another cluster still writes", status.Problems[0].Message, StringComparison.Ordinal));
+        Assert.All(restored.Statuses, static status => Assert.Matches("another cluster still writes", status.Problems[0].Message));
         old.Kill();
         restored.Write(40);
         restored.Idle(2);

@@ -18,10 +18,12 @@ public sealed class UpkeepTests
         RecoverableSpan span = Assert.Single(timeline.Spans);
         Assert.InRange((cluster.Now - span.From.Time).TotalSeconds, 40, 65);
         Assert.Equal(span.From.Revision + 1, cluster.Restore(new RecoveryTarget { Revision = span.From.Revision + 1 }));
-        Assert.InRange(cluster.Bucket.Objects.Names.Count(static name => name.Contains("/log/", StringComparison.Ordinal)), 40, 70);
-        Assert.Equal(timeline.Bases.Count, cluster.Bucket.Objects.Names.Count(static name => name.Contains("/parts/", StringComparison.Ordinal)));
+        Assert.InRange(CountIn("/log/"), 40, 70);
+        Assert.Equal(timeline.Bases.Count, CountIn("/parts/"));
         ArchiveException tooOld = Assert.Throws<ArchiveException>(() => cluster.Restore(new RecoveryTarget { Revision = 2 }));
         Assert.Contains("before the oldest", tooOld.Message, StringComparison.Ordinal);
+
+        int CountIn(string folder) => cluster.Bucket.Objects.Names.Count(name => name.Contains(folder, StringComparison.Ordinal));
     }
 
     [Fact]
@@ -47,7 +49,7 @@ public sealed class UpkeepTests
         DateTimeOffset twice = cluster.Now.AddSeconds(-5);
         cluster.Members[0].JumpClock(TimeSpan.FromSeconds(-10));
         cluster.Write(20);
-        Assert.Contains("set back", Assert.Throws<ArchiveException>(() => cluster.Restore(new() { Time = twice })).Message, StringComparison.Ordinal);
+        Assert.Matches("set back", Assert.Throws<ArchiveException>(() => cluster.Restore(new() { Time = twice })).Message);
         Assert.InRange(cluster.Restore(new() { Time = once }), revision - 11, revision);
         for (long each = 280; each < 330; each++)
             Assert.Equal(each, cluster.Restore(new() { Revision = each }));

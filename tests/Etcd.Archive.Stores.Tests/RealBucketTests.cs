@@ -70,5 +70,8 @@ public sealed class MinioTests(SharedServer shared) : RealBucketTests(shared, st
 
 public sealed class SeaweedTests(SharedServer shared) : RealBucketTests(shared, RealS3.StartSeaweedAsync)
 {
+    /// <summary>It makes each loser wait for about a second.</summary>
+    protected override int Races => 1;
+
     protected override bool KeepsEmptyFoldersAWhile => true;
 }

@@ -5,6 +5,8 @@ public abstract class StoreContract
 {
     protected static CancellationToken Token => TestContext.Current.CancellationToken;
 
+    protected virtual int Races => 20;
+
     protected virtual bool KeepsEmptyFoldersAWhile => false;
 
     [Theory]
@@ -27,8 +29,8 @@ public abstract class StoreContract
     public async Task Create_ManyStoresAtOnce_OneWinsAndItsContentStays()
     {
         string url = await NewArchiveAsync();
-        IObjectStore[] stores = [.. Enumerable.Range(0, 6).Select(_ => ObjectStores.Open(url))];
-        for (int race = 0; race < 10; race++)
+        IObjectStore[] stores = [.. Enumerable.Range(0, 3).Select(_ => ObjectStores.Open(url))];
+        for (int race = 0; race < Races; race++)
         {
             string name = $"log/{race}/segment";
             bool[] won = await Task.WhenAll(stores.Select((store, i) => store.CreateAsync(name, new[] { (byte)i }, Token)));

@@ -14,6 +14,7 @@ public sealed class RealS3 : IAsyncDisposable
     private readonly TempDirectory _folder = new();
     private readonly StringBuilder _log = new();
     private readonly ProcessStartInfo _start;
+    private readonly List<string> _leftovers = [];
     private Process? _process;
 
     private RealS3(string program, IPEndPoint address)
@@ -84,7 +85,11 @@ public sealed class RealS3 : IAsyncDisposable
             "-volume.max=32", "-volume.minFreeSpace=0", "-filer", "-filer.localSocket=filer.sock",
             "-s3", $"-s3.port={server.Address.Port}", "-s3.port.iceberg=0", "-s3.localSocket=s3.sock");
         foreach (string port in "master.port master.port.grpc volume.port volume.port.grpc filer.port filer.port.grpc s3.port.grpc".Split(' '))
-            server.Add($"-{port}={Ports.Next()}");
+        {
+            int number = Ports.Next();
+            server.Add($"-{port}={number}");
+            server._leftovers.Add($"/tmp/seaweedfs-{port.Split('.')[0]}-grpc-{number}.sock");
+        }
         server.Set(("AWS_ACCESS_KEY_ID", AccessKey), ("AWS_SECRET_ACCESS_KEY", SecretKey), ("AWS_EC2_METADATA_DISABLED", "true"));
         return server.StartFirstAsync();
     }
@@ -125,6 +130,7 @@ public sealed class RealS3 : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await KillAsync();
+        _leftovers.ForEach(File.Delete);
         _folder.Dispose();
     }
 

@@ -38,6 +38,8 @@ public sealed class CheckDataTests
     [InlineData("ETCD_CONFIG_FILE=/etc/tls.yaml", "ProtectHome=no")]
     [InlineData("ETCD_LISTEN_CLIENT_URLS=http://127.0.0.1:2379,unix:///tmp/etcd.sock", "PrivateTmp=no")]
     [InlineData("ETCD_DATA_DIR=/usr/local/etcd", "ReadWritePaths=\"-/usr/local/etcd\"")]
+    [InlineData("ETCD_ARCHIVE_URL=file:///usr/local/etcd", "ReadWritePaths=\"-/usr/local/etcd\"")]
+    [InlineData("DAEMON_ARGS=--archive-url=file:///home/ops", "ProtectHome=no")]
     [InlineData("DAEMON_ARGS=--log-outputs=stderr,/usr/local/etcd/log", "ReadWritePaths=\"-/usr/local/etcd\"")]
     [InlineData("ETCD_CERT_FILE=/etc/etcd/a.pem\n#ETCD_KEY_FILE=/home/ops/a.pem", "")]
     public void Path_OutsideTheSandbox_IsNamedAndOpened(string settings, string line)

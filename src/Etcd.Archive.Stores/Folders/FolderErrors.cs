@@ -12,6 +12,12 @@ internal static class FolderErrors
     public static ArchiveException Explain(string root, FileAccess access, Exception error)
     {
         string path = Quoted(root), user = FileStatus.CurrentUser;
+        if (IsHiddenBySystemd(root))
+        {
+            return Unavailable(
+                $"the archive's folder {root} is missing, or hidden by the sandbox of the service",
+                "create it, then: sudo /usr/lib/etcd/check-data --fix && sudo systemctl daemon-reload && sudo systemctl restart etcd", error);
+        }
         // A folder behind one that may not be entered looks missing.
         AccessProblem? closed = AccessProblem.FindForReading(root);
         if (closed is not null && closed.Path != root)
@@ -53,6 +59,11 @@ internal static class FolderErrors
     public static ArchiveException TimedOut(string root, TimeSpan limit) => Unavailable(
         $"the archive {root} did not respond within {GoDuration.Format(limit)}",
         "check its disk, or the server of its mount: findmnt --types nfs,nfs4,cifs");
+
+    /// <summary>By <c>ProtectHome</c> and <c>PrivateTmp</c> in packaging/etcd.service.</summary>
+    private static bool IsHiddenBySystemd(string root) =>
+        Environment.GetEnvironmentVariable("STATE_DIRECTORY") == "/var/lib/etcd" && !Directory.Exists(root)
+        && root.Split('/') is [_, "home" or "root" or "tmp", ..] or [_, "var", "tmp", ..];
 
     private static string MakeRoom(string root) => $"free or add space (df -h {Quoted(root)}), or lower --archive-retention";
 

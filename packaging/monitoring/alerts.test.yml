@@ -95,3 +95,54 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, cronjob: etcd-backup}
             exp_annotations: {summary: the last backup of etcd is 1d 3h 0m 0s old}
+
+  - name: the archive fails on one member, then on both, and goes on after a gap
+    interval: 1m
+    input_series:
+      - {series: 'etcd_archive_failing_jobs{job="etcd", instance="a"}', values: 1x40 0x100}
+      - {series: 'etcd_archive_failing_jobs{job="etcd", instance="b"}', values: 0 1 0x140}
+      - {series: 'etcd_archive_lag_seconds{job="etcd", instance="a"}', values: 0+60x40 0x100}
+      - {series: 'etcd_archive_lag_seconds{job="etcd", instance="b"}', values: 1x19 0+60x20 0x100}
+      - {series: 'etcd_archive_gaps{job="etcd", instance="a"}', values: 0x70 1x70}
+      - {series: 'etcd_archive_newest_recoverable_timestamp_seconds{job="etcd", instance="a"}', values: 1x140}
+      # A member that starts knows no gaps until it has read the archive.
+      - {series: 'etcd_archive_gaps{job="old", instance="c"}', values: 0 1x140}
+      - {series: 'etcd_archive_newest_recoverable_timestamp_seconds{job="old", instance="c"}', values: 0 1x140}
+    alert_rule_test:
+      - alertname: EtcdArchiveFailing
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: etcd, instance: a}
+            exp_annotations: {summary: 'the archive fails on etcd member a; `etcdctl archive status` has the cause and the fix'}
+      - {alertname: EtcdArchiveLags, eval_time: 25m}
+      - alertname: EtcdArchiveLags
+        eval_time: 35m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: etcd}
+            exp_annotations: {summary: the writes of the last 15m 0s to etcd cannot be restored from its archive}
+      - {alertname: EtcdArchiveGap, eval_time: 60m}
+      - alertname: EtcdArchiveGap
+        eval_time: 75m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: etcd}
+            exp_annotations: {summary: 'the archive of etcd has a new gap, whose moments cannot be restored'}
+      - {alertname: EtcdArchiveGap, eval_time: 135m}
+
+  - name: a proof fails, and none passes afterwards
+    interval: 1m
+    input_series:
+      - {series: 'etcd_archive_last_proof_failed{job="etcd", instance="a"}', values: 0x4 1x30}
+      - {series: 'etcd_archive_proof_overdue{job="etcd", instance="a"}', values: 0x9 1x25}
+    alert_rule_test:
+      - {alertname: EtcdArchiveProofFailed, eval_time: 4m}
+      - alertname: EtcdArchiveProofFailed
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: etcd}
+            exp_annotations: {summary: a trial restore from the archive of etcd did not give the data of the cluster}
+      - {alertname: EtcdArchiveProofOverdue, eval_time: 15m}
+      - alertname: EtcdArchiveProofOverdue
+        eval_time: 25m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: etcd}
+            exp_annotations: {summary: no trial restore from the archive of etcd has passed for more than two intervals}

@@ -109,6 +109,41 @@ groups:
         annotations:
           summary: 'the certificate {{ $labels.subject }} of {{ $labels.instance }} expires in {{ $value | printf "%.1f" }} days'
 
+      # Only members with --archive-url have these metrics.
+      - alert: EtcdArchiveFailing
+        expr: etcd_archive_failing_jobs > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'the archive fails on etcd member {{ $labels.instance }}; `etcdctl archive status` has the cause and the fix'
+
+      # Nothing is lost while one member keeps up. The first base of a large database takes minutes.
+      - alert: EtcdArchiveLags
+        expr: min by (job) (etcd_archive_lag_seconds) >= 60
+        for: 10m
+        labels: {severity: critical}
+        annotations:
+          summary: 'the writes of the last {{ $value | humanizeDuration }} to {{ $labels.job }} cannot be restored from its archive'
+
+      - alert: EtcdArchiveGap
+        expr: max by (job) (etcd_archive_gaps - etcd_archive_gaps offset 1h and etcd_archive_newest_recoverable_timestamp_seconds offset 1h > 0) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: 'the archive of {{ $labels.job }} has a new gap, whose moments cannot be restored'
+
+      - alert: EtcdArchiveProofFailed
+        expr: max by (job) (etcd_archive_last_proof_failed) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: 'a trial restore from the archive of {{ $labels.job }} did not give the data of the cluster'
+
+      - alert: EtcdArchiveProofOverdue
+        expr: min by (job) (etcd_archive_proof_overdue) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: 'no trial restore from the archive of {{ $labels.job }} has passed for more than two intervals'
+
       # Needs node_exporter on the members' machines.
       - alert: EtcdDiskFull
         expr: node_filesystem_avail_bytes{mountpoint=~"/|/var.*|.*etcd.*"} / node_filesystem_size_bytes < 0.1

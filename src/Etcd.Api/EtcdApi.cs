@@ -1,4 +1,5 @@
 using Etcd.Api.Admission;
+using Etcd.Api.Archiving;
 using Etcd.Api.Gateway;
 using Etcd.Api.Health;
 using Etcd.Api.Http;
@@ -33,6 +34,7 @@ public sealed class EtcdApi : IDisposable
         Gate = new MemberGate(member, metrics) { Cures = new RefusalCures(member, options) };
         Limits = new RateLimiter(member, registry, clock);
         MemoryMetrics.Register(registry, member.Memory);
+        ArchiveMetrics.Register(registry, member, clock);
         Recorder.Add(new HttpCallMetrics(registry));
         var pipeline = new RequestPipeline(member, Limits, Recorder);
         var callers = new Callers(member);
@@ -102,6 +104,7 @@ public sealed class EtcdApi : IDisposable
             .. new LeaseService(_member, Rights, callers, headers, space, metrics).Routes,
             .. new ClusterService(_member, Rights, callers, headers).Routes,
             .. new MaintenanceService(_member, Rights, callers, headers, metrics, _clock, _options.Log).Routes,
+            .. new ArchiveService(_member, Rights, headers, _clock).Routes,
             .. new AuthService(_member, Rights, callers, headers, space).Routes,
             .. new LockService(_member, requests, Rights, callers, headers, _clock).Routes,
             .. new ElectionService(_member, requests, Rights, sender, callers, headers, _clock).Routes,

@@ -1,3 +1,4 @@
+using Etcd.Api.Archiving;
 using Etcd.Api.Pipeline;
 using Etcd.Foundation.FailPoints;
 using Etcd.Grpc;
@@ -65,7 +66,7 @@ public sealed class MemberGate(IMember member, ApiMetrics metrics) : ICallGate
     private static Readiness NeededFor(ServerCall call) => call.Method.Path switch
     {
         "/grpc.health.v1.Health/Check" or "/grpc.health.v1.Health/List" or "/grpc.health.v1.Health/Watch" => Readiness.Starting,
-        "/etcdserverpb.Maintenance/HashKV" or "/etcdserverpb.Maintenance/Snapshot" => Readiness.HasData,
+        "/etcdserverpb.Maintenance/HashKV" or "/etcdserverpb.Maintenance/Snapshot" or ArchiveService.StatusPath => Readiness.HasData,
         "/etcdserverpb.Cluster/MemberList" when !call.Parse(MemberListRequest.Parser).Linearizable => Readiness.HasData,
         "/etcdserverpb.KV/Range" when IsSerializable(call) => Readiness.Readable,
         _ => Readiness.Ready,
@@ -74,7 +75,7 @@ public sealed class MemberGate(IMember member, ApiMetrics metrics) : ICallGate
     /// <summary>A learner's state may be old, so it answers only what is asked of itself.</summary>
     private static bool IsAllowedOnLearner(ServerCall call) => call.Method.Path switch
     {
-        "/etcdserverpb.Maintenance/Status" or "/etcdserverpb.Maintenance/Snapshot" => true,
+        "/etcdserverpb.Maintenance/Status" or "/etcdserverpb.Maintenance/Snapshot" or ArchiveService.StatusPath => true,
         "/etcdserverpb.KV/Range" => IsSerializable(call),
         _ => false,
     };

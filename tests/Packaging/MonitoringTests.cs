@@ -36,7 +36,8 @@ public sealed partial class MonitoringTests : IDisposable
         {
             string client = $"http://127.0.0.1:{clients[index]}", peer = $"http://127.0.0.1:{peers[index]}";
             members[index] = _servers.Start(OurProgram.Path("etcd"), "--name", $"m{index}", "--data-dir", _servers.File($"m{index}"), "--listen-client-urls", client, "--advertise-client-urls", client,
-                "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer, "--initial-cluster", cluster, "--log-level", "error");
+                "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer, "--initial-cluster", cluster, "--log-level", "error",
+                "--archive-url", $"file://{Directory.CreateDirectory(_servers.File("archive")).FullName}");
         }
         int port = Ports.Next();
         // Two seconds stand for the minutes that a state must last.

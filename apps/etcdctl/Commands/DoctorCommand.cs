@@ -23,8 +23,8 @@ internal static class DoctorCommand
         Short = "Says what is wrong with the cluster, and which command fixes it",
         Long = """
             Asks every member of the cluster and reports what is wrong: members, quorum, versions, clocks, disks,
-            quota, fragmentation, memory, alarms, certificates, leases and watchers. Each finding comes with a command
-            that can be pasted into a shell. It changes nothing.
+            quota, fragmentation, memory, alarms, certificates, leases, watchers and the archive. Each finding comes
+            with a command that can be pasted into a shell. It changes nothing.
 
             Exit code 0: healthy; 1: warnings; 2: something does not work. --write-out=json is for programs.
             """,

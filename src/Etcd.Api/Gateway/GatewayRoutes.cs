@@ -1,5 +1,6 @@
 using System.Collections.Frozen;
 using Etcd.Grpc.Server;
+using Etcd.Protocol.Archiving;
 using Etcd.Protocol.Elections;
 using Etcd.Protocol.Locks;
 using Etcd.Protocol.Rpc;
@@ -66,6 +67,7 @@ internal static class GatewayRoutes
         ("election/leader", Election, "Leader"),
         ("election/observe", Election, "Observe"),
         ("election/resign", Election, "Resign"),
+        ("archive/status", "archivepb.Archive", "Status"),
     ];
 
     /// <summary>What each route calls, by what follows <c>/v3/</c>.</summary>
@@ -77,7 +79,9 @@ internal static class GatewayRoutes
 
     private static FrozenDictionary<string, MethodDescriptor> FindContracts()
     {
-        Dictionary<string, ServiceDescriptor> services = new[] { RpcReflection.Descriptor, V3LockReflection.Descriptor, V3ElectionReflection.Descriptor }
+        FileDescriptor[] files =
+            [RpcReflection.Descriptor, V3LockReflection.Descriptor, V3ElectionReflection.Descriptor, ArchiveReflection.Descriptor];
+        Dictionary<string, ServiceDescriptor> services = files
             .SelectMany(static file => file.Services)
             .ToDictionary(static service => service.FullName, StringComparer.Ordinal);
         return s_all.ToFrozenDictionary(static route => route.Path, route => services[route.Service].FindMethodByName(route.Method), StringComparer.Ordinal);

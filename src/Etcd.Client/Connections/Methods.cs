@@ -1,4 +1,5 @@
 using Etcd.Grpc.Client;
+using Etcd.Protocol.Archiving;
 using Etcd.Protocol.Rpc;
 
 namespace Etcd.Client.Connections;
@@ -51,6 +52,8 @@ internal static class MaintenanceMethods
     public static readonly GrpcMethod<SnapshotRequest, SnapshotResponse> Snapshot = new(Service + "Snapshot", SnapshotResponse.Parser);
     public static readonly GrpcMethod<MoveLeaderRequest, MoveLeaderResponse> MoveLeader = new(Service + "MoveLeader", MoveLeaderResponse.Parser);
     public static readonly GrpcMethod<DowngradeRequest, DowngradeResponse> Downgrade = new(Service + "Downgrade", DowngradeResponse.Parser);
+    public static readonly GrpcMethod<ArchiveStatusRequest, ArchiveStatusResponse> ArchiveStatus =
+        new("/archivepb.Archive/Status", ArchiveStatusResponse.Parser);
 }
 
 internal static class AuthMethods

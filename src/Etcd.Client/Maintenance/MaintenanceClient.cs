@@ -1,4 +1,5 @@
 using Etcd.Client.Connections;
+using Etcd.Protocol.Archiving;
 using Etcd.Protocol.Rpc;
 
 namespace Etcd.Client;
@@ -30,6 +31,10 @@ public sealed class MaintenanceClient
 
     public Task<StatusResponse> StatusAsync(string endpoint, CancellationToken cancellationToken = default) =>
         _connection.For(endpoint).SendAsync(MaintenanceMethods.Status, new StatusRequest(), Calls.Repeatable, cancellationToken);
+
+    /// <summary>What the member knows of its cluster's continuous backup. Go's etcd responds with <c>Unimplemented</c>.</summary>
+    public Task<ArchiveStatusResponse> ArchiveStatusAsync(string endpoint, CancellationToken cancellationToken = default) =>
+        _connection.For(endpoint).SendAsync(MaintenanceMethods.ArchiveStatus, new ArchiveStatusRequest(), Calls.Repeatable, cancellationToken);
 
     /// <summary>Rewrites the member's database file without free space. The member answers no requests while this runs.</summary>
     public Task<DefragmentResponse> DefragmentAsync(string endpoint, CancellationToken cancellationToken = default) =>

@@ -15,6 +15,7 @@ internal static class PassedMethods
         (Auth, ["AuthStatus", "Authenticate", "UserGet", "UserList", "RoleGet", "RoleList"]),
         (Lease, ["LeaseLeases"]),
         (Election, ["Leader"]),
+        ("archivepb.Archive", ["Status"]),
     ];
 
     private static readonly (string Service, string[] Names)[] s_writes =

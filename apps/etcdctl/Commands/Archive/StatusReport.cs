@@ -1,0 +1,163 @@
+using System.Text;
+using System.Text.Encodings.Web;
+using System.Text.Json;
+using Etcd.Foundation;
+using Etcd.Protocol.Archiving;
+using Etcdutl.Archive;
+
+namespace Etcdctl.Commands.Archive;
+
+/// <summary>The archive as the best informed of some members sees it, with the problems of all of them.</summary>
+internal sealed class StatusReport
+{
+    private readonly ArchiveStatusResponse _status;
+    private readonly Problem[] _problems;
+
+    /// <param name="statuses">At least one, each with a URL.</param>
+    public StatusReport(IReadOnlyList<ArchiveStatusResponse> statuses)
+    {
+        _status = statuses.MaxBy(static one => (one.Spans.LastOrDefault()?.ToRevision ?? 0, one.WriterId == one.Header.MemberId))!;
+        _problems = [.. statuses.SelectMany(one => one.Problems.Concat(OtherUrlOf(one)).Select(fault => (fault, one.Member)))
+            .GroupBy(static each => each.fault, static each => each.Member)
+            .Select(static same => new Problem([.. same], same.Key.Message, same.Key.Fix))];
+    }
+
+    public bool IsHealthy => _problems.Length == 0;
+
+    private IEnumerable<(ArchiveSpan Before, ArchiveSpan After)> Gaps =>
+        _status.Spans.Zip(_status.Spans.Skip(1)).Where(static pair => pair.Second.FollowsGap);
+
+    public string ToText(LocalTime zone)
+    {
+        var text = new StringBuilder();
+        Line("archive", _status.Timeline == 0 ? _status.Url : $"{_status.Url}, timeline {_status.Timeline}");
+        Line("status", !IsHealthy ? "failing" : _status.Spans.Count > 0 ? "healthy" : "starting: the first base is not complete");
+        Line("newest", _status.Spans is [.., var last] ? Moment(last.ToTime, last.ToRevision) : "nothing can be restored");
+        if (_status.Spans is [var first, ..])
+        {
+            Line("oldest", Moment(first.FromTime, first.FromRevision));
+            string[] gaps = [.. Gaps.Select(gap =>
+                $"{Moment(gap.Before.ToTime, gap.Before.ToRevision)} to {Moment(gap.After.FromTime, gap.After.FromRevision)}")];
+            foreach (string gap in gaps.DefaultIfEmpty("none"))
+                Line("gaps", gap);
+            Line("bases", $"{_status.Bases}, the last of {Time(_status.LastBaseTime)}");
+        }
+        Line("lag", Duration(_status.LagMs));
+        Line("proof", ProofText());
+        Line("writer", _status.Writer.Length > 0 ? _status.Writer : "none yet");
+        foreach (Problem problem in _problems)
+        {
+            Line("problem", $"{string.Join(", ", problem.Members)}: {problem.Message}");
+            Line("fix", problem.Fix);
+        }
+        return text.ToString();
+
+        // The texts come from the cluster, and a terminal obeys control characters.
+        void Line(string name, string value) =>
+            text.Append(name.PadRight(9)).AppendJoin("", value.Select(static letter => char.IsControl(letter) ? '�' : letter)).Append('\n');
+
+        string Time(long milliseconds) => zone.Print(DateTimeOffset.FromUnixTimeMilliseconds(milliseconds));
+
+        string Moment(long milliseconds, long revision) => $"{Time(milliseconds)} (revision {revision})";
+
+        string ProofText() => _status.LastProof switch
+        {
+            null => _status.ProofIntervalMs == 0 ? "switched off" : "none yet",
+            { Failure: "" } proof => $"passed for {Moment(proof.Time, proof.Revision)}, by {proof.Member} in {Duration(proof.TookMs)}",
+            var proof => $"failed for {Moment(proof.Time, proof.Revision)}; "
+                + (proof.LastPassedTime == 0 ? "none has passed" : $"last passed for {Time(proof.LastPassedTime)}"),
+        };
+    }
+
+    public string ToJson()
+    {
+        using var text = new MemoryStream();
+        using (var json = new Utf8JsonWriter(text, new JsonWriterOptions { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping }))
+        {
+            json.WriteStartObject();
+            json.WriteBoolean("healthy", IsHealthy);
+            json.WriteString("url", _status.Url);
+            json.WriteNumber("timeline", _status.Timeline);
+            json.WriteString("writer", _status.Writer);
+            json.WriteNumber("lagSeconds", _status.LagMs / 1000.0);
+            WriteMoments(json);
+            json.WriteNumber("bases", _status.Bases);
+            WriteTime(json, "lastBase", _status.LastBaseTime);
+            WriteProof(json);
+            WriteProblems(json);
+            json.WriteEndObject();
+        }
+        return Encoding.UTF8.GetString(text.ToArray()) + "\n";
+    }
+
+    private static string Duration(long milliseconds) =>
+        GoDuration.Format(TimeSpan.FromMilliseconds(milliseconds < 10_000 ? milliseconds : milliseconds / 1000 * 1000));
+
+    private static void WriteTime(Utf8JsonWriter json, string name, long milliseconds)
+    {
+        if (milliseconds != 0)
+            json.WriteString(name, DateTimeOffset.FromUnixTimeMilliseconds(milliseconds).UtcDateTime);
+    }
+
+    private static void WriteMoment(Utf8JsonWriter json, string name, long milliseconds, long revision)
+    {
+        json.WriteStartObject(name);
+        WriteTime(json, "time", milliseconds);
+        json.WriteNumber("revision", revision);
+        json.WriteEndObject();
+    }
+
+    private IEnumerable<ArchiveFault> OtherUrlOf(ArchiveStatusResponse other) => other.Url.TrimEnd('/') == _status.Url.TrimEnd('/')
+        ? []
+        : [new ArchiveFault { Message = $"archives to {other.Url}", Fix = "give all members the same --archive-url" }];
+
+    private void WriteMoments(Utf8JsonWriter json)
+    {
+        if (_status.Spans.Count > 0)
+        {
+            WriteMoment(json, "newest", _status.Spans[^1].ToTime, _status.Spans[^1].ToRevision);
+            WriteMoment(json, "oldest", _status.Spans[0].FromTime, _status.Spans[0].FromRevision);
+        }
+        json.WriteStartArray("gaps");
+        foreach ((ArchiveSpan before, ArchiveSpan after) in Gaps)
+        {
+            json.WriteStartObject();
+            WriteMoment(json, "from", before.ToTime, before.ToRevision);
+            WriteMoment(json, "to", after.FromTime, after.FromRevision);
+            json.WriteEndObject();
+        }
+        json.WriteEndArray();
+    }
+
+    private void WriteProof(Utf8JsonWriter json)
+    {
+        if (_status.LastProof is not { } proof)
+            return;
+        json.WriteStartObject("lastProof");
+        json.WriteBoolean("passed", proof.Failure.Length == 0);
+        WriteTime(json, "time", proof.Time);
+        json.WriteNumber("revision", proof.Revision);
+        json.WriteString("member", proof.Member);
+        json.WriteNumber("tookSeconds", proof.TookMs / 1000.0);
+        WriteTime(json, "lastPassed", proof.LastPassedTime);
+        json.WriteEndObject();
+    }
+
+    private void WriteProblems(Utf8JsonWriter json)
+    {
+        json.WriteStartArray("problems");
+        foreach (Problem problem in _problems)
+        {
+            json.WriteStartObject();
+            json.WriteStartArray("members");
+            Array.ForEach(problem.Members, json.WriteStringValue);
+            json.WriteEndArray();
+            json.WriteString("message", problem.Message);
+            json.WriteString("fix", problem.Fix);
+            json.WriteEndObject();
+        }
+        json.WriteEndArray();
+    }
+
+    private sealed record Problem(string[] Members, string Message, string Fix);
+}

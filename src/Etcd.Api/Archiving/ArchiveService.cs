@@ -1,0 +1,64 @@
+using System.Globalization;
+using Etcd.Api.Pipeline;
+using Etcd.Api.Services;
+using Etcd.Archive;
+using Etcd.Grpc;
+using Etcd.Grpc.Server;
+using Etcd.Protocol.Archiving;
+using Etcd.Server;
+
+namespace Etcd.Api.Archiving;
+
+/// <summary>archivepb.Archive (docs/formats/api.md#archive).</summary>
+internal sealed class ArchiveService(IMember member, Rights rights, ResponseHeaders headers, TimeProvider clock)
+{
+    private const string Service = "archivepb.Archive";
+
+    public const string StatusPath = $"/{Service}/Status";
+
+    public IEnumerable<Rpc> Routes => [new(Service, "Status", StatusAsync) { Right = rights.Root, Cost = Costs.Small }];
+
+    private ValueTask<GrpcStatus> StatusAsync(ServerCall call)
+    {
+        var response = new ArchiveStatusResponse { Header = headers.Create(), Member = NameOf(member.MemberId) };
+        if (member.Archive is { } status)
+            Describe(status, response);
+        call.WriteMessage(response);
+        return new(GrpcStatus.Ok);
+    }
+
+    private void Describe(ArchiveStatus status, ArchiveStatusResponse response)
+    {
+        (response.Url, response.Timeline, response.Bases) = (status.Url, status.Timeline, status.Bases);
+        (response.WriterId, response.Writer) = (status.WriterId, NameOf(status.WriterId));
+        response.LagMs = (long)status.Lag.TotalMilliseconds;
+        response.LastBaseTime = status.LastBaseTime?.ToUnixTimeMilliseconds() ?? 0;
+        response.ProofIntervalMs = (long)status.ProofInterval.TotalMilliseconds;
+        response.Spans.AddRange(status.Spans.Select(static span => new ArchiveSpan
+        {
+            // Rounded up, so that it lies inside the span. One of a single mark must not end before it begins.
+            FromTime = Math.Min(
+                span.From.Time.AddTicks(TimeSpan.TicksPerMillisecond - 1).ToUnixTimeMilliseconds(), span.To.Time.ToUnixTimeMilliseconds()),
+            FromRevision = span.From.Revision,
+            ToTime = span.To.Time.ToUnixTimeMilliseconds(),
+            ToRevision = span.To.Revision,
+            FollowsGap = span.FollowsGap,
+        }));
+        response.LastProof = status.LastProof is not { } proof ? null : new ArchiveProof
+        {
+            Time = proof.Mark.Time.ToUnixTimeMilliseconds(),
+            Revision = proof.Mark.Revision,
+            Member = NameOf(proof.MemberId),
+            TookMs = proof.TookMilliseconds,
+            Failure = proof.Failure,
+            LastPassedTime = proof.LastPassed?.ToUnixTimeMilliseconds() ?? 0,
+        };
+        response.Problems.AddRange(ArchiveHealth.ProblemsOf(status, clock.GetUtcNow())
+            .Select(static problem => new ArchiveFault { Message = problem.Message, Fix = problem.Fix }));
+    }
+
+    private string NameOf(ulong id) =>
+        member.Cluster.Current.Find(id) is { Name.Length: > 0 } known ? known.Name
+        : id == 0 ? ""
+        : id.ToString("x", CultureInfo.InvariantCulture);
+}

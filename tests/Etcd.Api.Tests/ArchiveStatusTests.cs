@@ -1,0 +1,78 @@
+using Etcd.Api.Archiving;
+using Etcd.Api.Tests.Support;
+using Etcd.Archive;
+using Etcd.Archive.Format;
+using Etcd.Protocol.Archiving;
+
+namespace Etcd.Api.Tests;
+
+public sealed class ArchiveStatusTests
+{
+    private static readonly DateTimeOffset s_start = DateTimeOffset.FromUnixTimeSeconds(1000);
+
+    private static readonly ArchiveStatus s_healthy = new()
+    {
+        Url = "s3://hidden/etcd",
+        Timeline = 2,
+        Spans = [new(At(0.0005), At(10), FollowsGap: false), new(At(20), At(30), FollowsGap: true)],
+        ProofInterval = TimeSpan.FromDays(1),
+        LastProof = new Proof
+        {
+            Mark = At(25), MemberId = 0xAB, Base = "", AgeMilliseconds = 0, TookMilliseconds = 7, Failure = "", LastPassed = At(25).Time,
+        },
+    };
+
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Member_WithoutAnArchive_HasNoUrlAndNoMetrics()
+    {
+        await using ApiServer server = await ApiServer.StartAsync();
+        ArchiveStatusResponse status = await AskAsync(server);
+        Assert.Equal(("m1", ""), (status.Member, status.Url));
+        Assert.DoesNotContain("etcd_archive_", await server.Http.GetStringAsync("/metrics", Token), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Member_WithAnArchive_TellsItsUrlOnlyInTheCall()
+    {
+        await using ApiServer server = await ApiServer.StartAsync(through: static member => InterceptedMember.Wrap(
+            member, "get_Archive",
+            _ => s_healthy with { WriterId = member.MemberId, Lag = TimeSpan.FromSeconds(1.5), Problems = [new("cause", "fix")] }));
+        ArchiveStatusResponse status = await AskAsync(server);
+        Assert.Equal(("s3://hidden/etcd", "m1", "ab", "fix"), (status.Url, status.Writer, status.LastProof.Member, status.Problems[0].Fix));
+        Assert.Equal(new ArchiveSpan { FromTime = 1_000_001, ToTime = 1_010_000, ToRevision = 10 }, status.Spans[0]);
+
+        string metrics = await server.Http.GetStringAsync("/metrics", Token);
+        Assert.DoesNotContain("hidden", metrics, StringComparison.Ordinal);
+        string[] expected =
+        [
+            "lag_seconds 1.5", "oldest_recoverable_timestamp_seconds 1000", "newest_recoverable_timestamp_seconds 1030", "gaps 1",
+            "last_base_timestamp_seconds 0", "last_passed_proof_timestamp_seconds 1025", "last_proof_failed 0", "proof_overdue 1",
+            "failing_jobs 1",
+        ];
+        Assert.All(expected, line => Assert.Contains($"\netcd_archive_{line}\n", metrics, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void Problems_ByLagAndProof_AreAdded()
+    {
+        Assert.Empty(ProblemsOf(s_healthy with { Lag = TimeSpan.FromSeconds(59) }, hours: 48));
+        Assert.Empty(ProblemsOf(s_healthy with { ProofInterval = TimeSpan.Zero }, hours: 1000));
+        Assert.Equal(["the writes of the last 1m1s cannot be restored yet"], ProblemsOf(s_healthy with { Lag = TimeSpan.FromSeconds(61.5) }, 0));
+        Assert.Equal(["cause"], ProblemsOf(s_healthy with { Lag = TimeSpan.FromHours(1), Problems = [new("cause", "fix")] }, hours: 0));
+        Assert.Equal(
+            ["the last proof failed: differs"], ProblemsOf(s_healthy with { LastProof = s_healthy.LastProof! with { Failure = "differs" } }, 50));
+        Assert.All(
+            [s_healthy, s_healthy with { LastProof = null }],
+            static status => Assert.StartsWith("no proof has passed", Assert.Single(ProblemsOf(status, hours: 50)), StringComparison.Ordinal));
+    }
+
+    private static string[] ProblemsOf(ArchiveStatus status, int hours) =>
+        [.. ArchiveHealth.ProblemsOf(status, s_start.AddHours(hours)).Select(static problem => problem.Message)];
+
+    private static Mark At(double seconds) => new((ulong)seconds, (long)seconds, s_start.AddSeconds(seconds), s_start);
+
+    private static Task<ArchiveStatusResponse> AskAsync(ApiServer server) =>
+        server.Client.CallAsync<ArchiveStatusResponse>(ArchiveService.StatusPath, new ArchiveStatusRequest());
+}

@@ -17,6 +17,8 @@ public sealed class PageTests(BrowserRun browser)
     [InlineData("leases: who holds a lock, who waits")]
     [InlineData("log-in: a user with few rights")]
     [InlineData("security: what may a user do")]
+    [InlineData("backup: a healthy archive, and none")]
+    [InlineData("backup: a gap and a problem, on a phone")]
     [InlineData("overview: one member killed")]
     [InlineData("overview: no quorum")]
     [InlineData("learn: a scene, by keyboard")]

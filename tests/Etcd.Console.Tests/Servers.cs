@@ -3,7 +3,7 @@ using Etcd.TestKit;
 
 namespace Etcd.Console.Tests;
 
-/// <summary>Our servers as processes: a cluster of three, of which the tests kill some, and a member of its own with users.</summary>
+/// <summary>Our servers as processes: a cluster of three with an archive, of which the tests kill some, and a member of its own with users.</summary>
 public sealed class Servers : IAsyncDisposable
 {
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(60);
@@ -55,6 +55,8 @@ public sealed class Servers : IAsyncDisposable
             // On a busy machine the overview would rightly report a slow disk, and a needless election would fail a write.
             "--unsafe-no-fsync", "--election-timeout=2000",
         ]);
+        if (cluster.Contains(',', StringComparison.Ordinal))
+            start.ArgumentList.Add($"--archive-url=file://{Directory.CreateDirectory(_folder.Combine("archive")).FullName}");
         foreach (string variable in start.Environment.Keys.Where(static key => key.StartsWith("ETCD_", StringComparison.Ordinal)).ToArray())
             start.Environment.Remove(variable);
         _processes.Add(Process.Start(start)!);

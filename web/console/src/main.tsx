@@ -4,6 +4,7 @@ import { session } from './api';
 import { type Live, useCluster } from './cluster';
 import { ChangesSwitch } from './parts/Changes';
 import { LogIn } from './parts/LogIn';
+import { Backup } from './pages/Backup';
 import { Keys } from './pages/Keys';
 import { Learn } from './pages/Learn';
 import { Leases } from './pages/Leases';
@@ -25,6 +26,7 @@ const pages: Page[] = [
   { name: 'learn', title: 'Learn', show: (_, query) => <Learn query={query} /> },
   { name: 'keys', title: 'Keys', show: (_, query) => <Keys query={query} /> },
   { name: 'leases', title: 'Watches, leases, locks', show: (live) => <Leases cluster={live.data} /> },
+  { name: 'backup', title: 'Backup', show: (live) => <Backup cluster={live.data} /> },
   { name: 'security', title: 'Security', show: (live, query) => <Security cluster={live.data} query={query} /> },
 ];
 

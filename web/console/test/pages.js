@@ -330,6 +330,33 @@ await part('log-in: the token ends while the page is open', {}, async (page) => 
   await page.getByRole('link', { name: '/team/plan-leased' }).waitFor();
 });
 
+await part('backup: a healthy archive, and none', {}, async (page) => {
+  const { header } = await put('/saved', 'x');
+  await open(page, 'backup');
+  await page.getByRole('heading', { name: 'The backup works' }).waitFor();
+  await page.getByRole('cell', { name: new RegExp(`revision ${header.revision}$`) }).last().waitFor();
+  await page.getByText(/^passed \d{4}-/).waitFor();
+  await checkAccess(page);
+  await open(page, 'backup', setup.guarded);
+  await logIn(page, 'root');
+  await page.getByRole('heading', { name: 'This member does not archive' }).waitFor();
+  await checkAccess(page);
+});
+
+await part('backup: a gap and a problem, on a phone', { viewport: { width: 390, height: 800 }, colorScheme: 'dark', timezoneId: 'Asia/Tokyo' }, async (page) => {
+  const span = (from, to) => ({ from_time: String(from * 1000), from_revision: String(from), to_time: String(to * 1000), to_revision: String(to) });
+  const problems = [{ message: `failed to write to the archive: ${markup}`, fix: 'mount it' }];
+  const json = { member: 'ann', url: 'file:///a b', spans: [span(1, 2), { ...span(5, 9), follows_gap: true }], problems };
+  await page.route('**/v3/archive/status', (route) => route.fulfill({ json }));
+  await open(page, 'backup');
+  await page.getByRole('heading', { name: 'The backup is failing' }).waitFor();
+  await page.getByText(`Failed to write to the archive: ${markup}`).waitFor();
+  await page.locator('tr.down', { hasText: /09:00:02 revision 2.*09:00:05 revision 5/ }).waitFor();
+  await page.getByText("etcdutl archive export 'file:///a b' snapshot.db").waitFor();
+  expect(await page.evaluate(() => document.documentElement.scrollWidth), 390, 'width of the page');
+  await checkAccess(page);
+});
+
 await part('overview: one member killed', {}, async (page) => {
   await open(page, '');
   await page.locator('.members').waitFor();

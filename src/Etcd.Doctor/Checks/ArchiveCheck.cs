@@ -13,7 +13,7 @@ internal static class ArchiveCheck
         MemberFacts[] archiving = [.. facts.Answering.Where(static member => member.Metrics.All(Info).Count > 0)];
         if (Where(static member => member.Metrics.Sum("etcd_archive_failing_jobs") > 0) is [_, ..] failing)
         {
-            // If one member keeps up, the archive loses nothing. One failed request is no reason to look.
+            // If one member keeps up, the archive loses nothing. One failed request is not worth a finding.
             bool loses = archiving.All(Lags);
             yield return About(failing, loses ? Severity.Error : Severity.Warning, loses
                 ? $"the archive fails on {Names(failing)}, and new writes cannot be restored"

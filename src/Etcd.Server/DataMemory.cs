@@ -37,7 +37,7 @@ internal sealed class DataMemory
     public bool IsFull => !_memory.Fits(MemoryUse.State, Bytes);
 
     // Without the history of the v2 store, which grows by deleting. With the end of the largest lease, which nobody can reject.
-    private long Bytes => _kv.IndexBytes + _leases.Bytes + _kv.CopyBytesFor(_leases.MostKeys) + _auth.Bytes + _v2.TreeBytes;
+    public long Bytes => _kv.IndexBytes + _leases.Bytes + _kv.CopyBytesFor(_leases.MostKeys) + _auth.Bytes + _v2.TreeBytes;
 
     /// <returns>Null if there is room for it.</returns>
     public EtcdError? RefusalOf(Request v2Request)

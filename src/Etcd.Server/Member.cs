@@ -196,7 +196,7 @@ public sealed class Member : IMember, IAsyncDisposable
         if (options.Archive.Store is { } store)
         {
             var unarchived = new UnarchivedEntries(Feed, booted.Storage);
-            var source = new ArchiveSource(MemberId, ClusterId, _rooms, applyInbox, _applied, _view, ReadBarrierAsync, clock);
+            var source = new ArchiveSource(MemberId, ClusterId, _rooms, applyInbox, _applied, _view, _memory, ReadBarrierAsync, clock);
             _archiver = new Archiver(store, source, unarchived, memory, files, options, clock, log.For("server/archive"));
             _snapshots.DelayWhile(unarchived.AreNeededUpTo);
         }

@@ -36,6 +36,15 @@ public sealed class DamageTests
     }
 
     [Fact]
+    public async Task AllSegments_Missing_BasesAreStillRestored()
+    {
+        foreach (string name in _archive.Store.Names.Where(static name => name.Contains("/log/", StringComparison.Ordinal)))
+            _archive.Store[name] = null;
+        Assert.EndsWith("--rev 7", (await AssertFailsAsync(new(), "timeline-0001/log is missing")).Fix, StringComparison.Ordinal);
+        Assert.Equal(GoldenTests.Keys[6], await _archive.KeysAtAsync(new() { Revision = 7 }));
+    }
+
+    [Fact]
     public async Task NewestBase_Damaged_OlderOneIsUsed()
     {
         Damage(_archive, _archive.Store.Names.Last(static name => name.Contains("/parts/", StringComparison.Ordinal)), "cut");

@@ -56,6 +56,9 @@ internal sealed class SimMember
 
     public IFileSystem Disk => _disk;
 
+    /// <summary>For the next start.</summary>
+    public MemberOptions Options => _options;
+
     /// <summary>How far the machine's time of day is off.</summary>
     public TimeSpan Skew { get; private set; }
 

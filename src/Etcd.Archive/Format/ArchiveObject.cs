@@ -58,10 +58,14 @@ public static class ArchiveObject
     }
 
     public static async Task<WholeObject<T>> ReadAsync<T>(IObjectStore store, string name, CancellationToken cancellationToken)
+        where T : IHeader<T> =>
+        Check<T>(store, name, await store.ReadAsync(name, Array.MaxLength, cancellationToken));
+
+    /// <param name="content">Null if the object is missing.</param>
+    internal static WholeObject<T> Check<T>(IObjectStore store, string name, byte[]? content)
         where T : IHeader<T>
     {
-        byte[] content = await store.ReadAsync(name, Array.MaxLength, cancellationToken) ?? throw Missing(store, name);
-        WholeObject<T> parsed = Parse<T>(store, name, content, out string payloadHash);
+        WholeObject<T> parsed = Parse<T>(store, name, content ?? throw Missing(store, name), out string payloadHash);
         return HashOf(parsed.Compressed.Span) == payloadHash
             ? parsed
             : throw ArchiveException.Damaged(store, name, "was altered or cut off: its content does not match its SHA-256");

@@ -5,7 +5,8 @@ namespace Etcd.Archive.Format;
 
 /// <summary>The file by which a member remembers which timeline is its cluster's (docs/formats/archive.md#the-claim).</summary>
 /// <param name="Timeline">Null in a restored member: its cluster may begin a new timeline.</param>
-public sealed record Claim(int Version, TimelineName? Timeline)
+/// <param name="Former">The timeline that the cluster left by <c>--force-new-cluster</c>, which keeps its id and its log.</param>
+public sealed record Claim(int Version, TimelineName? Timeline, TimelineName? Former = null)
 {
     /// <summary>In the folder <c>member</c> of the data directory.</summary>
     public const string FileName = "archive.json";

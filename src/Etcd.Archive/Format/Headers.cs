@@ -109,9 +109,19 @@ public sealed record Proof : IHeader<Proof>
     /// <summary>Empty if the states were equal.</summary>
     public required string Failure { get; init; }
 
+    /// <summary>The archive was sound and gave another state. Either may be wrong, so that member's must not become a base.</summary>
+    public bool IsMismatch { get; init; }
+
+    /// <summary>What this proof and earlier ones could not replay, oldest first.</summary>
+    public IReadOnlyList<Hole>? Holes { get; init; }
+
     /// <summary>The time of the last proof that passed, which may be this one.</summary>
     public required DateTimeOffset? LastPassed { get; init; }
 }
+
+/// <summary>A segment that is missing or damaged. Nothing from there to the next base can be restored.</summary>
+/// <param name="Before">The last mark that can.</param>
+public sealed record Hole(long Sequence, Mark Before);
 
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true)]

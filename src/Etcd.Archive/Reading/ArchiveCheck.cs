@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Etcd.Archive.Format;
 
 namespace Etcd.Archive.Reading;
@@ -10,6 +9,7 @@ public sealed class ArchiveCheck(Timeline timeline, IProgress<ArchiveProgress>? 
 
     private readonly TimelineReader _reader = timeline.Reader;
     private readonly List<ArchiveException> _damage = [.. timeline.Damage];
+    private byte[] _buffer = [];
 
     public long Segments { get; private set; }
 
@@ -28,9 +28,11 @@ public sealed class ArchiveCheck(Timeline timeline, IProgress<ArchiveProgress>? 
         {
             await NoteDamageAsync(async () =>
             {
-                await foreach (long sequence in CheckSegmentsAsync(next, cancellationToken))
+                await foreach (WholeObject<SegmentHeader> segment in _reader.ReadSegmentsAsync(
+                    previous: null, next, timeline.Head.Sequence, timeline.Name.Id, ReadAheadBytes, cancellationToken))
                 {
-                    next = sequence + 1;
+                    Bytes += _reader.Unpack(_reader.Names.Segment(next), segment, ref _buffer).Length;
+                    (Segments, next) = (Segments + 1, next + 1);
                     progress?.Report(new ArchiveProgress(ArchiveStep.Segments, next - first, timeline.Head.Sequence + 1 - first));
                 }
             });
@@ -58,23 +60,6 @@ public sealed class ArchiveCheck(Timeline timeline, IProgress<ArchiveProgress>? 
         {
             string anchor = _reader.Names.Segment(header.Anchor.Sequence);
             throw ArchiveException.Damaged(_reader.Store, anchor, $"is not the segment that base {header.Name} follows");
-        }
-    }
-
-    private async IAsyncEnumerable<long> CheckSegmentsAsync(long first, [EnumeratorCancellation] CancellationToken cancellationToken)
-    {
-        Hashed<SegmentHeader>? previous = null;
-        byte[] buffer = [];
-        await foreach (WholeObject<SegmentHeader> segment in ReadAhead.RunAsync(
-            first, timeline.Head.Sequence, ReadAheadBytes,
-            (sequence, token) => _reader.ReadSegmentAsync(sequence, timeline.Name.Id, token), cancellationToken))
-        {
-            if (previous is not null)
-                _reader.CheckLink(previous, segment.Header);
-            previous = new Hashed<SegmentHeader>(segment.Header, segment.Hash);
-            Bytes += _reader.Unpack(_reader.Names.Segment(segment.Header.Sequence), segment, ref buffer).Length;
-            Segments++;
-            yield return segment.Header.Sequence;
         }
     }
 }

@@ -9,23 +9,28 @@ internal static class ReadAhead
 {
     private const int MostRequests = 32;
 
-    /// <param name="budgetBytes">For the objects under way, if they are no larger than the largest so far.</param>
+    /// <param name="budgetBytes">For the objects under way. Each request is limited to its share, and an object that needs more is read
+    /// again.</param>
     public static async IAsyncEnumerable<WholeObject<T>> RunAsync<T>(
-        long first, long last, long budgetBytes, Func<long, CancellationToken, Task<WholeObject<T>>> read,
+        IObjectStore store, long first, long last, Func<long, string> nameOf, long budgetBytes,
         [EnumeratorCancellation] CancellationToken cancellationToken)
+        where T : IHeader<T>
     {
         using var abandoned = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        Queue<Task<WholeObject<T>>> underWay = [];
-        // No fewer bytes than these are assumed, because small segments may be followed by large ones.
-        long largest = 1 << 20;
+        Queue<(Task<byte[]?> Content, int Share)> underWay = [];
+        int share = (int)Math.Max(budgetBytes / MostRequests, ArchiveObject.MostHeaderBytes);
         try
         {
-            for (long next = first; next <= last || underWay.Count > 0;)
+            for (long next = first, taken = first; taken <= last; taken++)
             {
-                while (next <= last && underWay.Count < Math.Clamp(budgetBytes / largest, 1, MostRequests))
-                    underWay.Enqueue(read(next++, abandoned.Token));
-                WholeObject<T> whole = await underWay.Dequeue();
-                largest = Math.Max(largest, whole.Compressed.Length);
+                while (next <= last && (underWay.Count == 0 || (underWay.Count + 1L) * share <= budgetBytes))
+                    underWay.Enqueue((store.ReadAsync(nameOf(next++), share, abandoned.Token), share));
+                (Task<byte[]?> reading, int limit) = underWay.Dequeue();
+                byte[]? content = await reading;
+                if (content?.Length == limit)
+                    content = await store.ReadAsync(nameOf(taken), Array.MaxLength, cancellationToken);
+                WholeObject<T> whole = ArchiveObject.Check<T>(store, nameOf(taken), content);
+                share = Math.Max(share, content!.Length + (content.Length / 4));
                 yield return whole;
             }
         }
@@ -33,7 +38,7 @@ internal static class ReadAhead
         {
             abandoned.Cancel();
             // Their failures do not matter: nobody asked for these objects yet.
-            foreach (Task unwanted in underWay)
+            foreach ((Task unwanted, _) in underWay)
                 await unwanted.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         }
     }

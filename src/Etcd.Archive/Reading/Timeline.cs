@@ -40,20 +40,27 @@ public sealed class Timeline
         List<Timeline> all = [];
         foreach (int number in await TimelineReader.ListTimelinesAsync(store, cancellationToken))
         {
-            if (await ReadAsync(new TimelineReader(store, number), cancellationToken) is { } timeline)
+            if (await ReadAsync(new TimelineReader(store, number), id: null, cancellationToken) is { } timeline)
                 all.Add(timeline);
         }
         return all;
     }
 
-    /// <returns>Null if it has no segment.</returns>
-    public static async Task<Timeline?> ReadAsync(TimelineReader reader, CancellationToken cancellationToken)
+    /// <param name="id">If the caller knows it.</param>
+    /// <returns>Null if it has neither a segment nor a base.</returns>
+    public static async Task<Timeline?> ReadAsync(TimelineReader reader, string? id, CancellationToken cancellationToken)
     {
         List<ArchiveException> damage = [];
         IReadOnlyList<BaseHeader> bases = await reader.ListBasesAsync(damage, cancellationToken);
         // One foreign object must not decide which timeline this is.
         string[] ids = [.. bases.Select(static each => each.Anchor.Timeline.Id).Distinct()];
-        if (await reader.FindEndAsync(ids is [var only] ? only : null, long.MaxValue, cancellationToken) is not { } end)
+        ChainEnd? end = await reader.FindEndAsync(id ?? (ids is [var only] ? only : null), long.MaxValue, cancellationToken);
+        if (end is null && bases is [.., var last])
+        {
+            ArchiveException missing = ArchiveObject.Missing(reader.Store, reader.Names.Log);
+            end = new ChainEnd(new(last.Anchor, last.AnchorHash), last.Anchor.Sequence + 1, missing);
+        }
+        if (end is null)
             return null;
         TimelineName name = end.Head.Header.Timeline;
         damage.AddRange(bases.Where(each => each.Anchor.Timeline != name).Select(each => reader.Foreign(reader.Names.Base(each.Name))));
@@ -75,8 +82,27 @@ public sealed class Timeline
             ? SpansOf([.. Runs.SkipLast(1), last with { To = head.Mark }])
             : Spans;
 
-    private static RecoverableSpan[] SpansOf(IReadOnlyList<Run> runs) =>
-        [.. runs.Select((run, i) => new RecoverableSpan(run.From, run.To, FollowsGap: i > 0 && run.ChainStart != runs[i - 1].ChainStart))];
+    // Holes count only here. A restore still tries them: the object may have been put back.
+    private RecoverableSpan[] SpansOf(IReadOnlyList<Run> runs)
+    {
+        IEnumerable<RecoverableSpan> spans =
+            runs.Select((run, i) => new RecoverableSpan(run.From, run.To, FollowsGap: i > 0 && run.ChainStart != runs[i - 1].ChainStart));
+        return [.. (LastProof?.Holes ?? []).Aggregate(spans, (whole, hole) => whole.SelectMany(span => Around(hole, span)))];
+    }
+
+    private IEnumerable<RecoverableSpan> Around(Hole hole, RecoverableSpan span)
+    {
+        Mark? next = Bases.FirstOrDefault(each => each.Anchor.Sequence >= hole.Sequence)?.Mark;
+        if (span.To.Index <= hole.Before.Index || span.From.Index >= next?.Index)
+        {
+            yield return span;
+            yield break;
+        }
+        if (span.From.Index <= hole.Before.Index)
+            yield return span with { To = hole.Before };
+        if (next?.Index <= span.To.Index)
+            yield return new RecoverableSpan(next, span.To, FollowsGap: true);
+    }
 
     // Walks back from run to run: each segment names the first of its run.
     private static async Task<IReadOnlyList<Run>> FindRunsAsync(

@@ -70,12 +70,21 @@ public sealed class TimelineReader(IObjectStore store, int number)
     public async Task<Hashed<SegmentHeader>> ReadHeaderAsync(long sequence, string? id, CancellationToken cancellationToken) =>
         await FindHeaderAsync(sequence, id, cancellationToken) ?? throw ArchiveObject.Missing(store, Names.Segment(sequence));
 
-    public async Task<WholeObject<SegmentHeader>> ReadSegmentAsync(long sequence, string id, CancellationToken cancellationToken)
+    /// <summary>Segments in order, each checked against the one before.</summary>
+    /// <param name="previous">Null if the first one's link is not checked.</param>
+    internal async IAsyncEnumerable<WholeObject<SegmentHeader>> ReadSegmentsAsync(
+        Hashed<SegmentHeader>? previous, long first, long last, string id, long readAheadBytes,
+        [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        WholeObject<SegmentHeader> segment =
-            await ArchiveObject.ReadAsync<SegmentHeader>(store, Names.Segment(sequence), cancellationToken);
-        CheckPlace(segment.Header, sequence, id);
-        return segment;
+        await foreach (WholeObject<SegmentHeader> segment in
+            ReadAhead.RunAsync<SegmentHeader>(store, first, last, Names.Segment, readAheadBytes, cancellationToken))
+        {
+            CheckPlace(segment.Header, first++, id);
+            if (previous is not null)
+                CheckLink(previous, segment.Header);
+            previous = new Hashed<SegmentHeader>(segment.Header, segment.Hash);
+            yield return segment;
+        }
     }
 
     /// <summary>Oldest first.</summary>
@@ -112,9 +121,8 @@ public sealed class TimelineReader(IObjectStore store, int number)
         ReadOnlyMemory<byte> hashes = Unpack(name, await ArchiveObject.ReadAsync<BaseHeader>(store, name, cancellationToken), ref list);
         long bytes = 0;
         int next = 0;
-        await foreach (WholeObject<PartHeader> part in ReadAhead.RunAsync(
-            0, (hashes.Length / HashCharacters) - 1, readAheadBytes,
-            (each, token) => ArchiveObject.ReadAsync<PartHeader>(store, Names.Part(header.Name, (int)each), token), cancellationToken))
+        await foreach (WholeObject<PartHeader> part in ReadAhead.RunAsync<PartHeader>(
+            store, 0, (hashes.Length / HashCharacters) - 1, each => Names.Part(header.Name, (int)each), readAheadBytes, cancellationToken))
         {
             string partName = Names.Part(header.Name, next);
             if (!Ascii.Equals(hashes.Span.Slice(next++ * HashCharacters, HashCharacters), part.Hash))
@@ -141,7 +149,7 @@ public sealed class TimelineReader(IObjectStore store, int number)
     }
 
     /// <summary>A segment must name the hash of the one before it, and continue its entries unless it follows a gap.</summary>
-    internal void CheckLink(Hashed<SegmentHeader> previous, SegmentHeader next)
+    private void CheckLink(Hashed<SegmentHeader> previous, SegmentHeader next)
     {
         bool continues = next.FirstIndex == previous.Header.LastIndex + 1 || next.ChainStart == next.Sequence;
         if (next.Previous != previous.Hash || !continues)

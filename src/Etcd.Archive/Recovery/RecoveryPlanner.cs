@@ -11,6 +11,9 @@ public sealed class RecoveryPlanner(IObjectStore store, IReadOnlyList<Timeline> 
     /// <summary>Marks are a second apart. For longer than this before a mark, its entries must be known not to have existed.</summary>
     private static readonly TimeSpan s_precision = TimeSpan.FromSeconds(3);
 
+    /// <summary>Even an idle cluster's marks are closer. A longer step may be a clock's, so a time within it may lie elsewhere.</summary>
+    private static readonly TimeSpan s_longestStep = TimeSpan.FromSeconds(20);
+
     private string ListCommand => $"`etcdutl archive list {store.Url}` shows what can be restored";
 
     /// <exception cref="ArchiveException">The archive does not have the moment, or has it twice.</exception>
@@ -30,7 +33,15 @@ public sealed class RecoveryPlanner(IObjectStore store, IReadOnlyList<Timeline> 
         if (target is { Revision: null, Time: null, Index: null })
             return Newest(chosen);
         (Timeline timeline, Run found) = Choose(runs, target);
-        return await PlanWithinAsync(timeline, found, target, cancellationToken);
+        BaseHeader? copy = timeline.Bases.FirstOrDefault(each => each.Mark.Revision == target.Revision);
+        try
+        {
+            return await PlanWithinAsync(timeline, found, target, cancellationToken);
+        }
+        catch (ArchiveException failure) when (failure.Error == ArchiveError.Damaged && copy is not null)
+        {
+            return new RecoveryPlan(timeline, [copy], copy.Anchor.Sequence, copy.Mark.Index, Revision: null, copy.Mark.Time);
+        }
     }
 
     private static string Print(DateTimeOffset time) =>
@@ -143,12 +154,14 @@ public sealed class RecoveryPlanner(IObjectStore store, IReadOnlyList<Timeline> 
         if (target.Time is not { } time)
             return Plan(timeline, run, reached!.Sequence, target.Index ?? reached.LastIndex, target.Revision, reached.Mark.Time);
         Mark mark = before is not null && before.Mark.Index >= start.Index ? before.Mark : start;
-        if (reached?.Mark is { } next && next.Revision != mark.Revision
-            && time - next.Since > s_precision && time - mark.Time > s_precision)
+        if (reached?.Mark is { } next && time - mark.Time > s_precision
+            && (next.Time - mark.Time > s_longestStep || (next.Index != mark.Index && time - next.Since > s_precision)))
         {
             throw Rejected(
-                $"no member noted the time between {Print(mark)} and {Print(next)}: they were down, had no quorum, or their clock jumped",
-                $"use --rev with a revision from {mark.Revision} to {next.Revision}");
+                $"the archive has no mark between {Print(mark)} and {Print(next)}: members or store were down, or a clock jumped",
+                next.Revision == mark.Revision
+                    ? $"use --rev {mark.Revision}"
+                    : $"use --rev with a revision from {mark.Revision} to {next.Revision}");
         }
         return Plan(timeline, run, reached?.Sequence ?? run.Last.Sequence, mark.Index, revision: null, mark.Time);
     }

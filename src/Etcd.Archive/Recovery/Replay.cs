@@ -25,6 +25,9 @@ public sealed class Replay(RecoveryPlan plan, IFileSystem files, string database
     /// <summary>Told of a damaged base when an older one is tried instead.</summary>
     public Action<ArchiveException>? SkippedBase { get; init; }
 
+    /// <summary>The last segment that is applied; null until the base is open.</summary>
+    public SegmentHeader? Reached { get; private set; }
+
     /// <returns>The state at the planned moment, committed to the file.</returns>
     /// <exception cref="IOException">The local disk refuses.</exception>
     public async Task<ReplayedState> RunAsync(CancellationToken cancellationToken)
@@ -109,14 +112,12 @@ public sealed class Replay(RecoveryPlan plan, IFileSystem files, string database
         if (HasArrived(state))
             return;
         long anchor = start.Anchor.Sequence;
-        var previous = new Hashed<SegmentHeader>(start.Anchor, start.AnchorHash);
-        await foreach (WholeObject<SegmentHeader> segment in ReadAhead.RunAsync(
-            anchor + 1, plan.LastSequence, BufferBytes / 2,
-            (sequence, token) => _reader.ReadSegmentAsync(sequence, plan.Timeline.Name.Id, token), cancellationToken))
+        Reached = start.Anchor;
+        await foreach (WholeObject<SegmentHeader> segment in _reader.ReadSegmentsAsync(
+            new(start.Anchor, start.AnchorHash), anchor + 1, plan.LastSequence, plan.Timeline.Name.Id, BufferBytes / 2, cancellationToken))
         {
-            _reader.CheckLink(previous, segment.Header);
-            previous = new Hashed<SegmentHeader>(segment.Header, segment.Hash);
             Apply(segment, state);
+            Reached = segment.Header;
             await ReportAsync(ArchiveStep.Segments, segment.Header.Sequence - anchor, plan.LastSequence - anchor, state.Bytes);
             if (HasArrived(state))
                 return;

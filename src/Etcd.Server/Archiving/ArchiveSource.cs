@@ -8,7 +8,7 @@ namespace Etcd.Server.Archiving;
 /// <summary>What the archive takes from its member: the state between two entries, and whether it is current. Thread-safe.</summary>
 internal sealed class ArchiveSource(
     ulong memberId, ulong clusterId, StoreRooms rooms, ApplyInbox apply, AppliedPosition applied, RaftView view,
-    Func<CancellationToken, ValueTask> readBarrier, TimeProvider clock)
+    DataMemory memory, Func<CancellationToken, ValueTask> readBarrier, TimeProvider clock)
 {
     /// <summary>A mark is late by this much while the cluster has lost its quorum and does not know yet.</summary>
     private static readonly TimeSpan s_confirmationLimit = TimeSpan.FromMilliseconds(500);
@@ -18,6 +18,8 @@ internal sealed class ArchiveSource(
     public ulong ClusterId => clusterId;
 
     public StoreRooms Rooms => rooms;
+
+    public long StateBytes => memory.Bytes;
 
     public ulong AppliedIndex => applied.Index;
 

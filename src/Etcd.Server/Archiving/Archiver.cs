@@ -31,6 +31,7 @@ internal sealed class Archiver
     private readonly Logger _log;
     private readonly CancellationTokenSource _stopping = new();
     private readonly PendingMarks _marks;
+    private readonly TimelineClaim _claim;
     private readonly ChainFollower _chain;
     private readonly SegmentWriter _segments;
     private readonly BaseUpload _bases;
@@ -49,9 +50,10 @@ internal sealed class Archiver
         (_store, _entries, _options, _clock, _log) = (store, entries, options, clock, log);
         _position = new Position(null, null, clock.GetTimestamp());
         _marks = new PendingMarks(source, clock);
-        _chain = new ChainFollower(store, new TimelineClaim(source, entries, files, options, log), clock);
+        _claim = new TimelineClaim(source, entries, files, options, log);
+        _chain = new ChainFollower(store, _claim, clock);
         _segments = new SegmentWriter(store, source, _chain, _marks, entries, () => ObjectBytes, clock, log);
-        _bases = new BaseUpload(store, source, memory, files, options, () => ObjectBytes, clock, log);
+        _bases = new BaseUpload(store, source, files, options, () => ObjectBytes, clock, log);
         _newProof = () => new ProofRun(
             store, source, () => _position.Head!.Header, memory, files, options, 4L * ObjectBytes, clock, log, _stopping.Token);
         _writing = new JobHealth("write to the archive", TimeSpan.FromSeconds(2), clock, log);
@@ -95,6 +97,7 @@ internal sealed class Archiver
     public void Start()
     {
         _log.Info("archiving", ("url", _store.Url), ("retention", _options.Archive.Retention));
+        _claim.Load();
         var written = new TaskCompletionSource();
         _writingJob = written.Task;
         _allJobs = Task.WhenAll(
@@ -183,7 +186,7 @@ internal sealed class Archiver
     private async Task KeepBasesAsync()
     {
         TimelineReader? reader = null;
-        (long readAt, TimeSpan interval, (long ChainStart, int Proofs) seen) = (0, TimeSpan.Zero, default);
+        (long readAt, TimeSpan interval, (TimelineName?, long ChainStart, int Proofs) seen) = (0, TimeSpan.Zero, default);
         while (true)
         {
             await Task.Delay(s_jobInterval, _clock, _stopping.Token);
@@ -191,12 +194,12 @@ internal sealed class Archiver
                 continue;
             if (reader?.Number != head.Header.Timeline.Number)
                 reader = new TimelineReader(_store, head.Header.Timeline.Number);
-            if (seen != (head.Header.ChainStart, Volatile.Read(ref _proofs)))
-                (seen, interval) = ((head.Header.ChainStart, Volatile.Read(ref _proofs)), TimeSpan.Zero);
+            if ((head.Header.Timeline, head.Header.ChainStart, Volatile.Read(ref _proofs)) is var present && present != seen)
+                (seen, interval) = (present, TimeSpan.Zero);
             bool isBaseDue = IsBaseDue(head.Header);
             if (_clock.GetElapsedTime(readAt) < interval && (!isBaseDue || _basing.IsResting))
                 continue;
-            if (!await _reading.TryAsync(async () => _timeline = await Timeline.ReadAsync(reader, _stopping.Token), _stopping.Token))
+            if (!await _reading.TryAsync(() => ReadTimelineAsync(reader, head.Header), _stopping.Token))
                 continue;
             readAt = _clock.GetTimestamp();
             interval = TimeSpan.FromTicks(Math.Clamp(2 * interval.Ticks, s_firstRead.Ticks, s_longestRead.Ticks));
@@ -205,6 +208,9 @@ internal sealed class Archiver
             await PruneAsync();
         }
     }
+
+    private async Task ReadTimelineAsync(TimelineReader reader, SegmentHeader head) =>
+        _timeline = await Timeline.ReadAsync(reader, head.Timeline.Id, _stopping.Token);
 
     private bool IsBaseDue(SegmentHeader head) =>
         _segments.IsWriter && _timeline is { } timeline && ArchiveSchedule.IsBaseDue(timeline, head, _options.Archive);
@@ -220,8 +226,9 @@ internal sealed class Archiver
         return !_basing.IsResting && await _basing.TryAsync(
             async () =>
             {
-                await _bases.RunAsync(head, _stopping.Token);
-                _timeline = await Timeline.ReadAsync(reader, _stopping.Token);
+                Proof? proof = ArchiveSchedule.LastBase(_timeline, head.Header) is null ? null : _timeline!.LastProof;
+                await _bases.RunAsync(head, proof, _stopping.Token);
+                await ReadTimelineAsync(reader, head.Header);
             },
             _stopping.Token);
     }

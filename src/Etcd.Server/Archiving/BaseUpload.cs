@@ -3,7 +3,6 @@ using Etcd.Archive.Format;
 using Etcd.Archive.Writing;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
-using Etcd.Foundation.Memory;
 using Etcd.Store.Backend;
 using Etcd.Store.V2;
 
@@ -12,30 +11,37 @@ namespace Etcd.Server.Archiving;
 /// <summary>Copies the member's state into the archive, from a view of the database that later writes do not touch.</summary>
 /// <param name="partBytes">Uncompressed.</param>
 internal sealed class BaseUpload(
-    IObjectStore store, ArchiveSource source, MemoryAccountant memory, IFileSystem files, MemberOptions options, Func<int> partBytes,
-    TimeProvider clock, Logger log)
+    IObjectStore store, ArchiveSource source, IFileSystem files, MemberOptions options, Func<int> partBytes, TimeProvider clock, Logger log)
 {
     private const int CopyBytes = 64 << 10;
 
     /// <summary>Any commit may hold this much for a moment.</summary>
     private const long HarmlessBytes = 16 << 20;
 
+    private static readonly TimeSpan s_roomInterval = TimeSpan.FromMilliseconds(100);
+
     public long WrittenBytes { get; private set; }
 
     /// <param name="anchor">The chain's head before this call.</param>
-    public async Task RunAsync(Hashed<SegmentHeader> anchor, CancellationToken cancellationToken)
+    /// <param name="proof">The last one; null if there is no base to compare this member with.</param>
+    public async Task RunAsync(Hashed<SegmentHeader> anchor, Proof? proof, CancellationToken cancellationToken)
     {
+        if (proof is { IsMismatch: true } && proof.MemberId == source.MemberId)
+        {
+            throw Rejected(
+                "this member's data differs from the archive's, and may be the wrong one",
+                "run `etcdctl endpoint hashkv --cluster` and replace a member that differs; if none does, choose a new --archive-url");
+        }
         if (source.Rooms.Alarms.HasCorrupt)
             throw Rejected("the cluster has a CORRUPT alarm, and this member may be the damaged one", "run `etcdctl doctor`");
         long began = clock.GetTimestamp();
-        using Copy? copy = await source.CaptureAsync(mark => Capture(mark, anchor), cancellationToken);
-        if (copy is null)
-            return;
         using var objects = new ObjectWriter(store);
+        if (await source.CaptureAsync(mark => Capture(mark, anchor), cancellationToken) is not { } copy)
+            return;
         var writer = new BaseWriter(objects, copy.Header, partBytes());
         try
         {
-            await UploadAsync(copy, writer, cancellationToken);
+            await UploadWhileThereIsRoomAsync(copy, writer, cancellationToken);
         }
         catch (ArchiveException) when (!writer.MayBeComplete)
         {
@@ -65,21 +71,39 @@ internal sealed class BaseUpload(
             AnchorHash = anchor.Hash,
             DatabaseBytes = database.Length,
             V2Bytes = v2.Length,
-            StateBytes = memory.BytesOf(MemoryUse.State),
+            StateBytes = source.StateBytes,
             MinimumLeaseSeconds = options.MinimumLeaseSeconds,
             MaxLearners = options.MaxLearners,
         };
         return new Copy(header, database, v2);
     }
 
-    private async Task UploadAsync(Copy copy, BaseWriter writer, CancellationToken cancellationToken)
+    private async Task UploadWhileThereIsRoomAsync(Copy copy, BaseWriter writer, CancellationToken cancellationToken)
+    {
+        using var abandoned = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        Task upload = UploadAsync(copy, writer, abandoned.Token);
+        try
+        {
+            while (!upload.IsCompleted)
+            {
+                CheckRoom();
+                await Task.Delay(s_roomInterval, clock, cancellationToken);
+            }
+            await upload;
+        }
+        finally
+        {
+            abandoned.Cancel();
+            await upload.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+            copy.Dispose();
+        }
+    }
+
+    private static async Task UploadAsync(Copy copy, BaseWriter writer, CancellationToken cancellationToken)
     {
         byte[] chunk = new byte[CopyBytes];
         for (int read; (read = copy.Database.Read(chunk)) > 0;)
-        {
             await writer.AppendAsync(chunk.AsMemory(0, read), cancellationToken);
-            CheckRoom();
-        }
         foreach (ReadOnlyMemory<byte> piece in copy.V2.Pieces())
             await writer.AppendAsync(piece, cancellationToken);
         await writer.CompleteAsync(cancellationToken);

@@ -47,7 +47,7 @@ internal sealed class ChainFollower(IObjectStore store, TimelineClaim claim, Tim
     {
         ChainEnd? found = IsOwn && !lists && !_mustList ? await ReadAheadAsync(cancellationToken) : null;
         if (IsOwn)
-            found ??= await _reader!.FindEndAsync(End!.Head.Header.Timeline.Id, long.MaxValue, cancellationToken);
+            found ??= await FindOwnEndAsync(cancellationToken);
         int newest = 0;
         if (found is null)
         {
@@ -58,7 +58,7 @@ internal sealed class ChainFollower(IObjectStore store, TimelineClaim claim, Tim
         _hasSeenGrowth |= hasChanged && End is not null;
         if (hasChanged || _mustList)
             _changedAt = clock.GetTimestamp();
-        (End, FreeTimeline, _mustList) = (found, found is null ? Math.Max(newest, 1) : null, false);
+        (End, FreeTimeline, _mustList) = (found, found is null ? newest + 1 : null, false);
         if (found is not null && (hasChanged || !IsOwn))
             await JudgeAsync(found.Head.Header, newest, cancellationToken);
     }
@@ -83,6 +83,19 @@ internal sealed class ChainFollower(IObjectStore store, TimelineClaim claim, Tim
         }
     }
 
+    /// <returns>Null if the timeline is gone. Another may have its number, if the store was emptied.</returns>
+    private async Task<ChainEnd?> FindOwnEndAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await _reader!.FindEndAsync(End!.Head.Header.Timeline.Id, long.MaxValue, cancellationToken);
+        }
+        catch (ArchiveException failure) when (failure.Error == ArchiveError.Damaged)
+        {
+            return null;
+        }
+    }
+
     /// <returns>The end of the claimed timeline if the archive has it, else of the newest; and the highest number in use.</returns>
     private async Task<(ChainEnd? End, int Newest)> FindTimelineAsync(CancellationToken cancellationToken)
     {
@@ -93,11 +106,10 @@ internal sealed class ChainFollower(IObjectStore store, TimelineClaim claim, Tim
         {
             return (own, newest);
         }
-        // A folder may exist a moment before its first segment.
         foreach (int number in numbers.Reverse())
         {
             if (await FindEndAsync(number) is { } end)
-                return (end, number);
+                return (end, newest);
         }
         return (null, newest);
 
@@ -119,7 +131,7 @@ internal sealed class ChainFollower(IObjectStore store, TimelineClaim claim, Tim
         else if (ownership == Ownership.Undecided)
             return;
         else if (claim.MayBeginTimeline && isSilent)
-            FreeTimeline = Math.Max(newest, head.Timeline.Number) + 1;
+            FreeTimeline = newest + 1;
         else if (claim.MayBeginTimeline && ownership == Ownership.Foreign && _hasSeenGrowth)
             throw StillWritten(head);
         else if (claim.MayBeginTimeline)

@@ -22,11 +22,14 @@ internal sealed class ProofRun(
     private const string ScratchName = "db.tmp.proof";
 
     private const long DiskMarginBytes = 128 << 20;
-    private const int MostFailureCharacters = 400;
+
+    /// <summary>These keep a proof within the size of a header.</summary>
+    private const int MostFailureCharacters = 300, MostHoles = 8;
 
     private static readonly TimeSpan s_shift = TimeSpan.FromMilliseconds(20), s_archivingLimit = TimeSpan.FromMinutes(1);
 
     private long _chargedBytes, _shiftBegan;
+    private Replay? _replay;
 
     private string ScratchPath => Path.Combine(options.SnapDirectory, ScratchName);
 
@@ -38,12 +41,12 @@ internal sealed class ProofRun(
         long began = _shiftBegan = clock.GetTimestamp();
         SegmentHeader start = head();
         CheckDisk(2 * source.Rooms.Backend.SizeBytes);
-        Charge(memory.BytesOf(MemoryUse.State));
+        Charge(source.StateBytes);
         try
         {
             if (await CaptureAsync() is not var (mark, live) || await WaitForArchiveAsync(start.Timeline, mark) is not { } timeline)
                 return;
-            (string baseName, string failure) = await CompareAsync(timeline, mark, live);
+            (string baseName, string failure, bool isMismatch) = await CompareAsync(timeline, mark, live);
             // The retention may have taken the base meanwhile.
             if (!(await store.ListAsync(timeline.Reader.Names.Bases, stopping)).Contains(baseName))
                 return;
@@ -55,6 +58,8 @@ internal sealed class ProofRun(
                 AgeMilliseconds = start.AgeMilliseconds,
                 TookMilliseconds = (long)clock.GetElapsedTime(began).TotalMilliseconds,
                 Failure = failure[..Math.Min(failure.Length, MostFailureCharacters)],
+                IsMismatch = isMismatch,
+                Holes = HolesIn(timeline, failure.Length > 0 && !isMismatch ? _replay?.Reached : null),
                 LastPassed = failure.Length == 0 ? mark.Time : timeline.LastProof?.LastPassed,
             });
         }
@@ -62,6 +67,15 @@ internal sealed class ProofRun(
         {
             memory.Charge(MemoryUse.State, -_chargedBytes);
         }
+    }
+
+    /// <param name="lastSound">The segment before the damage that this proof met, if it met any.</param>
+    private static Hole[] HolesIn(Timeline timeline, SegmentHeader? lastSound)
+    {
+        IEnumerable<Hole> holes = (timeline.LastProof?.Holes ?? []).Where(hole => hole.Sequence > timeline.Bases[0].Anchor.Sequence);
+        if (lastSound is not null)
+            holes = holes.Append(new Hole(lastSound.Sequence + 1, lastSound.Mark));
+        return [.. holes.Distinct().TakeLast(MostHoles)];
     }
 
     private async Task<(Mark, Summary)?> CaptureAsync()
@@ -87,12 +101,12 @@ internal sealed class ProofRun(
                 return null;
             await Task.Delay(PendingMarks.Interval / 4, clock, stopping);
         }
-        Timeline? timeline = await Timeline.ReadAsync(new TimelineReader(store, name.Number), stopping);
+        Timeline? timeline = await Timeline.ReadAsync(new TimelineReader(store, name.Number), name.Id, stopping);
         bool isSameChain = timeline?.Name == name && timeline.Head.ChainStart == chainStart;
         return isSameChain && ArchiveSchedule.LastBase(timeline, timeline!.Head) is not null ? timeline : null;
     }
 
-    private async Task<(string Base, string Failure)> CompareAsync(Timeline timeline, Mark mark, Summary live)
+    private async Task<(string Base, string Failure, bool IsMismatch)> CompareAsync(Timeline timeline, Mark mark, Summary live)
     {
         BaseHeader start = timeline.Bases[^1];
         try
@@ -106,18 +120,19 @@ internal sealed class ProofRun(
                     await PauseAsync(stateBytes: 0);
             }
             Summary restored = await ReplayAsync(plan with { Bases = [start] });
-            return (start.Name, restored == live ? "" : $"at index {mark.Index} the archive gives {restored}, and the member has {live}");
+            string difference = $"at index {mark.Index} the archive gives {restored}, and the member has {live}";
+            return restored == live ? (start.Name, "", false) : (start.Name, difference, true);
         }
         catch (ArchiveException damage) when (damage.Error == ArchiveError.Damaged)
         {
-            return (start.Name, damage.Message);
+            return (start.Name, damage.Message, false);
         }
     }
 
     private async Task<Summary> ReplayAsync(RecoveryPlan plan)
     {
-        using ReplayedState state =
-            await new Replay(plan, files, ScratchPath, clock) { BufferBytes = bufferBytes, Pause = PauseAsync }.RunAsync(stopping);
+        _replay = new Replay(plan, files, ScratchPath, clock) { BufferBytes = bufferBytes, Pause = PauseAsync };
+        using ReplayedState state = await _replay.RunAsync(stopping);
         files.DeleteFile(ScratchPath); // It stays readable until it is closed.
         state.Kv.ComputeHash(0, out KeyValueHash hash);
         return new Summary(hash.Hash, state.Kv.CompactedRevision, state.Auth.Current.Revision, state.Leases.Count, state.V2.Index);
@@ -163,7 +178,7 @@ internal sealed class ProofRun(
         if (proof.Failure.Length == 0)
             log.Info("proved the archive", ("revision", proof.Mark.Revision), ("took", TimeSpan.FromMilliseconds(proof.TookMilliseconds)));
         else
-            log.Error("the archive failed its proof; a new base follows", ("error", proof.Failure));
+            log.Error("the archive failed its proof", ("error", proof.Failure));
         using var objects = new ObjectWriter(store);
         await objects.CreateAsync(names.Proof(head().Sequence), proof, payload: default, stopping);
     }

@@ -100,6 +100,7 @@ internal sealed class SegmentWriter(
         SegmentHeader head = end.Head.Header;
         if (end.Damage is not null)
             return await StartChainAsync(timeline: null, cancellationToken);
+        marks.Follow(head);
         Mark? due = marks.Next ?? (chain.Standstill >= IdleInterval && marks.Current is { } idle ? idle with { Since = default } : null);
         Mark? mark = due?.Index >= head.LastIndex ? due : null;
         ulong last = mark?.Index ?? source.AppliedIndex;

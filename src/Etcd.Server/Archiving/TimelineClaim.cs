@@ -7,7 +7,7 @@ namespace Etcd.Server.Archiving;
 /// <summary>What a member can tell about the end of a chain.</summary>
 internal enum Ownership
 {
-    /// <summary>The member cannot tell yet: it has no quorum.</summary>
+    /// <summary>The member cannot tell yet: it has no quorum, or is about to apply that entry.</summary>
     Undecided,
 
     /// <summary>Its log no longer has the chain's last entry.</summary>
@@ -20,23 +20,30 @@ internal enum Ownership
 /// (docs/adr/0043-the-archive-is-one-chain.md). The archive's thread.</summary>
 internal sealed class TimelineClaim(ArchiveSource source, UnarchivedEntries entries, IFileSystem files, MemberOptions options, Logger log)
 {
-    private Claim? _claim = Claim.Read(files, options.MemberDirectory);
-    private bool _isForced = options.ForceNewCluster;
+    private Claim? _claim;
 
     public TimelineName? Timeline => _claim?.Timeline;
 
     /// <summary>An operator has replaced this cluster's history, and it has no timeline since.</summary>
-    public bool MayBeginTimeline => _isForced || _claim == Claim.Restored;
+    public bool MayBeginTimeline => _claim is { Timeline: null };
+
+    /// <summary>At the member's start.</summary>
+    public void Load()
+    {
+        _claim = Claim.Read(files, options.MemberDirectory);
+        if (options.ForceNewCluster && !MayBeginTimeline)
+            Store(Claim.Restored with { Former = Timeline });
+    }
 
     public async Task<Ownership> JudgeAsync(SegmentHeader head, CancellationToken cancellationToken)
     {
-        if (head.Timeline.ClusterId != source.ClusterId)
+        if (head.Timeline.ClusterId != source.ClusterId || head.Timeline == _claim?.Former)
             return Ownership.Foreign;
         if (source.AppliedIndex < head.LastIndex && !await source.ConfirmAsync(cancellationToken))
             return Ownership.Undecided;
-        // Only committed entries are archived, and this member has all that its cluster has committed.
+        // Only committed entries are archived, and this member's log has all that its cluster has committed.
         if (source.AppliedIndex < head.LastIndex)
-            return Ownership.Foreign;
+            return entries.LastIndex < head.LastIndex ? Ownership.Foreign : Ownership.Undecided;
         string own = await entries.FingerprintAsync(head.LastIndex, cancellationToken);
         return own.Length == 0 || head.Fingerprint.Length == 0 ? Ownership.Unknown
             : own == head.Fingerprint ? Ownership.Own
@@ -45,7 +52,6 @@ internal sealed class TimelineClaim(ArchiveSource source, UnarchivedEntries entr
 
     public void Take(TimelineName timeline)
     {
-        _isForced = false;
         if (timeline != Timeline)
             Store(new Claim(ArchiveObject.Version, timeline));
     }
@@ -55,7 +61,7 @@ internal sealed class TimelineClaim(ArchiveSource source, UnarchivedEntries entr
     public void GiveUp(TimelineName timeline)
     {
         if (timeline == Timeline)
-            Store(_isForced ? Claim.Restored : null);
+            Store(null);
     }
 
     private void Store(Claim? claim)

@@ -25,6 +25,9 @@ internal sealed class UnarchivedEntries : IDisposable
         KeepFrom(storage.FirstIndex);
     }
 
+    /// <summary>Of raft's log, committed or not.</summary>
+    public ulong LastIndex => _storage.LastIndex;
+
     /// <summary>About how much the log has grown since <see cref="ReadAsync"/>.</summary>
     public long NewBytes => _storage.AppendedBytes - _appendedAtLastRead;
 

@@ -136,15 +136,24 @@ public sealed class ContinuityTests
         Assert.Equal(cluster.Revision, cluster.Restore());
     }
 
-    [Fact]
-    public void BucketEmptied_WhileClusterRuns_NewBaseFollows()
+    [Theory]
+    [InlineData("/", false)]
+    [InlineData("/", true)]
+    [InlineData("/log/", true)]
+    public void ObjectsDeleted_WhileClusterRuns_AllMembersArchiveAgain(string folder, bool duringAnOutage)
     {
         var cluster = new ArchivingCluster();
         cluster.Write(3);
-        foreach (string name in cluster.Bucket.Objects.Names)
+        cluster.Bucket.IsUnreachable = (_, _) => duringAnOutage;
+        cluster.Write(10);
+        foreach (string name in cluster.Bucket.Objects.Names.Where(name => name.Contains(folder, StringComparison.Ordinal)))
             cluster.Bucket.Objects[name] = null;
-        cluster.Write(70);
+        cluster.Bucket.IsUnreachable = (machine, _) => duringAnOutage && machine > 0;
+        cluster.Write(15);
+        cluster.Bucket.IsUnreachable = static (_, _) => false;
+        cluster.Write(60);
         cluster.Idle(3);
         Assert.Equal(cluster.Revision, cluster.Restore());
+        Assert.All(cluster.Statuses, static status => Assert.Empty(status.Problems));
     }
 }

@@ -67,6 +67,26 @@ public sealed class OwnershipTests
         Assert.Contains("two clusters", Assert.Throws<ArchiveException>(() => old.Restore()).Message, StringComparison.Ordinal);
     }
 
+    /// <summary>It has the same id and the chain's last entry, and may be a copy of a cluster that still runs.</summary>
+    [Fact]
+    public void ForcedCluster_NeverContinuesItsFormerTimeline()
+    {
+        var cluster = new ArchivingCluster(1);
+        cluster.Write(2);
+        cluster.Idle(2);
+        (SimMember member, long last) = (cluster.Members[0], cluster.Timeline.Head.Sequence);
+        foreach (bool isForced in new[] { true, false })
+        {
+            cluster.Kill();
+            member.Options.ForceNewCluster = isForced;
+            cluster.Boot();
+            cluster.Write(10);
+        }
+        cluster.Write(30);
+        Assert.Equal(last, Restored.Timelines(cluster.Bucket.Objects)[0].Head.Sequence);
+        Assert.Equal(2, cluster.Statuses.Single().Timeline);
+    }
+
     private static void AssertRejected(ArchivingCluster cluster)
     {
         Assert.Equal(0, cluster.RejectedPuts);

@@ -36,7 +36,21 @@ public sealed class UpkeepTests
         cluster.Write(30);
         cluster.AssertWholeAndCurrent();
         ArchiveException never = Assert.Throws<ArchiveException>(() => cluster.Restore(new RecoveryTarget { Time = skipped }));
-        Assert.Contains("no member noted the time", never.Message, StringComparison.Ordinal);
+        Assert.Contains("has no mark between", never.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void WriterReplaced_ByOneWhoseClockIsAhead_SkippedTimeIsRejected()
+    {
+        var cluster = new ArchivingCluster();
+        DateTimeOffset skipped = cluster.Now.AddMinutes(30);
+        SimMember first = cluster.Writer;
+        foreach (SimMember other in cluster.Members.Where(member => member != first))
+            other.JumpClock(TimeSpan.FromHours(1));
+        cluster.Write(5);
+        first.CutPower();
+        cluster.Write(10);
+        Assert.Matches("has no mark between", Assert.Throws<ArchiveException>(() => cluster.Restore(new() { Time = skipped })).Message);
     }
 
     [Fact]
@@ -77,6 +91,11 @@ public sealed class UpkeepTests
         Assert.EndsWith($"{deleted} is missing", cluster.Statuses.Single().LastProof!.Failure, StringComparison.Ordinal);
         cluster.Write(20);
         Assert.Equal((2, ""), (cluster.Timeline.Bases.Count, cluster.Timeline.LastProof!.Failure));
+        IReadOnlyList<RecoverableSpan> spans = cluster.Statuses.Single().Spans;
+        Assert.Equal([false, true], spans.Select(static span => span.FollowsGap));
+        foreach (long revision in new[] { spans[0].To.Revision, spans[1].From.Revision + 1 })
+            Assert.Equal(revision, cluster.Restore(new() { Revision = revision }));
+        Assert.Throws<ArchiveException>(() => cluster.Restore(new() { Revision = spans[0].To.Revision + 1 }));
     }
 
     [Fact]
@@ -90,13 +109,16 @@ public sealed class UpkeepTests
     }
 
     [Fact]
-    public void Proof_MemberDiffersFromItsLog_Fails()
+    public void Proof_MemberDiffersFromItsLog_FailsAndItsStateBecomesNoBase()
     {
         ArchivingCluster cluster = NewCluster(proofSeconds: 20);
         SimMember machine = cluster.Members[0];
         machine.Process!.Soon("a lease from nowhere", () => machine.Running!.Rooms.Leases.Grant(7, 1000, TimeSpan.FromDays(1), out _));
         cluster.Write(25);
         Assert.Matches("the archive gives .*Leases = 0.* the member has .*Leases = 1", cluster.Timeline.LastProof!.Failure);
+        cluster.Write(30);
+        Assert.Single(cluster.Timeline.Bases);
+        Assert.Matches("differs from the archive", Assert.Single(cluster.Statuses.Single().Problems).Message);
     }
 
     [Fact]

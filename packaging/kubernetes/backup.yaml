@@ -1,4 +1,5 @@
-# A snapshot of the cluster of cluster.yaml every six hours. Those older than two weeks are deleted, but only after a new one has succeeded.
+# Where there is no bucket for an archive: a snapshot of the cluster of cluster.yaml every six hours.
+# Those older than two weeks are deleted, but only after a new one has succeeded.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata: {name: etcd-backup, namespace: etcd}

@@ -1,4 +1,4 @@
-# Three members with mutual TLS in the namespace etcd. docs/kubernetes.md says how to make the secret etcd-tls first.
+# Three members with mutual TLS in the namespace etcd. docs/kubernetes.md says how to make its secrets first.
 apiVersion: v1
 kind: Service
 metadata: {name: etcd, namespace: etcd, labels: {app: etcd}}
@@ -47,6 +47,8 @@ spec:
       containers:
         - name: etcd
           image: localhost/etcd:VERSION
+          # ETCD_ARCHIVE_URL, and the AWS_* variables that reach its bucket. Without this secret nothing is archived.
+          envFrom: [{secretRef: {name: etcd-archive, optional: true}}]
           env: [{name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}]
           command: [/usr/local/bin/etcd]
           args:

@@ -29,7 +29,7 @@ public sealed partial class KubernetesTests : IDisposable
     }
 
     [Fact]
-    public async Task StatefulSet_ThreePods_FormAClusterThatTheCronJobSaves()
+    public async Task StatefulSet_ThreePods_FormAClusterThatTheCronJobSavesAndTheRestorePodsRestore()
     {
         string keys = MakeCertificates(Names().Match(File.ReadAllText(Path.Combine(Packages.Sources, "..", "docs", "kubernetes.md"))).Groups["names"].Value);
         int[] clients = [Ports.Next(), Ports.Next(), Ports.Next()], peers = [Ports.Next(), Ports.Next(), Ports.Next()], metrics = [Ports.Next(), Ports.Next(), Ports.Next()];
@@ -54,6 +54,22 @@ public sealed partial class KubernetesTests : IDisposable
             .Replace("/backup/$(POD)", _servers.File("saved"), StringComparison.Ordinal);
         Etcdctl(Arguments(backup));
         Assert.True(new FileInfo(_servers.File("saved.db")).Length > 0);
+
+        string restore = File.ReadAllText(Path.Combine(Packages.Sources, "kubernetes", "restore.yaml"));
+        Assert.Equal(Arguments(manifest).Where(IsOfMember), Arguments(restore).Where(IsOfMember));
+        Assert.Single(Enumerable.Range(0, 3).Select(pod => Restore(restore, pod)).Distinct());
+    }
+
+    private static bool IsOfMember(string argument) => argument.Split('=')[0] is "--name" or "--data-dir" or "--initial-cluster";
+
+    /// <returns>The line that must be the same in all pods.</returns>
+    private string Restore(string manifest, int pod)
+    {
+        string text = manifest.Replace("$(POD)", $"etcd-{pod}", StringComparison.Ordinal)
+            .Replace("$(ETCD_ARCHIVE_URL)", _servers.File("saved.db"), StringComparison.Ordinal)
+            .Replace("/var/lib/etcd/data", _servers.File($"restored-{pod}"), StringComparison.Ordinal);
+        return RealTool.Run(OurProgram.Path("etcdutl"), Arguments(text)).Succeeded().Output.Split('\n')
+            .Single(static line => line.StartsWith("  cluster ", StringComparison.Ordinal));
     }
 
     public void Dispose() => _servers.Dispose();

@@ -34,6 +34,7 @@ public sealed class CommandLineTests
               etcdutl [command]
 
             Available Commands:
+              archive        Reads the continuous backup that members write to --archive-url
               backup         [legacy] offline backup of etcd directory
               bbolt          Inspects bbolt databases, page by page if they are damaged
               check          commands for checking properties
@@ -46,6 +47,7 @@ public sealed class CommandLineTests
               iterate-bucket iterate-bucket lists key-value pairs in reverse order.
               list-bucket    bucket lists all buckets.
               migrate        Migrates schema of etcd data dir files to make them compatible with different etcd version
+              restore        Replaces a stopped member's data with a backup; run it on every member
               snapshot       Manages etcd node snapshots
               version        Prints the version of etcdutl
 

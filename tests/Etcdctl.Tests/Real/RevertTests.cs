@@ -193,8 +193,8 @@ public sealed class RevertTests(RevertFixture cluster) : IClassFixture<RevertFix
     {
         using var folder = new TempDirectory();
         string peer = $"http://127.0.0.1:{cluster.Source.Server.PeerPort}";
-        using var other = EtcdProcess.StartNew(
-            folder, RealTool.RequireEtcd35("etcd"), hasSameId ? ["--initial-advertise-peer-urls", peer, "--initial-cluster", "default=" + peer] : []);
+        string[] flags = hasSameId ? ["--initial-advertise-peer-urls", peer, "--initial-cluster", "default=" + peer] : [];
+        using var other = EtcdProcess.StartNew(folder, RealTool.RequireEtcd35("etcd"), flags);
 
         ToolResult result = await RunAsync(other, cluster.Source.Url, "--rev", $"{cluster.Past}", "--all-keys", "--yes");
 
@@ -232,9 +232,8 @@ public sealed class RevertTests(RevertFixture cluster) : IClassFixture<RevertFix
         Assert.Contains("permission denied", denied.Error, StringComparison.Ordinal);
         Assert.DoesNotContain("password", shown.Output, StringComparison.Ordinal);
         Assert.EndsWith("2 created, 0 changed, 1 deleted\n", applied.Output, StringComparison.Ordinal);
-        Assert.EndsWith(
-            "0 to create, 0 to change, 0 to delete\n", (await RunAsync(go, source.Url, past, "--prefix=/app/", "--user=app:password")).Output,
-            StringComparison.Ordinal);
+        ToolResult again = await RunAsync(go, source.Url, past, "--prefix=/app/", "--user=app:password");
+        Assert.EndsWith("0 to create, 0 to change, 0 to delete\n", again.Output, StringComparison.Ordinal);
     }
 
     private static async Task AddUserAsync(AuthClient auth, string name)

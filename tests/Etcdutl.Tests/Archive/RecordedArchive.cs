@@ -67,7 +67,10 @@ public sealed class RecordedArchive : IAsyncLifetime
     /// <summary>Of an archive's first timeline, in order.</summary>
     /// <param name="kind"><c>log</c> or <c>parts</c>.</param>
     public static string[] Objects(string archive, string kind) =>
-        [.. Directory.GetFiles(Path.Combine(archive, "timeline-0001", kind), "0*", SearchOption.AllDirectories).Order(StringComparer.Ordinal)];
+    [
+        .. Directory.GetFiles(Path.Combine(archive, "timeline-0001", kind), "0*", SearchOption.AllDirectories)
+            .Order(StringComparer.Ordinal),
+    ];
 
     public static void Alter(string path)
     {

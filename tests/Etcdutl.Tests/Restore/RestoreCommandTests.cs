@@ -82,7 +82,7 @@ public sealed partial class RestoreCommandTests(RecordedArchive archive) : IDisp
     {
         string[] member = ["--initial-cluster", Two, "--name", "a"];
         string first = await RestoreAsync([archive.Url, "--rev", $"{archive.Early}", .. member]);
-        string[] printed = first.Split('\n').Single(static line => line.StartsWith("  etcdutl ", StringComparison.Ordinal)).Trim().Split(' ');
+        string[] printed = first.Split('\n')[^3].Trim().Split(' ');
 
         string second = (await Tool.RunAsync(printed[1..])).Succeeded().Output;
 
@@ -91,8 +91,8 @@ public sealed partial class RestoreCommandTests(RecordedArchive archive) : IDisp
         Assert.Equal(ClusterOf(first), ClusterOf(second));
         Assert.NotEqual(ClusterOf(first), ClusterOf(await RestoreAsync([archive.Url, "--rev", $"{archive.Early - 1}", .. member])));
         Assert.NotEqual(ClusterOf(first), ClusterOf(await RestoreAsync([Tool.Snapshot(_folder, "v35-mixed"), .. member])));
-        await AssertRejectedAsync(
-            "is not a point of", [.. printed[2..].Select(static word => word.Replace("-2000000000-", "-200000000-", StringComparison.Ordinal))]);
+        string mistyped = Point().Match(first).Value.Replace("-2000000000-", "-200000000-", StringComparison.Ordinal);
+        await AssertRejectedAsync("is not a point of", [archive.Url, "--data-dir", Data, "--point", mistyped, .. member]);
     }
 
     [Fact]

@@ -3,8 +3,8 @@ using Etcd.Foundation.Files;
 
 namespace Etcd.Settings;
 
-/// <summary>Reads <c>NAME=value</c> lines by the rules of systemd's <c>EnvironmentFile=</c>: quotes and backslashes count, variables are not
-/// expanded, and a <c>#</c> after a value is part of it. A line may also begin with a shell's <c>export</c>.</summary>
+/// <summary>Reads <c>NAME=value</c> lines by the rules of systemd's <c>EnvironmentFile=</c>: quotes and backslashes count, variables are
+/// not expanded, and a <c>#</c> after a value is part of it. A line may also begin with a shell's <c>export</c>.</summary>
 public static class EnvironmentFile
 {
     /// <param name="variables">Gets the values; of two for one name the last counts.</param>

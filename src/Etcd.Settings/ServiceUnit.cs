@@ -8,6 +8,8 @@ namespace Etcd.Settings;
 public sealed partial record ServiceUnit(
     string Name, IReadOnlyList<string> Command, IReadOnlyDictionary<string, string> Variables, string WorkingDirectory, string User)
 {
+    private const int MatchMilliseconds = 10_000;
+
     /// <summary>Where systemd looks for units; the first wins.</summary>
     public static IReadOnlyList<string> Folders { get; } =
         ["/etc/systemd/system", "/run/systemd/system", "/usr/local/lib/systemd/system", "/usr/lib/systemd/system", "/lib/systemd/system"];
@@ -80,15 +82,15 @@ public sealed partial record ServiceUnit(
             ? Words(variables.GetValueOrDefault(word[1..], ""))
             : [Variable().Replace(word, match => variables.GetValueOrDefault(match.Groups["name"].Value, ""))];
 
-    [GeneratedRegex("""("(\\.|[^"\\])*"|'[^']*'|\S)+""", RegexOptions.ExplicitCapture)]
+    [GeneratedRegex("""("(\\.|[^"\\])*"|'[^']*'|\S)+""", RegexOptions.ExplicitCapture, MatchMilliseconds)]
     private static partial Regex Word();
 
-    [GeneratedRegex("""("(?<text>(\\.|[^"\\])*)"|'(?<text>[^']*)')""", RegexOptions.ExplicitCapture)]
+    [GeneratedRegex("""("(?<text>(\\.|[^"\\])*)"|'(?<text>[^']*)')""", RegexOptions.ExplicitCapture, MatchMilliseconds)]
     private static partial Regex Quoted();
 
-    [GeneratedRegex("%.")]
+    [GeneratedRegex("%.", RegexOptions.None, MatchMilliseconds)]
     private static partial Regex Specifier();
 
-    [GeneratedRegex(@"\$\{(?<name>\w+)\}", RegexOptions.ExplicitCapture)]
+    [GeneratedRegex(@"\$\{(?<name>\w+)\}", RegexOptions.ExplicitCapture, MatchMilliseconds)]
     private static partial Regex Variable();
 }

@@ -9,6 +9,7 @@ namespace Etcdutl.Archive;
 internal sealed partial class TypedTime(DateTimeOffset now, TimeZoneInfo zone)
 {
     private const string Examples = "write \"2026-12-26 14:05\", 2026-12-26T14:05:00+01:00, \"yesterday 14:05\" or \"10m ago\"";
+    private const int MatchMilliseconds = 10_000;
     private const RegexOptions Options = RegexOptions.ExplicitCapture | RegexOptions.IgnoreCase | RegexOptions.IgnorePatternWhitespace;
 
     /// <exception cref="FormatException">With the cause and what to write instead.</exception>
@@ -122,10 +123,10 @@ internal sealed partial class TypedTime(DateTimeOffset now, TimeZoneInfo zone)
         ((?<count>[0-9]{1,9}(\.[0-9]+)?|an?(?=\ ))\ ?(?<unit>s|secs?|seconds?|(?-i:m)|mins?|minutes?|h|hrs?|hours?|d|days?|w|weeks?)
          (?![a-z]),?\ ?(and\ )?)+
         (ago)?$
-        """, Options)]
+        """, Options, MatchMilliseconds)]
     private static partial Regex Ago();
 
-    [GeneratedRegex(@"^@(?<seconds>[0-9]{1,18})([.,](?<fraction>[0-9]+))?$", Options)]
+    [GeneratedRegex(@"^@(?<seconds>[0-9]{1,18})([.,](?<fraction>[0-9]+))?$", Options, MatchMilliseconds)]
     private static partial Regex UnixSeconds();
 
     [GeneratedRegex(
@@ -135,9 +136,9 @@ internal sealed partial class TypedTime(DateTimeOffset now, TimeZoneInfo zone)
          \ ?((?<utc>z|utc|gmt)
             |(utc|gmt)?(?<sign>[-+−])(?<offsetHours>[0-9]{1,2}?)(:?(?<offsetMinutes>[0-9]{2}))?(\ [a-z]{3,5})?
             |(?<zone>[a-z][a-z0-9_/+-]+))?)?$
-        """, Options)]
+        """, Options, MatchMilliseconds)]
     private static partial Regex Calendar();
 
-    [GeneratedRegex(@"^[0-9]{1,2}[-/.][0-9]{1,2}[-/.]", Options)]
+    [GeneratedRegex(@"^[0-9]{1,2}[-/.][0-9]{1,2}[-/.]", Options, MatchMilliseconds)]
     private static partial Regex DayOrMonthFirst();
 }

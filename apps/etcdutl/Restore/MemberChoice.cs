@@ -18,11 +18,13 @@ internal static class MemberChoice
         if (given is not null)
             return Check(Parse(given), member);
         InitialCluster voters = Parse(string.Join(',', old.Where(static each => each.IsStarted && !each.IsLearner)
-            .SelectMany(static each => each.PeerUrls.Select(url => $"{each.Name}={url}"))));
+            .SelectMany(static each => each.PeerUrls.Select(url => $"{each.Name}={url}")).Distinct()));
         InitialCluster? listed = member.InitialCluster is { } text ? Parse(text) : null;
         if (Has(voters, member))
         {
-            return listed is null || listed.PeerUrlsByName.All(pair => Has(voters, pair.Key, pair.Value)) ? voters : throw new OfflineException(
+            if (listed is null || listed.PeerUrlsByName.All(pair => Has(voters, pair.Key, pair.Value)))
+                return voters;
+            throw new OfflineException(
                 $"the initial-cluster of {member.Origin} names members that the backup does not have",
                 $"choose the members: {Flag(voters)} as in the backup, or {Flag(listed)} as in the settings");
         }
@@ -80,6 +82,6 @@ internal static class MemberChoice
         string listed = string.Join(',', cluster.PeerUrlsByName[member.Name]);
         throw new OfflineException(
             $"the initial cluster has {member.Name}={listed}, but this member advertises {member.PeerUrls}",
-            $"if that is the same address, add --initial-advertise-peer-urls {ShellWord.Quote(listed)}; otherwise correct --initial-cluster");
+            $"correct --initial-cluster; or, for the same address, add --initial-advertise-peer-urls {ShellWord.Quote(listed)}");
     }
 }

@@ -23,7 +23,7 @@ internal static class RestoreCommand
     {
         Use = "restore <archive url | snapshot file> [--rev N | --at TIME]",
         Short = "Replaces a stopped member's data with a backup; run it on every member",
-        Run = RunAsync,
+        Run = ExplainAsync,
         CleansUp = true,
     }.With(
     [
@@ -33,6 +33,20 @@ internal static class RestoreCommand
         Flag.Number(RestoreSource.Bump, RestorePoint.UsualBump, "Raise the revision by at least this much"),
         Flag.Bool(RestoreSource.SkipHashCheck, value: false, "Accept a snapshot file without a checksum, such as a copied database"),
     ]);
+
+    private static async Task ExplainAsync(Invocation invocation)
+    {
+        try
+        {
+            await RunAsync(invocation);
+        }
+        catch (IOException problem)
+        {
+            throw new OfflineException(
+                $"cannot restore: {problem.Message}",
+                "the old data is untouched. Its disk needs room for the new database beside it, and 64 MB for the log", problem);
+        }
+    }
 
     private static async Task RunAsync(Invocation invocation)
     {
@@ -75,7 +89,7 @@ internal static class RestoreCommand
 
     private static void CheckArguments(Invocation invocation)
     {
-        MomentFlags.RequireArguments(invocation, 1, "etcdutl restore SOURCE [--rev N | --at TIME]; SOURCE is an archive's URL or a snapshot");
+        MomentFlags.RequireArguments(invocation, 1, "etcdutl restore (ARCHIVE-URL | SNAPSHOT-FILE) [--rev N | --at TIME]");
         invocation.RequireSimpleFormat();
         string source = invocation.Arguments[0];
         if (Directory.Exists(source))

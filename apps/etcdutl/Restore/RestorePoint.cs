@@ -1,6 +1,8 @@
 using System.Globalization;
 using Etcd.Archive.Reading;
 using Etcd.Cli;
+using Etcd.Cli.Text;
+using Etcd.Foundation;
 
 namespace Etcdutl.Restore;
 
@@ -42,5 +44,5 @@ internal sealed record RestorePoint(int Timeline, ulong Index, long Revision, in
     /// <summary>Ends with a checksum, which finds a slip in copying it, and another archive.</summary>
     public string Print(string timelineId) => string.Create(
         CultureInfo.InvariantCulture,
-        $"{Timeline}-{Index}-{Revision}-{NextTimeline}-{Etcd.Foundation.Crc32C.Update(0, Etcd.Cli.Text.GoString.Encode(Token(timelineId))):x8}");
+        $"{Timeline}-{Index}-{Revision}-{NextTimeline}-{Crc32C.Update(0, GoString.Encode(Token(timelineId))):x8}");
 }

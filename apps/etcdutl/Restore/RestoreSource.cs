@@ -6,6 +6,7 @@ using Etcd.Cli;
 using Etcd.Offline;
 using Etcd.Offline.Restore;
 using Etcd.Store.AtRest;
+using Etcd.Store.Membership;
 using Etcd.Store.V2;
 using Etcdutl.Archive;
 
@@ -54,9 +55,10 @@ internal sealed record RestoreSource(StoredContent Content, V2Store V2, string M
         state.Dispose();
         RestorePoint point = pinned ?? RestorePoint.After(archive.Timelines, name.Number, index, bump);
         // Up to etcd 3.5 the v2 store has the true members and version, and the database may not.
-        StoredContent content = restore.ReadContent() with { Members = state.Cluster.Current.Members, Version = state.Cluster.Current.Version };
-        return new RestoreSource(
-            content, state.V2, archive.Describe(plan, revision), point.Revision, point.Token(name.Id), $" --{Point} {point.Print(name.Id)}");
+        ClusterView cluster = state.Cluster.Current;
+        StoredContent content = restore.ReadContent() with { Members = cluster.Members, Version = cluster.Version };
+        string pin = $" --{Point} {point.Print(name.Id)}";
+        return new RestoreSource(content, state.V2, archive.Describe(plan, revision), point.Revision, point.Token(name.Id), pin);
     }
 
     private static void CheckPoint(OpenArchive archive, RestorePoint point, string typed)

@@ -36,16 +36,14 @@ internal sealed record RestoredMember(
     {
         FlagSet flags = run.Flags;
         // An empty one is a script's unset variable, and must not turn a trial into a restore of this machine's member.
-        if (Flags().FirstOrDefault(flag => flag.Name != MemberSettings.WalDirectory && flags.Find(flag.Name) is { IsChanged: true, Value: "" })
-            is { } empty)
-        {
+        Flag? empty = flags.All.FirstOrDefault(static f => f is { IsChanged: true, Value: "", Name: not MemberSettings.WalDirectory });
+        if (empty is not null)
             throw CommandRun.BadArguments($"--{empty.Name} is empty");
-        }
         if (new[] { MemberSettings.ConfigFile, EnvFile, UnitFlag }.Count(flags.IsChanged) > 1)
             throw CommandRun.BadArguments("--config-file, --env-file and --unit cannot be set at the same time, choose one");
         try
         {
-            return Combine(flags, FindSource(run));
+            return Combine(flags, FindSource(run), run.Terminal.Error);
         }
         catch (SettingsException problem)
         {
@@ -99,13 +97,19 @@ internal sealed record RestoredMember(
             : throw new SettingsException($"{path} starts {unit.Command[0]}, so the settings of its etcd are unknown");
     }
 
-    private static RestoredMember Combine(FlagSet flags, Source source)
+    private static RestoredMember Combine(FlagSet flags, Source source, ByteWriter warnings)
     {
         MemberSettings settings = source.Settings;
         string InServer(string path) => Path.GetFullPath(Path.Combine(source.Unit?.WorkingDirectory ?? "", path));
         string name = flags.IsChanged(MemberSettings.Name) ? flags.Text(MemberSettings.Name) : settings[MemberSettings.Name] ?? "default";
         string ownData = InServer(settings[MemberSettings.DataDirectory] ?? name + ".etcd");
         string data = flags.IsChanged(MemberSettings.DataDirectory) ? Path.GetFullPath(flags.Text(MemberSettings.DataDirectory)) : ownData;
+        if (source.Unit is null && !flags.IsChanged(MemberSettings.DataDirectory)
+            && !Path.IsPathRooted(settings[MemberSettings.DataDirectory]))
+        {
+            warnings.WriteLine($"warning: {source.Origin} gives no absolute data directory, so {data} is used. "
+                + "If a unit starts the member, repeat this with --unit instead");
+        }
         // A restore into another directory leaves the member's log alone.
         bool isOwnData = Invocation.Files.ResolvePath(data) == Invocation.Files.ResolvePath(ownData);
         string wal = flags.IsChanged(MemberSettings.WalDirectory) ? flags.Text(MemberSettings.WalDirectory)

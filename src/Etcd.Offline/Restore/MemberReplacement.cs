@@ -105,7 +105,8 @@ public sealed class MemberReplacement : IDisposable
         {
             throw new OfflineException(
                 $"the restore into {_dataDirectory} is incomplete: {problem.Message}",
-                $"do not start the member; fix the cause and run this command again. The old data is kept as {AsidePrefix}{stamp}", problem);
+                $"do not start the member; fix the cause and run this command again. The old data is kept as {AsidePrefix}{stamp}",
+                problem);
         }
         return [.. new[] { memberAside, walAside }.Where(_files.DirectoryExists)];
     }

@@ -4,7 +4,6 @@ using Etcd.Protocol.Raft;
 using Etcd.Store.AtRest;
 using Etcd.Store.Membership;
 using Etcd.Store.V2;
-using Etcd.Wal;
 using Etcd.Wal.Snapshots;
 
 namespace Etcd.Offline.Restore;

@@ -61,7 +61,8 @@ internal sealed class Difference(KvClient kv, KeyRange range, long revision, Act
     {
         while (from != end || end.Span is [0])
         {
-            RangeResponse page = await ReadPageAsync(new RangeRequest { Key = from, RangeEnd = end, Limit = _keysPerPage }, cancellationToken);
+            var request = new RangeRequest { Key = from, RangeEnd = end, Limit = _keysPerPage };
+            RangeResponse page = await ReadPageAsync(request, cancellationToken);
             foreach (KeyValue pair in page.Kvs)
                 yield return pair;
             if (!page.More)

@@ -69,7 +69,7 @@ internal sealed class RevertCommand(Invocation invocation, EtcdClient client, Op
         try
         {
             return !flags.IsChanged("match") ? null
-                : flags.Text("match") is { Length: > 0 } pattern ? new Regex(pattern)
+                : flags.Text("match") is { Length: > 0 } pattern ? new Regex(pattern, RegexOptions.None, TimeSpan.FromSeconds(10))
                 : throw Invocation.BadArguments("--match is empty");
         }
         catch (ArgumentException problem)
@@ -130,15 +130,16 @@ internal sealed class RevertCommand(Invocation invocation, EtcdClient client, Op
         const string Fix = "use the URL that `etcdctl archive status` shows. A restored cluster begins its timeline within a minute";
         Timeline own = archive.Timelines.LastOrDefault(each => each.Name.ClusterId == cluster.ClusterId) ?? throw new ArchiveException(
             ArchiveError.Rejected,
-            $"{archive.Store.Url} is the archive of cluster {archive.Timelines[^1].Name.ClusterId:x}, and this is cluster {cluster.ClusterId:x}",
+            $"{archive.Store.Url} is the archive of cluster {archive.Timelines[^1].Name.ClusterId:x}, "
+            + $"and this is cluster {cluster.ClusterId:x}",
             Fix);
         // Equal peer URLs and tokens give equal ids.
         if (own.Head.Mark.Revision > cluster.Revision)
         {
             throw new ArchiveException(
                 ArchiveError.Rejected,
-                $"{archive.Store.Url} is the archive of another cluster with the same id: it has reached revision {own.Head.Mark.Revision}, "
-                + $"and this one only {cluster.Revision}",
+                $"{archive.Store.Url} is the archive of another cluster with the same id: "
+                + $"it has reached revision {own.Head.Mark.Revision}, and this one only {cluster.Revision}",
                 "check --endpoints; if this cluster has lost its data, use `etcdutl restore`");
         }
         return [.. archive.Timelines.Where(each => each.Name.Number <= own.Name.Number)];
@@ -147,7 +148,7 @@ internal sealed class RevertCommand(Invocation invocation, EtcdClient client, Op
     private async Task RevertAsync(ReplayedState past, long seen, RevertReport report)
     {
         var difference = new Difference(client.Kv, range, seen, () => archive.Progress.Warn(
-            $"revision {seen} was compacted meanwhile; from here on, keys that were deleted after it are treated like the other missing ones"));
+            $"revision {seen} was compacted meanwhile; from here on, keys that were deleted after it come back, too"));
         var leases = new PastLeases(client.Lease, past.Leases);
         var writer = new RevertWriter(client.Kv, report);
         archive.Progress.Show(() => $"compared {difference.Compared} keys: {report.Summary}");
@@ -172,8 +173,17 @@ internal sealed class RevertCommand(Invocation invocation, EtcdClient client, Op
         await writer.FlushAsync(_interrupted);
     }
 
-    private bool IsChosen(KeyDifference difference) =>
-        (difference.SeenRevision == 0 || !_isOnlyMissing) && match?.IsMatch(GoString.Decode(difference.Key.Span)) != false;
+    private bool IsChosen(KeyDifference difference)
+    {
+        try
+        {
+            return (difference.SeenRevision == 0 || !_isOnlyMissing) && match?.IsMatch(GoString.Decode(difference.Key.Span)) != false;
+        }
+        catch (RegexMatchTimeoutException)
+        {
+            throw Invocation.BadArguments($"--match takes too long on the key {GoString.Quote(difference.Key.Span)}: simplify it");
+        }
+    }
 
     /// <summary>It names both revisions: "10m ago" is another moment by then, and the cluster goes on.</summary>
     private string CommandToApply(RecoveryPlan plan, long revision, long seen)

@@ -1,5 +1,4 @@
 using Etcd.Client;
-using Etcd.Grpc;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
 

@@ -11,7 +11,8 @@ public sealed record Diagnosis(string Praise, IReadOnlyList<Finding> Findings)
     private static readonly Func<ClusterFacts, Cures, IEnumerable<Finding>>[] s_checks =
     [
         QuorumCheck.Of, DataCheck.Of, AlarmCheck.Of, MemberCheck.Of, DiskCheck.Of, SpaceCheck.Of, MemoryCheck.Of, CertificateCheck.Of,
-        ClockCheck.Of, LeaseCheck.Of, WatcherCheck.Of, VersionCheck.Of, OpenKeysCheck.Of, RejectedCallerCheck.Of, ArchiveCheck.Of, RefusalOf,
+        ClockCheck.Of, LeaseCheck.Of, WatcherCheck.Of, VersionCheck.Of, OpenKeysCheck.Of, RejectedCallerCheck.Of, ArchiveCheck.Of,
+        RefusalOf,
     ];
 
     public bool IsHealthy => Findings.Count == 0;

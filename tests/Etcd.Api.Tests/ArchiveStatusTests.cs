@@ -59,13 +59,16 @@ public sealed class ArchiveStatusTests
     {
         Assert.Empty(ProblemsOf(s_healthy with { Lag = TimeSpan.FromSeconds(59) }, hours: 48));
         Assert.Empty(ProblemsOf(s_healthy with { ProofInterval = TimeSpan.Zero }, hours: 1000));
-        Assert.Equal(["the writes of the last 1m1s cannot be restored yet"], ProblemsOf(s_healthy with { Lag = TimeSpan.FromSeconds(61.5) }, 0));
+        Assert.Equal(
+            ["the writes of the last 1m1s cannot be restored yet"], ProblemsOf(s_healthy with { Lag = TimeSpan.FromSeconds(61.5) }, 0));
         Assert.Equal(["cause"], ProblemsOf(s_healthy with { Lag = TimeSpan.FromHours(1), Problems = [new("cause", "fix")] }, hours: 0));
         Assert.Equal(
-            ["the last proof failed: differs"], ProblemsOf(s_healthy with { LastProof = s_healthy.LastProof! with { Failure = "differs" } }, 50));
+            ["the last proof failed: differs"],
+            ProblemsOf(s_healthy with { LastProof = s_healthy.LastProof! with { Failure = "differs" } }, 50));
         Assert.All(
             [s_healthy, s_healthy with { LastProof = null }],
-            static status => Assert.StartsWith("no proof has passed", Assert.Single(ProblemsOf(status, hours: 50)), StringComparison.Ordinal));
+            static status => Assert.StartsWith(
+                "no proof has passed", Assert.Single(ProblemsOf(status, hours: 50)), StringComparison.Ordinal));
     }
 
     private static string[] ProblemsOf(ArchiveStatus status, int hours) =>

@@ -128,7 +128,8 @@ public sealed class BucketFaultTests
     [InlineData(int.MaxValue, 200_000)]
     public async Task Read_ProxyDropsRangeAndLength_ReturnsWhatWasAskedFor(int mostBytes, int expected)
     {
-        using ScriptedServer server = Serve($"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n30d40\r\n{new string('x', 200_000)}\r\n0\r\n\r\n");
+        string body = new('x', 200_000);
+        using ScriptedServer server = Serve($"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n30d40\r\n{body}\r\n0\r\n\r\n");
         using IObjectStore store = ObjectStores.Open(Url);
         Assert.Equal(Enumerable.Repeat((byte)'x', expected), await store.ReadAsync("a", mostBytes, Token));
     }
@@ -199,7 +200,9 @@ public sealed class BucketFaultTests
     }
 
     private static string Page(string end, params string[] names) => Response(
-        200, $"<ListBucketResult>{end}{string.Concat(names.Select(static name => $"<Contents><Key>etcd/{name}</Key></Contents>"))}</ListBucketResult>");
+        200,
+        $"<ListBucketResult>{end}{string.Concat(names.Select(static name => $"<Contents><Key>etcd/{name}</Key></Contents>"))}"
+        + "</ListBucketResult>");
 
     /// <summary>Passes the probe, and sends the responses in turn, the last one for ever.</summary>
     private static ScriptedServer Serve(params string[] responses)

@@ -57,7 +57,8 @@ public sealed class CredentialTests : IDisposable
         using var tokens = new ScriptedServer(static _ => Response(
             403, $"<ErrorResponse><Error><Code>AccessDenied</Code><Message>{RealS3.SecretKey}</Message></Error></ErrorResponse>"));
         using IObjectStore store = OpenWithWebIdentity(tokens);
-        await Failure.AssertAsync(store.ReadAsync("a", 1, Token), "does not grant the role for the archive: 403 AccessDenied", "AWS_ROLE_ARN");
+        await Failure.AssertAsync(
+            store.ReadAsync("a", 1, Token), "does not grant the role for the archive: 403 AccessDenied", "AWS_ROLE_ARN");
     }
 
     [Fact]

@@ -94,7 +94,10 @@ public abstract class StoreContract
         SynchronizationContext? own = SynchronizationContext.Current;
         SynchronizationContext.SetSynchronizationContext(new DeadContext());
         Task[] calls =
-            [store.CreateAsync("a", new byte[1], Token), store.ReadAsync("b", 1, Token), store.ListAsync("", Token), store.DeleteAsync(["c"], Token)];
+        [
+            store.CreateAsync("a", new byte[1], Token), store.ReadAsync("b", 1, Token),
+            store.ListAsync("", Token), store.DeleteAsync(["c"], Token),
+        ];
         SynchronizationContext.SetSynchronizationContext(own);
         await Task.WhenAll(calls).WaitAsync(TimeSpan.FromMinutes(1), Token);
     }

@@ -3,7 +3,7 @@ using Etcd.TestKit;
 
 namespace Etcd.Console.Tests;
 
-/// <summary>Our servers as processes: a cluster of three with an archive, of which the tests kill some, and a member of its own with users.</summary>
+/// <summary>Our servers as processes: a cluster of three that archives and loses members, and a lone member with users.</summary>
 public sealed class Servers : IAsyncDisposable
 {
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(60);

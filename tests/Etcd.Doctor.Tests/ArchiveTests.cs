@@ -14,9 +14,11 @@ public sealed class ArchiveTests
 
     [Theory]
     [InlineData("", Failing + Lagging, Severity.Warning, "the archive fails on member m2")]
-    [InlineData(Failing + Lagging, Failing + Lagging, Severity.Error, "the archive fails on members m1, m2, and new writes cannot be restored")]
+    [InlineData(Failing + Lagging, Failing + Lagging, Severity.Error,
+        "the archive fails on members m1, m2, and new writes cannot be restored")]
     [InlineData("", Lagging, Severity.Warning, "the archive lags on member m2: new writes cannot be restored yet")]
-    [InlineData(Disproved + Overdue, Disproved, Severity.Error, "the archive's last proof failed: a restore may not give the cluster's data")]
+    [InlineData(Disproved + Overdue, Disproved, Severity.Error,
+        "the archive's last proof failed: a restore may not give the cluster's data")]
     [InlineData(Overdue, Overdue, Severity.Warning, "the archive's proof is overdue")]
     public void Archive_WithAFault_IsOneFinding(string first, string second, Severity severity, string what)
     {

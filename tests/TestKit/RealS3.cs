@@ -84,13 +84,17 @@ public sealed class RealS3 : IAsyncDisposable
             "-master.volumeSizeLimitMB=256", "-master.raftHashicorp", "-master.electionTimeout=200ms", "-master.heartbeatInterval=100ms",
             "-volume.max=32", "-volume.minFreeSpace=0", "-filer", "-filer.localSocket=filer.sock",
             "-s3", $"-s3.port={server.Address.Port}", "-s3.port.iceberg=0", "-s3.localSocket=s3.sock");
-        foreach (string port in "master.port master.port.grpc volume.port volume.port.grpc filer.port filer.port.grpc s3.port.grpc".Split(' '))
+        string[] ports =
+            ["master.port", "master.port.grpc", "volume.port", "volume.port.grpc", "filer.port", "filer.port.grpc", "s3.port.grpc"];
+        foreach (string port in ports)
         {
             int number = Ports.Next();
             server.Add($"-{port}={number}");
             server._leftovers.Add($"/tmp/seaweedfs-{port.Split('.')[0]}-grpc-{number}.sock");
         }
         server.Set(("AWS_ACCESS_KEY_ID", AccessKey), ("AWS_SECRET_ACCESS_KEY", SecretKey), ("AWS_EC2_METADATA_DISABLED", "true"));
+        // In its first 15 s it makes one volume and then waits, and a bucket would get seven.
+        server.Set(("WEED_MASTER_VOLUME_GROWTH_COPY_1", "1"));
         return server.StartFirstAsync();
     }
 

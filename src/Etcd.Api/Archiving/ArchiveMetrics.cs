@@ -20,9 +20,12 @@ internal static class ArchiveMetrics
             "etcd_archive_info", "A hash of --archive-url, and the timeline that the member continues.", ["url_hash", "timeline"],
             () => [[hash, member.Archive!.Timeline.ToString(CultureInfo.InvariantCulture)]]);
         Gauge("lag_seconds", "For how long the member has known of a write that cannot be restored.", static now => now.Lag.TotalSeconds);
-        Time("newest_recoverable", "The newest moment that can be restored", static now => now.Spans is [.., var last] ? last.To.Time : null);
-        Time("oldest_recoverable", "The oldest moment that can be restored", static now => now.Spans is [var first, ..] ? first.From.Time : null);
-        Gauge("gaps", "Gaps between the oldest and the newest recoverable moment.", static now => now.Spans.Count(static span => span.FollowsGap));
+        Time("newest_recoverable", "The newest moment that can be restored",
+            static now => now.Spans is [.., var last] ? last.To.Time : null);
+        Time("oldest_recoverable", "The oldest moment that can be restored",
+            static now => now.Spans is [var first, ..] ? first.From.Time : null);
+        Gauge("gaps", "Gaps between the oldest and the newest recoverable moment.",
+            static now => now.Spans.Count(static span => span.FollowsGap));
         Time("last_base", "The moment of the last base", static now => now.LastBaseTime);
         Time("last_passed_proof", "The moment of the last proof that passed", static now => now.LastProof?.LastPassed);
         Gauge("last_proof_failed", "1 if the last proof failed, 0 otherwise.", static now => ArchiveHealth.HasProofFailed(now) ? 1 : 0);
@@ -32,7 +35,8 @@ internal static class ArchiveMetrics
         Gauge("failing_jobs", "The member's archive jobs whose last attempt failed.", static now => now.Problems.Count);
         registry.AddSampledCounter(
             "etcd_archive_written_bytes_total", "Bytes that the member has stored in the archive.", () => member.Archive!.WrittenBytes);
-        registry.AddSampledCounter("etcd_archive_failures_total", "Failed attempts of the member's archive jobs.", () => member.Archive!.Failures);
+        registry.AddSampledCounter(
+            "etcd_archive_failures_total", "Failed attempts of the member's archive jobs.", () => member.Archive!.Failures);
 
         void Gauge(string name, string help, Func<ArchiveStatus, double> figure) =>
             registry.AddSampledGauge($"etcd_archive_{name}", help, () => figure(member.Archive!));

@@ -66,7 +66,8 @@ internal sealed class BucketConnection : IDisposable
     {
         // The SDK takes an empty variable for a URL, and repeats a malformed one with its password.
         bool isEmpty = Environment.GetEnvironmentVariable("AWS_ENDPOINT_URL") is not null;
-        string? text = Variable("AWS_ENDPOINT_URL_S3") ?? Variable("AWS_ENDPOINT_URL") ?? (isEmpty ? null : new AmazonS3Config().ServiceURL);
+        string? text = Variable("AWS_ENDPOINT_URL_S3") ?? Variable("AWS_ENDPOINT_URL")
+            ?? (isEmpty ? null : new AmazonS3Config().ServiceURL);
         if (string.IsNullOrEmpty(text))
             return null;
         return Uri.TryCreate(text, UriKind.Absolute, out Uri? url) && url is { Scheme: "http" or "https", Query: "" }

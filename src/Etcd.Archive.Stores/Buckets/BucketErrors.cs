@@ -59,8 +59,8 @@ internal sealed partial class BucketErrors(string url, string bucket, Uri? endpo
 
     private static string? RegionIn(AmazonServiceException error) =>
         ExpectedRegion().Match(error.Message) is { Success: true } match ? match.Groups["region"].Value
-        : Find<HttpErrorResponseException>(error)?.Response.GetHeaderValue("x-amz-bucket-region") is { } named && Word().IsMatch(named) ? named
-        : null;
+        : Find<HttpErrorResponseException>(error)?.Response.GetHeaderValue("x-amz-bucket-region") is { } named
+            && Word().IsMatch(named) ? named : null;
 
     private ArchiveException ExplainResponse(AmazonServiceException error)
     {
@@ -70,7 +70,8 @@ internal sealed partial class BucketErrors(string url, string bucket, Uri? endpo
         {
             ("NoSuchBucket", _) => Unavailable(
                 $"{Server} has no bucket {bucket}",
-                $"correct the name, or create it: aws s3 mb s3://{bucket} {(endpoint is null ? $"--region {region}" : $"--endpoint-url {Server}")}"),
+                $"correct the name, or create it: aws s3 mb s3://{bucket} "
+                + (endpoint is null ? $"--region {region}" : $"--endpoint-url {Server}")),
             ("RequestTimeTooSkewed" or "RequestExpired", _) => Unavailable(
                 $"this machine's clock differs too much from that of {Server}", "synchronize both clocks: sudo timedatectl set-ntp true"),
             ("PermanentRedirect" or "InvalidRegion" or "IllegalLocationConstraintException", _) => WrongRegion(expected),
@@ -79,7 +80,8 @@ internal sealed partial class BucketErrors(string url, string bucket, Uri? endpo
             ("InvalidAccessKeyId" or "SignatureDoesNotMatch" or "AuthorizationHeaderMalformed", _) or (_, HttpStatusCode.Unauthorized) =>
                 Unavailable(
                     $"{Server} rejects the credentials: {status}",
-                    "correct AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or the profile; for a server other than AWS's set AWS_ENDPOINT_URL"),
+                    "correct AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or the profile; a server other than AWS's"
+                    + " is set by AWS_ENDPOINT_URL"),
             ("ExpiredToken" or "InvalidToken" or "InvalidTokenId" or "TokenRefreshRequired", _) => Unavailable(
                 $"{Server} rejects the session token: {status}", "renew AWS_SESSION_TOKEN, or use a role, whose tokens are renewed"),
             ("QuotaExceeded" or "XMinioAdminBucketQuotaExceeded", _) or (_, HttpStatusCode.InsufficientStorage) => Unavailable(

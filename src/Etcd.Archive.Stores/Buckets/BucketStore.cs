@@ -32,7 +32,7 @@ internal sealed class BucketStore(string url, string bucket, string prefix, Time
             await ProbeAsync(cancellationToken).ConfigureAwait(false);
         string creator = Guid.NewGuid().ToString("N");
         // A request whose response is lost is sent again, also by the SDK and by HttpClient, and then finds the name taken by itself.
-        return await CallAsync((client, limit) => TryPutAsync(client, key, content, creator, limit), cancellationToken).ConfigureAwait(false)
+        return await PutAsync(key, content, creator, cancellationToken).ConfigureAwait(false)
             || await CallAsync((client, limit) => CreatorOfAsync(client, key, limit), cancellationToken).ConfigureAwait(false) == creator;
     }
 
@@ -80,14 +80,15 @@ internal sealed class BucketStore(string url, string bucket, string prefix, Time
         byte[] content = "etcd checks with this object that it cannot be created twice.\n"u8.ToArray();
         for (int attempt = 0; attempt < 2 && !_honoursConditions; attempt++)
         {
-            bool isCreated = await CallAsync(
-                (client, limit) => TryPutAsync(client, prefix + ProbeName, content, "probe", limit), cancellationToken).ConfigureAwait(false);
-            if (!isCreated)
+            if (!await PutAsync(prefix + ProbeName, content, "probe", cancellationToken).ConfigureAwait(false))
                 _honoursConditions = true;
         }
         if (!_honoursConditions)
             throw Errors.LacksConditions();
     }
+
+    private Task<bool> PutAsync(string key, ReadOnlyMemory<byte> content, string creator, CancellationToken cancellationToken) =>
+        CallAsync((client, limit) => TryPutAsync(client, key, content, creator, limit), cancellationToken);
 
     /// <summary>Runs a request on the thread pool: signing hashes the whole content, and the SDK does not heed every token.</summary>
     private async Task<T> CallAsync<T>(Func<AmazonS3Client, CancellationToken, Task<T>> request, CancellationToken cancellationToken)

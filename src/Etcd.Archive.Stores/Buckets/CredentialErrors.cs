@@ -30,7 +30,8 @@ internal static class CredentialErrors
                 $"AWS's files have no profile \"{profile}\"", "correct AWS_PROFILE, or name the file in AWS_SHARED_CREDENTIALS_FILE"),
             ProcessAWSCredentialException => Unavailable(
                 $"the credential_process of AWS's profile \"{profile}\" fails", "run it by hand, as this user, to see why"),
-            _ when error is MissingRuntimeDependencyException || error.Message.Contains("AWSSDK.S", StringComparison.Ordinal) => Unavailable(
+            _ when error is MissingRuntimeDependencyException
+                || error.Message.Contains("AWSSDK.S", StringComparison.Ordinal) => Unavailable(
                 $"AWS's profile \"{profile}\" needs a sign-in, which this program cannot use",
                 "eval \"$(aws configure export-credentials --format env)\""),
             _ => Unavailable("found no credentials for the archive's bucket", SetKeys),

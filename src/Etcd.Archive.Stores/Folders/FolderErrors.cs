@@ -16,7 +16,8 @@ internal static class FolderErrors
         {
             return Unavailable(
                 $"the archive's folder {root} is missing, or hidden by the sandbox of the service",
-                "create it, then: sudo /usr/lib/etcd/check-data --fix && sudo systemctl daemon-reload && sudo systemctl restart etcd", error);
+                "create it, then: sudo /usr/lib/etcd/check-data --fix && sudo systemctl daemon-reload && sudo systemctl restart etcd",
+                error);
         }
         // A folder behind one that may not be entered looks missing.
         AccessProblem? closed = AccessProblem.FindForReading(root);

@@ -34,7 +34,8 @@ public sealed class MaintenanceClient
 
     /// <summary>What the member knows of its cluster's continuous backup. Go's etcd responds with <c>Unimplemented</c>.</summary>
     public Task<ArchiveStatusResponse> ArchiveStatusAsync(string endpoint, CancellationToken cancellationToken = default) =>
-        _connection.For(endpoint).SendAsync(MaintenanceMethods.ArchiveStatus, new ArchiveStatusRequest(), Calls.Repeatable, cancellationToken);
+        _connection.For(endpoint)
+            .SendAsync(MaintenanceMethods.ArchiveStatus, new ArchiveStatusRequest(), Calls.Repeatable, cancellationToken);
 
     /// <summary>Rewrites the member's database file without free space. The member answers no requests while this runs.</summary>
     public Task<DefragmentResponse> DefragmentAsync(string endpoint, CancellationToken cancellationToken = default) =>

@@ -40,14 +40,17 @@ internal static class ArchiveCheck
         MemberFacts[] Where(Func<MemberFacts, bool> holds) => [.. archiving.Where(holds)];
 
         // Only root is told the cause and its fix, and metrics are public.
-        Finding About(MemberFacts[] members, Severity severity, string what) =>
-            new(Name, severity, what) { Member = members is [var only] ? only.Title : "", Cure = cures.At(members[0], "archive", "status") };
+        Finding About(MemberFacts[] members, Severity severity, string what) => new(Name, severity, what)
+        {
+            Member = members is [var only] ? only.Title : "",
+            Cure = cures.At(members[0], "archive", "status"),
+        };
     }
 
     private static double LagOf(MemberFacts member) => member.Metrics.Sum("etcd_archive_lag_seconds");
 
     private static bool Lags(MemberFacts member) => LagOf(member) >= LongestLagSeconds;
 
-    private static string Names(MemberFacts[] members) =>
-        $"{(members.Length == 1 ? "member" : "members")} {string.Join(", ", members.Select(static member => member.Title))}";
+    private static string Names(MemberFacts[] members) => (members.Length == 1 ? "member " : "members ")
+        + string.Join(", ", members.Select(static member => member.Title).Order(StringComparer.Ordinal));
 }

@@ -28,7 +28,8 @@ public sealed class ArchiveStatusTests(RealEtcdFixture go) : IDisposable
         string endpoint = (await go.ServerAsync()).Endpoint;
         ToolResult result = await Tool.RunAsync("archive", "status", "--endpoints", endpoint);
         Assert.Equal((1, ""), (result.Code, result.Output));
-        Assert.Contains($"no member archives: {endpoint} is Go's etcd or an older version, which cannot archive. ", result.Complaint, StringComparison.Ordinal);
+        Assert.Contains($"no member archives: {endpoint} is Go's etcd or an older version, which cannot archive. ", result.Complaint,
+            StringComparison.Ordinal);
     }
 
     [Fact]
@@ -45,7 +46,8 @@ public sealed class ArchiveStatusTests(RealEtcdFixture go) : IDisposable
         string endpoint = Start(["plain", "keeper"], archiving: "keeper")[0];
         ToolResult failing = await UntilAsync(endpoint, "problem  keeper: ");
         Assert.Equal(1, failing.Code);
-        Assert.Matches("status   failing\nnewest   nothing can be restored\n(.*\n)*.* does not exist\nfix      .*sudo install -d", failing.Output);
+        Assert.Matches(
+            "status   failing\nnewest   nothing can be restored\n(.*\n)*.* does not exist\nfix      .*sudo install -d", failing.Output);
         await UntilAsync(endpoint, "the archive fails on member keeper", "doctor");
 
         Directory.CreateDirectory(Archive);
@@ -54,7 +56,8 @@ public sealed class ArchiveStatusTests(RealEtcdFixture go) : IDisposable
         ToolResult healthy = await UntilAsync(endpoint, "\"healthy\":true", "archive", "status", "-w", "json");
         Assert.Equal(0, healthy.Code);
         JsonNode json = JsonNode.Parse(healthy.Output)!;
-        Assert.Equal(($"file://{Archive}", "keeper", true), ((string?)json["url"], (string?)json["writer"], (bool)json["lastProof"]!["passed"]!));
+        Assert.Equal(
+            ($"file://{Archive}", "keeper", true), ((string?)json["url"], (string?)json["writer"], (bool)json["lastProof"]!["passed"]!));
         Assert.True((DateTime)json["oldest"]!["time"]! <= (DateTime)json["newest"]!["time"]!);
 
         await UntilAsync(endpoint, "User root created", "user", "add", "root:pass");
@@ -85,7 +88,8 @@ public sealed class ArchiveStatusTests(RealEtcdFixture go) : IDisposable
         {
             _members.Add(Process.Start(OurProgram.Path("etcd"),
             [
-                $"--name={name}", $"--data-dir={_folder.Combine(name)}", $"--log-outputs={_folder.Combine($"{name}.log")}", "--bcrypt-cost=4",
+                $"--name={name}", $"--data-dir={_folder.Combine(name)}", $"--log-outputs={_folder.Combine($"{name}.log")}",
+                "--bcrypt-cost=4",
                 $"--listen-client-urls={client}", $"--advertise-client-urls={client}", "--unsafe-no-fsync",
                 $"--listen-peer-urls={peer}", $"--initial-advertise-peer-urls={peer}",
                 $"--initial-cluster={string.Join(',', names.Zip(peers, static (one, url) => $"{one}={url}"))}",

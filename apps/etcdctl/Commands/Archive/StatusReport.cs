@@ -19,7 +19,7 @@ internal sealed class StatusReport
         _status = statuses.MaxBy(static one => (one.Spans.LastOrDefault()?.ToRevision ?? 0, one.WriterId == one.Header.MemberId))!;
         _problems = [.. statuses.SelectMany(one => one.Problems.Concat(OtherUrlOf(one)).Select(fault => (fault, one.Member)))
             .GroupBy(static each => each.fault, static each => each.Member)
-            .Select(static same => new Problem([.. same], same.Key.Message, same.Key.Fix))];
+            .Select(static same => new Problem([.. same.Order(StringComparer.Ordinal)], same.Key.Message, same.Key.Fix))];
     }
 
     public bool IsHealthy => _problems.Length == 0;
@@ -54,7 +54,8 @@ internal sealed class StatusReport
 
         // The texts come from the cluster, and a terminal obeys control characters.
         void Line(string name, string value) =>
-            text.Append(name.PadRight(9)).AppendJoin("", value.Select(static letter => char.IsControl(letter) ? '�' : letter)).Append('\n');
+            text.Append(name.PadRight(9)).AppendJoin("", value.Select(static letter => char.IsControl(letter) ? '�' : letter))
+                .Append('\n');
 
         string Time(long milliseconds) => zone.Print(DateTimeOffset.FromUnixTimeMilliseconds(milliseconds));
 

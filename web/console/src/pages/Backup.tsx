@@ -77,7 +77,7 @@ function Archive({ status, url, cluster }: { status: Status; url: string; cluste
       {newest && (
         <section aria-labelledby="use" class="backup-use">
           <h2 id="use">Use it</h2>
-          <p>Show what changed below a prefix in ten minutes; with <code>--yes</code>, undo it:</p>
+          <p>Show what changed below a prefix in the last ten minutes; with <code>--yes</code>, undo it:</p>
           <Command text={`etcdctl archive revert ${word} --prefix /app/ --at '10m ago'`} />
           <p>Make a snapshot of the newest moment:</p>
           <Command text={`etcdutl archive export ${word} snapshot.db`} />

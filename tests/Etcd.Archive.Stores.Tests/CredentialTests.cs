@@ -62,6 +62,14 @@ public sealed class CredentialTests : IDisposable
     }
 
     [Fact]
+    public async Task Read_TokenServiceGrantsNothing_DoesNotAskForKeys()
+    {
+        using var tokens = new ScriptedServer(static _ => Response(200, "<Nothing/>"));
+        using IObjectStore store = OpenWithWebIdentity(tokens);
+        await Failure.AssertAsync(store.ReadAsync("a", 1, Token), "gives no credentials", "aws sts get-caller-identity");
+    }
+
+    [Fact]
     public async Task Read_TokenServiceHangs_EndsAtTheLimitAndAsksOnce()
     {
         using var answer = new ManualResetEventSlim();

@@ -20,8 +20,13 @@ public sealed class RealS3 : IAsyncDisposable
     private RealS3(string program, IPEndPoint address)
     {
         Address = address;
-        _start = new ProcessStartInfo(program) { RedirectStandardError = true, RedirectStandardOutput = true };
-        _start.WorkingDirectory = _folder.Path;
+        _start = new ProcessStartInfo(program)
+        {
+            UseShellExecute = false,
+            RedirectStandardError = true,
+            RedirectStandardOutput = true,
+            WorkingDirectory = _folder.Path,
+        };
         _start.Environment.Clear();
         _start.Environment["HOME"] = _folder.Path;
     }

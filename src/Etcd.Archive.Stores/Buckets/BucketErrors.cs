@@ -31,7 +31,7 @@ internal sealed partial class BucketErrors(string url, string bucket, Uri? endpo
 
     public ArchiveException Explain(Exception error) => error switch
     {
-        AmazonServiceException { StatusCode: > 0 } response => ExplainResponse(response),
+        AmazonServiceException { StatusCode: >= HttpStatusCode.OK } response => ExplainResponse(response),
         _ when Find<AuthenticationException>(error) is { } tls => Unavailable(
             $"TLS with {Server} fails: {OneLine(tls.Message)}",
             "set AWS_CA_BUNDLE to the PEM file of the server's CA; for a server without TLS, write http:// in AWS_ENDPOINT_URL"),
@@ -51,10 +51,10 @@ internal sealed partial class BucketErrors(string url, string bucket, Uri? endpo
         $"{Server} does not support conditional creation (If-None-Match), so members could overwrite each other's objects",
         "upgrade the server, or use another store or a file:// archive");
 
-    [GeneratedRegex(@"^[A-Za-z0-9.-]{1,64}\z")]
+    [GeneratedRegex(@"^[A-Za-z0-9.-]{1,64}\z", RegexOptions.None, Timeout.Infinite)]
     private static partial Regex Word();
 
-    [GeneratedRegex(@"expecting '(?<region>[a-z0-9-]{1,64})'", RegexOptions.ExplicitCapture)]
+    [GeneratedRegex(@"expecting '(?<region>[a-z0-9-]{1,64})'", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex ExpectedRegion();
 
     private static string? RegionIn(AmazonServiceException error) =>

@@ -30,16 +30,32 @@ internal static class CredentialErrors
                 $"AWS's files have no profile \"{profile}\"", "correct AWS_PROFILE, or name the file in AWS_SHARED_CREDENTIALS_FILE"),
             ProcessAWSCredentialException => Unavailable(
                 $"the credential_process of AWS's profile \"{profile}\" fails", "run it by hand, as this user, to see why"),
-            _ when error is MissingRuntimeDependencyException
-                || error.Message.Contains("AWSSDK.S", StringComparison.Ordinal) => Unavailable(
+            _ when error is MissingRuntimeDependencyException || NeedsSignIn(profile) => Unavailable(
                 $"AWS's profile \"{profile}\" needs a sign-in, which this program cannot use",
                 "eval \"$(aws configure export-credentials --format env)\""),
-            _ => Unavailable("found no credentials for the archive's bucket", SetKeys),
+            _ when error.Message.StartsWith("Failed to resolve", StringComparison.Ordinal) =>
+                Unavailable("found no credentials for the archive's bucket", SetKeys),
+            _ => Unavailable(
+                $"the role or profile for the archive's bucket gives no credentials: {error.GetBaseException().GetType().Name}",
+                "run this with the same user and variables, to see why: aws sts get-caller-identity"),
         };
     }
 
     public static ArchiveException TimedOut(TimeSpan limit) =>
         Unavailable($"found no credentials for the archive's bucket within {GoDuration.Format(limit)}", SetKeys);
+
+    private static bool NeedsSignIn(string name)
+    {
+        try
+        {
+            return new CredentialProfileStoreChain().TryGetProfile(name, out CredentialProfile profile)
+                && (profile.Options.SsoStartUrl ?? profile.Options.SsoSession ?? profile.Options.LoginSession) is not null;
+        }
+        catch (Exception error) when (error is InvalidDataException or IOException or UnauthorizedAccessException or AmazonClientException)
+        {
+            return false;
+        }
+    }
 
     private static ArchiveException Unavailable(string message, string fix) => new(ArchiveError.Unavailable, message, fix);
 }

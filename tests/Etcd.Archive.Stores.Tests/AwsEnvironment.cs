@@ -12,7 +12,8 @@ internal static class AwsEnvironment
     {
         foreach (string name in Environment.GetEnvironmentVariables().Keys)
         {
-            if (name.StartsWith("AWS_", StringComparison.Ordinal))
+            // An earlier store may still be looking for credentials. These two keep it on loopback.
+            if (name.StartsWith("AWS_", StringComparison.Ordinal) && name is not ("AWS_EC2_METADATA_DISABLED" or "AWS_ENDPOINT_URL"))
                 Environment.SetEnvironmentVariable(name, null);
         }
         foreach ((string name, string value) in RealS3.EnvironmentFor(endpoint))

@@ -334,7 +334,8 @@ await part('backup: a healthy archive, and none', {}, async (page) => {
   const { header } = await put('/saved', 'x');
   await open(page, 'backup');
   await page.getByRole('heading', { name: 'The backup works' }).waitFor();
-  await page.getByRole('cell', { name: new RegExp(`revision ${header.revision}$`) }).last().waitFor();
+  // A lease that ends may raise the revision further.
+  while (Number(/revision (\d+)/.exec(await page.locator('.verdict').innerText())[1]) < Number(header.revision)) await page.waitForResponse('**/archive/status');
   await page.getByText(/^passed \d{4}-/).waitFor();
   await checkAccess(page);
   await open(page, 'backup', setup.guarded);

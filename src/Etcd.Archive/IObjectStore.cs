@@ -22,6 +22,6 @@ public interface IObjectStore : IDisposable
     /// <param name="folder">Without a slash at its end; empty for the archive itself. One that does not exist has nothing.</param>
     Task<IReadOnlyList<string>> ListAsync(string folder, CancellationToken cancellationToken);
 
-    /// <summary>Missing objects are skipped. A folder disappears with its last object.</summary>
+    /// <summary>Missing objects are skipped. Some stores go on listing a folder that has become empty.</summary>
     Task DeleteAsync(IReadOnlyList<string> names, CancellationToken cancellationToken);
 }

@@ -22,13 +22,15 @@ public sealed class Retention(Timeline timeline, TimeSpan period)
         await DeleteInAsync(store, names.PartsOf(name), static _ => true, cancellationToken);
     }
 
-    public async Task RunAsync(CancellationToken cancellationToken)
+    /// <param name="done">What the last run returned. Until another base expires, a run makes no request.</param>
+    /// <returns>The name of the base before which nothing is left; null if that is unknown.</returns>
+    public async Task<string?> RunAsync(string? done, CancellationToken cancellationToken)
     {
-        if (OldestNeeded is not { } oldest)
-            return;
+        if (OldestNeeded is not { } oldest || oldest.Name == done)
+            return done;
         // If what would stay has failed its proof, what would go may be all that can be restored.
         if (timeline.LastProof is { Failure.Length: > 0 } failed && failed.AgeMilliseconds >= oldest.Anchor.AgeMilliseconds)
-            return;
+            return done;
         HashSet<string> kept = [.. timeline.Bases.SkipWhile(each => each != oldest).Select(static each => each.Name)];
         await DeleteBasesAsync(_names, name => string.CompareOrdinal(name, oldest.Name) < 0 && !kept.Contains(name), cancellationToken);
         await DeleteSegmentsAsync(timeline.Reader, oldest.Anchor.Sequence, cancellationToken);
@@ -39,6 +41,7 @@ public sealed class Retention(Timeline timeline, TimeSpan period)
             if (number < timeline.Name.Number)
                 await DeleteIfEndedAsync(new TimelineReader(_store, number), oldest.Mark.Time, cancellationToken);
         }
+        return oldest.Name;
     }
 
     private static Func<string, bool> Below(long sequence) => name => ObjectNames.NumbersIn([name]).Any(number => number < sequence);

@@ -42,6 +42,7 @@ internal sealed class Archiver
     private volatile Position _position;
     private volatile Timeline? _timeline;
     private int _proofs;
+    private string? _prunedUpTo;
 
     public Archiver(
         IObjectStore store, ArchiveSource source, UnarchivedEntries entries, MemoryAccountant memory, IFileSystem files,
@@ -236,9 +237,14 @@ internal sealed class Archiver
     private async Task PruneAsync()
     {
         if (!_segments.IsWriter || _options.Archive.Retention <= TimeSpan.Zero || _timeline is not { } timeline)
+        {
             _pruning.Clear();
+        }
         else if (!_pruning.IsResting)
-            await _pruning.TryAsync(() => new Retention(timeline, _options.Archive.Retention).RunAsync(_stopping.Token), _stopping.Token);
+        {
+            var retention = new Retention(timeline, _options.Archive.Retention);
+            await _pruning.TryAsync(async () => _prunedUpTo = await retention.RunAsync(_prunedUpTo, _stopping.Token), _stopping.Token);
+        }
     }
 
     private async Task ProveAsync()

@@ -110,6 +110,9 @@ internal sealed class ChainFollower(IObjectStore store, TimelineClaim claim, Tim
         {
             if (await FindEndAsync(number) is { } end)
                 return (end, newest);
+            // Some stores list a folder before its first object, while another member begins that timeline.
+            if (number == newest && (await store.ListAsync(_reader!.Names.Bases, cancellationToken)).Count == 0)
+                newest--;
         }
         return (null, newest);
 

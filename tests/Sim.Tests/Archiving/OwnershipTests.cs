@@ -67,6 +67,20 @@ public sealed class OwnershipTests
         Assert.Contains("two clusters", Assert.Throws<ArchiveException>(() => old.Restore()).Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void EarlierTimeline_Ended_IsDeletedAfterTheRetention()
+    {
+        var cluster = new ArchivingCluster(1, static (_, options) =>
+            options with { Archive = options.Archive with { Retention = TimeSpan.FromSeconds(60) } });
+        cluster.Kill();
+        cluster.Members[0].Options.ForceNewCluster = true;
+        cluster.Boot();
+        cluster.Idle(70);
+        Assert.Equal([1, 2], Restored.Timelines(cluster.Bucket.Objects).Select(static each => each.Name.Number));
+        cluster.Idle(100);
+        Assert.All(cluster.Bucket.Objects.Names, static name => Assert.StartsWith("timeline-0002/", name, StringComparison.Ordinal));
+    }
+
     /// <summary>It has the same id and the chain's last entry, and may be a copy of a cluster that still runs.</summary>
     [Fact]
     public void ForcedCluster_NeverContinuesItsFormerTimeline()

@@ -18,7 +18,13 @@ public sealed class ArchiveStatusTests
         ProofInterval = TimeSpan.FromDays(1),
         LastProof = new Proof
         {
-            Mark = At(25), MemberId = 0xAB, Base = "", AgeMilliseconds = 0, TookMilliseconds = 7, Failure = "", LastPassed = At(25).Time,
+            Mark = At(25),
+            MemberId = 0xAB,
+            Base = "",
+            AgeMilliseconds = 0,
+            TookMilliseconds = 7,
+            Failure = "",
+            LastPassed = At(25).Time,
         },
     };
 

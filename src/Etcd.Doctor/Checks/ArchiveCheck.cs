@@ -15,15 +15,14 @@ internal static class ArchiveCheck
         {
             // If one member keeps up, the archive loses nothing. One failed request is not worth a finding.
             bool loses = archiving.All(Lags);
-            yield return About(failing, loses ? Severity.Error : Severity.Warning, loses
-                ? $"the archive fails on {Names(failing)}, and new writes cannot be restored"
-                : $"the archive fails on {Names(failing)}") with { MayPass = !loses };
+            string problem = $"the archive fails on {Names(failing)}{(loses ? ", and new writes cannot be restored" : "")}";
+            yield return About(failing, loses ? Severity.Error : Severity.Warning, problem) with { MayPass = !loses };
         }
         else if (Where(Lags) is [_, ..] lagging)
         {
             double seconds = Math.Min(lagging.Min(LagOf), int.MaxValue);
-            yield return About(lagging, Severity.Warning, $"the archive lags on {Names(lagging)}: new writes cannot be restored yet")
-                with { Since = facts.AskedAt.AddSeconds(-seconds) };
+            string problem = $"the archive lags on {Names(lagging)}: new writes cannot be restored yet";
+            yield return About(lagging, Severity.Warning, problem) with { Since = facts.AskedAt.AddSeconds(-seconds) };
         }
         if (Where(static member => member.Metrics.Sum("etcd_archive_last_proof_failed") > 0) is [_, ..] disproved)
             yield return About(disproved, Severity.Error, "the archive's last proof failed: a restore may not give the cluster's data");

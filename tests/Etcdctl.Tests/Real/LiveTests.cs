@@ -347,6 +347,6 @@ public class LiveTests(RealEtcdFixture fixture)
     private static async Task<long> RevisionAsync(string endpoint, string key)
     {
         string json = (await RunAsync(endpoint, "get", key, "-w", "json")).Output;
-        return long.Parse(Regex.Match(json, "\"mod_revision\":(\\d+)", RegexOptions.None, TimeSpan.FromSeconds(1)).Groups[1].Value);
+        return long.Parse(Regex.Match(json, "(?<=\"mod_revision\":)\\d+", RegexOptions.None, TimeSpan.FromSeconds(1)).Value);
     }
 }

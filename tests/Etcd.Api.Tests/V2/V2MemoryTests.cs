@@ -17,6 +17,7 @@ public sealed class V2MemoryTests
             Assert.Equal(201, (await server.SendAsync("PUT", $"/v2/keys/large/{i}", s_large)).Status);
         await server.SendAsync("PUT", "/v2/keys/large/last", s_large);
         AssertRefused(await server.SendAsync("PUT", "/v2/keys/more", s_large));
+        server.Member.Memory.Tick(); // As the member may at any moment.
         Assert.Equal(200, (await server.SendAsync("DELETE", "/v2/keys/large?recursive=true")).Status);
 
         AssertRefused(await server.SendAsync("PUT", "/v2/keys/same", s_large));
@@ -54,7 +55,9 @@ public sealed class V2MemoryTests
         await Assert.ThrowsAsync<HttpRequestException>(stalled.Content.ReadAsByteArrayAsync);
     }
 
-    private static Task<ApiServer> StartAsync() => ApiServer.WithHeapAsync(Heaps.WithState(4_000_000));
+    // Clients get memory of their own: beside a full state, this heap has room for a dozen connections.
+    private static Task<ApiServer> StartAsync() =>
+        ApiServer.StartAsync(configure: static options => options with { HeapBytes = Heaps.WithState(4_000_000) }, clients: new());
 
     private static void AssertRefused(V2Answer answer) => Assert.Contains(EtcdError.V2MemoryFull.Message, answer.Body, StringComparison.Ordinal);
 }

@@ -40,7 +40,7 @@ public sealed class DialerTests
         using Socket taken = Bind(s_second, 0); // Bound, but nobody listens.
         int port = PortOf(taken);
         using var silent = new SilentServer(s_first, port);
-        Dialer dialer = new() { Resolve = (_, _) => Task.FromResult<IPAddress[]>([s_second]), Limit = TimeSpan.FromMilliseconds(400) };
+        Dialer dialer = new() { Resolve = (_, _) => Task.FromResult<IPAddress[]>([s_second]) };
         SocketException refused = await Assert.ThrowsAsync<SocketException>(async () => await dialer.ConnectAsync(new DnsEndPoint("etcd.test", port), TestContext.Current.CancellationToken));
         Assert.Equal(SocketError.ConnectionRefused, refused.SocketErrorCode);
         dialer = new() { Resolve = (_, _) => Task.FromResult<IPAddress[]>([s_first]), Limit = TimeSpan.FromMilliseconds(400) };

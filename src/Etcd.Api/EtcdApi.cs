@@ -5,6 +5,7 @@ using Etcd.Api.Health;
 using Etcd.Api.Http;
 using Etcd.Api.Pipeline;
 using Etcd.Api.Recipes;
+using Etcd.Api.Records;
 using Etcd.Api.Services;
 using Etcd.Api.V2;
 using Etcd.Api.Watching;
@@ -36,10 +37,13 @@ public sealed class EtcdApi : IDisposable
         MemoryMetrics.Register(registry, member.Memory);
         ArchiveMetrics.Register(registry, member, clock);
         Recorder.Add(new HttpCallMetrics(registry));
+        Records = new CallRecords(Recorder);
         var pipeline = new RequestPipeline(member, Limits, Recorder);
         var callers = new Callers(member);
         Rights = new Rights(member, callers, options);
-        Methods = new ServerMethodTable(CreateRoutes(callers, metrics, registry).Select(route => route.Through(pipeline)));
+        Rpc[] routes = [.. CreateRoutes(callers, metrics, registry)];
+        Records.Know(routes);
+        Methods = new ServerMethodTable(routes.Select(route => route.Through(pipeline)));
         var access = new AccessPolicy(options.HostWhitelist, options.CorsOrigins);
         var v2Metrics = new V2Metrics(registry, member);
         _v2 = options.EnableV2 ? new V2Endpoints(member, options, access, pipeline, callers, v2Metrics, clock) : null;
@@ -60,6 +64,9 @@ public sealed class EtcdApi : IDisposable
 
     /// <summary>Is told of every call on any route; give it to the host, too.</summary>
     public CallRecorder Recorder { get; } = new();
+
+    /// <summary>Tells its listeners who did what in each call.</summary>
+    public CallRecords Records { get; }
 
     public RateLimiter Limits { get; }
 
@@ -100,7 +107,7 @@ public sealed class EtcdApi : IDisposable
         return
         [
             .. new KvService(_member, requests, Rights, callers, headers, times, _options, sender).Routes,
-            .. new WatchService(_member, callers, headers, metrics, _options, _clock).Routes,
+            .. new WatchService(_member, callers, Records, headers, metrics, _options, _clock).Routes,
             .. new LeaseService(_member, Rights, callers, headers, space, metrics).Routes,
             .. new ClusterService(_member, Rights, callers, headers).Routes,
             .. new MaintenanceService(_member, Rights, callers, headers, metrics, _clock, _options.Log).Routes,

@@ -1,4 +1,5 @@
 using Etcd.Api.Pipeline;
+using Etcd.Audit.Records;
 using Etcd.Console.Learn;
 using Etcd.Console.Live;
 using Etcd.Console.Pages;
@@ -40,7 +41,7 @@ public sealed class WebConsole : IAsyncDisposable
         Data("/data/watches", s_page, new WatchList(_member).HandleAsync),
         Data("/data/scenes", s_page, static call => LearnEndpoint.ScenesAsync(call.Context)),
         Data("/data/frames", s_page, static call => LearnEndpoint.FramesAsync(call.Context)),
-        new(Root, call => OnlyGetAsync(call, FileAsync)) { Right = Rights.Anybody, Cost = Costs.Small, IsPrefix = true },
+        new(Root, call => OnlyGetAsync(call, FileAsync)) { Right = Rights.Anybody, Cost = Costs.Small, Verb = Verbs.Console, IsPrefix = true },
     ];
 
     /// <summary>Ends all event streams; the server stops.</summary>
@@ -89,6 +90,7 @@ public sealed class WebConsole : IAsyncDisposable
             return _member.IsReady ? _user(call) : new(EtcdError.NotReady);
         },
         Cost = cost,
+        Verb = Verbs.Console,
         Accepts = Credentials.Token,
         IsLasting = true,
         Reject = RejectAsync,

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Net.Http.Headers;
 using Etcd.Api.Pipeline;
 using Etcd.Api.Tests.Support;
+using Etcd.Audit.Records;
 using Etcd.Foundation.Memory;
 using Etcd.Grpc;
 using Etcd.Grpc.Client;
@@ -69,6 +70,7 @@ public sealed class PipelineTests
         {
             Right = Rights.Anybody,
             Cost = Costs.Whole(static _ => 50_000),
+            Verb = Verbs.Debug,
         }]);
         (await server.Http.GetAsync("/toy")).EnsureSuccessStatusCode();
         Assert.Equal((50_000, 0), (reserved, memory.BytesOf(MemoryUse.Work)));

@@ -2,6 +2,7 @@ using System.Globalization;
 using Etcd.Api.Pipeline;
 using Etcd.Api.Services;
 using Etcd.Archive;
+using Etcd.Audit.Records;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
 using Etcd.Protocol.Archiving;
@@ -16,7 +17,8 @@ internal sealed class ArchiveService(IMember member, Rights rights, ResponseHead
 
     public const string StatusPath = $"/{Service}/Status";
 
-    public IEnumerable<Rpc> Routes => [new(Service, "Status", StatusAsync) { Right = rights.Root, Cost = Costs.Small }];
+    public IEnumerable<Rpc> Routes =>
+        [new(Service, "Status", StatusAsync) { Right = rights.Root, Cost = Costs.Small, Verb = Verbs.Status }];
 
     private ValueTask<GrpcStatus> StatusAsync(ServerCall call)
     {

@@ -55,6 +55,8 @@ internal sealed class GatewayCall : ServerCall, IDisposable
     /// <summary>What to answer when the call was cut short.</summary>
     public GrpcStatus AbortStatus { get; private set; } = CallStatus.Canceled;
 
+    protected override string Via => "gateway";
+
     /// <summary>Headers with the gateway's prefix, and the token, become metadata.</summary>
     public override string? GetHeader(string name) => name switch
     {

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Collections.Concurrent;
 using System.Collections.Frozen;
 using Etcd.Api.Pipeline;
+using Etcd.Audit.Records;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
 using Etcd.Http;
@@ -45,7 +46,13 @@ public sealed class JsonGateway
 
     /// <summary>Each carries calls that pass the pipeline as the methods that they name.</summary>
     internal IEnumerable<HttpRoute> Routes => new[] { Root, OldRoot }.Select(root =>
-        new HttpRoute(root.TrimEnd('/'), call => ServeAsync(call.Context)) { Right = Rights.PerMessage, Cost = Costs.Small, IsPrefix = true });
+        new HttpRoute(root.TrimEnd('/'), call => ServeAsync(call.Context))
+        {
+            Right = Rights.PerMessage,
+            Cost = Costs.Small,
+            Verb = Verbs.Gateway,
+            IsPrefix = true,
+        });
 
     /// <summary>Ends all streams, also those that begin from now on; the server stops.</summary>
     public void EndStreams()
@@ -93,6 +100,7 @@ public sealed class JsonGateway
             call.Start();
             GrpcStatus status = await AnswerAsync(call);
             _recorder.Record(call, status);
+            context.Features.Get<HttpCall>()?.HasCarriedCall = true;
             await call.EndAsync(status);
         }
         catch (OperationCanceledException) when (context.RequestAborted.IsCancellationRequested)

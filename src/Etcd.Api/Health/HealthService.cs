@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Text;
 using Etcd.Api.Pipeline;
+using Etcd.Audit.Records;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
 using Etcd.Protocol.Errors;
@@ -20,9 +21,9 @@ internal sealed class HealthService(ServiceHealth health)
 
     public IEnumerable<Rpc> Routes =>
     [
-        new(Service, "Check", CheckAsync) { Right = Rights.Anybody, Cost = Costs.Small },
-        new(Service, "List", ListAsync) { Right = Rights.Anybody, Cost = Costs.Small },
-        new(Service, "Watch", WatchAsync, MethodKind.ServerStreaming) { Right = Rights.Anybody, Cost = Costs.Small },
+        new(Service, "Check", CheckAsync) { Right = Rights.Anybody, Cost = Costs.Small, Verb = Verbs.Health },
+        new(Service, "List", ListAsync) { Right = Rights.Anybody, Cost = Costs.Small, Verb = Verbs.Health },
+        new(Service, "Watch", WatchAsync, MethodKind.ServerStreaming) { Right = Rights.Anybody, Cost = Costs.Small, Verb = Verbs.Health },
     ];
 
     private ValueTask<GrpcStatus> CheckAsync(ServerCall call)

@@ -1,5 +1,6 @@
 using Etcd.Api.Pipeline;
 using Etcd.Api.V2;
+using Etcd.Audit.Records;
 using Etcd.Foundation.Metrics;
 using Etcd.Grpc.Server;
 using Etcd.Http;
@@ -29,17 +30,18 @@ public sealed class HttpEndpoints
         var checks = new CheckEndpoints(member, probe, metrics, () => SpaceWarnings.Of(member).Concat(options.Forecast()));
         HttpRoute[] health =
         [
-            Open("/health", new HealthEndpoint(member, probe, metrics).HandleAsync),
-            Open("/livez", checks.LiveAsync, isPrefix: true),
-            Open("/readyz", checks.ReadyAsync, isPrefix: true),
+            Open("/health", Verbs.Health, new HealthEndpoint(member, probe, metrics).HandleAsync),
+            Open("/livez", Verbs.Health, checks.LiveAsync, isPrefix: true),
+            Open("/readyz", Verbs.Health, checks.ReadyAsync, isPrefix: true),
         ];
-        _forMonitoring = [.. health, Open("/metrics", context => WriteMetricsAsync(context, isForAdmin: false))];
+        _forMonitoring = [.. health, Open("/metrics", Verbs.Metrics, context => WriteMetricsAsync(context, isForAdmin: false))];
         _forClients =
         [
             .. health,
-            Open("/metrics", async context => await WriteMetricsAsync(context, await callers.MaySeeAllAsync(HttpCall.Of(context)))),
-            Open("/version", new VersionEndpoint(member).HandleAsync),
-            Open("/debug/vars", new DebugVars(member, callers, options.CommandLine).HandleAsync),
+            Open("/metrics", Verbs.Metrics, async context =>
+                await WriteMetricsAsync(context, await callers.MaySeeAllAsync(HttpCall.Of(context)))),
+            Open("/version", Verbs.Status, new VersionEndpoint(member).HandleAsync),
+            Open("/debug/vars", Verbs.Debug, new DebugVars(member, callers, options.CommandLine).HandleAsync),
         ];
         if (options.EnableProfiles)
             Add([new ProfileEndpoints(member, callers, options.CommandLine, TimeProvider.System).Route]);
@@ -59,8 +61,8 @@ public sealed class HttpEndpoints
     public Task HandleMetricsAsync(HttpContext context) => ServeAsync(context, _forMonitoring);
 
     /// <summary>These never wait for memory: they are how an operator learns that it is short.</summary>
-    private static HttpRoute Open(string path, Func<HttpContext, Task> handler, bool isPrefix = false) =>
-        new(path, call => handler(call.Context)) { Right = Rights.Anybody, Cost = Costs.Small, IsPrefix = isPrefix };
+    private static HttpRoute Open(string path, Verb verb, Func<HttpContext, Task> handler, bool isPrefix = false) =>
+        new(path, call => handler(call.Context)) { Right = Rights.Anybody, Cost = Costs.Small, Verb = verb, IsPrefix = isPrefix };
 
     private Task HandleClientAsync(HttpContext context) =>
         _access.TryHandle(context, out Task answering) || (_v2 is not null && _v2.TryHandle(context, out answering))

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Etcd.Api.Pipeline;
+using Etcd.Audit.Records;
 using Etcd.Foundation.Diagnostics;
 using Etcd.Http;
 using Etcd.Protocol.Errors;
@@ -28,6 +29,7 @@ internal sealed class ProfileEndpoints(IMember member, Callers callers, IReadOnl
     {
         Right = async call => !member.Auth.Current.Enabled || await callers.IsRootAsync(call) ? null : EtcdError.PermissionDenied,
         Cost = Costs.Small,
+        Verb = Verbs.Debug,
         IsPrefix = true,
         Reject = static (call, _) =>
             PlainReply.ErrorAsync(call.Context, StatusCodes.Status401Unauthorized, "profiles need the role root: add --user root to curl"),

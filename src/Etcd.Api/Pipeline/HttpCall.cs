@@ -1,3 +1,4 @@
+using Etcd.Audit.Records;
 using Etcd.Grpc.Server;
 using Etcd.Http;
 using Microsoft.AspNetCore.Http;
@@ -6,7 +7,7 @@ using Microsoft.AspNetCore.Http.Features;
 namespace Etcd.Api.Pipeline;
 
 /// <summary>A request for an <see cref="HttpRoute"/>.</summary>
-public sealed class HttpCall : Call
+public sealed class HttpCall : PlainCall
 {
     internal HttpCall(HttpContext context, HttpRoute route)
     {
@@ -31,7 +32,10 @@ public sealed class HttpCall : Call
         ? Served.Accepts & ~Credentials.Certificate
         : Served.Accepts;
 
-    internal HttpRoute Served { get; }
+    internal override HttpRoute Served { get; }
+
+    /// <summary>A call of the JSON gateway was recorded in its place.</summary>
+    internal bool HasCarriedCall { get; set; }
 
     /// <summary>The call that a handler's request belongs to.</summary>
     public static HttpCall Of(HttpContext context) => context.Features.GetRequiredFeature<HttpCall>();
@@ -41,4 +45,14 @@ public sealed class HttpCall : Call
     public override async ValueTask FlushAsync() => await Context.Response.BodyWriter.FlushAsync(CancellationToken);
 
     public override void CutOff() => Context.Abort();
+
+    internal override void Describe(Subject subject)
+    {
+        if (Caller is null && BasicCredentials.Of(GetHeader("authorization")) is { } tried)
+            subject.Add(Detail.User, tried.Name);
+        if (Served.Describe is { } describe)
+            describe(this, subject);
+        else
+            subject.Add(Detail.Path, Context.Request.Path.Value ?? "");
+    }
 }

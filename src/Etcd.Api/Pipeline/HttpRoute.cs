@@ -1,4 +1,5 @@
 using Etcd.Api.Gateway;
+using Etcd.Audit.Records;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
 using Etcd.Http;
@@ -20,6 +21,9 @@ public sealed class HttpRoute(string path, Func<HttpCall, Task> handler) : Route
     /// <summary>Responds to a request that the pipeline or the handler has rejected.</summary>
     public Func<HttpCall, GrpcStatus, Task> Reject { get; init; } =
         static (call, status) => PlainReply.ErrorAsync(call.Context, GatewayJson.HttpStatusOf(status.Code), status.Message);
+
+    /// <summary>Adds what a request is about; without it, that is its path.</summary>
+    internal Action<HttpCall, Subject>? Describe { get; init; }
 
     internal bool Serves(PathString asked) => IsPrefix ? asked.StartsWithSegments(Path, StringComparison.Ordinal) : asked.Value == Path;
 

@@ -1,3 +1,4 @@
+using Etcd.Audit.Records;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
 using Etcd.Protocol.Errors;
@@ -22,12 +23,20 @@ public abstract class Route(string path)
 
     public required Cost Cost { get; init; }
 
+    /// <summary>Under which its calls are recorded.</summary>
+    public required Verb Verb { get; init; }
+
+    /// <summary>For a route whose requests do different things: the verb of one, whose message may be anything.</summary>
+    public Func<Call, Verb>? VerbOfRequest { get; init; }
+
     /// <summary>The kind of key-value request as which it counts against <c>--limits-file</c>; null if it does not.</summary>
     public RequestOpKind? RatedAs { get; init; }
 
     /// <summary>Its requests go through raft, unless they ask to be serializable. Without a leader they wait for one before they are
     /// denied.</summary>
     public bool NeedsLeader { get; init; }
+
+    internal Verb VerbFor(Call call) => VerbOfRequest?.Invoke(call) ?? Verb;
 
     internal abstract ValueTask<GrpcStatus> RunAsync(Call call);
 }

@@ -18,6 +18,8 @@ internal sealed class AfterCall(ServerCall call) : ServerCall
 
     public override bool IsLasting => true;
 
+    protected override string Via => call.Requester.Via!;
+
     public override string? GetHeader(string name) => call.GetHeader(name);
 
     public override ValueTask<bool> ReadAsync() => throw NotForMessages();

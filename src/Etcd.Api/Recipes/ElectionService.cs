@@ -2,6 +2,7 @@ using System.Buffers;
 using Etcd.Api.Pipeline;
 using Etcd.Api.Services;
 using Etcd.Api.Watching;
+using Etcd.Audit.Records;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
 using Etcd.Protocol.Elections;
@@ -25,11 +26,11 @@ internal sealed class ElectionService(
 
     public IEnumerable<Rpc> Routes =>
     [
-        RecipeErrors.Route(Service, "Campaign", CampaignAsync, rights, Costs.Parked),
-        RecipeErrors.Route(Service, "Proclaim", ProclaimAsync, rights, Costs.Small),
-        RecipeErrors.Route(Service, "Leader", LeaderAsync, rights, Costs.Small),
-        RecipeErrors.Route(Service, "Observe", ObserveAsync, rights, Costs.Parked, MethodKind.ServerStreaming),
-        RecipeErrors.Route(Service, "Resign", ResignAsync, rights, Costs.Small),
+        RecipeErrors.Route(Service, "Campaign", Verbs.Campaign, CampaignAsync, rights, Costs.Parked),
+        RecipeErrors.Route(Service, "Proclaim", Verbs.Proclaim, ProclaimAsync, rights, Costs.Small),
+        RecipeErrors.Route(Service, "Leader", Verbs.ElectionGet, LeaderAsync, rights, Costs.Small),
+        RecipeErrors.Route(Service, "Observe", Verbs.ElectionGet, ObserveAsync, rights, Costs.Parked, MethodKind.ServerStreaming),
+        RecipeErrors.Route(Service, "Resign", Verbs.Resign, ResignAsync, rights, Costs.Small),
     ];
 
     private async ValueTask<GrpcStatus> CampaignAsync(ServerCall call)

@@ -1,5 +1,6 @@
 using Etcd.Api.Pipeline;
 using Etcd.Api.Services;
+using Etcd.Audit.Records;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
 using Etcd.Protocol.Kv;
@@ -19,8 +20,8 @@ internal sealed class LockService(IMember member, KvRequests requests, Rights ri
 
     public IEnumerable<Rpc> Routes =>
     [
-        RecipeErrors.Route(Service, "Lock", LockAsync, rights, Costs.Parked),
-        RecipeErrors.Route(Service, "Unlock", UnlockAsync, rights, Costs.Small),
+        RecipeErrors.Route(Service, "Lock", Verbs.Lock, LockAsync, rights, Costs.Parked),
+        RecipeErrors.Route(Service, "Unlock", Verbs.Unlock, UnlockAsync, rights, Costs.Small),
     ];
 
     private async ValueTask<GrpcStatus> LockAsync(ServerCall call)

@@ -1,4 +1,5 @@
 using Etcd.Api.Pipeline;
+using Etcd.Audit.Records;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
 using Etcd.Protocol.Errors;
@@ -13,13 +14,15 @@ internal static class RecipeErrors
     /// <summary>A method of a recipe. It needs a user, whose rights to keys are checked with each request that it makes.</summary>
     // Compat: in etcd these services are clients of the server they run in and hand the client's errors on as they are, so
     // that the text survives and the code does not.
-    public static Rpc Route(string service, string name, GrpcHandler handler, Rights rights, Cost cost, MethodKind kind = MethodKind.Unary)
+    public static Rpc Route(
+        string service, string name, Verb verb, GrpcHandler handler, Rights rights, Cost cost, MethodKind kind = MethodKind.Unary)
     {
         Right user = rights.User;
         return new(service, name, call => WithoutCodeAsync(() => handler(call)), kind)
         {
             Right = call => WithoutCodeAsync(async () => await user(call) is { } denied ? throw new EtcdException(denied) : (EtcdError?)null),
             Cost = cost,
+            Verb = verb,
         };
     }
 

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Etcd.Api.Pipeline;
+using Etcd.Audit.Records;
 using Etcd.Foundation.Memory;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
@@ -29,26 +30,32 @@ internal sealed class AuthService(IMember member, Rights rights, Callers callers
 
     public IEnumerable<Rpc> Routes =>
     [
-        Replicated("AuthEnable", RequestKind.AuthEnable),
-        Replicated("AuthDisable", RequestKind.AuthDisable),
-        new(Service, "AuthStatus", StatusAsync) { Right = Rights.Anybody, Cost = Costs.Small },
-        new(Service, "Authenticate", AuthenticateAsync) { Right = Rights.Anybody, Cost = Costs.Small },
-        new(Service, "UserAdd", UserAddAsync) { Right = rights.Root, Cost = Costs.Small, NeedsLeader = true },
+        Replicated("AuthEnable", Verbs.AuthEnable, RequestKind.AuthEnable),
+        Replicated("AuthDisable", Verbs.AuthDisable, RequestKind.AuthDisable),
+        new(Service, "AuthStatus", StatusAsync) { Right = Rights.Anybody, Cost = Costs.Small, Verb = Verbs.Status },
+        new(Service, "Authenticate", AuthenticateAsync) { Right = Rights.Anybody, Cost = Costs.Small, Verb = Verbs.Login },
+        new(Service, "UserAdd", UserAddAsync) { Right = rights.Root, Cost = Costs.Small, NeedsLeader = true, Verb = Verbs.UserAdd },
         // Users may see themselves and their roles, which the state machine checks.
-        Listing("UserGet", RequestKind.AuthUserGet, rights.User, static (call, view) =>
+        Listing("UserGet", Verbs.UserGet, RequestKind.AuthUserGet, rights.User, static (call, view) =>
             view.Users.GetValueOrDefault(call.Parse(AuthUserGetRequest.Parser).Name)?.CalculateSize() ?? 0),
-        Listing("RoleGet", RequestKind.AuthRoleGet, rights.User, static (call, view) =>
+        Listing("RoleGet", Verbs.RoleGet, RequestKind.AuthRoleGet, rights.User, static (call, view) =>
             view.Roles.GetValueOrDefault(call.Parse(AuthRoleGetRequest.Parser).Role)?.CalculateSize() ?? 0),
-        Listing("UserList", RequestKind.AuthUserList, rights.Root, static (_, view) => BytesOf(view.Users.Keys)),
-        Listing("RoleList", RequestKind.AuthRoleList, rights.Root, static (_, view) => BytesOf(view.Roles.Keys)),
-        Replicated("UserDelete", RequestKind.AuthUserDelete),
-        new(Service, "UserChangePassword", ChangePasswordAsync) { Right = rights.Root, Cost = Costs.Small, NeedsLeader = true },
-        Replicated("UserGrantRole", RequestKind.AuthUserGrantRole),
-        Replicated("UserRevokeRole", RequestKind.AuthUserRevokeRole),
-        Replicated("RoleAdd", RequestKind.AuthRoleAdd),
-        Replicated("RoleDelete", RequestKind.AuthRoleDelete),
-        Replicated("RoleGrantPermission", RequestKind.AuthRoleGrantPermission),
-        Replicated("RoleRevokePermission", RequestKind.AuthRoleRevokePermission),
+        Listing("UserList", Verbs.UserList, RequestKind.AuthUserList, rights.Root, static (_, view) => BytesOf(view.Users.Keys)),
+        Listing("RoleList", Verbs.RoleList, RequestKind.AuthRoleList, rights.Root, static (_, view) => BytesOf(view.Roles.Keys)),
+        Replicated("UserDelete", Verbs.UserDelete, RequestKind.AuthUserDelete),
+        new(Service, "UserChangePassword", ChangePasswordAsync)
+        {
+            Right = rights.Root,
+            Cost = Costs.Small,
+            NeedsLeader = true,
+            Verb = Verbs.UserChangePassword,
+        },
+        Replicated("UserGrantRole", Verbs.UserGrantRole, RequestKind.AuthUserGrantRole),
+        Replicated("UserRevokeRole", Verbs.UserRevokeRole, RequestKind.AuthUserRevokeRole),
+        Replicated("RoleAdd", Verbs.RoleAdd, RequestKind.AuthRoleAdd),
+        Replicated("RoleDelete", Verbs.RoleDelete, RequestKind.AuthRoleDelete),
+        Replicated("RoleGrantPermission", Verbs.RoleGrantPermission, RequestKind.AuthRoleGrantPermission),
+        Replicated("RoleRevokePermission", Verbs.RoleRevokePermission, RequestKind.AuthRoleRevokePermission),
     ];
 
     /// <summary>Etcd 3.4 does not know the field for a hash: it hashes where it applies.</summary>
@@ -56,14 +63,20 @@ internal sealed class AuthService(IMember member, Rights rights, Callers callers
 
     private static long BytesOf(IEnumerable<string> names) => names.Sum(static name => 1L + CodedOutputStream.ComputeStringSize(name));
 
-    private Rpc Replicated(string name, RequestKind kind) =>
-        new(Service, name, call => CheckAndProposeAsync(call, kind)) { Right = rights.Root, Cost = Costs.Small, NeedsLeader = true };
+    private Rpc Replicated(string name, Verb verb, RequestKind kind) => new(Service, name, call => CheckAndProposeAsync(call, kind))
+    {
+        Right = rights.Root,
+        Cost = Costs.Small,
+        Verb = verb,
+        NeedsLeader = true,
+    };
 
     /// <param name="responseBytes">At present. The response is in memory where it is applied, and again on its way out.</param>
-    private Rpc Listing(string name, RequestKind kind, Right right, Func<ServerCall, AuthView, long> responseBytes) =>
+    private Rpc Listing(string name, Verb verb, RequestKind kind, Right right, Func<ServerCall, AuthView, long> responseBytes) =>
         new(Service, name, call => CheckAndProposeAsync(call, kind))
         {
             Right = right,
+            Verb = verb,
             NeedsLeader = true,
             // Few may be in the log at once: changes that are ahead of them there can make each response much larger.
             Cost = Costs.Whole(call => Math.Max(
@@ -92,6 +105,7 @@ internal sealed class AuthService(IMember member, Rights rights, Callers callers
         AuthenticateRequest request = call.Parse(AuthenticateRequest.Parser);
         LoginMemory memory = _memories.GetOrCreateValue(call.Connection);
         string token = await member.AuthenticateAsync(request.Name, request.Password, memory, call.CancellationToken);
+        call.Caller = new Caller(request.Name, Credentials.Password);
         call.WriteMessage(new AuthenticateResponse { Header = headers.Create(), Token = token });
         return GrpcStatus.Ok;
     }

@@ -1,4 +1,5 @@
 using Etcd.Api.Pipeline;
+using Etcd.Audit.Records;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
 using Etcd.Protocol.Rpc;
@@ -14,11 +15,11 @@ internal sealed class ClusterService(IMember member, Rights rights, Callers call
 
     public IEnumerable<Rpc> Routes =>
     [
-        new(Service, "MemberAdd", AddAsync) { Right = rights.RootAfterCatchingUp, Cost = Costs.Small },
-        new(Service, "MemberRemove", RemoveAsync) { Right = rights.RootAfterCatchingUp, Cost = Costs.Small },
-        new(Service, "MemberUpdate", UpdateAsync) { Right = rights.RootAfterCatchingUp, Cost = Costs.Small },
-        new(Service, "MemberList", ListAsync) { Right = rights.User, Cost = Costs.Small },
-        new(Service, "MemberPromote", PromoteAsync) { Right = rights.RootAfterCatchingUp, Cost = Costs.Small },
+        new(Service, "MemberAdd", AddAsync) { Right = rights.RootAfterCatchingUp, Cost = Costs.Small, Verb = Verbs.MemberAdd },
+        new(Service, "MemberRemove", RemoveAsync) { Right = rights.RootAfterCatchingUp, Cost = Costs.Small, Verb = Verbs.MemberRemove },
+        new(Service, "MemberUpdate", UpdateAsync) { Right = rights.RootAfterCatchingUp, Cost = Costs.Small, Verb = Verbs.MemberUpdate },
+        new(Service, "MemberList", ListAsync) { Right = rights.User, Cost = Costs.Small, Verb = Verbs.MemberList },
+        new(Service, "MemberPromote", PromoteAsync) { Right = rights.RootAfterCatchingUp, Cost = Costs.Small, Verb = Verbs.MemberPromote },
     ];
 
     private async ValueTask<GrpcStatus> ListAsync(ServerCall call)

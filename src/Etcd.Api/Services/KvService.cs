@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Etcd.Api.Admission;
 using Etcd.Api.Pipeline;
+using Etcd.Audit.Records;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
 using Etcd.Protocol.Wire;
@@ -19,24 +20,46 @@ internal sealed class KvService(
 
     public IEnumerable<Rpc> Routes =>
     [
-        OnKeys("Range", RequestOpKind.Range, RangeAsync, KvRequests.IsOfOneKey, call => KvRequests.IsOfOneKey(call.Message.Span)
+        OnKeys("Range", Verbs.Get, RequestOpKind.Range, RangeAsync, KvRequests.IsOfOneKey, call => KvRequests.IsOfOneKey(call.Message.Span)
             ? default
             : KeyCosts.Measure(member, call, RequestOpKind.Range)),
-        OnKeys("Put", RequestOpKind.Put, PutAsync, static _ => true, CostOf(RequestOpKind.Put)),
-        OnKeys("DeleteRange", RequestOpKind.DeleteRange, DeleteRangeAsync, static _ => true, CostOf(RequestOpKind.DeleteRange)),
-        OnKeys("Txn", RequestOpKind.Txn, TxnAsync, static _ => true, CostOf(RequestOpKind.Txn)),
+        OnKeys("Put", Verbs.Put, RequestOpKind.Put, PutAsync, static _ => true, CostOf(RequestOpKind.Put)),
+        OnKeys("DeleteRange", Verbs.Delete, RequestOpKind.DeleteRange, DeleteRangeAsync, static _ => true, CostOf(RequestOpKind.DeleteRange)),
+        OnKeys("Txn", Verbs.Txn, RequestOpKind.Txn, TxnAsync, static _ => true, CostOf(RequestOpKind.Txn)),
         new(Service, "RangeStream", new RangeStreamHandler(member, callers, headers, options, sender).HandleAsync, MethodKind.ServerStreaming)
         {
             Right = rights.Keys(RequestOpKind.Range),
             Cost = Costs.Small,
+            Verb = Verbs.Get,
             RatedAs = RequestOpKind.Range,
             NeedsLeader = true,
         },
-        new(Service, "Compact", CompactAsync) { Right = rights.Root, Cost = Costs.Small },
+        new(Service, "Compact", CompactAsync) { Right = rights.Root, Cost = Costs.Small, Verb = Verbs.Compact },
     ];
 
-    private Rpc OnKeys(string name, RequestOpKind kind, GrpcHandler handler, RequestTest isQuick, Cost cost) =>
-        new(Service, name, handler) { Right = rights.Keys(kind), Cost = cost, RatedAs = kind, NeedsLeader = true, IsQuick = isQuick };
+    private static Verb VerbOfTxn(Call call)
+    {
+        try
+        {
+            return call.RecordedAs is null && RequestValidation.IsReadOnly(call.Message.Span) ? Verbs.ReadOnlyTxn : Verbs.Txn;
+        }
+        catch (WireFormatException)
+        {
+            return Verbs.Txn;
+        }
+    }
+
+    private Rpc OnKeys(string name, Verb verb, RequestOpKind kind, GrpcHandler handler, RequestTest isQuick, Cost cost) =>
+        new(Service, name, handler)
+        {
+            Right = rights.Keys(kind),
+            Cost = cost,
+            Verb = verb,
+            VerbOfRequest = kind == RequestOpKind.Txn ? VerbOfTxn : null,
+            RatedAs = kind,
+            NeedsLeader = true,
+            IsQuick = isQuick,
+        };
 
     private Cost CostOf(RequestOpKind kind) => call => KeyCosts.Measure(member, call, kind);
 
@@ -78,6 +101,7 @@ internal sealed class KvService(
     private async ValueTask<GrpcStatus> RespondAsync(ServerCall call, ValueTask<ApplyResult> applying)
     {
         ApplyResult result = await applying;
+        call.Branches = result.Branches;
         using StoredReply? large = result.Large;
         return large is null ? headers.Reply(call, result) : await SendAsync(call, large, result.Revision);
     }

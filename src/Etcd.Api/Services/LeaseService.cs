@@ -1,4 +1,5 @@
 using Etcd.Api.Pipeline;
+using Etcd.Audit.Records;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
 using Etcd.Protocol.Errors;
@@ -20,11 +21,21 @@ internal sealed class LeaseService(IMember member, Rights rights, Callers caller
 
     public IEnumerable<Rpc> Routes =>
     [
-        new(Service, "LeaseGrant", GrantAsync) { Right = rights.User, Cost = Costs.Small },
-        new(Service, "LeaseRevoke", RevokeAsync) { Right = rights.User, Cost = Costs.Small },
-        new(Service, "LeaseKeepAlive", KeepAliveAsync, MethodKind.BidiStreaming) { Right = Rights.PerMessage, Cost = Costs.Small },
-        new(Service, "LeaseTimeToLive", TimeToLiveAsync) { Right = rights.User, Cost = Costs.Whole(KeyBytes) },
-        new(Service, "LeaseLeases", ListAsync) { Right = rights.User, Cost = Costs.Whole(_ => member.Leases.Count * ListedLeaseBytes) },
+        new(Service, "LeaseGrant", GrantAsync) { Right = rights.User, Cost = Costs.Small, Verb = Verbs.LeaseGrant },
+        new(Service, "LeaseRevoke", RevokeAsync) { Right = rights.User, Cost = Costs.Small, Verb = Verbs.LeaseRevoke },
+        new(Service, "LeaseKeepAlive", KeepAliveAsync, MethodKind.BidiStreaming)
+        {
+            Right = Rights.PerMessage,
+            Cost = Costs.Small,
+            Verb = Verbs.LeaseKeepAlive,
+        },
+        new(Service, "LeaseTimeToLive", TimeToLiveAsync) { Right = rights.User, Cost = Costs.Whole(KeyBytes), Verb = Verbs.LeaseGet },
+        new(Service, "LeaseLeases", ListAsync)
+        {
+            Right = rights.User,
+            Cost = Costs.Whole(_ => member.Leases.Count * ListedLeaseBytes),
+            Verb = Verbs.LeaseList,
+        },
     ];
 
     private async ValueTask<GrpcStatus> GrantAsync(ServerCall call)

@@ -1,4 +1,5 @@
 using Etcd.Api.Pipeline;
+using Etcd.Audit.Records;
 using Etcd.Cryptography;
 using Etcd.Foundation;
 using Etcd.Foundation.Logging;
@@ -26,17 +27,40 @@ internal sealed class MaintenanceService(
 
     public IEnumerable<Rpc> Routes =>
     [
-        new(Service, "Alarm", AlarmAsync) { Right = call => Reads((ServerCall)call) ? rights.User(call) : rights.Root(call), Cost = Costs.Small },
-        new(Service, "Status", StatusAsync) { Right = rights.User, Cost = Costs.Small },
-        new(Service, "Defragment", DefragmentAsync) { Right = rights.Root, Cost = Costs.Small },
-        new(Service, "Hash", HashAsync) { Right = rights.Root, Cost = Costs.Small },
-        new(Service, "HashKV", HashKvAsync) { Right = rights.Root, Cost = Costs.Small },
-        new(Service, "Snapshot", SnapshotAsync, MethodKind.ServerStreaming) { Right = rights.Root, Cost = Costs.Small },
-        new(Service, "MoveLeader", MoveLeaderAsync) { Right = rights.Root, Cost = Costs.Small },
-        new(Service, "Downgrade", DowngradeAsync) { Right = rights.Root, Cost = Costs.Small },
+        new(Service, "Alarm", AlarmAsync)
+        {
+            Right = call => Reads((ServerCall)call) ? rights.User(call) : rights.Root(call),
+            Cost = Costs.Small,
+            Verb = Verbs.AlarmChange,
+            VerbOfRequest = VerbOfAlarm,
+        },
+        new(Service, "Status", StatusAsync) { Right = rights.User, Cost = Costs.Small, Verb = Verbs.Status },
+        new(Service, "Defragment", DefragmentAsync) { Right = rights.Root, Cost = Costs.Small, Verb = Verbs.Defragment },
+        new(Service, "Hash", HashAsync) { Right = rights.Root, Cost = Costs.Small, Verb = Verbs.Hash },
+        new(Service, "HashKV", HashKvAsync) { Right = rights.Root, Cost = Costs.Small, Verb = Verbs.Hash },
+        new(Service, "Snapshot", SnapshotAsync, MethodKind.ServerStreaming)
+        {
+            Right = rights.Root,
+            Cost = Costs.Small,
+            Verb = Verbs.Snapshot,
+        },
+        new(Service, "MoveLeader", MoveLeaderAsync) { Right = rights.Root, Cost = Costs.Small, Verb = Verbs.MoveLeader },
+        new(Service, "Downgrade", DowngradeAsync) { Right = rights.Root, Cost = Costs.Small, Verb = Verbs.Downgrade },
     ];
 
     private static bool Reads(ServerCall call) => call.Parse(AlarmRequest.Parser).Action == AlarmRequest.Types.AlarmAction.Get;
+
+    private static Verb VerbOfAlarm(Call call)
+    {
+        try
+        {
+            return Reads((ServerCall)call) ? Verbs.AlarmList : Verbs.AlarmChange;
+        }
+        catch (RpcException)
+        {
+            return Verbs.AlarmChange;
+        }
+    }
 
     private async ValueTask<GrpcStatus> AlarmAsync(ServerCall call)
     {

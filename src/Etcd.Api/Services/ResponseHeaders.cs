@@ -65,6 +65,7 @@ public sealed class ResponseHeaders
     /// <param name="bodyBytes">What the caller writes after it; with the header at most 2^31−1.</param>
     public IBufferWriter<byte> Start(ServerCall call, long revision, long bodyBytes)
     {
+        call.Revision = revision;
         Span<byte> header = stackalloc byte[MaxBytes];
         header = header[..Encode(header, revision)];
         IBufferWriter<byte> output = call.StartMessage(checked((int)(header.Length + bodyBytes)));

@@ -14,6 +14,9 @@ internal sealed record KeyRequest(Request Request, bool NoValueOnSuccess)
     public bool ShowsNodes(V2Event happened) =>
         !NoValueOnSuccess || happened.Action is not (V2Action.Set or V2Action.Create or V2Action.Update or V2Action.CompareAndSwap);
 
+    public static bool AsksToWait(string query) =>
+        TryReadFlag(V2Form.Read(ReadOnlySpan<byte>.Empty, query), V2Parameter.Wait, out bool? wait) && wait == true;
+
     /// <summary>Reads the parameters, in the order in which etcd complains about them.</summary>
     /// <param name="key">Decoded path after <c>/v2/keys</c>.</param>
     /// <param name="now">Unix nanoseconds: a time to live counts from here.</param>

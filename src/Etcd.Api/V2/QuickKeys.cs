@@ -3,6 +3,7 @@ using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using Etcd.Api.Pipeline;
 using Etcd.Api.V2.Auth;
+using Etcd.Audit.Records;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
 using Etcd.Http;
@@ -31,6 +32,8 @@ internal sealed class QuickKeys(
     {
         Right = _ => new(callers.AreKeysClosed ? EtcdError.PermissionDenied : null),
         Cost = static call => new Need(V2Reply.CostOf(((QuickCall)call).AnswerBytes)),
+        Verb = Verbs.V2Get,
+        VerbOfRequest = static call => ((QuickCall)call).Verb,
     };
 
     public bool TryAnswer(in QuickRequest request, QuickReply answer, out ValueTask answering)
@@ -49,7 +52,13 @@ internal sealed class QuickKeys(
         long bytes = refusal is null ? calls.AnswerBytes(parsed!.Request, CallMemory.SmallBodyBytes) : 0;
         if (bytes > CallMemory.SmallBodyBytes)
             return false;
-        answering = pipeline.ServeAsync(Route, new QuickCall(answer, parsed, refusal) { AnswerBytes = bytes }, _reject ??= RejectAsync);
+        var call = new QuickCall(Route, answer, parsed, refusal)
+        {
+            AnswerBytes = bytes,
+            Verb = V2Records.OfKeys(request.Method),
+            Key = request.Target.AsMemory(Keys.Length..path.Length),
+        };
+        answering = pipeline.ServeAsync(Route, call, _reject ??= RejectAsync);
         return true;
     }
 
@@ -102,7 +111,7 @@ internal sealed class QuickKeys(
 
     /// <summary>Has no credentials, and does not end when its client leaves: a write is carried out in any case.</summary>
     /// <param name="invalid">Why there is no request.</param>
-    private sealed class QuickCall(QuickReply reply, KeyRequest? request, V2Error? invalid) : Call
+    private sealed class QuickCall(Route route, QuickReply reply, KeyRequest? request, V2Error? invalid) : PlainCall
     {
         public QuickReply Reply => reply;
 
@@ -111,6 +120,10 @@ internal sealed class QuickKeys(
         public V2Error? Invalid => invalid;
 
         public long AnswerBytes { get; init; }
+
+        public required Verb Verb { get; init; }
+
+        public ReadOnlyMemory<char> Key { get; init; }
 
         public int Status { get; set; }
 
@@ -126,9 +139,13 @@ internal sealed class QuickKeys(
 
         public override bool IsLasting => false;
 
+        internal override Route Served => route;
+
         public override string? GetHeader(string name) => null;
 
         /// <summary>The response leaves as a whole, when the call has ended.</summary>
         public override ValueTask FlushAsync() => default;
+
+        internal override void Describe(Subject subject) => V2Records.AddKey(Verb, Key.Span, subject);
     }
 }

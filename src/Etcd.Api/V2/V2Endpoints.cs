@@ -2,6 +2,7 @@ using System.Text;
 using Etcd.Api.Http;
 using Etcd.Api.Pipeline;
 using Etcd.Api.V2.Auth;
+using Etcd.Audit.Records;
 using Etcd.Grpc;
 using Etcd.Http;
 using Etcd.Protocol.Errors;
@@ -93,6 +94,15 @@ internal sealed class V2Endpoints : IDisposable
         return (isValid ? path : null, question < 0 ? "" : target[(question + 1)..]);
     }
 
+    private static Verb VerbOf(string route, HttpContext context) => route switch
+    {
+        Keys when context.Request.Method == "GET" && KeyRequest.AsksToWait(TargetOf(context).Query) => Verbs.V2Watch,
+        Keys => V2Records.OfKeys(context.Request.Method),
+        Members => V2Records.OfMembers(context.Request.Method),
+        Auth => V2Records.OfAuth(context.Request.Method),
+        _ => Verbs.Status,
+    };
+
     private static async Task HandleAsync(HttpContext context, Func<HttpContext, string, Task> handler, string rest)
     {
         try
@@ -131,6 +141,9 @@ internal sealed class V2Endpoints : IDisposable
         {
             Right = call => CheckAsync(((HttpCall)call).Context),
             Cost = cost,
+            Verb = Verbs.Status,
+            VerbOfRequest = call => VerbOf(path, ((HttpCall)call).Context),
+            Describe = path == Keys ? (call, subject) => V2Records.AddKey(VerbOf(Keys, call.Context), RestOf(call.Context), subject) : null,
             IsLasting = path == Keys,
             Reject = RejectAsync,
         };

@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
 using Etcd.Api.Pipeline;
+using Etcd.Api.Records;
 using Etcd.Api.Services;
+using Etcd.Audit.Records;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
 using Etcd.Server;
@@ -12,24 +14,35 @@ internal sealed class WatchService
 {
     private readonly IMember _member;
     private readonly Callers _callers;
+    private readonly CallRecords _records;
     private readonly ResponseHeaders _headers;
     private readonly ApiMetrics _metrics;
     private readonly ApiOptions _options;
     private readonly TimeProvider _clock;
     private readonly ConcurrentDictionary<WatchSession, bool> _sessions = new();
 
-    public WatchService(IMember member, Callers callers, ResponseHeaders headers, ApiMetrics metrics, ApiOptions options, TimeProvider clock)
+    public WatchService(
+        IMember member, Callers callers, CallRecords records, ResponseHeaders headers, ApiMetrics metrics, ApiOptions options,
+        TimeProvider clock)
     {
+        _records = records;
         (_member, _callers, _headers, _metrics, _options, _clock) = (member, callers, headers, metrics, options, clock);
         member.Auth.Changed += WakeAll;
     }
 
     public IEnumerable<Rpc> Routes =>
-        [new("etcdserverpb.Watch", "Watch", WatchAsync, MethodKind.BidiStreaming) { Right = Rights.PerMessage, Cost = Costs.Small }];
+    [
+        new("etcdserverpb.Watch", "Watch", WatchAsync, MethodKind.BidiStreaming)
+        {
+            Right = Rights.PerMessage,
+            Cost = Costs.Small,
+            Verb = Verbs.WatchStream,
+        },
+    ];
 
     private async ValueTask<GrpcStatus> WatchAsync(ServerCall call)
     {
-        await using var session = new WatchSession(_member, _callers, _headers, _metrics.WatchSends, call, _options, _clock);
+        await using var session = new WatchSession(_member, _callers, _records, _headers, _metrics.WatchSends, call, _options, _clock);
         _sessions.TryAdd(session, true);
         try
         {

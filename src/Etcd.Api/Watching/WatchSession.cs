@@ -1,7 +1,10 @@
 using System.Buffers;
 using Etcd.Api.Pipeline;
+using Etcd.Api.Records;
 using Etcd.Api.Services;
+using Etcd.Audit.Records;
 using Etcd.Foundation.Threading;
+using Etcd.Grpc;
 using Etcd.Grpc.Server;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
@@ -27,6 +30,7 @@ internal sealed class WatchSession : IAsyncDisposable
     /// <summary>Clients that restart begin or end all their watches at once.</summary>
     private static readonly SlowLane s_lane = new();
 
+    private readonly CallRecords _records;
     private readonly ResponseHeaders _headers;
     private readonly WatchSendTimes _times;
     private readonly ServerCall _call;
@@ -42,8 +46,10 @@ internal sealed class WatchSession : IAsyncDisposable
     private Task _reading = Task.CompletedTask;
 
     public WatchSession(
-        IMember member, Callers callers, ResponseHeaders headers, WatchSendTimes times, ServerCall call, ApiOptions options, TimeProvider clock)
+        IMember member, Callers callers, CallRecords records, ResponseHeaders headers, WatchSendTimes times, ServerCall call,
+        ApiOptions options, TimeProvider clock)
     {
+        _records = records;
         _headers = headers;
         _times = times;
         _call = call;
@@ -187,6 +193,7 @@ internal sealed class WatchSession : IAsyncDisposable
     {
         ReadOnlyMemory<byte> key = request.Key.IsEmpty ? s_zeroKey : request.Key.Memory;
         WatchPermit permit = await _guard.CheckAsync(key, request.RangeEnd.Memory);
+        _records.Record(_call, Verbs.Watch, permit.Refusal is null ? GrpcStatus.Ok : permit.Refusal);
         if (permit.Refusal is { } refusal)
         {
             _stream.Refuse(WatchGuard.ReasonOf(refusal));

@@ -1,10 +1,11 @@
 using System.Diagnostics;
 using Etcd.Http;
+using Etcd.Protocol.Requests;
 
 namespace Etcd.Grpc.Server;
 
 /// <summary>One request of a client, whatever its protocol: what the request pipeline and its listeners see.</summary>
-public abstract class Call
+public abstract class Call : IRequestSource
 {
     private CallMemory? _memory;
     private long _startedAt;
@@ -29,6 +30,24 @@ public abstract class Call
 
     /// <summary>Who makes it. Null without credentials, while authentication is off, and on routes that are open to anybody.</summary>
     public Caller? Caller { get; set; }
+
+    public Requester Requester => new()
+    {
+        User = Caller?.Name,
+        Proof = Caller?.ProofName,
+        Address = Connection.Address,
+        CertificateName = Connection.ClientCertificate is null ? null : Connection.CommonName,
+        CertificateSerial = Connection.CertificateSerial,
+        Via = Via,
+    };
+
+    public string? RecordedAs { get; set; }
+
+    /// <summary>Of the store, as its response says; 0 if it says none.</summary>
+    public long Revision { get; set; }
+
+    /// <summary>Of a transaction that ran: whether it, and each nested one that ran, succeeded.</summary>
+    public IReadOnlyList<bool>? Branches { get; set; }
 
     /// <summary>What it holds of the member's memory.</summary>
     public CallMemory Memory => _memory ??= new CallMemory(this);
@@ -57,6 +76,9 @@ public abstract class Call
     /// <summary>Time since then; zero before.</summary>
     public TimeSpan Elapsed => HasStarted ? Stopwatch.GetElapsedTime(_startedAt) : TimeSpan.Zero;
 
+    /// <inheritdoc cref="Requester.Via"/>
+    protected virtual string Via => "grpc";
+
     /// <summary>First value of a request header; null if absent.</summary>
     /// <param name="name">Lower case.</param>
     public abstract string? GetHeader(string name);
@@ -76,5 +98,9 @@ public abstract class Call
     public void ReleaseMemory() => _memory?.Release();
 
     /// <summary>Before the object serves another request.</summary>
-    protected void Reset() => (_startedAt, Caller, ResponseBytes, RetryAfter, IsScan) = (0, null, 0, TimeSpan.Zero, false);
+    protected void Reset()
+    {
+        (_startedAt, Caller, ResponseBytes, RetryAfter, IsScan) = (0, null, 0, TimeSpan.Zero, false);
+        (RecordedAs, Revision, Branches) = (null, 0, null);
+    }
 }

@@ -4,7 +4,17 @@ namespace Etcd.Grpc.Server;
 /// <param name="Proof">What showed it.</param>
 /// <param name="AuthRevision">The revision of users and roles for which the proof holds.</param>
 /// <param name="ResolvedAt">Their revision when it was checked.</param>
-public sealed record Caller(string Name, Credentials Proof, ulong AuthRevision = 0, ulong ResolvedAt = 0);
+public sealed record Caller(string Name, Credentials Proof, ulong AuthRevision = 0, ulong ResolvedAt = 0)
+{
+    internal string ProofName => Proof switch
+    {
+        Credentials.Token => "token",
+        Credentials.Certificate => "certificate",
+        Credentials.Password => "password",
+        Credentials.V2User | Credentials.Certificate => "v2-certificate",
+        _ => "v2-password",
+    };
+}
 
 /// <summary>Ways in which a caller shows who it is.</summary>
 [Flags]

@@ -23,6 +23,11 @@ public sealed class ClientConnection
     /// <summary>The client's address; null for a unix socket or a call from inside the process.</summary>
     public EndPoint? RemoteEndPoint { get; init; }
 
+    /// <summary>The same as text, made once. An IPv4 client of an IPv6 socket has its IPv4 address.</summary>
+    public string? Address => field ??= RemoteEndPoint is IPEndPoint { Address.IsIPv4MappedToIPv6: true } mapped
+        ? new IPEndPoint(mapped.Address.MapToIPv4(), mapped.Port).ToString()
+        : (RemoteEndPoint as IPEndPoint)?.ToString();
+
     /// <summary>True for TLS.</summary>
     public bool IsSecure { get; init; }
 
@@ -31,6 +36,10 @@ public sealed class ClientConnection
 
     /// <summary>Common name in the subject of <see cref="ClientCertificate"/>; empty without one.</summary>
     public string CommonName => _commonName ??= ClientCertificate is { } certificate ? DistinguishedNames.CommonNameOf(certificate.SubjectName.RawData) : "";
+
+    /// <summary>Its serial number in hex, as <c>openssl x509 -serial</c> prints it; null without one.</summary>
+    public string? CertificateSerial => ClientCertificate is null ? null
+        : field ??= ClientCertificate.SerialNumber is ['0', '0', _, ..] padded ? padded[2..] : ClientCertificate.SerialNumber;
 
     /// <summary>Whether that common name is the user of the client's calls; else the certificate only permits the connection.</summary>
     public bool CertificateNamesUser { get; init; }

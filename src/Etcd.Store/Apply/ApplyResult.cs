@@ -18,6 +18,9 @@ public readonly record struct ApplyResult(EtcdError? Error, long Revision, ReadO
     /// <summary>What is to be sent instead of <see cref="Body"/> where that would be large; whoever gets this result disposes it.</summary>
     public StoredReply? Large { get; init; }
 
+    /// <summary>Of a transaction: whether it succeeded, and then each nested one, in the order in which they ran.</summary>
+    public IReadOnlyList<bool>? Branches { get; init; }
+
     /// <summary>The whole body, also if it is large. Called once.</summary>
     public ReadOnlyMemory<byte> TakeBody()
     {

@@ -180,7 +180,7 @@ public sealed class MvccStore : IDisposable
             runner.Run(request.Span, _response);
             Counts.Transaction(runner.Operations, runner.Ranges);
             Invariant.Holds(!runner.IsRecordMissing, "a key in a transaction has no record");
-            return FinishWithResponse();
+            return FinishWithResponse() with { Branches = runner.Branches };
         }
         finally
         {

@@ -70,7 +70,7 @@ internal readonly struct StoreReader(MvccStore store)
                 if (runner.IsRecordMissing)
                     continue;
                 store.Counts.Transaction(runner.Operations, runner.Ranges);
-                return response.Finish(store, snapshot.CurrentRevision);
+                return response.Finish(store, snapshot.CurrentRevision) with { Branches = runner.Branches };
             }
             finally
             {

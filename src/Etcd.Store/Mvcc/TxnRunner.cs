@@ -37,6 +37,9 @@ internal sealed class TxnRunner
 
     public int Ranges { get; private set; }
 
+    /// <inheritdoc cref="Apply.ApplyResult.Branches"/>
+    public IReadOnlyList<bool> Branches => _path;
+
     /// <summary>Decides which branches run and whether they can.</summary>
     public EtcdError? Prepare(ReadOnlySpan<byte> request)
     {

@@ -1,0 +1,109 @@
+using System.Collections.Concurrent;
+using Etcd.Cryptography;
+using Etcd.Foundation;
+
+namespace Etcd.Encryption;
+
+/// <summary>The operator's keys, and the data keys that they have opened. Thread-safe; a method that asks a source blocks.</summary>
+/// <param name="sources">The first wraps new data keys, and all may open old ones.</param>
+/// <param name="recovery">Wraps each new data key, too. Its private half is kept elsewhere.</param>
+/// <param name="random">Null, except in the simulator.</param>
+public sealed class Keyring(IReadOnlyList<IKeySource> sources, IKeySource? recovery = null, Func<int, byte[]>? random = null) : IDisposable
+{
+    private readonly Func<int, byte[]> _random = random ?? SecureRandom.GetBytes;
+    private readonly ConcurrentDictionary<string, DataKey> _opened = new();
+    private volatile DataKey? _current;
+
+    /// <summary>Opens nothing and encrypts nothing.</summary>
+    public static Keyring None { get; } = new([]);
+
+    public bool IsEmpty => sources.Count == 0;
+
+    /// <summary>Of the source that wraps; null if there is none.</summary>
+    public string? Location => IsEmpty ? null : sources[0].Location;
+
+    public bool HasRecoveryKey => recovery is not null;
+
+    /// <summary>What new files are encrypted with; null leaves them plain.</summary>
+    public DataKey? Current => _current;
+
+    /// <summary>Makes a key the <see cref="Current"/> one.</summary>
+    public void Use(DataKey key)
+    {
+        Invariant.Holds(!IsEmpty, "an empty keyring encrypts nothing");
+        _current = key;
+    }
+
+    /// <summary>Makes a data key, and checks that it can be opened again.</summary>
+    /// <exception cref="KeyException">A source cannot be used.</exception>
+    public DataKey Create(DateTimeOffset now, CancellationToken cancellationToken)
+    {
+        byte[] secret = _random(DataKey.Bytes);
+        WrappedKey[] wrapped = [.. Wrapping.Select(source => source.Wrap(secret, cancellationToken))];
+        var key = new DataKey(secret, new Envelope(Envelope.OwnVersion, DataKey.IdOf(secret), now, wrapped), _random);
+        // A policy may allow encrypting and not decrypting, which would show only at the next start.
+        Check(key, "a new data key", cancellationToken);
+        return _opened[key.Id] = key;
+    }
+
+    /// <summary>The data key of a file. The sources are asked once for each.</summary>
+    /// <param name="header">As <see cref="DataKey.Header"/>.</param>
+    /// <param name="path">Of the file, for messages.</param>
+    /// <exception cref="KeyException">No key, the wrong key, or a source cannot be used.</exception>
+    /// <exception cref="CorruptException">The header is damaged.</exception>
+    public DataKey Open(ReadOnlySpan<byte> header, string path, CancellationToken cancellationToken = default)
+    {
+        var envelope = Envelope.Parse(header, path);
+        return _opened.TryGetValue(envelope.Id, out DataKey? known)
+            ? known
+            : _opened.GetOrAdd(envelope.Id, new DataKey(Unwrap(envelope, path, cancellationToken), envelope, _random));
+    }
+
+    /// <summary>Asks the sources whether they still open a key, as the next start will.</summary>
+    /// <param name="what">For messages.</param>
+    /// <exception cref="KeyException">They do not.</exception>
+    public void Check(DataKey key, string what, CancellationToken cancellationToken) => Unwrap(key.Envelope, what, cancellationToken);
+
+    /// <summary>Whether a key is wrapped for exactly the keys that a new one would be wrapped for.</summary>
+    /// <exception cref="KeyException">A source cannot be used.</exception>
+    public bool IsUpToDate(DataKey key) =>
+        key.Envelope.Keys.Select(static wrapped => wrapped.KeyName).SequenceEqual(Wrapping.Select(static source => source.ReadKeyName()));
+
+    public void Dispose()
+    {
+        foreach (IKeySource source in sources)
+            source.Dispose();
+        recovery?.Dispose();
+    }
+
+    private IEnumerable<IKeySource> Wrapping => recovery is null ? [sources[0]] : [sources[0], recovery];
+
+    private byte[] Unwrap(Envelope envelope, string path, CancellationToken cancellationToken)
+    {
+        string needed = string.Join(" or ", envelope.Keys.Select(static wrapped => wrapped.KeyName));
+        if (IsEmpty)
+            throw new KeyException(KeyError.Missing, $"{path} is encrypted, and no key was given", $"set --encryption-key to {needed}");
+        KeyException? unusable = null;
+        foreach (IKeySource source in sources)
+        {
+            try
+            {
+                if (TryUnwrap(source, envelope, cancellationToken) is { } secret)
+                    return secret;
+            }
+            catch (KeyException failure)
+            {
+                unusable ??= failure; // Another source may have a key, too.
+            }
+        }
+        throw unusable ?? new KeyException(
+            KeyError.Wrong,
+            $"wrong encryption key: {path} needs {needed}, and {string.Join(", ", sources.Select(static source => source.Location))} "
+            + "does not have it",
+            "give that key with --encryption-key; to change the key, give the new one, a comma and the old one");
+    }
+
+    private static byte[]? TryUnwrap(IKeySource source, Envelope envelope, CancellationToken cancellationToken) => envelope.Keys
+        .Select(wrapped => source.TryUnwrap(wrapped, cancellationToken))
+        .FirstOrDefault(secret => secret is { Length: DataKey.Bytes } && DataKey.IdOf(secret) == envelope.Id);
+}

@@ -17,6 +17,9 @@ public sealed class BoltRewrite : IDisposable
     /// <summary>Length of the copy so far.</summary>
     public long SizeBytes => _target.SizeBytes;
 
+    /// <summary>Set before the first record is copied. Null copies records as they are.</summary>
+    public IRewriteConverter? Converter { get; set; }
+
     /// <summary>Copies the next records of the large bucket, and syncs them.</summary>
     /// <param name="source">The state of the last call, or a later one. No record of the bucket was changed or deleted in between.</param>
     /// <param name="maxBytes">How much to copy, about.</param>
@@ -38,7 +41,7 @@ public sealed class BoltRewrite : IDisposable
             if (records.Key.SequenceCompareTo(last) <= 0)
                 throw OutOfOrder(source);
             last = records.Key;
-            copy.Put(last, records.Value);
+            copy.Put(last, Converter is null ? records.Value : Converter.ConvertValue(last, records.Value));
             bytes += Compaction.BytesOf(last, records.Value);
         }
         transaction.Commit();
@@ -52,7 +55,14 @@ public sealed class BoltRewrite : IDisposable
         while (CopyNext(source, Compaction.BytesPerCommit))
         {
         }
-        new Compaction(source, _target, Compaction.FillPercent, int.MaxValue, CancellationToken.None).Run(except: _bucket);
+        new Compaction(source, _target, Compaction.FillPercent, int.MaxValue, CancellationToken.None)
+            .Run(except: name => name.SequenceEqual(_bucket) || Converter?.Writes(name) == true);
+        if (Converter is not null)
+        {
+            using BoltWriteTransaction transaction = _target.BeginWrite();
+            Converter.WriteBuckets(source, transaction);
+            transaction.Commit();
+        }
         _target.CutFile();
         _target.Dispose();
     }

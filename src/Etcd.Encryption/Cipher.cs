@@ -14,7 +14,10 @@ public sealed class Cipher
 {
     public const int OverheadBytes = HeadBytes + TagBytes;
 
-    private const int SaltBytes = 4, NonceBytes = 12, TagBytes = 16, HeadBytes = SaltBytes + NonceBytes;
+    /// <summary>Before the ciphertext. Plain text that lies at this offset of its record is encrypted in place.</summary>
+    public const int HeadBytes = SaltBytes + NonceBytes;
+
+    private const int SaltBytes = 4, NonceBytes = 12, TagBytes = 16;
 
     /// <summary>One is added by each start. A file with more of them is only slower to read.</summary>
     private const int MostCachedSubkeys = 1024;

@@ -28,6 +28,15 @@ public readonly struct EncryptedDocument
 
     public static bool Is(ReadOnlySpan<byte> bytes) => bytes.StartsWith(Magic);
 
+    /// <summary>The <see cref="Header"/> in the first bytes of a document; null if they are not such.</summary>
+    public static byte[]? HeaderIn(ReadOnlySpan<byte> start)
+    {
+        if (start.Length < FixedBytes || !Is(start))
+            return null;
+        uint bytes = BinaryPrimitives.ReadUInt32LittleEndian(start[Magic.Length..]);
+        return bytes <= start.Length - FixedBytes ? start.Slice(FixedBytes, (int)bytes).ToArray() : null;
+    }
+
     /// <summary>Of what <see cref="Encrypt"/> makes.</summary>
     public static long LengthOf(DataKey key, long plainBytes) => FixedBytes + key.Header.Length + RecordsBytes(plainBytes);
 

@@ -1,3 +1,4 @@
+using Etcd.Encryption;
 using Etcd.Protocol.Raft;
 
 namespace Etcd.Wal;
@@ -20,6 +21,10 @@ public sealed record WalOptions
     /// <summary>Prepare the next segment on the thread pool, so that a cut is fast. Off where runs must replay exactly: then a cut
     /// prepares its own.</summary>
     public bool PreparesSegmentsInBackground { get; init; } = true;
+
+    /// <summary>Opens encrypted segments. A new log gets the current key; one that exists keeps its own until
+    /// <see cref="WriteAheadLog.ChangeKey"/>.</summary>
+    public Keyring Keys { get; init; } = Keyring.None;
 
     /// <summary>Measures writes and syncs.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;

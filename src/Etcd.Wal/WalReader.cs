@@ -1,3 +1,4 @@
+using Etcd.Encryption;
 using Etcd.Foundation;
 using Etcd.Foundation.Files;
 using Etcd.Protocol.Raft;
@@ -9,19 +10,20 @@ namespace Etcd.Wal;
 
 /// <summary>Looks at a log without a lock and without changing it, also while another process writes it.</summary>
 /// <remarks>A torn tail is not an error here. All methods throw <see cref="CorruptException"/> for damage anywhere else and
-/// <see cref="WalException"/> if the log, or the part asked for, is not there.</remarks>
+/// <see cref="WalException"/> if the log, or the part asked for, is not there. Those that read entries throw
+/// <see cref="KeyException"/> if the keys do not open a segment.</remarks>
 public static class WalReader
 {
     /// <summary>Everything after a snapshot.</summary>
     /// <exception cref="WalException">Also if the log has no record of the snapshot.</exception>
-    public static WalContents Read(IFileSystem files, string directory, in WalSnapshot start) =>
-        Read(files, directory, start, keepsEntries: true);
+    public static WalContents Read(IFileSystem files, string directory, in WalSnapshot start, Keyring? keys = null) =>
+        Read(files, directory, start, keepsEntries: true, keys ?? Keyring.None);
 
     /// <summary>Checks every record after a snapshot and keeps none.</summary>
     /// <returns>The last hard state.</returns>
     /// <exception cref="WalException">Also if the log has no record of the snapshot.</exception>
-    public static HardState Verify(IFileSystem files, string directory, in WalSnapshot start) =>
-        Read(files, directory, start, keepsEntries: false).HardState;
+    public static HardState Verify(IFileSystem files, string directory, in WalSnapshot start, Keyring? keys = null) =>
+        Read(files, directory, start, keepsEntries: false, keys ?? Keyring.None).HardState;
 
     /// <summary>All snapshots that the log vouches for, oldest first: those up to the last known commit index. A newer one may belong
     /// to a leader that lost.</summary>
@@ -51,7 +53,26 @@ public static class WalReader
         return snapshots;
     }
 
-    private static WalContents Read(IFileSystem files, string directory, in WalSnapshot start, bool keepsEntries)
+    /// <summary>The paths of the segments, oldest first.</summary>
+    public static IReadOnlyList<string> Segments(IFileSystem files, string directory) =>
+        [.. new SegmentDirectory(files, directory).List().Names.Select(name => Path.Combine(directory, name.ToString()))];
+
+    /// <param name="path">Of a segment, or of the copy that a repair has left.</param>
+    /// <returns>What <see cref="Keyring.Open"/> takes; null if the segment is plain.</returns>
+    public static byte[]? ReadKeyHeader(IFileSystem files, string path)
+    {
+        _ = SegmentName.TryParse(Path.GetFileName(path), out SegmentName name);
+        using var segment = new Segment(files.OpenFile(path, FileOpenMode.Read), name, path);
+        var reader = new RecordReader([segment]);
+        while (reader.TryRead(out WalRecord record))
+        {
+            if (record.Type is not (RecordType.Crc or RecordType.Metadata))
+                return record.Type == RecordType.Envelope ? record.Data.ToArray() : null;
+        }
+        return null;
+    }
+
+    private static WalContents Read(IFileSystem files, string directory, in WalSnapshot start, bool keepsEntries, Keyring keys)
     {
         var segmentDirectory = new SegmentDirectory(files, directory);
         (SegmentName[] names, string[] ignored) = segmentDirectory.List();
@@ -59,7 +80,7 @@ public static class WalReader
         {
             using SegmentSet segments = segmentDirectory.OpenForRead(names.AsSpan(first));
             var reader = new RecordReader(segments.Items);
-            var replay = new LogReplay(start, keepsEntries);
+            var replay = new LogReplay(start, keepsEntries, keys);
             replay.Run(reader);
             if (replay.HasStart)
                 return Contents(replay, reader.Torn, ignored);

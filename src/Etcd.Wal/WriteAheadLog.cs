@@ -1,5 +1,6 @@
-using Etcd.Foundation.FailPoints;
+using Etcd.Encryption;
 using Etcd.Foundation;
+using Etcd.Foundation.FailPoints;
 using Etcd.Foundation.Files;
 using Etcd.Protocol.Raft;
 using Etcd.Wal.Records;
@@ -32,6 +33,7 @@ public sealed class WriteAheadLog : IDisposable
     private HardState _state;
     // End of what was written to the tail; _records.Pending comes next.
     private long _tailOffset;
+    private ulong _snapshotIndex;
     private WalFailedException? _failure;
     private bool _isDisposed;
 
@@ -51,6 +53,9 @@ public sealed class WriteAheadLog : IDisposable
 
     /// <summary>Whose bytes the next records are written with; the owner changes it with the cluster version.</summary>
     public WireDialect Dialect { get; set; }
+
+    /// <summary>What the next entries are encrypted with; null if they are plain.</summary>
+    public DataKey? Key { get; private set; }
 
     /// <summary>Whether a directory holds a log, i.e. any <c>*.wal</c>.</summary>
     public static bool Exists(IFileSystem files, string directory) => SegmentDirectory.HasLog(files, directory);
@@ -72,7 +77,7 @@ public sealed class WriteAheadLog : IDisposable
         IFile file = BeginSegment(files, directory, name);
         var segments = new SegmentSet();
         segments.Add(new Segment(file, name, Path.Combine(directory, name.ToString())));
-        WriteAheadLog log = new(files, directory, metadata.ToArray(), options, segments, crc: 0, tailOffset: 0);
+        WriteAheadLog log = new(files, directory, metadata.ToArray(), options, segments, crc: 0, tailOffset: 0) { Key = options.Keys.Current };
         try
         {
             file.Preallocate(options.SegmentBytes);
@@ -138,7 +143,7 @@ public sealed class WriteAheadLog : IDisposable
             try
             {
                 var reader = new RecordReader(segments.Items);
-                var replay = new LogReplay(start, keepsEntries: true);
+                var replay = new LogReplay(start, keepsEntries: true, options.Keys);
                 replay.Run(reader);
                 // Compat: etcd loses this error when it opens for writing and would start without the snapshot's position.
                 if (replay.HasStart)
@@ -173,7 +178,7 @@ public sealed class WriteAheadLog : IDisposable
             {
                 AppendBatch(state, entries);
                 if (_tailOffset + _records.Pending.Length >= _options.SegmentBytes)
-                    Cut();
+                    Cut(_pipeline.Take, Key);
                 else if (mustSync)
                     WriteAndSync();
             }
@@ -194,7 +199,7 @@ public sealed class WriteAheadLog : IDisposable
             try
             {
                 _records.AppendSnapshot(snapshot);
-                _lastIndex = Math.Max(_lastIndex, snapshot.Index);
+                (_lastIndex, _snapshotIndex) = (Math.Max(_lastIndex, snapshot.Index), snapshot.Index);
                 WriteAndSync();
             }
             catch (Exception e)
@@ -219,6 +224,40 @@ public sealed class WriteAheadLog : IDisposable
             {
                 throw Fail(e);
             }
+        }
+    }
+
+    /// <summary>Begins a segment with another key. Durable when this returns.</summary>
+    /// <exception cref="WalFailedException">The disk failed, now or earlier.</exception>
+    /// <exception cref="IOException">There is no room for a segment. The log goes on with the key that it has.</exception>
+    public void ChangeKey(DataKey key)
+    {
+        lock (_gate)
+        {
+            ThrowIfUnusable();
+            IFile next = _pipeline.Take();
+            try
+            {
+                Cut(() => next, key);
+            }
+            catch (Exception e)
+            {
+                next.Dispose();
+                throw Fail(e);
+            }
+        }
+    }
+
+    /// <summary>Makes sure that a start would begin at the snapshot that was saved last, so that older files may go. Its record counts only
+    /// with a commit index that reaches it, which is otherwise not synced.</summary>
+    /// <returns>Its index; 0 if that cannot be done yet.</returns>
+    /// <exception cref="WalFailedException">The disk failed, now or earlier.</exception>
+    public ulong SyncSnapshot()
+    {
+        lock (_gate)
+        {
+            Sync();
+            return _state.Commit >= _snapshotIndex ? _snapshotIndex : 0;
         }
     }
 
@@ -266,6 +305,7 @@ public sealed class WriteAheadLog : IDisposable
         {
             _state = replay.HardState,
             _lastIndex = replay.LastIndex,
+            Key = replay.Key,
         };
         // A process that was killed may have left records that only the page cache has. From here on others may be told about them.
         log.SyncTail();
@@ -289,10 +329,16 @@ public sealed class WriteAheadLog : IDisposable
     private void AppendBatch(in HardState state, ReadOnlySpan<Entry> entries)
     {
         WireDialect dialect = Dialect;
-        foreach (ref readonly Entry entry in entries)
+        Cipher.Batch? cipher = Key is null || entries.IsEmpty ? null : EntryBatch.CipherOf(Key).BeginBatch();
+        while (!entries.IsEmpty)
         {
-            _records.AppendEntry(entry, dialect);
-            _lastIndex = entry.Index;
+            int count = 1;
+            if (cipher is null)
+                _records.AppendEntry(entries[0], dialect);
+            else
+                count = _records.AppendEncrypted(cipher, entries, dialect);
+            _lastIndex = entries[count - 1].Index;
+            entries = entries[count..];
             WriteIfLarge();
         }
         if (state.IsEmpty)
@@ -312,12 +358,14 @@ public sealed class WriteAheadLog : IDisposable
     {
         _records.AppendCrc();
         _records.AppendMetadata(_metadata);
+        if (Key is not null)
+            _records.AppendEnvelope(Key);
         if (!_state.IsEmpty)
             _records.AppendState(_state);
     }
 
     /// <summary>Closes the tail exactly after its last record and begins the next segment.</summary>
-    private void Cut()
+    private void Cut(Func<IFile> takeFile, DataKey? key)
     {
         Segment full = _segments.Tail;
         WritePending();
@@ -327,9 +375,9 @@ public sealed class WriteAheadLog : IDisposable
 
         var name = new SegmentName(full.Name.Sequence + 1, _lastIndex + 1);
         string path = Path.Combine(_directory, name.ToString());
-        IFile file = _pipeline.Take();
+        IFile file = takeFile();
         _segments.Add(new Segment(file, name, path));
-        _tailOffset = 0;
+        (_tailOffset, Key) = (0, key);
         AppendHeader();
         WritePending();
         SyncTail(); // A segment has its final name only when its header is durable.

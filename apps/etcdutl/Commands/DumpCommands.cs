@@ -59,7 +59,7 @@ internal static class DumpCommands
         {
             using BoltDatabase database = Open(invocation);
             using BoltReadTransaction transaction = database.BeginRead();
-            invocation.Terminal.Out.Write($"db path: {database.Path}\nHash: {BackendHash.Compute(transaction)}\n");
+            invocation.Terminal.Out.Write($"db path: {database.Path}\nHash: {BackendHash.Compute(transaction, DatabaseFormat.Read(transaction, Etcd.Encryption.Keyring.None, database.Path))}\n");
             return Task.CompletedTask;
         },
     };

@@ -23,7 +23,7 @@ internal static class HashKvCommand
         Report.CheckFormat(invocation.Flags.Text("write-out"));
         using BoltDatabase database = invocation.Databases.Read(invocation.Arguments[0], invocation.Terminal.In, out _);
         using BoltReadTransaction transaction = database.BeginRead();
-        if (StoredKeySpace.Read(transaction).Hash(invocation.Flags.Number("rev"), out KeyValueHash hash) is { } refusal)
+        if (StoredKeySpace.Read(transaction, Etcd.Store.Backend.DatabaseFormat.Read(transaction, Etcd.Encryption.Keyring.None, database.Path)).Hash(invocation.Flags.Number("rev"), out KeyValueHash hash) is { } refusal)
             throw new OfflineException(Describe(refusal));
         invocation.Print(new Report(
             new ReportColumn("hash", "Hash", "hash", $"{hash.Hash}", hash.Hash),

@@ -92,7 +92,7 @@ internal static class SnapshotCommands
                 $"snapshot file integrity check failed. {faults.Count} errors found.\n{string.Join('\n', faults)}", "the file is damaged: use another snapshot");
         }
         using BoltReadTransaction transaction = database.BeginRead();
-        invocation.Print(Describe(DatabaseSummary.Read(transaction)));
+        invocation.Print(Describe(DatabaseSummary.Read(transaction, Etcd.Store.Backend.DatabaseFormat.Read(transaction, Etcd.Encryption.Keyring.None, database.Path))));
         WarnOfChecksum(invocation, checksum ?? ReadChecksum(path));
         return Task.CompletedTask;
     }

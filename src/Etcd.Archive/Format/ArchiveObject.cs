@@ -2,6 +2,8 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using Etcd.Cryptography;
+using Etcd.Encryption;
+using Etcd.Foundation;
 using ZstdSharp;
 
 namespace Etcd.Archive.Format;
@@ -11,18 +13,23 @@ namespace Etcd.Archive.Format;
 public sealed record Hashed<T>(T Header, string Hash);
 
 /// <summary>An object whose payload matches its hash.</summary>
-public sealed record WholeObject<T>(T Header, string Hash, ReadOnlyMemory<byte> Compressed, int PayloadBytes)
+/// <param name="Stored">The payload: compressed, and then perhaps encrypted.</param>
+/// <param name="Context">What an encrypted payload is bound to; null if it is plain.</param>
+public sealed record WholeObject<T>(T Header, string Hash, ReadOnlyMemory<byte> Stored, int PayloadBytes, byte[]? Context)
 {
+    /// <param name="path">For messages.</param>
     /// <param name="buffer">Replaced if it is too small.</param>
     /// <exception cref="InvalidDataException">The payload is not what its first line says.</exception>
-    public ReadOnlyMemory<byte> Unpack(ref byte[] buffer)
+    /// <exception cref="KeyException">It is encrypted, and the keys do not open it.</exception>
+    public ReadOnlyMemory<byte> Unpack(Keyring keys, string path, ref byte[] buffer)
     {
+        ReadOnlyMemory<byte> compressed = Context is null ? Stored : Decrypt(keys, path, Context);
         if (buffer.Length < PayloadBytes)
             buffer = GC.AllocateUninitializedArray<byte>(PayloadBytes);
         using var decompressor = new Decompressor();
         try
         {
-            if (decompressor.Unwrap(Compressed.Span, buffer.AsSpan(0, PayloadBytes)) == PayloadBytes)
+            if (decompressor.Unwrap(compressed.Span, buffer.AsSpan(0, PayloadBytes)) == PayloadBytes)
                 return buffer.AsMemory(0, PayloadBytes);
         }
         catch (ZstdException failure)
@@ -30,6 +37,21 @@ public sealed record WholeObject<T>(T Header, string Hash, ReadOnlyMemory<byte> 
             throw new InvalidDataException(failure.Message, failure);
         }
         throw new InvalidDataException("the payload is shorter than it says");
+    }
+
+    private byte[] Decrypt(Keyring keys, string path, byte[] context)
+    {
+        try
+        {
+            var document = EncryptedDocument.Parse(Stored, path);
+            byte[] plain = GC.AllocateUninitializedArray<byte>(document.PlainBytes);
+            document.Decrypt(keys.Open(document.Header.Span, path), context, plain);
+            return plain;
+        }
+        catch (CorruptException damage)
+        {
+            throw new InvalidDataException(damage.Reason, damage);
+        }
     }
 }
 
@@ -41,6 +63,9 @@ public sealed record WholeObject<T>(T Header, string Hash, ReadOnlyMemory<byte> 
 public static class ArchiveObject
 {
     public const int Version = 1;
+
+    /// <summary>Of an object whose payload is encrypted; otherwise the same.</summary>
+    public const int EncryptedVersion = 2;
 
     /// <summary>Both lines together.</summary>
     public const int MostHeaderBytes = 4096;
@@ -66,7 +91,7 @@ public static class ArchiveObject
         where T : IHeader<T>
     {
         WholeObject<T> parsed = Parse<T>(store, name, content ?? throw Missing(store, name), out string payloadHash);
-        return HashOf(parsed.Compressed.Span) == payloadHash
+        return HashOf(parsed.Stored.Span) == payloadHash
             ? parsed
             : throw ArchiveException.Damaged(store, name, "was altered or cut off: its content does not match its SHA-256");
     }
@@ -88,13 +113,14 @@ public static class ArchiveObject
         string[] words = Encoding.ASCII.GetString(lines[..jsonStart]).TrimEnd('\n').Split(' ');
         if (words is not [Magic, _, _, ..] || !int.TryParse(words[1], NumberStyles.None, CultureInfo.InvariantCulture, out int version))
             throw ArchiveException.Damaged(store, name, "is not an object of an etcd archive");
-        if (version > Version)
+        if (version > EncryptedVersion)
         {
             throw new ArchiveException(
-                ArchiveError.Rejected, $"{store.Url.TrimEnd('/')}/{name} has format version {version}, and this program reads {Version}",
+                ArchiveError.Rejected,
+                $"{store.Url.TrimEnd('/')}/{name} has format version {version}, and this program reads up to {EncryptedVersion}",
                 "use the version of etcd that wrote the archive, or a newer one");
         }
-        if (version != Version || words.Length != 5 || end == jsonStart
+        if (version < Version || words.Length != 5 || end == jsonStart
             || HashOf(lines[words.Take(3).Sum(static word => word.Length + 1)..end]) != words[2]
             || !int.TryParse(words[4], NumberStyles.None, CultureInfo.InvariantCulture, out int payloadBytes))
         {
@@ -104,7 +130,8 @@ public static class ArchiveObject
         try
         {
             T header = JsonSerializer.Deserialize(lines[jsonStart..end], T.Json) ?? throw new JsonException("the header is null");
-            return new WholeObject<T>(header, words[2], content.AsMemory(end), payloadBytes);
+            byte[]? context = version == EncryptedVersion ? lines[jsonStart..(end - 1)].ToArray() : null;
+            return new WholeObject<T>(header, words[2], content.AsMemory(end), payloadBytes, context);
         }
         catch (JsonException failure)
         {

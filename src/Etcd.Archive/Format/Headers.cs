@@ -55,6 +55,10 @@ public sealed record SegmentHeader : IHeader<SegmentHeader>
     public required long TotalBytes { get; init; }
 
     public required ulong WriterId { get; init; }
+
+    /// <summary>The first segment from which on all are encrypted; null if this one is plain.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public long? EncryptedSince { get; init; }
 }
 
 /// <summary>A complete copy of the state: the database, then the v2 document, cut into parts.</summary>
@@ -82,6 +86,10 @@ public sealed record BaseHeader : IHeader<BaseHeader>
     public required long MinimumLeaseSeconds { get; init; }
 
     public required int MaxLearners { get; init; }
+
+    /// <summary>The operator's keys that open the database in it, joined by commas; null if that is plain.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? KeyNames { get; init; }
 }
 
 public sealed record PartHeader(string Base, int Number) : IHeader<PartHeader>

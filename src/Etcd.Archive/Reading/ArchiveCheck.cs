@@ -1,4 +1,5 @@
 using Etcd.Archive.Format;
+using Etcd.Encryption;
 
 namespace Etcd.Archive.Reading;
 
@@ -10,6 +11,12 @@ public sealed class ArchiveCheck(Timeline timeline, IProgress<ArchiveProgress>? 
     private readonly TimelineReader _reader = timeline.Reader;
     private readonly List<ArchiveException> _damage = [.. timeline.Damage];
     private byte[] _buffer = [];
+
+    /// <summary>Without any, encrypted objects are checked only against their hashes.</summary>
+    public Keyring Keys { get; init; } = Keyring.None;
+
+    /// <summary>Encrypted objects that were not decrypted, because there are no keys.</summary>
+    public long Undecrypted { get; private set; }
 
     public long Segments { get; private set; }
 
@@ -31,13 +38,22 @@ public sealed class ArchiveCheck(Timeline timeline, IProgress<ArchiveProgress>? 
                 await foreach (WholeObject<SegmentHeader> segment in _reader.ReadSegmentsAsync(
                     previous: null, next, timeline.Head.Sequence, timeline.Name.Id, ReadAheadBytes, cancellationToken))
                 {
-                    Bytes += _reader.Unpack(_reader.Names.Segment(next), segment, ref _buffer).Length;
+                    Check(_reader.Names.Segment(next), segment);
                     (Segments, next) = (Segments + 1, next + 1);
                     progress?.Report(new ArchiveProgress(ArchiveStep.Segments, next - first, timeline.Head.Sequence + 1 - first));
                 }
             });
         }
         return [.. _damage.DistinctBy(static each => each.Message)];
+    }
+
+    private void Check<T>(string name, WholeObject<T> whole)
+    {
+        if (whole.Context is not null && Keys.IsEmpty)
+            Undecrypted++;
+        else
+            _reader.Unpack(name, whole, Keys, ref _buffer);
+        Bytes += whole.PayloadBytes;
     }
 
     private async Task NoteDamageAsync(Func<Task> check)
@@ -54,8 +70,11 @@ public sealed class ArchiveCheck(Timeline timeline, IProgress<ArchiveProgress>? 
 
     private async Task CheckBaseAsync(BaseHeader header, long total, CancellationToken cancellationToken)
     {
-        await foreach (ReadOnlyMemory<byte> part in _reader.ReadBaseAsync(header, ReadAheadBytes, cancellationToken))
-            progress?.Report(new ArchiveProgress(ArchiveStep.Base, Bytes += part.Length, total));
+        await foreach ((string name, WholeObject<PartHeader> part) in _reader.ReadBaseAsync(header, ReadAheadBytes, cancellationToken))
+        {
+            Check(name, part);
+            progress?.Report(new ArchiveProgress(ArchiveStep.Base, Bytes, total));
+        }
         if ((await _reader.ReadHeaderAsync(header.Anchor.Sequence, timeline.Name.Id, cancellationToken)).Hash != header.AnchorHash)
         {
             string anchor = _reader.Names.Segment(header.Anchor.Sequence);

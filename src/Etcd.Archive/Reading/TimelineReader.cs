@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Text;
 using Etcd.Archive.Format;
+using Etcd.Encryption;
 
 namespace Etcd.Archive.Reading;
 
@@ -111,14 +112,15 @@ public sealed class TimelineReader(IObjectStore store, int number)
         return [.. bases.Values.OrderBy(static each => each.Anchor.Sequence).ThenBy(static each => each.Mark.Index)];
     }
 
-    /// <summary>The parts of a base in order, each checked. A part is valid until the next one is taken.</summary>
-    public async IAsyncEnumerable<ReadOnlyMemory<byte>> ReadBaseAsync(
+    /// <summary>The parts of a base in order and their names, each checked against its hash.</summary>
+    public async IAsyncEnumerable<(string Name, WholeObject<PartHeader> Part)> ReadBaseAsync(
         BaseHeader header, long readAheadBytes, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         const int HashCharacters = 64;
         string name = Names.Base(header.Name);
-        byte[] list = [], buffer = [];
-        ReadOnlyMemory<byte> hashes = Unpack(name, await ArchiveObject.ReadAsync<BaseHeader>(store, name, cancellationToken), ref list);
+        byte[] list = [];
+        WholeObject<BaseHeader> whole = await ArchiveObject.ReadAsync<BaseHeader>(store, name, cancellationToken);
+        ReadOnlyMemory<byte> hashes = Unpack(name, whole, Keyring.None, ref list);
         long bytes = 0;
         int next = 0;
         await foreach (WholeObject<PartHeader> part in ReadAhead.RunAsync<PartHeader>(
@@ -128,7 +130,7 @@ public sealed class TimelineReader(IObjectStore store, int number)
             if (!Ascii.Equals(hashes.Span.Slice(next++ * HashCharacters, HashCharacters), part.Hash))
                 throw Foreign(partName);
             bytes += part.PayloadBytes;
-            yield return Unpack(partName, part, ref buffer);
+            yield return (partName, part);
         }
         if (bytes != header.DatabaseBytes + header.V2Bytes)
             throw ArchiveException.Damaged(store, name, "names parts that do not add up to its size");
@@ -159,15 +161,15 @@ public sealed class TimelineReader(IObjectStore store, int number)
         }
     }
 
-    internal ReadOnlyMemory<byte> Unpack<T>(string name, WholeObject<T> whole, ref byte[] buffer)
+    internal ReadOnlyMemory<byte> Unpack<T>(string name, WholeObject<T> whole, Keyring keys, ref byte[] buffer)
     {
         try
         {
-            return whole.Unpack(ref buffer);
+            return whole.Unpack(keys, $"{store.Url.TrimEnd('/')}/{name}", ref buffer);
         }
         catch (InvalidDataException failure)
         {
-            throw ArchiveException.Damaged(store, name, $"cannot be decompressed: {failure.Message}", failure);
+            throw ArchiveException.Damaged(store, name, $"cannot be unpacked: {failure.Message}", failure);
         }
     }
 

@@ -1,5 +1,6 @@
 using Etcd.Archive.Format;
 using Etcd.Archive.Reading;
+using Etcd.Encryption;
 using Etcd.Foundation;
 using Etcd.Foundation.Files;
 using Etcd.Protocol.Raft;
@@ -16,6 +17,9 @@ public sealed class Replay(RecoveryPlan plan, IFileSystem files, string database
     /// <summary>Half for objects that are read ahead, half for writes that wait for their commit.</summary>
     public long BufferBytes { get; init; } = 64 << 20;
 
+    /// <summary>Opens encrypted objects and databases. The file keeps the key of its base, or stays plain.</summary>
+    public Keyring Keys { get; init; } = Keyring.None;
+
     public IProgress<ArchiveProgress>? Progress { get; init; }
 
     /// <summary>Awaited after each object, with the memory that the state takes or is about to. A member rests here, so that its clients
@@ -30,6 +34,7 @@ public sealed class Replay(RecoveryPlan plan, IFileSystem files, string database
 
     /// <returns>The state at the planned moment, committed to the file.</returns>
     /// <exception cref="IOException">The local disk refuses.</exception>
+    /// <exception cref="KeyException">The archive is encrypted, and the keys do not open it.</exception>
     public async Task<ReplayedState> RunAsync(CancellationToken cancellationToken)
     {
         ReplayedState? state = null;
@@ -73,8 +78,10 @@ public sealed class Replay(RecoveryPlan plan, IFileSystem files, string database
         using IFile file = files.OpenFile(databasePath, FileOpenMode.Truncate);
         using var v2Document = new MemoryStream();
         long done = 0, synced = 0;
-        await foreach (ReadOnlyMemory<byte> part in _reader.ReadBaseAsync(start, BufferBytes / 2, cancellationToken))
+        byte[] buffer = [];
+        await foreach ((string name, WholeObject<PartHeader> stored) in _reader.ReadBaseAsync(start, BufferBytes / 2, cancellationToken))
         {
+            ReadOnlyMemory<byte> part = _reader.Unpack(name, stored, Keys, ref buffer);
             int ofDatabase = (int)Math.Clamp(start.DatabaseBytes - done, 0, part.Length);
             if (ofDatabase > 0)
                 file.Write(done, part.Span[..ofDatabase]);
@@ -95,7 +102,7 @@ public sealed class Replay(RecoveryPlan plan, IFileSystem files, string database
     {
         try
         {
-            return new ReplayedState(files, databasePath, start, v2Document, BufferBytes / 2, clock);
+            return new ReplayedState(files, databasePath, start, v2Document, BufferBytes / 2, Keys, clock);
         }
         catch (CorruptException damage)
         {
@@ -135,7 +142,7 @@ public sealed class Replay(RecoveryPlan plan, IFileSystem files, string database
         byte[] buffer = []; // A new one each time, because the stores keep slices of it.
         try
         {
-            foreach (Entry entry in SegmentPayload.Read(header, _reader.Unpack(name, segment, ref buffer)))
+            foreach (Entry entry in SegmentPayload.Read(header, _reader.Unpack(name, segment, Keys, ref buffer)))
             {
                 if (entry.Index <= state.Index)
                     continue;

@@ -1,4 +1,5 @@
 using Etcd.Archive.Format;
+using Etcd.Encryption;
 using Etcd.Foundation.Files;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Raft;
@@ -24,9 +25,10 @@ public sealed class ReplayedState : IDisposable
     private readonly StateMachine _machine;
 
     internal ReplayedState(
-        IFileSystem files, string path, BaseHeader start, ReadOnlyMemory<byte> v2Document, long pendingBytes, TimeProvider clock)
+        IFileSystem files, string path, BaseHeader start, ReadOnlyMemory<byte> v2Document, long pendingBytes, Keyring keys,
+        TimeProvider clock)
     {
-        _backend = BatchingBackend.Open(files, path, new BackendOptions { MaxPendingBytes = () => pendingBytes }, clock);
+        _backend = BatchingBackend.Open(files, path, new BackendOptions { MaxPendingBytes = () => pendingBytes, Keys = keys }, clock);
         try
         {
             V2.Recover(v2Document);
@@ -47,6 +49,9 @@ public sealed class ReplayedState : IDisposable
 
     /// <summary>Of the last entry that is applied.</summary>
     public ulong Index => _backend.ConsistentIndex;
+
+    /// <summary>What the file is encrypted with; null if it is plain.</summary>
+    public DataKey? Key => _backend.Key;
 
     public MvccStore Kv { get; }
 

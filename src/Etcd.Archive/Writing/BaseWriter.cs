@@ -1,11 +1,13 @@
 using System.Text;
 using Etcd.Archive.Format;
+using Etcd.Encryption;
 
 namespace Etcd.Archive.Writing;
 
 /// <summary>Stores one base: its parts, and last the object that names them. Without that object the parts count for nothing.</summary>
 /// <param name="partBytes">Uncompressed.</param>
-public sealed class BaseWriter(ObjectWriter writer, BaseHeader header, int partBytes)
+/// <param name="key">Encrypts the parts. The list of their hashes stays readable, so that they can be checked without a key.</param>
+public sealed class BaseWriter(ObjectWriter writer, BaseHeader header, int partBytes, DataKey? key = null)
 {
     private readonly ObjectNames _names = new(header.Anchor.Timeline.Number);
     private readonly StringBuilder _hashes = new();
@@ -34,18 +36,15 @@ public sealed class BaseWriter(ObjectWriter writer, BaseHeader header, int partB
         if (_used > 0)
             await WritePartAsync(cancellationToken);
         MayBeComplete = true;
-        await CreateAsync(_names.Base(header.Name), header, Encoding.ASCII.GetBytes(_hashes.ToString()), cancellationToken);
-    }
-
-    private async Task WritePartAsync(CancellationToken cancellationToken)
-    {
-        var part = new PartHeader(header.Name, _parts);
-        _hashes.Append(await CreateAsync(_names.Part(header.Name, _parts), part, _part.AsMemory(0, _used), cancellationToken));
-        (_parts, _used) = (_parts + 1, 0);
+        await writer.CreateAsync(_names.Base(header.Name), header, Encoding.ASCII.GetBytes(_hashes.ToString()), cancellationToken);
     }
 
     // The names are this attempt's own. One is taken only if the store repeated a request whose response it had lost.
-    private async Task<string> CreateAsync<T>(string name, T content, ReadOnlyMemory<byte> payload, CancellationToken cancellationToken)
-        where T : IHeader<T> =>
-        (await writer.CreateAsync(name, content, payload, cancellationToken)).Object.Hash;
+    private async Task WritePartAsync(CancellationToken cancellationToken)
+    {
+        (Hashed<PartHeader> part, _) = await writer.CreateAsync(
+            _names.Part(header.Name, _parts), new PartHeader(header.Name, _parts), _part.AsMemory(0, _used), key, cancellationToken);
+        _hashes.Append(part.Hash);
+        (_parts, _used) = (_parts + 1, 0);
+    }
 }

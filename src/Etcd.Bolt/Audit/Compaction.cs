@@ -20,8 +20,8 @@ internal sealed class Compaction(BoltReadTransaction source, BoltDatabase target
     /// <summary>Memory that a record takes in a transaction, about.</summary>
     public static long BytesOf(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) => 64L + key.Length + value.Length;
 
-    /// <param name="except">A top-level bucket that is left out.</param>
-    public void Run(ReadOnlySpan<byte> except = default)
+    /// <param name="except">Whether a top-level bucket is left out.</param>
+    public void Run(Func<ReadOnlySpan<byte>, bool>? except = null)
     {
         _transaction = target.BeginWrite();
         try
@@ -29,7 +29,7 @@ internal sealed class Compaction(BoltReadTransaction source, BoltDatabase target
             BoltCursor names = source.Cursor();
             for (bool isAt = names.First(); isAt; isAt = names.Next())
             {
-                if (!names.Key.SequenceEqual(except))
+                if (except?.Invoke(names.Key) != true)
                     CopyNested(names.Key, source.Bucket(names.Key));
             }
             _transaction.Commit();

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Runtime.InteropServices;
 
 namespace Etcd.Foundation.Files;
 
@@ -9,7 +10,10 @@ public sealed unsafe class MappedContent : MemoryManager<byte>
     public const int WorthwhileBytes = 1 << 20;
 
     private IFileMapping? _mapping;
+    private byte* _made;
     private int _length;
+
+    private byte* Start => _mapping is null ? _made : _mapping.Pointer;
 
     /// <summary>The first bytes of a file, valid until the next call or until this is disposed.</summary>
     /// <param name="file">May be closed afterwards.</param>
@@ -23,11 +27,29 @@ public sealed unsafe class MappedContent : MemoryManager<byte>
         return Memory;
     }
 
-    // Bounds: the map and the file are at least _length bytes long.
-    public override Span<byte> GetSpan() => _mapping is null ? [] : new Span<byte>(_mapping.Pointer, _length);
+    /// <summary>Replaces the content by bytes that are made from it, outside the heap, too.</summary>
+    public ReadOnlyMemory<byte> Replace(int length, Action<Span<byte>> fill)
+    {
+        byte* made = (byte*)NativeMemory.Alloc((nuint)length);
+        try
+        {
+            fill(new Span<byte>(made, length)); // As many bytes as were allocated.
+        }
+        catch
+        {
+            NativeMemory.Free(made);
+            throw;
+        }
+        Dispose(disposing: true);
+        _made = made;
+        _length = length;
+        return Memory;
+    }
 
-    public override MemoryHandle Pin(int elementIndex = 0) =>
-        _mapping is null ? default : new MemoryHandle(_mapping.Pointer + elementIndex);
+    // Bounds: the map and the file, or the allocation, are at least _length bytes long.
+    public override Span<byte> GetSpan() => Start is null ? [] : new Span<byte>(Start, _length);
+
+    public override MemoryHandle Pin(int elementIndex = 0) => Start is null ? default : new MemoryHandle(Start + elementIndex);
 
     public override void Unpin()
     {
@@ -37,5 +59,7 @@ public sealed unsafe class MappedContent : MemoryManager<byte>
     {
         _mapping?.Dispose();
         _mapping = null;
+        NativeMemory.Free(_made);
+        _made = null;
     }
 }

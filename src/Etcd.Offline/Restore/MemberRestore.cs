@@ -35,7 +35,7 @@ public sealed class MemberRestore(IFileSystem files, MemberFolders draft, Cancel
     {
         using BoltDatabase database = _databases.Read(draft.Database);
         using BoltReadTransaction transaction = database.BeginRead();
-        return StoredContent.Read(transaction);
+        return StoredContent.Read(transaction, Store.Backend.DatabaseFormat.Read(transaction, Encryption.Keyring.None, draft.Database));
     }
 
     /// <param name="name">Of this member.</param>

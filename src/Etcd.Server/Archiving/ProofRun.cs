@@ -116,7 +116,7 @@ internal sealed class ProofRun(
             if (start != plan.Bases[0])
             {
                 // A restore would begin with this one.
-                await foreach (ReadOnlyMemory<byte> _ in timeline.Reader.ReadBaseAsync(plan.Bases[0], bufferBytes / 2, stopping))
+                await foreach (var _ in timeline.Reader.ReadBaseAsync(plan.Bases[0], bufferBytes / 2, stopping))
                     await PauseAsync(stateBytes: 0);
             }
             Summary restored = await ReplayAsync(plan with { Bases = [start] });

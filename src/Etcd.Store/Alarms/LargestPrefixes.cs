@@ -27,7 +27,7 @@ public static class LargestPrefixes
                 int seen = 0;
                 do
                 {
-                    string prefix = PrefixOf(KeyValueFields.Parse(records.Value).Key);
+                    string prefix = PrefixOf(KeyValueFields.Parse(view.Pages.Format.ReadRecord(records.Key, records.Value)).Key);
                     bytes[prefix] = bytes.GetValueOrDefault(prefix) + records.Value.Length;
                     seen += records.Value.Length + RevisionKey.Bytes;
                 }

@@ -5,8 +5,8 @@ using Etcd.Store.Backend;
 namespace Etcd.Store.AtRest;
 
 /// <summary>What <c>snapshot status</c> tells about a database file.</summary>
-/// <param name="Hash">CRC-32C over the names, keys and values of all buckets. Not the one of Maintenance.Hash, which leaves out what
-/// differs between members.</param>
+/// <param name="Hash">CRC-32C over the names, keys and values of all buckets, as they are stored. Not the one of Maintenance.Hash,
+/// which leaves out what differs between members.</param>
 /// <param name="Revision">Of the last record; 0 if there is none.</param>
 /// <param name="KeyCount">Keys that exist.</param>
 /// <param name="SizeBytes">Of the database, without a checksum after it.</param>
@@ -15,7 +15,7 @@ public sealed record DatabaseSummary(uint Hash, long Revision, long KeyCount, lo
 {
     /// <exception cref="CorruptException">A record is damaged.</exception>
     /// <exception cref="BoltException">It is not a database of etcd.</exception>
-    public static DatabaseSummary Read(BoltReadTransaction transaction)
+    public static DatabaseSummary Read(BoltReadTransaction transaction, DatabaseFormat format)
     {
         uint hash = 0;
         BoltCursor buckets = transaction.Cursor();
@@ -29,7 +29,7 @@ public sealed record DatabaseSummary(uint Hash, long Revision, long KeyCount, lo
         return new DatabaseSummary(
             hash,
             LastRevision(transaction),
-            StoredKeySpace.Read(transaction).KeyCount,
+            StoredKeySpace.Read(transaction, format).KeyCount,
             transaction.SizeBytes,
             StoredVersions.Read(transaction).Storage?.ToString());
     }

@@ -15,14 +15,16 @@ public sealed record StoredContent(
 {
     /// <exception cref="CorruptException">A record is damaged.</exception>
     /// <exception cref="BoltException">It is not a database of etcd.</exception>
-    public static StoredContent Read(BoltReadTransaction transaction)
+    public static StoredContent Read(BoltReadTransaction transaction, DatabaseFormat format)
     {
         try
         {
             return new StoredContent(
                 ReadRevision(transaction),
                 All(transaction, Bucket.Auth, static (key, value) => key.SequenceEqual("authEnabled"u8) && value is [1]).Contains(true),
-                All(transaction, Bucket.AuthUsers, static (key, _) => Encoding.UTF8.GetString(key)),
+                transaction.TryGetBucket(BucketNames.Of(Bucket.AuthUsers), out BoltBucket users)
+                    ? [.. format.List(users, Bucket.AuthUsers).Select(static user => Encoding.UTF8.GetString(user.Name))]
+                    : [],
                 All(transaction, Bucket.Lease, static (_, _) => true).Count,
                 [.. All(transaction, Bucket.Alarm, static (key, _) => AlarmMember.Parser.ParseFrom(key).Alarm).Distinct()],
                 All(transaction, Bucket.Members, static (_, value) => MemberJson.Decode(value, new StoredMember(0))),

@@ -21,9 +21,9 @@ public sealed class StoredKeySpace
     /// <param name="transaction">Must stay open for as long as this is used.</param>
     /// <exception cref="Foundation.CorruptException">A record is damaged.</exception>
     /// <exception cref="Protocol.Wire.WireFormatException">A record is not a key-value pair.</exception>
-    public static StoredKeySpace Read(BoltReadTransaction transaction)
+    public static StoredKeySpace Read(BoltReadTransaction transaction, DatabaseFormat format)
     {
-        var records = new BackendView(new CommittedPages(transaction), []);
+        var records = new BackendView(new CommittedPages(transaction, format), []);
         BoltBucket meta = transaction.Bucket(BucketNames.Of(Bucket.Meta));
         long compacted = Math.Max(RevisionIn(meta, MetaRecords.ScheduledCompaction), RevisionIn(meta, MetaRecords.FinishedCompaction));
         var index = new KeyIndex();

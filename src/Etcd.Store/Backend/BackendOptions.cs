@@ -1,3 +1,5 @@
+using Etcd.Encryption;
+
 namespace Etcd.Store.Backend;
 
 /// <summary>How a <see cref="BatchingBackend"/> batches and bounds its work.</summary>
@@ -33,6 +35,9 @@ public sealed record BackendOptions
 
     /// <summary>The member keeps a file that it deletes when the disk is full (<c>--disk-reserve</c>).</summary>
     public bool KeepsDiskReserve { get; set; } = true;
+
+    /// <summary>Opens an encrypted file. A new or rewritten one gets the current key.</summary>
+    public Keyring Keys { get; init; } = Keyring.None;
 
     /// <summary>Told about every commit; null if nobody wants to know.</summary>
     public ICommitObserver? Observer { get; init; }

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using Etcd.Bolt;
+using Etcd.Encryption;
 
 namespace Etcd.Store.Backend;
 
@@ -10,8 +11,9 @@ public sealed class BackendSnapshot : IDisposable
     private readonly BoltSnapshot _copy;
     private readonly Action _closed;
 
-    internal BackendSnapshot(BoltSnapshot copy, Action closed)
+    internal BackendSnapshot(BoltSnapshot copy, DataKey? key, Action closed)
     {
+        Key = key;
         _closed = closed;
         _copy = copy;
         BoltReadTransaction transaction = copy.Transaction;
@@ -22,6 +24,9 @@ public sealed class BackendSnapshot : IDisposable
 
     /// <summary>Bytes of the whole copy, known from the start.</summary>
     public long Length { get; }
+
+    /// <summary>What the copy is encrypted with; null if it is plain.</summary>
+    public DataKey? Key { get; }
 
     /// <summary>Raft index whose effects, and all before it, are in the copy.</summary>
     public ulong ConsistentIndex { get; }

@@ -52,7 +52,7 @@ internal sealed class BackendView
 
     /// <summary>The record at a place that was found in this view.</summary>
     public ReadOnlySpan<byte> RecordAt(in RecordPlace place) =>
-        place.Batch == RecordPlace.InPages ? _pages.Transaction.ValueAt(place.InPage) : Batches[place.Batch].Records[place.Index].Value.Span;
+        place.Batch == RecordPlace.InPages ? _pages.RecordAt(place.InPage) : Batches[place.Batch].Records[place.Index].Value.Span;
 
     /// <summary>Which batch a record of that revision would be in.</summary>
     /// <returns>False if it can only be in the pages.</returns>
@@ -79,8 +79,8 @@ internal sealed class BackendView
                 return value;
         }
         // Not a conditional expression: its null would be converted to an empty memory.
-        if (_pages.Bucket(bucket).TryGet(key.Span, out ReadOnlySpan<byte> stored))
-            return stored.ToArray();
+        if (_pages.Format.Get(_pages.Bucket(bucket), bucket, key.Span) is { } stored)
+            return stored;
         return null;
     }
 
@@ -88,9 +88,8 @@ internal sealed class BackendView
     public List<KeyValuePair<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>> List(Bucket bucket)
     {
         var merged = new SortedDictionary<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>(ByteComparer.Instance);
-        BoltCursor stored = _pages.Bucket(bucket).Cursor();
-        for (bool found = stored.First(); found; found = stored.Next())
-            merged[stored.Key.ToArray()] = stored.Value.ToArray();
+        foreach ((byte[] name, byte[] value) in _pages.Format.List(_pages.Bucket(bucket), bucket))
+            merged[name] = value;
         foreach (PendingBatch batch in Batches)
         {
             foreach ((ReadOnlyMemory<byte> key, ReadOnlyMemory<byte>? value) in batch.Changes(bucket))
@@ -106,21 +105,33 @@ internal sealed class BackendView
 }
 
 /// <summary>A database read transaction that several <see cref="BackendView"/>s share.</summary>
-internal sealed class CommittedPages(BoltReadTransaction transaction)
+internal sealed class CommittedPages(BoltReadTransaction transaction, DatabaseFormat format)
 {
     private int _references;
 
     public BoltReadTransaction Transaction => transaction;
 
+    public DatabaseFormat Format => format;
+
+    /// <summary>As they are stored; <see cref="Format"/> reads them.</summary>
     public BoltBucket Records { get; } = transaction.Bucket(BucketNames.Of(Backend.Bucket.Key));
 
     public BoltBucket Bucket(Bucket bucket) => transaction.Bucket(BucketNames.Of(bucket));
 
     public bool TryGetRecord(Revision revision, out ReadOnlySpan<byte> value)
     {
-        Span<byte> key = stackalloc byte[RevisionKey.TombstoneBytes];
-        return Records.TryGet(RevisionKey.Write(key, revision), out value);
+        ReadOnlySpan<byte> key = RevisionKey.Write(stackalloc byte[RevisionKey.TombstoneBytes], revision);
+        bool isFound = Records.TryGet(key, out ReadOnlySpan<byte> stored);
+        value = format.ReadRecord(key, stored);
+        return isFound;
     }
+
+    /// <summary>The record of a put.</summary>
+    public ReadOnlySpan<byte> RecordAt(BoltPlace place) =>
+        format.Key is null ? transaction.ValueAt(place) : format.ReadRecord(KeyAt(place), transaction.ValueAt(place));
+
+    /// <summary>On a page, the key lies right before its value.</summary>
+    public ReadOnlySpan<byte> KeyAt(BoltPlace put) => transaction.ValueAt(new BoltPlace(put.Offset - RevisionKey.Bytes, RevisionKey.Bytes));
 
     public void AddReference() => Interlocked.Increment(ref _references);
 

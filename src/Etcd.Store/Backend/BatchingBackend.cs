@@ -1,6 +1,7 @@
 using Etcd.Bolt;
-using Etcd.Foundation.FailPoints;
+using Etcd.Encryption;
 using Etcd.Foundation;
+using Etcd.Foundation.FailPoints;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Threading;
 using Etcd.Protocol.Raft;
@@ -32,7 +33,7 @@ public sealed class BatchingBackend : IBackend, IDisposable
     private readonly List<PendingBatch> _sealed = [];
     private volatile BoltDatabase _database;
     private PendingBatch _active = new();
-    private CommittedPages _pages;
+    private volatile CommittedPages _pages;
     private BackendView _view;
     private CommitLoop? _commits;
     private bool _mayWait;
@@ -54,8 +55,7 @@ public sealed class BatchingBackend : IBackend, IDisposable
         _path = path;
         _options = options;
         _time = time;
-        _database = DatabaseSchema.Open(_files, _path, _options);
-        _pages = new CommittedPages(_database.BeginRead());
+        (_database, _pages) = DatabaseSchema.Open(_files, _path, _options);
         _view = new BackendView(_pages, [_active]);
         ReadPosition();
     }
@@ -91,6 +91,14 @@ public sealed class BatchingBackend : IBackend, IDisposable
     }
 
     public BackendHealth Health => _health;
+
+    /// <summary>What the file is encrypted with; null if it is plain.</summary>
+    public DataKey? Key => Format.Key;
+
+    internal DatabaseFormat Format => _pages.Format;
+
+    /// <summary>What a rewrite gives the file. One that is encrypted never becomes plain by itself.</summary>
+    internal DataKey? NextKey => _options.Keys.Current ?? Key;
 
     /// <summary>A defragmentation is copying the records, so a compaction deletes none.</summary>
     public bool KeepsRecords { get; internal set; }
@@ -225,10 +233,10 @@ public sealed class BatchingBackend : IBackend, IDisposable
     public uint Hash()
     {
         CommitNow();
-        return Read(static view => BackendHash.Compute(view.Pages.Transaction));
+        return Read(static view => BackendHash.Compute(view.Pages.Transaction, view.Pages.Format));
     }
 
-    /// <summary>Does all steps of <see cref="FileCleaning.Rewrite"/>.</summary>
+    /// <summary>Does all steps of <see cref="FileCleaning.Rewrite(BatchingBackend, long)"/>.</summary>
     /// <exception cref="IOException">The disk refuses, for example because it has no room for the copy; nothing changed then.</exception>
     public void Defragment()
     {
@@ -264,7 +272,8 @@ public sealed class BatchingBackend : IBackend, IDisposable
             if (!CommitLocked(force: true))
                 throw new IOException("a snapshot needs a commit, for which the disk has no room");
             long opened = _time.GetTimestamp();
-            return new BackendSnapshot(_database.BeginSnapshot(), () => _options.Observer?.SnapshotRead(_time.GetElapsedTime(opened)));
+            return new BackendSnapshot(
+                _database.BeginSnapshot(), Key, () => _options.Observer?.SnapshotRead(_time.GetElapsedTime(opened)));
         }
     }
 
@@ -345,7 +354,7 @@ public sealed class BatchingBackend : IBackend, IDisposable
 
         int Delete(BoltWriteTransaction transaction)
         {
-            sweep.Run(transaction, judge, Math.Max(_options.MaxPendingBytes() / 2, 1));
+            sweep.Run(transaction, Format, judge, Math.Max(_options.MaxPendingBytes() / 2, 1));
             return sweep.Deleted;
         }
     }
@@ -454,11 +463,11 @@ public sealed class BatchingBackend : IBackend, IDisposable
     private CommitReport WriteTransaction(PendingBatch[] batches, LogPosition position, ConfState? confState, Func<BoltWriteTransaction, int>? also)
     {
         long started = _time.GetTimestamp();
-        Planted.Bug("IndexApartFromEffects", () => { using BoltWriteTransaction effects = _database.BeginWrite(); CommitWriter.Write(effects, batches); effects.Commit(); });
+        Planted.Bug("IndexApartFromEffects", () => { using BoltWriteTransaction effects = _database.BeginWrite(); CommitWriter.Write(effects, batches, Format); effects.Commit(); });
         FailPoint.Reach("beforeStartDBTxn");
         using BoltWriteTransaction transaction = _database.BeginWrite();
         FailPoint.Reach("afterStartDBTxn");
-        int operations = CommitWriter.Write(transaction, batches);
+        int operations = CommitWriter.Write(transaction, batches, Format);
         operations += also?.Invoke(transaction) ?? 0;
         FailPoint.Reach("commitBeforePreCommitHook");
         CommitWriter.WritePosition(transaction, position, confState);
@@ -504,7 +513,7 @@ public sealed class BatchingBackend : IBackend, IDisposable
 
     private void ShowCommitted(PendingBatch[] batches, ConfState? confState, long lastDeletedMain)
     {
-        var pages = new CommittedPages(_database.BeginRead());
+        var pages = new CommittedPages(_database.BeginRead(), Format);
         FailPoint.Reach("beforeWritebackBuf");
         lock (_gate)
         {
@@ -591,10 +600,10 @@ public sealed class BatchingBackend : IBackend, IDisposable
             _files.Rename(newFile, _path);
             _files.SyncDirectory(Path.GetDirectoryName(_path)!);
             BoltDatabase old = _database;
-            _database = DatabaseSchema.Open(_files, _path, _options);
+            (_database, CommittedPages pages) = DatabaseSchema.Open(_files, _path, _options);
             old.Dispose();
             lock (_gate)
-                ShowView(new CommittedPages(_database.BeginRead()));
+                ShowView(pages);
         }
         catch (Exception failure)
         {

@@ -27,5 +27,19 @@ internal static class BucketNames
 
     public static ReadOnlySpan<byte> StorageVersion => "storageVersion"u8;
 
+    /// <summary>Ours: the envelope of an encrypted file.</summary>
+    public static ReadOnlySpan<byte> Encryption => "encryption"u8;
+
     public static byte[] Of(Bucket bucket) => s_names[(int)bucket];
+
+    /// <returns>Null if etcd has no such bucket.</returns>
+    public static Bucket? Find(ReadOnlySpan<byte> name)
+    {
+        for (int i = 0; i < Count; i++)
+        {
+            if (name.SequenceEqual(s_names[i]))
+                return (Bucket)i;
+        }
+        return null;
+    }
 }

@@ -14,14 +14,15 @@ internal static class CommitWriter
     private static readonly Bucket[] s_buckets = Enum.GetValues<Bucket>();
 
     /// <returns>Puts and deletes made.</returns>
-    public static int Write(BoltWriteTransaction transaction, PendingBatch[] batches)
+    public static int Write(BoltWriteTransaction transaction, PendingBatch[] batches, DatabaseFormat format)
     {
+        var encoder = new RecordEncoder(format.Key);
         int operations = 0;
         foreach (PendingBatch batch in batches)
         {
-            WriteRecords(transaction, batch.Records);
+            WriteRecords(transaction, batch.Records, encoder);
             foreach (Bucket bucket in s_buckets)
-                WriteChanges(transaction, bucket, batch);
+                WriteChanges(transaction, bucket, batch, encoder);
             operations += batch.Operations;
         }
         return operations;
@@ -48,7 +49,7 @@ internal static class CommitWriter
             meta.Put(BucketNames.ConfState, ConfStateJson.Encode(confState));
     }
 
-    private static void WriteRecords(BoltWriteTransaction transaction, RecordLog records)
+    private static void WriteRecords(BoltWriteTransaction transaction, RecordLog records, RecordEncoder encoder)
     {
         if (records.Count == 0)
             return;
@@ -59,11 +60,12 @@ internal static class CommitWriter
         {
             ref readonly Record record = ref records[i];
             FailPoint.Reach("beforeBucketPut");
-            bucket.Put(RevisionKey.Write(key, record.Revision, record.IsTombstone), record.Value.Span);
+            ReadOnlySpan<byte> revisionKey = RevisionKey.Write(key, record.Revision, record.IsTombstone);
+            bucket.Put(revisionKey, encoder.Encode(revisionKey, record.Value.Span));
         }
     }
 
-    private static void WriteChanges(BoltWriteTransaction transaction, Bucket name, PendingBatch batch)
+    private static void WriteChanges(BoltWriteTransaction transaction, Bucket name, PendingBatch batch, RecordEncoder encoder)
     {
         KeyValuePair<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>?>[] changes = batch.Changes(name);
         if (changes.Length == 0)
@@ -73,9 +75,9 @@ internal static class CommitWriter
         {
             FailPoint.Reach("beforeBucketPut");
             if (value is { } bytes)
-                bucket.Put(key.Span, bytes.Span);
+                encoder.Put(bucket, name, key.Span, bytes.Span);
             else
-                bucket.Delete(key.Span);
+                encoder.Delete(bucket, name, key.Span);
         }
     }
 }

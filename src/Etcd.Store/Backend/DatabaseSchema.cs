@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using Etcd.Bolt;
+using Etcd.Encryption;
 using Etcd.Foundation;
 using Etcd.Foundation.Files;
 using Etcd.Protocol.Raft;
@@ -15,15 +16,19 @@ internal static class DatabaseSchema
     internal static readonly TimeSpan LockPatience = TimeSpan.FromSeconds(10);
 
     /// <summary>Opens or creates the file and creates the buckets that are missing.</summary>
-    public static BoltDatabase Open(IFileSystem files, string path, BackendOptions options)
+    /// <exception cref="KeyException">The file is encrypted, and the keys do not open it.</exception>
+    public static (BoltDatabase Database, CommittedPages Pages) Open(IFileSystem files, string path, BackendOptions options)
     {
         // As etcd: enough address space that a database within its quota is never mapped anew.
         long mapBytes = options.QuotaBackendBytes > 0 ? options.QuotaBackendBytes + (options.QuotaBackendBytes / 10) : DefaultMapBytes;
         BoltDatabase database = OpenFile(files, path, new BoltOptions { InitialMapBytes = mapBytes, LockTimeout = LockPatience });
         try
         {
-            CreateMissingBuckets(database);
-            return database;
+            CreateMissingBuckets(database, options.Keys.Current);
+            DatabaseFormat format;
+            using (BoltReadTransaction reading = database.BeginRead())
+                format = DatabaseFormat.Read(reading, options.Keys, path);
+            return (database, new CommittedPages(database.BeginRead(), format));
         }
         catch
         {
@@ -52,16 +57,20 @@ internal static class DatabaseSchema
         return (position, confState);
     }
 
-    private static void CreateMissingBuckets(BoltDatabase database)
+    private static void CreateMissingBuckets(BoltDatabase database, DataKey? key)
     {
+        bool isNew;
         using (BoltReadTransaction reading = database.BeginRead())
         {
             if (Enum.GetValues<Bucket>().All(bucket => reading.TryGetBucket(BucketNames.Of(bucket), out _)))
                 return;
+            isNew = !reading.Cursor().First();
         }
         using BoltWriteTransaction transaction = database.BeginWrite();
         foreach (Bucket bucket in Enum.GetValues<Bucket>())
             transaction.CreateBucketIfMissing(BucketNames.Of(bucket));
+        if (isNew)
+            new RecordEncoder(key).WriteHeader(transaction.Bucket(BucketNames.Of(Bucket.Meta)));
         transaction.Commit();
     }
 

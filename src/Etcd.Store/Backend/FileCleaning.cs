@@ -1,4 +1,5 @@
 using Etcd.Bolt;
+using Etcd.Encryption;
 using Etcd.Foundation.FailPoints;
 
 namespace Etcd.Store.Backend;
@@ -11,34 +12,31 @@ public static class FileCleaning
     /// <summary>Few syncs for a large file, and none that keeps a sync of the log waiting for long.</summary>
     public const int StepBytes = 4 << 20;
 
-    /// <summary>Replaces the file by a packed copy. Compactions wait meanwhile; only the last step holds commits back.</summary>
+    /// <summary>Replaces the file by a packed copy, which has the current data key. Compactions wait meanwhile; only the last step holds
+    /// commits back.</summary>
     /// <param name="stepBytes">How much a step copies, about.</param>
     /// <returns>After each step, the length of the copy. Ending early deletes the copy.</returns>
-    public static IEnumerable<long> Rewrite(BatchingBackend backend, long stepBytes)
+    public static IEnumerable<long> Rewrite(BatchingBackend backend, long stepBytes) => Rewrite(backend, stepBytes, () => backend.NextKey);
+
+    /// <summary>Replaces the file by a plain copy, which Go's etcd reads.</summary>
+    public static void Decrypt(BatchingBackend backend)
     {
-        // Every etcd, in Go too, deletes files with the prefix db.tmp at its start.
-        string path = backend.Location.Path + ".tmp.defrag";
-        try
+        foreach (long _ in Rewrite(backend, StepBytes, static () => null))
         {
-            // Again if a snapshot from the leader replaces the database meanwhile.
-            for (bool isDone = false; !isDone;)
-            {
-                Commit(backend);
-                BoltDatabase source = KeepRecords(backend, keeps: true);
-                backend.Location.Files.DeleteFile(path);
-                using BoltRewrite copy = source.BeginRewrite(path, BucketNames.Of(Bucket.Key));
-                // Writers that are faster than the copy would keep it from ending.
-                long mostBytes = 2 * source.InUseBytes;
-                while (copy.SizeBytes <= mostBytes && CopyNext(backend, source, copy, stepBytes))
-                    yield return copy.SizeBytes;
-                isDone = backend.BetweenCommits(current => current == source && Finish(backend, source, copy, path));
-            }
         }
-        finally
-        {
-            KeepRecords(backend, keeps: false);
-            backend.Location.Files.DeleteFile(path);
-        }
+    }
+
+    /// <summary>What <see cref="Rewrite(BatchingBackend, long)"/> adds by encrypting a plain file. It reads the whole file.</summary>
+    public static long BytesAddedByEncryption(BatchingBackend backend)
+    {
+        if (backend.Key is not null)
+            return 0;
+        using BoltReadTransaction reading = backend.BetweenCommits(static current => current.BeginRead());
+        BoltCursor records = reading.Bucket(BucketNames.Of(Bucket.Key)).Cursor();
+        long bytes = 0;
+        for (bool found = records.First(); found; found = records.Next())
+            bytes += Cipher.OverheadBytes;
+        return bytes;
     }
 
     /// <summary>Overwrites with zeros what was deleted before this call. It needs no room on the disk.</summary>
@@ -59,10 +57,39 @@ public static class FileCleaning
         }
     }
 
-    private static BoltDatabase KeepRecords(BatchingBackend backend, bool keeps) => backend.BetweenCommits(current =>
+    private static IEnumerable<long> Rewrite(BatchingBackend backend, long stepBytes, Func<DataKey?> newKey)
+    {
+        // Every etcd, in Go too, deletes files with the prefix db.tmp at its start.
+        string path = backend.Location.Path + ".tmp.defrag";
+        try
+        {
+            // Again if a snapshot from the leader replaces the database meanwhile.
+            for (bool isDone = false; !isDone;)
+            {
+                Commit(backend);
+                (BoltDatabase source, DatabaseFormat format) = KeepRecords(backend, keeps: true);
+                backend.Location.Files.DeleteFile(path);
+                using BoltRewrite copy = source.BeginRewrite(path, BucketNames.Of(Bucket.Key));
+                if (newKey() is var key && key != format.Key)
+                    copy.Converter = new KeyChange(format, key);
+                // Writers that are faster than the copy would keep it from ending.
+                long mostBytes = 2 * source.InUseBytes;
+                while (copy.SizeBytes <= mostBytes && CopyNext(backend, source, copy, stepBytes))
+                    yield return copy.SizeBytes;
+                isDone = backend.BetweenCommits(current => current == source && Finish(backend, source, copy, path));
+            }
+        }
+        finally
+        {
+            KeepRecords(backend, keeps: false);
+            backend.Location.Files.DeleteFile(path);
+        }
+    }
+
+    private static (BoltDatabase, DatabaseFormat) KeepRecords(BatchingBackend backend, bool keeps) => backend.BetweenCommits(current =>
     {
         backend.KeepsRecords = keeps;
-        return current;
+        return (current, backend.Format);
     });
 
     private static bool CopyNext(BatchingBackend backend, BoltDatabase source, BoltRewrite copy, long maxBytes)

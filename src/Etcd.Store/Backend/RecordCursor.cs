@@ -69,7 +69,7 @@ internal ref struct RecordCursor
             return false;
         Revision = RevisionKey.Parse(_pages.Key, out bool tombstone);
         IsTombstone = tombstone;
-        _value = _pages.Value;
+        _value = _view.Pages.Format.ReadRecord(_pages.Key, _pages.Value);
         return true;
     }
 }

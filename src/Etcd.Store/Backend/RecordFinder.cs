@@ -30,7 +30,7 @@ internal struct RecordFinder(BackendView view)
         }
         found = TryFindInPages(revision, out BoltPlace inPage);
         if (found)
-            place = new RecordPlace(inPage);
+            place = new RecordPlace(inPage, view.Pages.Format.RecordBytes(inPage.Bytes));
         return found;
     }
 

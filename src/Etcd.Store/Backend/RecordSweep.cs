@@ -29,7 +29,7 @@ internal sealed record RecordSweep(Revision From, long LastMain, int Limit, Buck
     public int Deleted { get; private set; }
 
     /// <param name="memoryBytes">The judge may keep a copy of each key, so a batch reads no more than this.</param>
-    public void Run(BoltWriteTransaction transaction, IRecordJudge judge, long memoryBytes)
+    public void Run(BoltWriteTransaction transaction, DatabaseFormat format, IRecordJudge judge, long memoryBytes)
     {
         FailPoint.Reach("compactAfterAcquiredBatchTxLock");
         BoltWriteBucket records = transaction.Bucket(BucketNames.Of(Bucket.Key));
@@ -45,7 +45,7 @@ internal sealed record RecordSweep(Revision From, long LastMain, int Limit, Buck
             Revision revision = RevisionKey.Parse(cursor.Key, out bool tombstone);
             if (revision.Main > LastMain)
                 break;
-            if (!judge.Keep(revision, tombstone, cursor.Key, cursor.Value))
+            if (!judge.Keep(revision, tombstone, cursor.Key, format.ReadRecord(cursor.Key, cursor.Value)))
                 doomed.Add((revision, tombstone));
             bytes += cursor.Value.Length;
             Next = revision with { Sub = revision.Sub + 1 };

@@ -1,5 +1,4 @@
 using System.Buffers;
-using Etcd.Bolt;
 using Etcd.Protocol.Wire;
 using Etcd.Store.Backend;
 
@@ -169,8 +168,6 @@ internal sealed class RangeRecords(BackendView view, bool keysOnly, int field) :
             return _uncommitted![place.Index].Revision;
         if (place.Batch != RecordPlace.InPages)
             return _view.Batches[place.Batch].Records[place.Index].Revision;
-        // On a page, the key lies right before its value.
-        var key = new BoltPlace(place.InPage.Offset - RevisionKey.Bytes, RevisionKey.Bytes);
-        return RevisionKey.Parse(_view.Pages.Transaction.ValueAt(key), out _);
+        return RevisionKey.Parse(_view.Pages.KeyAt(place.InPage), out _);
     }
 }

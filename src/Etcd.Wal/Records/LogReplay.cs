@@ -1,3 +1,4 @@
+using Etcd.Encryption;
 using Etcd.Foundation;
 using Etcd.Protocol.Raft;
 using Etcd.Protocol.Wire;
@@ -7,7 +8,7 @@ namespace Etcd.Wal.Records;
 /// <summary>Folds the records of a log into what they mean from a snapshot on.</summary>
 /// <remarks>The checksum covers a record's data but not its type, and one bit makes an entry of a hard state. So what raft promises is
 /// checked as well: terms and commit indexes never go back, and a committed entry is never replaced.</remarks>
-internal sealed class LogReplay(WalSnapshot start, bool keepsEntries)
+internal sealed class LogReplay(WalSnapshot start, bool keepsEntries, Keyring keys)
 {
     private readonly List<Entry> _entries = [];
     private readonly List<ulong> _terms = []; // Of the entries, also if those are not kept.
@@ -26,8 +27,12 @@ internal sealed class LogReplay(WalSnapshot start, bool keepsEntries)
     /// <summary>The record of the start snapshot was seen.</summary>
     public bool HasStart { get; private set; }
 
+    /// <summary>Of the segment that was read last; null if that is plain.</summary>
+    public DataKey? Key { get; private set; }
+
     /// <summary>Reads until the end or a torn tail.</summary>
     /// <exception cref="CorruptException">A record is damaged or contradicts another.</exception>
+    /// <exception cref="KeyException">A segment is encrypted, and the keys do not open it.</exception>
     public void Run(RecordReader reader)
     {
         while (reader.TryRead(out WalRecord record))
@@ -57,14 +62,22 @@ internal sealed class LogReplay(WalSnapshot start, bool keepsEntries)
             case RecordType.Metadata:
                 SetMetadata(record);
                 break;
-            case RecordType.Entry:
-                AddEntry(record);
+            case RecordType.Entry when Key is null:
+                AddEntry(record, record.Data);
+                break;
+            case RecordType.Envelope:
+                Key = keys.Open(record.Data.Span, record.Path);
+                break;
+            case RecordType.EncryptedEntries when Key is not null:
+                foreach (ReadOnlyMemory<byte> entry in EntryBatch.Read(Key, record))
+                    AddEntry(record, entry);
                 break;
             case RecordType.State:
                 SetState(record);
                 break;
             case RecordType.Crc:
-                break; // The reader checked it.
+                Key = null; // A segment begins. The reader has checked the record.
+                break;
             case RecordType.Snapshot:
                 AddSnapshot(record);
                 break;
@@ -73,9 +86,9 @@ internal sealed class LogReplay(WalSnapshot start, bool keepsEntries)
         }
     }
 
-    private void AddEntry(in WalRecord record)
+    private void AddEntry(in WalRecord record, ReadOnlyMemory<byte> encoded)
     {
-        Entry entry = EntryCodec.Read(record.Data);
+        Entry entry = EntryCodec.Read(encoded);
         LastIndex = entry.Index;
         if (entry.Index <= start.Index)
         {

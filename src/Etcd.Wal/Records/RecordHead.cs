@@ -19,7 +19,7 @@ internal readonly record struct RecordHead(RecordType Type, uint Crc, int DataOf
     {
         head = default;
         int at = 0;
-        if (!TryField(bytes, TypeTag, ref at, out uint type) || type is < (uint)RecordType.Metadata or > (uint)RecordType.Snapshot)
+        if (!TryField(bytes, TypeTag, ref at, out uint type) || !Enum.IsDefined((RecordType)type))
             return false;
         if (!TryField(bytes, CrcTag, ref at, out uint crc))
             return false;

@@ -10,4 +10,11 @@ internal enum RecordType
     /// <summary>No data; its checksum is the running one of all records before it. Begins every segment.</summary>
     Crc = 4,
     Snapshot = 5,
+
+    /// <summary>Ours: the envelope of a segment's data key, after its metadata. No checksum covers a type, so this and the next differ from
+    /// all others in several bits.</summary>
+    Envelope = 88,
+
+    /// <summary>Ours: consecutive entries, encrypted together.</summary>
+    EncryptedEntries = 104,
 }

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Etcd.Encryption;
 using Etcd.Foundation;
 using Etcd.Protocol.Raft;
 using Etcd.Protocol.Wire;
@@ -13,6 +14,7 @@ internal sealed class RecordWriter(uint crc)
     private const int MaxKeptBytes = 8 * 1024 * 1024;
 
     private byte[] _buffer = new byte[InitialBytes];
+    private byte[] _encrypted = [];
     private int _length;
 
     /// <summary>Running checksum after the last record.</summary>
@@ -43,12 +45,22 @@ internal sealed class RecordWriter(uint crc)
         Append(RecordType.Entry, head[..writer.BytesWritten], entry.Data.Span);
     }
 
+    public void AppendEnvelope(DataKey key) => Append(RecordType.Envelope, key.Header.Span, default);
+
+    /// <summary>Appends the first entries as one record.</summary>
+    /// <returns>How many.</returns>
+    public int AppendEncrypted(Cipher.Batch cipher, ReadOnlySpan<Entry> entries, WireDialect dialect)
+    {
+        Append(RecordType.EncryptedEntries, EntryBatch.Encrypt(cipher, entries, dialect, ref _encrypted, out int count), default);
+        return count;
+    }
+
     /// <summary>Forgets what is pending, because it was written.</summary>
     public void Clear()
     {
         _length = 0;
         if (_buffer.Length > MaxKeptBytes)
-            _buffer = new byte[InitialBytes];
+            (_buffer, _encrypted) = (new byte[InitialBytes], []);
     }
 
     // Data in two parts, so that an entry's payload is copied once, from where the proposal left it.

@@ -23,6 +23,9 @@ public sealed class IncomingDatabase : IDisposable
         _file = files.OpenFile(path, FileOpenMode.Truncate);
     }
 
+    /// <summary>Where the bytes are until <see cref="Complete"/>.</summary>
+    public string TemporaryPath => _path;
+
     /// <summary>Bytes received so far.</summary>
     public long Length { get; private set; }
 

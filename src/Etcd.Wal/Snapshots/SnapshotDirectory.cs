@@ -1,4 +1,5 @@
 using System.Globalization;
+using Etcd.Encryption;
 using Etcd.Foundation;
 using Etcd.Foundation.Files;
 using Etcd.Protocol.Raft;
@@ -42,6 +43,12 @@ public sealed class SnapshotDirectory(IFileSystem files, string directory, Snaps
     {
     }
 
+    /// <summary>Opens encrypted files. New ones get the current key.</summary>
+    public Keyring Keys { get; init; } = Keyring.None;
+
+    /// <summary>What <see cref="Keyring.Open"/> takes for a .snap file; null if it is plain, or its start is damaged.</summary>
+    public static byte[]? ReadKeyHeader(IFileSystem files, string path) => EncryptedSnapshotFile.ReadKeyHeader(files, path);
+
     /// <summary>Removes what an interrupted download or defragmentation left.</summary>
     /// <returns>The paths removed.</returns>
     public IReadOnlyList<string> RemoveLeftovers()
@@ -72,7 +79,9 @@ public sealed class SnapshotDirectory(IFileSystem files, string directory, Snaps
     public string Save(SnapshotMetadata metadata, long dataBytes, IEnumerable<ReadOnlyMemory<byte>> data)
     {
         long began = times.Begin();
-        IEnumerable<ReadOnlyMemory<byte>> pieces = SnapshotFileCodec.Encode(metadata, checked((int)dataBytes), data);
+        IEnumerable<ReadOnlyMemory<byte>> pieces = Keys.Current is { } key
+            ? EncryptedSnapshotFile.Encode(key, metadata, dataBytes, data)
+            : SnapshotFileCodec.Encode(metadata, checked((int)dataBytes), data);
         times.End(SnapshotWork.Encode, began);
         string path = Path.Combine(directory, $"{metadata.Term:x16}-{metadata.Index:x16}{SnapSuffix}");
         string temporary = NextTemporaryPath();
@@ -103,7 +112,9 @@ public sealed class SnapshotDirectory(IFileSystem files, string directory, Snaps
     }
 
     /// <summary>Reads the newest snapshot that the log vouches for. Files that cannot be read are renamed to <c>….broken</c>, and the
-    /// next one is tried.</summary>
+    /// next one is tried. With keys no file is renamed, and damage is an error unless an older file can stand in: the log of a member that
+    /// has changed its key no longer reaches back to the start.</summary>
+    /// <exception cref="KeyException">A file is encrypted, and the keys do not open it.</exception>
     /// <param name="valid">From <see cref="WalReader.ValidSnapshots"/>; null accepts every readable file.</param>
     /// <param name="content">Maps a large file; the data is then valid until it is disposed. Null reads into an array.</param>
     public SnapshotLoad LoadNewest(IReadOnlyList<WalSnapshot>? valid, MappedContent? content = null)
@@ -126,13 +137,15 @@ public sealed class SnapshotDirectory(IFileSystem files, string directory, Snaps
             {
                 Snapshot snapshot = SnapshotFileCodec.Read(path, ReadFile(path, content));
                 if (valid is null || valid.Any(v => v.Index == snapshot.Metadata.Index && v.Term == snapshot.Metadata.Term))
-                    return new SnapshotLoad(snapshot, broken, unexpected);
+                    return new SnapshotLoad(EncryptedSnapshotFile.Decrypt(snapshot, Keys, path, content), broken, unexpected);
             }
             catch (CorruptException e)
             {
-                broken.Add(SetAside(path, e.Reason));
+                broken.Add(Keys.IsEmpty ? SetAside(path, e.Reason) : new BrokenSnapshot(path, null, e.Reason));
             }
         }
+        if (!Keys.IsEmpty && broken is [var newest, ..])
+            throw new CorruptException(newest.Path, -1, newest.Error);
         return new SnapshotLoad(null, broken, unexpected);
     }
 

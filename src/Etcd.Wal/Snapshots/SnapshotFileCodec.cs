@@ -7,24 +7,42 @@ namespace Etcd.Wal.Snapshots;
 /// <summary>A .snap file: snappb.snapshot {1 crc, 2 data}, where data is a raftpb.Snapshot and crc its CRC-32C.</summary>
 internal static class SnapshotFileCodec
 {
-    private const int CrcField = 1, DataField = 2;
+    private const int CrcField = 1, DataField = 2, SnapshotDataField = 1;
 
     /// <summary>The file in pieces, so that a large document is never copied.</summary>
     /// <param name="data">Read once at the call, for the checksum, and once more with the result.</param>
     public static IEnumerable<ReadOnlyMemory<byte>> Encode(SnapshotMetadata metadata, int dataBytes, IEnumerable<ReadOnlyMemory<byte>> data)
     {
-        const int SnapshotDataField = 1, MostHeaderBytes = 16;
-        byte[] before = new byte[MostHeaderBytes], after = SnapshotCodec.Encode(new Snapshot(metadata, default));
-        var writer = new WireWriter(before);
-        if (dataBytes > 0)
-            writer.WriteLength(SnapshotDataField, dataBytes);
-        IEnumerable<ReadOnlyMemory<byte>> snapshot = data.Prepend(before.AsMemory(0, writer.BytesWritten)).Append(after);
-        int snapshotBytes = checked(writer.BytesWritten + dataBytes + after.Length);
-        byte[] envelope = new byte[MostHeaderBytes];
-        writer = new WireWriter(envelope);
-        writer.WriteField(CrcField, snapshot.Aggregate(0u, static (crc, piece) => Crc32C.Update(crc, piece.Span)));
-        writer.WriteLength(DataField, snapshotBytes);
-        return snapshot.Prepend(envelope.AsMemory(0, writer.BytesWritten));
+        (IEnumerable<ReadOnlyMemory<byte>> snapshot, int bytes) = EncodeSnapshot(metadata, dataBytes, data);
+        uint crc = snapshot.Aggregate(0u, static (crc, piece) => Crc32C.Update(crc, piece.Span));
+        return snapshot.Prepend(Length(DataField, bytes)).Prepend(Checksum(crc));
+    }
+
+    /// <summary>With the checksum last, for data that differs each time it is read.</summary>
+    public static IEnumerable<ReadOnlyMemory<byte>> EncodeInOnePass(
+        SnapshotMetadata metadata, int dataBytes, IEnumerable<ReadOnlyMemory<byte>> data)
+    {
+        (IEnumerable<ReadOnlyMemory<byte>> snapshot, int bytes) = EncodeSnapshot(metadata, dataBytes, data);
+        yield return Length(DataField, bytes);
+        uint crc = 0;
+        foreach (ReadOnlyMemory<byte> piece in snapshot)
+        {
+            crc = Crc32C.Update(crc, piece.Span);
+            yield return piece;
+        }
+        yield return Checksum(crc);
+    }
+
+    /// <summary>The start of the data in the start of a file; empty unless <see cref="EncodeInOnePass"/> made it.</summary>
+    public static ReadOnlySpan<byte> DataAfterOnePass(ReadOnlySpan<byte> start)
+    {
+        foreach (int field in (ReadOnlySpan<int>)[DataField, SnapshotDataField])
+        {
+            if (!start.StartsWith(Length(field, 0).Span[0]))
+                return [];
+            start = start[(start[1..].IndexOfAnyInRange((byte)0, (byte)0x7F) + 2)..];
+        }
+        return start;
     }
 
     /// <exception cref="CorruptException">The file is damaged; the reason begins with etcd's text.</exception>
@@ -47,6 +65,28 @@ internal static class SnapshotFileCodec
         {
             throw new CorruptException(path, -1, $"snap: not a snapshot: {e.Message}");
         }
+    }
+
+    private static (IEnumerable<ReadOnlyMemory<byte>> Pieces, int Bytes) EncodeSnapshot(
+        SnapshotMetadata metadata, int dataBytes, IEnumerable<ReadOnlyMemory<byte>> data)
+    {
+        ReadOnlyMemory<byte> before = dataBytes > 0 ? Length(SnapshotDataField, dataBytes) : default;
+        byte[] after = SnapshotCodec.Encode(new Snapshot(metadata, default));
+        return (data.Prepend(before).Append(after), checked(before.Length + dataBytes + after.Length));
+    }
+
+    private static ReadOnlyMemory<byte> Length(int field, int bytes)
+    {
+        byte[] encoded = new byte[WireWriter.BytesFieldSize(field, bytes) - bytes];
+        new WireWriter(encoded).WriteLength(field, bytes);
+        return encoded;
+    }
+
+    private static ReadOnlyMemory<byte> Checksum(uint crc)
+    {
+        byte[] encoded = new byte[WireWriter.VarintFieldSize(CrcField, crc)];
+        new WireWriter(encoded).WriteField(CrcField, crc);
+        return encoded;
     }
 
     private static (uint Crc, ReadOnlyMemory<byte> Data) ReadEnvelope(ReadOnlyMemory<byte> file)

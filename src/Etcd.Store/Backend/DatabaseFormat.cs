@@ -1,0 +1,103 @@
+using System.Buffers.Binary;
+using Etcd.Bolt;
+using Etcd.Encryption;
+using Etcd.Foundation;
+
+namespace Etcd.Store.Backend;
+
+/// <summary>How one database file stores its records: plain, as Go's etcd does, or all encrypted with one data key
+/// (docs/formats/encryption.md#the-database). Every read of the pages passes here. Thread-safe.</summary>
+public sealed class DatabaseFormat
+{
+    /// <summary>A response takes such a record piece by piece, and would decrypt it for each.</summary>
+    private const int LargeRecordBytes = 128 << 10;
+
+    private const int LargeRecordSlots = 16;
+
+    private readonly string _path;
+    private readonly Cipher? _records;
+    private readonly LargeRecord?[] _large = new LargeRecord?[LargeRecordSlots];
+
+    internal DatabaseFormat(DataKey? key, string path) => (Key, _path, _records) = (key, path, CipherOf(key, Bucket.Key));
+
+    /// <summary>Null if the file is plain.</summary>
+    public DataKey? Key { get; }
+
+    /// <param name="path">For messages.</param>
+    /// <exception cref="KeyException">The file is encrypted, and the keys do not open it.</exception>
+    /// <exception cref="CorruptException">Its envelope is damaged.</exception>
+    public static DatabaseFormat Read(BoltReadTransaction transaction, Keyring keys, string path) =>
+        new(ReadHeader(transaction) is { } header ? keys.Open(header, path) : null, path);
+
+    /// <returns>What <see cref="Keyring.Open"/> takes; null if the file is plain.</returns>
+    public static byte[]? ReadHeader(BoltReadTransaction transaction) =>
+        transaction.TryGetBucket(BucketNames.Of(Bucket.Meta), out BoltBucket meta)
+        && meta.TryGet(BucketNames.Encryption, out ReadOnlySpan<byte> header) ? header.ToArray() : null;
+
+    /// <summary>Whether a small bucket is encrypted, its keys included. The others hold nothing that a client has written.</summary>
+    internal static bool HidesNames(Bucket bucket) => bucket is Bucket.AuthUsers or Bucket.AuthRoles;
+
+    internal static Cipher? CipherOf(DataKey? key, Bucket bucket) => key?.For(bucket switch
+    {
+        Bucket.Key => "database key",
+        Bucket.AuthUsers => "database authUsers",
+        Bucket.AuthRoles => "database authRoles",
+        _ => throw new ArgumentOutOfRangeException(nameof(bucket)),
+    });
+
+    /// <summary>The length of what <see cref="ReadRecord"/> returns.</summary>
+    internal int RecordBytes(int storedBytes) => _records is null ? storedBytes : Math.Max(storedBytes - Cipher.OverheadBytes, 0);
+
+    /// <summary>A record of bucket <c>key</c>. The empty one that a restore adds is never encrypted.</summary>
+    /// <exception cref="CorruptException">It was altered.</exception>
+    internal ReadOnlySpan<byte> ReadRecord(scoped ReadOnlySpan<byte> key, ReadOnlySpan<byte> stored) =>
+        _records is null || stored.IsEmpty ? stored : stored.Length < LargeRecordBytes ? Decrypt(key, stored) : DecryptLarge(key, stored);
+
+    /// <summary>A value of a small bucket; null if there is none.</summary>
+    internal byte[]? Get(BoltBucket stored, Bucket bucket, ReadOnlySpan<byte> name)
+    {
+        if (Key is null || !HidesNames(bucket))
+            return stored.TryGet(name, out ReadOnlySpan<byte> value) ? value.ToArray() : null;
+        byte[] key = Key.HashName(name);
+        return stored.TryGet(key, out ReadOnlySpan<byte> record) ? DecryptPair(bucket, key, record).Value : null;
+    }
+
+    /// <summary>The pairs of a small bucket in byte-wise order of their keys.</summary>
+    internal List<(byte[] Name, byte[] Value)> List(BoltBucket stored, Bucket bucket)
+    {
+        List<(byte[] Name, byte[] Value)> pairs = [];
+        bool isEncrypted = Key is not null && HidesNames(bucket);
+        BoltCursor cursor = stored.Cursor();
+        for (bool found = cursor.First(); found; found = cursor.Next())
+            pairs.Add(isEncrypted ? DecryptPair(bucket, cursor.Key, cursor.Value) : (cursor.Key.ToArray(), cursor.Value.ToArray()));
+        if (isEncrypted)
+            pairs.Sort(static (x, y) => x.Name.AsSpan().SequenceCompareTo(y.Name));
+        return pairs;
+    }
+
+    private byte[] Decrypt(ReadOnlySpan<byte> key, ReadOnlySpan<byte> stored) =>
+        _records!.TryDecrypt(stored, key) ?? throw Damaged($"revision {RevisionKey.Parse(key, out _).Main}");
+
+    private byte[] DecryptLarge(ReadOnlySpan<byte> key, ReadOnlySpan<byte> stored)
+    {
+        Revision revision = RevisionKey.Parse(key, out _);
+        ref LargeRecord? slot = ref _large[(revision.Main + revision.Sub) & (LargeRecordSlots - 1)];
+        if (slot is { } known && known.Revision == revision && known.Plain.TryGetTarget(out byte[]? plain))
+            return plain;
+        plain = Decrypt(key, stored);
+        slot = new LargeRecord(revision, new WeakReference<byte[]>(plain));
+        return plain;
+    }
+
+    private (byte[] Name, byte[] Value) DecryptPair(Bucket bucket, ReadOnlySpan<byte> key, ReadOnlySpan<byte> stored)
+    {
+        byte[] plain = CipherOf(Key, bucket)!.TryDecrypt(stored, key) ?? throw Damaged("a user or role");
+        int nameEnd = sizeof(int) + BinaryPrimitives.ReadInt32LittleEndian(plain);
+        return (plain[sizeof(int)..nameEnd], plain[nameEnd..]);
+    }
+
+    private CorruptException Damaged(string what) => new(_path, -1, $"the encrypted record of {what} was altered; the key is right");
+
+    /// <param name="Plain">Weak, so that it takes no memory that anything else needs.</param>
+    private sealed record LargeRecord(Revision Revision, WeakReference<byte[]> Plain);
+}

@@ -12,6 +12,10 @@ public sealed record Envelope(int Version, string Id, DateTimeOffset Created, IR
 {
     public const int OwnVersion = 1;
 
+    /// <summary>Equal for two data keys that the same keys of the operator open.</summary>
+    [JsonIgnore]
+    public string KeyNames => string.Join(',', Keys.Select(static wrapped => wrapped.KeyName));
+
     /// <summary>Needs no key.</summary>
     /// <param name="path">Of the file that holds it, for messages.</param>
     /// <exception cref="CorruptException">It is damaged.</exception>

@@ -1,4 +1,5 @@
 using Etcd.Archive;
+using Etcd.Encryption;
 using Etcd.Foundation.Memory;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
@@ -101,6 +102,15 @@ public interface IMember
 
     /// <summary>Null unless the member archives.</summary>
     ArchiveStatus? Archive { get; }
+
+    /// <summary>Null unless the member encrypts its files.</summary>
+    EncryptionStatus? Encryption { get; }
+
+    /// <summary>Makes a new data key, wrapped with the operator's keys as they are at present. It is durable and in use when this
+    /// completes; old files are rewritten in the background.</summary>
+    /// <exception cref="KeyException">The member has no key, or the key's source cannot be used. Nothing has changed.</exception>
+    /// <exception cref="IOException">The disk has no room for a segment. Nothing has changed.</exception>
+    Task<EncryptionStatus> RotateEncryptionKeyAsync(CancellationToken cancellationToken);
 
     /// <summary>Whether the quota has room for a write; the API refuses early, raising a NOSPACE alarm first
     /// (<see cref="RaiseNoSpace"/>).</summary>

@@ -1,4 +1,5 @@
 using Etcd.Archive;
+using Etcd.Encryption;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Memory;
@@ -11,6 +12,7 @@ using Etcd.Server.Archiving;
 using Etcd.Server.Boot;
 using Etcd.Server.Capabilities;
 using Etcd.Server.Corruption;
+using Etcd.Server.Encrypting;
 using Etcd.Server.Feed;
 using Etcd.Server.Joining;
 using Etcd.Server.Leases;
@@ -90,6 +92,7 @@ public sealed class Member : IMember, IAsyncDisposable
     private readonly StartCheck _startCheck;
     private readonly ClusterEntry _entry;
     private readonly Archiver? _archiver;
+    private readonly KeyRotation? _rotation;
 
     private Member(BootedMember booted, IFileSystem files, DiskReserve reserve, MemberOptions options, PeerLinks peers, TokenProvider tokens, MemoryAccountant memory, IMemberObserver observer, TimeProvider clock, Logger log)
     {
@@ -126,12 +129,13 @@ public sealed class Member : IMember, IAsyncDisposable
         _roster = new PeerRoster(MemberId, ClusterId, _network, log.For("server/membership"));
         _retirement = new Retirement(MemberId, options, _end, clock, log.For("server/membership"));
         var heartbeats = new HeartbeatPace(options.HeartbeatInterval, clock, log.For("server/raft"));
-        var snapshotSender = new SnapshotSender(_rooms, _network, applyInbox, _applied, Feed, _inbox, clock, log.For("server/snapshots"));
-        var peerSender = new PeerSender(cluster, _network, snapshotSender, AppendTraffic, heartbeats, observer);
         var questions = new PeerQuestions(peers.Calls, clock, log.For("server/peers"));
-        var guard = new EmptyLogGuard(booted, _applied, _view, _network, questions, _inbox, options, _end, log.For("server/peers"), stopping);
-        _front = new PeerFront(MemberId, ClusterId, options, cluster, _inbox, guard, limits, AppendTraffic, snapshotSender, booted.Snapshots, _retirement, log.For("server/peers"));
         var capabilities = new ClusterCapabilities(MemberId, Feature.Own, cluster, connections, questions, clock, log.For("server/versions"));
+        var snapshotSender = new SnapshotSender(
+            _rooms, _network, applyInbox, _applied, Feed, _inbox, capabilities, clock, log.For("server/snapshots"));
+        var peerSender = new PeerSender(cluster, _network, snapshotSender, AppendTraffic, heartbeats, observer);
+        var guard = new EmptyLogGuard(booted, _applied, _view, _network, questions, _inbox, options, _end, log.For("server/peers"), stopping);
+        _front = new PeerFront(MemberId, ClusterId, options, cluster, _inbox, guard, limits, AppendTraffic, snapshotSender, booted.Snapshots, _retirement, files, log.For("server/peers"));
         var versionProposals = new VersionProposals(_proposer, _ids);
         var versions = new VersionMonitor(MemberId, options, cluster, questions, versionProposals, clock, log.For("server/versions"));
         var publisher = new Publisher(
@@ -199,6 +203,15 @@ public sealed class Member : IMember, IAsyncDisposable
             var source = new ArchiveSource(MemberId, ClusterId, _rooms, applyInbox, _applied, _view, _memory, ReadBarrierAsync, clock);
             _archiver = new Archiver(store, source, unarchived, memory, files, options, clock, log.For("server/archive"));
             _snapshots.DelayWhile(unarchived.AreNeededUpTo);
+        }
+
+        if (!options.Keys.IsEmpty)
+        {
+            Logger lines = log.For("server/encryption");
+            var database = new DatabaseRewrite(_rooms.Backend, _upkeep.Defragmenter, reserve, options);
+            var snapshot = new FreshSnapshot(booted.Log, _snapshots, applyInbox, _applied, _proposer, lines);
+            _rotation = new KeyRotation(booted.Log, _rooms.Backend, database, snapshot, files, options, _end, clock, lines, stopping);
+            _upkeep.ScheduleEncryption(_rotation);
         }
 
         _end.Failing += RefuseRequests;
@@ -317,6 +330,9 @@ public sealed class Member : IMember, IAsyncDisposable
 
     public ArchiveStatus? Archive => _archiver?.Status;
 
+    public EncryptionStatus? Encryption =>
+        _rotation is null ? null : _rotation.Status with { ArchiveHasPlainData = _archiver?.MayHavePlainData ?? false };
+
     /// <summary>What counts against <see cref="MemberOptions.LogBudget"/> now: raft's entries, received messages and the database's
     /// uncommitted writes. Without a lock.</summary>
     internal long LogBytes => _memberLoop.EntryBytes + _inbox.ReceivedBytes + _rooms.Backend.PendingBytes;
@@ -359,6 +375,10 @@ public sealed class Member : IMember, IAsyncDisposable
 
     public ValueTask DefragmentAsync(CancellationToken cancellationToken) => new(_upkeep.DefragmentAsync(cancellationToken));
 
+    public Task<EncryptionStatus> RotateEncryptionKeyAsync(CancellationToken cancellationToken) =>
+        _rotation?.RotateAsync(cancellationToken) ?? Task.FromException<EncryptionStatus>(
+            new KeyException(KeyError.Missing, "this member does not encrypt its files", "start it with --encryption-key"));
+
     public ValueTask<string> AuthenticateAsync(string userName, string password, LoginMemory? memory, CancellationToken cancellationToken) =>
         _logins.AuthenticateAsync(userName, password, memory, cancellationToken);
 
@@ -379,6 +399,7 @@ public sealed class Member : IMember, IAsyncDisposable
             await _archiver.StopAsync(flushes: !_end.Task.IsCompleted);
         _stopping.Cancel(); // Whoever waits for it continues on this thread: CancelAsync would take one of the pool's.
         RefuseRequests();
+        _rotation?.Dispose();
         _upkeep.Dispose();
         await _network.StopAsync();
         _raftThread.Stop();
@@ -449,6 +470,7 @@ public sealed class Member : IMember, IAsyncDisposable
         _raftThread.Start(_memberLoop.Step);
         _upkeep.Start();
         _archiver?.Start();
+        _rotation?.Start();
         Ready = EnterAsync();
         if (!_options.InitialElectionTickAdvance)
             return;

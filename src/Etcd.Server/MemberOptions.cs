@@ -1,3 +1,4 @@
+using Etcd.Encryption;
 using Etcd.Foundation.Memory;
 using Etcd.Foundation.Threading;
 using Etcd.Server.Archiving;
@@ -111,6 +112,9 @@ public sealed record MemberOptions
     public BackendOptions Backend { get; init; } = new();
 
     public ArchiveOptions Archive { get; init; } = new();
+
+    /// <summary>Empty unless the member encrypts its files. One member's own: the member sets its current key.</summary>
+    public Keyring Keys { get; set; } = Keyring.None;
 
     /// <summary>Free bytes in the database that are worth giving back while the member runs, if nobody needed them for a
     /// <see cref="SurplusWindow"/>; zero is never.</summary>

@@ -57,6 +57,19 @@ public sealed class WriteAheadLog : IDisposable
     /// <summary>What the next entries are encrypted with; null if they are plain.</summary>
     public DataKey? Key { get; private set; }
 
+    /// <summary>Of the entry that was saved last, or of a newer snapshot.</summary>
+    public ulong LastIndex => Volatile.Read(ref _lastIndex);
+
+    /// <summary>The index in the name of the last segment.</summary>
+    public ulong TailFirstIndex
+    {
+        get
+        {
+            lock (_gate)
+                return _segments.Tail.Name.FirstIndex;
+        }
+    }
+
     /// <summary>Whether a directory holds a log, i.e. any <c>*.wal</c>.</summary>
     public static bool Exists(IFileSystem files, string directory) => SegmentDirectory.HasLog(files, directory);
 

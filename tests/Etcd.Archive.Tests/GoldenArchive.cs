@@ -71,7 +71,7 @@ internal sealed class GoldenArchive
         byte[] buffer = [];
         Store[name] = null;
         using var writer = new ObjectWriter(Store);
-        await writer.CreateAsync(name, change(segment.Header), segment.Unpack(ref buffer), default);
+        await writer.CreateAsync(name, change(segment.Header), segment.Unpack(Encryption.Keyring.None, name, ref buffer), default);
     }
 
     public void Replace(string name, string text, string by) =>

@@ -1,5 +1,6 @@
 using Etcd.Archive.Format;
 using Etcd.Archive.Reading;
+using Etcd.Encryption;
 
 namespace Etcd.Server.Archiving;
 
@@ -30,6 +31,12 @@ internal static class ArchiveSchedule
                 && !IsAfter(last, failed) && head.AgeMilliseconds > failed.AgeMilliseconds);
     }
 
+    /// <summary>Then a base is due, so that the retention ends what is plain or needs a former key of the operator. A proof waits for
+    /// it: its scratch file would be plain, too.</summary>
+    /// <param name="ofDatabase">The member's.</param>
+    public static bool HasOtherKeys(Timeline timeline, DataKey? ofDatabase) =>
+        ofDatabase is not null && timeline.Bases is [.., var last] && last.KeyNames != ofDatabase.Envelope.KeyNames;
+
     public static bool IsProofDue(Timeline timeline, SegmentHeader head, ArchiveOptions options)
     {
         if (options.ProofInterval <= TimeSpan.Zero || LastBase(timeline, head) is not { } last)
@@ -44,7 +51,9 @@ internal static class ArchiveSchedule
     /// the last proof passed before the nearest base was taken.</summary>
     /// <param name="bases">The nearest first.</param>
     public static BaseHeader ProofStart(IReadOnlyList<BaseHeader> bases, Proof? last) =>
-        bases.Count > 1 && last is { Failure.Length: 0 } && IsAfter(bases[0], last) ? bases[1] : bases[0];
+        bases.Count > 1 && last is { Failure.Length: 0 } && IsAfter(bases[0], last) && bases[1].KeyNames == bases[0].KeyNames
+            ? bases[1]
+            : bases[0];
 
     private static bool IsAfter(BaseHeader header, Proof proof) => header.Anchor.AgeMilliseconds > proof.AgeMilliseconds;
 

@@ -25,6 +25,7 @@ internal sealed class Archiver
     private static readonly TimeSpan s_stopLimit = TimeSpan.FromSeconds(2);
 
     private readonly IObjectStore _store;
+    private readonly ArchiveSource _source;
     private readonly UnarchivedEntries _entries;
     private readonly MemberOptions _options;
     private readonly TimeProvider _clock;
@@ -42,18 +43,19 @@ internal sealed class Archiver
     private volatile Position _position;
     private volatile Timeline? _timeline;
     private int _proofs;
+    private long _allEncryptedSince;
     private string? _prunedUpTo;
 
     public Archiver(
         IObjectStore store, ArchiveSource source, UnarchivedEntries entries, MemoryAccountant memory, IFileSystem files,
         MemberOptions options, TimeProvider clock, Logger log)
     {
-        (_store, _entries, _options, _clock, _log) = (store, entries, options, clock, log);
+        (_store, _source, _entries, _options, _clock, _log) = (store, source, entries, options, clock, log);
         _position = new Position(null, null, clock.GetTimestamp());
         _marks = new PendingMarks(source, clock);
         _claim = new TimelineClaim(source, entries, files, options, log);
         _chain = new ChainFollower(store, _claim, clock);
-        _segments = new SegmentWriter(store, source, _chain, _marks, entries, () => ObjectBytes, clock, log);
+        _segments = new SegmentWriter(store, source, _chain, _marks, entries, () => ObjectBytes, options.Keys, clock, log);
         _bases = new BaseUpload(store, source, files, options, () => ObjectBytes, clock, log);
         _newProof = () => new ProofRun(
             store, source, () => _position.Head!.Header, memory, files, options, 4L * ObjectBytes, clock, log, _stopping.Token);
@@ -91,6 +93,9 @@ internal sealed class Archiver
             };
         }
     }
+
+    /// <summary>True also until the archive has been read. Any thread.</summary>
+    public bool MayHavePlainData => _allEncryptedSince == 0 || _position.Head?.Header.EncryptedSince != _allEncryptedSince;
 
     /// <summary>Of a segment or a part. Their four buffers fit the eighth of the log's budget that is left for buffers.</summary>
     private int ObjectBytes => (int)Math.Clamp(_options.LogBudget() / 32, 1 << 10, 8 << 20);
@@ -210,11 +215,18 @@ internal sealed class Archiver
         }
     }
 
-    private async Task ReadTimelineAsync(TimelineReader reader, SegmentHeader head) =>
+    private async Task ReadTimelineAsync(TimelineReader reader, SegmentHeader head)
+    {
         _timeline = await Timeline.ReadAsync(reader, head.Timeline.Id, _stopping.Token);
+        if (!_options.Keys.IsEmpty && MayHavePlainData && _timeline is { } read && await PlainData.IsGoneAsync(read, _stopping.Token))
+            _allEncryptedSince = read.Head.EncryptedSince!.Value;
+    }
+
+    private bool HasOtherKeys(Timeline timeline) => ArchiveSchedule.HasOtherKeys(timeline, _source.Rooms.Backend.Key);
 
     private bool IsBaseDue(SegmentHeader head) =>
-        _segments.IsWriter && _timeline is { } timeline && ArchiveSchedule.IsBaseDue(timeline, head, _options.Archive);
+        _segments.IsWriter && _timeline is { } timeline
+        && (ArchiveSchedule.IsBaseDue(timeline, head, _options.Archive) || HasOtherKeys(timeline));
 
     private async Task<bool> TakeBaseIfDueAsync(TimelineReader reader)
     {
@@ -255,7 +267,7 @@ internal sealed class Archiver
             await Task.Delay(s_jobInterval, _clock, _stopping.Token);
             if (_timeline is not { } timeline || timeline == outdated || _position.Head is not { } head)
                 continue;
-            if (!ArchiveSchedule.IsProofDue(timeline, head.Header, _options.Archive))
+            if (!ArchiveSchedule.IsProofDue(timeline, head.Header, _options.Archive) || HasOtherKeys(timeline))
             {
                 _proving.Clear();
             }

@@ -38,7 +38,7 @@ internal sealed class BaseUpload(
         using var objects = new ObjectWriter(store);
         if (await source.CaptureAsync(mark => Capture(mark, anchor), cancellationToken) is not { } copy)
             return;
-        var writer = new BaseWriter(objects, copy.Header, partBytes());
+        var writer = new BaseWriter(objects, copy.Header, partBytes(), options.Keys.Current);
         try
         {
             await UploadWhileThereIsRoomAsync(copy, writer, cancellationToken);
@@ -74,6 +74,7 @@ internal sealed class BaseUpload(
             StateBytes = source.StateBytes,
             MinimumLeaseSeconds = options.MinimumLeaseSeconds,
             MaxLearners = options.MaxLearners,
+            KeyNames = database.Key?.Envelope.KeyNames,
         };
         return new Copy(header, database, v2);
     }

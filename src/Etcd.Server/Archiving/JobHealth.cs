@@ -1,4 +1,5 @@
 using Etcd.Archive;
+using Etcd.Encryption;
 using Etcd.Foundation.Logging;
 using Etcd.Protocol.Errors;
 
@@ -49,13 +50,14 @@ internal sealed class JobHealth(string job, TimeSpan longestRest, TimeProvider c
         string fix = failure switch
         {
             ArchiveException known => known.Fix,
+            KeyException known => known.Fix,
             IOException or UnauthorizedAccessException => "check the free space and the permissions of the member's data directory",
             _ => "this is a fault in etcd; report it with the member's log",
         };
         if (_problem is null || clock.GetElapsedTime(_loggedAt) >= s_logInterval)
         {
             log.Warn($"failed to {job}", LogField.Error(failure), ("fix", fix));
-            if (failure is not (ArchiveException or IOException or UnauthorizedAccessException))
+            if (failure is not (ArchiveException or KeyException or IOException or UnauthorizedAccessException))
                 log.Error("unexpected failure in the archive", ("stacktrace", failure.ToString()));
             _loggedAt = clock.GetTimestamp();
         }

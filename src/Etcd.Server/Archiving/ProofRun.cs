@@ -131,7 +131,7 @@ internal sealed class ProofRun(
 
     private async Task<Summary> ReplayAsync(RecoveryPlan plan)
     {
-        _replay = new Replay(plan, files, ScratchPath, clock) { BufferBytes = bufferBytes, Pause = PauseAsync };
+        _replay = new Replay(plan, files, ScratchPath, clock) { BufferBytes = bufferBytes, Keys = options.Keys, Pause = PauseAsync };
         using ReplayedState state = await _replay.RunAsync(stopping);
         files.DeleteFile(ScratchPath); // It stays readable until it is closed.
         state.Kv.ComputeHash(0, out KeyValueHash hash);

@@ -2,6 +2,7 @@ using System.Buffers;
 using Etcd.Archive;
 using Etcd.Archive.Format;
 using Etcd.Archive.Reading;
+using Etcd.Encryption;
 using Etcd.Foundation.FailPoints;
 using Etcd.Foundation.Logging;
 
@@ -13,7 +14,7 @@ namespace Etcd.Server.Archiving;
 /// <param name="segmentBytes">A segment ends with the entry that passes this size.</param>
 internal sealed class SegmentWriter(
     IObjectStore store, ArchiveSource source, ChainFollower chain, PendingMarks marks, UnarchivedEntries entries, Func<int> segmentBytes,
-    TimeProvider clock, Logger log) : IDisposable
+    Keyring keys, TimeProvider clock, Logger log) : IDisposable
 {
     /// <summary>Between the segments of an idle cluster. They show that nothing was written, and that the timeline is in use.</summary>
     public static readonly TimeSpan IdleInterval = TimeSpan.FromSeconds(10);
@@ -158,7 +159,9 @@ internal sealed class SegmentWriter(
     private async Task<bool> CreateAsync(SegmentHeader header, ReadOnlyMemory<byte> payload, CancellationToken cancellationToken)
     {
         string name = new ObjectNames(header.Timeline.Number).Segment(header.Sequence);
-        (Hashed<SegmentHeader> segment, bool isCreated) = await _objects.CreateAsync(name, header, payload, cancellationToken);
+        DataKey? key = keys.Current;
+        header = header with { EncryptedSince = key is null ? null : header.EncryptedSince ?? header.Sequence };
+        (Hashed<SegmentHeader> segment, bool isCreated) = await _objects.CreateAsync(name, header, payload, key, cancellationToken);
         Planted.Bug("ArchiveIgnoresLostRace", ref isCreated, wrong: true);
         _isWriter = isCreated;
         if (!isCreated)

@@ -5,6 +5,7 @@ using Etcd.Foundation.Memory;
 using Etcd.GoText;
 using Etcd.Protocol.Raft;
 using Etcd.Raft;
+using Etcd.Server.Encrypting;
 using Etcd.Server.Loop;
 using Etcd.Server.Peers;
 using Etcd.Server.Storage;
@@ -36,7 +37,11 @@ internal sealed class MemberBoot(
 
     // Syncs and segments are the log's own affair, long after the start.
     private readonly Logger _walLog = log.For("wal");
-    private readonly SnapshotDirectory _snapshots = new(files, options.SnapDirectory, new SnapshotTimes(clock, observer.SnapshotSaved));
+    private readonly SnapshotDirectory _snapshots = new(files, options.SnapDirectory, new SnapshotTimes(clock, observer.SnapshotSaved))
+    {
+        Keys = options.Keys,
+    };
+    private readonly KeysAtStart _keys = new(files, options, calls, clock, log);
 
     /// <exception cref="BootException">Settings and disk do not go together, or the disk is damaged.</exception>
     public async Task<BootedMember> RunAsync(CancellationToken cancellationToken)
@@ -45,11 +50,7 @@ internal sealed class MemberBoot(
         {
             DataDirectory.Check(files, options, log);
             await new DirectoryOwner(files, options, clock, log).WaitForEndAsync(cancellationToken);
-            new RestoredLog(files, options, log).PutInPlace();
-            if (WriteAheadLog.Exists(files, options.LogDirectory))
-                return await RestartOrBeginAgainAsync(cancellationToken);
-            LogBelonging.CheckThatNoneIsMissing(files, options);
-            return StartNew(await NewMember.DecideAsync(options, calls, clock, log, cancellationToken));
+            return await _keys.RetryAsync(() => OpenAsync(cancellationToken), cancellationToken);
         }
         catch (CorruptException exception)
         {
@@ -75,16 +76,34 @@ internal sealed class MemberBoot(
         }
     }
 
+    private async Task<BootedMember> OpenAsync(CancellationToken cancellationToken)
+    {
+        _keys.Unlock(cancellationToken);
+        new RestoredLog(files, options, log).PutInPlace();
+        if (WriteAheadLog.Exists(files, options.LogDirectory))
+            return await RestartOrBeginAgainAsync(cancellationToken);
+        LogBelonging.CheckThatNoneIsMissing(files, options);
+        NewMember self = await NewMember.DecideAsync(options, calls, clock, log, cancellationToken);
+        // By itself, because a discovery must not be repeated.
+        return await _keys.RetryAsync(
+            async () =>
+            {
+                await _keys.ChooseAsync(self.Others, cancellationToken);
+                return StartNew(self);
+            },
+            cancellationToken);
+    }
+
     private async Task<BootedMember> RestartOrBeginAgainAsync(CancellationToken cancellationToken)
     {
         CreateFolders();
         BootedMember restarted = Restart();
-        if (options.JoinExisting || !FirstStart.MetNobody(restarted))
-            return restarted;
-        NewMember? self;
+        NewMember? self = null;
         try
         {
-            self = await FindOtherSelfAsync(restarted, cancellationToken);
+            await UseCurrentKeyAsync(restarted, cancellationToken);
+            if (!options.JoinExisting && FirstStart.MetNobody(restarted))
+                self = await FindOtherSelfAsync(restarted, cancellationToken);
         }
         catch
         {
@@ -100,6 +119,14 @@ internal sealed class MemberBoot(
         WriteAheadLog.Delete(files, options.LogDirectory);
         files.DeleteFile(options.DatabasePath);
         return StartNew(self);
+    }
+
+    private async Task UseCurrentKeyAsync(BootedMember restarted, CancellationToken cancellationToken)
+    {
+        IEnumerable<StoredMember> members = options.ForceNewCluster ? [] : restarted.Rooms.Cluster.Current.Members;
+        await _keys.ChooseAsync(members.Where(member => member.Id != restarted.MemberId), cancellationToken);
+        if (options.Keys.Current is { } key && key != restarted.Log.Key)
+            restarted.Log.ChangeKey(key);
     }
 
     /// <summary>Who a member is by the present settings that got nowhere with those of its first start. Nobody relies on it, so it may become
@@ -249,6 +276,7 @@ internal sealed class MemberBoot(
         NoFsync = options.UnsafeNoFsync,
         SegmentBytes = options.WalSegmentBytes,
         PreparesSegmentsInBackground = options.Executor.HasThreads,
+        Keys = options.Keys,
         Time = clock,
         Synced = NoteSync,
         MakeRoom = commits.OutOfSpace,
@@ -268,7 +296,12 @@ internal sealed class MemberBoot(
     private BatchingBackend OpenBackend()
     {
         long started = clock.GetTimestamp();
-        BackendOptions batching = options.Backend with { Observer = commits, MaxPendingBytes = () => LogLimits.PendingBytes(options) };
+        BackendOptions batching = options.Backend with
+        {
+            Observer = commits,
+            Keys = options.Keys,
+            MaxPendingBytes = () => LogLimits.PendingBytes(options),
+        };
         BatchingBackend backend = BatchingBackend.Open(files, options.DatabasePath, batching, clock);
         log.Info("opened backend db", ("path", options.DatabasePath), ("took", clock.GetElapsedTime(started)));
         return backend;

@@ -16,6 +16,11 @@ internal sealed record NewMember(ulong MemberId, ulong ClusterId)
     /// <summary>Members of the cluster that is joined, which the log has yet to confirm.</summary>
     public IReadOnlyList<StoredMember> Remotes { get; init; } = [];
 
+    /// <summary>The other members, in either case.</summary>
+    public IEnumerable<StoredMember> Others => Remotes
+        .Concat(Peers.Select(static peer => MemberJson.Decode(peer.Context.Span, new StoredMember(peer.Id))))
+        .Where(member => member.Id != MemberId);
+
     /// <exception cref="BootException">The settings contradict each other, or the answers of the other members.</exception>
     public static async Task<NewMember> DecideAsync(MemberOptions options, IPeerCalls calls, TimeProvider clock, Logger log, CancellationToken cancellationToken)
     {

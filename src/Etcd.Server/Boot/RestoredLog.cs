@@ -56,7 +56,7 @@ internal sealed class RestoredLog(IFileSystem files, MemberOptions options, Logg
         {
             if (WalReader.ValidSnapshots(files, directory) is not [.., { Term: 1, Index: > 0 } start])
                 return null;
-            WalContents contents = WalReader.Read(files, directory, start);
+            WalContents contents = WalReader.Read(files, directory, start, options.Keys);
             return contents is { Entries.Count: 0, HardState.Term: 1 } ? (MemberMetadata.Read(contents.Metadata.Span), start.Index) : null;
         }
         catch (Exception problem) when (problem is CorruptException or WalException)

@@ -41,6 +41,10 @@ internal sealed class ClusterCapabilities(
         return default;
     }
 
+    /// <summary>For what goes to one member alone. Null until that member has responded on its present connection.</summary>
+    public bool? Supports(ulong id, Feature feature) =>
+        cluster.Current.Find(id) is { } member && CurrentProgram(member) is { } program ? feature.IsSupportedBy(program) : null;
+
     /// <summary>Asks the members that joined or reconnected, and logs the result if it has changed.</summary>
     public async Task RefreshAsync(CancellationToken stopping)
     {

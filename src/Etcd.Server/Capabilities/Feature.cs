@@ -11,8 +11,11 @@ internal sealed record Feature(string Name)
     /// <summary>v2 requests in the log. From 3.6 on Go's members exit when they meet one, at every start again.</summary>
     public static readonly Feature V2 = new(PeerVersions.V2Feature) { InGoBefore = ClusterVersion.V36, FailsOpen = true };
 
+    /// <summary>Encrypted databases in snapshots. Whether a member has the key shows when it receives one.</summary>
+    public static readonly Feature Encryption = new("encryption");
+
     /// <summary>What this build supports.</summary>
-    public static readonly IReadOnlyList<Feature> Own = [V2];
+    public static readonly IReadOnlyList<Feature> Own = [V2, Encryption];
 
     /// <summary>The version of Go's etcd that removed it; null if Go's etcd never had it.</summary>
     public ClusterVersion? InGoBefore { get; init; }

@@ -1,3 +1,5 @@
+using Etcd.Encryption;
+using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Protocol.Raft;
 using Etcd.Raft;
@@ -5,6 +7,7 @@ using Etcd.Server.Joining;
 using Etcd.Server.Loop;
 using Etcd.Server.Membership;
 using Etcd.Server.Snapshots;
+using Etcd.Store.Backend;
 using Etcd.Store.Membership;
 using Etcd.Wal.Snapshots;
 
@@ -13,7 +16,8 @@ namespace Etcd.Server.Peers;
 /// <summary>What the network sees of this member: checks what arrives and hands it to the loop.</summary>
 internal sealed class PeerFront(
     ulong memberId, ulong clusterId, MemberOptions options, Cluster cluster, LoopInbox inbox, EmptyLogGuard guard, LogLimits limits,
-    AppendTraffic traffic, SnapshotSender snapshots, SnapshotDirectory directory, Retirement retirement, Logger log) : IPeerMember
+    AppendTraffic traffic, SnapshotSender snapshots, SnapshotDirectory directory, Retirement retirement, IFileSystem files, Logger log)
+    : IPeerMember
 {
     private const int CopyBytes = 128 * 1024;
 
@@ -54,6 +58,7 @@ internal sealed class PeerFront(
         int read;
         while ((read = await database.ReadAsync(buffer, cancellationToken)) > 0)
             incoming.Write(buffer.AsSpan(0, read));
+        OpenKey(incoming.TemporaryPath, cancellationToken);
         incoming.Complete(index);
         return incoming.Length;
     }
@@ -76,4 +81,19 @@ internal sealed class PeerFront(
 
     /// <summary>From here on every message is refused.</summary>
     public void Stop() => _stopped = true;
+
+    // Before raft hears of the snapshot: from then on the member has given up its own state.
+    private void OpenKey(string database, CancellationToken cancellationToken)
+    {
+        try
+        {
+            if (DatabasePeek.ReadKeyHeader(files, database) is { } header)
+                options.Keys.Open(header, "the leader's snapshot", cancellationToken);
+        }
+        catch (KeyException failure)
+        {
+            log.Error("rejected the leader's snapshot", LogField.Error(failure), ("fix", failure.Fix));
+            throw new IOException(failure.Message, failure);
+        }
+    }
 }

@@ -23,7 +23,7 @@ internal sealed class SnapshotKeeper(
     private readonly ulong _replayEnd = storage.LastIndex;
     private ulong _lastIndex;
     private long _lastBytes;
-    private bool _dueAtOnce;
+    private bool _dueAtOnce, _isRequested;
     private IBackgroundJob? _writing;
     private Func<ulong, bool> _mustWait = static _ => false;
     private (SnapshotMetadata Position, V2Capture Document)? _captured;
@@ -37,6 +37,9 @@ internal sealed class SnapshotKeeper(
 
     /// <summary>The next <see cref="Consider"/> takes one whatever was applied since the last.</summary>
     public void Force() => _dueAtOnce = true;
+
+    /// <summary>Makes one due, unless the last was taken after this index. It waits for <see cref="DelayWhile"/> like any other.</summary>
+    public void RequestAfter(ulong index) => _isRequested |= _lastIndex <= index;
 
     /// <summary>Apply thread, between batches: takes a snapshot if one is due.</summary>
     public void Consider(ulong appliedIndex, ulong appliedTerm)
@@ -59,10 +62,10 @@ internal sealed class SnapshotKeeper(
         if (appliedIndex < rooms.Backend.ConsistentIndex)
             return;
         bool isLogLarge = appliedIndex >= _replayEnd && storage.AppendedBytes - _lastBytes > limits.SnapshotBytes;
-        bool isDue = _dueAtOnce || appliedIndex - _lastIndex > options.SnapshotCount || isLogLarge;
+        bool isDue = _dueAtOnce || _isRequested || appliedIndex - _lastIndex > options.SnapshotCount || isLogLarge;
         if (_writing is { IsFinished: false } || appliedIndex <= _lastIndex || !isDue)
             return;
-        _dueAtOnce = false;
+        _dueAtOnce = _isRequested = false;
         log.Info("triggering snapshot", ("local-member-applied-index", appliedIndex), ("local-member-snapshot-index", _lastIndex), ("local-member-snapshot-count", options.SnapshotCount));
         _lastIndex = appliedIndex;
         if (appliedIndex >= _replayEnd)

@@ -2,6 +2,7 @@ using Etcd.Foundation;
 using Etcd.Foundation.Logging;
 using Etcd.Protocol.Raft;
 using Etcd.Server.Applying;
+using Etcd.Server.Capabilities;
 using Etcd.Server.Feed;
 using Etcd.Server.Loop;
 using Etcd.Server.Peers;
@@ -15,17 +16,20 @@ namespace Etcd.Server.Snapshots;
 /// store agree, so the snapshot is taken on the apply thread; it is sent by the network, from a view of the database that
 /// later writes do not touch.</remarks>
 internal sealed class SnapshotSender(
-    StoreRooms rooms, IPeerNetwork network, ApplyInbox apply, AppliedPosition applied, AppliedFeed feed, LoopInbox raft, TimeProvider clock,
-    Logger log)
+    StoreRooms rooms, IPeerNetwork network, ApplyInbox apply, AppliedPosition applied, AppliedFeed feed, LoopInbox raft,
+    ClusterCapabilities capabilities, TimeProvider clock, Logger log)
 {
     /// <summary>How long the entries that follow a snapshot are kept after its arrival, because its receiver needs them next.</summary>
     private static readonly TimeSpan s_holdAfterArrival = TimeSpan.FromSeconds(30);
+
+    private static readonly TimeSpan s_warningInterval = TimeSpan.FromMinutes(1);
 
     private const int CopyBytes = 128 * 1024;
 
     // The receiver of a snapshot goes on with the entries that follow it. Raft reads them for it, so these subscriptions only keep them.
     private readonly List<(ulong MemberId, FeedSubscription Entries)> _transfers = [];
     private readonly Lock _lock = new();
+    private long? _warnedAt;
 
     /// <summary>Lets the apply loop take the snapshot when it is between two entries. Any thread.</summary>
     /// <param name="wanted">Raft's Snap message.</param>
@@ -78,6 +82,8 @@ internal sealed class SnapshotSender(
         // While entries that the database has are replayed, the members may be ahead of them.
         if (appliedIndex < rooms.Backend.ConsistentIndex || appliedIndex == 0)
             return false;
+        if (rooms.Backend.Key is not null && !CanDecrypt(wanted.To))
+            return false;
         BackendSnapshot database;
         try
         {
@@ -94,6 +100,20 @@ internal sealed class SnapshotSender(
         network.SendSnapshot(new OutgoingSnapshot(
             message, rooms.V2.Capture(), database.Length, (target, token) => CopyAsync(database, target, token), database.Dispose));
         return true;
+    }
+
+    // Go's etcd would put the file in the place of its database, and then exit at every start.
+    private bool CanDecrypt(ulong memberId)
+    {
+        bool? supports = capabilities.Supports(memberId, Feature.Encryption);
+        if (supports == false && (_warnedAt is not { } last || clock.GetElapsedTime(last) >= s_warningInterval))
+        {
+            _warnedAt = clock.GetTimestamp();
+            log.Error(
+                "a member needs a snapshot, and its program cannot read an encrypted one", LogField.Hex("remote-peer-id", memberId),
+                ("fix", "run this program on that member, with --encryption-key"));
+        }
+        return supports == true;
     }
 
     private static async Task CopyAsync(BackendSnapshot database, Stream target, CancellationToken cancellationToken)

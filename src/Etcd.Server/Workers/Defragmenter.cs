@@ -36,10 +36,12 @@ internal sealed class Defragmenter : IDisposable
     private readonly Surplus _surplus;
     private readonly Lock _lock = new();
     private List<TaskCompletionSource> _waiting = [];
+    private TaskCompletionSource? _wantedRewrite;
 
     // Of the loop alone.
     private IEnumerator<TimeSpan>? _running; // Each element is a step, and the pause after it.
     private List<TaskCompletionSource> _served = [];
+    private TaskCompletionSource? _rewrite;
     private long _began, _sizeBefore;
     private bool _isDamaged;
 
@@ -64,6 +66,16 @@ internal sealed class Defragmenter : IDisposable
         if (_stopping.IsCancellationRequested)
             done.TrySetException(new EtcdException(EtcdError.Stopped)); // Perhaps after the last step.
         return done.Task.WaitAsync(cancellationToken);
+    }
+
+    /// <summary>Copies the database for the member itself, when nothing else is to do. One call at a time.</summary>
+    /// <returns>Also completes if a client's request takes over, which may or may not make a copy.</returns>
+    public Task RewriteAsync()
+    {
+        var done = new TaskCompletionSource();
+        _wantedRewrite = done;
+        _loop.Wake();
+        return done.Task;
     }
 
     /// <summary>Called regularly: looks whether the file has more free space than writes need.</summary>
@@ -108,6 +120,8 @@ internal sealed class Defragmenter : IDisposable
         // A request that arrives during a requested run gets the next one: this one may have copied what was deleted since.
         if (_served.Count == 0 && TakeRequests())
             Begin(Clean());
+        else if (_served.Count == 0 && Interlocked.Exchange(ref _wantedRewrite, null) is { } rewrite)
+            Begin(Rewrite(), rewrite);
         else if (_running is null && !_isDamaged && IsSurplusWorthwhile())
             Begin(MovePages(Defragmentation.Quick(_backend, PagesPerStep, FreeBytes - _surplus.Bytes), RestPerWork));
         if (_running is null)
@@ -141,6 +155,16 @@ internal sealed class Defragmenter : IDisposable
             yield return pause;
         foreach (bool hasWorked in FileCleaning.Erase(_backend, FileCleaning.StepBytes))
             yield return hasWorked ? TimeSpan.Zero : s_wait;
+    }
+
+    private IEnumerable<TimeSpan> Rewrite()
+    {
+        using IEnumerator<long> steps = FileCleaning.Rewrite(_backend, FileCleaning.StepBytes).GetEnumerator();
+        bool hasRoom;
+        while (TryCopy(steps, out hasRoom))
+            yield return TimeSpan.Zero;
+        if (!hasRoom)
+            throw new IOException("the disk has no room for a copy");
     }
 
     // The copy must not take the room that the log needs for its next segment.
@@ -180,9 +204,11 @@ internal sealed class Defragmenter : IDisposable
         return _served.Count > 0;
     }
 
-    private void Begin(IEnumerable<TimeSpan> next)
+    private void Begin(IEnumerable<TimeSpan> next, TaskCompletionSource? rewrite = null)
     {
         _running?.Dispose();
+        _rewrite?.SetResult();
+        _rewrite = rewrite;
         _running = next.GetEnumerator();
         (_began, _sizeBefore) = (_clock.GetTimestamp(), _backend.SizeBytes);
         if (_served.Count == 0)
@@ -234,8 +260,8 @@ internal sealed class Defragmenter : IDisposable
 
     private void Answer(Exception? problem)
     {
-        List<TaskCompletionSource> served = _served;
-        _served = [];
+        List<TaskCompletionSource> served = _rewrite is null ? _served : [.. _served, _rewrite];
+        (_served, _rewrite) = ([], null);
         foreach (TaskCompletionSource done in served)
         {
             if (problem is null)

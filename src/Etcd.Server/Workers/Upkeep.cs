@@ -5,6 +5,7 @@ using Etcd.Protocol.Errors;
 using Etcd.Server.Applying;
 using Etcd.Server.Capabilities;
 using Etcd.Server.Corruption;
+using Etcd.Server.Encrypting;
 using Etcd.Server.Leading;
 using Etcd.Server.Leases;
 using Etcd.Server.Loop;
@@ -54,6 +55,8 @@ internal sealed class Upkeep : IDisposable
         _timers.Every(FilePurger.Interval, "file purge", _purger.Look);
     }
 
+    public Defragmenter Defragmenter => _defragmenter;
+
     public void ScheduleCluster(LoopInbox inbox, StallWatch stalls, QuorumWatch quorum, ClusterCapabilities capabilities)
     {
         _timers.Every(_options.HeartbeatInterval, "raft tick", () => inbox.Tell(LoopEvent.Tick.Instance));
@@ -61,6 +64,8 @@ internal sealed class Upkeep : IDisposable
         _timers.Every(_options.ElectionTimeout, "quorum", quorum.Look);
         _timers.Every(ClusterCapabilities.Interval, "capabilities", () => capabilities.RefreshAsync(_stopping));
     }
+
+    public void ScheduleEncryption(KeyRotation rotation) => _timers.Every(KeyRotation.Interval, "encryption", rotation.Look);
 
     public void ScheduleMemory(MemoryAccountant memory) => _timers.Every(TimeSpan.FromSeconds(1), "memory", memory.Tick);
 

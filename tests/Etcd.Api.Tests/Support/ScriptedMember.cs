@@ -1,5 +1,6 @@
 using System.Text;
 using Etcd.Archive;
+using Etcd.Encryption;
 using Etcd.Foundation.Memory;
 using Etcd.Protocol.Raft;
 using Etcd.Protocol.Rpc;
@@ -66,6 +67,10 @@ internal sealed class ScriptedMember(bool isLearner = false, bool hasVersion = t
     public bool IsMemoryFull => false;
 
     public ArchiveStatus? Archive { get; set; }
+
+    public EncryptionStatus? Encryption { get; set; }
+
+    public Task<EncryptionStatus> RotateEncryptionKeyAsync(CancellationToken cancellationToken) => throw NotScripted();
 
     public IQuota Quota => throw NotScripted();
 

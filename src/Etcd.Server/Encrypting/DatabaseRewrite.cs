@@ -1,0 +1,45 @@
+using Etcd.Encryption;
+using Etcd.Server.Storage;
+using Etcd.Server.Workers;
+using Etcd.Store.Backend;
+
+namespace Etcd.Server.Encrypting;
+
+/// <summary>Has the database copied with the current data key, if the disk and the quota have room for that. One thread at a time.</summary>
+internal sealed class DatabaseRewrite(BatchingBackend backend, Defragmenter defragmenter, DiskReserve reserve, MemberOptions options)
+{
+    private Task? _copy;
+    private EncryptionProblem? _problem;
+
+    public string Path => options.DatabasePath;
+
+    /// <summary>The next <see cref="Advance"/> tries again what has failed.</summary>
+    public void Reset() => _problem = null;
+
+    /// <summary>Called while the database has another key.</summary>
+    /// <returns>What keeps it from being copied; null if nothing does.</returns>
+    public EncryptionProblem? Advance()
+    {
+        if (_copy?.Exception?.GetBaseException() is { } failure)
+            (_problem, _copy) = (new($"cannot rewrite the database: {failure.Message}", "run `etcdctl doctor`"), null);
+        if (_problem is null && _copy is not { IsCompleted: false } && (_problem = FindLackOfRoom()) is null)
+            _copy = defragmenter.RewriteAsync();
+        return _problem;
+    }
+
+    private EncryptionProblem? FindLackOfRoom()
+    {
+        long added = FileCleaning.BytesAddedByEncryption(backend), bytes = backend.NeededBytes + added;
+        // The alarm would stop the writes of the whole cluster.
+        if (added > 0 && bytes > backend.QuotaBytes - (backend.QuotaBytes / 20))
+        {
+            return new(
+                $"the encrypted database would take {bytes >> 20} MB of a quota of {backend.QuotaBytes >> 20} MB",
+                $"compact the history, or start the member with --quota-backend-bytes={2 * bytes}");
+        }
+        long needed = bytes + (2 * options.WalSegmentBytes);
+        return reserve.HasFree(needed)
+            ? null
+            : new("the disk has no room for a copy of the database", $"make {needed >> 20} MB free for {options.SnapDirectory}");
+    }
+}

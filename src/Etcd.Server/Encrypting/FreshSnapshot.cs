@@ -1,0 +1,52 @@
+using Etcd.Foundation.Logging;
+using Etcd.Protocol.Errors;
+using Etcd.Protocol.Rpc;
+using Etcd.Server.Applying;
+using Etcd.Server.Proposals;
+using Etcd.Server.Snapshots;
+using Etcd.Store.Apply;
+using Etcd.Wal;
+
+namespace Etcd.Server.Encrypting;
+
+/// <summary>Brings about a snapshot after which a start needs no file from before the request. One thread at a time.</summary>
+internal sealed class FreshSnapshot(
+    WriteAheadLog wal, SnapshotKeeper snapshots, ApplyInbox apply, AppliedPosition applied, Proposer proposer, Logger log)
+{
+    private ulong? _after;
+    private Task _proposal = Task.CompletedTask;
+
+    /// <summary>The next <see cref="Advance"/> begins a new request.</summary>
+    public void Reset() => _after = null;
+
+    /// <summary>Called until it returns true.</summary>
+    public bool Advance(CancellationToken stopping)
+    {
+        // The log keeps a segment until a snapshot lies beyond the first entry of the next one.
+        ulong after = _after ??= Math.Max(wal.LastIndex + 1, wal.TailFirstIndex);
+        if (applied.Index <= after)
+        {
+            if (_proposal.IsCompleted)
+                _proposal = ProposeAsync(after, stopping);
+            return false;
+        }
+        if (wal.SyncSnapshot() > after)
+            return true;
+        apply.Commands.Add(() => snapshots.RequestAfter(after));
+        return false;
+    }
+
+    // An idle cluster has no entry to take a snapshot at. Listing the alarms is one that every etcd knows, and that changes nothing.
+    private async Task ProposeAsync(ulong after, CancellationToken stopping)
+    {
+        try
+        {
+            while (applied.Index <= after)
+                await proposer.CarryOutAsync(RequestKind.Alarm, new AlarmRequest { Action = AlarmRequest.Types.AlarmAction.Get }, stopping);
+        }
+        catch (Exception failure) when (failure is EtcdException or OperationCanceledException)
+        {
+            log.Debug("failed to add an entry for a snapshot", LogField.Error(failure));
+        }
+    }
+}

@@ -1,0 +1,81 @@
+using Etcd.Encryption;
+using Etcd.Foundation.Files;
+using Etcd.Foundation.Logging;
+using Etcd.Server.Boot;
+using Etcd.Server.Capabilities;
+using Etcd.Server.Peers;
+using Etcd.Store.Backend;
+using Etcd.Store.Membership;
+using Etcd.Wal;
+
+namespace Etcd.Server.Encrypting;
+
+/// <summary>Opens the data keys of a starting member, and decides which one it writes with.</summary>
+internal sealed class KeysAtStart(IFileSystem files, MemberOptions options, IPeerCalls calls, TimeProvider clock, Logger log)
+{
+    private static readonly TimeSpan s_firstWait = TimeSpan.FromMilliseconds(250), s_longestWait = TimeSpan.FromSeconds(8);
+
+    private readonly Keyring _keys = options.Keys;
+
+    /// <summary>Repeats a step while a key's source is unavailable: after a power cut, Vault may well start later than etcd.</summary>
+    /// <exception cref="BootException">The key is missing, wrong or unusable.</exception>
+    public async Task<T> RetryAsync<T>(Func<Task<T>> step, CancellationToken cancellationToken)
+    {
+        for (TimeSpan wait = s_firstWait; ; wait = wait < s_longestWait ? 2 * wait : wait)
+        {
+            try
+            {
+                return await step();
+            }
+            catch (KeyException failure) when (failure.Error == KeyError.Unavailable)
+            {
+                log.Warn("waiting for the encryption key", LogField.Error(failure), ("fix", failure.Fix));
+            }
+            catch (KeyException failure)
+            {
+                throw new BootException(failure.Message, failure.Fix, cause: failure);
+            }
+            await Task.Delay(wait, clock, cancellationToken);
+        }
+    }
+
+    /// <summary>Before any file is changed. The key of the last segment is the one that the member wrote with; a restored directory has one
+    /// only in its database.</summary>
+    /// <exception cref="KeyException">The files are encrypted, and the keys do not open them.</exception>
+    public void Unlock(CancellationToken cancellationToken)
+    {
+        DataKey? ofDatabase = Open(DatabasePeek.ReadKeyHeader(files, options.DatabasePath), options.DatabasePath);
+        string? tail = WriteAheadLog.Exists(files, options.LogDirectory) ? WalReader.Segments(files, options.LogDirectory)[^1] : null;
+        if (((tail is null ? null : Open(WalReader.ReadKeyHeader(files, tail), tail)) ?? ofDatabase) is { } key)
+            _keys.Use(key);
+
+        DataKey? Open(byte[]? header, string path) => header is null ? null : _keys.Open(header, path, cancellationToken);
+    }
+
+    /// <summary>Makes a data key if there is none yet, or if the operator's keys have changed.</summary>
+    /// <param name="others">The other members, as far as they are known.</param>
+    /// <exception cref="BootException">This would switch encryption on, and another member cannot read encrypted snapshots.</exception>
+    public async Task ChooseAsync(IEnumerable<StoredMember> others, CancellationToken cancellationToken)
+    {
+        if (_keys.IsEmpty || (_keys.Current is { } present && _keys.IsUpToDate(present)))
+            return;
+        if (_keys.Current is null)
+            await RejectIfAnyCannotDecryptAsync([.. others], cancellationToken);
+        _keys.Use(_keys.Create(clock.GetUtcNow(), cancellationToken));
+    }
+
+    // A member that does not respond is no obstacle, or a cluster that was stopped as a whole could never switch.
+    private async Task RejectIfAnyCannotDecryptAsync(StoredMember[] others, CancellationToken cancellationToken)
+    {
+        var questions = new PeerQuestions(calls, clock, log);
+        PeerVersions?[] programs = await Task.WhenAll(others.Select(member => questions.VersionsAsync(member, cancellationToken)));
+        int unfit = Array.FindIndex(programs, static program => program is not null && !Feature.Encryption.IsSupportedBy(program));
+        if (unfit < 0)
+            return;
+        (StoredMember member, PeerVersions program) = (others[unfit], programs[unfit]!);
+        throw new BootException(
+            $"--encryption-key cannot be used in this cluster: member {member.Id:x} at {string.Join(',', member.PeerUrls)} runs "
+            + $"{(program.Features is null ? $"Go's etcd {program.Server}" : "an older version")}, which cannot read an encrypted snapshot",
+            "start this member without --encryption-key, run this program on every member, and then set the flag");
+    }
+}

@@ -4,6 +4,7 @@ using Etcd.Archive;
 using Etcd.Archive.Stores;
 using Etcd.Console;
 using Etcd.Console.Live;
+using Etcd.Encryption;
 using Etcd.Foundation;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
@@ -65,6 +66,7 @@ public sealed class EtcdServer : IRunningServer
     public static async Task<EtcdServer> StartAsync(ServerOptions options, Logger log, CancellationToken cancellationToken)
     {
         StartReport.Write(options, log);
+        Keyring keys = EncryptionSetup.OpenKeys(options, log);
         HeapLimit.Apply(options);
         if (options.MemoryLock)
             LockMemory();
@@ -82,7 +84,7 @@ public sealed class EtcdServer : IRunningServer
             (MemberOptions setup, IRegistry? found) = await DiscoverySetup.PrepareAsync(options, log, cancellationToken);
             using IRegistry? registryOfMembers = found;
             archive = options.ArchiveUrl.Length > 0 ? ObjectStores.Open(options.ArchiveUrl) : null;
-            setup = setup with { Archive = setup.Archive with { Store = archive } };
+            setup = setup with { Archive = setup.Archive with { Store = archive }, Keys = keys };
             member = await Member.StartAsync(
                 RealFileSystem.Instance, setup, peers.Links, new MemberMetrics(registry), TimeProvider.System, log, cancellationToken);
             await peers.ListenAsync(member, options.ListenPeerUrls, cancellationToken);

@@ -23,6 +23,7 @@ internal static class OptionRules
             ?? options.ListenPeerUrls.Concat(options.ListenClientUrls).Concat(options.ListenClientHttpUrls).Concat(options.ListenMetricsUrls)
                 .Select(CheckBinding).FirstOrDefault(static r => r is not null)
             ?? CheckAdvertised(options)
+            ?? EncryptionFlags.Check(options)
             ?? CheckCompaction(options, notices)
             ?? ArchiveFlags.Check(options, notices)
             ?? CheckRotation(options);

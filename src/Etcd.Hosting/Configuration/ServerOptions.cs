@@ -141,6 +141,12 @@ public sealed class ServerOptions
     /// False inside another program.</summary>
     internal bool OwnsProcess { get; set; }
 
+    /// <summary><c>file:PATH</c>, <c>vault:MOUNT/KEY</c> or <c>pkcs11:URI</c>, several with commas; empty leaves the data plain.</summary>
+    public string EncryptionKey { get; set; } = "";
+
+    /// <summary><c>file:PATH</c> of an RSA public key whose private key can decrypt everything; empty for none.</summary>
+    public string EncryptionRecoveryKey { get; set; } = "";
+
     /// <summary><c>--limits-file</c>; empty for none.</summary>
     public string LimitsFile { get; set; } = "";
 

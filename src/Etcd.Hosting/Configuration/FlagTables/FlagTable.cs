@@ -11,6 +11,7 @@ internal static class FlagTable
         .. DiscoveryFlags.All,
         .. UpkeepFlags.All,
         .. ArchiveFlags.All,
+        .. EncryptionFlags.All,
         .. SecurityFlags.All,
         .. LoggingFlags.All,
         .. V2Flags.All,

@@ -1,0 +1,78 @@
+using System.Text.RegularExpressions;
+using Etcd.Cryptography;
+using Etcd.Encryption.Sources.Files;
+using Etcd.Encryption.Sources.Tokens;
+using Etcd.Encryption.Sources.Vault;
+
+namespace Etcd.Encryption.Sources;
+
+/// <summary>Reads the values of <c>--encryption-key</c> and <c>--encryption-recovery-key</c>.</summary>
+/// <param name="environment">Looks up a variable.</param>
+public sealed partial class KeySources(Func<string, string?> environment)
+{
+    private const string Forms = "write file:PATH, vault:MOUNT/KEY or pkcs11:token=TOKEN;object=KEY?module-path=LIBRARY&pin-source=FILE";
+
+    public static KeySources OfProcess { get; } = new(Environment.GetEnvironmentVariable);
+
+    /// <summary>Checks only the syntax: a source is asked when a key is needed.</summary>
+    /// <param name="keys">Sources with commas between them; empty for none.</param>
+    /// <param name="recovery">A public key's file; empty for none.</param>
+    /// <exception cref="KeyException">A value is wrong.</exception>
+    public Keyring Open(string keys, string recovery = "") => Combine(Parse(keys), recovery);
+
+    /// <summary>Also reads every key file, so that a mistake shows at this start and not at the one that needs the file.</summary>
+    /// <param name="dataDirectories">Whoever gets these must not get a key with them.</param>
+    /// <param name="warn">Is told what is unsafe, and its fix.</param>
+    /// <exception cref="KeyException">A value or a key file is wrong.</exception>
+    public Keyring OpenForMember(string keys, string recovery, IEnumerable<string> dataDirectories, Action<string, string> warn)
+    {
+        List<IOperatorSource> sources = Parse(keys);
+        if (sources is [KeyFileSource first, ..] && first.IsRecoveryKey())
+        {
+            throw Invalid.Key(
+                $"{first.Location} is a private recovery key, which a member uses only to open its data",
+                $"put a key for daily use before it: --encryption-key file:NEW.key,{first.Location}");
+        }
+        foreach (IOperatorSource source in sources)
+            source.Review(dataDirectories, warn);
+        return Combine(sources, recovery);
+    }
+
+    private Keyring Combine(List<IOperatorSource> sources, string recovery)
+    {
+        recovery = recovery.Trim();
+        if (recovery.Length == 0)
+            return sources.Count == 0 ? Keyring.None : new Keyring(sources);
+        if (sources.Count == 0)
+            throw Invalid.Key("--encryption-recovery-key is set, and --encryption-key is not", "set --encryption-key, too");
+        if (!recovery.StartsWith(KeyPath.Scheme, StringComparison.Ordinal))
+            throw Invalid.Key("--encryption-recovery-key does not begin with file:", "write file:PATH, the path of an RSA public key");
+        return new Keyring(sources, new RecoverySource(KeyPath.Resolve(recovery, environment)));
+    }
+
+    private List<IOperatorSource> Parse(string keys)
+    {
+        if (string.IsNullOrWhiteSpace(keys))
+            return [];
+        if (!OpenSslLibrary.IsPresent)
+        {
+            throw Invalid.Key(
+                $"encryption needs OpenSSL: {OpenSslLibrary.Problem}",
+                "install it with apt-get install openssl, dnf install openssl-libs or apk add openssl");
+        }
+        return [.. CommaBeforeScheme().Split(keys.Trim()).Select(ParseOne)];
+    }
+
+    private IOperatorSource ParseOne(string text) => text[..(text.IndexOf(':', StringComparison.Ordinal) + 1)] switch
+    {
+        KeyPath.Scheme => new KeyFileSource(KeyPath.Resolve(text, environment)),
+        VaultSource.Scheme => new VaultSource(text, environment),
+        TokenUri.Scheme => new TokenSource(TokenUri.Parse(text, environment)),
+        _ when File.Exists(text) => throw Invalid.Key($"the encryption key {text} has no scheme", $"write file:{text}"),
+        // The text is not repeated: it may be the key itself.
+        _ => throw Invalid.Key("the encryption key does not begin with file:, vault: or pkcs11:", Forms),
+    };
+
+    [GeneratedRegex(@"\s*,\s*(?=file:|vault:|pkcs11:)")]
+    private static partial Regex CommaBeforeScheme();
+}

@@ -34,6 +34,7 @@ public sealed class PlantedBugTests
     [InlineData(nameof(PlantedBug.MembersAreNotCompared), 3)]
     [InlineData(nameof(PlantedBug.TransferWithoutEvidence), 3)]
     [InlineData(nameof(PlantedBug.ArchiveIgnoresLostRace), 3)]
+    [InlineData(nameof(PlantedBug.OldFilesGoTooEarly), 3)]
     public void Bug_BoundedNumberOfSeeds_IsFound(string bug, int members)
     {
         for (ulong seed = 1; seed <= MostSeeds; seed++)

@@ -1,6 +1,7 @@
 using Etcd.Archive;
 using Etcd.Archive.Reading;
 using Etcd.Archive.Recovery;
+using Etcd.Encryption;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Kv;
 using Etcd.Protocol.Rpc;
@@ -19,10 +20,10 @@ internal sealed record Restored(long Revision, IReadOnlyList<KeyValue> Keys)
 
     /// <inheritdoc cref="Timelines"/>
     /// <exception cref="ArchiveException">The archive does not give it.</exception>
-    public static Restored From(IObjectStore store, RecoveryTarget target)
+    public static Restored From(IObjectStore store, RecoveryTarget target, Keyring? keys = null)
     {
         RecoveryPlan plan = new RecoveryPlanner(store, Timelines(store)).PlanAsync(target, default).GetAwaiter().GetResult();
-        var replay = new Replay(plan, new CrashDisk(0), "/db", TimeProvider.System);
+        var replay = new Replay(plan, new CrashDisk(0), "/db", TimeProvider.System) { Keys = keys ?? Keyring.None };
         using ReplayedState state = replay.RunAsync(default).GetAwaiter().GetResult();
         var all = new RangeRequest { Key = ByteString.CopyFrom(0), RangeEnd = ByteString.CopyFrom(0) };
         if (state.Kv.Range(all.ToByteArray(), out RangeReply? reply) is { } refusal)

@@ -2,6 +2,7 @@ using Etcd.Archive;
 using Etcd.Archive.Format;
 using Etcd.Archive.Reading;
 using Etcd.Archive.Recovery;
+using Etcd.Encryption;
 using Etcd.Protocol.Kv;
 using Etcd.Simulation.Archiving;
 using Etcd.Simulation.Runs;
@@ -51,7 +52,8 @@ internal sealed class ArchiveChecker(World world)
             }
             world.Scheduler.RunUntil(world.Scheduler.Now + TimeSpan.FromSeconds(1));
         }
-        foreach (ArchiveException damage in new ArchiveCheck(timelines[0], progress: null).RunAsync(default).GetAwaiter().GetResult())
+        var check = new ArchiveCheck(timelines[0], progress: null) { Keys = new Keyring(world.KeySources) };
+        foreach (ArchiveException damage in check.RunAsync(default).GetAwaiter().GetResult())
             world.Findings.Add("archive: damaged", damage.Message);
         foreach (RecoverableSpan span in timelines[0].Spans)
         {
@@ -102,7 +104,7 @@ internal sealed class ArchiveChecker(World world)
         Restored restored;
         try
         {
-            restored = Restored.From(_bucket.Objects, new RecoveryTarget { Revision = revision });
+            restored = Restored.From(_bucket.Objects, new RecoveryTarget { Revision = revision }, new Keyring(world.KeySources));
         }
         catch (ArchiveException failure)
         {

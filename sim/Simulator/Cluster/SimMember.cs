@@ -1,3 +1,4 @@
+using Etcd.Encryption;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Offline.Restore;
@@ -25,6 +26,7 @@ internal sealed class SimMember
     private readonly Findings _findings;
     private readonly VirtualNetwork _network;
     private readonly SimProcess _machine;
+    private readonly SimRandom _keyChance;
     private CrashDisk _disk;
     private SimExecutor? _executor;
     private SimObserver? _observer;
@@ -43,6 +45,7 @@ internal sealed class SimMember
         network.Add(this);
         Promises = new PromiseChecker(options.Name, findings);
         Chance = SimRandom.For(seed, $"machine {number}");
+        _keyChance = SimRandom.For(seed, $"keys of machine {number}");
         Skew = TimeSpan.FromMilliseconds(Chance.Between(-3000, 3000));
         _disk = NewDisk(new CrashDisk((int)Chance.Next()));
         _machine = new SimProcess(scheduler, $"machine{number}") { Crashed = exception => findings.Add("simulator", exception.ToString()) };
@@ -58,6 +61,12 @@ internal sealed class SimMember
 
     /// <summary>For the next start.</summary>
     public MemberOptions Options => _options;
+
+    /// <summary>The operator's keys for the next start; none leaves the member's files plain.</summary>
+    public Func<IReadOnlyList<IKeySource>> KeySources { get; set; } = static () => [];
+
+    /// <summary>Why the last start failed; null if it did not.</summary>
+    public Exception? BootFailure { get; private set; }
 
     /// <summary>How far the machine's time of day is off.</summary>
     public TimeSpan Skew { get; private set; }
@@ -269,9 +278,9 @@ internal sealed class SimMember
         {
             var log = new Logger(new SimLogSink(process), LogLevel.Info, _clock);
             var links = new PeerLinks(Port, new PeerLine(_network, this, process));
-            Running = await Member.StartAsync(
-                new ForgetfulDisk(_disk), _options with { Executor = _executor }, links, _observer, _clock, log, CancellationToken.None);
-            (_hasStarted, MemberId) = (true, Running.MemberId);
+            MemberOptions options = _options with { Executor = _executor, Keys = new Keyring(KeySources(), random: _keyChance.Bytes) };
+            Running = await Member.StartAsync(new ForgetfulDisk(_disk), options, links, _observer, _clock, log, CancellationToken.None);
+            (_hasStarted, MemberId, BootFailure) = (true, Running.MemberId, null);
             SlowDisk(_diskLatency);
             Started?.Invoke(this);
             await Promises.StartedAsync(Running);
@@ -288,6 +297,7 @@ internal sealed class SimMember
 
     private void BootFailed(Exception exception)
     {
+        BootFailure = exception;
         _scheduler.Trace.Event(_scheduler.Now, Name, $"does not start: {exception.Message}");
         if (!_disk.IsOff && !_diskWasFaulty && !HasWrongData && (_hasStarted || !_options.JoinExisting))
         {

@@ -86,8 +86,9 @@ internal enum PlantedBug
     /// <summary>A leader with a slow disk transfers leadership to whoever is there, and so does its successor.</summary>
     TransferWithoutEvidence,
 
-    // From here on only a cluster that archives can show them.
-
-    /// <summary>A member that loses the race for a segment goes on as if it had written it.</summary>
+    /// <summary>In a cluster that archives: a member that loses the race for a segment goes on as if it had written it.</summary>
     ArchiveIgnoresLostRace,
+
+    /// <summary>In a cluster that encrypts: files with a former key are deleted before a snapshot has replaced them.</summary>
+    OldFilesGoTooEarly,
 }

@@ -25,6 +25,7 @@ internal sealed class ClusterRun
     private readonly List<WatchClient> _watchers = [];
     private readonly Operator _operator;
     private readonly ArchiveChecker? _archive;
+    private readonly EncryptionChecker? _encryption;
 
     private ClusterRun(RunPlan plan, TextWriter? text)
     {
@@ -34,6 +35,7 @@ internal sealed class ClusterRun
         _faults = new FaultInjector(_world);
         _operator = new Operator(_world);
         _archive = plan.Archives ? new ArchiveChecker(_world) : null;
+        _encryption = plan.Encrypts ? new EncryptionChecker(_world) : null;
     }
 
     /// <param name="text">Where to write what happens; null: nowhere.</param>
@@ -61,6 +63,8 @@ internal sealed class ClusterRun
             _scheduler.RunUntil(calmSince + s_calm, Failed);
         bool undecided = Check(calmSince);
         if (!Failed())
+            _encryption?.Check();
+        if (!Failed())
             _archive?.Check();
         if (!Failed())
             new LeadershipChecker(_world).Check();
@@ -84,6 +88,7 @@ internal sealed class ClusterRun
         var chance = SimRandom.For(_plan.Seed, "settings");
         _world.Settings = Settings(chance, World.InitialCluster(_plan.Members));
         _archive?.Begin();
+        _encryption?.Begin();
         for (int i = 0; i < _plan.Members; i++)
             _world.Add().Boot(chance.Between(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(500)));
         for (int i = 0; i < _plan.Clients; i++)

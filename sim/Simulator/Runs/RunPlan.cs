@@ -21,7 +21,10 @@ internal sealed record RunPlan(ulong Seed, int Members, int Clients, TimeSpan Lo
         new(seed, members, clients, load, FaultPlan.Draw(seed, members, load), bug);
 
     /// <summary>Every third seed archives. A planted bug elsewhere is looked for without that cost.</summary>
-    public bool Archives => Bug == PlantedBug.None ? Seed % 3 == 0 : Bug >= PlantedBug.ArchiveIgnoresLostRace;
+    public bool Archives => Bug == PlantedBug.None ? Seed % 3 == 0 : Bug == PlantedBug.ArchiveIgnoresLostRace;
+
+    /// <summary>Two seeds of five encrypt, and rotate their keys.</summary>
+    public bool Encrypts => Bug == PlantedBug.None ? Seed % 5 is 1 or 3 : Bug == PlantedBug.OldFilesGoTooEarly;
 
     /// <summary>The command that repeats this run.</summary>
     public string Command

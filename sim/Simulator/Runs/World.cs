@@ -1,3 +1,4 @@
+using Etcd.Encryption;
 using Etcd.Server;
 using Etcd.Simulation.Archiving;
 using Etcd.Simulation.Checkers;
@@ -67,6 +68,9 @@ internal sealed class World
     /// <summary>Null if the members do not archive.</summary>
     public SimBucket? Bucket { get; set; }
 
+    /// <summary>What members get at their next start; empty while they do not encrypt.</summary>
+    public IReadOnlyList<IKeySource> KeySources { get; set; } = [];
+
     public bool LoadIsOver { get; set; }
 
     /// <summary>Highest revision at which anybody asked for a compaction.</summary>
@@ -111,7 +115,7 @@ internal sealed class World
         int number = _machines++;
         MemberOptions options = For(number, Settings!) with { JoinExisting = joins, InitialCluster = joins ? initialCluster : Settings!.InitialCluster };
         options = options with { Archive = options.Archive with { Store = Bucket?.For(number) } };
-        var member = new SimMember(Scheduler, Network, number, options, Findings, Plan.Seed);
+        var member = new SimMember(Scheduler, Network, number, options, Findings, Plan.Seed) { KeySources = () => KeySources };
         Members.Add(member);
         member.Started += _feeds.Follow;
         Chroniclers.Add(new Chronicler(member, Log, Scheduler));

@@ -31,6 +31,8 @@ internal sealed class SimRandom(ulong seed)
     /// <summary>True in so many of 10 000 cases.</summary>
     public bool Chance(int perTenThousand) => Below(10_000) < perTenThousand;
 
+    public byte[] Bytes(int count) => [.. Enumerable.Range(0, count).Select(_ => (byte)Next())];
+
     public T Pick<T>(IReadOnlyList<T> from) => from[Below(from.Count)];
 
     private static ulong Mix(ulong value)

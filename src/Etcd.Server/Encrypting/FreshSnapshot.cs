@@ -1,3 +1,4 @@
+using Etcd.Foundation.FailPoints;
 using Etcd.Foundation.Logging;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
@@ -30,7 +31,9 @@ internal sealed class FreshSnapshot(
                 _proposal = ProposeAsync(after, stopping);
             return false;
         }
-        if (wal.SyncSnapshot() > after)
+        bool isTaken = wal.SyncSnapshot() > after;
+        Planted.Bug("OldFilesGoTooEarly", ref isTaken, wrong: true);
+        if (isTaken)
             return true;
         apply.Commands.Add(() => snapshots.RequestAfter(after));
         return false;

@@ -1,0 +1,85 @@
+using Etcd.Encryption;
+using Etcd.Protocol.Errors;
+using Etcd.Simulation.Cluster;
+using Etcd.Simulation.Runs;
+using Etcd.Simulation.Scheduling;
+using Etcd.TestKit.Keys;
+
+namespace Etcd.Simulation.Checkers;
+
+/// <summary>Switches encryption on, at the first start or under load, rotates keys and seals their source. In the end every member must be
+/// done, and no disk may hold what a client has written.</summary>
+internal sealed class EncryptionChecker(World world)
+{
+    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(90);
+
+    /// <summary>A hasty writer's key, and the tag that follows it in a record and in a request.</summary>
+    private static readonly byte[][] s_plainBytes = ["\n\u0003w/0\u0010"u8.ToArray(), "\n\u0003w/0\u0012"u8.ToArray()];
+
+    private readonly SimRandom _chance = SimRandom.For(world.Plan.Seed, "encryption");
+    private readonly MemoryKeySource _source = new();
+
+    /// <summary>Before the first member is added.</summary>
+    public void Begin()
+    {
+        TimeSpan at = _chance.Chance(3000) ? TimeSpan.Zero : _chance.Between(TimeSpan.Zero, world.Plan.Load / 2);
+        world.At(at, "encryption is switched on", () => world.KeySources = [_source]);
+        while ((at += _chance.Between(TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(3))) < world.Plan.Load)
+            world.At(at, "a key is used", Disturb);
+        world.At(world.Plan.Load, "the key is unsealed", () => _source.IsSealed = false);
+    }
+
+    public void Check()
+    {
+        for (TimeSpan end = world.Scheduler.Now + s_patience; !Wanted.All(IsDone) && world.Findings.All.Count == 0;)
+        {
+            if (world.Scheduler.Now >= end)
+            {
+                world.Findings.Add("encryption: not done", string.Join("; ", Wanted.Where(member => !IsDone(member)).Select(Describe)));
+                return;
+            }
+            RestartOnePlainMember();
+            world.Scheduler.RunUntil(world.Scheduler.Now + TimeSpan.FromSeconds(3));
+        }
+        foreach (SimMember member in Wanted)
+        {
+            foreach (string path in s_plainBytes.SelectMany(bytes => FileSearch.Find(member.Disk, "/data", bytes)))
+                world.Findings.Add("encryption: plain data", $"{member.Name} is done, and {path} holds a key");
+        }
+    }
+
+    private IEnumerable<SimMember> Wanted => world.Members.Where(static member => member.IsWanted);
+
+    private static bool IsDone(SimMember member) => member.Running is { IsReady: true, Encryption.IsDone: true };
+
+    private static string Describe(SimMember member) => member.Running?.Encryption is { } status
+        ? $"{member.Name}: {string.Join(' ', status.PlainFiles.Concat(status.OldKeyFiles))} {status.Problem}"
+        : $"{member.Name}: off";
+
+    private void Disturb()
+    {
+        _source.IsSealed = _chance.Chance(1000);
+        if (!RestartOnePlainMember() && world.PickMember(_chance) is { Running: { } member, Process: { } process })
+            process.Soon("rotate", () => _ = RotateAsync(member));
+    }
+
+    private bool RestartOnePlainMember()
+    {
+        SimMember? plain = world.Members.Find(static member => member.Running is { Encryption: null });
+        plain?.Restart();
+        return plain is not null;
+    }
+
+    private async Task RotateAsync(Server.Member member)
+    {
+        try
+        {
+            await member.RotateEncryptionKeyAsync(CancellationToken.None);
+        }
+        catch (Exception failure)
+        {
+            if (failure is not (KeyException { Error: KeyError.Unavailable } or IOException or EtcdException))
+                world.Findings.Add("encryption: rotation failed", failure.ToString());
+        }
+    }
+}

@@ -77,8 +77,8 @@ public sealed class DamageTests
     [Fact]
     public async Task Object_OfALaterVersion_IsNotCalledDamaged()
     {
-        _archive.Replace(GoldenArchive.Names.Segment(9), "etcd-archive 1 ", "etcd-archive 2 ");
-        Assert.Equal(ArchiveError.Rejected, (await AssertFailsAsync(new(), "has format version 2")).Error);
+        _archive.Replace(GoldenArchive.Names.Segment(9), "etcd-archive 1 ", "etcd-archive 3 ");
+        Assert.Equal(ArchiveError.Rejected, (await AssertFailsAsync(new(), "has format version 3")).Error);
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using Etcd.Encryption;
+using Etcd.Foundation;
 using Etcd.Server.Storage;
 using Etcd.Server.Workers;
 using Etcd.Store.Backend;
@@ -21,7 +22,10 @@ internal sealed class DatabaseRewrite(BatchingBackend backend, Defragmenter defr
     public EncryptionProblem? Advance()
     {
         if (_copy?.Exception?.GetBaseException() is { } failure)
-            (_problem, _copy) = (new($"cannot rewrite the database: {failure.Message}", "run `etcdctl doctor`"), null);
+        {
+            string fix = failure is CorruptException ? "replace this member" : $"check the disk of {options.SnapDirectory}, and make room";
+            (_problem, _copy) = (new($"cannot rewrite the database: {failure.Message}", fix), null);
+        }
         if (_problem is null && _copy is not { IsCompleted: false } && (_problem = FindLackOfRoom()) is null)
             _copy = defragmenter.RewriteAsync();
         return _problem;
@@ -37,7 +41,7 @@ internal sealed class DatabaseRewrite(BatchingBackend backend, Defragmenter defr
                 $"the encrypted database would take {bytes >> 20} MB of a quota of {backend.QuotaBytes >> 20} MB",
                 $"compact the history, or start the member with --quota-backend-bytes={2 * bytes}");
         }
-        long needed = bytes + (2 * options.WalSegmentBytes);
+        long needed = bytes + (bytes / 4) + (2 * options.WalSegmentBytes);
         return reserve.HasFree(needed)
             ? null
             : new("the disk has no room for a copy of the database", $"make {needed >> 20} MB free for {options.SnapDirectory}");

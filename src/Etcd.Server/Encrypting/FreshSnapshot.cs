@@ -20,32 +20,33 @@ internal sealed class FreshSnapshot(
     /// <summary>The next <see cref="Advance"/> begins a new request.</summary>
     public void Reset() => _after = null;
 
-    /// <summary>Called until it returns true.</summary>
-    public bool Advance(CancellationToken stopping)
+    /// <summary>Called until it returns the snapshot's index.</summary>
+    public ulong? Advance(CancellationToken stopping)
     {
         // The log keeps a segment until a snapshot lies beyond the first entry of the next one.
-        ulong after = _after ??= Math.Max(wal.LastIndex + 1, wal.TailFirstIndex);
-        if (applied.Index <= after)
+        ulong after = _after ??= Math.Max(wal.LastIndex + 1, wal.TailFirstIndex), taken = wal.SyncSnapshot();
+        Planted.Bug("OldFilesGoTooEarly", ref taken, ulong.MaxValue);
+        if (taken > after)
         {
-            if (_proposal.IsCompleted)
-                _proposal = ProposeAsync(after, stopping);
-            return false;
+            Reset();
+            return taken;
         }
-        bool isTaken = wal.SyncSnapshot() > after;
-        Planted.Bug("OldFilesGoTooEarly", ref isTaken, wrong: true);
-        if (isTaken)
-            return true;
-        apply.Commands.Add(() => snapshots.RequestAfter(after));
-        return false;
+        if (applied.Index > after)
+            apply.Commands.Add(snapshots.Request);
+        if (_proposal.IsCompleted)
+            _proposal = ProposeAsync(after, stopping);
+        return null;
     }
 
-    // An idle cluster has no entry to take a snapshot at. Listing the alarms is one that every etcd knows, and that changes nothing.
+    // An idle cluster has no entry to take a snapshot at, nor the one after it that the archive waits for. Listing the alarms is an
+    // entry that every etcd knows, and that changes nothing.
     private async Task ProposeAsync(ulong after, CancellationToken stopping)
     {
         try
         {
-            while (applied.Index <= after)
+            do
                 await proposer.CarryOutAsync(RequestKind.Alarm, new AlarmRequest { Action = AlarmRequest.Types.AlarmAction.Get }, stopping);
+            while (applied.Index <= after);
         }
         catch (Exception failure) when (failure is EtcdException or OperationCanceledException)
         {

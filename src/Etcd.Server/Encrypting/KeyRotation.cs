@@ -1,5 +1,4 @@
 using Etcd.Encryption;
-using Etcd.Foundation.FailPoints;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Threading;
@@ -118,11 +117,11 @@ internal sealed class KeyRotation : IDisposable
         {
             DataKey key = _keys.Create(_clock.GetUtcNow(), _stopping);
             _wal.ChangeKey(key);
-            FailPoint.Reach("encryptionAfterLogKeyChange");
             _keys.Use(key);
             _log.Info("rotating the data key", ("data-key", key.Id), ("former-data-key", _status.Key.Id));
             _keyProblem = null;
-            TryAgain();
+            _snapshot.Reset();
+            _database.Reset();
             Rewrite();
             request.TrySetResult(_status);
         }
@@ -148,14 +147,7 @@ internal sealed class KeyRotation : IDisposable
         Report(_keyProblem, problem);
         _keyProblem = problem;
         _checkedAt = _clock.GetTimestamp();
-        TryAgain();
-    }
-
-    private void TryAgain()
-    {
-        _snapshot.Reset();
         _database.Reset();
-        _rewriteProblem = null;
     }
 
     private void Rewrite()
@@ -165,11 +157,10 @@ internal sealed class KeyRotation : IDisposable
         try
         {
             _outdated = _files.Find(key);
-            if (_outdated.Exists(static file => file.Kind is not (FileKind.Database or FileKind.BeforeRestore)) && _snapshot.Advance(_stopping))
+            if (_outdated.Exists(static file => file.Kind is not (FileKind.Database or FileKind.BeforeRestore))
+                && _snapshot.Advance(_stopping) is { } startIndex)
             {
-                FailPoint.Reach("encryptionBeforeDelete");
-                _files.Delete(_outdated);
-                FailPoint.Reach("encryptionAfterDelete");
+                _files.Delete(_outdated, startIndex);
                 _outdated = _files.Find(key);
             }
             _rewriteProblem = _outdated.Exists(static file => file.Kind == FileKind.Database) ? _database.Advance() : BeforeRestoreProblem();

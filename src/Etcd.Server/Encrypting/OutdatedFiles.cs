@@ -64,12 +64,15 @@ internal sealed class OutdatedFiles(IFileSystem files, MemberOptions options, Ba
         }
     }
 
-    /// <summary>Once a start would begin at a snapshot with the current key. Segments that the log still holds stay.</summary>
-    public void Delete(IEnumerable<OutdatedFile> outdated)
+    /// <summary>Deletes those that a start does not need. Segments that the log still holds stay.</summary>
+    /// <param name="startIndex">Of the snapshot that a start would begin at. If it came from the leader, it may have a former key.</param>
+    public void Delete(IEnumerable<OutdatedFile> outdated, ulong startIndex)
     {
         bool isLogInUse = false;
         foreach ((string path, FileKind kind, _) in outdated.Where(static file => file.Kind is FileKind.Segment or FileKind.Expendable))
         {
+            if (SnapshotDirectory.IndexOf(path) >= startIndex)
+                continue;
             using IFile? segment = kind == FileKind.Segment ? files.OpenFile(path, FileOpenMode.ReadWrite) : null;
             if (segment is not null && (isLogInUse = isLogInUse || !segment.TryLock(FileLockKind.OpenFileDescription)))
                 continue;

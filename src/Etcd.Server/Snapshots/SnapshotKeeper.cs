@@ -38,8 +38,8 @@ internal sealed class SnapshotKeeper(
     /// <summary>The next <see cref="Consider"/> takes one whatever was applied since the last.</summary>
     public void Force() => _dueAtOnce = true;
 
-    /// <summary>Makes one due, unless the last was taken after this index. It waits for <see cref="DelayWhile"/> like any other.</summary>
-    public void RequestAfter(ulong index) => _isRequested |= _lastIndex <= index;
+    /// <summary>Makes one due, unless one is under way. It waits for <see cref="DelayWhile"/> like any other.</summary>
+    public void Request() => _isRequested |= _captured is null && _writing is not { IsFinished: false };
 
     /// <summary>Apply thread, between batches: takes a snapshot if one is due.</summary>
     public void Consider(ulong appliedIndex, ulong appliedTerm)

@@ -49,6 +49,11 @@ public sealed class SnapshotDirectory(IFileSystem files, string directory, Snaps
     /// <summary>What <see cref="Keyring.Open"/> takes for a .snap file; null if it is plain, or its start is damaged.</summary>
     public static byte[]? ReadKeyHeader(IFileSystem files, string path) => EncryptedSnapshotFile.ReadKeyHeader(files, path);
 
+    /// <returns>The index in the name of a .snap file; null for any other file.</returns>
+    public static ulong? IndexOf(string path) =>
+        path.EndsWith(SnapSuffix, StringComparison.Ordinal) && Path.GetFileNameWithoutExtension(path).Split('-') is [_, var digits]
+        && ulong.TryParse(digits, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out ulong index) ? index : null;
+
     /// <summary>Removes what an interrupted download or defragmentation left.</summary>
     /// <returns>The paths removed.</returns>
     public IReadOnlyList<string> RemoveLeftovers()

@@ -15,7 +15,7 @@ internal static class SnapshotFileCodec
     {
         (IEnumerable<ReadOnlyMemory<byte>> snapshot, int bytes) = EncodeSnapshot(metadata, dataBytes, data);
         uint crc = snapshot.Aggregate(0u, static (crc, piece) => Crc32C.Update(crc, piece.Span));
-        return snapshot.Prepend(Length(DataField, bytes)).Prepend(Checksum(crc));
+        return snapshot.Prepend((byte[])[.. Checksum(crc).Span, .. Length(DataField, bytes).Span]);
     }
 
     /// <summary>With the checksum last, for data that differs each time it is read.</summary>

@@ -6,6 +6,7 @@ using Etcd.Store.Backend;
 using Etcd.Store.Mvcc;
 using Etcd.Store.Tests.Backend;
 using Etcd.TestKit.Disks;
+using Etcd.TestKit.Keys;
 using Google.Protobuf;
 
 namespace Etcd.Store.Tests.Mvcc;
@@ -14,14 +15,16 @@ namespace Etcd.Store.Tests.Mvcc;
 internal sealed class StoreFixture : IDisposable
 {
     private readonly MvccOptions _options;
+    private readonly BackendOptions? _backendOptions;
     private ulong _index;
 
-    public StoreFixture(CrashDisk? disk = null, MvccOptions? options = null, FakeLeases? leases = null)
+    public StoreFixture(CrashDisk? disk = null, MvccOptions? options = null, FakeLeases? leases = null, bool encrypts = false)
     {
+        _backendOptions = encrypts ? BackendFixture.Options with { Keys = MemoryKeySource.NewKeyring() } : null;
         Disk = disk ?? BackendFixture.NewDisk();
         Leases = leases ?? new FakeLeases();
         _options = options ?? new MvccOptions();
-        Backend = BackendFixture.Open(Disk);
+        Backend = BackendFixture.Open(Disk, _backendOptions);
         _index = Backend.ConsistentIndex;
         Store = MvccStore.Open(Backend, Leases, _options);
     }
@@ -120,7 +123,7 @@ internal sealed class StoreFixture : IDisposable
         Store.Dispose();
         Backend.Dispose();
         Leases.Forget();
-        Backend = BackendFixture.Open(Disk);
+        Backend = BackendFixture.Open(Disk, _backendOptions);
         _index = Backend.ConsistentIndex;
         Store = MvccStore.Open(Backend, Leases, _options);
     }

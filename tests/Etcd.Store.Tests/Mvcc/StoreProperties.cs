@@ -11,15 +11,17 @@ namespace Etcd.Store.Tests.Mvcc;
 public class StoreProperties
 {
     [Theory]
-    [InlineData(1)]
-    [InlineData(2)]
-    [InlineData(3)]
-    [InlineData(4)]
-    public void AnyHistory_StoreAndTwin_Agree(int seed)
+    [InlineData(1, false)]
+    [InlineData(2, false)]
+    [InlineData(3, false)]
+    [InlineData(4, false)]
+    [InlineData(5, true)]
+    [InlineData(6, true)]
+    public void AnyHistory_StoreAndTwin_Agree(int seed, bool encrypts)
     {
         var random = new Random(seed);
         var twin = new NaiveStore();
-        using var fixture = new StoreFixture(options: new MvccOptions { CompactionBatchLimit = 7 });
+        using var fixture = new StoreFixture(options: new MvccOptions { CompactionBatchLimit = 7 }, encrypts: encrypts);
         fixture.Leases.Granted.UnionWith([1, 2]);
         for (int step = 0; step < 600; step++)
         {

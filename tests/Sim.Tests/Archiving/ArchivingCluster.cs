@@ -1,6 +1,7 @@
 using Etcd.Archive;
 using Etcd.Archive.Reading;
 using Etcd.Archive.Recovery;
+using Etcd.Encryption;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
 using Etcd.Server;
@@ -62,6 +63,9 @@ internal sealed class ArchivingCluster
 
     public IReadOnlyList<SimMember> Members { get; }
 
+    /// <summary>What <see cref="Restore"/> opens the archive with.</summary>
+    public Keyring Keys { get; set; } = Keyring.None;
+
     /// <summary>The highest that a put was acknowledged with.</summary>
     public long Revision { get; private set; }
 
@@ -94,6 +98,16 @@ internal sealed class ArchivingCluster
         }
     }
 
+    /// <summary>Runs a call in a member's turn, and the clock until it has ended.</summary>
+    public T Call<T>(SimMember machine, Func<Member, Task<T>> call)
+    {
+        Task<T>? running = null;
+        machine.Process!.Soon("call", () => running = call(machine.Running!));
+        _scheduler.RunUntil(_scheduler.Now + TimeSpan.FromSeconds(30), () => running is { IsCompleted: true });
+        Assert.True(running is { IsCompleted: true }, "the call did not end");
+        return running.GetAwaiter().GetResult();
+    }
+
     public void Kill()
     {
         foreach (SimMember member in Members)
@@ -109,7 +123,7 @@ internal sealed class ArchivingCluster
     /// <returns>The revision that was restored, after its keys were counted.</returns>
     public long Restore(RecoveryTarget? target = null)
     {
-        Restored restored = Restored.From(Bucket.Objects, target ?? new RecoveryTarget());
+        Restored restored = Restored.From(Bucket.Objects, target ?? new RecoveryTarget(), Keys);
         Assert.Equal(restored.Revision - 1, restored.Keys.Count);
         return restored.Revision;
     }

@@ -1,0 +1,102 @@
+using Etcd.Encryption;
+using Etcd.Foundation.Files;
+using Etcd.Server.Boot;
+using Etcd.Simulation.Cluster;
+using Etcd.TestKit.Keys;
+
+namespace Etcd.Simulation.Tests.Encrypting;
+
+public sealed class KeyTroubleTests
+{
+    [Theory]
+    [InlineData(null, null, "/data/member/snap/db is encrypted, and no key was given")]
+    [InlineData("other", null, "wrong encryption key: /data/member/snap/db needs first")]
+    [InlineData("first", "envelope", "the encrypted data key is damaged")]
+    [InlineData("first", "record", "the encrypted record of revision 2 was altered; the key is right")]
+    [InlineData("first", "snap", "snap: crc mismatch")]
+    public void Start_MissingKeyWrongKeyOrDamage_SaysWhichAndChangesNoFile(string? key, string? damage, string message)
+    {
+        var secrets = new SecretCluster(1, settings: static options => options with { SnapshotCount = 1000, MaxSnapshotFiles = 1 });
+        SimMember member = secrets.Members[0];
+        secrets.WriteSecrets();
+        secrets.SwitchOn();
+        secrets.Restart(member, secrets.Source);
+        member.Kill();
+        member.Disk.DeleteFile("/data/member/snap/db.tmp.reserve");
+        Damage(member.Disk, damage);
+        string[] before = SecretCluster.Fingerprint(member);
+
+        member.HasWrongData = true;
+        secrets.Restart(member, key is null ? [] : [new MemoryKeySource(key)]);
+        Assert.StartsWith(message, Assert.IsType<BootException>(member.BootFailure).Message);
+        Assert.Equal(before, SecretCluster.Fingerprint(member));
+    }
+
+    [Fact]
+    public void SealedSource_AMemberServes_RejectsARotation_AndAStartWaits()
+    {
+        var secrets = new SecretCluster(members: 1);
+        SimMember member = secrets.Members[0];
+        secrets.SwitchOn();
+        secrets.Source.IsSealed = true;
+        secrets.Cluster.Idle(61);
+        secrets.WriteSecrets();
+        Assert.Equal("unseal it", member.Running!.Encryption!.Problem?.Fix);
+        Assert.Equal(KeyError.Unavailable, Assert.Throws<KeyException>(() => secrets.Rotate(member)).Error);
+        Assert.True(member.Running.Encryption.IsDone);
+
+        secrets.Restart(member, secrets.Source);
+        secrets.Cluster.Idle(60);
+        Assert.True(member.Running is null && member.BootFailure is null);
+        secrets.Source.IsSealed = false;
+        secrets.WaitUntilDone();
+        secrets.AssertSecrets(member);
+    }
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData("other")]
+    public void Snapshot_ForAMemberWithoutTheKey_IsRejectedUntilItHasIt(string? key)
+    {
+        var secrets = new SecretCluster();
+        SimMember late = secrets.Members[2];
+        IKeySource[] own = key is null ? [] : [new MemoryKeySource(key)];
+        secrets.Restart(secrets.Members[0], secrets.Source);
+        secrets.Restart(secrets.Members[1], secrets.Source);
+        late.Kill();
+        secrets.Cluster.Idle(5);
+        secrets.WriteSecrets();
+        secrets.Cluster.Write(40);
+        secrets.Restart(late, own);
+        secrets.Cluster.Idle(10);
+        Assert.Equal(1, late.Running!.Kv.CurrentRevision);
+
+        secrets.Restart(late, [secrets.Source, .. own]);
+        secrets.WaitUntilDone();
+        secrets.AssertSecrets(late);
+        Assert.Empty(SecretCluster.FilesWithSecrets(late));
+        Assert.NotEqual(secrets.Members[0].Running!.Encryption!.Key.Id, late.Running.Encryption!.Key.Id);
+    }
+
+    private static void Damage(IFileSystem disk, string? what)
+    {
+        const string Snap = "/data/member/snap";
+        (string Path, byte[] After)? place = what switch
+        {
+            "envelope" => ($"{Snap}/db", "\"keyName\":\"fi"u8.ToArray()),
+            "record" => ($"{Snap}/db", [2, (byte)'_', .. new byte[9]]),
+            "snap" => ($"{Snap}/{disk.List(Snap).Single(static name => name.EndsWith(".snap", StringComparison.Ordinal))}", "]}"u8.ToArray()),
+            _ => null,
+        };
+        if (place is not var (path, after))
+            return;
+        byte[] content = FileSearch.Read(disk, path);
+        using IFile file = disk.OpenFile(path, FileOpenMode.ReadWrite);
+        for (int at = 0; content.AsSpan(at).IndexOf(after) is >= 0 and var found;)
+        {
+            at += found + after.Length;
+            file.Write(at + 8, [(byte)~content[at + 8]]);
+        }
+        file.Sync();
+    }
+}

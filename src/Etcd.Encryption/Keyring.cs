@@ -82,7 +82,7 @@ public sealed class Keyring(IReadOnlyList<IKeySource> sources, IKeySource? recov
     {
         string needed = string.Join(" or ", envelope.Keys.Select(static wrapped => wrapped.KeyName));
         if (IsEmpty)
-            throw new KeyException(KeyError.Missing, $"{path} is encrypted, and no key was given", $"set --encryption-key to {needed}");
+            throw new KeyException(KeyError.Missing, $"{path} is encrypted, and no key was given", $"give {needed} with --encryption-key");
         KeyException? unusable = null;
         foreach (IKeySource source in sources)
         {

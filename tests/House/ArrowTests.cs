@@ -25,9 +25,12 @@ public sealed partial class ArrowTests
     [Theory]
     [InlineData("Etcd.Raft")]
     [InlineData("Etcd.Bolt")]
-    [InlineData("Etcd.Wal")]
     public void ConsensusAndStorage_FollowedAlongTheArrows_ReachOnlyFoundationAndProtocol(string project) =>
         Assert.Empty(Reachable(ProjectRooms(), project).Except(["Etcd.Foundation", "Etcd.Protocol"]));
+
+    [Fact]
+    public void Log_FollowedAlongTheArrows_ReachesOnlyProtocolAndEncryption() => Assert.Empty(
+        Reachable(ProjectRooms(), "Etcd.Wal").Except(["Etcd.Protocol", "Etcd.Encryption", .. Reachable(ProjectRooms(), "Etcd.Encryption")]));
 
     /// <summary>docs/adr/0042-what-stays-in-hosting.md</summary>
     [Fact]

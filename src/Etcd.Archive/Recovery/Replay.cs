@@ -17,7 +17,8 @@ public sealed class Replay(RecoveryPlan plan, IFileSystem files, string database
     /// <summary>Half for objects that are read ahead, half for writes that wait for their commit.</summary>
     public long BufferBytes { get; init; } = 64 << 20;
 
-    /// <summary>Opens encrypted objects and databases. The file keeps the key of its base, or stays plain.</summary>
+    /// <summary>Opens encrypted objects and databases. The file keeps the key of its base. A plain one gets the current key, if there
+    /// is one, before any entry is applied.</summary>
     public Keyring Keys { get; init; } = Keyring.None;
 
     public IProgress<ArchiveProgress>? Progress { get; init; }
@@ -43,6 +44,8 @@ public sealed class Replay(RecoveryPlan plan, IFileSystem files, string database
             (BaseHeader start, byte[] v2Document) = await CopyAnyBaseAsync(cancellationToken);
             Progress?.Report(new ArchiveProgress(ArchiveStep.Index, 0, 1));
             state = Open(start, v2Document);
+            if (state.Key is null && Keys.Current is not null)
+                state.Encrypt();
             CheckMark(state, start.Mark, _reader.Names.Base(start.Name));
             await ApplySegmentsAsync(start, state, cancellationToken);
             state.Settle(cancellationToken);

@@ -80,6 +80,8 @@ public sealed class ReplayedState : IDisposable
         _backend.Dispose();
     }
 
+    internal void Encrypt() => _backend.Defragment();
+
     /// <param name="entry">The stores may keep its data.</param>
     internal void Apply(in Entry entry, long unixNanoseconds)
     {

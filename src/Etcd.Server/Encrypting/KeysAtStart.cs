@@ -64,7 +64,7 @@ internal sealed class KeysAtStart(IFileSystem files, MemberOptions options, IPee
         _keys.Use(_keys.Create(clock.GetUtcNow(), cancellationToken));
     }
 
-    // A member that does not respond is no obstacle, or a cluster that was stopped as a whole could never switch.
+    // A member that does not respond is skipped, or a cluster that was stopped as a whole could never switch.
     private async Task RejectIfAnyCannotDecryptAsync(StoredMember[] others, CancellationToken cancellationToken)
     {
         var questions = new PeerQuestions(calls, clock, log);

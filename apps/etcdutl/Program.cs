@@ -1,4 +1,5 @@
 using Etcd.Archive;
+using Etcd.Audit;
 using Etcd.Bolt;
 using Etcd.Cli;
 using Etcd.Foundation;
@@ -31,6 +32,10 @@ internal static class Program
             return Complain(terminal, refused.Message, refused.Cure);
         }
         catch (ArchiveException refused)
+        {
+            return Complain(terminal, refused.Message, refused.Fix);
+        }
+        catch (AuditException refused)
         {
             return Complain(terminal, refused.Message, refused.Fix);
         }

@@ -146,3 +146,21 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: etcd}
             exp_annotations: {summary: no trial restore from the archive of etcd has passed for more than two intervals}
+
+  - interval: 1m
+    input_series:
+      - {series: 'etcd_audit_failing{job="etcd", instance="a"}', values: 0x5 1x5 0x60}
+      - {series: 'etcd_audit_lost_lines_total{job="etcd", instance="b"}', values: 0x20 7x50}
+    alert_rule_test:
+      - {alertname: EtcdAuditLogIncomplete, eval_time: 4m}
+      - alertname: EtcdAuditLogIncomplete
+        eval_time: 9m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: etcd, instance: a}
+            exp_annotations: {summary: 'etcd member a cannot write its audit log, or has lost lines'}
+      - alertname: EtcdAuditLogIncomplete
+        eval_time: 25m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: etcd, instance: b}
+            exp_annotations: {summary: 'etcd member b cannot write its audit log, or has lost lines'}
+      - {alertname: EtcdAuditLogIncomplete, eval_time: 60m}

@@ -144,6 +144,17 @@ groups:
         annotations:
           summary: 'no trial restore from the archive of {{ $labels.job }} has passed for more than two intervals'
 
+      # Only members with --audit-log-path have these metrics. What a crash lost is there from the first scrape, so it is no increase.
+      - alert: EtcdAuditLogIncomplete
+        expr: >-
+          etcd_audit_failing > 0
+          or increase(etcd_audit_lost_lines_total[15m]) > 0
+          or (etcd_audit_lost_lines_total > 0 unless etcd_audit_lost_lines_total offset 15m > 0)
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: 'etcd member {{ $labels.instance }} cannot write its audit log, or has lost lines'
+
       # Needs node_exporter on the members' machines.
       - alert: EtcdDiskFull
         expr: node_filesystem_avail_bytes{mountpoint=~"/|/var.*|.*etcd.*"} / node_filesystem_size_bytes < 0.1

@@ -38,7 +38,14 @@ public sealed class EtcdApi : IDisposable
         ArchiveMetrics.Register(registry, member, clock);
         Recorder.Add(new HttpCallMetrics(registry));
         Records = new CallRecords(Recorder);
-        var pipeline = new RequestPipeline(member, Limits, Recorder);
+        if (member.Audit is { } log)
+        {
+            var audit = new CallAudit(log, clock);
+            audit.Register(registry);
+            Records.Add(audit);
+            Records.Blocking = audit.Blocks ? audit : null;
+        }
+        var pipeline = new RequestPipeline(member, Limits, Recorder, Records);
         var callers = new Callers(member);
         Rights = new Rights(member, callers, options);
         Rpc[] routes = [.. CreateRoutes(callers, metrics, registry)];

@@ -11,6 +11,7 @@ using Etcd.Foundation.Logging;
 using Etcd.Foundation.Memory;
 using Etcd.Foundation.Metrics;
 using Etcd.Grpc.Server;
+using Etcd.Hosting.Auditing;
 using Etcd.Hosting.Configuration;
 using Etcd.Hosting.Discovery;
 using Etcd.Hosting.Listening;
@@ -42,6 +43,7 @@ public sealed class EtcdServer : IRunningServer
     private readonly Task _limitsWatch;
     private Task _heapWatch = Task.CompletedTask;
     private IObjectStore? _archive;
+    private CheckpointCopier? _checkpoints;
 
     private EtcdServer(Member member, EtcdApi api, WebConsole? console, GrpcHost host, PeerSide peers, TransportPolicies policies, CallTraces? traces, CertificateExpiry expiry, LimitsFile? limits, Logger log)
     {
@@ -71,6 +73,8 @@ public sealed class EtcdServer : IRunningServer
         if (options.MemoryLock)
             LockMemory();
         LimitsFile? limits = options.LimitsFile.Length > 0 ? new LimitsFile(options.LimitsFile, log.For("hosting")) : null;
+        if (options.Member.Audit.Path.Length > 0 && options.AuditPolicyFile.Length > 0)
+            options.Member.Audit.Policy = PolicyFile.Read(options.AuditPolicyFile);
         using ListenSockets sockets = ReservedListeners.Take(options);
         TransportPolicies policies = TransportPolicies.Load(options, log, TimeProvider.System);
         CallTraces? traces = CallTraces.Start(options.Tracing, log);
@@ -87,6 +91,8 @@ public sealed class EtcdServer : IRunningServer
             setup = setup with { Archive = setup.Archive with { Store = archive }, Keys = keys };
             member = await Member.StartAsync(
                 RealFileSystem.Instance, setup, peers.Links, new MemberMetrics(registry), TimeProvider.System, log, cancellationToken);
+            if (member.Audit is { PublicKey: var publicKey })
+                log.For("server/audit").Info("writing the audit log", ("path", setup.Audit.Path), ("public-key", publicKey));
             await peers.ListenAsync(member, options.ListenPeerUrls, cancellationToken);
             ProcessMetrics.Register(registry);
             FeatureGates.Measure(registry, options);
@@ -98,6 +104,8 @@ public sealed class EtcdServer : IRunningServer
             api.Http.Add(console?.Routes ?? []);
             GrpcHost host = NewHost(api, member.Memory, options, sockets, policies.Client, traces, registry, log);
             server = new EtcdServer(member, api, console, host, peers, policies, traces, expiry, limits, log) { _archive = archive };
+            if (archive is not null && member.Audit is { } audit)
+                server._checkpoints = new CheckpointCopier(() => audit.LastCheckpoint, archive, log.For("server/audit")).Start();
             api.Health.Set(isServing: false);
             await host.StartAsync(cancellationToken);
             await WaitUntilReadyAsync(member, setup, cancellationToken);
@@ -144,6 +152,7 @@ public sealed class EtcdServer : IRunningServer
         await _host.DisposeAsync();
         _api.Dispose();
         await _member.DisposeAsync();
+        await (_checkpoints?.DisposeAsync() ?? default);
         _archive?.Dispose();
         await _peers.DisposeAsync();
         _policies.Dispose();

@@ -1,7 +1,9 @@
 using Etcd.Archive;
+using Etcd.Audit.Writing;
 using Etcd.Encryption;
 using Etcd.Foundation.Memory;
 using Etcd.Protocol.Errors;
+using Etcd.Protocol.Requests;
 using Etcd.Protocol.Rpc;
 using Etcd.Raft;
 using Etcd.Server.Peers;
@@ -112,6 +114,9 @@ public interface IMember
     /// <exception cref="IOException">The disk has no room for a segment. Nothing has changed.</exception>
     Task<EncryptionStatus> RotateEncryptionKeyAsync(CancellationToken cancellationToken);
 
+    /// <summary>Null without <c>--audit-log-path</c>.</summary>
+    AuditLog? Audit => null;
+
     /// <summary>Whether the quota has room for a write; the API refuses early, raising a NOSPACE alarm first
     /// (<see cref="RaiseNoSpace"/>).</summary>
     IQuota Quota { get; }
@@ -127,14 +132,16 @@ public interface IMember
     /// caller may reuse its buffer at once.</param>
     /// <param name="identity">Who asks; goes into the raft header.</param>
     /// <param name="cancellationToken">Ends the wait, never a write that is on its way.</param>
+    /// <param name="source">The call that asks, for the audit log.</param>
     /// <exception cref="EtcdException">Request too large, too many requests, timed out, stopped.</exception>
-    ValueTask<ApplyResult> ProposeAsync(RequestKind kind, ReadOnlyMemory<byte> request, Identity identity, CancellationToken cancellationToken);
+    ValueTask<ApplyResult> ProposeAsync(
+        RequestKind kind, ReadOnlyMemory<byte> request, Identity identity, CancellationToken cancellationToken, IRequestSource? source = null);
 
     /// <summary>Replicates one request of the v2 API (methods POST, PUT, DELETE and QGET, a read that all members agree on).</summary>
     /// <param name="request">Gets its id here.</param>
     /// <returns>What the store answered, which may be a refusal.</returns>
     /// <exception cref="EtcdException">No answer: timed out, stopped.</exception>
-    ValueTask<V2Result> ProposeV2Async(Request request, CancellationToken cancellationToken);
+    ValueTask<V2Result> ProposeV2Async(Request request, CancellationToken cancellationToken, IRequestSource? source = null);
 
     /// <summary>Returns when everything committed before the call is applied here (ReadIndex). Completes synchronously on a
     /// sole voter that leads.</summary>

@@ -1,14 +1,17 @@
 using Etcd.Archive;
+using Etcd.Audit.Writing;
 using Etcd.Encryption;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Memory;
 using Etcd.Foundation.Threading;
 using Etcd.Protocol.Errors;
+using Etcd.Protocol.Requests;
 using Etcd.Protocol.Rpc;
 using Etcd.Raft;
 using Etcd.Server.Applying;
 using Etcd.Server.Archiving;
+using Etcd.Server.Auditing;
 using Etcd.Server.Boot;
 using Etcd.Server.Capabilities;
 using Etcd.Server.Corruption;
@@ -237,6 +240,7 @@ public sealed class Member : IMember, IAsyncDisposable
         var member = new Member(booted, files, reserve, options, peers, tokens, memory, observer, clock, log);
         commits.OnFailure(member._end.Fail);
         await member.CheckCorruptionAsync(cancellationToken);
+        member.StartAudit(files, clock, log.For("server/audit"));
         member.Start();
         return member;
     }
@@ -328,6 +332,8 @@ public sealed class Member : IMember, IAsyncDisposable
 
     public AppliedFeed Feed { get; }
 
+    public AuditLog? Audit { get; private set; }
+
     public ArchiveStatus? Archive => _archiver?.Status;
 
     public EncryptionStatus? Encryption =>
@@ -340,10 +346,12 @@ public sealed class Member : IMember, IAsyncDisposable
     /// <summary>For tests, which force commits.</summary>
     internal StoreRooms Rooms => _rooms;
 
-    public ValueTask<ApplyResult> ProposeAsync(RequestKind kind, ReadOnlyMemory<byte> request, Identity identity, CancellationToken cancellationToken) =>
-        _proposer.ProposeAsync(kind, request.Span, identity, cancellationToken);
+    public ValueTask<ApplyResult> ProposeAsync(
+        RequestKind kind, ReadOnlyMemory<byte> request, Identity identity, CancellationToken cancellationToken, IRequestSource? source = null) =>
+        _proposer.ProposeAsync(kind, request.Span, identity, cancellationToken, source);
 
-    public ValueTask<V2Result> ProposeV2Async(Request request, CancellationToken cancellationToken) => _v2Calls.ProposeAsync(request, cancellationToken);
+    public ValueTask<V2Result> ProposeV2Async(Request request, CancellationToken cancellationToken, IRequestSource? source = null) =>
+        _v2Calls.ProposeAsync(request, source, cancellationToken);
 
     public ValueTask ReadBarrierAsync(CancellationToken cancellationToken) =>
         _view.ReadsNeedNoQuorum ? ValueTask.CompletedTask : _barrier.WaitAsync(cancellationToken);
@@ -408,6 +416,7 @@ public sealed class Member : IMember, IAsyncDisposable
         _logThread.Stop(); // Last: a snapshot that ended just now needs its record.
         _proposer.Stop(); // What slipped in while the threads ended.
         _retirement.Dispose();
+        Audit?.Dispose();
         CloseFiles();
         _logins.Dispose();
         _end.Complete();
@@ -455,6 +464,20 @@ public sealed class Member : IMember, IAsyncDisposable
             return;
         CloseFiles();
         throw refusal;
+    }
+
+    private void StartAudit(IFileSystem files, TimeProvider clock, Logger log)
+    {
+        try
+        {
+            Audit = EntryAudit.Open(_booted, files, _options, Memory, clock, log);
+            _applyLoop.Audit = Audit is null ? null : new EntryAudit(Audit, _booted);
+        }
+        catch (BootException)
+        {
+            CloseFiles();
+            throw;
+        }
     }
 
     private void Start()

@@ -1,3 +1,4 @@
+using Etcd.Audit.Writing;
 using Etcd.Encryption;
 using Etcd.Foundation.Memory;
 using Etcd.Foundation.Threading;
@@ -112,6 +113,8 @@ public sealed record MemberOptions
     public BackendOptions Backend { get; init; } = new();
 
     public ArchiveOptions Archive { get; init; } = new();
+
+    public AuditOptions Audit { get; init; } = new();
 
     /// <summary>Empty unless the member encrypts its files. One member's own: the member sets its current key.</summary>
     public Keyring Keys { get; set; } = Keyring.None;

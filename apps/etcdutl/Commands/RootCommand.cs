@@ -1,6 +1,7 @@
 using Etcd.Cli;
 using Etcd.Foundation;
 using Etcdutl.Archive;
+using Etcdutl.Audit;
 using Etcdutl.Commands.Bbolt;
 using Etcdutl.Restore;
 
@@ -19,7 +20,7 @@ internal static class RootCommand
         return root.Add(
             SnapshotCommands.Create(), DefragCommand.Create(), HashKvCommand.Create(), MigrateCommand.Create(), BackupCommand.Create(),
             CheckCommands.Create(), BboltCommands.Create(), DumpCommands.Create(), DumpCommands.ListBucket(), DumpCommands.IterateBucket(), DumpCommands.Hash(),
-            ArchiveCommands.Create(), RestoreCommand.Create(), HelpCommand.Create(root), VersionCommand());
+            ArchiveCommands.Create(), AuditCommands.Create(), RestoreCommand.Create(), HelpCommand.Create(root), VersionCommand());
     }
 
     private static Command VersionCommand() => new()

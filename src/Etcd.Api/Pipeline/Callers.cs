@@ -73,7 +73,7 @@ public sealed class Callers(IMember member)
         AuthView view = member.Auth.Current;
         return kind == RequestKind.Txn && view.Enabled && KeyPermissions.CheckTxn(view, identity, request.Span, member.Leases) is { } refusal
             ? new ValueTask<ApplyResult>(ApplyResult.Refused(refusal))
-            : member.ProposeAsync(kind, request, identity, call.CancellationToken);
+            : member.ProposeAsync(kind, request, identity, call.CancellationToken, call);
     }
 
     private async ValueTask<ApplyResult> ProposeSlowAsync(ServerCall call, RequestKind kind, ReadOnlyMemory<byte> request, ValueTask<Identity> identity) =>

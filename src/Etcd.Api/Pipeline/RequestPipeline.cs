@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Etcd.Api.Admission;
+using Etcd.Api.Records;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
 using Etcd.Protocol.Errors;
@@ -7,9 +8,9 @@ using Etcd.Server;
 
 namespace Etcd.Api.Pipeline;
 
-/// <summary>The way of every client request to its handler: identify and authorize, rate-limit, reserve, run, record
+/// <summary>The way of every client request to its handler: identify and authorize, rate-limit, announce, reserve, run, record
 /// (docs/development/pipeline.md).</summary>
-internal sealed class RequestPipeline(IMember member, RateLimiter limits, CallRecorder recorder)
+internal sealed class RequestPipeline(IMember member, RateLimiter limits, CallRecorder recorder, CallRecords records)
 {
     /// <summary>Runs a call whose transport records it and releases its memory, when its status is final.</summary>
     public ValueTask<GrpcStatus> RunAsync(Route route, Call call)
@@ -17,7 +18,7 @@ internal sealed class RequestPipeline(IMember member, RateLimiter limits, CallRe
         ValueTask<EtcdError?> denial = route.Right(call);
         if (!denial.IsCompletedSuccessfully)
             return RunStepsAsync(route, call, denial, known: null);
-        if (denial.Result is var denied && (denied is not null || limits.Counts(route)))
+        if (denial.Result is var denied && (denied is not null || limits.Counts(route) || records.Blocking is not null))
             return RunStepsAsync(route, call, new ValueTask<EtcdError?>(denied), known: null);
         // Nearly all calls wait for nothing here, and need no state machine.
         Need need = route.Cost(call);
@@ -63,6 +64,8 @@ internal sealed class RequestPipeline(IMember member, RateLimiter limits, CallRe
         using RateLimiter.Admission? admission = limits.Admit(route, call);
         if (admission?.Rejection is { } tooFast)
             return tooFast;
+        if (records.Blocking is { } audit && await audit.AnnounceAsync(call, route.VerbFor(call)) is { } unrecorded)
+            return unrecorded;
 
         Need need = known ?? route.Cost(call);
         if (need.Kind == NeedKind.Parked)

@@ -30,7 +30,7 @@ public readonly ref struct CallRecord(Call call, Verb verb, GrpcStatus status)
     public Requester Requester => call.Requester;
 
     /// <summary>In plain HTTP, the nearest to its status.</summary>
-    public StatusCode Code => status.IsOk && call.HttpStatus is >= 400 and { } sent ? CodeOf(sent) : status.Code;
+    public StatusCode Code => status.IsOk && call.HttpStatus is { } sent ? HttpResults.CodeOf(sent) : status.Code;
 
     /// <summary>It failed, and not because its client left or a key or revision was not there. A health check that fails has answered.</summary>
     public bool IsRejected =>
@@ -49,17 +49,4 @@ public readonly ref struct CallRecord(Call call, Verb verb, GrpcStatus status)
             RequestReader.Read(verb, call.Message.Span, call.Branches, subject);
         return subject;
     }
-
-    private static StatusCode CodeOf(int httpStatus) => httpStatus switch
-    {
-        401 => StatusCode.Unauthenticated,
-        403 => StatusCode.PermissionDenied,
-        404 or 410 => StatusCode.NotFound,
-        405 or 501 => StatusCode.Unimplemented,
-        409 or 412 => StatusCode.FailedPrecondition,
-        413 or 429 => StatusCode.ResourceExhausted,
-        503 => StatusCode.Unavailable,
-        < 500 => StatusCode.InvalidArgument,
-        _ => StatusCode.Internal,
-    };
 }

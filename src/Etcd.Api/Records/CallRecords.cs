@@ -3,6 +3,7 @@ using Etcd.Api.Pipeline;
 using Etcd.Audit.Records;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
+using Etcd.Protocol.Errors;
 
 namespace Etcd.Api.Records;
 
@@ -11,6 +12,9 @@ public sealed class CallRecords(CallRecorder recorder) : ICallListener
 {
     private FrozenDictionary<string, Rpc> _methods = FrozenDictionary<string, Rpc>.Empty;
     private IRecordListener[] _listeners = [];
+
+    /// <summary>Set in the blocking modes of the audit log.</summary>
+    internal CallAudit? Blocking { get; set; }
 
     /// <summary>Before the server starts.</summary>
     public void Add(IRecordListener listener)
@@ -29,7 +33,8 @@ public sealed class CallRecords(CallRecorder recorder) : ICallListener
     /// <summary>The gate rejects calls before the pipeline has seen their route.</summary>
     internal void Know(IEnumerable<Rpc> methods) => _methods = methods.ToFrozenDictionary(static rpc => rpc.Path, StringComparer.Ordinal);
 
-    internal Verb VerbOf(Call call) => (call is PlainCall plain ? plain.Served : _methods[call.Route]).VerbFor(call);
+    /// <inheritdoc cref="CallAudit.AnnounceAsync"/>
+    internal ValueTask<EtcdError?> AnnounceAsync(Call call, Verb verb) => Blocking?.AnnounceAsync(call, verb) ?? default;
 
     /// <summary>Also for one message of a stream, while it is <see cref="Call.Message"/>.</summary>
     internal void Record(Call call, Verb verb, GrpcStatus status)
@@ -38,4 +43,6 @@ public sealed class CallRecords(CallRecorder recorder) : ICallListener
         foreach (IRecordListener listener in _listeners)
             listener.Recorded(record);
     }
+
+    private Verb VerbOf(Call call) => (call is PlainCall plain ? plain.Served : _methods[call.Route]).VerbFor(call);
 }

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Etcd.GoText;
+using Etcd.Grpc.Server;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
 using Etcd.Server;
@@ -10,7 +11,7 @@ namespace Etcd.Api.V2;
 /// <summary>Runs requests for keys that wait for nothing: reads here, writes and quorum reads through the log.</summary>
 internal sealed class KeyCalls(IMember member, V2Metrics metrics, TimeProvider clock)
 {
-    public ValueTask<V2Result> RunAsync(Request request, CancellationToken cancellationToken)
+    public ValueTask<V2Result> RunAsync(Request request, Call call)
     {
         if (request.Method is "GET" or "HEAD")
             (request.Recursive ? metrics.RecursiveGets : metrics.Gets).Increment();
@@ -18,7 +19,7 @@ internal sealed class KeyCalls(IMember member, V2Metrics metrics, TimeProvider c
             return new ValueTask<V2Result>(member.V2.Get(request.Path, request.Recursive, clock.UnixNanoseconds()));
         if (request.Method == "GET")
             request.Method = "QGET";
-        return ProposeAsync(request, cancellationToken);
+        return ProposeAsync(request, call);
     }
 
     /// <summary>Whether this member serves the request alone, without the log.</summary>
@@ -35,12 +36,14 @@ internal sealed class KeyCalls(IMember member, V2Metrics metrics, TimeProvider c
     /// <summary>The refusal that answers a request with neither an event nor a refusal.</summary>
     public static V2Error Unanswered { get; } = new(V2ErrorCode.RaftInternal, "received response with no Event/Watcher", Index: 0);
 
+    public static V2Error Unaudited { get; } = new(V2ErrorCode.RaftInternal, EtcdError.AuditUnavailable.Message, Index: 0);
+
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    private async ValueTask<V2Result> ProposeAsync(Request request, CancellationToken cancellationToken)
+    private async ValueTask<V2Result> ProposeAsync(Request request, Call call)
     {
         try
         {
-            return await member.ProposeV2Async(request, cancellationToken);
+            return await member.ProposeV2Async(request, call.CancellationToken, call);
         }
         catch (EtcdException unanswered)
         {

@@ -63,6 +63,6 @@ internal sealed class KeysEndpoint(V2Reply reply, KeyCalls calls, V2Callers call
     {
         if (await callers.CatchUpAsync(request, context.RequestAborted) is { } failure)
             return failure;
-        return await callers.PassesV3Async(context, V2Right.Keys) ? await calls.RunAsync(request, context.RequestAborted) : Unauthorized;
+        return await callers.PassesV3Async(context, V2Right.Keys) ? await calls.RunAsync(request, HttpCall.Of(context)) : Unauthorized;
     }
 }

@@ -73,7 +73,7 @@ internal sealed class QuickKeys(
         V2Result result = call.Request is not { Request: var request } ? call.Invalid!
             : await callers.CatchUpAsync(request, call.CancellationToken) is { } failure ? failure
             : callers.AreKeysClosed ? KeysEndpoint.Unauthorized
-            : await calls.RunAsync(request, call.CancellationToken);
+            : await calls.RunAsync(request, call);
         await call.Memory.ReserveAsync(V2Reply.CostOf(result, call.Memory.WorkBytes));
         if (result.Event is { } done)
             Show(call, done, call.Request!.ShowsNodes(done));
@@ -84,7 +84,7 @@ internal sealed class QuickKeys(
 
     private Task RejectAsync(Call call, GrpcStatus status)
     {
-        Refuse((QuickCall)call, KeysEndpoint.Unauthorized);
+        Refuse((QuickCall)call, status == EtcdError.AuditUnavailable ? KeyCalls.Unaudited : KeysEndpoint.Unauthorized);
         return Task.CompletedTask;
     }
 

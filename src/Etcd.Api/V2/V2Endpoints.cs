@@ -125,6 +125,8 @@ internal sealed class V2Endpoints : IDisposable
             call.Context.Abort(); // Clients of the v2 API go to the next member when a connection breaks, not when a response is an error.
         else if (status == s_badOrigin)
             V2Reply.WriteMessage(call.Context, StatusCodes.Status403Forbidden, status.Message);
+        else if (status == EtcdError.AuditUnavailable)
+            V2Reply.WriteError(call.Context, KeyCalls.Unaudited);
         else if (status != EtcdError.PermissionDenied)
             V2Reply.WriteMessage(call.Context, StatusCodes.Status500InternalServerError, "Internal Server Error"); // Compat: without the reason.
         else if (call.Route == Keys)

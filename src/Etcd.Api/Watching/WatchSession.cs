@@ -193,8 +193,9 @@ internal sealed class WatchSession : IAsyncDisposable
     {
         ReadOnlyMemory<byte> key = request.Key.IsEmpty ? s_zeroKey : request.Key.Memory;
         WatchPermit permit = await _guard.CheckAsync(key, request.RangeEnd.Memory);
-        _records.Record(_call, Verbs.Watch, permit.Refusal is null ? GrpcStatus.Ok : permit.Refusal);
-        if (permit.Refusal is { } refusal)
+        EtcdError? refusal = permit.Refusal ?? await _records.AnnounceAsync(_call, Verbs.Watch);
+        _records.Record(_call, Verbs.Watch, refusal is null ? GrpcStatus.Ok : refusal);
+        if (refusal is not null)
         {
             _stream.Refuse(WatchGuard.ReasonOf(refusal));
             return;

@@ -28,6 +28,20 @@ public static class RequestReader
         }
     }
 
+    /// <summary>False for an AlarmRequest that only lists the alarms.</summary>
+    public static bool ChangesAlarm(ReadOnlySpan<byte> request)
+    {
+        try
+        {
+            Verbs.AlarmChange.Fields[0].Find(request, out ulong action);
+            return action != 0;
+        }
+        catch (WireFormatException)
+        {
+            return true;
+        }
+    }
+
     /// <summary>In hex, as etcdctl prints it.</summary>
     public static void AddId(Detail detail, ulong id, Subject subject)
     {

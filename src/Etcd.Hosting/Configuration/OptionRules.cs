@@ -26,6 +26,7 @@ internal static class OptionRules
             ?? EncryptionFlags.Check(options)
             ?? CheckCompaction(options, notices)
             ?? ArchiveFlags.Check(options, notices)
+            ?? AuditFlags.Check(options, notices)
             ?? CheckRotation(options);
     }
 

@@ -153,6 +153,9 @@ public sealed class ServerOptions
     /// <summary><c>file:///folder</c> or <c>s3://bucket/prefix</c> of the continuous backup; empty for none.</summary>
     public string ArchiveUrl { get; set; } = "";
 
+    /// <summary>Rules for what the audit log records; empty for all changes and rejections.</summary>
+    internal string AuditPolicyFile { get; set; } = "";
+
     /// <summary>Keep the process's memory in RAM.</summary>
     public bool MemoryLock { get; set; }
 

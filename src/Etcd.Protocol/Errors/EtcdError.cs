@@ -100,6 +100,8 @@ public sealed record EtcdError(StatusCode Code, string Message)
     // Only this server has these (docs/limits.md#memory).
     public static readonly EtcdError AnswerTooLarge = new(StatusCode.ResourceExhausted, Prefix + "the answer has too many keys for this member's memory; read the range in pages, with a limit and in key order");
     public static readonly EtcdError KeptValuesTooLarge = new(StatusCode.ResourceExhausted, Prefix + "the values that this transaction writes again (ignore_value) are too large for this member's memory; put fewer keys at once");
+    public static readonly EtcdError AuditUnavailable =
+        new(StatusCode.Unavailable, Prefix + "this member cannot write its audit log, so the request was not carried out");
     public static readonly EtcdError EventsCompacted = new(StatusCode.Unavailable, Prefix + "a compaction has removed events before this client had read them; watch again from the last revision that arrived");
     public static readonly EtcdError EventsReadTooSlowly = new(StatusCode.Unavailable, Prefix + "unread events take too much of this member's memory; watch again from the last revision that arrived");
     public static readonly EtcdError DeletionTooLarge = new(StatusCode.ResourceExhausted, Prefix + "the deletion has too many keys for this member's memory; delete the range in parts");

@@ -2,6 +2,7 @@ using Etcd.Foundation;
 using Etcd.Foundation.FailPoints;
 using Etcd.Foundation.Threading;
 using Etcd.Protocol.Raft;
+using Etcd.Server.Auditing;
 using Etcd.Server.Loop;
 using Etcd.Server.Proposals;
 using Etcd.Server.Reads;
@@ -33,6 +34,9 @@ internal sealed class ApplyLoop(
 {
     private readonly Answers _answers = new(executor);
     private readonly List<PendingRequest> _confAnswers = [];
+
+    /// <summary>Set before the first step; null without an audit log.</summary>
+    public EntryAudit? Audit { get; set; }
 
     /// <summary>Applies everything that waits.</summary>
     public void Step()
@@ -73,6 +77,7 @@ internal sealed class ApplyLoop(
         Invariant.Holds(snapshot.Metadata.Index > last, $"snapshot {snapshot.Metadata.Index} would undo entries up to {last}");
         installer.Install(snapshot);
         effects.StateReplaced(snapshot.Metadata.Index);
+        Audit?.StateReplaced(snapshot.Metadata.Index);
         applied.Term = snapshot.Metadata.Term;
         return snapshot.Metadata.Index;
     }
@@ -113,8 +118,8 @@ internal sealed class ApplyLoop(
             backend.EndApply();
         if (entry.Type == EntryType.Normal && entry.Data.IsEmpty)
             effects.LeaderEntryApplied(entry.Term);
-        if (done.RequestId != 0)
-            Answer(done);
+        PendingRequest? waiting = done.RequestId != 0 ? Answer(done) : null;
+        Audit?.Applied(entry, done, waiting, inDatabase, unixNanoseconds);
     }
 
     private void HandleRare(in AppliedEntry done, in Entry entry, bool inDatabase)
@@ -129,23 +134,25 @@ internal sealed class ApplyLoop(
             effects.Follow(done.Effects, entry.Data, inDatabase);
     }
 
-    private void Answer(in AppliedEntry done)
+    /// <returns>The request that will be resumed with this batch, if there is one.</returns>
+    private PendingRequest? Answer(in AppliedEntry done)
     {
         if (done is { AnswerWhenCompacted: true, Compaction: { } compaction, Result.Error: null })
         {
             clients.LiftTimeout(done.RequestId);
             AnswerLater(done.RequestId, done.Result, compaction);
-            return;
+            return null;
         }
         if (clients.Claim(done.RequestId, done.Result) is not { } waiting)
         {
             done.Result.Large?.Dispose();
-            return;
+            return null;
         }
         if (done.ConfChange is not null)
             _confAnswers.Add(waiting);
         else
             _answers.Add(waiting);
+        return waiting;
     }
 
     // A method of its own, so that only compactions pay for the closure.

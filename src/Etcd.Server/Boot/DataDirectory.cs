@@ -7,6 +7,9 @@ namespace Etcd.Server.Boot;
 /// leaves no trace that the next one would take for a member.</summary>
 internal static class DataDirectory
 {
+    /// <summary>Beside <c>member</c>, so that the chain continues after a restore (docs/formats/audit.md#in-the-data-directory).</summary>
+    public const string AuditFolder = "audit";
+
     /// <summary>What a new member writes besides its first log segment.</summary>
     private const long FirstDatabaseBytes = 1024 * 1024;
 
@@ -149,7 +152,7 @@ internal static class DataDirectory
             draft |= name == RestoreDraft;
             bool isAside = name.StartsWith(RestoreAsidePrefix, StringComparison.Ordinal);
             aside |= isAside;
-            if (!isAside && name is not ("member" or "proxy" or "fixtures" or RecoveryFolder))
+            if (!isAside && name is not ("member" or "proxy" or "fixtures" or AuditFolder or RecoveryFolder))
                 log.Warn("found invalid file under data directory", ("filename", name), ("data-dir", dataDirectory));
         }
         // Without its folder the member would begin again, empty.

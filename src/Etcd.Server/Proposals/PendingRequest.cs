@@ -1,5 +1,6 @@
 using System.Threading.Tasks.Sources;
 using Etcd.Foundation.FailPoints;
+using Etcd.Protocol.Requests;
 using Etcd.Store.Apply;
 
 namespace Etcd.Server.Proposals;
@@ -20,6 +21,9 @@ internal sealed class PendingRequest(ProposalTable table) : IValueTaskSource<App
 
     /// <summary>What it asks for; null if it is not a v3 request.</summary>
     public RequestKind? Kind { get; private set; }
+
+    /// <summary>The call that waits; null for the server's own requests. Only for the claimant.</summary>
+    public IRequestSource? Source { get; set; }
 
     /// <summary>The last id under which it was told to wait for as long as its client does.</summary>
     public ulong PatientId { get; set; }
@@ -103,7 +107,7 @@ internal sealed class PendingRequest(ProposalTable table) : IValueTaskSource<App
         {
             // Not at its next use: the pool would keep thousands of answers in memory.
             _source.Reset();
-            _result = default;
+            (_result, Source) = (default, null);
             table.Return(this);
         }
     }

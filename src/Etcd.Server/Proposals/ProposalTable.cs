@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Etcd.Foundation.FailPoints;
 using Etcd.Protocol.Errors;
+using Etcd.Protocol.Requests;
 using Etcd.Store.Apply;
 
 namespace Etcd.Server.Proposals;
@@ -31,10 +32,12 @@ internal sealed class ProposalTable(Func<long, EtcdError> reasonOfTimeout, IMemb
 
     /// <summary>Starts a wait under an id that nothing else waits under.</summary>
     /// <param name="kind">Null if it is not a v3 request.</param>
-    public ValueTask<ApplyResult> Wait(ulong id, RequestKind? kind, long startedAt, CancellationToken cancellationToken)
+    public ValueTask<ApplyResult> Wait(
+        ulong id, RequestKind? kind, long startedAt, CancellationToken cancellationToken, IRequestSource? source = null)
     {
         if (!_pool.TryDequeue(out PendingRequest? request))
             request = new PendingRequest(this);
+        request.Source = source;
         ValueTask<ApplyResult> task = request.Begin(id, kind, startedAt);
         if (Interlocked.CompareExchange(ref _ring[id % RingSize], request, null) is not null)
             _overflow[id] = request;

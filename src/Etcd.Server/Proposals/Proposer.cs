@@ -2,6 +2,7 @@ using System.Collections.Frozen;
 using Etcd.Foundation;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Raft;
+using Etcd.Protocol.Requests;
 using Etcd.Server.Applying;
 using Etcd.Server.Leading;
 using Etcd.Server.Loop;
@@ -33,7 +34,8 @@ internal sealed class Proposer(
     private volatile bool _stopped;
 
     /// <summary>See <see cref="IMember.ProposeAsync"/>.</summary>
-    public ValueTask<ApplyResult> ProposeAsync(RequestKind kind, ReadOnlySpan<byte> request, Identity identity, CancellationToken cancellationToken)
+    public ValueTask<ApplyResult> ProposeAsync(
+        RequestKind kind, ReadOnlySpan<byte> request, Identity identity, CancellationToken cancellationToken, IRequestSource? source = null)
     {
         if (view.CommittedIndex > applied.Index + MaxCommitGap)
             return Refused(EtcdError.TooManyRequests);
@@ -41,7 +43,7 @@ internal sealed class Proposer(
         byte[] data = RaftRequest.Encode(kind, request, id, identity);
         if (data.Length > options.MaxRequestBytes)
             return Refused(EtcdError.RequestTooLarge);
-        return Enter(id, kind, data, cancellationToken);
+        return Enter(id, kind, data, source, cancellationToken);
     }
 
     /// <summary>For the server's own requests, one of <see cref="OwnKinds"/>.</summary>
@@ -84,7 +86,8 @@ internal sealed class Proposer(
     }
 
     /// <summary>An entry that is not an InternalRaftRequest but carries an id made by <see cref="RequestIdGenerator"/> (a v2 request).</summary>
-    public ValueTask<ApplyResult> ProposeRawAsync(ulong id, byte[] data, CancellationToken cancellationToken) => Enter(id, kind: null, data, cancellationToken);
+    public ValueTask<ApplyResult> ProposeRawAsync(ulong id, byte[] data, CancellationToken cancellationToken, IRequestSource? source = null) =>
+        Enter(id, kind: null, data, source, cancellationToken);
 
     /// <summary>Called regularly: answers the requests that have waited for longer than a client waits.</summary>
     public void Sweep()
@@ -100,9 +103,9 @@ internal sealed class Proposer(
         table.RefuseAll(EtcdError.Stopped);
     }
 
-    private ValueTask<ApplyResult> Enter(ulong id, RequestKind? kind, byte[] data, CancellationToken cancellationToken)
+    private ValueTask<ApplyResult> Enter(ulong id, RequestKind? kind, byte[] data, IRequestSource? source, CancellationToken cancellationToken)
     {
-        ValueTask<ApplyResult> answer = table.Wait(id, kind, clock.GetTimestamp(), cancellationToken);
+        ValueTask<ApplyResult> answer = table.Wait(id, kind, clock.GetTimestamp(), cancellationToken, source);
         if (!inbox.Proposals.Add(new Proposal(id, data)) || _stopped)
             table.Refuse(id, EtcdError.Stopped);
         return answer;

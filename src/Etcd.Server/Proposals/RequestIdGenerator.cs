@@ -23,6 +23,9 @@ public sealed class RequestIdGenerator
         _suffix = ((ulong)now.ToUnixTimeMilliseconds() & TimeMask) << TimeShift;
     }
 
+    /// <summary>Whether that member made the number; one in 65 536 other members would be taken for it.</summary>
+    public static bool IsOf(ulong id, ulong memberId) => id != 0 && id >> MemberShift == (memberId & MemberMask);
+
     /// <summary>The next number.</summary>
     public ulong Next() => _prefix | (Interlocked.Increment(ref _suffix) & SuffixMask);
 }

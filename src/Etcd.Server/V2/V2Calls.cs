@@ -1,4 +1,5 @@
 using Etcd.Protocol.Errors;
+using Etcd.Protocol.Requests;
 using Etcd.Protocol.Rpc;
 using Etcd.Server.Capabilities;
 using Etcd.Server.Leading;
@@ -17,14 +18,14 @@ internal sealed class V2Calls(
     public static readonly TimeSpan SyncInterval = TimeSpan.FromMilliseconds(500);
 
     /// <summary>See <see cref="IMember.ProposeV2Async"/>.</summary>
-    public async ValueTask<V2Result> ProposeAsync(Request request, CancellationToken cancellationToken)
+    public async ValueTask<V2Result> ProposeAsync(Request request, IRequestSource? source, CancellationToken cancellationToken)
     {
         if (await capabilities.FindObstacleAsync(Feature.V2, cancellationToken) is { } obstacle)
             throw new EtcdException(EtcdError.V2NotUnderstood(obstacle.Member.Name, obstacle.Version!));
         if (memory.RefusalOf(request) is { } noRoom)
             throw new EtcdException(noRoom);
         ulong id = ids.Next();
-        ApplyResult applied = await proposer.ProposeRawAsync(id, V2RaftRequest.Encode(request, id), cancellationToken);
+        ApplyResult applied = await proposer.ProposeRawAsync(id, V2RaftRequest.Encode(request, id), cancellationToken, source);
         return applied.Error is { } refusal ? throw new EtcdException(refusal) : applied.V2;
     }
 

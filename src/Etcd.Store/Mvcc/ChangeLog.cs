@@ -1,3 +1,4 @@
+using Etcd.Store.Apply;
 using Etcd.Store.Backend;
 
 namespace Etcd.Store.Mvcc;
@@ -23,6 +24,9 @@ internal sealed class ChangeLog(long maxBytes)
     public bool IsOverflown { get; private set; }
 
     public IReadOnlyList<Change> Changes => _changes;
+
+    /// <summary>Is told of every deletion, however many there are.</summary>
+    public IDeletionListener? Deletions { get; set; }
 
     public void Add(in Change change)
     {

@@ -93,6 +93,9 @@ public sealed class MvccStore : IDisposable
     /// <summary>Within one entry, grows with each write to any bucket. Apply thread.</summary>
     internal int DatabaseWrites => _backend.ActiveOperations;
 
+    /// <summary>Set before the first entry is applied.</summary>
+    public IDeletionListener? Deletions { get => _changes.Deletions; set => _changes.Deletions = value; }
+
     /// <summary>The next <see cref="Publish"/> also compacts the index. Apply thread.</summary>
     public bool HasIndexWork => _compactor.IndexBacklog > 0;
 

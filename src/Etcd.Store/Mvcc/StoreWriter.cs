@@ -121,6 +121,7 @@ internal sealed class StoreWriter(BatchingBackend backend, KeyIndex index, ILeas
         Finish(key, ref entry, tombstone: true, hasLease: false);
         MoveLease(KeyOf(record, key.Length), old, existed: true, lease: 0);
         changes.Add(new Change(new Revision(_main, _sub), IsDelete: true, record, old.Mod));
+        changes.Deletions?.Deleted(key);
         _sub++;
         return true;
     }

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Globalization;
 using Etcd.Foundation.Memory;
+using Etcd.Store.Apply;
 
 namespace Etcd.Store.V2;
 
@@ -17,6 +18,9 @@ public sealed class V2Store(MemoryAccountant? memory = null)
     private readonly Lock _lock = new();
     private readonly V2UnreadEvents _unread = new(memory ?? new MemoryAccountant());
     private V2StoreState _state = new();
+
+    /// <summary>Set before the first entry is applied.</summary>
+    public IDeletionListener? Deletions { get; set; }
 
     /// <summary>Number of changes so far.</summary>
     public ulong Index
@@ -405,6 +409,7 @@ public sealed class V2Store(MemoryAccountant? memory = null)
         node.Parent!.Children!.Remove(V2Path.NameOf(node.Path));
         for (int i = subtree.Count - 1; i >= 0; i--)
         {
+            Deletions?.DeletedV2(subtree[i].Path);
             _state.Ttls.Remove(subtree[i]);
             _state.TreeSize -= V2Sizes.Of(subtree[i]);
             _state.Watchers.NotifyAt(subtree[i].Path, removed, removed: true);

@@ -3,6 +3,7 @@ using Etcd.Archive;
 using Etcd.Encryption;
 using Etcd.Foundation.Memory;
 using Etcd.Protocol.Raft;
+using Etcd.Protocol.Requests;
 using Etcd.Protocol.Rpc;
 using Etcd.Raft;
 using Etcd.Server;
@@ -76,10 +77,12 @@ internal sealed class ScriptedMember(bool isLearner = false, bool hasVersion = t
 
     public ITokenDirectory Tokens => throw NotScripted();
 
-    public ValueTask<ApplyResult> ProposeAsync(RequestKind kind, ReadOnlyMemory<byte> request, Identity identity, CancellationToken cancellationToken) =>
+    public ValueTask<ApplyResult> ProposeAsync(
+        RequestKind kind, ReadOnlyMemory<byte> request, Identity identity, CancellationToken cancellationToken, IRequestSource? source = null) =>
         throw NotScripted();
 
-    public ValueTask<V2Result> ProposeV2Async(Request request, CancellationToken cancellationToken) => throw NotScripted();
+    public ValueTask<V2Result> ProposeV2Async(
+        Request request, CancellationToken cancellationToken, IRequestSource? source = null) => throw NotScripted();
 
     public ValueTask ReadBarrierAsync(CancellationToken cancellationToken) => throw NotScripted();
 

@@ -8,6 +8,8 @@ internal static class FlagSections
 
     public const string Archive = "Continuous backup";
 
+    public const string Audit = "Audit log";
+
     /// <summary>Names of older releases.</summary>
     public const string Old = "Old names";
 }

@@ -13,6 +13,7 @@ internal static class FlagTable
         .. ArchiveFlags.All,
         .. EncryptionFlags.All,
         .. SecurityFlags.All,
+        .. AuditFlags.All,
         .. LoggingFlags.All,
         .. V2Flags.All,
         .. UnsafeFlags.All,

@@ -1,0 +1,28 @@
+namespace Etcd.Audit.Format;
+
+/// <summary>What a signed line says about the log itself (docs/formats/audit.md#checkpoints).</summary>
+internal sealed record Checkpoint(string Verb)
+{
+    public const int Version = 1;
+
+    public const string Start = "audit.start", Open = "audit.open", Periodic = "audit.checkpoint", Lost = "audit.lost", Stop = "audit.stop";
+
+    /// <summary>The member's last run did not end with <see cref="Stop"/>.</summary>
+    public bool IsUnclean { get; init; }
+
+    /// <summary>The lines or bytes between this line and the one that it is chained to are abandoned.</summary>
+    public bool IsTorn { get; init; }
+
+    public Loss Loss { get; init; }
+}
+
+/// <summary>Lines that will never be written.</summary>
+/// <param name="AtMost">Besides those that were counted one by one, an upper bound.</param>
+internal readonly record struct Loss(long Count, long AtMost)
+{
+    public static Loss operator +(Loss one, Loss other) => new(one.Count + other.Count, one.AtMost + other.AtMost);
+}
+
+/// <summary>Whose lines a chain holds.</summary>
+/// <param name="Chain">Random, in hex.</param>
+internal sealed record ChainOwner(string Chain, string Member, ulong MemberId, ulong ClusterId);

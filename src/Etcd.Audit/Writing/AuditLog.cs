@@ -1,0 +1,249 @@
+using Etcd.Audit.Format;
+using Etcd.Audit.Policies;
+using Etcd.Audit.Records;
+using Etcd.Foundation.Files;
+using Etcd.Foundation.Logging;
+using Etcd.Foundation.Threading;
+
+namespace Etcd.Audit.Writing;
+
+/// <summary>A member's audit log: a queue that never waits, and the thread that writes it (docs/adr/0049-audit-lines-come-from-the-log.md).
+/// Thread-safe.</summary>
+public sealed class AuditLog : IDisposable
+{
+    private const int MostSubjectBytes = 4 << 20, PagesPerWake = 8;
+
+    /// <summary>Events gather for so long: waking a thread for each would cost more than its line.</summary>
+    private static readonly TimeSpan s_batchTime = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan s_tick = TimeSpan.FromSeconds(1), s_patience = TimeSpan.FromSeconds(5);
+
+    private readonly AuditOptions _options;
+    private readonly EventQueue _queue;
+    private readonly ChainWriter _writer;
+    private readonly IDisposable[] _owned;
+    private readonly IExecutor _executor;
+    private readonly IOwnerLoop _thread;
+    private readonly ITimer _batchTimer, _tickTimer;
+    private readonly Logger _log;
+    private readonly TaskCompletionSource _finished = new();
+    private volatile string? _problem;
+    private volatile bool _isStopping, _isComplete;
+    private long _steps, _progressAtTick, _stuckTicks, _reportedLoss, _ticks;
+    private volatile bool _isWriting;
+
+    private AuditLog(
+        AuditOptions options, AuditedMember member, SigningKey key, StateDirectory state, ILogTarget target, ChainStart start,
+        IExecutor executor, TimeProvider clock, Logger log)
+    {
+        (_options, _executor, _log) = (options, executor, log);
+        (StartIndex, FollowsCrash) = (start.Lines.Position.Index, start.First.IsUnclean);
+        PublicKey = key.PublicKey;
+        MaxSubjectBytes = (int)Math.Clamp(member.QueueBytes / 16, EventPage.UsualSubjectBytes / 2, MostSubjectBytes);
+        _queue = new EventQueue(member.QueueBytes, StartIndex);
+        _writer = new ChainWriter(_queue, start.Lines, target, state, start.First, clock, log);
+        _owned = [start.Lines, target, key];
+        _thread = executor.NewLoop("etcd-audit", Fail);
+        _batchTimer = clock.CreateTimer(_ => _thread.Wake(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _tickTimer = clock.CreateTimer(_ => Tick(), null, s_tick, s_tick);
+        _thread.Start(Step);
+    }
+
+    public AuditMode Mode => _options.Mode;
+
+    /// <summary>Of the key that signs its checkpoints, in hex.</summary>
+    public string PublicKey { get; }
+
+    public AuditPolicy Policy => _options.Policy;
+
+    /// <summary>Earlier runs have recorded the raft entries up to this one.</summary>
+    public ulong StartIndex { get; }
+
+    /// <summary>The last run may have acknowledged later entries without recording them.</summary>
+    public bool FollowsCrash { get; }
+
+    /// <summary>For the <see cref="Subject"/> of one event.</summary>
+    public int MaxSubjectBytes { get; }
+
+    /// <summary>Memory of the queue.</summary>
+    public long Bytes => _queue.Bytes;
+
+    /// <summary>The newest that is on the disk; null before the first.</summary>
+    public AuditLine? LastCheckpoint => _writer.Saved;
+
+    public AuditStatus Status => new(
+        _options.Path, AuditOptions.ModeNames[(int)Mode], Policy != AuditPolicy.Default, _options.MaxBytes, _options.MaxBackups, _options.MaxAgeDays)
+    {
+        WrittenLines = _writer.WrittenLines,
+        LostLines = _queue.LostLines,
+        Problem = _problem,
+    };
+
+    /// <exception cref="AuditException">The file or the signing key cannot be used.</exception>
+    public static AuditLog Open(
+        IFileSystem files, AuditOptions options, AuditedMember member, IExecutor executor, TimeProvider clock, Logger log)
+    {
+        var state = new StateDirectory(files, member.StateDirectory);
+        FileTarget? file = options.Path == AuditOptions.StandardOutput ? null : new FileTarget(files, options, clock, log);
+        SigningKey? key = null;
+        try
+        {
+            key = Explain(() => state.OpenKey(options.SigningKeyFile), "read or make the audit signing key", "let this user read and write it");
+            string folder = Path.GetDirectoryName(Path.GetFullPath(options.Path))!;
+            string fix = $"give each member a regular file of its own (or - for standard output), and let this user write to {folder}";
+            Explain(() => file?.Reopen(), $"open the audit log {options.Path}", fix);
+            ChainStart start = Explain(
+                () => ChainStart.Find(member, key, state, file?.File, clock),
+                $"continue the audit log {options.Path}",
+                $"{fix} and {member.StateDirectory}");
+            file?.RemoveOld();
+            ILogTarget target = file ?? (ILogTarget)new OutputTarget(StandardStream.OpenOutput());
+            return new AuditLog(options, member, key, state, target, start, executor, clock, log);
+        }
+        catch
+        {
+            file?.Dispose();
+            key?.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>Queues an event, if the policy wants it.</summary>
+    public void Add(ref AuditEvent happened, Subject subject)
+    {
+        if (Policy.Records(happened.Verb, happened.Requester.User, happened.IsRejected, subject))
+            Enqueue(ref happened, subject);
+    }
+
+    /// <summary>As <see cref="Add"/>, and waits until it is on the disk. All that wait meanwhile share one sync.</summary>
+    /// <returns>False if it is not, at once or within a few seconds.</returns>
+    public Task<bool> AddDurablyAsync(ref AuditEvent happened, Subject subject)
+    {
+        if (!Policy.Records(happened.Verb, happened.Requester.User, happened.IsRejected, subject))
+            return Task.FromResult(true);
+        if (_problem is not null || _isStopping || !Enqueue(ref happened, subject))
+            return Task.FromResult(false);
+        Task<bool> synced = _queue.WhenSynced();
+        Wake();
+        return synced;
+    }
+
+    /// <summary>All events of the raft entries up to this one have been added.</summary>
+    public void Advance(ulong index) => _queue.Advance(index);
+
+    /// <summary>So many entries, which may have needed lines, can no longer be read.</summary>
+    public void LoseAtMost(long lines) => _queue.Lose(new Loss(0, lines));
+
+    /// <summary>Everything that earlier runs acknowledged has been added or counted.</summary>
+    public void MarkRecovered() => _isComplete = true;
+
+    /// <summary>Writes what waits and the last checkpoint. Gives up after a few seconds if the log is stuck.</summary>
+    public void Dispose()
+    {
+        if (_isStopping)
+            return;
+        _tickTimer.Dispose();
+        _isStopping = true;
+        _thread.Wake();
+        if (_executor.HasThreads && !_finished.Task.Wait(s_patience))
+        {
+            _log.Error("the audit log is stuck; stopping without its last lines", ("path", _options.Path));
+            return;
+        }
+        _thread.Stop();
+        _batchTimer.Dispose();
+        _writer.FailWaiting();
+        foreach (IDisposable owned in _owned)
+            owned.Dispose();
+    }
+
+    private static T Explain<T>(Func<T> run, string what, string fix)
+    {
+        try
+        {
+            return run();
+        }
+        catch (Exception problem) when (problem is IOException or UnauthorizedAccessException or NotSupportedException)
+        {
+            throw new AuditException($"cannot {what}: {problem.Message.TrimEnd('.')}", fix, problem);
+        }
+        catch (DllNotFoundException problem)
+        {
+            throw new AuditException("the audit log needs OpenSSL 3 to sign its checkpoints", Cryptography.OpenSslLibrary.Cure, problem);
+        }
+    }
+
+    private bool Enqueue(ref AuditEvent happened, Subject subject)
+    {
+        (happened.Omitted, happened.Deleted) = (subject.Omitted, subject.Deleted);
+        bool isAdded = _queue.TryAdd(happened, subject.Encoded, out int pages);
+        if (pages == 1 && !_isStopping)
+            _batchTimer.Change(s_batchTime, Timeout.InfiniteTimeSpan);
+        else if (pages == PagesPerWake)
+            Wake();
+        return isAdded;
+    }
+
+    private void Wake()
+    {
+        // After a failure only the tick tries again.
+        if (_problem is null)
+            _thread.Wake();
+    }
+
+    private void Step()
+    {
+        if (_finished.Task.IsCompleted)
+            return;
+        bool isLast = _isStopping;
+        _isWriting = true;
+        try
+        {
+            _writer.Step();
+            if (isLast)
+                _writer.Finish(_isComplete || !FollowsCrash);
+            if (_problem is not null)
+                _log.Info("the audit log is written again", ("path", _options.Path));
+            _problem = null;
+        }
+        catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
+        {
+            Report(problem.Message);
+        }
+        _isWriting = false;
+        Interlocked.Increment(ref _steps);
+        if (isLast)
+            _finished.TrySetResult();
+    }
+
+    /// <summary>On a timer's thread, because the writer's may be stuck.</summary>
+    private void Tick()
+    {
+        long progress = Interlocked.Read(ref _steps) + _writer.WrittenLines;
+        (_stuckTicks, _progressAtTick) = (_isWriting && progress == _progressAtTick ? _stuckTicks + 1 : 0, progress);
+        if (_stuckTicks * s_tick >= s_patience)
+            Report($"a write has not returned for {s_patience.TotalSeconds} seconds");
+        // Once a minute at most, or a flood of requests would become a flood of warnings.
+        if (_ticks++ % 60 == 0 && _queue.LostLines is var lost && lost > _reportedLoss)
+        {
+            _log.Warn("audit lines were lost; the log has their count", ("lines", lost - _reportedLoss), ("path", _options.Path));
+            _reportedLoss = lost;
+        }
+        _thread.Wake();
+    }
+
+    private void Fail(Exception failure)
+    {
+        Report(failure.ToString());
+        _finished.TrySetResult();
+    }
+
+    private void Report(string problem)
+    {
+        if (Interlocked.Exchange(ref _problem, problem) is null)
+        {
+            string effect = Mode == AuditMode.BlockingStrict ? "requests that need a line are rejected" : "lines are lost when its queue is full";
+            _log.Error($"cannot write the audit log; {effect}", ("path", _options.Path), ("error", problem));
+        }
+        _writer.FailWaiting();
+    }
+}

@@ -1,0 +1,156 @@
+using Etcd.Audit.Format;
+using Etcd.Foundation.Logging;
+
+namespace Etcd.Audit.Writing;
+
+/// <summary>Takes events from the queue and writes them as lines of the chain, with its checkpoints. Owned by one thread.</summary>
+/// <remarks>A page is written as a whole or not at all. After a failure the chain is set back and the page stays, so a full disk loses
+/// nothing until the queue is full too.</remarks>
+/// <param name="first">The line that starts this run.</param>
+internal sealed class ChainWriter(
+    EventQueue queue, LineWriter lines, ILogTarget target, StateDirectory state, Checkpoint first, TimeProvider clock, Logger log)
+{
+    /// <summary>A checkpoint follows after so many bytes at the latest.</summary>
+    public const long CheckpointBytes = 4 << 20;
+
+    private static readonly TimeSpan s_busyInterval = TimeSpan.FromSeconds(10), s_idleInterval = TimeSpan.FromMinutes(1);
+
+    private Checkpoint? _opening = first;
+    private volatile EventBatch? _batch;
+    private Loss _loss;
+    private ChainPosition _synced = lines.Position;
+    private long _savedAt = clock.GetTimestamp(), _savedSequence, _unsignedBytes, _writtenLines;
+    private volatile AuditLine? _saved;
+
+    /// <summary>The last checkpoint that is on the disk. Any thread.</summary>
+    public AuditLine? Saved => _saved;
+
+    /// <summary>Any thread.</summary>
+    public long WrittenLines => Volatile.Read(ref _writtenLines);
+
+    /// <summary>Writes what waits, and what is due.</summary>
+    /// <exception cref="IOException">The next step tries again.</exception>
+    public void Step() => Guard(() =>
+    {
+        if (_batch is not null)
+            WriteBatch();
+        _batch = queue.Take();
+        _loss += _batch.Loss;
+        WriteBatch();
+        if (clock.GetElapsedTime(_savedAt) >= (lines.Position.Sequence > _savedSequence ? s_busyInterval : s_idleInterval))
+            Save(Sign(new Checkpoint(Checkpoint.Periodic)));
+    });
+
+    /// <summary>After the last step.</summary>
+    /// <param name="isComplete">False if the next run has to look for missing lines, as after a crash.</param>
+    public void Finish(bool isComplete) => Guard(() => Save(Sign(new Checkpoint(isComplete ? Checkpoint.Stop : Checkpoint.Periodic))));
+
+    /// <summary>Any thread.</summary>
+    public void FailWaiting()
+    {
+        _batch?.Synced?.TrySetResult(false);
+        queue.FailWaiting();
+    }
+
+    private void Guard(Action write)
+    {
+        try
+        {
+            write();
+        }
+        catch (SyncFailedException)
+        {
+            queue.Lose(new Loss(0, lines.Position.Sequence - _synced.Sequence));
+            lines.Position = _synced;
+            _opening = (_opening ?? new Checkpoint(Checkpoint.Open)) with { IsTorn = true };
+            throw;
+        }
+    }
+
+    private void WriteBatch()
+    {
+        EventBatch batch = _batch!;
+        Open();
+        if (_loss != default)
+            Append(new Checkpoint(Checkpoint.Lost) { Loss = _loss });
+        _loss = default;
+        while (batch.Pages.TryPeek(out EventPage? page))
+        {
+            Append(page, static (page, lines) => page.WriteTo(lines));
+            queue.Return(batch.Pages.Dequeue());
+            if (target.IsFull)
+                Rotate();
+            else if (_unsignedBytes >= CheckpointBytes)
+                Sign(new Checkpoint(Checkpoint.Periodic));
+        }
+        lines.Position = lines.Position with { Index = batch.Index };
+        if (batch.Synced is not null)
+            Sync();
+        batch.Synced?.TrySetResult(true);
+        _batch = null;
+    }
+
+    private void Open()
+    {
+        if (target.Reopen())
+            _opening = (_opening ?? new Checkpoint(Checkpoint.Open)) with { IsTorn = target.IsTorn || _opening?.IsTorn == true };
+        if (_opening is null)
+            return;
+        byte[] line = Sign(_opening);
+        _opening = null;
+        Save(line);
+    }
+
+    private void Rotate()
+    {
+        Save(Sign(new Checkpoint(Checkpoint.Periodic)));
+        target.Rotate();
+        Open();
+    }
+
+    /// <summary>Writes a checkpoint and syncs the log.</summary>
+    private byte[] Sign(Checkpoint checkpoint)
+    {
+        Append(checkpoint);
+        byte[] line = lines.Written.TrimStart((byte)'\n').ToArray();
+        Sync();
+        _unsignedBytes = 0;
+        return line;
+    }
+
+    private void Save(byte[] checkpoint)
+    {
+        (_saved, _savedAt, _savedSequence) = (AuditLine.Parse(checkpoint.AsSpan(..^1)), clock.GetTimestamp(), lines.Position.Sequence);
+        try
+        {
+            state.SaveCheckpoint(checkpoint);
+        }
+        catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
+        {
+            // The log itself may be on another disk, and the next start finds its later checkpoints there.
+            log.Warn("failed to save the audit checkpoint in the data directory", ("error", problem.Message));
+        }
+    }
+
+    private void Sync()
+    {
+        target.Sync();
+        _synced = lines.Position;
+    }
+
+    private void Append(Checkpoint checkpoint) =>
+        Append((checkpoint, Time: clock.GetUtcNow()), static (line, lines) => lines.Write(line.checkpoint, line.Time));
+
+    private void Append<T>(T content, Action<T, LineWriter> format)
+    {
+        ChainPosition before = lines.Position;
+        lines.Clear();
+        format(content, lines);
+        ChainPosition after = lines.Position;
+        lines.Position = before;
+        target.Write(lines.Written);
+        lines.Position = after;
+        _unsignedBytes += lines.Written.Length;
+        Volatile.Write(ref _writtenLines, _writtenLines + after.Sequence - before.Sequence);
+    }
+}

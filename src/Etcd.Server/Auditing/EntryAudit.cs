@@ -1,0 +1,200 @@
+using System.Text;
+using Etcd.Audit;
+using Etcd.Audit.Format;
+using Etcd.Audit.Records;
+using Etcd.Audit.Writing;
+using Etcd.Foundation.Files;
+using Etcd.Foundation.Logging;
+using Etcd.Foundation.Memory;
+using Etcd.Protocol.Errors;
+using Etcd.Protocol.Raft;
+using Etcd.Protocol.Requests;
+using Etcd.Protocol.Rpc;
+using Etcd.Protocol.Wire;
+using Etcd.Server.Boot;
+using Etcd.Server.Proposals;
+using Etcd.Store.Apply;
+using Etcd.Store.Auth;
+using Etcd.Store.V2;
+
+namespace Etcd.Server.Auditing;
+
+/// <summary>Records changes as they are applied (docs/adr/0049-audit-lines-come-from-the-log.md). Apply thread.</summary>
+/// <remarks>A member records the entries that it proposed, whether a client still waits or not. Every member records deletions, changes of
+/// membership and what the server does itself, so that these have a line even if the member that proposed them is gone.</remarks>
+internal sealed class EntryAudit : IDeletionListener
+{
+    private const long MostQueueBytes = 64 << 20;
+
+    private readonly AuditLog _log;
+    private readonly ulong _memberId;
+    private readonly Subject _subject = new();
+    private readonly UserNames _userNames = new();
+
+    /// <summary>Entries up to this one are recorded or counted.</summary>
+    private ulong _recorded;
+
+    /// <summary>No request of this run has been applied yet, so entries may be those that an earlier run acknowledged.</summary>
+    private bool _isReplaying = true;
+
+    public EntryAudit(AuditLog log, BootedMember booted)
+    {
+        (_log, _memberId, _recorded) = (log, booted.MemberId, log.StartIndex);
+        (booted.Rooms.Mvcc.Deletions, booted.Rooms.V2.Deletions) = (this, this);
+        _subject.Begin(log.MaxSubjectBytes);
+        Skip(booted.Start.Index, isLoss: true);
+    }
+
+    /// <returns>Null without <c>--audit-log-path</c>.</returns>
+    /// <exception cref="BootException">It cannot be opened.</exception>
+    public static AuditLog? Open(
+        BootedMember booted, IFileSystem files, MemberOptions options, MemoryAccountant memory, TimeProvider clock, Logger log)
+    {
+        if (options.Audit.Path.Length == 0)
+            return null;
+        ulong committed = Math.Max(booted.Storage.InitialState().HardState.Commit, booted.Rooms.Backend.ConsistentIndex);
+        var member = new AuditedMember(
+            options.Name, booted.MemberId, booted.ClusterId, Path.Combine(options.DataDirectory, DataDirectory.AuditFolder), committed,
+            Math.Min(MostQueueBytes, memory.FloorOf(MemoryUse.Backlog) / 2));
+        try
+        {
+            var audit = AuditLog.Open(files, options.Audit, member, options.Executor, clock, log);
+            memory.Follow(MemoryUse.Backlog, () => audit.Bytes);
+            return audit;
+        }
+        catch (AuditException problem)
+        {
+            throw new BootException(problem.Message, problem.Fix, cause: problem);
+        }
+    }
+
+    public void Deleted(ReadOnlySpan<byte> key) => _subject.AddDeleted(key);
+
+    public void DeletedV2(string path)
+    {
+        if (EntryVerbs.IsUnder(path, V2Path.KeysRoot))
+            _subject.AddDeleted(KeyOf(path));
+    }
+
+    /// <summary>Entries that a snapshot has replaced were never applied here, so none was acknowledged, unless before a crash.</summary>
+    public void StateReplaced(ulong index) => Skip(index, isLoss: _isReplaying && _log.FollowsCrash);
+
+    /// <param name="waiting">The request of this run that gets the result; it has not been resumed yet.</param>
+    /// <param name="inDatabase">It is replayed, and a v3 request has no result then.</param>
+    public void Applied(in Entry entry, in AppliedEntry done, PendingRequest? waiting, bool inDatabase, long unixNanoseconds)
+    {
+        // A restore may have set the index back, so a request of this run counts whatever its index.
+        if (entry.Index > _recorded || waiting is not null)
+        {
+            var happened = new AuditEvent
+            {
+                UtcTicks = DateTime.UnixEpoch.Ticks + (unixNanoseconds / TimeSpan.NanosecondsPerTick),
+                Index = entry.Index,
+            };
+            if (!entry.Data.IsEmpty && MayNeedLine(done) && Describe(entry, done, inDatabase, ref happened) is { } requestId)
+                Record(ref happened, waiting, IsOwn(requestId));
+            _log.Advance(_recorded = entry.Index);
+        }
+        if (_isReplaying && waiting is not null)
+        {
+            _isReplaying = false;
+            _log.MarkRecovered();
+        }
+        _subject.Begin(_log.MaxSubjectBytes);
+    }
+
+    private static byte[] KeyOf(string path) =>
+        path.Length > V2Path.KeysRoot.Length ? Encoding.UTF8.GetBytes(path, V2Path.KeysRoot.Length, path.Length - V2Path.KeysRoot.Length) : [(byte)'/'];
+
+    private static void End(ref AuditEvent happened, EtcdError? error)
+    {
+        happened.End(error?.Code ?? StatusCode.Ok, error?.Message);
+        happened.IsRejected = error is not null;
+    }
+
+    private bool IsOwn(ulong requestId) => RequestIdGenerator.IsOf(requestId, _memberId);
+
+    /// <summary>Spares a follower the look into other members' puts.</summary>
+    private bool MayNeedLine(in AppliedEntry done) =>
+        done.Kind is not (RequestKind.Put or RequestKind.Txn) || IsOwn(done.RequestId) || _subject.Deleted > 0;
+
+    private void Record(ref AuditEvent happened, PendingRequest? waiting, bool isOwn)
+    {
+        if (waiting?.Source is { } source)
+            (happened.Requester, source.RecordedAs) = (source.Requester, happened.Verb.Name);
+        else
+            happened.Stage = happened.Result is null || (isOwn && _isReplaying && waiting is null) ? Stage.Replayed : Stage.Applied;
+        _subject.EndDeleted();
+        _log.Add(ref happened, _subject);
+    }
+
+    /// <returns>The id of its request; null if it needs no line here.</returns>
+    private ulong? Describe(in Entry entry, in AppliedEntry done, bool inDatabase, ref AuditEvent happened)
+    {
+        if (entry.Type == EntryType.ConfChange)
+        {
+            ConfChange change = ConfChangeCodec.Read(entry.Data);
+            happened.Verb = EntryVerbs.Of(change);
+            happened.Result = StatusCode.Ok;
+            RequestReader.AddId(Detail.Member, change.NodeId, _subject);
+            return done.ConfChange?.Refusal is null ? change.Id : null;
+        }
+        var fields = RaftRequestFields.Parse(entry.Data.Span);
+        ReadOnlySpan<byte> request = entry.Data.Span[fields.Body];
+        return fields.Form == RaftRequestForm.V3
+            ? DescribeV3(fields, request, done, inDatabase, ref happened)
+            : DescribeV2(request, done, ref happened);
+    }
+
+    private ulong? DescribeV3(in RaftRequestFields fields, ReadOnlySpan<byte> request, in AppliedEntry done, bool inDatabase, ref AuditEvent happened)
+    {
+        var kind = (RequestKind)fields.Variant;
+        bool isServer = fields.AuthRevision == Identity.Server.AuthRevision;
+        if (EntryVerbs.Of(kind) is not { } verb || !(isServer || IsOwn(fields.Id) || _subject.Deleted > 0))
+            return null;
+        if (kind == RequestKind.Alarm && !RequestReader.ChangesAlarm(request))
+            return null;
+        happened.Verb = isServer && verb == Verbs.LeaseRevoke ? Verbs.LeaseExpire : verb;
+        if (isServer)
+            happened.Requester = new Requester { Via = "server" };
+        else if (!fields.UserName.IsEmpty)
+            happened.Requester = new Requester { User = _userNames.Decode(fields.UserName) };
+        if (!inDatabase)
+            End(ref happened, done.Result.Error);
+        (happened.Revision, happened.Succeeded) = (done.Result.Revision, done.Result.Branches?[0]);
+        RequestReader.Read(verb, request, done.Result.Branches, _subject);
+        return fields.Id;
+    }
+
+    private ulong? DescribeV2(ReadOnlySpan<byte> encoded, in AppliedEntry done, ref AuditEvent happened)
+    {
+        if (_subject.Deleted == 0 && done.RequestId != 0 && !IsOwn(done.RequestId))
+            return null;
+        Request request = Request.Parser.ParseFrom(encoded);
+        if (EntryVerbs.Of(request) is not { } verb || (_subject.Deleted == 0 && (verb == Verbs.V2Expire || !IsOwn(request.ID))))
+            return null;
+        V2Result result = done.Result.V2;
+        (happened.Verb, happened.Revision) = (verb, (long)(result.Event?.EtcdIndex ?? 0));
+        // Not the error's cause, which quotes the values of a failed comparison.
+        if (result.Error is { } error)
+            (happened.Result, happened.Error, happened.IsRejected) = (HttpResults.CodeOf(error.HttpStatus), error.Message, true);
+        else if (done.RequestId != 0)
+            happened.Result = StatusCode.Ok;
+        if (verb == Verbs.V2Expire)
+            happened.Requester = new Requester { Via = "server" };
+        else if (verb == Verbs.V2Set || verb == Verbs.V2Delete)
+            _subject.Add(verb == Verbs.V2Set ? KeyUse.Put : KeyUse.Delete, KeyOf(result.Event?.Node.Key ?? request.Path));
+        else
+            _subject.Add(Detail.Path, "/v2/auth" + request.Path[V2Path.AuthRoot.Length..]);
+        return request.ID;
+    }
+
+    private void Skip(ulong index, bool isLoss)
+    {
+        if (index <= _recorded)
+            return;
+        if (isLoss)
+            _log.LoseAtMost((long)(index - _recorded));
+        _log.Advance(_recorded = index);
+    }
+}

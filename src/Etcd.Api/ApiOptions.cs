@@ -1,4 +1,5 @@
 using Etcd.Foundation.Logging;
+using Etcd.Protocol.Security;
 
 namespace Etcd.Api;
 
@@ -47,6 +48,9 @@ public sealed record ApiOptions
 
     /// <summary>How the process was started, as <c>/debug/vars</c> shows it: without secrets.</summary>
     public IReadOnlyList<string> CommandLine { get; init; } = [];
+
+    /// <summary>Completes the member's security facts with its listeners, certificates and files.</summary>
+    public Action<SecurityFactsResponse> AddHostFacts { get; init; } = static _ => { };
 
     /// <summary>Further lines of <c>/readyz?verbose</c>, about what will go wrong soon. They do not make it fail.</summary>
     public Func<IReadOnlyList<string>> Forecast { get; init; } = static () => [];

@@ -6,6 +6,7 @@ using Etcd.Api.Http;
 using Etcd.Api.Pipeline;
 using Etcd.Api.Recipes;
 using Etcd.Api.Records;
+using Etcd.Api.Security;
 using Etcd.Api.Services;
 using Etcd.Api.V2;
 using Etcd.Api.Watching;
@@ -48,6 +49,7 @@ public sealed class EtcdApi : IDisposable
         var pipeline = new RequestPipeline(member, Limits, Recorder, Records);
         var callers = new Callers(member);
         Rights = new Rights(member, callers, options);
+        Security = new SecurityFacts(member, options, clock);
         Rpc[] routes = [.. CreateRoutes(callers, metrics, registry)];
         Records.Know(routes);
         Methods = new ServerMethodTable(routes.Select(route => route.Through(pipeline)));
@@ -76,6 +78,8 @@ public sealed class EtcdApi : IDisposable
     public CallRecords Records { get; }
 
     public RateLimiter Limits { get; }
+
+    public SecurityFacts Security { get; }
 
     public ServerMethodTable Methods { get; }
 
@@ -119,6 +123,7 @@ public sealed class EtcdApi : IDisposable
             .. new ClusterService(_member, Rights, callers, headers).Routes,
             .. new MaintenanceService(_member, Rights, callers, headers, metrics, _clock, _options.Log).Routes,
             .. new ArchiveService(_member, Rights, headers, _clock).Routes,
+            .. new SecurityService(Security, Rights).Routes,
             .. new AuthService(_member, Rights, callers, headers, space).Routes,
             .. new LockService(_member, requests, Rights, callers, headers, _clock).Routes,
             .. new ElectionService(_member, requests, Rights, sender, callers, headers, _clock).Routes,

@@ -1,5 +1,6 @@
 using Etcd.Api.Archiving;
 using Etcd.Api.Pipeline;
+using Etcd.Api.Security;
 using Etcd.Foundation.FailPoints;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
@@ -76,6 +77,7 @@ public sealed class MemberGate(IMember member, ApiMetrics metrics) : ICallGate
     private static bool IsAllowedOnLearner(ServerCall call) => call.Method.Path switch
     {
         "/etcdserverpb.Maintenance/Status" or "/etcdserverpb.Maintenance/Snapshot" or ArchiveService.StatusPath => true,
+        SecurityService.FactsPath => true,
         "/etcdserverpb.KV/Range" => IsSerializable(call),
         _ => false,
     };

@@ -1,3 +1,4 @@
+using Etcd.Api;
 using Etcd.Api.Pipeline;
 using Etcd.Audit.Records;
 using Etcd.Console.Learn;
@@ -22,23 +23,27 @@ public sealed class WebConsole : IAsyncDisposable
     private readonly ClusterAsker _asker;
     private readonly Pulse _cluster, _raft;
     private readonly IMember _member;
-    private readonly Right _user;
+    private readonly Right _user, _root;
+    private readonly SecurityLook _security;
 
-    public WebConsole(IMember member, Rights rights, ClusterAsker asker, TimeProvider clock)
+    public WebConsole(IMember member, EtcdApi api, ClusterAsker asker, TimeProvider clock)
     {
-        (_member, _user, _asker) = (member, rights.User, asker);
+        (_member, _user, _root, _asker) = (member, api.Rights.User, api.Rights.Root, asker);
+        _security = new SecurityLook(member, api.Security.Read, asker);
         var look = new ClusterLook(asker);
         _cluster = new Pulse(look.LookAsync, look.Forget, TimeSpan.FromSeconds(1), clock);
         var raft = new RaftLook(member, asker);
         _raft = new Pulse(raft.LookAsync, static () => { }, TimeSpan.FromMilliseconds(250), clock);
     }
 
-    /// <summary>The data is for those who may ask for a member's status: everybody, or with authentication on every user.</summary>
+    /// <summary>The data is for those who may ask for a member's status: everybody, or with authentication on every user. What
+    /// the API tells only root needs root here too.</summary>
     public IEnumerable<HttpRoute> Routes =>
     [
         Data("/events", Costs.Small, new EventStream(_member, _user, _cluster).HandleAsync),
         Data("/events/raft", Costs.Small, new EventStream(_member, _user, _raft).HandleAsync),
         Data("/data/watches", s_page, new WatchList(_member).HandleAsync),
+        Data("/data/security", s_page, _security.HandleAsync, _root),
         Data("/data/scenes", s_page, static call => LearnEndpoint.ScenesAsync(call.Context)),
         Data("/data/frames", s_page, static call => LearnEndpoint.FramesAsync(call.Context)),
         new(Root, call => OnlyGetAsync(call, FileAsync)) { Right = Rights.Anybody, Cost = Costs.Small, Verb = Verbs.Console, IsPrefix = true },
@@ -75,19 +80,22 @@ public sealed class WebConsole : IAsyncDisposable
         HttpResponse response = call.Context.Response;
         if (status.Code == StatusCode.Unavailable)
             (response.StatusCode, response.Headers.RetryAfter) = (StatusCodes.Status503ServiceUnavailable, "1");
+        else if (status.Code == StatusCode.PermissionDenied)
+            response.StatusCode = StatusCodes.Status403Forbidden;
         else
             response.StatusCode = StatusCodes.Status401Unauthorized;
         return Task.CompletedTask;
     }
 
-    private HttpRoute Data(string path, Cost cost, Func<HttpCall, Task> handler) => new(Root + path, call => OnlyGetAsync(call, handler))
+    private HttpRoute Data(string path, Cost cost, Func<HttpCall, Task> handler, Right? right = null) => new(
+        Root + path, call => OnlyGetAsync(call, handler))
     {
         Right = call =>
         {
             IHeaderDictionary headers = ((HttpCall)call).Context.Response.Headers;
             (headers.CacheControl, headers.XContentTypeOptions) = ("no-store", "nosniff");
             // Until the member has caught up, it does not know whether authentication is on.
-            return _member.IsReady ? _user(call) : new(EtcdError.NotReady);
+            return _member.IsReady ? (right ?? _user)(call) : new(EtcdError.NotReady);
         },
         Cost = cost,
         Verb = Verbs.Console,

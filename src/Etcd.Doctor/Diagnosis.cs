@@ -44,6 +44,13 @@ public sealed record Diagnosis(string Praise, IReadOnlyList<Finding> Findings)
     public void WriteTo(Utf8JsonWriter json)
     {
         json.WriteStartObject();
+        WritePropertiesTo(json);
+        json.WriteEndObject();
+    }
+
+    /// <summary>The same, in an object that has more.</summary>
+    public void WritePropertiesTo(Utf8JsonWriter json)
+    {
         json.WriteBoolean("healthy", IsHealthy);
         json.WriteString("headline", Headline);
         json.WriteStartArray("findings");
@@ -63,7 +70,6 @@ public sealed record Diagnosis(string Praise, IReadOnlyList<Finding> Findings)
             json.WriteEndObject();
         }
         json.WriteEndArray();
-        json.WriteEndObject();
     }
 
     private static Finding AfterQuorum(Finding finding, Finding quorum) =>

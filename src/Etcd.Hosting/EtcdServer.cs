@@ -15,6 +15,7 @@ using Etcd.Hosting.Auditing;
 using Etcd.Hosting.Configuration;
 using Etcd.Hosting.Discovery;
 using Etcd.Hosting.Listening;
+using Etcd.Hosting.Security;
 using Etcd.Hosting.Tracing;
 using Etcd.Networking.Sockets;
 using Etcd.Protocol.Errors;
@@ -98,7 +99,7 @@ public sealed class EtcdServer : IRunningServer
             FeatureGates.Measure(registry, options);
             MemberMetrics.Sample(registry, member);
             var expiry = new CertificateExpiry([policies.Client, policies.Peer], registry, log, TimeProvider.System);
-            EtcdApi api = NewApi(member, options, expiry, registry, log);
+            EtcdApi api = NewApi(member, options, policies, expiry, registry, log);
             CallerMetrics.Register([policies.Client, policies.Peer], api.Http.AdminMetrics);
             WebConsole? console = options.Console.IsEnabled ? NewConsole(member, api, registry, policies.Client) : null;
             api.Http.Add(console?.Routes ?? []);
@@ -185,20 +186,22 @@ public sealed class EtcdServer : IRunningServer
         await member.Ready.WaitAsync(cancellationToken);
     }
 
-    private static EtcdApi NewApi(Member member, ServerOptions options, CertificateExpiry expiry, MetricRegistry registry, Logger log)
+    private static EtcdApi NewApi(
+        Member member, ServerOptions options, TransportPolicies policies, CertificateExpiry expiry, MetricRegistry registry, Logger log)
     {
         ApiOptions setup = options.Api with
         {
             Log = log.For("api"),
             IsV2Explicit = options.Explicit.Contains("enable-v2"),
             Forecast = expiry.Warnings,
+            AddHostFacts = new HostFacts(options, policies).AddTo,
             CommandLine = CommandLine.WithoutSecrets(Environment.GetCommandLineArgs()),
         };
         return new EtcdApi(member, setup, registry, TimeProvider.System);
     }
 
     private static WebConsole NewConsole(Member member, EtcdApi api, MetricRegistry registry, TlsPolicy tls) =>
-        new(member, api.Rights, new ClusterAsker(member, registry, tls.Settings.HasCertificate ? tls.ClientOptions : () => null, TimeProvider.System), TimeProvider.System);
+        new(member, api, new ClusterAsker(member, registry, tls.Settings.HasCertificate ? tls.ClientOptions : () => null, TimeProvider.System), TimeProvider.System);
 
     private static GrpcHost NewHost(EtcdApi api, MemoryAccountant memory, ServerOptions options, ListenSockets sockets, TlsPolicy tls, CallTraces? traces, MetricRegistry registry, Logger log)
     {

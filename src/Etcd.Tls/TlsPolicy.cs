@@ -66,10 +66,13 @@ public sealed class TlsPolicy : IDisposable
 
     public TlsSettings Settings { get; }
 
+    /// <summary>The offered suites that Go calls insecure. Only <c>--cipher-suites</c> can add them.</summary>
+    public IEnumerable<string> WeakCipherSuites => _suites.Where(static suite => suite.IsWeak).Select(static suite => suite.Name);
+
     internal CallerTable CallerTable { get; }
 
     /// <summary>Our own certificates and the CAs we trust, as they are now, with the flags that named them.</summary>
-    internal IEnumerable<(string Kind, string Flag, X509Certificate2 Certificate)> OwnCertificates
+    public IEnumerable<(string Kind, string Flag, X509Certificate2 Certificate)> OwnCertificates
     {
         get
         {

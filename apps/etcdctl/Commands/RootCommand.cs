@@ -1,6 +1,7 @@
 using Etcd.Cli;
 using Etcdctl.Commands.Archive;
 using Etcdctl.Commands.Checks;
+using Etcdctl.Commands.Doctor;
 using Etcdctl.Commands.Transactions;
 using Etcdctl.Globals;
 using Etcdctl.Pki;

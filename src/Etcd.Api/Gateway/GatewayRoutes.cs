@@ -4,6 +4,7 @@ using Etcd.Protocol.Archiving;
 using Etcd.Protocol.Elections;
 using Etcd.Protocol.Locks;
 using Etcd.Protocol.Rpc;
+using Etcd.Protocol.Security;
 using Google.Protobuf.Reflection;
 
 namespace Etcd.Api.Gateway;
@@ -68,6 +69,7 @@ internal static class GatewayRoutes
         ("election/observe", Election, "Observe"),
         ("election/resign", Election, "Resign"),
         ("archive/status", "archivepb.Archive", "Status"),
+        ("security/facts", "securitypb.Security", "Facts"),
     ];
 
     /// <summary>What each route calls, by what follows <c>/v3/</c>.</summary>
@@ -80,7 +82,10 @@ internal static class GatewayRoutes
     private static FrozenDictionary<string, MethodDescriptor> FindContracts()
     {
         FileDescriptor[] files =
-            [RpcReflection.Descriptor, V3LockReflection.Descriptor, V3ElectionReflection.Descriptor, ArchiveReflection.Descriptor];
+        [
+            RpcReflection.Descriptor, V3LockReflection.Descriptor, V3ElectionReflection.Descriptor, ArchiveReflection.Descriptor,
+            SecurityReflection.Descriptor,
+        ];
         Dictionary<string, ServiceDescriptor> services = files
             .SelectMany(static file => file.Services)
             .ToDictionary(static service => service.FullName, StringComparer.Ordinal);

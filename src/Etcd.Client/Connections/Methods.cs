@@ -1,6 +1,7 @@
 using Etcd.Grpc.Client;
 using Etcd.Protocol.Archiving;
 using Etcd.Protocol.Rpc;
+using Etcd.Protocol.Security;
 
 namespace Etcd.Client.Connections;
 
@@ -54,6 +55,8 @@ internal static class MaintenanceMethods
     public static readonly GrpcMethod<DowngradeRequest, DowngradeResponse> Downgrade = new(Service + "Downgrade", DowngradeResponse.Parser);
     public static readonly GrpcMethod<ArchiveStatusRequest, ArchiveStatusResponse> ArchiveStatus =
         new("/archivepb.Archive/Status", ArchiveStatusResponse.Parser);
+    public static readonly GrpcMethod<SecurityFactsRequest, SecurityFactsResponse> SecurityFacts =
+        new("/securitypb.Security/Facts", SecurityFactsResponse.Parser);
 }
 
 internal static class AuthMethods

@@ -1,6 +1,7 @@
 using Etcd.Client.Connections;
 using Etcd.Protocol.Archiving;
 using Etcd.Protocol.Rpc;
+using Etcd.Protocol.Security;
 
 namespace Etcd.Client;
 
@@ -36,6 +37,11 @@ public sealed class MaintenanceClient
     public Task<ArchiveStatusResponse> ArchiveStatusAsync(string endpoint, CancellationToken cancellationToken = default) =>
         _connection.For(endpoint)
             .SendAsync(MaintenanceMethods.ArchiveStatus, new ArchiveStatusRequest(), Calls.Repeatable, cancellationToken);
+
+    /// <summary>The member's security settings, certificates and file modes. Go's etcd responds with <c>Unimplemented</c>.</summary>
+    public Task<SecurityFactsResponse> SecurityFactsAsync(string endpoint, CancellationToken cancellationToken = default) =>
+        _connection.For(endpoint)
+            .SendAsync(MaintenanceMethods.SecurityFacts, new SecurityFactsRequest(), Calls.Repeatable, cancellationToken);
 
     /// <summary>Rewrites the member's database file without free space. The member answers no requests while this runs.</summary>
     public Task<DefragmentResponse> DefragmentAsync(string endpoint, CancellationToken cancellationToken = default) =>

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Etcd.Doctor;
 using Etcd.Protocol.Raft;
 
 namespace Etcd.Console.Learn;

@@ -1,3 +1,4 @@
+using Etcd.Doctor;
 using Microsoft.AspNetCore.Http;
 
 namespace Etcd.Console.Learn;

@@ -28,6 +28,18 @@ public sealed class ClusterAsker(IMember member, MetricRegistry metrics, Func<Ss
     /// <summary>The members as this one knows them, by name.</summary>
     public MemberFacts[] Members => [.. member.Cluster.Current.Members.OrderBy(static one => one.Name, StringComparer.Ordinal).Select(Known)];
 
+    internal MemberReader Reader => _reader.Value;
+
+    internal SslClientAuthenticationOptions? Tls => tls();
+
+    /// <summary>Which members answer, and what they run. Thread-safe.</summary>
+    internal async Task<ClusterFacts> FindMembersAsync(CancellationToken cancellationToken) => new()
+    {
+        AskedAt = clock.GetUtcNow(),
+        Members = await Task.WhenAll(Members.Select(known =>
+            known.Id == member.MemberId ? Task.FromResult(known) : Reader.ReadAsync(known, cancellationToken))),
+    };
+
     /// <summary>How all members are. Not to be called again before it has ended.</summary>
     public async Task<ClusterFacts> AskAsync(CancellationToken cancellationToken)
     {
@@ -80,6 +92,8 @@ public sealed class ClusterAsker(IMember member, MetricRegistry metrics, Func<Ss
         Name = stored.Name,
         Id = stored.Id,
         IsLearner = stored.IsLearner,
+        ClientUrls = stored.ClientUrls,
+        PeerUrls = stored.PeerUrls,
         Machine = stored.PeerUrls.Count > 0 && Uri.TryCreate(stored.PeerUrls[0], UriKind.Absolute, out Uri? url) ? url.Host : "",
     };
 }

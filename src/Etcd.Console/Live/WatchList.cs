@@ -1,4 +1,5 @@
 using Etcd.Api.Pipeline;
+using Etcd.Doctor;
 using Etcd.Server;
 using Etcd.Store.Auth;
 using Etcd.Store.Watch;

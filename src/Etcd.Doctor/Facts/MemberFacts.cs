@@ -15,6 +15,11 @@ public sealed record MemberFacts
 
     public bool IsLearner { get; init; }
 
+    /// <summary>As the cluster lists them; empty if the list could not be read.</summary>
+    public IReadOnlyList<string> ClientUrls { get; init; } = [];
+
+    public IReadOnlyList<string> PeerUrls { get; init; } = [];
+
     /// <summary>The machine's name or address, from its peer URL.</summary>
     public string Machine { get; init; } = "";
 

@@ -15,21 +15,27 @@ public sealed class ClusterSurvey(EtcdClient client, MemberReader reader, TimeSp
     private const int MostLeases = 100;
     private static readonly TimeSpan s_secondLook = TimeSpan.FromSeconds(1);
 
-    /// <summary>Asks every member that the cluster lists, and the given endpoints that are none of its client URLs.</summary>
+    /// <summary>Finds the members that the cluster lists, and the given endpoints that are none of its client URLs.</summary>
     /// <param name="endpoints">As users write them.</param>
     /// <param name="hasTls">What endpoints without a scheme mean.</param>
-    public async Task<ClusterFacts> AskAsync(IReadOnlyList<string> endpoints, bool hasTls, CancellationToken cancellationToken)
+    public async Task<ClusterFacts> FindMembersAsync(IReadOnlyList<string> endpoints, bool hasTls, CancellationToken cancellationToken)
     {
         MemberFacts[] given = await Task.WhenAll(endpoints.Select(endpoint => ReadAsync(new MemberFacts { Endpoint = UrlOf(endpoint, hasTls) }, cancellationToken)));
         (MemberListResponse? listed, string? refusal) = await TryAsync(token => client.Cluster.ListAsync(isSerializable: true, token), cancellationToken);
         MemberFacts[] members = listed is null ? given : await Task.WhenAll(listed.Members.Select(member => FindAsync(member, given, cancellationToken)));
-        var facts = new ClusterFacts
+        return new ClusterFacts
         {
             AskedAt = clock.GetUtcNow(),
             // An endpoint that nobody knows and that does not answer is a mistake in the flags, or a member under another name.
             Members = [.. members, .. given.Where(one => one.Id == 0 && !members.Any(member => member.Endpoint == one.Endpoint))],
             Refusal = members.Any(static member => member.Answers) ? refusal : null,
         };
+    }
+
+    /// <summary>Asks all members of <see cref="FindMembersAsync"/> how they are.</summary>
+    public async Task<ClusterFacts> AskAsync(IReadOnlyList<string> endpoints, bool hasTls, CancellationToken cancellationToken)
+    {
+        ClusterFacts facts = await FindMembersAsync(endpoints, hasTls, cancellationToken);
         if (facts.Leader is null)
         {
             // Calls for alarms and leases would wait for a leader.
@@ -69,6 +75,8 @@ public sealed class ClusterSurvey(EtcdClient client, MemberReader reader, TimeSp
         Name = member.Name,
         Id = member.ID,
         IsLearner = member.IsLearner,
+        ClientUrls = member.ClientURLs,
+        PeerUrls = member.PeerURLs,
         Machine = member.PeerURLs.Select(static url => Uri.TryCreate(url, UriKind.Absolute, out Uri? parsed) ? parsed.Host : "").FirstOrDefault() ?? "",
     };
 
@@ -77,7 +85,16 @@ public sealed class ClusterSurvey(EtcdClient client, MemberReader reader, TimeSp
     {
         MemberFacts known = Known(member);
         if (given.FirstOrDefault(one => one.Answers && one.Id == member.ID) is { } asked)
-            return asked with { Name = known.Name, IsLearner = known.IsLearner, Machine = known.Machine };
+        {
+            return asked with
+            {
+                Name = known.Name,
+                IsLearner = known.IsLearner,
+                Machine = known.Machine,
+                ClientUrls = known.ClientUrls,
+                PeerUrls = known.PeerUrls,
+            };
+        }
         MemberFacts facts = known;
         foreach (string url in member.ClientURLs)
         {

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
@@ -27,7 +28,7 @@ public sealed class MemberReader : IDisposable
     /// <param name="tls">For <c>https</c> members; null: the authorities that this machine trusts.</param>
     /// <param name="patience">A member that needs longer counts as one that does not answer.</param>
     /// <param name="proxy">The one that the gRPC calls go through; null: none.</param>
-    public MemberReader(SslClientAuthenticationOptions? tls, TimeSpan patience, TimeProvider clock, System.Net.IWebProxy? proxy = null)
+    public MemberReader(SslClientAuthenticationOptions? tls, TimeSpan patience, TimeProvider clock, IWebProxy? proxy = null)
     {
         (_clock, _patience) = (clock, patience);
         var handler = new SocketsHttpHandler
@@ -89,6 +90,26 @@ public sealed class MemberReader : IDisposable
         }
     }
 
+    /// <summary>One page of a member that answers.</summary>
+    /// <returns>Null if it does not respond in time.</returns>
+    internal async Task<(HttpStatusCode Status, byte[] Body)?> GetAsync(MemberFacts member, string path, CancellationToken cancellationToken)
+    {
+        if (!Uri.TryCreate(member.Endpoint, UriKind.Absolute, out Uri? url) || url.Scheme is not ("http" or "https"))
+            return null;
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        limit.CancelAfter(_patience);
+        try
+        {
+            using HttpResponseMessage response = await _http.GetAsync(new Uri(url, path), limit.Token);
+            return (response.StatusCode, await response.Content.ReadAsByteArrayAsync(limit.Token));
+        }
+        catch (Exception problem) when (problem is HttpRequestException or IOException or OperationCanceledException)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            return null;
+        }
+    }
+
     public void Dispose() => _http.Dispose();
 
     /// <summary>What a member's metrics say about it.</summary>
@@ -142,7 +163,7 @@ public sealed class MemberReader : IDisposable
             return url.Scheme == Uri.UriSchemeHttps ? _shown.GetValueOrDefault(url.IdnHost) : null;
     }
 
-    private static string Describe(Exception problem)
+    internal static string Describe(Exception problem)
     {
         if (TlsAlerts.In(problem) is { } alert)
             return alert;

@@ -26,6 +26,9 @@ public readonly unsafe partial record struct FileStatus(uint UserId, int Mode)
     /// <summary>The owner's name, or number where it has none.</summary>
     public string Owner => UserName(UserId);
 
+    /// <summary>The group's name, or number where it has none.</summary>
+    public string Group => NameIn("/etc/group", GroupId);
+
     /// <summary>The user that this process acts as.</summary>
     public static string CurrentUser => OperatingSystem.IsWindows() ? Environment.UserName : UserName(geteuid());
 
@@ -58,13 +61,15 @@ public readonly unsafe partial record struct FileStatus(uint UserId, int Mode)
         return statx(CurrentDirectory, path, 0, BasicFields, named) == 0 && *(ulong*)(open + InodeOffset) == *(ulong*)(named + InodeOffset);
     }
 
-    private static string UserName(uint id)
+    private static string UserName(uint id) => NameIn("/etc/passwd", id);
+
+    private static string NameIn(string table, uint id)
     {
         string number = id.ToString(CultureInfo.InvariantCulture);
         try
         {
-            // name:password:uid:…
-            return File.ReadLines("/etc/passwd").Select(static line => line.Split(':')).FirstOrDefault(entry => entry.Length > 2 && entry[2] == number)?[0] ?? number;
+            // name:password:id:…
+            return File.ReadLines(table).Select(static line => line.Split(':')).FirstOrDefault(entry => entry.Length > 2 && entry[2] == number)?[0] ?? number;
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {

@@ -16,6 +16,7 @@ internal static class PassedMethods
         (Lease, ["LeaseLeases"]),
         (Election, ["Leader"]),
         ("archivepb.Archive", ["Status"]),
+        ("securitypb.Security", ["Facts"]),
     ];
 
     private static readonly (string Service, string[] Names)[] s_writes =

@@ -115,6 +115,7 @@ public sealed class AccessTests
         Election("Resign", new ResignRequest { Leader = new LeaderKey { Name = Bytes("denied"), Key = Bytes("denied/1"), Rev = 1 } }),
 
         new("/archivepb.Archive/Status", Needs.Root, new Empty()),
+        new("/securitypb.Security/Facts", Needs.Root, new Empty()),
         new("/grpc.health.v1.Health/Check", Needs.Nothing, new Empty()),
         new("/grpc.health.v1.Health/List", Needs.Nothing, new Empty()),
         new("/grpc.health.v1.Health/Watch", Needs.Nothing, new Empty()),

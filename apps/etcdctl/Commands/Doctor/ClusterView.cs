@@ -1,0 +1,94 @@
+using System.Globalization;
+using System.Net.Security;
+using System.Text;
+using System.Text.Json;
+using Etcd.Cli;
+using Etcd.Client;
+using Etcd.Doctor.Facts;
+using Etcd.Doctor.Reading;
+using Etcdctl.Cli;
+using Etcdctl.Globals;
+
+namespace Etcdctl.Commands.Doctor;
+
+/// <summary>What the commands that ask every member share: the connections, and how they print what members say.</summary>
+internal sealed class ClusterView : IDisposable
+{
+    private readonly Invocation _invocation;
+    private readonly ClusterSurvey _survey;
+
+    /// <param name="wait">How long a member takes on purpose before it responds.</param>
+    public ClusterView(Invocation invocation, TimeSpan wait = default)
+    {
+        _invocation = invocation;
+        WritesJson = invocation.Globals.Text("write-out") switch
+        {
+            "json" => true,
+            "simple" => false,
+            _ => throw new ExitException(ExitCode.BadFeature, $"{invocation.Command.Name} prints --write-out=simple or json"),
+        };
+        Settings = ClientSettings.From(invocation);
+        Limit = Settings.CommandTimeout ?? TimeSpan.FromSeconds(5);
+        Tls = Settings.Tls.Load();
+        Client = (Settings with { CommandTimeout = Limit + wait }).Create(invocation.Terminal);
+        Reader = new MemberReader(Tls, Limit, TimeProvider.System, ClientSettings.ProxyOf(invocation.Terminal));
+        _survey = new ClusterSurvey(Client, Reader, Limit, TimeProvider.System);
+    }
+
+    public bool WritesJson { get; }
+
+    public ClientSettings Settings { get; }
+
+    public TimeSpan Limit { get; }
+
+    public SslClientAuthenticationOptions? Tls { get; }
+
+    public EtcdClient Client { get; }
+
+    public MemberReader Reader { get; }
+
+    public bool HasCertificate => Settings.Tls.Cert.Length > 0;
+
+    public bool IsAnonymous => !HasCertificate && Settings is { Credentials: null, AuthToken: null };
+
+    public Task<ClusterFacts> AskAsync() => _survey.AskAsync(Settings.Endpoints, Tls is not null, _invocation.Interrupted);
+
+    /// <summary>A wrong password ends the command here. Whatever else keeps the login from succeeding shows at each member.</summary>
+    public async Task<ClusterFacts> FindMembersAsync()
+    {
+        try
+        {
+            if (Settings.Credentials is not null)
+                await Client.AuthenticateAsync(_invocation.Interrupted);
+        }
+        catch (EtcdClientException failure)
+        {
+            if (failure.Is(Etcd.Protocol.Errors.EtcdError.AuthFailed))
+                throw new ExitException(ExitCode.BadConnection, await Failure.DescribeAsync(failure, Settings, _invocation.Terminal));
+        }
+        return await _survey.FindMembersAsync(Settings.Endpoints, Tls is not null, _invocation.Interrupted);
+    }
+
+    /// <summary>One object on one line.</summary>
+    public static string ToJson(Action<Utf8JsonWriter> writeProperties)
+    {
+        using var text = new MemoryStream();
+        using (var json = new Utf8JsonWriter(text))
+        {
+            json.WriteStartObject();
+            writeProperties(json);
+            json.WriteEndObject();
+        }
+        return Encoding.UTF8.GetString(text.ToArray()) + "\n";
+    }
+
+    /// <summary>Names come from the cluster, and a terminal obeys control characters and those that change the direction of text.</summary>
+    public static string Printable(string text) => string.Concat(text.Select(static character =>
+        char.GetUnicodeCategory(character) is UnicodeCategory.Control or UnicodeCategory.Format ? '�' : character));
+
+    public void Dispose()
+    {
+        Reader.Dispose();
+        Client.Dispose();
+    }
+}

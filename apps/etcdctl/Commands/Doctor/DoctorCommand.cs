@@ -1,0 +1,118 @@
+using System.Globalization;
+using System.Text;
+using Etcd.Cli;
+using Etcd.Doctor;
+using Etcd.Doctor.Facts;
+using Etcd.Doctor.Reading;
+using Etcd.Doctor.Security;
+using Etcdctl.Cli;
+using Etcdctl.Globals;
+using static Etcdctl.Commands.Doctor.ClusterView;
+
+namespace Etcdctl.Commands.Doctor;
+
+/// <summary><c>doctor</c>: what is wrong with the cluster, and the command that mends it.</summary>
+internal static class DoctorCommand
+{
+    private const int WarningCode = 1, ErrorCode = 2, FailedCode = 1, IncompleteCode = 2;
+
+    public static Command Create() => new Command
+    {
+        Use = "doctor",
+        Short = "Says what is wrong with the cluster, and which command fixes it",
+        Long = """
+            Asks every member of the cluster and reports what is wrong: members, quorum, versions, clocks, disks,
+            quota, fragmentation, memory, alarms, certificates, leases, watchers and the archive. Each finding comes
+            with a command that can be pasted into a shell. It changes nothing.
+
+            Exit code 0: healthy; 1: warnings; 2: something does not work. --write-out=json is for programs.
+
+            With --security it checks the set-up instead: the etcd items of the CIS Kubernetes Benchmark and the
+            Kubernetes STIG, the findings of Trail of Bits' audit, authentication, audit log, encryption and backup.
+            Each item is passed, failed or not checked, with its evidence and its fix. Call it as root.
+
+            Exit code 0: no item failed; 1: an item failed; 2: none failed, but a member gave no report.
+            """,
+        Group = CommandGroup.Maintenance,
+        Run = RunAsync,
+        CheckArguments = static arguments => arguments.Count == 0 ? null : "doctor command accepts no arguments",
+    }.With(
+        Flag.Bool("security", value: false, "check the security of the set-up instead of the cluster's health"),
+        Flag.List("skip", "", "with --security: ids of items that count as not checked, comma-separated"));
+
+    private static async Task RunAsync(Invocation invocation)
+    {
+        IReadOnlyList<string> skipped = invocation.Globals.List("skip");
+        bool checksSecurity = invocation.Globals.IsOn("security");
+        if (skipped.Count > 0 && !checksSecurity)
+            throw Invocation.BadArguments("--skip needs --security");
+        if (skipped.Except(SecurityReport.Ids, StringComparer.Ordinal).FirstOrDefault() is { } unknown)
+            throw Invocation.BadArguments($"--skip: there is no item \"{unknown}\"; the ids are {string.Join(", ", SecurityReport.Ids)}");
+        using var cluster = new ClusterView(invocation);
+        await (checksSecurity ? CheckSecurityAsync(invocation, cluster, skipped) : CheckHealthAsync(invocation, cluster));
+    }
+
+    private static async Task CheckHealthAsync(Invocation invocation, ClusterView cluster)
+    {
+        ClusterFacts facts = await cluster.AskAsync();
+        var diagnosis = Diagnosis.Of(facts, OwnWords(invocation));
+        string? open = await OpenCluster.DescribeAsync(facts, cluster.Client, cluster.HasCertificate, cluster.IsAnonymous, invocation.Interrupted);
+        invocation.Terminal.Out.Write(!cluster.WritesJson ? ToText(diagnosis) : ToJson(json =>
+        {
+            diagnosis.WritePropertiesTo(json);
+            if (open is not null)
+                json.WriteString("open", open);
+        }));
+        // Scripts read standard output and the exit code, and an open cluster can be healthy.
+        if (open is not null && !cluster.WritesJson)
+            invocation.Terminal.Error.WriteLine(Printable($"open to all: {open}; see etcdctl doctor --security"));
+        if (!diagnosis.IsHealthy)
+            invocation.ExitCode = diagnosis.Findings[0].Severity == Severity.Error ? ErrorCode : WarningCode;
+    }
+
+    private static async Task CheckSecurityAsync(Invocation invocation, ClusterView cluster, IReadOnlyList<string> skipped)
+    {
+        var survey = new SecuritySurvey(cluster.Reader, cluster.Tls, cluster.Limit, ClientSettings.ProxyOf(invocation.Terminal))
+        {
+            AskMember = (member, token) => cluster.Client.Maintenance.SecurityFactsAsync(member.Endpoint, token),
+            AskAuthSwitch = token => AuthSwitch.IsOnAsync(cluster.Client, cluster.IsAnonymous, token),
+        };
+        SecurityFacts facts = await survey.AskAsync(await cluster.FindMembersAsync(), invocation.Interrupted);
+        var report = SecurityReport.Of(facts, OwnWords(invocation), skipped);
+        invocation.Terminal.Out.Write(cluster.WritesJson ? ToJson(report.WriteTo) : SecurityText.Of(report));
+        if (report.Count(Outcome.Failed) > 0)
+            invocation.ExitCode = FailedCode;
+        else if (report.Gaps.Count > 0)
+            invocation.ExitCode = IncompleteCode;
+    }
+
+    /// <summary>How this user calls the program, so that advised commands reach the same cluster. Variables stay set, and passwords are not repeated.</summary>
+    private static string[] OwnWords(Invocation invocation)
+    {
+        var words = new List<string> { "etcdctl" };
+        foreach (string name in new[] { "cacert", "cert", "key", "insecure-skip-tls-verify", "insecure-transport", "user" })
+        {
+            string variable = "ETCDCTL_" + name.Replace('-', '_').ToUpperInvariant();
+            string value = name.StartsWith("insecure", StringComparison.Ordinal)
+                ? invocation.Globals.IsOn(name) ? "true" : "false"
+                : invocation.Globals.Text(name);
+            if (invocation.Globals.IsChanged(name) && invocation.Terminal.Environment.GetValueOrDefault(variable) != value)
+                words.Add($"--{name}={(name == "user" ? value.Split(':')[0] : value)}");
+        }
+        return [.. words];
+    }
+
+    private static string ToText(Diagnosis diagnosis)
+    {
+        if (diagnosis.IsHealthy)
+            return Printable(diagnosis.Headline) + "\n";
+        var text = new StringBuilder();
+        foreach (Finding finding in diagnosis.Findings)
+        {
+            string since = finding.Since is { } began ? $", since {began.ToLocalTime().ToString("yyyy-MM-dd HH:mm", CultureInfo.InvariantCulture)}" : "";
+            string where = finding.Machine.Length > 0 ? $"on {finding.Machine}: " : "";
+            text.Append(CultureInfo.InvariantCulture, $"{(finding.Severity == Severity.Error ? "error" : "warning"),-9}{Printable(finding.What)}{since}\n{"",-9}{Printable(where)}{Printable(finding.Cure)}\n");
+        }
+        return text.ToString();
+    }
+}

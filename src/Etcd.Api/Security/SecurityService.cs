@@ -1,0 +1,22 @@
+using Etcd.Api.Pipeline;
+using Etcd.Audit.Records;
+using Etcd.Grpc;
+using Etcd.Grpc.Server;
+
+namespace Etcd.Api.Security;
+
+/// <summary>securitypb.Security (docs/formats/api.md#security-facts).</summary>
+internal sealed class SecurityService(SecurityFacts facts, Rights rights)
+{
+    private const string Service = "securitypb.Security";
+
+    public const string FactsPath = $"/{Service}/Facts";
+
+    public IEnumerable<Rpc> Routes => [new(Service, "Facts", FactsAsync) { Verb = Verbs.Status, Right = rights.Root, Cost = Costs.Small }];
+
+    private ValueTask<GrpcStatus> FactsAsync(ServerCall call)
+    {
+        call.WriteMessage(facts.Read());
+        return new(GrpcStatus.Ok);
+    }
+}

@@ -1,0 +1,35 @@
+using Etcd.Doctor.Facts;
+using Etcd.Protocol.Security;
+
+namespace Etcd.Doctor.Security;
+
+/// <summary>One requirement of <see cref="SecurityReport"/>.</summary>
+/// <param name="Title">Says what holds if it passes.</param>
+internal sealed record Rule(string Id, string Title, string[] References, Func<Inspection, IReadOnlyList<Observation>> Judge);
+
+/// <summary>A cluster as the rules see it.</summary>
+internal sealed record Inspection(SecurityFacts Facts, Cures Cures)
+{
+    /// <summary>Judges each member by its report, or else from outside.</summary>
+    /// <param name="fromOutside">Null, as a function or as its result, if nothing can be seen from there.</param>
+    public IReadOnlyList<Observation> Each(
+        Func<SecurityFactsResponse, Observation> byReport, Func<InspectedMember, Observation?>? fromOutside = null) => Each(member =>
+            member.Report is { } report ? byReport(report) : fromOutside?.Invoke(member) ?? Observation.NotChecked("it cannot be seen from outside"));
+
+    /// <summary>Members with the same result share an observation. The worst comes first.</summary>
+    public IReadOnlyList<Observation> Each(Func<InspectedMember, Observation?> judge) =>
+    [
+        .. Facts.Members.OrderBy(static one => one.Member.Title, StringComparer.Ordinal)
+            .Select(one => (one.Member, Seen: judge(one)))
+            .Where(static one => one.Seen is not null)
+            .GroupBy(static one => one.Seen!, static one => one.Member)
+            .Select(static same => same.Key with
+            {
+                Members = [.. same.Select(static member => member.Title)],
+                Machines = same.Key.Fix is { IsLocal: true }
+                    ? [.. same.Select(static member => member.Machine.Length > 0 ? member.Machine : member.Title).Distinct(StringComparer.Ordinal)]
+                    : [],
+            })
+            .OrderByDescending(static observation => observation.Outcome),
+    ];
+}

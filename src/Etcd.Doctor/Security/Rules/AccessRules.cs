@@ -1,0 +1,77 @@
+using Etcd.Doctor.Facts;
+using static Etcd.Doctor.Security.Observation;
+
+namespace Etcd.Doctor.Security.Rules;
+
+/// <summary>Users, their passwords, and the v2 API, which can bypass them.</summary>
+internal static class AccessRules
+{
+    private const string V2IsOpen = "callers need no user to read or write v2 keys";
+
+    public static IEnumerable<Rule> All =>
+    [
+        new("authentication", "Authentication is on", ["TOB-ETCD-016"], static cluster => [Authenticates(cluster)]),
+        new("v2-api", "The v2 API is off, or needs a user", [], ClosesV2),
+        new("password-length", "No user has a short password", ["TOB-ETCD-008"], static cluster => [HasNoShortPasswords(cluster)]),
+        new("passwords-in-log", "Passwords are hashed before they enter the write-ahead log", ["TOB-ETCD-012"], HashesPasswords),
+    ];
+
+    private static Observation Authenticates(Inspection cluster)
+    {
+        if (cluster.Facts.IsAuthEnabled is not { } isEnabled)
+            return NotChecked("no member has said whether it is");
+        if (isEnabled)
+            return Passed("every request for keys needs a user");
+        string addRoot = cluster.Cures.Anywhere("user", "add", "root"), enable = cluster.Cures.Anywhere("auth", "enable");
+        string command = cluster.Facts.Members.Select(static member => member.Report?.Auth).FirstOrDefault(static auth => auth is not null) switch
+        {
+            { HasRootUser: true } => enable,
+            { HasRootUser: false } => $"{addRoot} && {enable}",
+            // Go's etcd up to 3.4 does not give root its role, and the user may exist.
+            null => $"{addRoot}; {cluster.Cures.Anywhere("user", "grant-role", "root", "root")}; {enable}",
+        };
+        return Failed(
+            "every client that can connect may read and change everything",
+            new Fix("give every client a user first (docs/users.md), because requests without one are rejected afterwards", command));
+    }
+
+    private static IReadOnlyList<Observation> ClosesV2(Inspection cluster) => cluster.Each(
+        static report => report.Auth switch
+        {
+            { ServesV2: false } => Passed("the v2 API is off"),
+            { V2KeysOpen: false } => Passed("v2 keys need a user"),
+            _ => Failed(V2IsOpen, UnlessUsed(Fixes.Set(report.Process, [new("enable-v2", "false")]))),
+        },
+        static member => member.V2 switch
+        {
+            V2State.NotServed => Passed("it does not serve /v2/"),
+            V2State.Open => Failed(V2IsOpen, UnlessUsed(Fixes.Set(null, [new("enable-v2", "false")]))),
+            _ => null,
+        });
+
+    private static Fix UnlessUsed(Fix fix) => fix with { Advice = $"if no client uses the v2 API, {fix.Advice}" };
+
+    private static Observation HasNoShortPasswords(Inspection cluster) =>
+        cluster.Facts.Members.Select(static member => member.Report?.Auth.UsersWithPassword).Max() switch
+        {
+            0 => Passed("no user has a password"),
+            _ => NotChecked("etcd has no minimum length, and keeps only hashes"),
+        };
+
+    /// <summary>The hashes have been in raft's entries since 3.5, and a cluster speaks the language of its oldest member.</summary>
+    private static IReadOnlyList<Observation> HashesPasswords(Inspection cluster)
+    {
+        const string Exposed = "so a new password is written to the log of every member as it is";
+        var upgrade = new Fix("upgrade every member, remove --hold-cluster-version if it is set, and then change all passwords");
+        return cluster.Each(
+            report => report.ClusterVersion switch
+            {
+                "" => NotChecked("the cluster has no version yet"),
+                var version when IsBefore35(version) => Failed($"the cluster version is {version}, {Exposed}", upgrade),
+                var version => Passed($"the cluster version is {version}, and it proposes only hashes"),
+            },
+            member => IsBefore35(member.Member.Version) ? Failed($"it runs {member.Member.Version}, {Exposed}", upgrade) : null);
+    }
+
+    private static bool IsBefore35(string version) => Version.TryParse(version, out Version? parsed) && parsed < new Version(3, 5);
+}

@@ -1,0 +1,110 @@
+using System.Globalization;
+using Etcd.Doctor.Facts;
+using Etcd.Protocol.Security;
+using static Etcd.Doctor.Security.Observation;
+
+namespace Etcd.Doctor.Security.Rules;
+
+/// <summary>Whom the CAs admit, and for how long the certificates last.</summary>
+internal static class CertificateRules
+{
+    private static readonly TimeSpan s_soon = TimeSpan.FromDays(30);
+
+    public static IEnumerable<Rule> All =>
+    [
+        new("own-ca", "etcd has a CA of its own", ["CIS 2.7"], HasOwnAuthority),
+        new("clients-as-peers", "A client's certificate does not open the peer port", [], KeepsClientsFromPeerPort),
+        new("expiry", "No certificate expires within 30 days", [], NothingExpires),
+    ];
+
+    /// <summary>It never passes: a member cannot know what else its CA signs.</summary>
+    private static IReadOnlyList<Observation> HasOwnAuthority(Inspection cluster) => cluster.Each(report =>
+    {
+        LoadedCertificate[] trusted = [.. report.Client.Authorities, .. report.Peer.Authorities];
+        if (new[] { Side.Client, Side.Peer }.FirstOrDefault(side => TrustsTheSystem(side.Of(report))) is { } open)
+            return Failed($"{open.Flag("trusted-ca-file")} is not set, so it admits certificates of every public CA", Fixes.AddTls(cluster));
+        if (trusted.Length == 0)
+            return Failed("it has no CA", Fixes.AddTls(cluster));
+        // kubeadm's name for the CA of kubelets and users.
+        if (trusted.Any(static authority => authority.CommonName == "kubernetes"))
+            return Failed("it trusts \"CN=kubernetes\", the CA of the Kubernetes cluster", Fixes.AddTls(cluster));
+        string names = string.Join(", ", trusted.Select(static authority => $"\"{authority.Subject}\"").Distinct(StringComparer.Ordinal));
+        return NotChecked($"it trusts {names}; what else they sign cannot be seen");
+    });
+
+    private static bool TrustsTheSystem(TlsFacts tls) => tls is { RequiresCertificate: true, TrustedCaFile.Length: 0 };
+
+    private static IReadOnlyList<Observation> KeepsClientsFromPeerPort(Inspection cluster) => cluster.Each(
+        report =>
+        {
+            if (!TransportRules.ServesTls(report.Peer) || !report.Peer.RequiresCertificate
+                || report.Peer.ListenUrls.Any(static url => new ListenerFacts(url).IsPlainText))
+            {
+                return Failed("its peer port serves callers without a certificate", Fixes.AddTls(cluster));
+            }
+            if (report.Peer.AllowedNames.Count > 0)
+                return Passed($"its peer port admits only {string.Join(", ", report.Peer.AllowedNames)}");
+            if (TrustsTheSystem(report.Peer))
+                return Failed("its peer port admits certificates of every public CA", Fixes.AddTls(cluster));
+            return report.Client.Authorities.FirstOrDefault(client => report.Peer.Authorities.Any(peer => AreRelated(client, peer))) is { } shared
+                ? Failed($"the peer port accepts certificates of \"{shared.Subject}\", which clients have too", AdmitOnlyMembers(cluster, report))
+                : Passed("clients and peers have different CAs");
+        },
+        member => member.PeerListeners.Any(static one => one.IsPlainText || one.ServesAnybody == true)
+            ? Failed("its peer port serves callers without a certificate", Fixes.AddTls(cluster))
+            : member.PeerListeners.Any(static one => one.ServesClient)
+                ? Failed("its peer port accepts the client certificate of this check", SeparateAuthorities)
+                : null);
+
+    /// <summary>The same CA, or one has issued the other.</summary>
+    private static bool AreRelated(LoadedCertificate one, LoadedCertificate other) =>
+        one.PublicKeySha256 == other.PublicKeySha256
+        || (one.Subject != other.Subject && (one.Issuer == other.Subject || other.Issuer == one.Subject));
+
+    private static Fix SeparateAuthorities => new(
+        "give the peers a CA of their own (etcdctl pki rotate --peers, if pki up made the certificates), or set --peer-cert-allowed-cn");
+
+    /// <summary>A name that is missing in the list would cut its member off, so all must be known.</summary>
+    private static Fix AdmitOnlyMembers(Inspection cluster, SecurityFactsResponse report)
+    {
+        string[] names =
+        [
+            .. cluster.Facts.Members
+                .SelectMany(static member => member.Report?.Peer.Certificates.Select(static own => own.CommonName).DefaultIfEmpty("") ?? [""])
+                .Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal),
+        ];
+        if (!names.All(static name => name.Length > 0 && name.All(static c => char.IsAsciiLetterOrDigit(c) || "-_.:".Contains(c))))
+            return SeparateAuthorities;
+        string list = string.Join(',', names);
+        Fix fix = Fixes.Set(report.Process, [Side.Peer.Setting("cert-allowed-cn", list) with
+        {
+            ConfigKey = "peer-transport-security: allowed-cn",
+            YamlValue = $"[{list}]",
+        }]);
+        return fix with { Advice = fix.Advice + "; no client may have one of these names, and a new member's must be added" };
+    }
+
+    private static IReadOnlyList<Observation> NothingExpires(Inspection cluster) => cluster.Each(member =>
+    {
+        (string Subject, DateTimeOffset NotAfter)[] known = member.Report is { } report
+            ? [.. new[] { report.Client, report.Peer }.SelectMany(static tls => tls.Certificates.Concat(tls.Authorities))
+                .Select(static one => (one.Subject, DateTimeOffset.FromUnixTimeSeconds(Math.Clamp(one.NotAfter, 0, 253_402_300_799))))]
+            : [.. member.ClientListeners.Concat(member.PeerListeners).Select(static one => one.Certificate).OfType<ShownCertificate>()
+                .Select(static one => (one.Subject, one.NotAfter))];
+        if (known.Length == 0)
+            return NotChecked(member.Report is null ? "it has shown no certificate" : "it has no certificate");
+        (string subject, DateTimeOffset end) = known.MinBy(static one => one.NotAfter);
+        string day = end.UtcDateTime.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture);
+        if (end - cluster.Facts.AskedAt <= s_soon)
+        {
+            return Failed(
+                $"\"{subject}\" {(end < cluster.Facts.AskedAt ? "expired" : "expires")} on {day}",
+                new Fix(
+                    "issue it again and replace the files; etcdctl pki up renews what it has made, and etcdctl pki rotate replaces a CA",
+                    member.Member.HasStarted ? cluster.Cures.At(member.Member, "pki", "check", $"--endpoint={member.Member.Endpoint}") : ""));
+        }
+        return member.Report is null
+            ? NotChecked($"the certificates that it shows last until {day}, but those of its CAs cannot be seen")
+            : Passed($"its certificates and CAs last until {day} at least");
+    });
+}

@@ -1,0 +1,48 @@
+using Etcd.Foundation.Files;
+using Etcd.Hosting.Configuration;
+using Etcd.Protocol.Security;
+using Etcd.Tls;
+using Kind = Etcd.Protocol.Security.FileFacts.Types.Kind;
+
+namespace Etcd.Hosting.Security;
+
+/// <summary>The modes and owners of the files that a member's settings name. No file is opened.</summary>
+internal static class MemberFiles
+{
+    private const string SigningKey = "priv-key=";
+
+    private static readonly EnumerationOptions s_everything = new() { RecurseSubdirectories = true, AttributesToSkip = 0, MaxRecursionDepth = 4 };
+
+    public static IEnumerable<FileFacts> Describe(ServerOptions options, TlsSettings[] sides)
+    {
+        FileFacts[] pki =
+        [
+            .. Of(Kind.Certificate, sides.SelectMany(static tls => new[] { tls.CertFile, tls.ClientCertFile, tls.TrustedCaFile, tls.CrlFile })),
+            .. Of(Kind.Key, sides.SelectMany(static tls => new[] { tls.KeyFile, tls.ClientKeyFile })),
+        ];
+        IEnumerable<string> signingKeys = options.AuthToken.Split(',')
+            .Where(static option => option.StartsWith(SigningKey, StringComparison.Ordinal))
+            .Select(static option => option[SigningKey.Length..]);
+        return
+        [
+            .. Of(Kind.DataDirectory, [options.DataDir, options.WalDir]),
+            .. Of(Kind.DataFile, FilesIn(options.Member.MemberDirectory).Concat(FilesIn(options.WalDir)))
+                .DistinctBy(static file => (file.Mode, file.Owner, file.Group)),
+            .. pki,
+            .. Of(Kind.PkiDirectory, pki.Select(static file => Path.GetDirectoryName(file.Path)!)),
+            .. Of(Kind.Key, signingKeys),
+        ];
+    }
+
+    private static IEnumerable<string> FilesIn(string directory) =>
+        Directory.Exists(directory) ? Directory.EnumerateFiles(directory, "*", s_everything) : [];
+
+    private static IEnumerable<FileFacts> Of(Kind kind, IEnumerable<string> paths)
+    {
+        foreach (string path in paths.Where(static path => path.Length > 0).Select(Path.GetFullPath).Distinct(StringComparer.Ordinal))
+        {
+            if (FileStatus.Read(path) is { } status)
+                yield return new FileFacts { Kind = kind, Path = path, Mode = (uint)status.Mode & 0x1FF, Owner = status.Owner, Group = status.Group };
+        }
+    }
+}

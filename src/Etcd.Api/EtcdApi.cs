@@ -8,6 +8,7 @@ using Etcd.Api.Recipes;
 using Etcd.Api.Records;
 using Etcd.Api.Security;
 using Etcd.Api.Services;
+using Etcd.Api.Traffic;
 using Etcd.Api.V2;
 using Etcd.Api.Watching;
 using Etcd.Foundation.Metrics;
@@ -50,6 +51,8 @@ public sealed class EtcdApi : IDisposable
         var callers = new Callers(member);
         Rights = new Rights(member, callers, options);
         Security = new SecurityFacts(member, options, clock);
+        Traffic = new TrafficCounter(member, clock);
+        Records.Add(Traffic);
         Rpc[] routes = [.. CreateRoutes(callers, metrics, registry)];
         Records.Know(routes);
         Methods = new ServerMethodTable(routes.Select(route => route.Through(pipeline)));
@@ -80,6 +83,8 @@ public sealed class EtcdApi : IDisposable
     public RateLimiter Limits { get; }
 
     public SecurityFacts Security { get; }
+
+    public TrafficCounter Traffic { get; }
 
     public ServerMethodTable Methods { get; }
 
@@ -124,6 +129,7 @@ public sealed class EtcdApi : IDisposable
             .. new MaintenanceService(_member, Rights, callers, headers, metrics, _clock, _options.Log).Routes,
             .. new ArchiveService(_member, Rights, headers, _clock).Routes,
             .. new SecurityService(Security, Rights).Routes,
+            .. new TrafficService(Traffic, Rights).Routes,
             .. new AuthService(_member, Rights, callers, headers, space).Routes,
             .. new LockService(_member, requests, Rights, callers, headers, _clock).Routes,
             .. new ElectionService(_member, requests, Rights, sender, callers, headers, _clock).Routes,

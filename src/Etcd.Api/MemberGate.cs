@@ -1,6 +1,7 @@
 using Etcd.Api.Archiving;
 using Etcd.Api.Pipeline;
 using Etcd.Api.Security;
+using Etcd.Api.Traffic;
 using Etcd.Foundation.FailPoints;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
@@ -77,7 +78,7 @@ public sealed class MemberGate(IMember member, ApiMetrics metrics) : ICallGate
     private static bool IsAllowedOnLearner(ServerCall call) => call.Method.Path switch
     {
         "/etcdserverpb.Maintenance/Status" or "/etcdserverpb.Maintenance/Snapshot" or ArchiveService.StatusPath => true,
-        SecurityService.FactsPath => true,
+        SecurityService.FactsPath or TrafficService.TopPath => true,
         "/etcdserverpb.KV/Range" => IsSerializable(call),
         _ => false,
     };

@@ -1,5 +1,6 @@
 using Etcd.Api;
 using Etcd.Api.Pipeline;
+using Etcd.Api.Traffic;
 using Etcd.Audit.Records;
 using Etcd.Console.Learn;
 using Etcd.Console.Live;
@@ -25,11 +26,13 @@ public sealed class WebConsole : IAsyncDisposable
     private readonly IMember _member;
     private readonly Right _user, _root;
     private readonly SecurityLook _security;
+    private readonly TrafficLook _traffic;
 
     public WebConsole(IMember member, EtcdApi api, ClusterAsker asker, TimeProvider clock)
     {
         (_member, _user, _root, _asker) = (member, api.Rights.User, api.Rights.Root, asker);
         _security = new SecurityLook(member, api.Security.Read, asker);
+        _traffic = new TrafficLook(member, api.Traffic, asker);
         var look = new ClusterLook(asker);
         _cluster = new Pulse(look.LookAsync, look.Forget, TimeSpan.FromSeconds(1), clock);
         var raft = new RaftLook(member, asker);
@@ -44,6 +47,7 @@ public sealed class WebConsole : IAsyncDisposable
         Data("/events/raft", Costs.Small, new EventStream(_member, _user, _raft).HandleAsync),
         Data("/data/watches", s_page, new WatchList(_member).HandleAsync),
         Data("/data/security", s_page, _security.HandleAsync, _root),
+        Data("/data/top", TrafficCounter.Cost, _traffic.HandleAsync, _root),
         Data("/data/scenes", s_page, static call => LearnEndpoint.ScenesAsync(call.Context)),
         Data("/data/frames", s_page, static call => LearnEndpoint.FramesAsync(call.Context)),
         new(Root, call => OnlyGetAsync(call, FileAsync)) { Right = Rights.Anybody, Cost = Costs.Small, Verb = Verbs.Console, IsPrefix = true },

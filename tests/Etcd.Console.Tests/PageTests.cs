@@ -17,6 +17,8 @@ public sealed class PageTests(BrowserRun browser)
     [InlineData("leases: who holds a lock, who waits")]
     [InlineData("log-in: a user with few rights")]
     [InlineData("security: what may a user do")]
+    [InlineData("security: the check, for root only")]
+    [InlineData("traffic: the busiest of all members")]
     [InlineData("backup: a healthy archive, and none")]
     [InlineData("backup: a gap and a problem, on a phone")]
     [InlineData("overview: one member killed")]

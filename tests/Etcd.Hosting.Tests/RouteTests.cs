@@ -35,6 +35,8 @@ public sealed partial class RouteTests : IDisposable
         new("POST", "/v3/cluster/member/list", Right.User, Body: "{}"),
         new("POST", "/v3beta/cluster/member/list", Right.User, Body: "{}"),
 
+        new("GET", "/console/data/security", Right.Root),
+        new("GET", "/console/data/top?ms=1", Right.Root),
         new("GET", "/debug/pprof/cmdline", Right.Root),
         new("GET", "/v2/keys/", Right.Root),
         new("HEAD", "/v2/keys/", Right.Root),

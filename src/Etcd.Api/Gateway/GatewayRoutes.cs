@@ -5,6 +5,7 @@ using Etcd.Protocol.Elections;
 using Etcd.Protocol.Locks;
 using Etcd.Protocol.Rpc;
 using Etcd.Protocol.Security;
+using Etcd.Protocol.Traffic;
 using Google.Protobuf.Reflection;
 
 namespace Etcd.Api.Gateway;
@@ -70,6 +71,7 @@ internal static class GatewayRoutes
         ("election/resign", Election, "Resign"),
         ("archive/status", "archivepb.Archive", "Status"),
         ("security/facts", "securitypb.Security", "Facts"),
+        ("traffic/top", "trafficpb.Traffic", "Top"),
     ];
 
     /// <summary>What each route calls, by what follows <c>/v3/</c>.</summary>
@@ -84,7 +86,7 @@ internal static class GatewayRoutes
         FileDescriptor[] files =
         [
             RpcReflection.Descriptor, V3LockReflection.Descriptor, V3ElectionReflection.Descriptor, ArchiveReflection.Descriptor,
-            SecurityReflection.Descriptor,
+            SecurityReflection.Descriptor, TrafficReflection.Descriptor,
         ];
         Dictionary<string, ServiceDescriptor> services = files
             .SelectMany(static file => file.Services)

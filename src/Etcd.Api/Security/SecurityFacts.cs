@@ -25,6 +25,15 @@ public sealed class SecurityFacts(IMember member, ApiOptions options, TimeProvid
                 IsRestorable = archive.Spans.Count > 0,
                 Problems = { ArchiveHealth.ProblemsOf(archive, clock.GetUtcNow()).Select(static problem => problem.Message) },
             },
+            Encryption = member.Encryption is not { } encryption ? null : new EncryptionFacts
+            {
+                KeySource = encryption.Location.Split(':')[0],
+                HasRecoveryKey = encryption.HasRecoveryKey,
+                PlainFiles = encryption.PlainFiles.Count,
+                ArchiveHasPlainData = encryption.ArchiveHasPlainData,
+                Problem = encryption.Problem?.Message ?? "",
+                Fix = encryption.Problem?.Fix ?? "",
+            },
         };
         options.AddHostFacts(facts);
         return facts;

@@ -2,6 +2,7 @@ using Etcd.Grpc.Client;
 using Etcd.Protocol.Archiving;
 using Etcd.Protocol.Rpc;
 using Etcd.Protocol.Security;
+using Etcd.Protocol.Traffic;
 
 namespace Etcd.Client.Connections;
 
@@ -57,6 +58,7 @@ internal static class MaintenanceMethods
         new("/archivepb.Archive/Status", ArchiveStatusResponse.Parser);
     public static readonly GrpcMethod<SecurityFactsRequest, SecurityFactsResponse> SecurityFacts =
         new("/securitypb.Security/Facts", SecurityFactsResponse.Parser);
+    public static readonly GrpcMethod<TopRequest, TopResponse> Top = new("/trafficpb.Traffic/Top", TopResponse.Parser);
 }
 
 internal static class AuthMethods

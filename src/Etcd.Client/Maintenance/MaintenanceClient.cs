@@ -2,6 +2,7 @@ using Etcd.Client.Connections;
 using Etcd.Protocol.Archiving;
 using Etcd.Protocol.Rpc;
 using Etcd.Protocol.Security;
+using Etcd.Protocol.Traffic;
 
 namespace Etcd.Client;
 
@@ -42,6 +43,11 @@ public sealed class MaintenanceClient
     public Task<SecurityFactsResponse> SecurityFactsAsync(string endpoint, CancellationToken cancellationToken = default) =>
         _connection.For(endpoint)
             .SendAsync(MaintenanceMethods.SecurityFacts, new SecurityFactsRequest(), Calls.Repeatable, cancellationToken);
+
+    /// <summary>The member's busiest users, addresses and key prefixes. It responds when it has counted for the time that is asked for,
+    /// which the request timeout must allow. Go's etcd responds with <c>Unimplemented</c>.</summary>
+    public Task<TopResponse> TopAsync(string endpoint, TopRequest request, CancellationToken cancellationToken = default) =>
+        _connection.For(endpoint).SendAsync(MaintenanceMethods.Top, request, Calls.Repeatable, cancellationToken);
 
     /// <summary>Rewrites the member's database file without free space. The member answers no requests while this runs.</summary>
     public Task<DefragmentResponse> DefragmentAsync(string endpoint, CancellationToken cancellationToken = default) =>

@@ -35,7 +35,7 @@ public static class MemberCall
                 : failure.Code == StatusCode.Unimplemented ? $"it runs {program}, which {lackedByGo}"
                 : failure.Cause);
         }
-        catch (Exception unusable) when (unusable is FormatException or NotSupportedException)
+        catch (Exception unusable) when (unusable is EtcdException or FormatException or NotSupportedException)
         {
             return new(member, null, unusable.Message);
         }

@@ -17,6 +17,7 @@ internal static class PassedMethods
         (Election, ["Leader"]),
         ("archivepb.Archive", ["Status"]),
         ("securitypb.Security", ["Facts"]),
+        ("trafficpb.Traffic", ["Top"]),
     ];
 
     private static readonly (string Service, string[] Names)[] s_writes =

@@ -116,6 +116,7 @@ public sealed class AccessTests
 
         new("/archivepb.Archive/Status", Needs.Root, new Empty()),
         new("/securitypb.Security/Facts", Needs.Root, new Empty()),
+        new("/trafficpb.Traffic/Top", Needs.Root, new Etcd.Protocol.Traffic.TopRequest { DurationMs = 1 }),
         new("/grpc.health.v1.Health/Check", Needs.Nothing, new Empty()),
         new("/grpc.health.v1.Health/List", Needs.Nothing, new Empty()),
         new("/grpc.health.v1.Health/Watch", Needs.Nothing, new Empty()),

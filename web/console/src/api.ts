@@ -9,7 +9,7 @@ export class ApiError extends Error {
   }
 
   get isDenied(): boolean {
-    return /permission denied/.test(this.message);
+    return this.status === 403 || /permission denied/.test(this.message);
   }
 
   /** The token is missing, wrong or has ended. */

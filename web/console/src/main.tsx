@@ -11,6 +11,7 @@ import { Leases } from './pages/Leases';
 import { Overview } from './pages/Overview';
 import { Raft } from './pages/Raft';
 import { Security } from './pages/Security';
+import { Traffic } from './pages/Traffic';
 import { Link, href, useAddress } from './router';
 import './style.css';
 
@@ -26,6 +27,7 @@ const pages: Page[] = [
   { name: 'learn', title: 'Learn', show: (_, query) => <Learn query={query} /> },
   { name: 'keys', title: 'Keys', show: (_, query) => <Keys query={query} /> },
   { name: 'leases', title: 'Watches, leases, locks', show: (live) => <Leases cluster={live.data} /> },
+  { name: 'traffic', title: 'Traffic', show: (_, query) => <Traffic query={query} /> },
   { name: 'backup', title: 'Backup', show: (live) => <Backup cluster={live.data} /> },
   { name: 'security', title: 'Security', show: (live, query) => <Security cluster={live.data} query={query} /> },
 ];

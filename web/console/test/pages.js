@@ -298,6 +298,34 @@ await part('security: what may a user do', {}, async (page) => {
   await checkAccess(page);
 });
 
+await part('security: the check, for root only', {}, async (page) => {
+  await open(page, 'security');
+  await page.getByRole('heading', { name: /^\d+ failed, \d+ not checked, \d+ passed$/ }).waitFor();
+  await page.locator('.check.failed li', { hasText: 'Authentication is on' }).getByText('auth enable').waitFor();
+  await page.locator('.check.failed li', { hasText: 'The v2 API is off' }).getByText('<script>alert(1)</script>, ann, bob:').waitFor();
+  await checkAccess(page);
+  await open(page, 'security', setup.guarded);
+  await logIn(page, eve);
+  await page.getByText('Only a user with the role root may run the security check.').waitFor();
+});
+
+await part('traffic: the busiest of all members', { viewport: { width: 390, height: 800 } }, async (page) => {
+  await open(page, 'traffic');
+  let isBusy = true;
+  const load = (async () => {
+    while (isBusy) await call('kv/range', { key: base64(`/<b>\n/hot/key`) }, second.Url);
+  })();
+  try {
+    await page.getByRole('rowheader', { name: /^\/<b>.+\/hot\/$/ }).waitFor();
+    await page.getByRole('rowheader', { name: '127.0.0.1' }).waitFor();
+    expect(await page.evaluate(() => document.documentElement.scrollWidth), 390, 'width of the page');
+    await checkAccess(page);
+  } finally {
+    isBusy = false;
+    await load;
+  }
+});
+
 await part('watches: who sees whose', {}, async (page) => {
   const server = setup.guarded;
   for (const path of ['events', 'events/raft', 'data/watches', 'data/scenes', 'data/frames?from=0']) expect((await fetch(`${server}/console/${path}`)).status, 401, `${path} without a token`);

@@ -1,4 +1,5 @@
 using Etcd.Doctor.Facts;
+using Etcd.Pki.Text;
 using Etcd.Protocol.Security;
 using static Etcd.Doctor.Security.Observation;
 
@@ -8,11 +9,73 @@ namespace Etcd.Doctor.Security.Rules;
 internal static class DataRules
 {
     private const string ArchiveUrls = "s3://BUCKET/PREFIX or file:///SHARED/FOLDER";
+    private const string KeyFile = "/etc/etcd/encryption.key";
 
     public static IEnumerable<Rule> All =>
     [
+        new("audit", "An audit log records who does what", [], IsAudited),
+        new("encryption", "The data is encrypted on disk", [], IsEncrypted),
+        new("recovery-key", "A second key can open the encrypted data", [], HasRecoveryKey),
         new("backup", "Every write is backed up", [], IsBackedUp),
     ];
+
+    private static IReadOnlyList<Observation> IsAudited(Inspection cluster) => cluster.Each(
+        static report => report.Audit switch
+        {
+            null => Failed("--audit-log-path is not set", AddAuditLog(report.Process)),
+            { Problem.Length: > 0 } audit => Failed(
+                $"it cannot write {audit.Path}: {audit.Problem}", Fixes.Local("the member's log names the fix", [Cures.ReadLog])),
+            { LostLines: > 0 } audit => Failed(
+                $"{audit.LostLines} lines were lost since its start",
+                new Fix("give the log a disk that keeps up and restart the member; --audit-log-mode=blocking-strict loses no line")),
+            var audit => Passed($"it writes to {audit.Path} in mode {audit.Mode}, by {(audit.HasPolicy ? "its own" : "the default")} policy"),
+        },
+        static member => LackedByGo(member, "audit log"));
+
+    private static Fix AddAuditLog(ProcessFacts process) => Fixes.Set(
+        process, [new("audit-log-path", "/var/log/etcd/audit.log")], $"install -d -m 700 -o {ShellWord.Quote(process.User)} /var/log/etcd");
+
+    private static IReadOnlyList<Observation> IsEncrypted(Inspection cluster)
+    {
+        var wait = new Fix("see what is left", cluster.Cures.Anywhere("encryption", "status"));
+        return cluster.Each(
+            report => report.Encryption switch
+            {
+                null => Failed("--encryption-key is not set", AddKey(cluster, report.Process)),
+                { Problem.Length: > 0 } broken => Failed(broken.Problem, new Fix(broken.Fix)),
+                { PlainFiles: > 0 } => Failed("it is still rewriting files that are not encrypted", wait),
+                { ArchiveHasPlainData: true } => Failed("its archive still has data that is not encrypted", wait),
+                var done => Passed($"all its files are encrypted, with a key from {done.KeySource}:"),
+            },
+            static member => LackedByGo(member, "encryption"));
+    }
+
+    /// <summary>All members need the same key, so only a sole member can make its own.</summary>
+    private static Fix AddKey(Inspection cluster, ProcessFacts process)
+    {
+        bool isAlone = cluster.Facts.Members.Count == 1;
+        string obtain = isAlone
+            ? $"mkdir -p /etc/etcd && {{ test -s {KeyFile} || (umask 077 && head -c 32 /dev/urandom >{KeyFile}); }}"
+            : $"test -s {KeyFile}";
+        Fix fix = Fixes.Set(
+            process, [new("encryption-key", $"file:{KeyFile}")], obtain, $"chown {ShellWord.Quote(process.User)} {KeyFile}", $"chmod 600 {KeyFile}");
+        string first = isAlone ? "" : $"copy one key (head -c 32 /dev/urandom) to {KeyFile} on every machine; ";
+        return fix with { Advice = $"{first}{fix.Advice}. Keep a copy of the key elsewhere: the data is lost without it" };
+    }
+
+    private static IReadOnlyList<Observation> HasRecoveryKey(Inspection cluster) => cluster.Each(static report => report.Encryption switch
+    {
+        null => NotChecked("its data is not encrypted"),
+        { HasRecoveryKey: true } => Passed("--encryption-recovery-key is set"),
+        _ => Failed(
+            "--encryption-recovery-key is not set, so losing the key loses the data and its backups",
+            new Fix("create a recovery key and set --encryption-recovery-key on every member, as in docs/encryption.md")),
+    });
+
+    private static Observation? LackedByGo(InspectedMember member, string feature) =>
+        member.Member is { IsOurs: false, Version.Length: > 0, Metrics.IsEmpty: false }
+            ? Failed($"Go's etcd has no {feature}", new Fix("replace it with this server, as in docs/migrating.md"))
+            : null;
 
     private static IReadOnlyList<Observation> IsBackedUp(Inspection cluster) => cluster.Each(member => member.Report switch
     {

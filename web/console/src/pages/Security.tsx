@@ -1,12 +1,12 @@
 import { call, session } from '../api';
 import { type Bytes, fromBase64, fromText } from '../bytes';
 import type { Cluster } from '../cluster';
-import { Command } from '../parts/Command';
 import { KeyRange } from '../parts/KeyRange';
 import { NeedsLeader } from '../parts/NeedsLeader';
 import { Table } from '../parts/Table';
 import { useReading } from '../reading';
 import { go, href } from '../router';
+import { SecurityCheck } from './SecurityCheck';
 
 interface Permission {
   permType?: 'WRITE' | 'READWRITE';
@@ -44,6 +44,7 @@ export function Security({ cluster, query }: { cluster: Cluster | null; query: U
       <div class="heading">
         <h1>Security</h1>
       </div>
+      <SecurityCheck />
       <NeedsLeader cluster={cluster} what="Users and roles">
         <UsersAndRoles query={query} />
       </NeedsLeader>
@@ -58,12 +59,6 @@ function UsersAndRoles({ query }: { query: URLSearchParams }) {
     <>
       {!access && !problem && <p class="empty">Reading…</p>}
       {problem && <p class="problem">{problem}</p>}
-      {access && !access.isOn && (
-        <div class="notice">
-          <p>Authentication is off: everybody who reaches this cluster may read and change everything.</p>
-          {access.users.some((user) => user.roles.includes('root')) ? <Command text="etcdctl auth enable" /> : <Command text="etcdctl user add root && etcdctl user grant-role root root && etcdctl auth enable" />}
-        </div>
-      )}
       {access && access.users.length > 0 && (
         <>
           <Question access={access} user={query.get('user') ?? access.users[0].name} path={query.get('key') ?? ''} />

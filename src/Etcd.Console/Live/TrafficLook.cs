@@ -1,0 +1,38 @@
+using System.Globalization;
+using Etcd.Api.Pipeline;
+using Etcd.Api.Traffic;
+using Etcd.Doctor.Reading;
+using Etcd.Doctor.Traffic;
+using Etcd.Protocol.Traffic;
+using Etcd.Server;
+using Microsoft.AspNetCore.Http;
+
+namespace Etcd.Console.Live;
+
+/// <summary>The figures of <c>etcdctl top</c>, counted for one request.</summary>
+internal sealed class TrafficLook(IMember member, TrafficCounter counter, ClusterAsker asker)
+{
+    private const int MostRows = 20, LongestMilliseconds = 10_000;
+    private static readonly TimeSpan s_slack = TimeSpan.FromSeconds(3);
+
+    public async Task HandleAsync(HttpCall call)
+    {
+        IQueryCollection query = call.Context.Request.Query;
+        var request = new TopRequest
+        {
+            DurationMs = Math.Clamp(NumberOf(query["ms"]), 1, LongestMilliseconds),
+            PrefixDepth = NumberOf(query["depth"]),
+            ByBytes = query["by"] == "bytes",
+        };
+        var others = new MemberCalls(call, asker.Tls, TimeSpan.FromMilliseconds(request.DurationMs) + s_slack);
+        MemberReply<TopResponse>[] replies = await TrafficReport.AskAsync(
+            await asker.FindMembersAsync(call.CancellationToken),
+            (one, token) => one.Id == member.MemberId
+                ? counter.CountAsync(request, token)
+                : others.AskAsync(one, maintenance => maintenance.TopAsync(one.Endpoint, request, token)),
+            call.CancellationToken);
+        await JsonAnswer.SendAsync(call.Context, new TrafficReport(request, replies, MostRows).WriteTo);
+    }
+
+    private static int NumberOf(string? text) => int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int number) ? number : 0;
+}

@@ -10,7 +10,8 @@ public sealed class DoctorTests(RealEtcdFixture fixture)
     public async Task Doctor_HealthyServer_SaysSoAndExitsWithZero()
     {
         ToolResult result = await Tool.RunAsync("doctor", "--endpoints", (await fixture.ServerAsync()).Endpoint);
-        Assert.Equal(new ToolResult(0, "healthy: the only member answers\n", ""), result);
+        Assert.Equal((0, "healthy: the only member answers\n"), (result.Code, result.Output));
+        Assert.Matches("^open to all: anybody who reaches http://127.0.0.1:[^\n]*doctor --security\n$", result.Error);
     }
 
     [Fact]

@@ -17,6 +17,7 @@ const pages = {
   learn: ['learn?scene=partition&tick=13', '.players'],
   keys: ['keys?prefix=/app/&key=/app/config', 'pre'],
   leases: ['leases', '#leases, .notice'],
+  traffic: ['traffic', 'main > p:not(.empty)'],
   security: ['security?user=reader&key=/app/config', '#roles, .notice'],
 };
 

@@ -46,15 +46,25 @@ internal static class CertificateRules
                 return Passed($"its peer port admits only {string.Join(", ", report.Peer.AllowedNames)}");
             if (TrustsTheSystem(report.Peer))
                 return Failed("its peer port admits certificates of every public CA", Fixes.AddTls(cluster));
-            return report.Client.Authorities.FirstOrDefault(client => report.Peer.Authorities.Any(peer => AreRelated(client, peer))) is { } shared
-                ? Failed($"the peer port accepts certificates of \"{shared.Subject}\", which clients have too", AdmitOnlyMembers(cluster, report))
-                : Passed("clients and peers have different CAs");
+            return SharedAuthority(report) is { } shared
+                ? Failed($"the peer port accepts certificates of \"{shared.Subject}\", the CA of the clients", AdmitOnlyMembers(cluster, report))
+                : Passed("its peer port does not trust the CA of the clients");
         },
         member => member.PeerListeners.Any(static one => one.IsPlainText || one.ServesAnybody == true)
             ? Failed("its peer port serves callers without a certificate", Fixes.AddTls(cluster))
             : member.PeerListeners.Any(static one => one.ServesClient)
                 ? Failed("its peer port accepts the client certificate of this check", SeparateAuthorities)
                 : null);
+
+    /// <summary>The client port may also trust the peers' CA, as after <c>pki up</c>. The clients' own CA is then the one that has issued
+    /// the certificate of the client port.</summary>
+    private static LoadedCertificate? SharedAuthority(SecurityFactsResponse report)
+    {
+        LoadedCertificate[] shared = [.. report.Client.Authorities.Where(client => report.Peer.Authorities.Any(peer => AreRelated(client, peer)))];
+        string? issuer = report.Client.Certificates.FirstOrDefault()?.Issuer;
+        bool clientsHaveTheirOwn = report.Client.Authorities.Except(shared).Any(own => own.Subject == issuer);
+        return clientsHaveTheirOwn ? null : shared.FirstOrDefault();
+    }
 
     /// <summary>The same CA, or one has issued the other.</summary>
     private static bool AreRelated(LoadedCertificate one, LoadedCertificate other) =>

@@ -45,7 +45,7 @@ internal static class DataRules
                 { Problem.Length: > 0 } broken => Failed(broken.Problem, new Fix(broken.Fix)),
                 { PlainFiles: > 0 } => Failed("it is still rewriting files that are not encrypted", wait),
                 { ArchiveHasPlainData: true } => Failed("its archive still has data that is not encrypted", wait),
-                var done => Passed($"all its files are encrypted, with a key from {done.KeySource}:"),
+                var done => Passed($"all its files are encrypted, with a key of the kind \"{done.KeySource}\""),
             },
             static member => LackedByGo(member, "encryption"));
     }
@@ -90,10 +90,11 @@ internal static class DataRules
         new("the archive's status names the fix", cluster.Cures.At(member.Member, "archive", "status"));
 
     /// <summary>Only the operator knows a place that outlives the machine, so the command stops until a variable names one.</summary>
-    private static Fix Archive(Inspection cluster, SecurityFactsResponse report) => Fixes.Set(report.Process,
-    [
-        cluster.Facts.Members.Select(static member => member.Report?.Backup?.Url).OfType<string>().FirstOrDefault() is { } url
-            ? new Setting("archive-url", url)
-            : new Setting("archive-url", "URL") { ShellValue = $"\"${{URL:?set it to {ArchiveUrls}}}\"" },
-    ]);
+    private static Fix Archive(Inspection cluster, SecurityFactsResponse report)
+    {
+        if (cluster.Facts.Members.Select(static member => member.Report?.Backup?.Url).OfType<string>().FirstOrDefault() is { } url)
+            return Fixes.Set(report.Process, [new("archive-url", url)]);
+        Fix fix = Fixes.Set(report.Process, [new("archive-url", "URL") { ShellValue = $"\"${{URL:?set it to {ArchiveUrls}}}\"" }]);
+        return fix with { Advice = $"{fix.Advice}; URL is {ArchiveUrls} (docs/backup.md)" };
+    }
 }

@@ -45,7 +45,7 @@ public sealed class SecuritySurvey(MemberReader reader, SslClientAuthenticationO
         MemberReply<SecurityFactsResponse> reply = await MemberCall.AskAsync(member, AskMember, "does not report its settings", cancellationToken);
         if (reply.Response is { Process: not null, Client: not null, Peer: not null, Auth: not null } report)
             return new InspectedMember(member) { Report = report };
-        IEnumerable<string> clientUrls = member.ClientUrls.Count > 0 ? member.ClientUrls : member.HasStarted ? [member.Endpoint] : [];
+        IEnumerable<string> clientUrls = member.ClientUrls.Count > 0 ? member.ClientUrls : member.Answers ? [member.Endpoint] : [];
         // Our members would count the rejected certificate, and doctor would warn of it for ten minutes.
         bool triesOwnCertificate = member is { Answers: true, IsOurs: false };
         Task<ListenerFacts[]> clients = Task.WhenAll(clientUrls.Select(url => _probe.ProbeAsync(url, false, cancellationToken)));

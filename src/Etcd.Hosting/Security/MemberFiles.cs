@@ -9,8 +9,6 @@ namespace Etcd.Hosting.Security;
 /// <summary>The modes and owners of the files that a member's settings name. No file is opened.</summary>
 internal static class MemberFiles
 {
-    private const string SigningKey = "priv-key=";
-
     private static readonly EnumerationOptions s_everything = new() { RecurseSubdirectories = true, AttributesToSkip = 0, MaxRecursionDepth = 4 };
 
     public static IEnumerable<FileFacts> Describe(ServerOptions options, TlsSettings[] sides)
@@ -20,9 +18,6 @@ internal static class MemberFiles
             .. Of(Kind.Certificate, sides.SelectMany(static tls => new[] { tls.CertFile, tls.ClientCertFile, tls.TrustedCaFile, tls.CrlFile })),
             .. Of(Kind.Key, sides.SelectMany(static tls => new[] { tls.KeyFile, tls.ClientKeyFile })),
         ];
-        IEnumerable<string> signingKeys = options.AuthToken.Split(',')
-            .Where(static option => option.StartsWith(SigningKey, StringComparison.Ordinal))
-            .Select(static option => option[SigningKey.Length..]);
         return
         [
             .. Of(Kind.DataDirectory, [options.DataDir, options.WalDir]),
@@ -30,9 +25,12 @@ internal static class MemberFiles
                 .DistinctBy(static file => (file.Mode, file.Owner, file.Group)),
             .. pki,
             .. Of(Kind.PkiDirectory, pki.Select(static file => Path.GetDirectoryName(file.Path)!)),
-            .. Of(Kind.Key, signingKeys),
+            .. Of(Kind.Key, PathsIn(options.AuthToken, "priv-key=").Concat(PathsIn(options.EncryptionKey, "file:"))),
         ];
     }
+
+    private static IEnumerable<string> PathsIn(string list, string prefix) => list.Split(',', StringSplitOptions.TrimEntries)
+        .Where(part => part.StartsWith(prefix, StringComparison.Ordinal)).Select(part => part[prefix.Length..]);
 
     private static IEnumerable<string> FilesIn(string directory) =>
         Directory.Exists(directory) ? Directory.EnumerateFiles(directory, "*", s_everything) : [];

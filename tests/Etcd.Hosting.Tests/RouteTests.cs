@@ -35,8 +35,8 @@ public sealed partial class RouteTests : IDisposable
         new("POST", "/v3/cluster/member/list", Right.User, Body: "{}"),
         new("POST", "/v3beta/cluster/member/list", Right.User, Body: "{}"),
 
-        new("GET", "/console/data/security", Right.Root),
-        new("GET", "/console/data/top?ms=1", Right.Root),
+        new("GET", "/console/data/security", Right.RootByToken),
+        new("GET", "/console/data/top?ms=1", Right.RootByToken),
         new("GET", "/debug/pprof/cmdline", Right.Root),
         new("GET", "/v2/keys/", Right.Root),
         new("HEAD", "/v2/keys/", Right.Root),
@@ -88,6 +88,7 @@ public sealed partial class RouteTests : IDisposable
         Nothing,
         User,
         Root,
+        RootByToken,
         PeerCertificate,
     }
 
@@ -123,6 +124,7 @@ public sealed partial class RouteTests : IDisposable
         using HttpClient http = NewClient(), member = NewClient("member");
         string client = $"http://127.0.0.1:{_client}", peer = $"https://127.0.0.1:{_peer}";
         string token = await EnableAuthenticationAsync(http);
+        string rootToken = await LogInAsync(http, "root");
         List<string> wrong = [];
         foreach (Route route in s_routes)
         {
@@ -136,7 +138,8 @@ public sealed partial class RouteTests : IDisposable
                 continue;
             await ExpectAsync(http, client, route, token, isUser ? "served" : "denied");
             await ExpectAsync(http, client, route, Basic("ann:pw"), "denied");
-            await ExpectAsync(http, client, route, isUser ? token : Basic("root:pw"), "served");
+            await ExpectAsync(http, client, route,
+                isUser ? token : route.Right == Right.RootByToken ? rootToken : Basic("root:pw"), "served");
         }
         Assert.True(wrong.Count == 0, string.Join('\n', wrong));
 
@@ -234,7 +237,8 @@ public sealed partial class RouteTests : IDisposable
         string problem = response.IsSuccessStatusCode ? "" : await response.Content.ReadAsStringAsync();
         bool isAbsent = response.StatusCode == HttpStatusCode.NotFound && problem is "404 page not found\n" or "";
         return response.IsSuccessStatusCode ? "served"
-            : response.StatusCode == HttpStatusCode.Unauthorized || problem.Contains("user name is empty", StringComparison.Ordinal)
+            : response.StatusCode is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden
+                || problem.Contains("user name is empty", StringComparison.Ordinal)
                 ? route.Right == Right.PeerCertificate ? "served" : "denied" // A promotion needs root's token as well.
             : isAbsent ? "absent" : "served";
     }
@@ -246,15 +250,23 @@ public sealed partial class RouteTests : IDisposable
         await PostAsync("user/add", """{"name":"ann","password":"pw"}""");
         await PostAsync("user/grant", """{"user":"root","role":"root"}""");
         await PostAsync("enable", "{}");
-        using var login = System.Text.Json.JsonDocument.Parse(await PostAsync("authenticate", """{"name":"ann","password":"pw"}"""));
-        return login.RootElement.GetProperty("token").GetString()!;
+        return await LogInAsync(http, "ann", port);
 
-        async Task<string> PostAsync(string path, string json)
-        {
-            using var content = new StringContent(json);
-            using HttpResponseMessage response = await http.PostAsync($"http://127.0.0.1:{port ?? _client}/v3/auth/{path}", content);
-            return await response.EnsureSuccessStatusCode().Content.ReadAsStringAsync();
-        }
+        Task PostAsync(string path, string json) => CallAuthAsync(http, path, json, port);
+    }
+
+    private async Task<string> LogInAsync(HttpClient http, string name, int? port = null)
+    {
+        string response = await CallAuthAsync(http, "authenticate", $$"""{"name":"{{name}}","password":"pw"}""", port);
+        using var login = System.Text.Json.JsonDocument.Parse(response);
+        return login.RootElement.GetProperty("token").GetString()!;
+    }
+
+    private async Task<string> CallAuthAsync(HttpClient http, string path, string json, int? port)
+    {
+        using var content = new StringContent(json);
+        using HttpResponseMessage response = await http.PostAsync($"http://127.0.0.1:{port ?? _client}/v3/auth/{path}", content);
+        return await response.EnsureSuccessStatusCode().Content.ReadAsStringAsync();
     }
 
     private Task<EtcdServer> StartAsync(params string[] flags)

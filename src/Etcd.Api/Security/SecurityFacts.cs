@@ -34,6 +34,14 @@ public sealed class SecurityFacts(IMember member, ApiOptions options, TimeProvid
                 Problem = encryption.Problem?.Message ?? "",
                 Fix = encryption.Problem?.Fix ?? "",
             },
+            Audit = member.Audit?.Status is not { } audit ? null : new AuditFacts
+            {
+                Path = audit.Path,
+                Mode = audit.Mode,
+                HasPolicy = audit.HasPolicy,
+                LostLines = audit.LostLines,
+                Problem = audit.Problem ?? "",
+            },
         };
         options.AddHostFacts(facts);
         return facts;

@@ -6,6 +6,8 @@ namespace Etcd.Doctor.Security;
 /// <summary>The fixes that several rules share.</summary>
 internal static class Fixes
 {
+    public const string MakeFolder = "mkdir -p /etc/etcd";
+
     private const string ServiceSettings = "/etc/etcd/etcd.conf";
 
     /// <summary>Commands for the member's machine.</summary>
@@ -30,7 +32,7 @@ internal static class Fixes
         string lines = string.Join(' ', settings.Select(static setting => $"{setting.Variable}={setting.ShellValue}"));
         return Local(
             $"set {flags}, on one member at a time",
-            [.. prepare, "mkdir -p /etc/etcd", $"printf '%s\\n' '' {lines} >>{ServiceSettings}", "systemctl restart etcd"]);
+            [.. prepare.Union([MakeFolder], StringComparer.Ordinal), $"printf '%s\\n' '' {lines} >>{ServiceSettings}", "systemctl restart etcd"]);
     }
 
     /// <summary>Certificates for every member. No single command can move a running cluster to them.</summary>

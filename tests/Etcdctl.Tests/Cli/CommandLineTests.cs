@@ -28,9 +28,9 @@ public class CommandLineTests
     }
 
     [Theory]
-    [InlineData("foo", "Error: unknown command \"foo\" for \"etcdctl\"\nRun 'etcdctl --help' for usage.\n")]
+    [InlineData("xyzzy", "Error: unknown command \"xyzzy\" for \"etcdctl\"\nRun 'etcdctl --help' for usage.\n")]
     [InlineData("gett", "Error: unknown command \"gett\" for \"etcdctl\"\n\nDid you mean this?\n\tget\n\nRun 'etcdctl --help' for usage.\n")]
-    [InlineData("--endpoints x:1 foo", "Error: unknown command \"foo\" for \"etcdctl\"\nRun 'etcdctl --help' for usage.\n")]
+    [InlineData("--endpoints x:1 xyzzy", "Error: unknown command \"xyzzy\" for \"etcdctl\"\nRun 'etcdctl --help' for usage.\n")]
     public async Task Run_UnknownCommand_ComplainsWithoutUsage(string line, string error)
     {
         ToolResult result = await Tool.RunAsync(line.Split(' '));

@@ -9,7 +9,7 @@ namespace Etcd.Doctor.Security.Rules;
 internal static class DataRules
 {
     private const string ArchiveUrls = "s3://BUCKET/PREFIX or file:///SHARED/FOLDER";
-    private const string KeyFile = "/etc/etcd/encryption.key";
+    private const string KeyFile = "/etc/etcd/encryption.key", RecoveryFile = "/etc/etcd/recovery-public.pem";
 
     public static IEnumerable<Rule> All =>
     [
@@ -54,11 +54,10 @@ internal static class DataRules
     private static Fix AddKey(Inspection cluster, ProcessFacts process)
     {
         bool isAlone = cluster.Facts.Members.Count == 1;
-        string obtain = isAlone
-            ? $"mkdir -p /etc/etcd && {{ test -s {KeyFile} || (umask 077 && head -c 32 /dev/urandom >{KeyFile}); }}"
-            : $"test -s {KeyFile}";
+        string[] make = isAlone ? [Fixes.MakeFolder, $"{{ test -s {KeyFile} || (umask 077 && head -c 32 /dev/urandom >{KeyFile}); }}"] : [];
         Fix fix = Fixes.Set(
-            process, [new("encryption-key", $"file:{KeyFile}")], obtain, $"chown {ShellWord.Quote(process.User)} {KeyFile}", $"chmod 600 {KeyFile}");
+            process, [new("encryption-key", $"file:{KeyFile}")],
+            [.. make, $"chown {ShellWord.Quote(process.User)} {KeyFile}", $"chmod 600 {KeyFile}"]);
         string first = isAlone ? "" : $"copy one key (head -c 32 /dev/urandom) to {KeyFile} on every machine; ";
         return fix with { Advice = $"{first}{fix.Advice}. Keep a copy of the key elsewhere: the data is lost without it" };
     }
@@ -69,8 +68,15 @@ internal static class DataRules
         { HasRecoveryKey: true } => Passed("--encryption-recovery-key is set"),
         _ => Failed(
             "--encryption-recovery-key is not set, so losing the key loses the data and its backups",
-            new Fix("create a recovery key and set --encryption-recovery-key on every member, as in docs/encryption.md")),
+            AddRecoveryKey(report.Process)),
     });
+
+    private static Fix AddRecoveryKey(ProcessFacts process)
+    {
+        Fix fix = Fixes.Set(process, [new("encryption-recovery-key", $"file:{RecoveryFile}")], $"chmod 644 {RecoveryFile}");
+        const string Make = "openssl genrsa -out recovery.pem 4096 && openssl pkey -in recovery.pem -pubout -out recovery-public.pem";
+        return fix with { Advice = $"make a pair elsewhere ({Make}), copy the public key to {RecoveryFile}, and {fix.Advice}" };
+    }
 
     private static Observation? LackedByGo(InspectedMember member, string feature) =>
         member.Member is { IsOurs: false, Version.Length: > 0, Metrics.IsEmpty: false }

@@ -65,7 +65,8 @@ public sealed class SecurityTests
     {
         SecurityReport report = Of(new InspectedMember(Clusters.Dead(Clusters.Member(2))) { Obstacle = "down" });
         Assert.Equal(
-            ["authentication", "password-length"], report.Items.Where(static item => item.Outcome == Outcome.Passed).Select(static item => item.Id));
+            ["authentication", "password-length"],
+            report.Items.Where(static item => item.Outcome == Outcome.Passed).Select(static item => item.Id));
         Assert.Equal(["m2"], Assert.Single(report.Gaps).Members);
     }
 
@@ -87,16 +88,19 @@ public sealed class SecurityTests
     [Fact]
     public void Fix_KeyThatTheMemberReadsThroughItsGroup_GivesItTheKeyFirst()
     {
-        SecurityReport report = With(static r => (r.Files[3].Mode, r.Files[3].Owner, r.Files[3].Path) = (Octal("640"), "root", "/etc/a b/key"));
+        SecurityReport report =
+            With(static r => (r.Files[3].Mode, r.Files[3].Owner, r.Files[3].Path) = (Octal("640"), "root", "/etc/a b/key"));
         Observation seen = Item(report, "key-mode").Observations[0];
-        Assert.Equal(("chown etcd '/etc/a b/key' && chmod 600 '/etc/a b/key'", "10.0.0.2"), (seen.Fix!.Command, Assert.Single(seen.Machines)));
+        Assert.Equal(
+            ("chown etcd '/etc/a b/key' && chmod 600 '/etc/a b/key'", "10.0.0.2"), (seen.Fix!.Command, Assert.Single(seen.Machines)));
     }
 
     [Fact]
     public void Fix_Setting_IsACommandOnlyWhereTheVariableWouldCount()
     {
         Assert.Equal(
-            "mkdir -p /etc/etcd && printf '%s\\n' '' ETCD_AUTO_TLS=false >>/etc/etcd/etcd.conf && systemctl restart etcd", FixOf(static _ => { }).Command);
+            "mkdir -p /etc/etcd && printf '%s\\n' '' ETCD_AUTO_TLS=false >>/etc/etcd/etcd.conf && systemctl restart etcd",
+            FixOf(static _ => { }).Command);
         Assert.Equal(("restart the member with --auto-tls=false", ""), Words(FixOf(static process => process.Flags.Add("auto-tls"))));
         Assert.Equal(
             ("set \"client-transport-security: auto-tls: false\" in /e.yaml and restart the member", ""),
@@ -126,7 +130,8 @@ public sealed class SecurityTests
     }
 
     private static SecurityReport Of(InspectedMember second) =>
-        SecurityReport.Of(new SecurityFacts { AskedAt = Clusters.Now, IsAuthEnabled = true, Members = [Good(1), second, Good(3)] }, ["etcdctl"], []);
+        SecurityReport.Of(
+            new SecurityFacts { AskedAt = Clusters.Now, IsAuthEnabled = true, Members = [Good(1), second, Good(3)] }, ["etcdctl"], []);
 
     private static InspectedMember Good(ulong id) => new(Clusters.Member(id))
     {
@@ -163,7 +168,8 @@ public sealed class SecurityTests
         NotAfter = Clusters.Now.AddDays(31).ToUnixTimeSeconds(),
     };
 
-    private static FileFacts File(Kind kind, string mode) => new() { Kind = kind, Path = $"/{kind}", Mode = Octal(mode), Owner = "etcd", Group = "etcd" };
+    private static FileFacts File(Kind kind, string mode) =>
+        new() { Kind = kind, Path = $"/{kind}", Mode = Octal(mode), Owner = "etcd", Group = "etcd" };
 
     private static uint Octal(string mode) => Convert.ToUInt32(mode, 8);
 }

@@ -12,7 +12,8 @@ internal readonly record struct Tally(long Reads, long Writes, long Rejected, lo
     public Usage ToUsage() => new() { Reads = Reads, Writes = Writes, Rejected = Rejected, Bytes = Bytes };
 }
 
-/// <summary>The heaviest of any number of names, in fixed memory: Misra and Gries' summary, reduced by its median when it is full.</summary>
+/// <summary>The heaviest of any number of names, in fixed memory: Misra and Gries' summary, reduced by its median
+/// when it is full.</summary>
 /// <remarks>A name's true weight lies between what was counted since it entered the table, and that plus the floor at its entry. A name
 /// that is not in the table weighs the floor at most. Raising the floor by d uses up d of each of <see cref="Capacity"/> / 2 names, so
 /// the floor never exceeds 2 / <see cref="Capacity"/> of the total weight. Not thread-safe.</remarks>

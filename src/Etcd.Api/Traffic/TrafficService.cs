@@ -13,7 +13,8 @@ internal sealed class TrafficService(TrafficCounter counter, Rights rights)
 
     public const string TopPath = $"/{Service}/Top";
 
-    public IEnumerable<Rpc> Routes => [new(Service, "Top", TopAsync) { Verb = Verbs.Debug, Right = rights.Root, Cost = TrafficCounter.Cost }];
+    public IEnumerable<Rpc> Routes =>
+        [new(Service, "Top", TopAsync) { Verb = Verbs.Debug, Right = rights.Root, Cost = TrafficCounter.Cost }];
 
     private async ValueTask<GrpcStatus> TopAsync(ServerCall call)
     {

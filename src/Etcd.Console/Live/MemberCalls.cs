@@ -13,7 +13,8 @@ internal sealed class MemberCalls(HttpCall call, SslClientAuthenticationOptions?
     public async Task<T> AskAsync<T>(MemberFacts member, Func<MaintenanceClient, Task<T>> ask)
     {
         string? token = Callers.TokenOf(call);
-        bool usesTls = member.Endpoint.StartsWith("https:", StringComparison.Ordinal) || member.Endpoint.StartsWith("unixs:", StringComparison.Ordinal);
+        bool usesTls = member.Endpoint.StartsWith("https:", StringComparison.Ordinal)
+            || member.Endpoint.StartsWith("unixs:", StringComparison.Ordinal);
         if (token is not null && call.Connection.IsSecure && !usesTls)
             throw new NotSupportedException($"your token is not sent to {member.Endpoint}, which does not use TLS");
         using var client = new EtcdClient(new EtcdClientOptions

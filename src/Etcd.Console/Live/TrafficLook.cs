@@ -34,5 +34,6 @@ internal sealed class TrafficLook(IMember member, TrafficCounter counter, Cluste
         await JsonAnswer.SendAsync(call.Context, new TrafficReport(request, replies, MostRows).WriteTo);
     }
 
-    private static int NumberOf(string? text) => int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int number) ? number : 0;
+    private static int NumberOf(string? text) =>
+        int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int number) ? number : 0;
 }

@@ -38,7 +38,8 @@ public sealed record InspectedMember(MemberFacts Member)
     /// <summary>Whether its command line switches a flag on. A config file overrides all flags.</summary>
     internal bool HasSwitch(string flag)
     {
-        string[][] given = [.. CommandLine.Where(static word => word.StartsWith('-')).Select(static word => word.TrimStart('-').Split('=', 2))];
+        string[][] given =
+            [.. CommandLine.Where(static word => word.StartsWith('-')).Select(static word => word.TrimStart('-').Split('=', 2))];
         return !given.Any(static one => one[0] == "config-file")
             && given.LastOrDefault(one => one[0] == flag) is [_] or [_, "true" or "True" or "TRUE" or "t" or "T" or "1"];
     }

@@ -53,7 +53,8 @@ internal sealed class ListenerProbe(SslClientAuthenticationOptions? tls, TimeSpa
     }
 
     /// <returns>Null, or why the connection failed.</returns>
-    private async Task<string?> ConnectAsync(Uri address, Func<Stream, Uri, CancellationToken, Task> use, CancellationToken cancellationToken)
+    private async Task<string?> ConnectAsync(
+        Uri address, Func<Stream, Uri, CancellationToken, Task> use, CancellationToken cancellationToken)
     {
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         patience.CancelAfter(limit);
@@ -89,7 +90,8 @@ internal sealed class ListenerProbe(SslClientAuthenticationOptions? tls, TimeSpa
                 TargetHost = address.IdnHost,
                 ClientCertificateContext = own,
                 AllowTlsResume = false,
-                CertificateChainPolicy = new X509ChainPolicy { RevocationMode = X509RevocationMode.NoCheck, DisableCertificateDownloads = true },
+                CertificateChainPolicy =
+                    new X509ChainPolicy { RevocationMode = X509RevocationMode.NoCheck, DisableCertificateDownloads = true },
                 // Clients do not have the CA of the peers, and nothing secret is sent.
                 RemoteCertificateValidationCallback = (_, certificate, _, _) => Note(certificate),
             };

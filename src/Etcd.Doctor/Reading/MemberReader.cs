@@ -92,7 +92,8 @@ public sealed class MemberReader : IDisposable
 
     /// <summary>One page of a member that answers.</summary>
     /// <returns>Null if it does not respond in time.</returns>
-    internal async Task<(HttpStatusCode Status, byte[] Body)?> GetAsync(MemberFacts member, string path, CancellationToken cancellationToken)
+    internal async Task<(HttpStatusCode Status, byte[] Body)?> GetAsync(
+        MemberFacts member, string path, CancellationToken cancellationToken)
     {
         if (!Uri.TryCreate(member.Endpoint, UriKind.Absolute, out Uri? url) || url.Scheme is not ("http" or "https"))
             return null;

@@ -35,21 +35,24 @@ public sealed class SecuritySurvey(MemberReader reader, SslClientAuthenticationO
         if (unlisted is not null && (reports.Length == 0 || reports.Any(report => report.Members > reports.Length)))
         {
             var others = new MemberFacts { Endpoint = "", Name = "other members" };
-            members = [.. members, new InspectedMember(others) { Obstacle = unlisted, NeedsRoot = isAuthEnabled == true && reports.Length == 0 }];
+            members =
+                [.. members, new InspectedMember(others) { Obstacle = unlisted, NeedsRoot = isAuthEnabled == true && reports.Length == 0 }];
         }
         return new SecurityFacts { AskedAt = cluster.AskedAt, Members = members, IsAuthEnabled = isAuthEnabled };
     }
 
     private async Task<InspectedMember> InspectAsync(MemberFacts member, CancellationToken cancellationToken)
     {
-        MemberReply<SecurityFactsResponse> reply = await MemberCall.AskAsync(member, AskMember, "does not report its settings", cancellationToken);
+        MemberReply<SecurityFactsResponse> reply =
+            await MemberCall.AskAsync(member, AskMember, "does not report its settings", cancellationToken);
         if (reply.Response is { Process: not null, Client: not null, Peer: not null, Auth: not null } report)
             return new InspectedMember(member) { Report = report };
         IEnumerable<string> clientUrls = member.ClientUrls.Count > 0 ? member.ClientUrls : member.Answers ? [member.Endpoint] : [];
         // Our members would count the rejected certificate, and doctor would warn of it for ten minutes.
         bool triesOwnCertificate = member is { Answers: true, IsOurs: false };
         Task<ListenerFacts[]> clients = Task.WhenAll(clientUrls.Select(url => _probe.ProbeAsync(url, false, cancellationToken)));
-        Task<ListenerFacts[]> peers = Task.WhenAll(member.PeerUrls.Select(url => _probe.ProbeAsync(url, triesOwnCertificate, cancellationToken)));
+        Task<ListenerFacts[]> peers =
+            Task.WhenAll(member.PeerUrls.Select(url => _probe.ProbeAsync(url, triesOwnCertificate, cancellationToken)));
         return new InspectedMember(member)
         {
             Obstacle = reply.Response is null ? reply.Obstacle : "its report is incomplete",

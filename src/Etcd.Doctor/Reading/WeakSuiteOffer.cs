@@ -14,9 +14,11 @@ internal static class WeakSuiteOffer
     /// <summary>Those that Etcd.Tls calls weak.</summary>
     private static readonly TlsCipherSuite[] s_weak =
     [
-        TlsCipherSuite.TLS_ECDHE_ECDSA_WITH_RC4_128_SHA, TlsCipherSuite.TLS_ECDHE_RSA_WITH_RC4_128_SHA, TlsCipherSuite.TLS_RSA_WITH_RC4_128_SHA,
+        TlsCipherSuite.TLS_ECDHE_ECDSA_WITH_RC4_128_SHA, TlsCipherSuite.TLS_ECDHE_RSA_WITH_RC4_128_SHA,
+        TlsCipherSuite.TLS_RSA_WITH_RC4_128_SHA,
         TlsCipherSuite.TLS_ECDHE_RSA_WITH_3DES_EDE_CBC_SHA, TlsCipherSuite.TLS_RSA_WITH_3DES_EDE_CBC_SHA,
-        TlsCipherSuite.TLS_RSA_WITH_AES_128_CBC_SHA, TlsCipherSuite.TLS_RSA_WITH_AES_256_CBC_SHA, TlsCipherSuite.TLS_RSA_WITH_AES_128_CBC_SHA256,
+        TlsCipherSuite.TLS_RSA_WITH_AES_128_CBC_SHA, TlsCipherSuite.TLS_RSA_WITH_AES_256_CBC_SHA,
+        TlsCipherSuite.TLS_RSA_WITH_AES_128_CBC_SHA256,
         TlsCipherSuite.TLS_RSA_WITH_AES_128_GCM_SHA256, TlsCipherSuite.TLS_RSA_WITH_AES_256_GCM_SHA384,
         TlsCipherSuite.TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA256, TlsCipherSuite.TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA256,
     ];
@@ -33,7 +35,8 @@ internal static class WeakSuiteOffer
             return record is [_, HandshakeFailure or ProtocolVersion or InsufficientSecurity] ? "" : null;
         // The suite follows the type, length, version, random bytes and session ID.
         const int SessionId = 1 + 3 + 2 + 32;
-        if (head[0] != Handshake || record.Length <= SessionId || record[0] != ServerHello || record.Length < SessionId + record[SessionId] + 3)
+        if (head[0] != Handshake || record.Length <= SessionId || record[0] != ServerHello
+            || record.Length < SessionId + record[SessionId] + 3)
             return null;
         var chosen = (TlsCipherSuite)BinaryPrimitives.ReadUInt16BigEndian(record.AsSpan(SessionId + 1 + record[SessionId]));
         return s_weak.Contains(chosen) ? chosen.ToString() : null;

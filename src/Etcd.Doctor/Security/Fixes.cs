@@ -32,7 +32,8 @@ internal static class Fixes
         string lines = string.Join(' ', settings.Select(static setting => $"{setting.Variable}={setting.ShellValue}"));
         return Local(
             $"set {flags}, on one member at a time",
-            [.. prepare.Union([MakeFolder], StringComparer.Ordinal), $"printf '%s\\n' '' {lines} >>{ServiceSettings}", "systemctl restart etcd"]);
+            [.. prepare.Union([MakeFolder], StringComparer.Ordinal), $"printf '%s\\n' '' {lines} >>{ServiceSettings}",
+                "systemctl restart etcd"]);
     }
 
     /// <summary>Certificates for every member. No single command can move a running cluster to them.</summary>
@@ -42,7 +43,8 @@ internal static class Fixes
             .Where(static member => member is { Name.Length: > 0, Machine.Length: > 0 })
             .Select(static member => $"{member.Name}={member.Machine.Trim('[', ']')}").Order(StringComparer.Ordinal);
         const string Advice = "create certificates, and install them as in \"Add TLS to a running cluster\" of docs/security-check.md";
-        return new Fix(Advice, string.Join(',', members) is { Length: > 0 } list ? $"etcdctl pki up --members {ShellWord.Quote(list)} --out secure" : "");
+        string list = string.Join(',', members);
+        return new Fix(Advice, list.Length > 0 ? $"etcdctl pki up --members {ShellWord.Quote(list)} --out secure" : "");
     }
 
     public static string Paths(IEnumerable<FileFacts> files) =>

@@ -22,7 +22,8 @@ public static class OpenCluster
         string[] open = [.. replies.SelectMany(reply => OpenUrls(reply, hasCertificate))];
         if (open.Length == 0)
             return null;
-        string url = open.FirstOrDefault(static url => !(Uri.TryCreate(url, UriKind.Absolute, out Uri? parsed) && parsed.IsLoopback)) ?? open[0];
+        string url = open.FirstOrDefault(static url => !(Uri.TryCreate(url, UriKind.Absolute, out Uri? parsed) && parsed.IsLoopback))
+            ?? open[0];
         return $"anybody who reaches {url} may read and change all keys, without a user or a certificate";
     }
 
@@ -30,6 +31,7 @@ public static class OpenCluster
     {
         bool checksCertificates = reply.Response?.Client?.RequiresCertificate ?? hasCertificate;
         IEnumerable<string> urls = reply.Response?.Client?.ListenUrls ?? (IEnumerable<string>)[reply.Member.Endpoint];
-        return urls.Where(url => new ListenerFacts(url).IsPlainText || (!checksCertificates && url.StartsWith("https:", StringComparison.Ordinal)));
+        return urls.Where(url =>
+            new ListenerFacts(url).IsPlainText || (!checksCertificates && url.StartsWith("https:", StringComparison.Ordinal)));
     }
 }

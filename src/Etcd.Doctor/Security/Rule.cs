@@ -14,7 +14,9 @@ internal sealed record Inspection(SecurityFacts Facts, Cures Cures)
     /// <param name="fromOutside">Null, as a function or as its result, if nothing can be seen from there.</param>
     public IReadOnlyList<Observation> Each(
         Func<SecurityFactsResponse, Observation> byReport, Func<InspectedMember, Observation?>? fromOutside = null) => Each(member =>
-            member.Report is { } report ? byReport(report) : fromOutside?.Invoke(member) ?? Observation.NotChecked("it cannot be seen from outside"));
+            member.Report is { } report
+                ? byReport(report)
+                : fromOutside?.Invoke(member) ?? Observation.NotChecked("it cannot be seen from outside"));
 
     /// <summary>Members with the same result share an observation. The worst comes first.</summary>
     public IReadOnlyList<Observation> Each(Func<InspectedMember, Observation?> judge) =>
@@ -27,7 +29,8 @@ internal sealed record Inspection(SecurityFacts Facts, Cures Cures)
             {
                 Members = [.. same.Select(static member => member.Title)],
                 Machines = same.Key.Fix is { IsLocal: true }
-                    ? [.. same.Select(static member => member.Machine.Length > 0 ? member.Machine : member.Title).Distinct(StringComparer.Ordinal)]
+                    ? [.. same.Select(static member => member.Machine.Length > 0 ? member.Machine : member.Title)
+                        .Distinct(StringComparer.Ordinal)]
                     : [],
             })
             .OrderByDescending(static observation => observation.Outcome),

@@ -24,14 +24,17 @@ public sealed record SecurityReport(IReadOnlyList<SecurityItem> Items, IReadOnly
     public static SecurityReport Of(SecurityFacts facts, IReadOnlyList<string> etcdctl, IReadOnlyCollection<string> skipped)
     {
         MemberFacts[] members = [.. facts.Members.Select(static one => one.Member)];
-        var cures = new Cures(etcdctl, [.. members.Where(static one => one is { Answers: true, IsLearner: false }).Select(static one => one.Endpoint)]);
+        var cures = new Cures(
+            etcdctl, [.. members.Where(static one => one is { Answers: true, IsLearner: false }).Select(static one => one.Endpoint)]);
         var cluster = new Inspection(facts, cures);
         IEnumerable<SecurityItem> items = s_rules.Select(rule => new SecurityItem(
-            rule.Id, rule.Title, rule.References, skipped.Contains(rule.Id) ? [Observation.NotChecked("skipped on request")] : rule.Judge(cluster)));
+            rule.Id, rule.Title, rule.References,
+            skipped.Contains(rule.Id) ? [Observation.NotChecked("skipped on request")] : rule.Judge(cluster)));
         var asRoot = new Fix("run the check as root", cures.Anywhere("--user=root", "doctor", "--security"));
         return new SecurityReport(
             [.. items.OrderByDescending(static item => item.Outcome)],
-            cluster.Each(member => member.Report is null ? Observation.NotChecked(member.Obstacle, member.NeedsRoot ? asRoot : null) : null));
+            cluster.Each(member =>
+                member.Report is null ? Observation.NotChecked(member.Obstacle, member.NeedsRoot ? asRoot : null) : null));
     }
 
     public int Count(Outcome outcome) => Items.Count(item => item.Outcome == outcome);

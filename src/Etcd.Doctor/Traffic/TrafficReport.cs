@@ -21,7 +21,9 @@ public sealed class TrafficReport(TopRequest request, IReadOnlyList<MemberReply<
     /// <summary>The others, and why.</summary>
     public IEnumerable<(string Member, string Reason)> Missing =>
         replies.Where(static reply => reply.Response is null).Select(static reply => (reply.Member.Title, reply.Obstacle))
-            .Concat(_counted.Any(reply => reply.Response!.Members > replies.Count) ? [("other members", "the endpoint does not list them")] : []);
+            .Concat(_counted.Any(reply => reply.Response!.Members > replies.Count)
+                ? [("other members", "the endpoint does not list them")]
+                : []);
 
     public Usage Total => Sum(_counted.Select(static reply => reply.Response!.Total));
 

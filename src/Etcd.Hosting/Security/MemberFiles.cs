@@ -9,13 +9,15 @@ namespace Etcd.Hosting.Security;
 /// <summary>The modes and owners of the files that a member's settings name. No file is opened.</summary>
 internal static class MemberFiles
 {
-    private static readonly EnumerationOptions s_everything = new() { RecurseSubdirectories = true, AttributesToSkip = 0, MaxRecursionDepth = 4 };
+    private static readonly EnumerationOptions s_everything =
+        new() { RecurseSubdirectories = true, AttributesToSkip = FileAttributes.None, MaxRecursionDepth = 4 };
 
     public static IEnumerable<FileFacts> Describe(ServerOptions options, TlsSettings[] sides)
     {
         FileFacts[] pki =
         [
-            .. Of(Kind.Certificate, sides.SelectMany(static tls => new[] { tls.CertFile, tls.ClientCertFile, tls.TrustedCaFile, tls.CrlFile })),
+            .. Of(Kind.Certificate,
+                sides.SelectMany(static tls => new[] { tls.CertFile, tls.ClientCertFile, tls.TrustedCaFile, tls.CrlFile })),
             .. Of(Kind.Key, sides.SelectMany(static tls => new[] { tls.KeyFile, tls.ClientKeyFile })),
         ];
         return
@@ -40,7 +42,14 @@ internal static class MemberFiles
         foreach (string path in paths.Where(static path => path.Length > 0).Select(Path.GetFullPath).Distinct(StringComparer.Ordinal))
         {
             if (FileStatus.Read(path) is { } status)
-                yield return new FileFacts { Kind = kind, Path = path, Mode = (uint)status.Mode & 0x1FF, Owner = status.Owner, Group = status.Group };
+                yield return new FileFacts
+                {
+                    Kind = kind,
+                    Path = path,
+                    Mode = (uint)status.Mode & 0x1FF,
+                    Owner = status.Owner,
+                    Group = status.Group
+                };
         }
     }
 }

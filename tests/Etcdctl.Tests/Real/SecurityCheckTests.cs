@@ -10,7 +10,8 @@ public sealed class SecurityCheckTests(RealEtcdFixture go)
     [Fact]
     public async Task Check_NobodyAnswers_PassesNothing()
     {
-        ToolResult result = await Tool.RunAsync("doctor", "--security", "--endpoints", $"127.0.0.1:{Ports.Next()}", "--command-timeout=300ms");
+        ToolResult result =
+            await Tool.RunAsync("doctor", "--security", "--endpoints", $"127.0.0.1:{Ports.Next()}", "--command-timeout=300ms");
         Assert.Equal(2, result.Code);
         Assert.Matches("\n0 failed, \\d+ not checked, 0 passed\nincomplete ", result.Output);
     }
@@ -28,7 +29,8 @@ public sealed class SecurityCheckTests(RealEtcdFixture go)
     {
         string endpoint = $"--endpoints={(await go.ServerAsync()).Endpoint}";
         Dictionary<string, JsonNode> items = await CheckAsync(endpoint);
-        Expect(items, "failed", "authentication", "plain-text", "client-tls", "clients-as-peers", "passwords-in-log", "audit", "encryption");
+        Expect(items, "failed", "authentication", "plain-text", "client-tls", "clients-as-peers", "passwords-in-log", "audit",
+            "encryption");
         Expect(items, "not checked", "data-dir-mode", "key-mode", "backup", "client-auto-tls");
         ToolResult top = await Tool.RunAsync("top", endpoint);
         Assert.Equal((1, ""), (top.Code, top.Output));
@@ -51,7 +53,8 @@ public sealed class SecurityCheckTests(RealEtcdFixture go)
         Dictionary<string, JsonNode> items = await CheckAsync([$"--endpoints=http://{server.Endpoint}", .. ClientOf(folder.Path)]);
         Expect(items, "failed", "cipher-suites", "v2-api");
         Expect(items, "passed", "peer-tls", "peer-cert-auth", "peer-auto-tls");
-        Assert.Equal("its peer port accepts the client certificate of this check", (string?)items["clients-as-peers"]["observations"]![0]!["evidence"]);
+        Assert.Equal("its peer port accepts the client certificate of this check",
+            (string?)items["clients-as-peers"]["observations"]![0]!["evidence"]);
     }
 
     [Fact]
@@ -59,10 +62,12 @@ public sealed class SecurityCheckTests(RealEtcdFixture go)
     {
         await using SecureCluster cluster = await SecureCluster.StartAsync(OurProgram.Path("etcd"));
         string[] root = [$"--endpoints={cluster.Endpoints.Split(',')[0]}", "--command-timeout=1m", .. ClientOf(cluster.Folder)];
-        RealTool.Run("/bin/chmod", ["755", cluster.P("b/data"), cluster.P("b/ssl/peer-key.pem"), cluster.P("b/data/member/snap/db")]).Succeeded();
+        RealTool.Run("/bin/chmod", ["755", cluster.P("b/data"), cluster.P("b/ssl/peer-key.pem"), cluster.P("b/data/member/snap/db")])
+            .Succeeded();
         string[] modes = ["data-dir-mode", "data-file-mode", "key-mode"];
         Dictionary<string, JsonNode> items = await CheckAsync(root);
-        Expect(items, "passed", "client-tls", "client-cert-auth", "peer-cert-auth", "plain-text", "clients-as-peers", "expiry", "certificate-mode");
+        Expect(items, "passed", "client-tls", "client-cert-auth", "peer-cert-auth", "plain-text", "clients-as-peers", "expiry",
+            "certificate-mode");
         Expect(items, "failed", ["authentication", "v2-api", "audit", "encryption", "backup", .. modes]);
         Assert.Equal("", (await Tool.RunAsync([.. root, "doctor"])).Complaint);
 

@@ -56,7 +56,8 @@ internal static class DoctorCommand
     {
         ClusterFacts facts = await cluster.AskAsync();
         var diagnosis = Diagnosis.Of(facts, OwnWords(invocation));
-        string? open = await OpenCluster.DescribeAsync(facts, cluster.Client, cluster.HasCertificate, cluster.IsAnonymous, invocation.Interrupted);
+        string? open =
+            await OpenCluster.DescribeAsync(facts, cluster.Client, cluster.HasCertificate, cluster.IsAnonymous, invocation.Interrupted);
         invocation.Terminal.Out.Write(!cluster.WritesJson ? ToText(diagnosis) : ToJson(json =>
         {
             diagnosis.WritePropertiesTo(json);

@@ -17,9 +17,10 @@ internal sealed class SecurityText
         foreach (SecurityItem item in report.Items)
         {
             string references = item.References.Count > 0 ? $" ({string.Join(", ", item.References)})" : "";
-            text.Line(item.Outcome == Outcome.Failed ? "FAILED" : SecurityReport.WordFor(item.Outcome), $"{item.Id}: {item.Title}{references}");
-            foreach (Observation observation in item.Observations)
-                text.Add(observation, observation.Outcome == item.Outcome ? "" : $" ({SecurityReport.WordFor(observation.Outcome)})", item.Id);
+            string result = item.Outcome == Outcome.Failed ? "FAILED" : SecurityReport.WordFor(item.Outcome);
+            text.Line(result, $"{item.Id}: {item.Title}{references}");
+            foreach (Observation seen in item.Observations)
+                text.Add(seen, seen.Outcome == item.Outcome ? "" : $" ({SecurityReport.WordFor(seen.Outcome)})", item.Id);
         }
         text._text.Append('\n').Append(report.Summary).Append('\n');
         if (report.Gaps.Count > 0)
@@ -31,7 +32,8 @@ internal sealed class SecurityText
 
     private void Add(Observation observation, string result, string id)
     {
-        Line("", observation.Members.Count > 0 ? $"{string.Join(", ", observation.Members)}{result}: {observation.Evidence}" : observation.Evidence);
+        string members = observation.Members.Count > 0 ? $"{string.Join(", ", observation.Members)}{result}: " : "";
+        Line("", members + observation.Evidence);
         if (observation.Fix is not { } fix)
             return;
         string machines = string.Join(", ", observation.Machines);

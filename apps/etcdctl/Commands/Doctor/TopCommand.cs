@@ -35,7 +35,9 @@ internal static class TopCommand
         FlagSet flags = invocation.Globals;
         TopRequest request = RequestOf(flags);
         long count = flags.Number("count") is >= 0 and var times ? times : throw Invocation.BadArguments("--count must not be negative");
-        int rows = flags.Number("limit") is >= 1 and <= 100 and var limit ? (int)limit : throw Invocation.BadArguments("--limit is 1 to 100");
+        int rows = flags.Number("limit") is >= 1 and <= 100 and var limit
+            ? (int)limit
+            : throw Invocation.BadArguments("--limit is 1 to 100");
         using var cluster = new ClusterView(invocation, wait: flags.Duration("interval"));
         for (long done = 0; count == 0 || done < count; done++)
         {
@@ -49,7 +51,8 @@ internal static class TopCommand
                 string hint = replies.Any(static reply => reply.NeedsRoot) ? "; add --user=root" : "";
                 throw new ExitException(ExitCode.Error, $"no member was counted. {string.Join("; ", Reasons(report))}{hint}");
             }
-            invocation.Terminal.Out.Write(cluster.WritesJson ? ClusterView.ToJson(report.WriteTo) : (done > 0 ? "\n" : "") + TopText.Of(report));
+            invocation.Terminal.Out.Write(
+                cluster.WritesJson ? ClusterView.ToJson(report.WriteTo) : (done > 0 ? "\n" : "") + TopText.Of(report));
             foreach (string reason in Reasons(report))
                 invocation.Terminal.Error.WriteLine($"Warning: not counted: {reason}");
             if (report.Missing.Any())

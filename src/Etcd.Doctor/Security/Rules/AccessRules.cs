@@ -23,7 +23,8 @@ internal static class AccessRules
         if (isEnabled)
             return Passed("every request for keys needs a user");
         string addRoot = cluster.Cures.Anywhere("user", "add", "root"), enable = cluster.Cures.Anywhere("auth", "enable");
-        string command = cluster.Facts.Members.Select(static member => member.Report?.Auth).FirstOrDefault(static auth => auth is not null) switch
+        string command = cluster.Facts.Members.Select(static member => member.Report?.Auth)
+            .FirstOrDefault(static auth => auth is not null) switch
         {
             { HasRootUser: true } => enable,
             { HasRootUser: false } => $"{addRoot} && {enable}",

@@ -22,7 +22,8 @@ internal static class CertificateRules
     {
         LoadedCertificate[] trusted = [.. report.Client.Authorities, .. report.Peer.Authorities];
         if (new[] { Side.Client, Side.Peer }.FirstOrDefault(side => TrustsTheSystem(side.Of(report))) is { } open)
-            return Failed($"{open.Flag("trusted-ca-file")} is not set, so it admits certificates of every public CA", Fixes.AddTls(cluster));
+            return Failed(
+                $"{open.Flag("trusted-ca-file")} is not set, so it admits certificates of every public CA", Fixes.AddTls(cluster));
         if (trusted.Length == 0)
             return Failed("it has no CA", Fixes.AddTls(cluster));
         // kubeadm's name for the CA of kubelets and users.
@@ -47,7 +48,8 @@ internal static class CertificateRules
             if (TrustsTheSystem(report.Peer))
                 return Failed("its peer port admits certificates of every public CA", Fixes.AddTls(cluster));
             return SharedAuthority(report) is { } shared
-                ? Failed($"the peer port accepts certificates of \"{shared.Subject}\", the CA of the clients", AdmitOnlyMembers(cluster, report))
+                ? Failed(
+                    $"the peer port accepts certificates of \"{shared.Subject}\", the CA of the clients", AdmitOnlyMembers(cluster, report))
                 : Passed("its peer port does not trust the CA of the clients");
         },
         member => member.PeerListeners.Any(static one => one.IsPlainText || one.ServesAnybody == true)
@@ -60,7 +62,8 @@ internal static class CertificateRules
     /// the certificate of the client port.</summary>
     private static LoadedCertificate? SharedAuthority(SecurityFactsResponse report)
     {
-        LoadedCertificate[] shared = [.. report.Client.Authorities.Where(client => report.Peer.Authorities.Any(peer => AreRelated(client, peer)))];
+        LoadedCertificate[] shared =
+            [.. report.Client.Authorities.Where(client => report.Peer.Authorities.Any(peer => AreRelated(client, peer)))];
         string? issuer = report.Client.Certificates.FirstOrDefault()?.Issuer;
         bool clientsHaveTheirOwn = report.Client.Authorities.Except(shared).Any(own => own.Subject == issuer);
         return clientsHaveTheirOwn ? null : shared.FirstOrDefault();
@@ -80,7 +83,8 @@ internal static class CertificateRules
         string[] names =
         [
             .. cluster.Facts.Members
-                .SelectMany(static member => member.Report?.Peer.Certificates.Select(static own => own.CommonName).DefaultIfEmpty("") ?? [""])
+                .SelectMany(static member =>
+                    member.Report?.Peer.Certificates.Select(static own => own.CommonName).DefaultIfEmpty("") ?? [""])
                 .Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal),
         ];
         if (!names.All(static name => name.Length > 0 && name.All(static c => char.IsAsciiLetterOrDigit(c) || "-_.:".Contains(c))))
@@ -111,7 +115,9 @@ internal static class CertificateRules
                 $"\"{subject}\" {(end < cluster.Facts.AskedAt ? "expired" : "expires")} on {day}",
                 new Fix(
                     "issue it again and replace the files; etcdctl pki up renews what it has made, and etcdctl pki rotate replaces a CA",
-                    member.Member.HasStarted ? cluster.Cures.At(member.Member, "pki", "check", $"--endpoint={member.Member.Endpoint}") : ""));
+                    member.Member.HasStarted
+                        ? cluster.Cures.At(member.Member, "pki", "check", $"--endpoint={member.Member.Endpoint}")
+                        : ""));
         }
         return member.Report is null
             ? NotChecked($"the certificates that it shows last until {day}, but those of its CAs cannot be seen")

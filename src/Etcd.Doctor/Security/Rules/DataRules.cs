@@ -28,7 +28,8 @@ internal static class DataRules
             { LostLines: > 0 } audit => Failed(
                 $"{audit.LostLines} lines were lost since its start",
                 new Fix("give the log a disk that keeps up and restart the member; --audit-log-mode=blocking-strict loses no line")),
-            var audit => Passed($"it writes to {audit.Path} in mode {audit.Mode}, by {(audit.HasPolicy ? "its own" : "the default")} policy"),
+            var audit =>
+                Passed($"it writes to {audit.Path} in mode {audit.Mode}, by {(audit.HasPolicy ? "its own" : "the default")} policy"),
         },
         static member => LackedByGo(member, "audit log"));
 
@@ -86,9 +87,11 @@ internal static class DataRules
     private static IReadOnlyList<Observation> IsBackedUp(Inspection cluster) => cluster.Each(member => member.Report switch
     {
         null => NotChecked("it cannot be seen from outside"),
-        { Backup: null } report => Failed("--archive-url is not set; snapshots that are saved by other means cannot be seen", Archive(cluster, report)),
+        { Backup: null } report =>
+            Failed("--archive-url is not set; snapshots that are saved by other means cannot be seen", Archive(cluster, report)),
         { Backup.Problems: [var problem, ..] } => Failed(problem, ShowArchive(cluster, member)),
-        { Backup: { IsRestorable: false } backup } => Failed($"nothing can be restored from {backup.Url} yet", ShowArchive(cluster, member)),
+        { Backup: { IsRestorable: false } backup } =>
+            Failed($"nothing can be restored from {backup.Url} yet", ShowArchive(cluster, member)),
         { Backup: var backup } => Passed($"it archives to {backup.Url}"),
     });
 

@@ -17,7 +17,8 @@ internal static class ElsewhereRules
                 : NotChecked("its code cannot be seen from outside"))),
         Unseen(
             "gateway", "A gateway verifies its endpoints and does not forward to itself",
-            ["TOB-ETCD-001", "TOB-ETCD-002", "TOB-ETCD-004", "TOB-ETCD-005"], "a gateway is a process of its own, which members do not know"),
+            ["TOB-ETCD-001", "TOB-ETCD-002", "TOB-ETCD-004", "TOB-ETCD-005"],
+            "a gateway is a process of its own, which members do not know"),
         Unseen(
             "pod-manifest", "The manifest of etcd's pod has mode 600 and belongs to root:root", ["CIS 1.1.7", "CIS 1.1.8"],
             "a member cannot see its manifest", $"stat -c '%a %U:%G' {Manifests}/etcd.yaml"),
@@ -31,5 +32,6 @@ internal static class ElsewhereRules
     ];
 
     private static Rule Unseen(string id, string title, string[] references, string why, string? look = null) =>
-        new(id, title, references, _ => [NotChecked(why, look is null ? null : new Fix("under kubeadm, look on a control plane node", look))]);
+        new(id, title, references, _ =>
+            [NotChecked(why, look is null ? null : new Fix("under kubeadm, look on a control plane node", look))]);
 }

@@ -18,17 +18,24 @@ internal static class FileRules
 
     public static IEnumerable<Rule> All =>
     [
-        new("data-dir-mode", "The data directory has mode 700 or less", ["CIS 1.1.11", "TOB-ETCD-003"], Of(DirectoryIsPrivate, Kind.DataDirectory)),
+        new(
+            "data-dir-mode", "The data directory has mode 700 or less", ["CIS 1.1.11", "TOB-ETCD-003"],
+            Of(DirectoryIsPrivate, Kind.DataDirectory)),
         new("data-file-mode", "The data files have mode 644 or less", ["V-242459"], Of(DataFilesAreSafe, Kind.DataFile)),
-        new("data-dir-owner", "The data belongs to etcd:etcd", ["CIS 1.1.12", "V-242445"], Of(BelongsToEtcd, Kind.DataDirectory, Kind.DataFile)),
+        new(
+            "data-dir-owner", "The data belongs to etcd:etcd", ["CIS 1.1.12", "V-242445"],
+            Of(BelongsToEtcd, Kind.DataDirectory, Kind.DataFile)),
         new(
             "pki-owner", "Certificates and keys belong to root or to the member's user", ["CIS 1.1.19", "V-242451"],
             Of(PkiHasRightOwner, Kind.Certificate, Kind.Key, Kind.PkiDirectory)),
-        new("certificate-mode", "Certificate files have mode 644 or less", ["CIS 1.1.20", "V-242466"], Of(CertificatesAreSafe, Kind.Certificate)),
+        new(
+            "certificate-mode", "Certificate files have mode 644 or less", ["CIS 1.1.20", "V-242466"],
+            Of(CertificatesAreSafe, Kind.Certificate)),
         new("key-mode", "Key files have mode 600 or less", ["CIS 1.1.21", "V-242467"], Of(KeysArePrivate, Kind.Key)),
     ];
 
-    private static Func<Inspection, IReadOnlyList<Observation>> Of(Func<FileFacts[], SecurityFactsResponse, Observation> judge, params Kind[] kinds) =>
+    private static Func<Inspection, IReadOnlyList<Observation>> Of(
+        Func<FileFacts[], SecurityFactsResponse, Observation> judge, params Kind[] kinds) =>
         cluster => cluster.Each(report => report.Files.Where(file => kinds.Contains(file.Kind)).ToArray() is [_, ..] files
             ? judge(files, report)
             : NotChecked(report.Files.Count == 0 ? "its system does not report modes and owners" : "it has no such file"));
@@ -51,7 +58,8 @@ internal static class FileRules
     private static Observation KeysArePrivate(FileFacts[] files, SecurityFactsResponse report) =>
         Above(Mode600, files.Where(static file => !file.Path.StartsWith(Credentials, StringComparison.Ordinal))) is [_, ..] open
             ? Failed(Modes(open), Fixes.Local(
-                "close them to other users, and replace any key that they may have read", [.. Own(open, report), $"chmod 600 {Fixes.Paths(open)}"]))
+                "close them to other users, and replace any key that they may have read",
+                [.. Own(open, report), $"chmod 600 {Fixes.Paths(open)}"]))
             : Passed(Modes(files));
 
     private static Observation BelongsToEtcd(FileFacts[] files, SecurityFactsResponse report)
@@ -62,7 +70,9 @@ internal static class FileRules
         // In a container, the IDs of the machine's users have no names.
         if (foreign.FirstOrDefault(static file => !IsNumber(file.Owner) || !IsNumber(file.Group)) is not { } named)
             return NotChecked($"{Owners(foreign[..1])}, and these IDs have no names where the member runs");
-        string advice = report.Process.User == "etcd" ? "give it to etcd" : "stop the member, run the command, and start it as the user etcd";
+        string advice = report.Process.User == "etcd"
+            ? "give it to etcd"
+            : "stop the member, run the command, and start it as the user etcd";
         string directories = Fixes.Paths(files.Where(static file => file.Kind == Kind.DataDirectory));
         return Failed(Owners([named]), Fixes.Local(advice,
         [
@@ -81,7 +91,8 @@ internal static class FileRules
             return Passed($"they belong to {string.Join(", ", files.Select(static file => file.Owner).Distinct(StringComparer.Ordinal))}");
         bool needsRoot = foreign.Any(IsOfKubernetes);
         if (needsRoot && report.Process.User != "root")
-            return Failed(Owners(foreign), new Fix($"move them out of {KubernetesPki}: the member could not read a key that belongs to root"));
+            return Failed(
+                Owners(foreign), new Fix($"move them out of {KubernetesPki}: the member could not read a key that belongs to root"));
         // Another directory may be somebody's home.
         if (foreign.Any(static file => file.Kind == Kind.PkiDirectory && !file.Path.StartsWith("/etc/", StringComparison.Ordinal)))
             return Failed(Owners(foreign), new Fix("move them to a directory that belongs to root, such as /etc/etcd/ssl"));
@@ -98,7 +109,8 @@ internal static class FileRules
             : [];
 
     /// <summary>What etcd has made: the data directory itself may hold other things.</summary>
-    private static string Data(SecurityFactsResponse report) => string.Join(' ', report.Files.Where(static file => file.Kind == Kind.DataDirectory)
+    private static string Data(SecurityFactsResponse report) =>
+        string.Join(' ', report.Files.Where(static file => file.Kind == Kind.DataDirectory)
         .Select(static (directory, at) => ShellWord.Quote(at == 0 ? directory.Path.TrimEnd('/') + "/member" : directory.Path)));
 
     private static FileFacts[] Above(uint mode, IEnumerable<FileFacts> files) => [.. files.Where(file => (file.Mode & ~mode) != 0)];
@@ -112,5 +124,6 @@ internal static class FileRules
     private static string Owners(FileFacts[] files) => List(files, static file => $"owner {file.Owner}:{file.Group}");
 
     private static string List(FileFacts[] files, Func<FileFacts, string> property) => string.Join("; ", files
-        .GroupBy(property, StringComparer.Ordinal).Select(static same => $"{same.Key} on {string.Join(", ", same.Select(static file => file.Path))}"));
+        .GroupBy(property, StringComparer.Ordinal)
+        .Select(static same => $"{same.Key} on {string.Join(", ", same.Select(static file => file.Path))}"));
 }

@@ -25,23 +25,28 @@ internal static class TransportRules
 
     /// <summary>A certificate counts only if a listener uses it.</summary>
     public static bool ServesTls(TlsFacts tls) =>
-        tls.ListenUrls.Any(static url => url.StartsWith("https:", StringComparison.Ordinal) || url.StartsWith("unixs:", StringComparison.Ordinal));
+        tls.ListenUrls.Any(static url =>
+            url.StartsWith("https:", StringComparison.Ordinal) || url.StartsWith("unixs:", StringComparison.Ordinal));
 
     /// <summary>Why a look at these listeners has not settled the question.</summary>
     public static Observation? Unseen(IEnumerable<ListenerFacts> listeners) =>
-        listeners.FirstOrDefault(static one => one.Problem is not null) is { } silent ? NotChecked($"{silent.Url}: {silent.Problem}") : null;
+        listeners.FirstOrDefault(static one => one.Problem is not null) is { } silent
+            ? NotChecked($"{silent.Url}: {silent.Problem}")
+            : null;
 
     private static IReadOnlyList<Observation> HasTls(Inspection cluster, Side side) => cluster.Each(
         report => side.Of(report) switch
         {
             var tls when !ServesTls(tls) => Failed($"no {side.Name} listener uses TLS", Fixes.AddTls(cluster)),
-            { IsGenerated: true } => Failed($"{side.Flag("cert-file")} is not set, and the certificate is generated", Fixes.AddTls(cluster)),
+            { IsGenerated: true } =>
+                Failed($"{side.Flag("cert-file")} is not set, and the certificate is generated", Fixes.AddTls(cluster)),
             var tls => Passed($"{side.Flag("cert-file")}={tls.CertFile}, with its key"),
         },
         member => side.Of(member) switch
         {
             [] => null,
-            var all when all.All(static one => one.IsPlainText) => Failed($"its listed {side.Name} URLs use http://", Fixes.AddTls(cluster)),
+            var all when all.All(static one => one.IsPlainText) =>
+                Failed($"its listed {side.Name} URLs use http://", Fixes.AddTls(cluster)),
             var all when all.Any(static one => one.Certificate is { IsGenerated: true }) =>
                 Failed("it shows a generated certificate", Fixes.AddTls(cluster)),
             var all when all.FirstOrDefault(static one => one.Certificate is not null) is { } secure =>
@@ -68,7 +73,8 @@ internal static class TransportRules
                 var all when all.Any(static one => one.IsPlainText || one.ServesAnybody == true) =>
                     Failed("it serves callers without a certificate", Fixes.AddTls(cluster)),
                 var all when all.Any(static one => one.ServesAnybody is null) => Unseen(all),
-                _ when member.HasSwitch(flag[2..]) => Passed($"{flag} is on its command line, and it rejects callers without a certificate"),
+                _ when member.HasSwitch(flag[2..]) =>
+                    Passed($"{flag} is on its command line, and it rejects callers without a certificate"),
                 _ => NotChecked($"it rejects callers without a certificate, but whether {flag} is set cannot be seen"),
             });
     }
@@ -112,7 +118,8 @@ internal static class TransportRules
         MemberFacts member = cluster.Facts.Members.First(one => ReferenceEquals(one.Report, report)).Member;
         if (!ServesTls(report.Client) || report.Peer.ListenUrls.Concat(member.ClientUrls).Any(IsPlainText) || report.HasHttpListeners)
             return Fixes.AddTls(cluster);
-        return Fixes.Set(report.Process, [new("listen-client-urls", string.Join(',', report.Client.ListenUrls.Where(static url => !IsPlainText(url))))]);
+        return Fixes.Set(
+            report.Process, [new("listen-client-urls", string.Join(',', report.Client.ListenUrls.Where(static url => !IsPlainText(url))))]);
     }
 
     private static bool IsPlainText(string url) => new ListenerFacts(url).IsPlainText;

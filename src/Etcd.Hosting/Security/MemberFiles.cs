@@ -41,15 +41,10 @@ internal static class MemberFiles
     {
         foreach (string path in paths.Where(static path => path.Length > 0).Select(Path.GetFullPath).Distinct(StringComparer.Ordinal))
         {
-            if (FileStatus.Read(path) is { } status)
-                yield return new FileFacts
-                {
-                    Kind = kind,
-                    Path = path,
-                    Mode = (uint)status.Mode & 0x1FF,
-                    Owner = status.Owner,
-                    Group = status.Group
-                };
+            if (FileStatus.Read(path) is not { } status)
+                continue;
+            uint mode = (uint)status.Mode & 0x1FF;
+            yield return new FileFacts { Kind = kind, Path = path, Mode = mode, Owner = status.Owner, Group = status.Group };
         }
     }
 }

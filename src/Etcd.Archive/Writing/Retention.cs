@@ -32,7 +32,9 @@ public sealed class Retention(Timeline timeline, TimeSpan period)
         if (timeline.LastProof is { Failure.Length: > 0 } failed && failed.AgeMilliseconds >= oldest.Anchor.AgeMilliseconds)
             return done;
         HashSet<string> kept = [.. timeline.Bases.SkipWhile(each => each != oldest).Select(static each => each.Name)];
-        await DeleteBasesAsync(_names, name => string.CompareOrdinal(name, oldest.Name) < 0 && !kept.Contains(name), cancellationToken);
+        // Names ascend with the index, and of two bases that overlapped, the later may have the earlier anchor.
+        bool IsEarlier(string name) => string.CompareOrdinal(name, oldest.Name) < 0 || timeline.Bases.Any(each => each.Name == name);
+        await DeleteBasesAsync(_names, name => !kept.Contains(name) && IsEarlier(name), cancellationToken);
         await DeleteSegmentsAsync(timeline.Reader, oldest.Anchor.Sequence, cancellationToken);
         long lastProof = (await timeline.Reader.ListNumbersAsync(_names.Proofs, cancellationToken)).LastOrDefault();
         await DeleteInAsync(_store, _names.Proofs, Below(Math.Min(lastProof, oldest.Anchor.Sequence)), cancellationToken);

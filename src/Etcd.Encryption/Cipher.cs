@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Collections.Concurrent;
 using System.Security.Cryptography;
+using Etcd.Cryptography;
 
 namespace Etcd.Encryption;
 
@@ -17,7 +18,7 @@ public sealed class Cipher
     /// <summary>Before the ciphertext. Plain text that lies at this offset of its record is encrypted in place.</summary>
     public const int HeadBytes = SaltBytes + NonceBytes;
 
-    private const int SaltBytes = 4, NonceBytes = 12, TagBytes = 16;
+    private const int SaltBytes = 4, NonceBytes = Aes256Gcm.NonceBytes, TagBytes = Aes256Gcm.TagBytes;
 
     /// <summary>One is added by each start. A file with more of them is only slower to read.</summary>
     private const int MostCachedSubkeys = 1024;
@@ -43,20 +44,10 @@ public sealed class Cipher
             return false;
         uint salt = BinaryPrimitives.ReadUInt32BigEndian(record);
         Subkey subkey = _lastRead is { } last && last.Salt == salt ? last : _lastRead = SubkeyOf(salt);
-        AesGcm aes = subkey.Rent();
-        try
-        {
-            aes.Decrypt(record[SaltBytes..HeadBytes], record[HeadBytes..^TagBytes], record[^TagBytes..], plain, context);
-            return true;
-        }
-        catch (AuthenticationTagMismatchException)
-        {
-            return false;
-        }
-        finally
-        {
-            subkey.Return(aes);
-        }
+        Aes256Gcm aes = subkey.Rent(out int slot);
+        bool isAuthentic = aes.TryDecrypt(record[SaltBytes..HeadBytes], record[HeadBytes..^TagBytes], record[^TagBytes..], plain, context);
+        subkey.Return(aes, slot);
+        return isAuthentic;
     }
 
     /// <returns>Null if the record was altered, or belongs to another key or context.</returns>
@@ -100,9 +91,9 @@ public sealed class Cipher
             Subkey subkey = _cipher.SubkeyToWrite(plain.Length);
             BinaryPrimitives.WriteUInt128BigEndian(record, _nextNonce++);
             BinaryPrimitives.WriteUInt32BigEndian(record, subkey.Salt);
-            AesGcm aes = subkey.Rent();
+            Aes256Gcm aes = subkey.Rent(out int slot);
             aes.Encrypt(record[SaltBytes..HeadBytes], plain, record[HeadBytes..^TagBytes], record[^TagBytes..], context);
-            subkey.Return(aes);
+            subkey.Return(aes, slot);
         }
 
         public byte[] Encrypt(ReadOnlySpan<byte> plain, ReadOnlySpan<byte> context)
@@ -113,20 +104,22 @@ public sealed class Cipher
         }
     }
 
-    /// <summary>An <see cref="AesGcm"/> is costly to make and must not be shared by threads, so one waits for each processor.</summary>
+    /// <summary>An <see cref="Aes256Gcm"/> is costly to make and must not be shared by threads, so one waits for each processor.</summary>
     private sealed class Subkey(uint salt, byte[] secret)
     {
-        private readonly AesGcm?[] _idle = new AesGcm?[Math.Min(Environment.ProcessorCount, 16)];
+        private readonly Aes256Gcm?[] _idle = new Aes256Gcm?[Math.Min(Environment.ProcessorCount, 16)];
         private long _uses;
 
         public uint Salt => salt;
 
-        private ref AesGcm? Idle => ref _idle[Thread.GetCurrentProcessorId() % _idle.Length];
-
         public long CountUses(long more) => Interlocked.Add(ref _uses, more);
 
-        public AesGcm Rent() => Interlocked.Exchange(ref Idle, null) ?? new AesGcm(secret, TagBytes);
+        public Aes256Gcm Rent(out int slot)
+        {
+            slot = Thread.GetCurrentProcessorId() % _idle.Length;
+            return Interlocked.Exchange(ref _idle[slot], null) ?? new Aes256Gcm(secret);
+        }
 
-        public void Return(AesGcm aes) => Interlocked.Exchange(ref Idle, aes)?.Dispose();
+        public void Return(Aes256Gcm aes, int slot) => Interlocked.Exchange(ref _idle[slot], aes)?.Dispose();
     }
 }

@@ -51,8 +51,10 @@ internal sealed class BackendView
     }
 
     /// <summary>The record at a place that was found in this view.</summary>
-    public ReadOnlySpan<byte> RecordAt(in RecordPlace place) =>
-        place.Batch == RecordPlace.InPages ? _pages.RecordAt(place.InPage) : Batches[place.Batch].Records[place.Index].Value.Span;
+    /// <param name="buffer">Null at first. The result is valid until it is used again.</param>
+    public ReadOnlySpan<byte> RecordAt(in RecordPlace place, scoped ref byte[]? buffer) => place.Batch == RecordPlace.InPages
+        ? _pages.RecordAt(place.InPage, ref buffer)
+        : Batches[place.Batch].Records[place.Index].Value.Span;
 
     /// <summary>Which batch a record of that revision would be in.</summary>
     /// <returns>False if it can only be in the pages.</returns>
@@ -127,8 +129,8 @@ internal sealed class CommittedPages(BoltReadTransaction transaction, DatabaseFo
     }
 
     /// <summary>The record of a put.</summary>
-    public ReadOnlySpan<byte> RecordAt(BoltPlace place) =>
-        format.Key is null ? transaction.ValueAt(place) : format.ReadRecord(KeyAt(place), transaction.ValueAt(place));
+    public ReadOnlySpan<byte> RecordAt(BoltPlace place, scoped ref byte[]? buffer) =>
+        format.Key is null ? transaction.ValueAt(place) : format.ReadRecord(KeyAt(place), transaction.ValueAt(place), ref buffer);
 
     /// <summary>On a page, the key lies right before its value.</summary>
     public ReadOnlySpan<byte> KeyAt(BoltPlace put) => transaction.ValueAt(new BoltPlace(put.Offset - RevisionKey.Bytes, RevisionKey.Bytes));

@@ -45,13 +45,24 @@ public sealed class DatabaseFormat
         _ => throw new ArgumentOutOfRangeException(nameof(bucket)),
     });
 
-    /// <summary>The length of what <see cref="ReadRecord"/> returns.</summary>
+    /// <summary>The length that a record has when it is read.</summary>
     internal int RecordBytes(int storedBytes) => _records is null ? storedBytes : Math.Max(storedBytes - Cipher.OverheadBytes, 0);
 
     /// <summary>A record of bucket <c>key</c>. The empty one that a restore adds is never encrypted.</summary>
     /// <exception cref="CorruptException">It was altered.</exception>
-    internal ReadOnlySpan<byte> ReadRecord(scoped ReadOnlySpan<byte> key, ReadOnlySpan<byte> stored) =>
-        _records is null || stored.IsEmpty ? stored : stored.Length < LargeRecordBytes ? Decrypt(key, stored) : DecryptLarge(key, stored);
+    internal ReadOnlySpan<byte> ReadRecord(scoped ReadOnlySpan<byte> key, ReadOnlySpan<byte> stored)
+    {
+        byte[]? buffer = null;
+        return ReadRecord(key, stored, ref buffer);
+    }
+
+    /// <summary>For many records in a row: the result is valid until the buffer is used again.</summary>
+    /// <param name="buffer">Null at first.</param>
+    /// <exception cref="CorruptException">It was altered.</exception>
+    internal ReadOnlySpan<byte> ReadRecord(scoped ReadOnlySpan<byte> key, ReadOnlySpan<byte> stored, scoped ref byte[]? buffer) =>
+        _records is null || stored.IsEmpty ? stored
+        : stored.Length < LargeRecordBytes ? Decrypt(key, stored, ref buffer)
+        : DecryptLarge(key, stored);
 
     /// <summary>A value of a small bucket; null if there is none.</summary>
     internal byte[]? Get(BoltBucket stored, Bucket bucket, ReadOnlySpan<byte> name)
@@ -75,8 +86,14 @@ public sealed class DatabaseFormat
         return pairs;
     }
 
-    private byte[] Decrypt(ReadOnlySpan<byte> key, ReadOnlySpan<byte> stored) =>
-        _records!.TryDecrypt(stored, key) ?? throw Damaged($"revision {RevisionKey.Parse(key, out _).Main}");
+    private Span<byte> Decrypt(scoped ReadOnlySpan<byte> key, scoped ReadOnlySpan<byte> stored, scoped ref byte[]? buffer)
+    {
+        int bytes = RecordBytes(stored.Length);
+        if (buffer is null || buffer.Length < bytes)
+            buffer = GC.AllocateUninitializedArray<byte>(bytes);
+        Span<byte> plain = buffer.AsSpan(0, bytes);
+        return _records!.TryDecrypt(stored, key, plain) ? plain : throw Damaged($"revision {RevisionKey.Parse(key, out _).Main}");
+    }
 
     private byte[] DecryptLarge(ReadOnlySpan<byte> key, ReadOnlySpan<byte> stored)
     {
@@ -84,9 +101,10 @@ public sealed class DatabaseFormat
         ref LargeRecord? slot = ref _large[(revision.Main + revision.Sub) & (LargeRecordSlots - 1)];
         if (slot is { } known && known.Revision == revision && known.Plain.TryGetTarget(out byte[]? plain))
             return plain;
-        plain = Decrypt(key, stored);
-        slot = new LargeRecord(revision, new WeakReference<byte[]>(plain));
-        return plain;
+        byte[]? fresh = null;
+        Decrypt(key, stored, ref fresh);
+        slot = new LargeRecord(revision, new WeakReference<byte[]>(fresh!));
+        return fresh!;
     }
 
     private (byte[] Name, byte[] Value) DecryptPair(Bucket bucket, ReadOnlySpan<byte> key, ReadOnlySpan<byte> stored)

@@ -9,9 +9,10 @@ internal sealed class KeyChange(DatabaseFormat from, DataKey? to) : IRewriteConv
     private static readonly Bucket[] s_written = [.. Enum.GetValues<Bucket>().Where(DatabaseFormat.HidesNames), Bucket.Meta];
 
     private readonly RecordEncoder _encoder = new(to);
+    private byte[]? _buffer;
 
     public ReadOnlySpan<byte> ConvertValue(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
-        _encoder.Encode(key, from.ReadRecord(key, value));
+        _encoder.Encode(key, from.ReadRecord(key, value, ref _buffer));
 
     public bool Writes(ReadOnlySpan<byte> bucket) => BucketNames.Find(bucket) is { } known && s_written.Contains(known);
 

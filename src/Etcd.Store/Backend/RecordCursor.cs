@@ -9,6 +9,7 @@ internal ref struct RecordCursor
     private readonly Revision _from;
     private readonly BoltCursor _pages;
     private ReadOnlySpan<byte> _value;
+    private byte[]? _buffer;
     private int _batch = -1; // -1: still in the pages.
     private int _index;
     private bool _started;
@@ -24,7 +25,8 @@ internal ref struct RecordCursor
 
     public bool IsTombstone { get; private set; }
 
-    /// <summary>Encoded mvccpb.KeyValue; only the key is set in the record of a deletion, nothing in that of a bumped revision.</summary>
+    /// <summary>Encoded mvccpb.KeyValue; only the key is set in the record of a deletion, nothing in that of a bumped revision. Valid
+    /// until the next move.</summary>
     public readonly ReadOnlySpan<byte> Value => _value;
 
     public bool MoveNext()
@@ -69,7 +71,7 @@ internal ref struct RecordCursor
             return false;
         Revision = RevisionKey.Parse(_pages.Key, out bool tombstone);
         IsTombstone = tombstone;
-        _value = _view.Pages.Format.ReadRecord(_pages.Key, _pages.Value);
+        _value = _view.Pages.Format.ReadRecord(_pages.Key, _pages.Value, ref _buffer);
         return true;
     }
 }

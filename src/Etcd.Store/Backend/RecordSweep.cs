@@ -37,6 +37,7 @@ internal sealed record RecordSweep(Revision From, long LastMain, int Limit, Buck
         BoltCursor cursor = records.Cursor();
         Span<byte> key = stackalloc byte[RevisionKey.TombstoneBytes];
         List<(Revision Revision, bool IsTombstone)> doomed = [];
+        byte[]? buffer = null;
         int visited = 0;
         long bytes = 0, maxBytes = Math.Min(MaxBytes, memoryBytes);
         Next = From;
@@ -45,7 +46,7 @@ internal sealed record RecordSweep(Revision From, long LastMain, int Limit, Buck
             Revision revision = RevisionKey.Parse(cursor.Key, out bool tombstone);
             if (revision.Main > LastMain)
                 break;
-            if (!judge.Keep(revision, tombstone, cursor.Key, format.ReadRecord(cursor.Key, cursor.Value)))
+            if (!judge.Keep(revision, tombstone, cursor.Key, format.ReadRecord(cursor.Key, cursor.Value, ref buffer)))
                 doomed.Add((revision, tombstone));
             bytes += cursor.Value.Length;
             Next = revision with { Sub = revision.Sub + 1 };

@@ -199,6 +199,7 @@ internal sealed class RangeQuery : IDisposable
         // Values are compared where they lie: copies of them could be larger than the memory.
         BackendView records = view.Records;
         var finder = new RecordFinder(records);
+        byte[]? left = null, right = null;
         var keyed = new (Revision Revision, long Number, RecordPlace Place, int Position)[items.Length];
         for (int i = 0; i < items.Length; i++)
         {
@@ -207,14 +208,15 @@ internal sealed class RangeQuery : IDisposable
                 IsRecordMissing = true;
                 return;
             }
-            KeyValueFields fields = KeyValueFields.Parse(records.RecordAt(place));
+            KeyValueFields fields = KeyValueFields.Parse(records.RecordAt(place, ref left));
             long number = target == SortTarget.Version ? fields.Version : fields.CreateRevision;
             keyed[i] = (items[i], number, place, i);
         }
         Order(
             keyed,
             target == SortTarget.Value
-                ? (x, y) => KeyValueFields.Parse(records.RecordAt(x.Place)).Value.SequenceCompareTo(KeyValueFields.Parse(records.RecordAt(y.Place)).Value)
+                ? (x, y) => KeyValueFields.Parse(records.RecordAt(x.Place, ref left)).Value
+                    .SequenceCompareTo(KeyValueFields.Parse(records.RecordAt(y.Place, ref right)).Value)
                 : static (x, y) => x.Number.CompareTo(y.Number),
             order,
             static (x, y) => x.Position.CompareTo(y.Position));

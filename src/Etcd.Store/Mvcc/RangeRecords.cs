@@ -32,7 +32,14 @@ internal sealed class RangeRecords(BackendView view, bool keysOnly, int field) :
     public int Count => _count;
 
     /// <summary>User key of the last pair; empty if there is none.</summary>
-    public ReadOnlySpan<byte> LastKey => _count == 0 ? [] : KeyValueFields.Parse(RecordAt(_places[_count - 1])).Key;
+    public ReadOnlySpan<byte> LastKey
+    {
+        get
+        {
+            byte[]? buffer = null;
+            return _count == 0 ? [] : KeyValueFields.Parse(RecordAt(_places[_count - 1], ref buffer)).Key;
+        }
+    }
 
     /// <summary>Finds the records. Called once.</summary>
     /// <returns>False if one is not there: it was compacted away before the view was pinned.</returns>
@@ -40,11 +47,12 @@ internal sealed class RangeRecords(BackendView view, bool keysOnly, int field) :
     {
         _places = ListMemory.Rent<RecordPlace>(revisions.Length);
         var finder = new RecordFinder(_view);
+        byte[]? buffer = null;
         foreach (Revision revision in revisions)
         {
             if (!finder.TryFind(revision, out RecordPlace place))
                 return false;
-            int pairBytes = keysOnly ? RangeQuery.WithoutValue(_view.RecordAt(place)).EncodedSize : place.Bytes;
+            int pairBytes = keysOnly ? RangeQuery.WithoutValue(_view.RecordAt(place, ref buffer)).EncodedSize : place.Bytes;
             Bytes += WireWriter.BytesFieldSize(field, pairBytes);
             _places[_count++] = place;
         }
@@ -73,9 +81,10 @@ internal sealed class RangeRecords(BackendView view, bool keysOnly, int field) :
     public bool WriteNext(IBufferWriter<byte> output, long wantedBytes)
     {
         var writer = new BlockWriter(output);
+        byte[]? buffer = null;
         while (_next < _count && writer.BytesWritten < wantedBytes)
         {
-            ReadOnlySpan<byte> record = RecordAt(_places[_next]);
+            ReadOnlySpan<byte> record = RecordAt(_places[_next], ref buffer);
             if (keysOnly)
                 RangeQuery.WriteWithoutValue(record, field, ref writer);
             else if (!WritePart(record, wantedBytes, ref writer))
@@ -100,13 +109,14 @@ internal sealed class RangeRecords(BackendView view, bool keysOnly, int field) :
             return isThere;
         }
         var finder = new RecordFinder(newer);
+        byte[]? buffer = null;
         foreach (ref RecordPlace place in _places.AsSpan(_next, _count - _next))
         {
             if (place.Batch == IsKept)
                 continue;
             if (!finder.TryFind(RevisionAt(place), out RecordPlace found))
             {
-                (_kept ??= []).Add(RecordAt(place).ToArray());
+                (_kept ??= []).Add(RecordAt(place, ref buffer).ToArray());
                 found = new RecordPlace(IsKept, _kept.Count - 1, place.Bytes);
             }
             place = found;
@@ -155,11 +165,11 @@ internal sealed class RangeRecords(BackendView view, bool keysOnly, int field) :
         return bytes;
     }
 
-    private ReadOnlySpan<byte> RecordAt(in RecordPlace place) => place.Batch switch
+    private ReadOnlySpan<byte> RecordAt(in RecordPlace place, scoped ref byte[]? buffer) => place.Batch switch
     {
         IsKept => _kept![place.Index],
         IsUncommitted => _batches[_uncommitted![place.Index].Batch].Get(RevisionAt(place)),
-        _ => _view.RecordAt(place),
+        _ => _view.RecordAt(place, ref buffer),
     };
 
     private Revision RevisionAt(in RecordPlace place)

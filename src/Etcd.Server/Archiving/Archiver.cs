@@ -1,7 +1,6 @@
 using Etcd.Archive;
 using Etcd.Archive.Format;
 using Etcd.Archive.Reading;
-using Etcd.Archive.Writing;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Memory;
@@ -12,20 +11,18 @@ namespace Etcd.Server.Archiving;
 /// <summary>A member's part in the continuous backup: runs its jobs, and says how they are.</summary>
 /// <remarks><code>
 /// etcd-archive         a mark every second (PendingMarks); follows or extends the chain (SegmentWriter)
-/// etcd-archive-base    reads what the archive holds; in the writer: bases (BaseUpload), retention
-/// etcd-archive-proof   in the writer: proofs (ProofRun)
+/// etcd-archive-base    reads what the archive holds; in the writer: bases and retention (ArchiveUpkeep)
+/// etcd-archive-proof   in the writer: proofs (ArchiveUpkeep)
 /// </code>
 /// Each is a thread, so that a long job holds up no other. They share only immutable values.</remarks>
 internal sealed class Archiver
 {
-    private static readonly TimeSpan s_stepInterval = TimeSpan.FromMilliseconds(100), s_jobInterval = TimeSpan.FromMilliseconds(500);
-    private static readonly TimeSpan s_firstRead = TimeSpan.FromSeconds(1), s_longestRead = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan s_stepInterval = TimeSpan.FromMilliseconds(100);
 
     /// <summary>A stop waits this long for the last entries to be stored, and as long again for the jobs to end.</summary>
     private static readonly TimeSpan s_stopLimit = TimeSpan.FromSeconds(2);
 
     private readonly IObjectStore _store;
-    private readonly ArchiveSource _source;
     private readonly UnarchivedEntries _entries;
     private readonly MemberOptions _options;
     private readonly TimeProvider _clock;
@@ -36,34 +33,28 @@ internal sealed class Archiver
     private readonly ChainFollower _chain;
     private readonly SegmentWriter _segments;
     private readonly BaseUpload _bases;
-    private readonly Func<ProofRun> _newProof;
-    private readonly JobHealth _writing, _reading, _basing, _pruning, _proving;
+    private readonly ArchiveUpkeep _upkeep;
+    private readonly JobHealth _writing;
     private Task _writingJob = Task.CompletedTask, _allJobs = Task.CompletedTask;
     private volatile bool _isFlushing;
     private volatile Position _position;
-    private volatile Timeline? _timeline;
-    private int _proofs;
-    private long _allEncryptedSince;
-    private string? _prunedUpTo;
 
     public Archiver(
         IObjectStore store, ArchiveSource source, UnarchivedEntries entries, MemoryAccountant memory, IFileSystem files,
         MemberOptions options, TimeProvider clock, Logger log)
     {
-        (_store, _source, _entries, _options, _clock, _log) = (store, source, entries, options, clock, log);
+        (_store, _entries, _options, _clock, _log) = (store, entries, options, clock, log);
         _position = new Position(null, null, clock.GetTimestamp());
         _marks = new PendingMarks(source, clock);
         _claim = new TimelineClaim(source, entries, files, options, log);
         _chain = new ChainFollower(store, _claim, clock);
         _segments = new SegmentWriter(store, source, _chain, _marks, entries, () => ObjectBytes, options.Keys, clock, log);
         _bases = new BaseUpload(store, source, files, options, () => ObjectBytes, clock, log);
-        _newProof = () => new ProofRun(
-            store, source, () => _position.Head!.Header, memory, files, options, 4L * ObjectBytes, clock, log, _stopping.Token);
+        _upkeep = new ArchiveUpkeep(store, source, _segments, _bases, NewProof, () => _position.Head, options, clock, log, _stopping.Token);
         _writing = new JobHealth("write to the archive", TimeSpan.FromSeconds(2), clock, log);
-        _reading = new JobHealth("read the archive", TimeSpan.FromSeconds(5), clock, log);
-        _basing = new JobHealth("archive a base", TimeSpan.FromMinutes(5), clock, log);
-        _pruning = new JobHealth("delete old objects of the archive", TimeSpan.FromHours(1), clock, log);
-        _proving = new JobHealth("run the archive's proof", TimeSpan.FromHours(1), clock, log);
+
+        ProofRun NewProof() =>
+            new(store, source, () => _position.Head!.Header, memory, files, options, 4L * ObjectBytes, clock, log, _stopping.Token);
     }
 
     /// <summary>Any thread.</summary>
@@ -73,9 +64,9 @@ internal sealed class Archiver
         {
             Position position = _position;
             SegmentHeader? head = position.Head?.Header;
-            Timeline? timeline = _timeline is { } read && read.Name == head?.Timeline ? read : null;
+            Timeline? timeline = _upkeep.Timeline is { } read && read.Name == head?.Timeline ? read : null;
             bool hasBase = head is not null && ArchiveSchedule.LastBase(timeline, head) is not null;
-            JobHealth[] jobs = [_writing, _reading, _basing, _pruning, _proving];
+            JobHealth[] jobs = [_writing, .. _upkeep.Jobs];
             return new ArchiveStatus
             {
                 Url = _store.Url,
@@ -94,8 +85,8 @@ internal sealed class Archiver
         }
     }
 
-    /// <summary>True also until the archive has been read. Any thread.</summary>
-    public bool MayHavePlainData => _allEncryptedSince == 0 || _position.Head?.Header.EncryptedSince != _allEncryptedSince;
+    /// <inheritdoc cref="ArchiveUpkeep.MayHavePlainData"/>
+    public bool MayHavePlainData => _upkeep.MayHavePlainData;
 
     /// <summary>Of a segment or a part. Their four buffers fit the eighth of the log's budget that is left for buffers.</summary>
     private int ObjectBytes => (int)Math.Clamp(_options.LogBudget() / 32, 1 << 10, 8 << 20);
@@ -108,8 +99,8 @@ internal sealed class Archiver
         _writingJob = written.Task;
         _allJobs = Task.WhenAll(
             Run("etcd-archive", () => Task.WhenAll(TakeMarksAsync(), WriteSegmentsAsync(written))),
-            Run("etcd-archive-base", KeepBasesAsync),
-            Run("etcd-archive-proof", ProveAsync));
+            Run("etcd-archive-base", _upkeep.KeepBasesAsync),
+            Run("etcd-archive-proof", _upkeep.ProveAsync));
     }
 
     /// <summary>A job that computes for longer than the limit ends by itself later; what it reads stays mapped until then.</summary>
@@ -182,101 +173,10 @@ internal sealed class Archiver
         Position last = _position;
         Hashed<SegmentHeader>? head = _chain.IsOwn ? _chain.End!.Head : last.Head;
         bool isNewChain = last.Head is not null && head!.Header.ChainStart != last.Head.Header.ChainStart;
-        bool hadBase = isNewChain && ArchiveSchedule.LastBase(_timeline, last.Head!.Header) is not null;
+        bool hadBase = isNewChain && ArchiveSchedule.LastBase(_upkeep.Timeline, last.Head!.Header) is not null;
         long chainSince = hadBase ? last.WaitingSince ?? _clock.GetTimestamp() : last.ChainSince;
         if (head != last.Head || _marks.WaitingSince != last.WaitingSince)
             _position = new Position(head, _marks.WaitingSince, chainSince);
-    }
-
-    // Reads less and less often while nothing changes: each read is several listings, which a bucket charges for.
-    private async Task KeepBasesAsync()
-    {
-        TimelineReader? reader = null;
-        (long readAt, TimeSpan interval, (TimelineName?, long ChainStart, int Proofs) seen) = (0, TimeSpan.Zero, default);
-        while (true)
-        {
-            await Task.Delay(s_jobInterval, _clock, _stopping.Token);
-            if (_position.Head is not { } head || _reading.IsResting)
-                continue;
-            if (reader?.Number != head.Header.Timeline.Number)
-                reader = new TimelineReader(_store, head.Header.Timeline.Number);
-            if ((head.Header.Timeline, head.Header.ChainStart, Volatile.Read(ref _proofs)) is var present && present != seen)
-                (seen, interval) = (present, TimeSpan.Zero);
-            bool isBaseDue = IsBaseDue(head.Header);
-            if (_clock.GetElapsedTime(readAt) < interval && (!isBaseDue || _basing.IsResting))
-                continue;
-            if (!await _reading.TryAsync(() => ReadTimelineAsync(reader, head.Header), _stopping.Token))
-                continue;
-            readAt = _clock.GetTimestamp();
-            interval = TimeSpan.FromTicks(Math.Clamp(2 * interval.Ticks, s_firstRead.Ticks, s_longestRead.Ticks));
-            if (await TakeBaseIfDueAsync(reader))
-                interval = TimeSpan.Zero;
-            await PruneAsync();
-        }
-    }
-
-    private async Task ReadTimelineAsync(TimelineReader reader, SegmentHeader head)
-    {
-        _timeline = await Timeline.ReadAsync(reader, head.Timeline.Id, _stopping.Token);
-        if (!_options.Keys.IsEmpty && MayHavePlainData && _timeline is { } read && await PlainData.IsGoneAsync(read, _stopping.Token))
-            _allEncryptedSince = read.Head.EncryptedSince!.Value;
-    }
-
-    private bool HasOtherKeys(Timeline timeline) => ArchiveSchedule.HasOtherKeys(timeline, _source.Rooms.Backend.Key);
-
-    private bool IsBaseDue(SegmentHeader head) =>
-        _segments.IsWriter && _timeline is { } timeline
-        && (ArchiveSchedule.IsBaseDue(timeline, head, _options.Archive) || HasOtherKeys(timeline));
-
-    private async Task<bool> TakeBaseIfDueAsync(TimelineReader reader)
-    {
-        Hashed<SegmentHeader> head = _position.Head!;
-        if (!IsBaseDue(head.Header))
-        {
-            _basing.Clear();
-            return false;
-        }
-        return !_basing.IsResting && await _basing.TryAsync(
-            async () =>
-            {
-                Proof? proof = ArchiveSchedule.LastBase(_timeline, head.Header) is null ? null : _timeline!.LastProof;
-                await _bases.RunAsync(head, proof, _stopping.Token);
-                await ReadTimelineAsync(reader, head.Header);
-            },
-            _stopping.Token);
-    }
-
-    private async Task PruneAsync()
-    {
-        if (!_segments.IsWriter || _options.Archive.Retention <= TimeSpan.Zero || _timeline is not { } timeline)
-        {
-            _pruning.Clear();
-        }
-        else if (!_pruning.IsResting)
-        {
-            var retention = new Retention(timeline, _options.Archive.Retention);
-            await _pruning.TryAsync(async () => _prunedUpTo = await retention.RunAsync(_prunedUpTo, _stopping.Token), _stopping.Token);
-        }
-    }
-
-    private async Task ProveAsync()
-    {
-        // What was read before the last proof ended does not show it.
-        for (Timeline? outdated = null; ;)
-        {
-            await Task.Delay(s_jobInterval, _clock, _stopping.Token);
-            if (_timeline is not { } timeline || timeline == outdated || _position.Head is not { } head)
-                continue;
-            if (!ArchiveSchedule.IsProofDue(timeline, head.Header, _options.Archive) || HasOtherKeys(timeline))
-            {
-                _proving.Clear();
-            }
-            else if (_segments.IsWriter && !_proving.IsResting && await _proving.TryAsync(_newProof().RunAsync, _stopping.Token))
-            {
-                outdated = _timeline;
-                Interlocked.Increment(ref _proofs);
-            }
-        }
     }
 
     /// <param name="Head">The last segment that was known to be this cluster's.</param>

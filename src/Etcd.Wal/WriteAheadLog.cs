@@ -90,7 +90,10 @@ public sealed class WriteAheadLog : IDisposable
         IFile file = BeginSegment(files, directory, name);
         var segments = new SegmentSet();
         segments.Add(new Segment(file, name, Path.Combine(directory, name.ToString())));
-        WriteAheadLog log = new(files, directory, metadata.ToArray(), options, segments, crc: 0, tailOffset: 0) { Key = options.Keys.Current };
+        WriteAheadLog log = new(files, directory, metadata.ToArray(), options, segments, crc: 0, tailOffset: 0)
+        {
+            Key = options.Keys.Current,
+        };
         try
         {
             file.Preallocate(options.SegmentBytes);

@@ -18,7 +18,8 @@ public sealed class RetentionTests
         await late.AppendAsync(new byte[1], default);
         await late.CompleteAsync(default);
 
-        await new Retention((await Timeline.ReadAllAsync(archive.Store, default)).Single(), TimeSpan.FromSeconds(1)).RunAsync(null, default);
+        timeline = (await Timeline.ReadAllAsync(archive.Store, default)).Single();
+        await new Retention(timeline, TimeSpan.FromSeconds(1)).RunAsync(null, default);
 
         Assert.Empty(await archive.CheckAsync());
         Assert.Equal([second.Name], await archive.Store.ListAsync(GoldenArchive.Names.Bases, default));

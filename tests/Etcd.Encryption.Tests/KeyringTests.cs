@@ -41,7 +41,8 @@ public sealed class KeyringTests
     public void Parse_NewerVersionWithOtherFields_SaysSo()
     {
         byte[] json = Encoding.ASCII.GetBytes("""{"version":2,"keys":7}""");
-        KeyException newer = Assert.Throws<KeyException>(() => Envelope.Parse([.. json, .. BitConverter.GetBytes(Crc32C.Compute(json))], "file"));
+        byte[] header = [.. json, .. BitConverter.GetBytes(Crc32C.Compute(json))];
+        KeyException newer = Assert.Throws<KeyException>(() => Envelope.Parse(header, "file"));
         Assert.Equal("file has version 2 of the encrypted format, and this program reads 1", newer.Message);
     }
 

@@ -30,7 +30,8 @@ public sealed partial class ArrowTests
 
     [Fact]
     public void Log_FollowedAlongTheArrows_ReachesOnlyProtocolAndEncryption() => Assert.Empty(
-        Reachable(ProjectRooms(), "Etcd.Wal").Except(["Etcd.Protocol", "Etcd.Encryption", .. Reachable(ProjectRooms(), "Etcd.Encryption")]));
+        Reachable(ProjectRooms(), "Etcd.Wal")
+            .Except(["Etcd.Protocol", "Etcd.Encryption", .. Reachable(ProjectRooms(), "Etcd.Encryption")]));
 
     /// <summary>docs/adr/0042-what-stays-in-hosting.md</summary>
     [Fact]

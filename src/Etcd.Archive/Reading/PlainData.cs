@@ -24,8 +24,11 @@ public static class PlainData
     // A base is written by the writer of its anchor, so its parts are encrypted if that is.
     private static async Task<bool> IsEncryptedAsync(Timeline timeline, CancellationToken cancellationToken)
     {
-        if (timeline.Head.EncryptedSince is not { } since || timeline.Bases.Any(each => each.Anchor.Sequence < since && each.KeyNames is null))
+        if (timeline.Head.EncryptedSince is not { } since
+            || timeline.Bases.Any(each => each.Anchor.Sequence < since && each.KeyNames is null))
+        {
             return false;
+        }
         TimelineReader reader = timeline.Reader;
         foreach (long folder in await reader.ListNumbersAsync(reader.Names.Log, cancellationToken))
         {

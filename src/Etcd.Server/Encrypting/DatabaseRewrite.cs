@@ -6,7 +6,7 @@ using Etcd.Store.Backend;
 
 namespace Etcd.Server.Encrypting;
 
-/// <summary>Has the database copied with the current data key, if the disk and the quota have room for that. One thread at a time.</summary>
+/// <summary>Has the database copied with the current data key, if disk and quota have room. One thread at a time.</summary>
 internal sealed class DatabaseRewrite(BatchingBackend backend, Defragmenter defragmenter, DiskReserve reserve, MemberOptions options)
 {
     private Task? _copy;

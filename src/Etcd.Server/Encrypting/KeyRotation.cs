@@ -163,12 +163,12 @@ internal sealed class KeyRotation : IDisposable
                 _files.Delete(_outdated, startIndex);
                 _outdated = _files.Find(key);
             }
-            _rewriteProblem = _outdated.Exists(static file => file.Kind == FileKind.Database) ? _database.Advance() : BeforeRestoreProblem();
+            _rewriteProblem = _outdated is [{ Kind: FileKind.Database }, ..] ? _database.Advance() : BeforeRestoreProblem();
         }
         catch (FileNotFoundException gone)
         {
             // The purge was faster. Nothing is known to be done until the next look.
-            _outdated = [.. _outdated.DefaultIfEmpty(new OutdatedFile(gone.FileName ?? _database.Path, FileKind.Expendable, IsPlain: false))];
+            _outdated = [.. _outdated.DefaultIfEmpty(new(gone.FileName ?? _database.Path, FileKind.Expendable, IsPlain: false))];
         }
         catch (Exception failure) when (failure is UnauthorizedAccessException or IOException and not WalFailedException)
         {

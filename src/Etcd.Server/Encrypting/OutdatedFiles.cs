@@ -31,7 +31,7 @@ internal sealed class OutdatedFiles(IFileSystem files, MemberOptions options, Ba
 {
     private const string BeforeRestore = "before-restore";
 
-    /// <returns>Segments oldest first.</returns>
+    /// <returns>The database first, and segments oldest first.</returns>
     /// <exception cref="IOException">Also if a file is deleted meanwhile.</exception>
     public List<OutdatedFile> Find(DataKey current)
     {

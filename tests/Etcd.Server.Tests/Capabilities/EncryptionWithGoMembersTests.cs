@@ -60,6 +60,6 @@ public sealed class EncryptionWithGoMembersTests
 
     private static MemberOptions WithKey(MemberOptions options) => options with { Keys = new Keyring([new MemoryKeySource()]) };
 
-    private static void DisguiseC(TestCluster cluster) =>
-        cluster.Network.Disguises = static (url, versions) => url == TestCluster.PeerUrl("c") ? versions with { Features = null } : versions;
+    private static void DisguiseC(TestCluster cluster) => cluster.Network.Disguises = static (url, versions) =>
+        url == TestCluster.PeerUrl("c") ? versions with { Features = null } : versions;
 }

@@ -85,7 +85,7 @@ public sealed class KeyTroubleTests
         {
             "envelope" => ($"{Snap}/db", "\"keyName\":\"fi"u8.ToArray()),
             "record" => ($"{Snap}/db", [2, (byte)'_', .. new byte[9]]),
-            "snap" => ($"{Snap}/{disk.List(Snap).Single(static name => name.EndsWith(".snap", StringComparison.Ordinal))}", "]}"u8.ToArray()),
+            "snap" => ($"{Snap}/{disk.List(Snap).Single(static name => Path.GetExtension(name) == ".snap")}", "]}"u8.ToArray()),
             _ => null,
         };
         if (place is not var (path, after))

@@ -149,8 +149,10 @@ public sealed class RewriteTests
     [Fact]
     public void Archive_AfterTheSwitch_RestoresBothHalvesAndLosesItsPlainObjects()
     {
-        var secrets = new SecretCluster(archives: true, settings: static options =>
-            options with { Archive = options.Archive with { Retention = TimeSpan.FromSeconds(90), ProofInterval = TimeSpan.FromSeconds(20) } });
+        var secrets = new SecretCluster(archives: true, settings: static options => options with
+        {
+            Archive = options.Archive with { Retention = TimeSpan.FromSeconds(90), ProofInterval = TimeSpan.FromSeconds(20) },
+        });
         secrets.WriteSecrets();
         secrets.Cluster.Write(2);
         long plain = secrets.Cluster.Revision;

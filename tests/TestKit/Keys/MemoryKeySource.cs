@@ -26,7 +26,8 @@ public sealed class MemoryKeySource(string name = "first") : IKeySource
 
     public WrappedKey Wrap(byte[] dataKey, CancellationToken cancellationToken) => new(Name, Mask(dataKey));
 
-    public byte[]? TryUnwrap(WrappedKey wrapped, CancellationToken cancellationToken) => wrapped.KeyName == Name ? Mask(wrapped.Bytes) : null;
+    public byte[]? TryUnwrap(WrappedKey wrapped, CancellationToken cancellationToken) =>
+        wrapped.KeyName == Name ? Mask(wrapped.Bytes) : null;
 
     public void Dispose()
     {

@@ -1,0 +1,80 @@
+using Etcd.Bolt;
+using Etcd.Cli;
+using Etcd.Cli.Text;
+using Etcd.Cryptography;
+using Etcd.Offline;
+using Etcdutl.Archive;
+
+namespace Etcdutl;
+
+/// <summary>Makes a snapshot of a database that the caller builds in <see cref="Scratch"/>.</summary>
+internal sealed class SnapshotExport : IDisposable
+{
+    private const int ChunkBytes = 1 << 20;
+
+    private readonly CommandRun _run;
+    private readonly string _path;
+    private readonly SnapshotTarget _target;
+
+    public SnapshotExport(CommandRun run, string path)
+    {
+        CheckTarget(path);
+        (_run, _path, _target) = (run, path, SnapshotTarget.Open(path, run.Terminal.Out));
+        try
+        {
+            // The folder for temporary files is often in memory.
+            Scratch = new ScratchFolder(run, _target.PartPath is null ? null : Path.GetDirectoryName(Path.GetFullPath(path)));
+        }
+        catch
+        {
+            _target.Dispose();
+            throw;
+        }
+    }
+
+    public ScratchFolder Scratch { get; }
+
+    public static void CheckTarget(string path)
+    {
+        if (Directory.Exists(path))
+            throw new OfflineException($"open {path}: is a directory", $"name a file, such as {Path.Combine(path, "snapshot.db")}");
+    }
+
+    /// <param name="content">Ends the line that reports the snapshot.</param>
+    public void Finish(ProgressLine progress, string content)
+    {
+        Copy(progress);
+        SnapshotChecksum written = _target.Flush(_run.Interrupted);
+        if (!written.IsPresent || written.FindMismatch() is not null)
+            throw new OfflineException($"{_target.PartPath} does not read back as it was written", "check the disk, or choose another");
+        _target.Keep();
+        progress.Hide();
+        // Standard output may be the snapshot itself.
+        ByteWriter report = _target.PartPath is null ? _run.Terminal.Error : _run.Terminal.Out;
+        report.WriteLine($"Snapshot saved at {_path} ({ByteCount.Format((ulong)written.Length)}): {content}");
+    }
+
+    public void Dispose()
+    {
+        Scratch.Dispose();
+        _target.Dispose();
+    }
+
+    /// <summary>Not the file as it is: its free pages hold values that were compacted.</summary>
+    private void Copy(ProgressLine progress)
+    {
+        using BoltDatabase database = BoltDatabase.Open(Invocation.Files, Scratch.Database, cancellation: _run.Interrupted);
+        using BoltSnapshot snapshot = database.BeginSnapshot();
+        var hash = Digest.StartSha256();
+        byte[] chunk = new byte[ChunkBytes];
+        ulong done = 0, total = (ulong)database.SizeBytes;
+        progress.Show(() => $"writing the snapshot: {ByteCount.Format(done)} of {ByteCount.Format(total)}");
+        for (int read; (read = snapshot.Read(chunk)) > 0; done += (ulong)read)
+        {
+            hash.Append(chunk.AsSpan(0, read));
+            _target.Write(chunk.AsSpan(0, read));
+            _run.Interrupted.ThrowIfCancellationRequested();
+        }
+        _target.Write(hash.Finish());
+    }
+}

@@ -1,4 +1,5 @@
 using Etcd.Cli;
+using Etcd.Encryption;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Offline;
@@ -12,11 +13,14 @@ internal sealed class Invocation(FlagSet flags, Terminal terminal, CancellationT
 
     public static Flag[] GlobalFlags() =>
     [
+        KeyFlag.Create(),
         Flag.Duration("timeout", OfflineDatabase.DefaultLockTimeout, "time to wait to obtain a file lock on db file, 0 to block indefinitely"),
         Flag.Text("write-out", "simple", Formats, 'w'),
     ];
 
     public static IFileSystem Files => RealFileSystem.Instance;
+
+    public Keyring Keys => field ??= KeyFlag.Read(this);
 
     /// <summary>Writes log lines to standard error, in etcdutl's format.</summary>
     public Logger Log => TerminalLog.For(Terminal, "etcdutl", console: true);

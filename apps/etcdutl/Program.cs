@@ -2,6 +2,7 @@ using Etcd.Archive;
 using Etcd.Audit;
 using Etcd.Bolt;
 using Etcd.Cli;
+using Etcd.Encryption;
 using Etcd.Foundation;
 using Etcd.Offline;
 using Etcd.Protocol.Wire;
@@ -38,6 +39,10 @@ internal static class Program
         catch (AuditException refused)
         {
             return Complain(terminal, refused.Message, refused.Fix);
+        }
+        catch (KeyException noKey)
+        {
+            return Complain(terminal, noKey.Message, noKey.Fix);
         }
         catch (CorruptException damage)
         {

@@ -1,18 +1,19 @@
 using System.Text;
 using Etcd.Bolt;
+using Etcd.Encryption;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Protocol.Raft;
 using Etcd.Protocol.Wire;
-using Etcd.Store.Membership;
 using Etcd.Store.AtRest;
+using Etcd.Store.Membership;
 
 namespace Etcd.Offline;
 
 /// <summary>Brings the database of a stopped member to the layout of another etcd version, one minor version after the other.</summary>
 /// <remarks>The layouts differ in one record only, which says which version's layout it is. So what matters is the check before a step down: the other
 /// version must understand what is still in the log.</remarks>
-public sealed class SchemaMigration(IFileSystem files, MemberFolders folders, OfflineDatabase databases, Logger log)
+public sealed class SchemaMigration(IFileSystem files, MemberFolders folders, OfflineDatabase databases, Keyring keys, Logger log)
 {
     // The kind of raft request that exists to test this check (docs/formats/disk.md#raft-requests); all others are as old as 3.5.
     private const int DowngradeVersionTest = 9900;
@@ -92,7 +93,7 @@ public sealed class SchemaMigration(IFileSystem files, MemberFolders folders, Of
     private ClusterVersion? NewestInLog()
     {
         ClusterVersion? newest = null;
-        foreach (Entry entry in StoppedMember.Read(files, folders).Entries)
+        foreach (Entry entry in StoppedMember.Read(files, folders, keys).Entries)
         {
             if (entry.Type != EntryType.Normal || entry.Data.IsEmpty)
                 continue;

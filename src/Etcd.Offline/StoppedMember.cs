@@ -1,3 +1,4 @@
+using Etcd.Encryption;
 using Etcd.Foundation.Files;
 using Etcd.Protocol.Raft;
 using Etcd.Wal;
@@ -7,19 +8,20 @@ namespace Etcd.Offline;
 
 /// <summary>What the log of a member holds after its newest snapshot.</summary>
 /// <param name="Snapshot">Null if there is none: then the log is read from its newest snapshot record on, or from its beginning.</param>
+/// <param name="Start">What the entries follow.</param>
 /// <param name="Entries">Committed or not.</param>
-internal sealed record StoppedMember(Snapshot? Snapshot, IReadOnlyList<Entry> Entries)
+public sealed record StoppedMember(Snapshot? Snapshot, WalSnapshot Start, IReadOnlyList<Entry> Entries)
 {
     /// <exception cref="WalException">There is no log, or files of it are missing.</exception>
     /// <exception cref="Foundation.CorruptException">A record is damaged.</exception>
-    public static StoppedMember Read(IFileSystem files, MemberFolders folders)
+    public static StoppedMember Read(IFileSystem files, MemberFolders folders, Keyring keys)
     {
         IReadOnlyList<WalSnapshot> valid = WalReader.ValidSnapshots(files, folders.Wal);
-        Snapshot? snapshot = new SnapshotDirectory(files, folders.Snap).LoadNewest(valid).Snapshot;
+        Snapshot? snapshot = new SnapshotDirectory(files, folders.Snap) { Keys = keys }.LoadNewest(valid).Snapshot;
         WalSnapshot start = snapshot is not null
-            ? new WalSnapshot(snapshot.Metadata.Index, snapshot.Metadata.Term)
+            ? new WalSnapshot(snapshot.Metadata.Index, snapshot.Metadata.Term, snapshot.Metadata.ConfState)
             // Compat: etcd 3.7 needs no .snap file, and those before 3.5 wrote records without the members.
             : valid.LastOrDefault() is { ConfState: not null } newest ? newest : default;
-        return new StoppedMember(snapshot, WalReader.Read(files, folders.Wal, start).Entries);
+        return new StoppedMember(snapshot, start, WalReader.Read(files, folders.Wal, start, keys).Entries);
     }
 }

@@ -1,3 +1,4 @@
+using Etcd.Encryption;
 using Etcd.Foundation.Files;
 using Etcd.Protocol.Raft;
 using Etcd.Protocol.Rpc;
@@ -17,14 +18,14 @@ public sealed record V2ContentCheck(bool InSnapshot, bool InLog)
     /// <exception cref="OfflineException">There is no such member.</exception>
     /// <exception cref="WalException">Files of the log are missing.</exception>
     /// <exception cref="Foundation.CorruptException">A file is damaged.</exception>
-    public static V2ContentCheck Run(IFileSystem files, MemberFolders folders)
+    public static V2ContentCheck Run(IFileSystem files, MemberFolders folders, Keyring keys)
     {
         if (!files.DirectoryExists(folders.Wal))
             throw new OfflineException($"open {folders.Wal}: no such file or directory");
         // Compat: without a log there is nothing that a server would read.
         if (!WriteAheadLog.Exists(files, folders.Wal))
             return new V2ContentCheck(false, false);
-        StoppedMember member = StoppedMember.Read(files, folders);
+        StoppedMember member = StoppedMember.Read(files, folders, keys);
         return new V2ContentCheck(member.Snapshot is { Data.IsEmpty: false } snapshot && HasContent(snapshot.Data), member.Entries.Any(static entry => IsV2(entry)));
     }
 

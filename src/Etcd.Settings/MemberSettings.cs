@@ -6,9 +6,11 @@ public sealed class MemberSettings
 {
     public const string Name = "name", DataDirectory = "data-dir", WalDirectory = "wal-dir", PeerUrls = "initial-advertise-peer-urls";
     public const string InitialCluster = "initial-cluster", ClusterState = "initial-cluster-state", ConfigFile = "config-file";
+    public const string EncryptionKey = "encryption-key";
 
     private static readonly string[] s_discovery = ["discovery", "discovery-srv", "discovery-token"];
-    private static readonly string[] s_names = [Name, DataDirectory, WalDirectory, PeerUrls, InitialCluster, ClusterState, .. s_discovery];
+    private static readonly string[] s_names =
+        [Name, DataDirectory, WalDirectory, PeerUrls, InitialCluster, ClusterState, EncryptionKey, .. s_discovery];
 
     private readonly Dictionary<string, string> _values = [];
 
@@ -19,7 +21,8 @@ public sealed class MemberSettings
     /// <summary>Of the config file, if the settings are from one.</summary>
     public string? FilePath { get; private set; }
 
-    public bool IsEmpty => _values.Count == 0;
+    /// <summary>A key alone does not describe a member: etcdutl reads the same variable.</summary>
+    public bool IsEmpty => _values.Keys.All(static name => name == EncryptionKey);
 
     public bool UsesDiscovery => s_discovery.Any(_values.ContainsKey);
 
@@ -36,7 +39,7 @@ public sealed class MemberSettings
         {
             string variable = "ETCD_" + name.ToUpperInvariant().Replace('-', '_');
             return FindFlag(arguments, name) ?? (variables.GetValueOrDefault(variable) is { Length: > 0 } given
-                ? VariableValue.Clean(variable, given, isSecret: false, warn)
+                ? VariableValue.Clean(variable, given, isSecret: name == EncryptionKey, warn)
                 : null);
         }
         var settings = new MemberSettings();

@@ -4,6 +4,7 @@ using Etcd.Archive.Recovery;
 using Etcd.Archive.Stores;
 using Etcd.Cli;
 using Etcd.Cli.Text;
+using Etcd.Encryption;
 
 namespace Etcdutl.Archive;
 
@@ -24,6 +25,9 @@ internal sealed class OpenArchive : IDisposable, IProgress<ArchiveProgress>
 
     /// <summary>Oldest first; at least one.</summary>
     public IReadOnlyList<Timeline> Timelines { get; private set; } = [];
+
+    /// <summary>Those of the flag, unless others are set.</summary>
+    public Keyring Keys { get => field ??= KeyFlag.Read(_run); set; }
 
     public LocalTime Time { get; }
 
@@ -53,12 +57,18 @@ internal sealed class OpenArchive : IDisposable, IProgress<ArchiveProgress>
         new RecoveryPlanner(Store, Timelines).PlanAsync(target, _run.Interrupted);
 
     /// <param name="path">Becomes the database of that moment.</param>
-    public Task<ReplayedState> ReplayAsync(RecoveryPlan plan, string path) =>
-        new Replay(plan, Invocation.Files, path, TimeProvider.System)
+    public Task<ReplayedState> ReplayAsync(RecoveryPlan plan, string path)
+    {
+        // Encrypted segments may follow a plain base, and what they hold must not reach the disk as plain text.
+        if (!Keys.IsEmpty && plan.Timeline.Head.EncryptedSince is not null && plan.Bases.Any(static start => start.KeyNames is null))
+            Keys.Use(Keys.Create(TimeProvider.System.GetUtcNow(), _run.Interrupted));
+        return new Replay(plan, Invocation.Files, path, TimeProvider.System)
         {
+            Keys = Keys,
             Progress = this,
             SkippedBase = damage => Progress.Warn($"{damage.Message}; an older base is used instead"),
         }.RunAsync(_run.Interrupted);
+    }
 
     public string Describe(RecoveryPlan plan, long revision) =>
         $"revision {revision} of timeline {plan.Timeline.Name.Number}, {Time.Print(plan.Time)}";

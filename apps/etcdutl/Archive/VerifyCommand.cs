@@ -33,11 +33,13 @@ internal static class VerifyCommand
         }
         foreach (Timeline timeline in archive.Timelines)
         {
-            var check = new ArchiveCheck(timeline, archive);
+            var check = new ArchiveCheck(timeline, archive) { Keys = archive.Keys };
             foreach (ArchiveException found in await check.RunAsync(invocation.Interrupted))
                 Note(found);
             archive.Progress.Print($"timeline {timeline.Name.Number}: read {Plural.Of(timeline.Bases.Count, "base")} and "
                 + $"{Plural.Of(check.Segments, "segment")}, {ByteCount.Format((ulong)check.Bytes)}");
+            if (check.Undecrypted > 0)
+                archive.Progress.Warn($"without --encryption-key, only the hashes of {check.Undecrypted} encrypted objects are checked");
         }
         try
         {

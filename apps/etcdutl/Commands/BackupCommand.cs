@@ -24,7 +24,7 @@ internal static class BackupCommand
         FlagSet flags = invocation.Flags;
         MemberFolders from = MemberFolders.Of(flags.Text("data-dir"), flags.Text("wal-dir"));
         MemberFolders to = MemberFolders.Of(flags.Text("backup-dir"), flags.Text("backup-wal-dir"));
-        new MemberBackup(Invocation.Files, from, to, line => invocation.Log.Info(line)).Run(flags.IsOn("with-v3"));
+        new MemberBackup(Invocation.Files, from, to, invocation.Keys, line => invocation.Log.Info(line)).Run(flags.IsOn("with-v3"));
         return Task.CompletedTask;
     }
 }

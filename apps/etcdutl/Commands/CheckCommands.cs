@@ -24,7 +24,7 @@ internal static class CheckCommands
     private static Task CheckV2StoreAsync(Invocation invocation)
     {
         MemberFolders folders = MemberFolders.Of(invocation.Flags.Text("data-dir"), invocation.Flags.Text("wal-dir"));
-        V2ContentCheck found = V2ContentCheck.Run(Invocation.Files, folders);
+        V2ContentCheck found = V2ContentCheck.Run(Invocation.Files, folders, invocation.Keys);
         if (found is { InSnapshot: false, InLog: false })
         {
             invocation.Terminal.Out.WriteLine("No custom content found in both v2store and WAL records.");

@@ -1,6 +1,7 @@
 using Etcd.Bolt;
 using Etcd.Cli;
 using Etcd.Cli.Text;
+using Etcd.Encryption;
 using Etcd.Foundation;
 using Etcd.Offline;
 using Etcd.Store.Backend;
@@ -59,7 +60,8 @@ internal static class DumpCommands
         {
             using BoltDatabase database = Open(invocation);
             using BoltReadTransaction transaction = database.BeginRead();
-            invocation.Terminal.Out.Write($"db path: {database.Path}\nHash: {BackendHash.Compute(transaction, DatabaseFormat.Read(transaction, Etcd.Encryption.Keyring.None, database.Path))}\n");
+            DatabaseFormat format = DatabaseFormat.Read(transaction, invocation.Keys, database.Path);
+            invocation.Terminal.Out.Write($"db path: {database.Path}\nHash: {BackendHash.Compute(transaction, format)}\n");
             return Task.CompletedTask;
         },
     };
@@ -106,6 +108,7 @@ internal static class DumpCommands
         {
             ulong from = invocation.Arguments.Count == 2 ? Bbolt.PageCommands.PageIds([invocation.Arguments[1]])[0] : 0;
             using PageFile file = PageFile.Open(Invocation.Files, FindDatabase(invocation));
+            DatabaseFormat format = FormatOfDamaged(FindDatabase(invocation), invocation.Keys);
             ulong next;
             for (ulong id = 2; id < file.Meta.HighWater; id = next)
             {
@@ -116,7 +119,7 @@ internal static class DumpCommands
                     if (!page.IsLeaf)
                         continue;
                     next += page.Overflow;
-                    Scan(invocation, page, id, from);
+                    Scan(invocation, format, page, id, from);
                 }
                 catch (Exception damage) when (damage is OfflineException or CorruptException or InvalidProtocolBufferException)
                 {
@@ -127,19 +130,35 @@ internal static class DumpCommands
         },
     };
 
-    private static void Scan(Invocation invocation, RawPage page, ulong id, ulong from)
+    private static DatabaseFormat FormatOfDamaged(string path, Keyring keys)
+    {
+        byte[]? header;
+        try
+        {
+            header = DatabasePeek.ReadKeyHeader(Invocation.Files, path);
+        }
+        catch (Exception unreadable) when (unreadable is CorruptException or BoltException or BackendLockedException)
+        {
+            header = null; // If the file is encrypted, each page will say that it cannot be read.
+        }
+        return new DatabaseFormat(header is null ? null : keys.Open(header, path), path);
+    }
+
+    private static void Scan(Invocation invocation, DatabaseFormat format, RawPage page, ulong id, ulong from)
     {
         for (int i = 0; i < page.Count; i++)
         {
             RawItem item = page.Item(i);
             // A small bucket has its page inside another one.
             if (item.IsBucket && page.Bucket(item).Inline is { } inline)
-                Scan(invocation, inline, id, from);
+                Scan(invocation, format, inline, id, from);
             // Pages of other buckets have other keys.
             if (item.IsBucket || item.Key.Length is not (RevisionKey.Bytes or RevisionKey.TombstoneBytes) || item.Key.Span[sizeof(long)] != '_')
                 continue;
-            if ((ulong)RevisionKey.Parse(item.Key.Span, out _).Main >= from)
-                invocation.Terminal.Out.Write($"pageID={id}, index={i}/{page.Count - 1}, {RecordText.Decoded("key", item.Key.Span, item.Value.Span)}\n");
+            if ((ulong)RevisionKey.Parse(item.Key.Span, out _).Main < from)
+                continue;
+            string record = RecordText.Decoded("key", item.Key.Span, format.ReadRecord(item.Key.Span, item.Value.Span));
+            invocation.Terminal.Out.Write($"pageID={id}, index={i}/{page.Count - 1}, {record}\n");
         }
     }
 
@@ -149,18 +168,16 @@ internal static class DumpCommands
     {
         ulong left = invocation.Flags.Unsigned("limit");
         using BoltReadTransaction transaction = database.BeginRead();
-        if (!transaction.TryGetBucket(GoString.Encode(bucket), out BoltBucket found))
+        if (!transaction.TryGetBucket(GoString.Encode(bucket), out _))
             throw new OfflineException($"got nil bucket for {bucket}", $"the buckets are {string.Join(", ", BucketsOf(database))}");
         invocation.Terminal.Out.Write(headline);
-        BoltCursor records = found.Cursor();
         try
         {
-            for (bool more = records.Last(); more; more = records.Previous())
+            StoredRecords.Visit(transaction, GoString.Encode(bucket), invocation.Keys, database.Path, (key, value) =>
             {
-                invocation.Terminal.Out.WriteLine(tell(bucket, records.Key, records.Value));
-                if (--left == 0)
-                    return;
-            }
+                invocation.Terminal.Out.WriteLine(tell(bucket, key, value));
+                return --left != 0;
+            });
         }
         catch (Exception damage) when (damage is CorruptException or InvalidProtocolBufferException)
         {

@@ -1,5 +1,6 @@
 using Etcd.Cli;
 using Etcd.Cli.Text;
+using Etcd.Encryption;
 using Etcd.Offline;
 using Etcd.Protocol.Raft;
 using Etcd.Store.Backend;
@@ -41,7 +42,7 @@ internal static class DumpLogCommand
         try
         {
             if (flags.IsOn("raw"))
-                PrintRecords(invocation.Terminal.Out, directory, flags.Unsigned("start-index"));
+                PrintRecords(invocation.Terminal.Out, directory, flags.Unsigned("start-index"), invocation.Keys);
             else
                 PrintEntries(invocation, directory, kinds, isJson);
         }
@@ -56,7 +57,7 @@ internal static class DumpLogCommand
     {
         (ulong from, ulong end) = (invocation.Flags.Unsigned("start-index"), invocation.Flags.Unsigned("end-index"));
         bool isFrom = invocation.Flags.IsChanged("start-index");
-        (WalSnapshot start, WalContents log) = Read(directory, isFrom ? from : ulong.MaxValue);
+        (WalSnapshot start, WalContents log) = Read(directory, isFrom ? from : ulong.MaxValue, invocation.Keys);
         Entry[] entries = [.. log.Entries.Where(entry => entry.Index >= from && entry.Index < end)];
         EntryText[] shown = [.. entries.Select(static entry => new EntryText(entry)).Where(entry => kinds.Any(entry.Is))];
         ByteWriter output = invocation.Terminal.Out;
@@ -81,7 +82,7 @@ internal static class DumpLogCommand
     }
 
     /// <summary>Reads from the newest snapshot before an index, or from the oldest one that the log still has the entries after.</summary>
-    private static (WalSnapshot Start, WalContents Log) Read(string directory, ulong before)
+    private static (WalSnapshot Start, WalContents Log) Read(string directory, ulong before, Keyring keys)
     {
         IReadOnlyList<WalSnapshot> snapshots = WalReader.ValidSnapshots(Invocation.Files, directory);
         WalSnapshot[] candidates = [.. snapshots.Where(snapshot => snapshot.Index < before).Reverse(), .. snapshots.Where(snapshot => snapshot.Index >= before), default];
@@ -89,14 +90,14 @@ internal static class DumpLogCommand
         {
             try
             {
-                return (start, WalReader.Read(Invocation.Files, directory, start));
+                return (start, WalReader.Read(Invocation.Files, directory, start, keys));
             }
             catch (WalException)
             {
                 // Its segments were purged; an entry that is left follows another one.
             }
         }
-        return (default, WalReader.Read(Invocation.Files, directory, default));
+        return (default, WalReader.Read(Invocation.Files, directory, default, keys));
     }
 
     private static string Describe(in WalSnapshot start)
@@ -109,14 +110,24 @@ internal static class DumpLogCommand
             : $"{place} nodes=[{string.Join(' ', members.Voters.Select(static id => $"{id:x}"))}] confstate={GoString.Decode(ConfStateJson.Encode(members))}";
     }
 
-    private static void PrintRecords(ByteWriter output, string directory, ulong from)
+    private static void PrintRecords(ByteWriter output, string directory, ulong from, Keyring keys)
     {
         var folder = new SegmentDirectory(Invocation.Files, directory);
         using SegmentSet segments = folder.OpenForRead(folder.List().Names);
         var reader = new RecordReader(segments.Items);
+        DataKey? key = null;
         while (reader.TryRead(out WalRecord record))
         {
-            if (Describe(record, from) is { } line)
+            if (record.Type == RecordType.Envelope)
+            {
+                key = keys.Open(record.Data.Span, record.Path);
+                output.WriteLine($"Envelope: data key {key.Id} for {key.Envelope.KeyNames}");
+                continue;
+            }
+            IEnumerable<WalRecord> plain = record.Type == RecordType.EncryptedEntries && key is not null
+                ? EntryBatch.Read(key, record).Select(entry => record with { Type = RecordType.Entry, Data = entry })
+                : [record];
+            foreach (string line in plain.Select(each => Describe(each, from)).OfType<string>())
                 output.WriteLine(line);
         }
         output.WriteLine(reader.Torn is { } torn ? $"ErrUnexpectedEOF: The last record might be corrupted, error: {torn.Error}." : "EOF: All entries were processed.");

@@ -2,8 +2,9 @@ using Etcd.Bolt;
 using Etcd.Cli;
 using Etcd.Offline;
 using Etcd.Protocol.Errors;
-using Etcd.Store.Mvcc;
 using Etcd.Store.AtRest;
+using Etcd.Store.Backend;
+using Etcd.Store.Mvcc;
 
 namespace Etcdutl.Commands;
 
@@ -23,7 +24,8 @@ internal static class HashKvCommand
         Report.CheckFormat(invocation.Flags.Text("write-out"));
         using BoltDatabase database = invocation.Databases.Read(invocation.Arguments[0], invocation.Terminal.In, out _);
         using BoltReadTransaction transaction = database.BeginRead();
-        if (StoredKeySpace.Read(transaction, Etcd.Store.Backend.DatabaseFormat.Read(transaction, Etcd.Encryption.Keyring.None, database.Path)).Hash(invocation.Flags.Number("rev"), out KeyValueHash hash) is { } refusal)
+        DatabaseFormat format = DatabaseFormat.Read(transaction, invocation.Keys, invocation.Arguments[0]);
+        if (StoredKeySpace.Read(transaction, format).Hash(invocation.Flags.Number("rev"), out KeyValueHash hash) is { } refusal)
             throw new OfflineException(Describe(refusal));
         invocation.Print(new Report(
             new ReportColumn("hash", "Hash", "hash", $"{hash.Hash}", hash.Hash),

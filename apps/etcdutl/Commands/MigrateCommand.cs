@@ -22,7 +22,8 @@ internal static class MigrateCommand
     {
         ClusterVersion target = ParseTarget(invocation.Flags.Text("target-version"));
         MemberFolders folders = MemberFolders.Of(invocation.Flags.Text("data-dir"));
-        new SchemaMigration(Invocation.Files, folders, invocation.Databases, invocation.Log).Run(target, invocation.Flags.IsOn("force"));
+        new SchemaMigration(Invocation.Files, folders, invocation.Databases, invocation.Keys, invocation.Log)
+            .Run(target, invocation.Flags.IsOn("force"));
         return Task.CompletedTask;
     }
 

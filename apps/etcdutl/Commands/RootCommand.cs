@@ -3,6 +3,7 @@ using Etcd.Foundation;
 using Etcdutl.Archive;
 using Etcdutl.Audit;
 using Etcdutl.Commands.Bbolt;
+using Etcdutl.Decrypt;
 using Etcdutl.Restore;
 
 namespace Etcdutl.Commands;
@@ -20,7 +21,8 @@ internal static class RootCommand
         return root.Add(
             SnapshotCommands.Create(), DefragCommand.Create(), HashKvCommand.Create(), MigrateCommand.Create(), BackupCommand.Create(),
             CheckCommands.Create(), BboltCommands.Create(), DumpCommands.Create(), DumpCommands.ListBucket(), DumpCommands.IterateBucket(), DumpCommands.Hash(),
-            ArchiveCommands.Create(), AuditCommands.Create(), RestoreCommand.Create(), HelpCommand.Create(root), VersionCommand());
+            ArchiveCommands.Create(), AuditCommands.Create(), RestoreCommand.Create(), DecryptCommand.Create(),
+            HelpCommand.Create(root), VersionCommand());
     }
 
     private static Command VersionCommand() => new()

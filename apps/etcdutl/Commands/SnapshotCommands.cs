@@ -4,6 +4,7 @@ using Etcd.Cli.Text;
 using Etcd.Offline;
 using Etcd.Offline.Restore;
 using Etcd.Store.AtRest;
+using Etcd.Store.Backend;
 
 namespace Etcdutl.Commands;
 
@@ -73,6 +74,7 @@ internal static class SnapshotCommands
             SkipsHashCheck = flags.IsOn("skip-hash-check"),
             InitialMapBytes = (long)Math.Min(flags.Unsigned("initial-memory-map-size"), long.MaxValue),
             RevisionBump = bump,
+            Keys = invocation.Keys,
         };
         await new SnapshotRestore(Invocation.Files, request, TimeProvider.System, invocation.Log).RunAsync(invocation.Interrupted);
     }
@@ -92,7 +94,7 @@ internal static class SnapshotCommands
                 $"snapshot file integrity check failed. {faults.Count} errors found.\n{string.Join('\n', faults)}", "the file is damaged: use another snapshot");
         }
         using BoltReadTransaction transaction = database.BeginRead();
-        invocation.Print(Describe(DatabaseSummary.Read(transaction, Etcd.Store.Backend.DatabaseFormat.Read(transaction, Etcd.Encryption.Keyring.None, database.Path))));
+        invocation.Print(Describe(DatabaseSummary.Read(transaction, DatabaseFormat.Read(transaction, invocation.Keys, path))));
         WarnOfChecksum(invocation, checksum ?? ReadChecksum(path));
         return Task.CompletedTask;
     }

@@ -1,15 +1,16 @@
 using Etcd.Archive.Format;
 using Etcd.Archive.Recovery;
 using Etcd.Cli;
+using Etcd.Encryption;
 using Etcd.Foundation.Files;
 using Etcd.Offline;
 using Etcd.Offline.Restore;
 using Etcd.Pki.Text;
+using Etcd.Protocol.Raft;
 using Etcd.Protocol.Rpc;
 using Etcd.Settings;
 using Etcd.Store.AtRest;
 using Etcd.Store.Membership;
-using Etcd.Protocol.Raft;
 using Etcdutl.Archive;
 
 namespace Etcdutl.Restore;
@@ -60,10 +61,11 @@ internal static class RestoreCommand
         MemberChoice.CheckEarly(member, given);
         UseCredentialsOf(member, invocation.Terminal);
 
+        Keyring keys = KeyFlag.Read(invocation, member.EncryptionKey, member.Variables);
         FileOwner? placeOwner = FileOwner.Of(NearestExisting(member.DataDirectory));
         using var replacement = new MemberReplacement(Invocation.Files, member.DataDirectory, member.WalDirectory);
         FileOwner? owner = ChooseOwner(member, replacement, placeOwner);
-        var restore = new MemberRestore(Invocation.Files, replacement.Draft, invocation.Interrupted);
+        var restore = new MemberRestore(Invocation.Files, replacement.Draft, invocation.Interrupted) { Keys = keys };
         RestoreSource source = RestoreSource.IsArchive(invocation.Arguments[0])
             ? await RestoreSource.FromArchiveAsync(invocation, moment, pinned, restore, replacement.Draft.Database, bump)
             : RestoreSource.FromSnapshot(invocation, restore, bump);
@@ -83,6 +85,8 @@ internal static class RestoreCommand
         output.WriteLine($"  data      {member.DataDirectory}{(member.WalDirectory.Length > 0 ? $", log in {member.WalDirectory}" : "")}"
             + (owner is { } user ? $", owner {user.Name}" : ""));
         output.WriteLine($"  old data  {(asides.Count > 0 ? string.Join(", ", asides) : "none")}");
+        if (keys.Current is { } key)
+            output.WriteLine($"  encrypted for {key.Envelope.KeyNames}; the member needs that key in --encryption-key");
         foreach (string line in DescribeContent(source).Concat(DescribeNextSteps(invocation, member, source, cluster)))
             output.WriteLine(line);
     }
@@ -191,7 +195,7 @@ internal static class RestoreCommand
                     MemberSettings.PeerUrls => string.Join(',', cluster.PeerUrlsByName[other]),
                     MemberSettings.InitialCluster => cluster.ToString(),
                     _ => flags.Text(name),
-                })));
+                }))) + KeyFlag.Repeat(flags);
         yield return $"On {string.Join(", ", others)} run this, with the paths of that member:";
         foreach (string command in others.Select(CommandFor).Distinct())
             yield return command;

@@ -33,7 +33,7 @@ internal sealed record RestoreSource(StoredContent Content, V2Store V2, string M
         progress.Show(static () => "copying the snapshot");
         using SnapshotFile snapshot = SnapshotFile.Open(Invocation.Files, path, run.Terminal.In);
         string hash = Convert.ToHexStringLower(restore.Copy(snapshot, path, run.Flags.IsOn(SkipHashCheck)));
-        StoredContent content = restore.ReadContent();
+        StoredContent content = restore.ReadContent(path);
         long revision = RestorePoint.Raise(content.Revision, bump);
         string pin = (run.Flags.IsChanged(Bump) ? $" --{Bump} {bump}" : "") + (run.Flags.IsOn(SkipHashCheck) ? $" --{SkipHashCheck}" : "");
         return new RestoreSource(
@@ -44,6 +44,7 @@ internal sealed record RestoreSource(StoredContent Content, V2Store V2, string M
         CommandRun run, RecoveryTarget moment, RestorePoint? pinned, MemberRestore restore, string database, long bump)
     {
         using OpenArchive archive = await OpenArchive.OpenAsync(run, run.Arguments[0]);
+        archive.Keys = restore.Keys;
         if (pinned is not null)
             CheckPoint(archive, pinned, run.Flags.Text(Point));
         WarnIfWritten(archive, pinned);

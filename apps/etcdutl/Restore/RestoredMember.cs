@@ -14,7 +14,7 @@ namespace Etcdutl.Restore;
 /// <param name="Variables">The server's.</param>
 internal sealed record RestoredMember(
     string Name, string DataDirectory, string WalDirectory, string? PeerUrls, string? InitialCluster, bool JoinsOthers, string Origin,
-    ServiceUnit? Unit, IReadOnlyDictionary<string, string> Variables)
+    ServiceUnit? Unit, IReadOnlyDictionary<string, string> Variables, string? EncryptionKey = null)
 {
     private const string EnvFile = "env-file", UnitFlag = "unit", UsualUnit = "etcd.service";
     private const string Fix = "name the member's settings with --config-file, --env-file or --unit, or give --name and --data-dir";
@@ -119,7 +119,7 @@ internal sealed record RestoredMember(
             name, data, wal,
             flags.IsChanged(MemberSettings.PeerUrls) ? flags.Text(MemberSettings.PeerUrls) : settings[MemberSettings.PeerUrls],
             settings[MemberSettings.InitialCluster], settings.UsesDiscovery || settings[MemberSettings.ClusterState] == "existing",
-            source.Origin, isOwnData ? source.Unit : null, source.Variables);
+            source.Origin, isOwnData ? source.Unit : null, source.Variables, settings[MemberSettings.EncryptionKey]);
     }
 
     private sealed record Source(string Origin, MemberSettings Settings, IReadOnlyDictionary<string, string> Variables, ServiceUnit? Unit);

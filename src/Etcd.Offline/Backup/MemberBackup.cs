@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Runtime.InteropServices;
 using Etcd.Bolt;
 using Etcd.Cryptography;
+using Etcd.Encryption;
 using Etcd.Foundation.Files;
 using Etcd.Protocol.Raft;
 using Etcd.Wal;
@@ -17,8 +18,9 @@ namespace Etcd.Offline.Backup;
 /// database ─────── without membership ───→ the same keys; or, without v3, only the index it stands for
 /// </code>
 /// The source is read only, so a member may run meanwhile, unless v3 data are wanted: those need its database's lock.</remarks>
+/// <param name="keys">The copy of an encrypted member gets the same data key.</param>
 /// <param name="report">Told what is left out or waited for.</param>
-public sealed class MemberBackup(IFileSystem files, MemberFolders from, MemberFolders to, Action<string> report)
+public sealed class MemberBackup(IFileSystem files, MemberFolders from, MemberFolders to, Keyring keys, Action<string> report)
 {
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(1);
 
@@ -28,10 +30,12 @@ public sealed class MemberBackup(IFileSystem files, MemberFolders from, MemberFo
     {
         if (!files.DirectoryExists(from.Snap))
             throw new DirectoryNotFoundException($"open {from.Snap}: no such file or directory");
+        UseKeyOfLog();
         PrepareTarget();
-        Snapshot? snapshot = new SnapshotDirectory(files, from.Snap).LoadNewest(WalReader.ValidSnapshots(files, from.Wal)).Snapshot;
+        Snapshot? snapshot =
+            new SnapshotDirectory(files, from.Snap) { Keys = keys }.LoadNewest(WalReader.ValidSnapshots(files, from.Wal)).Snapshot;
         WalSnapshot start = snapshot is null ? default : new WalSnapshot(snapshot.Metadata.Index, snapshot.Metadata.Term, snapshot.Metadata.ConfState);
-        WalContents log = WalReader.Read(files, from.Wal, start);
+        WalContents log = WalReader.Read(files, from.Wal, start, keys);
         HardState state = log.HardState;
         if (withV3)
         {
@@ -44,8 +48,17 @@ public sealed class MemberBackup(IFileSystem files, MemberFolders from, MemberFo
             CreateDatabase(state);
         }
         if (snapshot is not null)
-            new SnapshotDirectory(files, to.Snap).Save(snapshot);
+            new SnapshotDirectory(files, to.Snap) { Keys = keys }.Save(snapshot);
         WriteLog(start, state, new EntryFilter(withV3, report).Apply(log.Entries));
+    }
+
+    private void UseKeyOfLog()
+    {
+        if (!WriteAheadLog.Exists(files, from.Wal))
+            return;
+        string tail = WalReader.Segments(files, from.Wal)[^1];
+        if (WalReader.ReadKeyHeader(files, tail) is { } header)
+            keys.Use(keys.Open(header, tail));
     }
 
     private void PrepareTarget()
@@ -122,7 +135,8 @@ public sealed class MemberBackup(IFileSystem files, MemberFolders from, MemberFo
     {
         var identity = new MemberMetadata(NewId(), NewId());
         // Every etcd reads the oldest dialect.
-        using WriteAheadLog log = WriteAheadLog.Create(files, to.Wal, identity.Encode(), new WalOptions { Dialect = WireDialect.Gogo, PreparesSegmentsInBackground = false });
+        var options = new WalOptions { Dialect = WireDialect.Gogo, PreparesSegmentsInBackground = false, Keys = keys };
+        using WriteAheadLog log = WriteAheadLog.Create(files, to.Wal, identity.Encode(), options);
         if (start.Index > 0)
             log.SaveSnapshot(start);
         log.Save(state, CollectionsMarshal.AsSpan(entries));

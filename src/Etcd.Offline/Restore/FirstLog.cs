@@ -1,3 +1,4 @@
+using Etcd.Encryption;
 using Etcd.Foundation.Files;
 using Etcd.Protocol.Raft;
 using Etcd.Store.AtRest;
@@ -14,11 +15,11 @@ internal static class FirstLog
 
     /// <param name="name">Of the member whose log it is.</param>
     public static MemberMetadata Write(
-        IFileSystem files, string directory, IReadOnlyList<StoredMember> members, string name, SnapshotMetadata position)
+        IFileSystem files, string directory, IReadOnlyList<StoredMember> members, string name, SnapshotMetadata position, Keyring keys)
     {
         ulong clusterId = ClusterIdentity.ClusterId(members.Select(static member => member.Id));
         var identity = new MemberMetadata(members.Single(member => member.Name == name).Id, clusterId);
-        var options = new WalOptions { Dialect = Dialect, PreparesSegmentsInBackground = false };
+        var options = new WalOptions { Dialect = Dialect, PreparesSegmentsInBackground = false, Keys = keys };
         using WriteAheadLog wal = WriteAheadLog.Create(files, directory, identity.Encode(), options);
         Entry[] entries = [.. members.Select(static (member, i) => EntryFor(member, (ulong)i + 1))];
         wal.Save(new HardState(position.Term, members[0].Id, position.Index), entries);

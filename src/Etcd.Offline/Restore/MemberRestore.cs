@@ -1,7 +1,9 @@
 using Etcd.Bolt;
+using Etcd.Encryption;
 using Etcd.Foundation.Files;
 using Etcd.Protocol.Raft;
 using Etcd.Store.AtRest;
+using Etcd.Store.Backend;
 using Etcd.Store.Membership;
 using Etcd.Store.V2;
 using Etcd.Wal.Snapshots;
@@ -17,6 +19,9 @@ public sealed class MemberRestore(IFileSystem files, MemberFolders draft, Cancel
 
     private readonly OfflineDatabase _databases = new(files, OfflineDatabase.DefaultLockTimeout, cancellationToken);
 
+    /// <summary>An encrypted database stays so, and the other files get its data key.</summary>
+    public Keyring Keys { get; init; } = Keyring.None;
+
     /// <summary>Makes the database of a snapshot.</summary>
     /// <returns>Its SHA-256.</returns>
     /// <exception cref="OfflineException">The snapshot is not sound.</exception>
@@ -31,11 +36,15 @@ public sealed class MemberRestore(IFileSystem files, MemberFolders draft, Cancel
         return checksum.Computed;
     }
 
-    public StoredContent ReadContent()
+    /// <param name="source">For messages.</param>
+    public StoredContent ReadContent(string source = "the backup")
     {
         using BoltDatabase database = _databases.Read(draft.Database);
         using BoltReadTransaction transaction = database.BeginRead();
-        return StoredContent.Read(transaction, Store.Backend.DatabaseFormat.Read(transaction, Encryption.Keyring.None, draft.Database));
+        DatabaseFormat format = DatabaseFormat.Read(transaction, Keys, source);
+        if (format.Key is { } key)
+            Keys.Use(key);
+        return StoredContent.Read(transaction, format);
     }
 
     /// <param name="name">Of this member.</param>
@@ -51,7 +60,7 @@ public sealed class MemberRestore(IFileSystem files, MemberFolders draft, Cancel
             NewCluster.ClearAlarms(database);
         }
         var position = new SnapshotMetadata(cluster.ConfState, cluster.LastIndex, NewCluster.Term);
-        new SnapshotDirectory(files, draft.Snap).Save(new Snapshot(position, cluster.MakeV2Document(v2, version)));
-        return FirstLog.Write(files, draft.Wal, members, name, position);
+        new SnapshotDirectory(files, draft.Snap) { Keys = Keys }.Save(new Snapshot(position, cluster.MakeV2Document(v2, version)));
+        return FirstLog.Write(files, draft.Wal, members, name, position, Keys);
     }
 }

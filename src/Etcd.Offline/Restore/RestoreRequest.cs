@@ -1,3 +1,5 @@
+using Etcd.Encryption;
+
 namespace Etcd.Offline.Restore;
 
 /// <summary>What a restored member shall be.</summary>
@@ -8,6 +10,10 @@ public sealed record RestoreRequest
 
     /// <summary>Read if <see cref="SnapshotPath"/> is <c>-</c>.</summary>
     public Stream? StandardInput { get; init; }
+
+    /// <summary>Not needed: an encrypted database is copied as it is, and the other files hold only the members. With keys a wrong one
+    /// shows here, and not at the member's start.</summary>
+    public Keyring Keys { get; init; } = Keyring.None;
 
     /// <summary>Missing or empty.</summary>
     public required string DataDirectory { get; init; }

@@ -1,9 +1,11 @@
 using Etcd.Bolt;
+using Etcd.Encryption;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Networking.Dns;
 using Etcd.Protocol.Raft;
 using Etcd.Store.AtRest;
+using Etcd.Store.Backend;
 using Etcd.Store.Membership;
 using Etcd.Wal.Snapshots;
 
@@ -35,7 +37,7 @@ public sealed class SnapshotRestore(IFileSystem files, RestoreRequest request, T
         var cluster = new NewCluster(members);
         TakeOver(draft.Folders.Database, cluster, cancellationToken);
         var position = new SnapshotMetadata(cluster.ConfState, cluster.LastIndex, NewCluster.Term);
-        new SnapshotDirectory(files, draft.Folders.Snap).Save(new Snapshot(position, cluster.MakeV2Document()));
+        new SnapshotDirectory(files, draft.Folders.Snap) { Keys = request.Keys }.Save(new Snapshot(position, cluster.MakeV2Document()));
         cancellationToken.ThrowIfCancellationRequested();
         Finish(draft, members, position);
         log.Info("restored snapshot", Places());
@@ -76,8 +78,24 @@ public sealed class SnapshotRestore(IFileSystem files, RestoreRequest request, T
         using BoltDatabase database = new OfflineDatabase(files, OfflineDatabase.DefaultLockTimeout, cancellationToken).Write(path, request.InitialMapBytes);
         if (request.SkipsHashCheck)
             SnapshotCopy.CheckPages(database, request.SnapshotPath, cancellationToken);
+        UseKeyOf(database);
         log.Info("Trimming membership information from the backend...");
         cluster.TakeOver(database, request.RevisionBump == 0 ? null : Bump(NewCluster.LastRevision(database)));
+    }
+
+    private void UseKeyOf(BoltDatabase database)
+    {
+        using BoltReadTransaction transaction = database.BeginRead();
+        if (DatabaseFormat.ReadHeader(transaction) is not { } header)
+            return;
+        if (request.Keys.IsEmpty)
+        {
+            log.Warn(
+                "the snapshot is encrypted; start the member with --encryption-key",
+                ("keys", Envelope.Parse(header, request.SnapshotPath).KeyNames));
+            return;
+        }
+        request.Keys.Use(request.Keys.Open(header, request.SnapshotPath));
     }
 
     private long Bump(long latest)
@@ -115,7 +133,7 @@ public sealed class SnapshotRestore(IFileSystem files, RestoreRequest request, T
 
     private void WriteLog(string directory, IReadOnlyList<StoredMember> members, SnapshotMetadata position)
     {
-        ulong clusterId = FirstLog.Write(files, directory, members, request.Name, position).ClusterId;
+        ulong clusterId = FirstLog.Write(files, directory, members, request.Name, position, request.Keys).ClusterId;
         foreach (StoredMember member in members)
         {
             log.Info("added member",

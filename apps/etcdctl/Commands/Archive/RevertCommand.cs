@@ -42,6 +42,7 @@ internal sealed class RevertCommand(Invocation invocation, EtcdClient client, Op
         Flag.Number(Since, 0, "Skip keys that have changed after this revision (default: the revision when the comparison begins)"),
         Flag.Bool(Regrant, value: false, "Grant leases that have ended again, instead of skipping their keys"),
         ScratchFolder.Flag("$TMPDIR"),
+        Etcdutl.KeyFlag.Create(),
     ]);
 
     private static async Task<int> RunAsync(Invocation invocation)

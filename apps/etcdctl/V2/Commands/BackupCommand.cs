@@ -1,5 +1,6 @@
 using Etcd.Bolt;
 using Etcd.Cli;
+using Etcd.Encryption;
 using Etcd.Foundation.Files;
 using Etcd.Offline;
 using Etcd.Offline.Backup;
@@ -28,14 +29,19 @@ internal static class BackupCommand
     {
         MemberFolders from = FoldersOf(run.Flags, "data-dir", "wal-dir");
         MemberFolders to = FoldersOf(run.Flags, "backup-dir", "backup-wal-dir");
-        var backup = new MemberBackup(RealFileSystem.Instance, from, to, line =>
+        void Report(string line)
         {
             run.Terminal.Error.Write(line + "\n");
             run.Terminal.Error.Flush();
-        });
+        }
         try
         {
-            backup.Run(run.Flags.IsOn("with-v3"));
+            Keyring keys = Etcdutl.KeyFlag.Open(run.Terminal, given: "");
+            new MemberBackup(RealFileSystem.Instance, from, to, keys, Report).Run(run.Flags.IsOn("with-v3"));
+        }
+        catch (KeyException noKey)
+        {
+            throw V2Run.Refused($"{noKey.Message}; this command takes the key from {Etcdutl.KeyFlag.Variable}");
         }
         catch (Exception problem) when (problem is IOException or UnauthorizedAccessException or BoltException)
         {

@@ -1,0 +1,30 @@
+using Etcd.Bolt;
+using Etcd.Encryption;
+using Etcd.Foundation.Files;
+using Etcd.Offline;
+using Etcd.Store.Backend;
+
+namespace Etcdutl.Decrypt;
+
+internal static class DatabaseDecryption
+{
+    /// <summary>Decrypts every record and writes nothing.</summary>
+    /// <param name="name">For messages.</param>
+    /// <returns>False if the file is plain.</returns>
+    public static bool Check(OfflineDatabase databases, string path, string name, Keyring keys)
+    {
+        using BoltDatabase database = databases.Read(path);
+        using BoltReadTransaction transaction = database.BeginRead();
+        DatabaseFormat format = DatabaseFormat.Read(transaction, keys, name);
+        if (format.Key is not null)
+            BackendHash.Compute(transaction, format);
+        return format.Key is not null;
+    }
+
+    /// <summary>The plain copy replaces the file when it is complete and durable.</summary>
+    public static void Run(IFileSystem files, string path, Keyring keys)
+    {
+        using BatchingBackend backend = BatchingBackend.Open(files, path, new BackendOptions { Keys = keys }, TimeProvider.System);
+        FileCleaning.Decrypt(backend);
+    }
+}

@@ -1,0 +1,33 @@
+using Etcd.Cli;
+using Etcd.Encryption;
+using Etcd.Encryption.Sources;
+using Etcd.Pki.Text;
+
+namespace Etcdutl;
+
+/// <summary><c>--encryption-key</c>, and the server's variable for it.</summary>
+internal static class KeyFlag
+{
+    public const string Name = "encryption-key", Variable = "ETCD_ENCRYPTION_KEY";
+
+    public static Flag Create() => Flag.Text(Name, "", $"keys of encrypted data, as the server's flag takes them (default: ${Variable})");
+
+    /// <summary>For a command that is printed; empty if the flag was not given. A PIN is never printed.</summary>
+    public static string Repeat(FlagSet flags) => flags.Text(Name) is { Length: > 0 } keys
+        ? $" --{Name} {(keys.Contains("pin-value", StringComparison.Ordinal) ? "KEY" : ShellWord.Quote(keys))}"
+        : "";
+
+    /// <param name="ofMember">Counts if neither flag nor variable is set.</param>
+    /// <param name="memberVariables">Count for those of Vault and systemd that the caller has not set.</param>
+    public static Keyring Read(CommandRun run, string? ofMember = null, IReadOnlyDictionary<string, string>? memberVariables = null) =>
+        Open(run.Terminal, run.Flags.Text(Name), ofMember, memberVariables);
+
+    /// <inheritdoc cref="Read"/>
+    public static Keyring Open(
+        Terminal terminal, string given, string? ofMember = null, IReadOnlyDictionary<string, string>? memberVariables = null)
+    {
+        string?[] choices = [given, terminal.Environment.GetValueOrDefault(Variable), ofMember];
+        return new KeySources(name => terminal.Environment.GetValueOrDefault(name) ?? memberVariables?.GetValueOrDefault(name))
+            .Open(choices.FirstOrDefault(static choice => !string.IsNullOrEmpty(choice)) ?? "");
+    }
+}

@@ -1,26 +1,14 @@
-using System.Diagnostics;
 using System.Text.Json.Nodes;
-using Etcd.TestKit;
 
 namespace Etcdctl.Tests.Real;
 
 public sealed class ArchiveStatusTests(RealEtcdFixture go) : IDisposable
 {
-    private readonly TempDirectory _folder = new();
-    private readonly List<Process> _members = [];
+    private readonly OurMembers _members = new();
 
-    private string Archive => _folder.Combine("archive");
+    private string Archive => _members.Folder.Combine("archive");
 
-    public void Dispose()
-    {
-        foreach (Process member in _members)
-        {
-            member.Kill();
-            member.WaitForExit();
-            member.Dispose();
-        }
-        _folder.Dispose();
-    }
+    public void Dispose() => _members.Dispose();
 
     [Fact]
     public async Task Status_GosEtcd_SaysThatItCannotArchive()
@@ -67,35 +55,9 @@ public sealed class ArchiveStatusTests(RealEtcdFixture go) : IDisposable
     }
 
     /// <summary>Repeats a command, by default the status, until it prints a text.</summary>
-    private static async Task<ToolResult> UntilAsync(string endpoint, string text, params string[] command)
-    {
-        for (var waited = Stopwatch.StartNew(); ; await Task.Delay(100, TestContext.Current.CancellationToken))
-        {
-            ToolResult result = await Tool.RunAsync(
-                ["--endpoints", endpoint, "--command-timeout=30s", .. command.Length > 0 ? command : ["archive", "status"]]);
-            if ((result.Output + result.Complaint).Contains(text, StringComparison.Ordinal))
-                return result;
-            Assert.True(waited.Elapsed < TimeSpan.FromMinutes(2), $"no \"{text}\" in {result}");
-        }
-    }
+    private static Task<ToolResult> UntilAsync(string endpoint, string text, params string[] command) =>
+        OurMembers.UntilAsync(endpoint, text, command.Length > 0 ? command : ["archive", "status"]);
 
-    /// <returns>The members' client URLs.</returns>
-    private string[] Start(string[] names, string archiving)
-    {
-        string[] peers = [.. names.Select(static _ => $"http://127.0.0.1:{Ports.Next()}")];
-        string[] clients = [.. names.Select(static _ => $"http://127.0.0.1:{Ports.Next()}")];
-        foreach ((string name, string peer, string client) in names.Zip(peers, clients))
-        {
-            _members.Add(Process.Start(OurProgram.Path("etcd"),
-            [
-                $"--name={name}", $"--data-dir={_folder.Combine(name)}", $"--log-outputs={_folder.Combine($"{name}.log")}",
-                "--bcrypt-cost=4",
-                $"--listen-client-urls={client}", $"--advertise-client-urls={client}", "--unsafe-no-fsync",
-                $"--listen-peer-urls={peer}", $"--initial-advertise-peer-urls={peer}",
-                $"--initial-cluster={string.Join(',', names.Zip(peers, static (one, url) => $"{one}={url}"))}",
-                .. name == archiving ? [$"--archive-url=file://{Archive}"] : Array.Empty<string>(),
-            ]));
-        }
-        return clients;
-    }
+    private string[] Start(string[] names, string archiving) =>
+        _members.Start(names, name => name == archiving ? [$"--archive-url=file://{Archive}"] : []);
 }

@@ -1,0 +1,56 @@
+using System.Diagnostics;
+using Etcd.TestKit;
+
+namespace Etcdctl.Tests.Real;
+
+/// <summary>A cluster of this project's servers, for the commands that Go's etcd does not serve.</summary>
+internal sealed class OurMembers : IDisposable
+{
+    private readonly List<Process> _members = [];
+
+    public TempDirectory Folder { get; } = new();
+
+    public void Dispose()
+    {
+        foreach (Process member in _members)
+        {
+            member.Kill();
+            member.WaitForExit();
+            member.Dispose();
+        }
+        Folder.Dispose();
+    }
+
+    /// <summary>Repeats a command until it prints a text.</summary>
+    public static async Task<ToolResult> UntilAsync(string endpoint, string text, params string[] command)
+    {
+        for (var waited = Stopwatch.StartNew(); ; await Task.Delay(100, TestContext.Current.CancellationToken))
+        {
+            ToolResult result = await Tool.RunAsync(
+                ["--endpoints", endpoint, "--command-timeout=30s", .. command]);
+            if ((result.Output + result.Complaint).Contains(text, StringComparison.Ordinal))
+                return result;
+            Assert.True(waited.Elapsed < TimeSpan.FromMinutes(2), $"no \"{text}\" in {result}");
+        }
+    }
+
+    /// <returns>The members' client URLs.</returns>
+    public string[] Start(string[] names, Func<string, string[]> flagsOf)
+    {
+        string[] peers = [.. names.Select(static _ => $"http://127.0.0.1:{Ports.Next()}")];
+        string[] clients = [.. names.Select(static _ => $"http://127.0.0.1:{Ports.Next()}")];
+        foreach ((string name, string peer, string client) in names.Zip(peers, clients))
+        {
+            _members.Add(Process.Start(OurProgram.Path("etcd"),
+            [
+                $"--name={name}", $"--data-dir={Folder.Combine(name)}", $"--log-outputs={Folder.Combine($"{name}.log")}",
+                "--bcrypt-cost=4",
+                $"--listen-client-urls={client}", $"--advertise-client-urls={client}", "--unsafe-no-fsync",
+                $"--listen-peer-urls={peer}", $"--initial-advertise-peer-urls={peer}",
+                $"--initial-cluster={string.Join(',', names.Zip(peers, static (one, url) => $"{one}={url}"))}",
+                .. flagsOf(name),
+            ]));
+        }
+        return clients;
+    }
+}

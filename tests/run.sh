@@ -8,8 +8,8 @@ projects_that_run_alone=" Crash Interop Documents "
 # it is published.
 projects_that_start_first="DotnetSamples Sim.Tests Cfssl.Tests Etcd.Server.Tests Etcdctl.Tests Etcd.Console.Tests Twin Packaging"
 
-# These listen on wildcard addresses, so they get a network namespace that has only loopback.
-projects_with_a_private_network=" Twin Etcd.Archive.Stores.Tests Etcd.Hosting.Tests "
+# These listen on wildcard addresses or run other makers' servers, so they get a network namespace that has only loopback.
+projects_with_a_private_network=" Twin Etcd.Archive.Stores.Tests Etcd.Encryption.Sources.Tests Etcd.Hosting.Tests "
 
 # run_tests LINES [COMMAND]: each line is "PROJECT [FILTER]". The first worker runs COMMAND before any project. Ends with
 # "N passed, N failed, N skipped" alone on a line.

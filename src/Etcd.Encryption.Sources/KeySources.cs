@@ -73,6 +73,6 @@ public sealed partial class KeySources(Func<string, string?> environment)
         _ => throw Invalid.Key("the encryption key does not begin with file:, vault: or pkcs11:", Forms),
     };
 
-    [GeneratedRegex(@"\s*,\s*(?=file:|vault:|pkcs11:)")]
+    [GeneratedRegex(@"\s*,\s*(?=file:|vault:|pkcs11:)", RegexOptions.None, matchTimeoutMilliseconds: 60_000)]
     private static partial Regex CommaBeforeScheme();
 }

@@ -7,8 +7,8 @@ namespace Etcd.Encryption.Sources.Files;
 internal sealed class RsaKey : IFileKey
 {
     private const int FewestBits = 2048;
-    private const string MakePair = "make a pair with: openssl genpkey -algorithm RSA -pkeyopt rsa_keygen_bits:4096 -out recovery.pem "
-        + "-outpubkey recovery-public.pem";
+    private const string MakePair = "make a pair with: openssl genpkey -algorithm RSA -pkeyopt rsa_keygen_bits:4096 -out new-recovery.pem"
+        + " && openssl pkey -in new-recovery.pem -pubout -out new-recovery-public.pem";
 
     private readonly RSAParameters _parameters;
 

@@ -71,7 +71,8 @@ internal sealed partial class VaultSource : IOperatorSource
     private KeyException Explain(VaultResponse response)
     {
         string said = $"HTTP {response.Status}{(response.Errors.Length > 0 ? ": " : "")}{response.Errors}";
-        string policy = $"path \"{_mount}/+/{_key}\" {{ capabilities = [\"update\"] }}";
+        string policy = $"{Rule("encrypt")} {Rule("decrypt")}";
+        string Rule(string action) => $"path \"{_mount}/{action}/{_key}\" {{ capabilities = [\"update\"] }}";
         return response.Status switch
         {
             503 when response.Says("sealed") => new(KeyError.Unavailable, $"{_vault} is sealed", "unseal it: vault operator unseal"),
@@ -97,6 +98,8 @@ internal sealed partial class VaultSource : IOperatorSource
         };
     }
 
-    [GeneratedRegex(@"^vault:(?<mount>[\w-][\w.-]*(/[\w-][\w.-]*)*)/(?<key>[\w-][\w.-]*)(\?token-file=(?<file>.+))?\z", RegexOptions.ExplicitCapture)]
+    [GeneratedRegex(
+        @"^vault:(?<mount>[\w-][\w.-]*(/[\w-][\w.-]*)*)/(?<key>[\w-][\w.-]*)(\?token-file=(?<file>.+))?\z",
+        RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 60_000)]
     private static partial Regex Syntax();
 }

@@ -1,5 +1,4 @@
 using Etcd.Archive.Recovery;
-using Etcd.Cli;
 
 namespace Etcdutl.Archive;
 

@@ -128,6 +128,27 @@ tests:
             exp_annotations: {summary: 'the archive of etcd has a new gap, whose moments cannot be restored'}
       - {alertname: EtcdArchiveGap, eval_time: 135m}
 
+  - name: one member's key check fails for a while, and another's rewrite never ends
+    interval: 1m
+    input_series:
+      - {series: 'etcd_encryption_failing{job="etcd", instance="a"}', values: 0x4 1x15 0x60}
+      - {series: 'etcd_encryption_failing{job="etcd", instance="b"}', values: 0x80}
+      - {series: 'etcd_encryption_plain_files{job="etcd", instance="b"}', values: 0x80}
+      - {series: 'etcd_encryption_old_key_files{job="etcd", instance="b"}', values: 2x80}
+    alert_rule_test:
+      - {alertname: EtcdEncryptionFailing, eval_time: 8m}
+      - alertname: EtcdEncryptionFailing
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: etcd, instance: a}
+            exp_annotations: {summary: 'encryption fails or is stuck on etcd member a; `etcdctl encryption status` has the cause and the fix'}
+      - {alertname: EtcdEncryptionFailing, eval_time: 50m}
+      - alertname: EtcdEncryptionFailing
+        eval_time: 70m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: etcd, instance: b}
+            exp_annotations: {summary: 'encryption fails or is stuck on etcd member b; `etcdctl encryption status` has the cause and the fix'}
+
   - name: a proof fails, and none passes afterwards
     interval: 1m
     input_series:

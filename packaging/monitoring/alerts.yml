@@ -109,6 +109,14 @@ groups:
         annotations:
           summary: 'the certificate {{ $labels.subject }} of {{ $labels.instance }} expires in {{ $value | printf "%.1f" }} days'
 
+      # Only members with --encryption-key have these metrics. A member whose key's source fails would not start again.
+      - alert: EtcdEncryptionFailing
+        expr: etcd_encryption_failing > 0 or min_over_time((etcd_encryption_plain_files + etcd_encryption_old_key_files)[1h:1m]) > 0 and etcd_encryption_failing offset 1h
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: 'encryption fails or is stuck on etcd member {{ $labels.instance }}; `etcdctl encryption status` has the cause and the fix'
+
       # Only members with --archive-url have these metrics.
       - alert: EtcdArchiveFailing
         expr: etcd_archive_failing_jobs > 0

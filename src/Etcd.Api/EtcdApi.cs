@@ -1,5 +1,6 @@
 using Etcd.Api.Admission;
 using Etcd.Api.Archiving;
+using Etcd.Api.Encrypting;
 using Etcd.Api.Gateway;
 using Etcd.Api.Health;
 using Etcd.Api.Http;
@@ -38,6 +39,7 @@ public sealed class EtcdApi : IDisposable
         Limits = new RateLimiter(member, registry, clock);
         MemoryMetrics.Register(registry, member.Memory);
         ArchiveMetrics.Register(registry, member, clock);
+        EncryptionMetrics.Register(registry, member);
         Recorder.Add(new HttpCallMetrics(registry));
         Records = new CallRecords(Recorder);
         if (member.Audit is { } log)
@@ -127,6 +129,7 @@ public sealed class EtcdApi : IDisposable
             .. new LeaseService(_member, Rights, callers, headers, space, metrics).Routes,
             .. new ClusterService(_member, Rights, callers, headers).Routes,
             .. new MaintenanceService(_member, Rights, callers, headers, metrics, _clock, _options.Log).Routes,
+            .. new EncryptionService(_member, Rights, headers).Routes,
             .. new ArchiveService(_member, Rights, headers, _clock).Routes,
             .. new SecurityService(Security, Rights).Routes,
             .. new TrafficService(Traffic, Rights).Routes,

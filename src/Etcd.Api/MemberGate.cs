@@ -1,4 +1,5 @@
 using Etcd.Api.Archiving;
+using Etcd.Api.Encrypting;
 using Etcd.Api.Pipeline;
 using Etcd.Api.Security;
 using Etcd.Api.Traffic;
@@ -69,6 +70,7 @@ public sealed class MemberGate(IMember member, ApiMetrics metrics) : ICallGate
     {
         "/grpc.health.v1.Health/Check" or "/grpc.health.v1.Health/List" or "/grpc.health.v1.Health/Watch" => Readiness.Starting,
         "/etcdserverpb.Maintenance/HashKV" or "/etcdserverpb.Maintenance/Snapshot" or ArchiveService.StatusPath => Readiness.HasData,
+        EncryptionService.StatusPath => Readiness.HasData,
         "/etcdserverpb.Cluster/MemberList" when !call.Parse(MemberListRequest.Parser).Linearizable => Readiness.HasData,
         "/etcdserverpb.KV/Range" when IsSerializable(call) => Readiness.Readable,
         _ => Readiness.Ready,
@@ -79,6 +81,7 @@ public sealed class MemberGate(IMember member, ApiMetrics metrics) : ICallGate
     {
         "/etcdserverpb.Maintenance/Status" or "/etcdserverpb.Maintenance/Snapshot" or ArchiveService.StatusPath => true,
         SecurityService.FactsPath or TrafficService.TopPath => true,
+        EncryptionService.StatusPath or EncryptionService.RotatePath => true,
         "/etcdserverpb.KV/Range" => IsSerializable(call),
         _ => false,
     };

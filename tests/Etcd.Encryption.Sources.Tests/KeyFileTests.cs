@@ -23,7 +23,8 @@ public sealed class KeyFileTests : SourceTests
     [InlineData(Hex, "raw")]
     public void Unwrap_AnyEncodingOfTheKey_OpensTheGoldenKey(string text, string encoding)
     {
-        File.WriteAllBytes(Folder.Combine("key"), encoding == "raw" ? Convert.FromHexString(text) : Encoding.GetEncoding(encoding).GetBytes(text));
+        File.WriteAllBytes(
+            Folder.Combine("key"), encoding == "raw" ? Convert.FromHexString(text) : Encoding.GetEncoding(encoding).GetBytes(text));
         AssertGolden(GoldenKeys.AesName, GoldenKeys.AesWrapped);
     }
 

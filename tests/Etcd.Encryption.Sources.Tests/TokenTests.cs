@@ -20,7 +20,8 @@ public sealed partial class TokenTests : SourceTests
         try
         {
             void Run(params string[] arguments) => RealTool.Run(
-                tool, [.. arguments, "--pin", Pin], environment: new Dictionary<string, string> { ["SOFTHSM2_CONF"] = s_settings }).Succeeded();
+                tool, [.. arguments, "--pin", Pin], environment: new Dictionary<string, string> { ["SOFTHSM2_CONF"] = s_settings })
+                .Succeeded();
             Run("--init-token", "--free", "--label", "our token", "--so-pin", "0815");
             foreach ((string label, string id) in new[] { ("etcd", "f1"), ("other", "02") })
             {

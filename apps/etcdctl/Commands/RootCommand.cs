@@ -2,6 +2,7 @@ using Etcd.Cli;
 using Etcdctl.Commands.Archive;
 using Etcdctl.Commands.Checks;
 using Etcdctl.Commands.Doctor;
+using Etcdctl.Commands.Encryption;
 using Etcdctl.Commands.Transactions;
 using Etcdctl.Globals;
 using Etcdctl.Pki;
@@ -23,6 +24,6 @@ internal static class RootCommand
             TxnCommand.Create(), WatchCommand.Create(), LeaseCommands.Create(), MemberCommands.Create(), EndpointCommands.Create(),
             SnapshotCommands.Create(), AuthCommands.Create(), UserCommands.Create(), RoleCommands.Create(), LockCommand.Create(),
             ElectCommand.Create(), CheckCommands.Create(), DoctorCommand.Create(), MakeMirrorCommand.Create(), PkiCommands.Create(),
-            ArchiveCommands.Create(), TopCommand.Create());
+            EncryptionCommands.Create(), ArchiveCommands.Create(), TopCommand.Create());
     }
 }

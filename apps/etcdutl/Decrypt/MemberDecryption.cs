@@ -23,7 +23,7 @@ internal sealed class MemberDecryption(IFileSystem files, MemberFolders folders,
     {
         databases.Read(folders.Database).Dispose(); // Says if it is missing, or the member runs.
         if (!WriteAheadLog.Exists(files, folders.Wal))
-            throw new OfflineException($"{folders.Wal} holds no write-ahead log", "give the member's --wal-dir if it has one, and only then");
+            throw new OfflineException($"{folders.Wal} holds no write-ahead log", "give the same --wal-dir as the member has, or none");
         var member = StoppedMember.Read(files, folders, keys);
         string database = FindDatabase(member.Start.Index);
         bool isDatabaseEncrypted = DatabaseDecryption.Check(databases, database, database, keys);

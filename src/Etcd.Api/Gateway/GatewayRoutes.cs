@@ -2,6 +2,7 @@ using System.Collections.Frozen;
 using Etcd.Grpc.Server;
 using Etcd.Protocol.Archiving;
 using Etcd.Protocol.Elections;
+using Etcd.Protocol.Encrypting;
 using Etcd.Protocol.Locks;
 using Etcd.Protocol.Rpc;
 using Etcd.Protocol.Security;
@@ -69,6 +70,8 @@ internal static class GatewayRoutes
         ("election/leader", Election, "Leader"),
         ("election/observe", Election, "Observe"),
         ("election/resign", Election, "Resign"),
+        ("encryption/status", "encryptionpb.Encryption", "Status"),
+        ("encryption/rotate", "encryptionpb.Encryption", "Rotate"),
         ("archive/status", "archivepb.Archive", "Status"),
         ("security/facts", "securitypb.Security", "Facts"),
         ("traffic/top", "trafficpb.Traffic", "Top"),
@@ -87,6 +90,7 @@ internal static class GatewayRoutes
         [
             RpcReflection.Descriptor, V3LockReflection.Descriptor, V3ElectionReflection.Descriptor, ArchiveReflection.Descriptor,
             SecurityReflection.Descriptor, TrafficReflection.Descriptor,
+            EncryptionReflection.Descriptor,
         ];
         Dictionary<string, ServiceDescriptor> services = files
             .SelectMany(static file => file.Services)

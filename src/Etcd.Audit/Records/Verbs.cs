@@ -60,6 +60,8 @@ public static class Verbs
 
     public static Verb Defragment { get; } = Change("defragment");
 
+    public static Verb RotateEncryptionKey { get; } = Change("encryption.rotate");
+
     public static Verb Hash { get; } = Read("hash");
 
     /// <summary>It changes nothing, but hands out everything, so it is recorded like a change.</summary>

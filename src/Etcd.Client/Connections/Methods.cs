@@ -1,5 +1,6 @@
 using Etcd.Grpc.Client;
 using Etcd.Protocol.Archiving;
+using Etcd.Protocol.Encrypting;
 using Etcd.Protocol.Rpc;
 using Etcd.Protocol.Security;
 using Etcd.Protocol.Traffic;
@@ -54,6 +55,10 @@ internal static class MaintenanceMethods
     public static readonly GrpcMethod<SnapshotRequest, SnapshotResponse> Snapshot = new(Service + "Snapshot", SnapshotResponse.Parser);
     public static readonly GrpcMethod<MoveLeaderRequest, MoveLeaderResponse> MoveLeader = new(Service + "MoveLeader", MoveLeaderResponse.Parser);
     public static readonly GrpcMethod<DowngradeRequest, DowngradeResponse> Downgrade = new(Service + "Downgrade", DowngradeResponse.Parser);
+    public static readonly GrpcMethod<EncryptionStatusRequest, EncryptionStatusResponse> EncryptionStatus =
+        new("/encryptionpb.Encryption/Status", EncryptionStatusResponse.Parser);
+    public static readonly GrpcMethod<EncryptionRotateRequest, EncryptionStatusResponse> EncryptionRotate =
+        new("/encryptionpb.Encryption/Rotate", EncryptionStatusResponse.Parser);
     public static readonly GrpcMethod<ArchiveStatusRequest, ArchiveStatusResponse> ArchiveStatus =
         new("/archivepb.Archive/Status", ArchiveStatusResponse.Parser);
     public static readonly GrpcMethod<SecurityFactsRequest, SecurityFactsResponse> SecurityFacts =

@@ -1,5 +1,6 @@
 using Etcd.Client.Connections;
 using Etcd.Protocol.Archiving;
+using Etcd.Protocol.Encrypting;
 using Etcd.Protocol.Rpc;
 using Etcd.Protocol.Security;
 using Etcd.Protocol.Traffic;
@@ -48,6 +49,16 @@ public sealed class MaintenanceClient
     /// which the request timeout must allow. Go's etcd responds with <c>Unimplemented</c>.</summary>
     public Task<TopResponse> TopAsync(string endpoint, TopRequest request, CancellationToken cancellationToken = default) =>
         _connection.For(endpoint).SendAsync(MaintenanceMethods.Top, request, Calls.Repeatable, cancellationToken);
+
+    /// <summary>How far the member has encrypted its files. Go's etcd responds with <c>Unimplemented</c>.</summary>
+    public Task<EncryptionStatusResponse> EncryptionStatusAsync(string endpoint, CancellationToken cancellationToken = default) =>
+        _connection.For(endpoint)
+            .SendAsync(MaintenanceMethods.EncryptionStatus, new EncryptionStatusRequest(), Calls.Repeatable, cancellationToken);
+
+    /// <summary>Gives the member a new data key. It rewrites its files in the background.</summary>
+    public Task<EncryptionStatusResponse> RotateEncryptionKeyAsync(string endpoint, CancellationToken cancellationToken = default) =>
+        _connection.For(endpoint)
+            .SendAsync(MaintenanceMethods.EncryptionRotate, new EncryptionRotateRequest(), Calls.Once, cancellationToken);
 
     /// <summary>Rewrites the member's database file without free space. The member answers no requests while this runs.</summary>
     public Task<DefragmentResponse> DefragmentAsync(string endpoint, CancellationToken cancellationToken = default) =>

@@ -15,6 +15,7 @@ internal static class PassedMethods
         (Auth, ["AuthStatus", "Authenticate", "UserGet", "UserList", "RoleGet", "RoleList"]),
         (Lease, ["LeaseLeases"]),
         (Election, ["Leader"]),
+        ("encryptionpb.Encryption", ["Status"]),
         ("archivepb.Archive", ["Status"]),
         ("securitypb.Security", ["Facts"]),
         ("trafficpb.Traffic", ["Top"]),
@@ -28,6 +29,7 @@ internal static class PassedMethods
         (Lease, ["LeaseGrant"]),
         (Lock, ["Lock", "Unlock"]),
         (Election, ["Campaign", "Proclaim", "Resign"]),
+        ("encryptionpb.Encryption", ["Rotate"]),
     ];
 
     private static readonly (string Service, string[] Names)[] s_streams = [(Maintenance, ["Snapshot"]), (Election, ["Observe"])];

@@ -114,6 +114,8 @@ public sealed class AccessTests
         Election("Observe", new LeaderRequest { Name = Bytes("denied") }),
         Election("Resign", new ResignRequest { Leader = new LeaderKey { Name = Bytes("denied"), Key = Bytes("denied/1"), Rev = 1 } }),
 
+        new("/encryptionpb.Encryption/Status", Needs.Root, new Empty()),
+        new("/encryptionpb.Encryption/Rotate", Needs.Root, new Empty()),
         new("/archivepb.Archive/Status", Needs.Root, new Empty()),
         new("/securitypb.Security/Facts", Needs.Root, new Empty()),
         new("/trafficpb.Traffic/Top", Needs.Root, new Etcd.Protocol.Traffic.TopRequest { DurationMs = 1 }),

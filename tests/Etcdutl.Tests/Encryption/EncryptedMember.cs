@@ -34,8 +34,8 @@ public sealed class EncryptedMember : IDisposable
     public long Revision { get; private set; }
 
     /// <summary>Names and hashes of all files.</summary>
-    public static string[] Listing(string folder) => [.. Directory.GetFiles(folder, "*", SearchOption.AllDirectories).Order(StringComparer.Ordinal)
-        .Select(static path => $"{path} {Convert.ToHexString(SHA256.HashData(Head(path)))}")];
+    public static string[] Listing(string folder) => [.. Directory.GetFiles(folder, "*", SearchOption.AllDirectories)
+        .Order(StringComparer.Ordinal).Select(static path => $"{path} {Convert.ToHexString(SHA256.HashData(Head(path)))}")];
 
     public static string[] FilesWithMarker(string folder) => [.. Directory.GetFiles(folder, "*", SearchOption.AllDirectories)
         .Where(static path => Head(path).AsSpan().IndexOf("zz-marker"u8) >= 0)];
@@ -108,6 +108,7 @@ public sealed class EncryptedMember : IDisposable
     private async Task<bool> IsArchivedAsync(long revision)
     {
         using IObjectStore store = ObjectStores.Open(Archive);
-        return await Timeline.ReadAllAsync(store, CancellationToken.None) is [.., { Spans: [.., var last] }] && last.To.Revision >= revision;
+        return await Timeline.ReadAllAsync(store, CancellationToken.None) is [.., { Spans: [.., var last] }]
+            && last.To.Revision >= revision;
     }
 }

@@ -1,0 +1,114 @@
+using System.Text;
+using System.Text.Encodings.Web;
+using System.Text.Json;
+using Etcd.Protocol.Encrypting;
+
+namespace Etcdctl.Commands.Encryption;
+
+/// <summary>The members' states as text or JSON.</summary>
+internal sealed class EncryptionReport(IReadOnlyList<MemberEncryption> members)
+{
+    private const int MostFilesShown = 5;
+
+    public bool IsDone => members.All(static member => member.State == EncryptionState.Done);
+
+    private IEnumerable<string> Warnings
+    {
+        get
+        {
+            EncryptionStatusResponse[] encrypting = [.. members.Select(static member => member.Status).OfType<EncryptionStatusResponse>()
+                .Where(static status => status.Location.Length > 0)];
+            if (encrypting.DistinctBy(static status => status.KeyName).Skip(1).Any())
+                yield return "the members have different keys; each needs the others' keys to open their snapshots, so give all the same";
+            if (encrypting.DistinctBy(static status => status.RecoveryKeyName).Skip(1).Any())
+                yield return "the members have different recovery keys, so one of them does not open every backup; give all the same";
+            if (encrypting.Length > 0 && members.Any(static member => member.State is EncryptionState.Off or EncryptionState.Unsupported))
+                yield return "a member that does not encrypt keeps all data readable, and cannot catch up from another member's snapshot";
+            if (encrypting.Any(static status => status.ArchiveHasPlainData))
+                yield return "the archive holds readable data from before encryption, until --archive-retention deletes it";
+        }
+    }
+
+    public string ToText(DateTimeOffset now) => string.Concat(
+        members.SelectMany(member => Describe(member, now)).Concat(Warnings.Select(static warning => $"warning: {warning}"))
+            .Select(static line => line + "\n"));
+
+    public string ToJson()
+    {
+        using var text = new MemoryStream();
+        using (var json = new Utf8JsonWriter(text, new JsonWriterOptions { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping }))
+        {
+            json.WriteStartObject();
+            json.WriteBoolean("done", IsDone);
+            json.WriteStartArray("members");
+            foreach (MemberEncryption member in members)
+                Write(json, member);
+            json.WriteEndArray();
+            WriteList(json, "warnings", Warnings);
+            json.WriteEndObject();
+        }
+        return Encoding.UTF8.GetString(text.ToArray()) + "\n";
+    }
+
+    private static IEnumerable<string> Describe(MemberEncryption member, DateTimeOffset now)
+    {
+        yield return member.Summary;
+        if (member.Status is not { Location.Length: > 0 } status)
+            yield break;
+        yield return $"  key           {status.KeyName}{(status.Location == status.KeyName ? "" : $" from {status.Location}")}";
+        yield return $"  recovery key  {(status.RecoveryKeyName.Length > 0 ? status.RecoveryKeyName : "none")}";
+        yield return $"  data key      {status.DataKeyId}, {Age(now - DateTimeOffset.FromUnixTimeMilliseconds(status.DataKeyCreated))} old";
+        if (status.PlainFiles.Count > 0)
+            yield return $"  plain         {Some(status.PlainFiles)}";
+        if (status.OldKeyFiles.Count > 0)
+            yield return $"  old data key  {Some(status.OldKeyFiles)}";
+        if (status.Problem.Length > 0)
+            yield return $"  problem       {status.Problem}\n  fix           {status.Fix}";
+    }
+
+    private static string Some(IReadOnlyList<string> files) =>
+        string.Join(", ", files.Take(MostFilesShown)) + (files.Count > MostFilesShown ? $" and {files.Count - MostFilesShown} more" : "");
+
+    private static string Age(TimeSpan age) => age switch
+    {
+        { TotalDays: >= 2 } => $"{age.Days} days",
+        { TotalHours: >= 2 } => $"{(int)age.TotalHours} h",
+        { TotalMinutes: >= 2 } => $"{(int)age.TotalMinutes} min",
+        _ => $"{Math.Max((long)age.TotalSeconds, 0)} s", // The member's clock may be ahead.
+    };
+
+    private static void Write(Utf8JsonWriter json, MemberEncryption member)
+    {
+        json.WriteStartObject();
+        json.WriteString("name", member.Name);
+        json.WriteString("id", $"{member.Id:x}");
+        json.WriteString("state", member.State.ToString().ToLowerInvariant());
+        WriteUnlessEmpty("problem", member.Failure ?? member.Status?.Problem);
+        if (member.Status is { Location.Length: > 0 } status)
+        {
+            WriteUnlessEmpty("fix", status.Fix);
+            json.WriteString("key", status.KeyName);
+            json.WriteString("location", status.Location);
+            WriteUnlessEmpty("recoveryKey", status.RecoveryKeyName);
+            json.WriteString("dataKey", status.DataKeyId);
+            json.WriteString("dataKeyCreated", DateTimeOffset.FromUnixTimeMilliseconds(status.DataKeyCreated).UtcDateTime);
+            WriteList(json, "plainFiles", status.PlainFiles);
+            WriteList(json, "oldKeyFiles", status.OldKeyFiles);
+        }
+        json.WriteEndObject();
+
+        void WriteUnlessEmpty(string name, string? value)
+        {
+            if (!string.IsNullOrEmpty(value))
+                json.WriteString(name, value);
+        }
+    }
+
+    private static void WriteList(Utf8JsonWriter json, string name, IEnumerable<string> items)
+    {
+        json.WriteStartArray(name);
+        foreach (string item in items)
+            json.WriteStringValue(item);
+        json.WriteEndArray();
+    }
+}

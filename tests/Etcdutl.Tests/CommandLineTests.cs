@@ -5,7 +5,7 @@ namespace Etcdutl.Tests;
 public sealed class CommandLineTests
 {
     // 3.7's, which 3.5 does not have.
-    private const string Timeout = "      --timeout duration   time to wait to obtain a file lock on db file, 0 to block indefinitely (default 10s)\n";
+    private static readonly string[] s_newFlags = ["--encryption-key string", "--timeout duration"];
 
     [Theory]
     [InlineData("snapshot")]
@@ -20,8 +20,9 @@ public sealed class CommandLineTests
     {
         ToolResult ours = await Tool.RunAsync(line.Split(' '));
 
-        Assert.Contains(Timeout, ours.Output, StringComparison.Ordinal);
-        Assert.Equal(Tool.RunReal(line.Split(' ')), ours with { Output = ours.Output.Replace(Timeout, "", StringComparison.Ordinal) });
+        ToolResult real = Tool.RunReal(line.Split(' '));
+        Assert.All(s_newFlags, flag => Assert.Contains(flag, ours.Output, StringComparison.Ordinal));
+        Assert.Equal(real with { Output = WithoutNewFlags(real.Output) }, ours with { Output = WithoutNewFlags(ours.Output) });
     }
 
     [Theory]
@@ -35,10 +36,12 @@ public sealed class CommandLineTests
 
             Available Commands:
               archive        Reads the continuous backup that members write to --archive-url
+              audit          Reads the audit logs that members write to --audit-log-path
               backup         [legacy] offline backup of etcd directory
               bbolt          Inspects bbolt databases, page by page if they are damaged
               check          commands for checking properties
               completion     Generate completion script
+              decrypt        Decrypts a stopped member's data in place, or a snapshot into a copy
               defrag         Defragments the storage of the etcd
               dump           Prints what the files of a stopped member hold
               hash           hash computes the hash of db file.
@@ -52,9 +55,10 @@ public sealed class CommandLineTests
               version        Prints the version of etcdutl
 
             Flags:
-              -h, --help               help for etcdutl
-                  --timeout duration   time to wait to obtain a file lock on db file, 0 to block indefinitely (default 10s)
-              -w, --write-out string   set the output format (fields, json, protobuf, simple, table) (default "simple")
+                  --encryption-key string   keys of encrypted data, as the server's flag takes them (default: $ETCD_ENCRYPTION_KEY)
+              -h, --help                    help for etcdutl
+                  --timeout duration        time to wait to obtain a file lock on db file, 0 to block indefinitely (default 10s)
+              -w, --write-out string        set the output format (fields, json, protobuf, simple, table) (default "simple")
 
             Use "etcdutl [command] --help" for more information about a command.
 
@@ -74,7 +78,7 @@ public sealed class CommandLineTests
         Assert.Equal((1, ""), (ours.ExitCode, ours.Output));
         Assert.StartsWith($"Error: {complaint}\n", ours.Error, StringComparison.Ordinal);
         // Go says it a second time at the end.
-        Assert.Equal((1, ours.Error.Replace(Timeout, "", StringComparison.Ordinal) + $"Error: {complaint}\n"), (real.ExitCode, real.Error));
+        Assert.Equal((1, WithoutNewFlags(ours.Error + $"Error: {complaint}\n")), (real.ExitCode, WithoutNewFlags(real.Error)));
     }
 
     [Fact]
@@ -93,4 +97,11 @@ public sealed class CommandLineTests
     [InlineData("migrate|--t", "--target-version\n--timeout\n")]
     public async Task Complete_OffersWhatMayComeNext(string words, string candidates) =>
         Assert.Equal(candidates, (await Tool.RunAsync(["__complete", "--", .. words.Split('|')])).Output);
+
+    /// <summary>And without the padding of flags, which depends on the longest.</summary>
+    private static string WithoutNewFlags(string help) => string.Join('\n', help.Split('\n')
+        .Where(static line => !s_newFlags.Any(flag => line.Contains(flag, StringComparison.Ordinal)))
+        .Select(static line => line.TrimStart() is ['-', ..]
+            ? string.Join(' ', line.Split(' ', StringSplitOptions.RemoveEmptyEntries))
+            : line));
 }

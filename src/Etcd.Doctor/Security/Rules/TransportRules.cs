@@ -65,6 +65,8 @@ internal static class TransportRules
                 { ClientCertAuth: false } => Failed(
                     $"{flag} is not set; only {side.Flag("trusted-ca-file")} makes it ask for certificates",
                     Fixes.Set(report.Process, [side.Setting("client-cert-auth", "true")])),
+                var tls when tls.ListenUrls.FirstOrDefault(IsPlainText) is { } plain =>
+                    Failed($"{flag} is set, but has no effect on {plain}", RemovePlainText(cluster, report)),
                 _ => Passed($"{flag} is set"),
             },
             member => side.Of(member) switch

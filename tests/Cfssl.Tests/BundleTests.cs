@@ -6,9 +6,11 @@ namespace Cfssl.Tests;
 /// <summary>Bundles, against the original's.</summary>
 public sealed class BundleTests : IDisposable
 {
+    private static readonly PreparedFiles s_files = new();
+
     private readonly TempDirectory _folder = new();
 
-    public BundleTests()
+    public BundleTests() => s_files.Fill(_folder, () =>
     {
         Write("config.json", """
             {"signing":{"default":{"expiry":"9000h","usages":["signing","server auth"],"ocsp_url":"http://127.0.0.1:1/"},
@@ -24,7 +26,7 @@ public sealed class BundleTests : IDisposable
         Save("client", Issue("int", "client", """{"CN":"client"}"""));
         Write("full.pem", File.ReadAllText(P("leaf.pem")) + File.ReadAllText(P("int.pem")));
         Write("reversed.pem", File.ReadAllText(P("int.pem")) + File.ReadAllText(P("leaf.pem")));
-    }
+    });
 
     public void Dispose() => _folder.Dispose();
 

@@ -5,9 +5,11 @@ namespace Cfssl.Tests;
 /// <summary>Bad input: the same line on stderr and the same exit code as the original, nothing on stdout, and a hint.</summary>
 public sealed class ErrorTests : IDisposable
 {
+    private static readonly PreparedFiles s_files = new();
+
     private readonly TempDirectory _folder = new();
 
-    public ErrorTests()
+    public ErrorTests() => s_files.Fill(_folder, () =>
     {
         Write("ok.json", """{"CN":"x","hosts":["a.example"]}""");
         Write("ok-config.json", """{"signing":{"default":{"expiry":"1h","usages":["signing"]}}}""");
@@ -24,7 +26,7 @@ public sealed class ErrorTests : IDisposable
         RealTool.Run(openssl, legacy).Succeeded();
         string[] pkcs8 = ["pkcs8", "-topk8", "-in", _folder.Combine("ca-key.pem"), "-v2", "aes256", "-passout", "pass:secret", "-out", _folder.Combine("pkcs8-key.pem")];
         RealTool.Run(openssl, pkcs8).Succeeded();
-    }
+    });
 
     public void Dispose() => _folder.Dispose();
 

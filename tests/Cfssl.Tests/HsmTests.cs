@@ -7,6 +7,8 @@ public sealed class HsmTests : IDisposable
 {
     private const string Pin = "4711";
 
+    private static readonly PreparedFiles s_files = new();
+
     private readonly TempDirectory _folder = new();
     private readonly string _module;
     private readonly Dictionary<string, string> _environment;
@@ -15,26 +17,9 @@ public sealed class HsmTests : IDisposable
     {
         string util = RealTool.Require("softhsm2-util", "softhsm2");
         _module = new[] { "/usr/lib/softhsm/libsofthsm2.so", "/usr/lib/x86_64-linux-gnu/softhsm/libsofthsm2.so" }.First(File.Exists);
-        Directory.CreateDirectory(_folder.Combine("tokens"));
-        File.WriteAllText(_folder.Combine("softhsm2.conf"), $"directories.tokendir = {_folder.Combine("tokens")}\nobjectstore.backend = file\nlog.level = ERROR\n");
         _environment = new(StringComparer.Ordinal) { ["SOFTHSM2_CONF"] = _folder.Combine("softhsm2.conf"), ["HSM_PIN"] = Pin };
-        Softhsm(util, "--init-token", "--free", "--label", "ours", "--so-pin", "0815", "--pin", Pin);
-        Softhsm(util, "--init-token", "--free", "--label", "other", "--so-pin", "0815", "--pin", Pin);
-        foreach ((string name, string id, string key) in new[]
-        {
-            ("ec", "01", """{"algo":"ecdsa","size":256}"""), ("p384", "02", """{"algo":"ecdsa","size":384}"""), ("rsa", "03", """{"algo":"rsa","size":2048}"""),
-        })
-        {
-            string made = OurTool.CfsslWithInput($$"""{"CN":"{{name}} in hsm","key":{{key}}}""", "gencert", "-initca", "-").Succeeded().Output;
-            File.WriteAllText(_folder.Combine(name + ".pem"), CertificateFields.Member(made, "cert"));
-            File.WriteAllText(_folder.Combine(name + "-key.pem"), CertificateFields.Member(made, "key"));
-            string[] convert = ["pkcs8", "-topk8", "-nocrypt", "-in", _folder.Combine(name + "-key.pem"), "-out", _folder.Combine(name + "-p8.pem")];
-            RealTool.Run(RealTool.Require("openssl", "openssl"), convert).Succeeded();
-            Softhsm(util, "--import", _folder.Combine(name + "-p8.pem"), "--token", "ours", "--label", name, "--id", id, "--pin", Pin);
-            File.Delete(_folder.Combine(name + "-key.pem")); // From here on the key is in the token only.
-            File.Delete(_folder.Combine(name + "-p8.pem"));
-        }
-        File.WriteAllText(_folder.Combine("leaf.json"), """{"CN":"leaf","hosts":["leaf.example"]}""");
+        s_files.Fill(_folder, () => MakeTokens(util));
+        Configure();
     }
 
     public void Dispose() => _folder.Dispose();
@@ -104,6 +89,34 @@ public sealed class HsmTests : IDisposable
         Assert.Equal(1, result.ExitCode);
         Assert.Contains(expected, result.Error, StringComparison.Ordinal);
         Assert.Empty(result.Output);
+    }
+
+    private void Configure()
+    {
+        Directory.CreateDirectory(_folder.Combine("tokens"));
+        File.WriteAllText(_folder.Combine("softhsm2.conf"), $"directories.tokendir = {_folder.Combine("tokens")}\nobjectstore.backend = file\nlog.level = ERROR\n");
+    }
+
+    private void MakeTokens(string util)
+    {
+        Configure();
+        Softhsm(util, "--init-token", "--free", "--label", "ours", "--so-pin", "0815", "--pin", Pin);
+        Softhsm(util, "--init-token", "--free", "--label", "other", "--so-pin", "0815", "--pin", Pin);
+        foreach ((string name, string id, string key) in new[]
+        {
+            ("ec", "01", """{"algo":"ecdsa","size":256}"""), ("p384", "02", """{"algo":"ecdsa","size":384}"""), ("rsa", "03", """{"algo":"rsa","size":2048}"""),
+        })
+        {
+            string made = OurTool.CfsslWithInput($$"""{"CN":"{{name}} in hsm","key":{{key}}}""", "gencert", "-initca", "-").Succeeded().Output;
+            File.WriteAllText(_folder.Combine(name + ".pem"), CertificateFields.Member(made, "cert"));
+            File.WriteAllText(_folder.Combine(name + "-key.pem"), CertificateFields.Member(made, "key"));
+            string[] convert = ["pkcs8", "-topk8", "-nocrypt", "-in", _folder.Combine(name + "-key.pem"), "-out", _folder.Combine(name + "-p8.pem")];
+            RealTool.Run(RealTool.Require("openssl", "openssl"), convert).Succeeded();
+            Softhsm(util, "--import", _folder.Combine(name + "-p8.pem"), "--token", "ours", "--label", name, "--id", id, "--pin", Pin);
+            File.Delete(_folder.Combine(name + "-key.pem")); // From here on the key is in the token only.
+            File.Delete(_folder.Combine(name + "-p8.pem"));
+        }
+        File.WriteAllText(_folder.Combine("leaf.json"), """{"CN":"leaf","hosts":["leaf.example"]}""");
     }
 
     private string[] Flags(string key, string pin) =>

@@ -9,15 +9,17 @@ namespace Cfssl.Tests;
 /// <summary>CRLs, OCSP and the certificate database, judged by openssl and shared with the original.</summary>
 public sealed class RevocationTests : IDisposable
 {
+    private static readonly PreparedFiles s_files = new();
+
     private readonly TempDirectory _folder = new();
     private readonly string _openssl = RealTool.Require("openssl", "openssl");
 
-    public RevocationTests()
+    public RevocationTests() => s_files.Fill(_folder, () =>
     {
         MakeCa("ca", """{"CN":"crl ca","names":[{"O":"o"}]}""");
         MakeCa("rsa", """{"CN":"rsa ca","key":{"algo":"rsa","size":2048}}""");
         Write("config.json", """{"signing":{"default":{"expiry":"10h","usages":["signing","ocsp signing"]}}}""");
-    }
+    });
 
     public void Dispose() => _folder.Dispose();
 

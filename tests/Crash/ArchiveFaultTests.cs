@@ -12,7 +12,8 @@ using Etcd.TestKit;
 
 namespace Crash;
 
-/// <summary>Three members archive to MinIO while they and it suffer faults. Exported revisions must be what the watchers saw.</summary>
+/// <summary>Three members encrypt, rotate their keys and archive to MinIO while they and it suffer faults. Exported revisions must be what
+/// the watchers saw.</summary>
 public sealed class ArchiveFaultTests(ITestOutputHelper output)
 {
     private const int Members = 3, Clients = 6, ProgressAfterRepair = 60, FaultsPerOutage = 5;
@@ -22,6 +23,7 @@ public sealed class ArchiveFaultTests(ITestOutputHelper output)
 
     private readonly Random _random = new(RunLength.Seed);
     private readonly SortedDictionary<long, Change> _history = [];
+    private readonly List<string> _environment = [];
 
     private static bool IsLong => RunLength.Soak > TimeSpan.Zero;
 
@@ -34,36 +36,42 @@ public sealed class ArchiveFaultTests(ITestOutputHelper output)
             Members, Programs.Ours, HostKind.OwnDiskAndClock, "--snapshot-count", "500", "--max-wals", "1", "--max-snapshots", "1",
             "--bcrypt-cost", "4", "--archive-url", s_url, "--archive-base-interval", "1m", "--archive-proof-interval", "45s");
         await using RealS3 minio = await RealS3.StartMinioAsync(IPAddress.Parse(cluster.Network.Address(TestNetwork.Clients)));
+        cluster.Encrypt();
         await cluster.StartAllAsync(minio.Environment);
+        _environment.AddRange(minio.Environment.Select(static each => $"{each.Key}={each.Value}"));
+        _environment.Add($"ETCD_ENCRYPTION_KEY={cluster.EncryptionKey}");
         using var folder = new TempDirectory();
         string file = folder.Combine("export.db");
         await cluster.EnableAuthenticationAsync();
-        await WaitForRevisionAsync(minio, 1, file, cluster);
+        await WaitForRevisionAsync(1, file, cluster);
 
         await StrikeAsync(cluster, minio);
 
         long last = _history.Keys.Last();
-        await WaitForRevisionAsync(minio, last, file, cluster);
-        output.WriteLine(Etcdutl(minio, "archive", "list", s_url).Succeeded().Output);
-        Etcdutl(minio, "archive", "verify", s_url).Succeeded();
+        await WaitForRevisionAsync(last, file, cluster);
+        output.WriteLine(Etcdutl("archive", "list", s_url).Succeeded().Output);
+        Etcdutl("archive", "verify", s_url).Succeeded();
         for (int exports = IsLong ? 100 : 2; exports > 0; exports--)
         {
             long revision = _random.NextInt64(2, last + 1);
-            Export(minio, revision, file).Succeeded();
-            Assert.Equal(RecordedAt(revision), KeysIn(file));
+            Export(revision, file).Succeeded();
+            string plain = folder.Combine($"plain-{exports}.db");
+            Etcdutl("decrypt", file, plain).Succeeded();
+            Assert.Equal(RecordedAt(revision), KeysIn(plain));
+            File.Delete(plain);
         }
         Assert.All(cluster.Members, static member => Assert.DoesNotContain("failed its proof", member.Log, StringComparison.Ordinal));
     }
 
-    private static ToolResult Etcdutl(RealS3 minio, params string[] arguments) => RealTool.Run(
-        "/usr/bin/env", [.. minio.Environment.Select(static each => $"{each.Key}={each.Value}"), OurProgram.Path("etcdutl"), .. arguments]);
+    private ToolResult Etcdutl(params string[] arguments) =>
+        RealTool.Run("/usr/bin/env", [.. _environment, OurProgram.Path("etcdutl"), .. arguments]);
 
-    private static ToolResult Export(RealS3 minio, long revision, string file) =>
-        Etcdutl(minio, "archive", "export", s_url, file, "--rev", revision.ToString(CultureInfo.InvariantCulture));
+    private ToolResult Export(long revision, string file) =>
+        Etcdutl("archive", "export", s_url, file, "--rev", revision.ToString(CultureInfo.InvariantCulture));
 
-    private static async Task WaitForRevisionAsync(RealS3 minio, long revision, string file, TestCluster cluster)
+    private async Task WaitForRevisionAsync(long revision, string file, TestCluster cluster)
     {
-        for (var waited = Stopwatch.StartNew(); Export(minio, revision, file) is { ExitCode: not 0 } failed; await Task.Delay(300))
+        for (var waited = Stopwatch.StartNew(); Export(revision, file) is { ExitCode: not 0 } failed; await Task.Delay(300))
             Assert.True(waited.Elapsed < s_limit, $"{failed}\n{cluster.Logs}");
     }
 

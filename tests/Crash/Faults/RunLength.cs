@@ -14,6 +14,9 @@ internal static class RunLength
     /// <summary><c>ETCD_CRASH_SEED</c>: which faults, in which order.</summary>
     public static int Seed { get; } = Read("ETCD_CRASH_SEED", 1);
 
+    /// <summary><c>ETCD_CRASH_ENCRYPTS=1</c>: every cluster encrypts, and rotates its keys.</summary>
+    public static bool Encrypts { get; } = Read("ETCD_CRASH_ENCRYPTS", 0) == 1;
+
     /// <summary><c>ETCD_CRASH_POINTS</c>: only these fail points, separated by commas; empty: as many as <see cref="Rounds"/> says.</summary>
     public static IReadOnlySet<string> FailPoints { get; } =
         (Environment.GetEnvironmentVariable("ETCD_CRASH_POINTS") ?? "").Split(',', StringSplitOptions.RemoveEmptyEntries).ToHashSet(StringComparer.Ordinal);

@@ -6,7 +6,7 @@ using Etcd.Protocol.Rpc;
 namespace Crash.History;
 
 /// <summary>Looks after the cluster, and so makes the rarer paths of a server run: compaction, defragmentation, alarms, leases, changes
-/// of members, streams.</summary>
+/// of members and of data keys, streams.</summary>
 /// <param name="oldestNeeded">Revision up to which every watcher has seen all changes.</param>
 internal sealed class Operator(TestCluster cluster, Func<long> oldestNeeded)
 {
@@ -64,6 +64,8 @@ internal sealed class Operator(TestCluster cluster, Func<long> oldestNeeded)
             await client.Kv.CompactAsync(oldest, isPhysical: turn % 2 == 0, limit);
         if (turn % 4 == 0)
             await client.Maintenance.DefragmentAsync(member.Endpoint, limit);
+        if (turn % 8 == 1 && cluster.EncryptionKey is not null)
+            await client.Maintenance.RotateEncryptionKeyAsync(member.Endpoint, limit);
         if (turn % 4 == 2)
             await UpdateMemberAsync(client, member, limit);
         long lease = (await client.Lease.GrantAsync(2, 0, limit)).ID;

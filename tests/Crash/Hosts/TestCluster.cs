@@ -1,4 +1,6 @@
 using System.Diagnostics;
+using System.Security.Cryptography;
+using Crash.Faults;
 using Etcd.Client;
 using Etcd.Protocol.Auth;
 using Etcd.Protocol.Rpc;
@@ -25,6 +27,8 @@ internal sealed class TestCluster : IDisposable
         Members = [.. Enumerable.Range(0, size).Select(host => NewMember(host, hosts))];
         if (program == Programs.OursWithFailPoints)
             _environment["GOFAIL_HTTP"] = $":{MemberProcess.FailPointPort}";
+        if (RunLength.Encrypts)
+            Encrypt();
     }
 
     /// <summary>May read and write every key, once <see cref="EnableAuthenticationAsync"/> has been called.</summary>
@@ -32,6 +36,9 @@ internal sealed class TestCluster : IDisposable
 
     /// <summary>Whether clients have to say who they are.</summary>
     public bool Authenticates { get; private set; }
+
+    /// <summary>As <c>--encryption-key</c> takes it; null if the members do not encrypt.</summary>
+    public string? EncryptionKey => _environment.GetValueOrDefault("ETCD_ENCRYPTION_KEY");
 
     public IReadOnlyList<MemberProcess> Members { get; }
 
@@ -61,6 +68,14 @@ internal sealed class TestCluster : IDisposable
 
     /// <summary>Makes the hosts, for a test that has to start something on their network before the members.</summary>
     public static TestCluster Prepare(int size, string program, HostKind hosts, params string[] flags) => new(size, program, hosts, flags);
+
+    /// <summary>For all later starts.</summary>
+    public void Encrypt()
+    {
+        string path = _folder.Combine("encryption.key");
+        File.WriteAllText(path, RandomNumberGenerator.GetHexString(64));
+        _environment["ETCD_ENCRYPTION_KEY"] = $"file:{path}";
+    }
 
     /// <param name="environment">For this start and all later ones.</param>
     public async Task StartAllAsync(IEnumerable<KeyValuePair<string, string>> environment)

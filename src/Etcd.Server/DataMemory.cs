@@ -1,9 +1,7 @@
 using Etcd.Foundation.Memory;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
-using Etcd.Store.Auth;
-using Etcd.Store.Lease;
-using Etcd.Store.Mvcc;
+using Etcd.Store;
 using Etcd.Store.V2;
 
 namespace Etcd.Server;
@@ -20,15 +18,13 @@ internal sealed class DataMemory
     /// <summary>Of the heap: what the state may take with the v2 history, and together with those copies.</summary>
     private const double WithHistory = 0.5, WithDocuments = 0.75;
 
-    private readonly MvccStore _kv;
-    private readonly Lessor _leases;
-    private readonly AuthStore _auth;
+    private readonly StoreRooms _rooms;
     private readonly V2Store _v2;
     private readonly MemoryAccountant _memory;
 
     public DataMemory(StoreRooms rooms, MemoryAccountant memory)
     {
-        (_kv, _leases, _auth, _v2, _memory) = (rooms.Mvcc, rooms.Leases, rooms.Auth, rooms.V2, memory);
+        (_rooms, _v2, _memory) = (rooms, rooms.V2, memory);
         memory.Follow(MemoryUse.State, () => Bytes);
         memory.Follow(MemoryUse.Log, _v2.CountHistoryBytes);
         memory.Follow(MemoryUse.Backlog, () => _v2.UnreadBytes);
@@ -37,7 +33,7 @@ internal sealed class DataMemory
     public bool IsFull => !_memory.Fits(MemoryUse.State, Bytes);
 
     // Without the history of the v2 store, which grows by deleting. With the end of the largest lease, which nobody can reject.
-    public long Bytes => _kv.IndexBytes + _leases.Bytes + _kv.CopyBytesFor(_leases.MostKeys) + _auth.Bytes + _v2.TreeBytes;
+    public long Bytes => _rooms.Bytes + _rooms.Mvcc.CopyBytesFor(_rooms.Leases.MostKeys);
 
     /// <returns>Null if there is room for it.</returns>
     public EtcdError? RefusalOf(Request v2Request)

@@ -31,6 +31,7 @@ using Etcd.Server.Tokens;
 using Etcd.Server.V2;
 using Etcd.Server.Versions;
 using Etcd.Server.Workers;
+using Etcd.Store;
 using Etcd.Store.Alarms;
 using Etcd.Store.Apply;
 using Etcd.Store.Auth;

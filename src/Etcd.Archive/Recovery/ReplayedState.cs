@@ -3,6 +3,7 @@ using Etcd.Encryption;
 using Etcd.Foundation.Files;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Raft;
+using Etcd.Store;
 using Etcd.Store.Alarms;
 using Etcd.Store.Apply;
 using Etcd.Store.Auth;
@@ -22,6 +23,7 @@ public sealed class ReplayedState : IDisposable
     private const int CompactionBatchRecords = 100_000;
 
     private readonly BatchingBackend _backend;
+    private readonly StoreRooms _rooms;
     private readonly StateMachine _machine;
 
     internal ReplayedState(
@@ -31,12 +33,11 @@ public sealed class ReplayedState : IDisposable
         _backend = BatchingBackend.Open(files, path, new BackendOptions { MaxPendingBytes = () => pendingBytes, Keys = keys }, clock);
         try
         {
-            V2.Recover(v2Document);
-            Leases = new Lessor(_backend, new LessorOptions { MinimumTtlSeconds = start.MinimumLeaseSeconds });
-            Kv = MvccStore.Open(_backend, Leases, new MvccOptions { CompactionBatchLimit = CompactionBatchRecords });
-            Auth = new AuthStore(_backend, new NoTokens(), Bcrypt.DefaultCost);
-            Alarms = new AlarmStore(_backend);
-            Cluster = new Cluster(_backend, V2, start.MaxLearners);
+            var v2 = new V2Store();
+            v2.Recover(v2Document);
+            _rooms = StoreRooms.Open(
+                _backend, v2, new LessorOptions { MinimumTtlSeconds = start.MinimumLeaseSeconds },
+                new MvccOptions { CompactionBatchLimit = CompactionBatchRecords }, new NoTokens(), Bcrypt.DefaultCost, start.MaxLearners);
             Cluster.Load(Cluster.ChooseSource(_backend));
             _machine = new StateMachine(Kv, Leases, Auth, Cluster, V2, Alarms, new StateMachineOptions { LocalMemberId = 0 });
         }
@@ -53,19 +54,19 @@ public sealed class ReplayedState : IDisposable
     /// <summary>What the file is encrypted with; null if it is plain.</summary>
     public DataKey? Key => _backend.Key;
 
-    public MvccStore Kv { get; }
+    public MvccStore Kv => _rooms.Mvcc;
 
-    public Lessor Leases { get; }
+    public Lessor Leases => _rooms.Leases;
 
-    public AuthStore Auth { get; }
+    public AuthStore Auth => _rooms.Auth;
 
-    public AlarmStore Alarms { get; }
+    public AlarmStore Alarms => _rooms.Alarms;
 
-    public Cluster Cluster { get; }
+    public Cluster Cluster => _rooms.Cluster;
 
-    public V2Store V2 { get; } = new();
+    public V2Store V2 => _rooms.V2;
 
-    internal long Bytes => Kv.IndexBytes + Leases.Bytes + Auth.Bytes + V2.TreeBytes + V2.CountHistoryBytes();
+    internal long Bytes => _rooms.Bytes + V2.CountHistoryBytes();
 
     public void Dispose()
     {

@@ -8,6 +8,7 @@ using Etcd.Server.Proposals;
 using Etcd.Server.Reads;
 using Etcd.Server.Snapshots;
 using Etcd.Server.Workers;
+using Etcd.Store;
 using Etcd.Store.Apply;
 using Etcd.Store.Backend;
 using Etcd.Store.Mvcc;

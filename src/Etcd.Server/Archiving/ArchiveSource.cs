@@ -2,6 +2,7 @@ using Etcd.Archive.Format;
 using Etcd.Protocol.Errors;
 using Etcd.Server.Applying;
 using Etcd.Server.Loop;
+using Etcd.Store;
 
 namespace Etcd.Server.Archiving;
 

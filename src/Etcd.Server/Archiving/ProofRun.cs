@@ -5,6 +5,7 @@ using Etcd.Archive.Recovery;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Memory;
+using Etcd.Store;
 using Etcd.Store.Mvcc;
 
 namespace Etcd.Server.Archiving;

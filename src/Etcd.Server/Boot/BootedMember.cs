@@ -1,5 +1,6 @@
 using Etcd.Protocol.Raft;
 using Etcd.Raft;
+using Etcd.Store;
 using Etcd.Store.Membership;
 using Etcd.Wal;
 using Etcd.Wal.Snapshots;

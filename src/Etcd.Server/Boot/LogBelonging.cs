@@ -1,6 +1,7 @@
 using System.Globalization;
 using Etcd.Foundation.Files;
 using Etcd.Protocol.Raft;
+using Etcd.Store;
 using Etcd.Store.Backend;
 using Etcd.Wal;
 

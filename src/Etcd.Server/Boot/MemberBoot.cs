@@ -9,7 +9,7 @@ using Etcd.Server.Encrypting;
 using Etcd.Server.Loop;
 using Etcd.Server.Peers;
 using Etcd.Server.Storage;
-using Etcd.Store.Alarms;
+using Etcd.Store;
 using Etcd.Store.Auth;
 using Etcd.Store.Backend;
 using Etcd.Store.Lease;
@@ -351,17 +351,16 @@ internal sealed class MemberBoot(
         var v2 = new V2Store(memory);
         if (v2Json is { } json)
             v2.Recover(json);
-        var leases = new Lessor(backend, new LessorOptions { MinimumTtlSeconds = options.MinimumLeaseSeconds, ExpiredRetryInterval = options.RequestTimeout, Granted = observer.LeaseGranted });
-        MvccStore mvcc = MvccStore.Open(backend, leases, new MvccOptions
+        var leases = new LessorOptions
         {
-            CompactionBatchLimit = options.CompactionBatchLimit,
-            Memory = memory,
-        });
-        var auth = new AuthStore(backend, tokens, options.BcryptCost);
-        var alarms = new AlarmStore(backend);
-        var cluster = new Cluster(backend, v2, options.MaxLearners);
-        cluster.Load(source);
-        return new StoreRooms(backend, mvcc, leases, auth, cluster, v2, alarms);
+            MinimumTtlSeconds = options.MinimumLeaseSeconds,
+            ExpiredRetryInterval = options.RequestTimeout,
+            Granted = observer.LeaseGranted,
+        };
+        var keys = new MvccOptions { CompactionBatchLimit = options.CompactionBatchLimit, Memory = memory };
+        var rooms = StoreRooms.Open(backend, v2, leases, keys, tokens, options.BcryptCost, options.MaxLearners);
+        rooms.Cluster.Load(source);
+        return rooms;
     }
 
     /// <summary>Two members with the same id would both vote under it. Go's etcd starts on the data of any member.</summary>

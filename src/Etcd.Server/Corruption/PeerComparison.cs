@@ -1,5 +1,6 @@
 using Etcd.Protocol.Errors;
 using Etcd.Server.Peers;
+using Etcd.Store;
 using Etcd.Store.Membership;
 using Etcd.Store.Mvcc;
 

@@ -4,6 +4,7 @@ using Etcd.Server.Capabilities;
 using Etcd.Server.Leases;
 using Etcd.Server.Loop;
 using Etcd.Server.Membership;
+using Etcd.Store;
 using Etcd.Store.Membership;
 using Etcd.Store.Mvcc;
 

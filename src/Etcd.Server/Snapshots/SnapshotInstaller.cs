@@ -3,6 +3,7 @@ using Etcd.Foundation.FailPoints;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Protocol.Raft;
+using Etcd.Store;
 using Etcd.Store.Apply;
 using Etcd.Store.Membership;
 using Etcd.Wal.Snapshots;

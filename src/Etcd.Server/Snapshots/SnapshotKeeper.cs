@@ -5,6 +5,7 @@ using Etcd.Protocol.Raft;
 using Etcd.Raft;
 using Etcd.Server.Loop;
 using Etcd.Server.Storage;
+using Etcd.Store;
 using Etcd.Store.V2;
 using Etcd.Wal;
 using Etcd.Wal.Snapshots;

@@ -6,6 +6,7 @@ using Etcd.Server.Capabilities;
 using Etcd.Server.Feed;
 using Etcd.Server.Loop;
 using Etcd.Server.Peers;
+using Etcd.Store;
 using Etcd.Store.Backend;
 
 namespace Etcd.Server.Snapshots;

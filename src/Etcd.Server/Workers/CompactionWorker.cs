@@ -1,6 +1,7 @@
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Threading;
 using Etcd.Server.Applying;
+using Etcd.Store;
 using Etcd.Store.Backend;
 using Etcd.Store.Mvcc;
 

@@ -2,6 +2,7 @@ using Etcd.Foundation.Logging;
 using Etcd.Protocol.Rpc;
 using Etcd.Server.Loop;
 using Etcd.Server.Proposals;
+using Etcd.Store;
 using Etcd.Store.Apply;
 
 namespace Etcd.Server.Workers;

@@ -15,6 +15,7 @@ using Etcd.Server.Storage;
 using Etcd.Server.Tokens;
 using Etcd.Server.V2;
 using Etcd.Server.Versions;
+using Etcd.Store;
 
 namespace Etcd.Server.Workers;
 

@@ -12,6 +12,7 @@ using Etcd.Server.Reads;
 using Etcd.Server.Snapshots;
 using Etcd.Server.Storage;
 using Etcd.Server.Tests.Crashes;
+using Etcd.Store;
 using Etcd.Store.Apply;
 using Etcd.Store.Backend;
 using Etcd.Store.Membership;

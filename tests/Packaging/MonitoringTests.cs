@@ -32,11 +32,13 @@ public sealed partial class MonitoringTests : IDisposable
         int[] clients = [Ports.Next(), Ports.Next(), Ports.Next()], peers = [Ports.Next(), Ports.Next(), Ports.Next()];
         string cluster = string.Join(',', peers.Select(static (port, index) => $"m{index}=http://127.0.0.1:{port}"));
         var members = new Process[clients.Length];
+        await File.WriteAllTextAsync(_servers.File("key"), $"{1:x64}", TestContext.Current.CancellationToken);
         for (int index = 0; index < clients.Length; index++)
         {
             string client = $"http://127.0.0.1:{clients[index]}", peer = $"http://127.0.0.1:{peers[index]}";
             members[index] = _servers.Start(OurProgram.Path("etcd"), "--name", $"m{index}", "--data-dir", _servers.File($"m{index}"), "--listen-client-urls", client, "--advertise-client-urls", client,
                 "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer, "--initial-cluster", cluster, "--log-level", "error",
+                "--audit-log-path", _servers.File($"audit{index}.log"), "--encryption-key", $"file:{_servers.File("key")}",
                 "--archive-url", $"file://{Directory.CreateDirectory(_servers.File("archive")).FullName}");
         }
         int port = Ports.Next();

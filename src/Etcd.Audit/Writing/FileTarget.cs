@@ -94,9 +94,10 @@ internal sealed class FileTarget(IFileSystem files, AuditOptions options, TimePr
             using IFile named = files.OpenFile(options.Path, FileOpenMode.Read);
             return named.Length == _length;
         }
-        catch (IOException)
+        catch (IOException problem)
         {
-            return true; // Clients may have taken all file descriptors, and the open file still works.
+            // Clients may have taken all file descriptors, and the open file still works then.
+            return problem is not (FileNotFoundException or DirectoryNotFoundException);
         }
     }
 

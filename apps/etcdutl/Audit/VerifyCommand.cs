@@ -84,7 +84,8 @@ internal static class VerifyCommand
         {
             string folder = ArchivedCheckpoints.FolderOf(chain);
             // The member may replace the newest between the listing and the read.
-            foreach (string name in (await store.ListAsync(folder, cancellationToken)).Reverse().Where(static name => name.All(char.IsAsciiDigit)))
+            foreach (string name in (await store.ListAsync(folder, cancellationToken)).Reverse()
+                .Where(static name => name.All(char.IsAsciiDigit)))
             {
                 if (await store.ReadAsync($"{folder}/{name}", ArchivedCheckpoints.MaxBytes, cancellationToken) is not { } bytes)
                     continue;
@@ -97,7 +98,8 @@ internal static class VerifyCommand
     }
 
     private static AuditLine Parse(ReadOnlySpan<byte> bytes, string source) =>
-        AuditLine.Parse(bytes[(bytes.StartsWith("\ufeff"u8) ? 3 : 0)..].Trim("\r\n "u8)) is { IsCheckpoint: true } line && line.HasValidSignature()
+        AuditLine.Parse(bytes[(bytes.StartsWith("\ufeff"u8) ? 3 : 0)..].Trim("\r\n "u8)) is { IsCheckpoint: true } line
+            && line.HasValidSignature()
             ? line
             : throw new AuditException($"{source} is not a checkpoint with a valid signature", "use an unchanged copy of one signed line");
 }

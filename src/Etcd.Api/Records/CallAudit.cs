@@ -19,7 +19,8 @@ internal sealed class CallAudit(AuditLog log, TimeProvider clock) : IRecordListe
 
     public void Register(MetricRegistry registry)
     {
-        registry.AddSampledCounter("etcd_audit_lines_total", "Lines that the member has written to its audit log.", () => log.Status.WrittenLines);
+        registry.AddSampledCounter("etcd_audit_lines_total",
+            "Lines that the member has written to its audit log.", () => log.Status.WrittenLines);
         registry.AddSampledCounter(
             "etcd_audit_lost_lines_total", "Lines that the audit log lacks; after a crash, an upper bound.", () => log.Status.LostLines);
         registry.AddSampledGauge(
@@ -29,7 +30,8 @@ internal sealed class CallAudit(AuditLog log, TimeProvider clock) : IRecordListe
     public void Recorded(in CallRecord record)
     {
         bool isRejected = record.IsRejected;
-        if (ReferenceEquals(record.Call.RecordedAs, record.Verb.Name) || !log.Policy.MayRecord(record.Verb, record.Call.Caller?.Name, isRejected))
+        if (ReferenceEquals(record.Call.RecordedAs, record.Verb.Name)
+            || !log.Policy.MayRecord(record.Verb, record.Call.Caller?.Name, isRejected))
             return;
         AuditEvent happened = EventOf(record);
         happened.End(record.Code, record.Status.Message);

@@ -32,7 +32,8 @@ public readonly ref struct CallRecord(Call call, Verb verb, GrpcStatus status)
     /// <summary>In plain HTTP, the nearest to its status.</summary>
     public StatusCode Code => status.IsOk && call.HttpStatus is { } sent ? HttpResults.CodeOf(sent) : status.Code;
 
-    /// <summary>It failed, and not because its client left or a key or revision was not there. A health check that fails has answered.</summary>
+    /// <summary>It failed, and not because its client left or a key or revision was not there. A health check that fails has
+    /// answered.</summary>
     public bool IsRejected =>
         Code is not (StatusCode.Ok or StatusCode.Canceled or StatusCode.DeadlineExceeded or StatusCode.NotFound or StatusCode.OutOfRange)
         && verb != Verbs.Health && status != EtcdError.Stopped;

@@ -25,7 +25,8 @@ public sealed class AuditLine
 
     public long Sequence { get; }
 
-    public DateTimeOffset Time => Find("time", JsonValueKind.String) is { } text && text.TryGetDateTimeOffset(out var time) ? time : default;
+    public DateTimeOffset Time =>
+        Find("time", JsonValueKind.String) is { } text && text.TryGetDateTimeOffset(out var time) ? time : default;
 
     public string Verb => Text("verb");
 
@@ -104,7 +105,8 @@ public sealed class AuditLine
             && Convert.FromHexString(text, value, out _, out _) == OperationStatus.Done ? value : null;
     }
 
-    private static string TextOf(JsonElement parent, string name) => parent.TryGetProperty(name, out JsonElement value) ? TextOf(value) : "";
+    private static string TextOf(JsonElement parent, string name) =>
+        parent.TryGetProperty(name, out JsonElement value) ? TextOf(value) : "";
 
     private static string TextOf(JsonElement value) => value.ValueKind == JsonValueKind.String ? value.GetString()! : "";
 

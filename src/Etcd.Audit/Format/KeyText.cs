@@ -11,7 +11,8 @@ public static class KeyText
     internal const int MaxGrowth = 5;
 
     private static readonly SearchValues<byte> s_plain =
-        SearchValues.Create([.. Enumerable.Range(' ', '~' - ' ' + 1).Where(static c => c is not ('"' or '\\')).Select(static c => (byte)c)]);
+        SearchValues.Create([.. Enumerable.Range(' ', '~' - ' ' + 1).Where(static c => c is not ('"' or '\\'))
+            .Select(static c => (byte)c)]);
 
     /// <summary>The bytes that a string of a line stands for.</summary>
     public static byte[] ToBytes(string text) => ToBytes(Encoding.UTF8.GetBytes(text));

@@ -18,7 +18,8 @@ public sealed class AuditPolicy(IEnumerable<PolicyRule> rules)
     {
         foreach (PolicyRule rule in _rules)
         {
-            if (rule.MatchesCall(verb, user, isRejected) && (subject is null ? rule.Records || rule.Prefixes is null : rule.MatchesKeys(subject)))
+            if (rule.MatchesCall(verb, user, isRejected)
+                && (subject is null ? rule.Records || rule.Prefixes is null : rule.MatchesKeys(subject)))
                 return rule.Records;
         }
         return isRejected || verb.Kind == VerbKind.Change;

@@ -45,12 +45,14 @@ public sealed record AuditSearch
         return new SearchResult(WithoutCopies(matches), older, unreadable, lost);
     }
 
-    /// <summary>Every member records some entries. Of one entry, the lines of the member that took the call are kept, or the first's.</summary>
+    /// <summary>Every member records some entries. Of one entry, the lines of the member that took the call are kept, or the
+    /// first's.</summary>
     private static SearchMatch[] WithoutCopies(SearchMatch[] matches)
     {
         var members = matches.Select(static match => match.Line).Where(static line => line.Index != 0).GroupBy(EntryOf).ToDictionary(
             static lines => lines.Key, static lines => lines.OrderBy(static line => line.Text("stage") != "").First().Text("member"));
-        return [.. matches.Where(match => match.Line.Text("stage") != "applied" || members[EntryOf(match.Line)] == match.Line.Text("member"))];
+        return [.. matches.Where(match => match.Line.Text("stage") != "applied"
+            || members[EntryOf(match.Line)] == match.Line.Text("member"))];
 
         static (ulong, long, string) EntryOf(AuditLine line) => (line.Index, line.Number("revision"), line.Verb);
     }
@@ -69,7 +71,8 @@ public sealed record AuditSearch
     }
 
     private static IEnumerable<string> NamesOf(AuditLine line) =>
-        [line.Text("user"), line.Text("certificate"), .. line.Details.Where(static each => each.Name == "user").Select(static each => each.Value)];
+        [line.Text("user"), line.Text("certificate"),
+            .. line.Details.Where(static each => each.Name == "user").Select(static each => each.Value)];
 
     private static ReadOnlySpan<byte> Cut(byte[] wanted) => wanted.AsSpan(0, Math.Min(wanted.Length, Subject.MaxKeyBytes));
 

@@ -26,7 +26,8 @@ public sealed class ChainVerifier
     {
         var verifier = new ChainVerifier(kept);
         var heads = files.Select(static file => (File: file, Head: file.Read().Select(static each => each.Line).FirstOrDefault(IsSigned)));
-        foreach (var chain in heads.GroupBy(static file => file.Head?.Chain).OrderBy(static chain => chain.Min(static file => file.Head?.Time)))
+        foreach (var chain in heads.GroupBy(static file => file.Head?.Chain)
+            .OrderBy(static chain => chain.Min(static file => file.Head?.Time)))
         {
             foreach ((AuditFile file, AuditLine? head) in chain.OrderBy(static file => file.Head?.Sequence))
                 verifier.Read(file, head);
@@ -91,8 +92,8 @@ public sealed class ChainVerifier
         return missing == 0 ? $"{last.Place}: this line (seq {last.Sequence}) or the next was edited"
             : missing < 0 ? $"{place}: seq {line.Sequence} follows seq {last.Sequence}: lines were reordered or repeated"
             : chain.HasJunk && missing == 1 ? null
-            : $"{place}: {(missing == 1 ? $"seq {last.Sequence + 1} is" : $"seq {last.Sequence + 1} to {line.Sequence - 1} are")} missing before "
-                + (place.File == last.Place.File ? "this line" : $"this file, after {last.Place.File}");
+            : $"{place}: {(missing == 1 ? $"seq {last.Sequence + 1} is" : $"seq {last.Sequence + 1} to {line.Sequence - 1} are")} "
+                + (place.File == last.Place.File ? "missing before this line" : $"missing before this file, after {last.Place.File}");
     }
 
     /// <summary>The member says that it has continued from an earlier line, so what came since is not a sign of tampering.</summary>

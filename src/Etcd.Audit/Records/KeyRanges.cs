@@ -1,6 +1,7 @@
 namespace Etcd.Audit.Records;
 
-/// <summary>Compares a key or range, as a request gives it, with a prefix or a key. An empty end means one key, a zero byte no end.</summary>
+/// <summary>Compares a key or range, as a request gives it, with a prefix or a key. An empty end means one key, a zero byte no
+/// end.</summary>
 internal static class KeyRanges
 {
     public static bool Contains(ReadOnlySpan<byte> key, ReadOnlySpan<byte> end, ReadOnlySpan<byte> wanted) =>

@@ -54,7 +54,8 @@ public static class Verbs
     public static Verb AlarmList { get; } = Probe("alarm.list");
 
     public static Verb AlarmChange { get; } = Change(
-        "alarm.change", Choice(1, Detail.Action, "get", "raise", "disarm"), Member(2), Choice(3, Detail.Type, "NONE", "NOSPACE", "CORRUPT"));
+        "alarm.change", Choice(1, Detail.Action, "get", "raise", "disarm"), Member(2),
+        Choice(3, Detail.Type, "NONE", "NOSPACE", "CORRUPT"));
 
     public static Verb Status { get; } = Probe("status");
 

@@ -71,7 +71,8 @@ public sealed class AuditLog : IDisposable
     public AuditLine? LastCheckpoint => _writer.Saved;
 
     public AuditStatus Status => new(
-        _options.Path, AuditOptions.ModeNames[(int)Mode], Policy != AuditPolicy.Default, _options.MaxBytes, _options.MaxBackups, _options.MaxAgeDays)
+        _options.Path, AuditOptions.ModeNames[(int)Mode], Policy != AuditPolicy.Default,
+        _options.MaxBytes, _options.MaxBackups, _options.MaxAgeDays)
     {
         WrittenLines = _writer.WrittenLines,
         LostLines = _queue.LostLines,
@@ -87,7 +88,8 @@ public sealed class AuditLog : IDisposable
         SigningKey? key = null;
         try
         {
-            key = Explain(() => state.OpenKey(options.SigningKeyFile), "read or make the audit signing key", "let this user read and write it");
+            key = Explain(() => state.OpenKey(options.SigningKeyFile),
+                "read or make the audit signing key", "let this user read and write it");
             string folder = Path.GetDirectoryName(Path.GetFullPath(options.Path))!;
             string fix = $"give each member a regular file of its own (or - for standard output), and let this user write to {folder}";
             Explain(() => file?.Reopen(), $"open the audit log {options.Path}", fix);
@@ -241,7 +243,9 @@ public sealed class AuditLog : IDisposable
     {
         if (Interlocked.Exchange(ref _problem, problem) is null)
         {
-            string effect = Mode == AuditMode.BlockingStrict ? "requests that need a line are rejected" : "lines are lost when its queue is full";
+            string effect = Mode == AuditMode.BlockingStrict
+                ? "requests that need a line are rejected"
+                : "lines are lost when its queue is full";
             _log.Error($"cannot write the audit log; {effect}", ("path", _options.Path), ("error", problem));
         }
         _writer.FailWaiting();

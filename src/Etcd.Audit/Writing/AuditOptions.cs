@@ -47,7 +47,8 @@ public sealed record AuditOptions
 /// <param name="StateDirectory">For the signing key and the last checkpoint.</param>
 /// <param name="CommittedIndex">At the start. A first audit log begins after this entry.</param>
 /// <param name="QueueBytes">Memory for lines that wait to be written.</param>
-public sealed record AuditedMember(string Name, ulong MemberId, ulong ClusterId, string StateDirectory, ulong CommittedIndex, long QueueBytes);
+public sealed record AuditedMember(string Name, ulong MemberId, ulong ClusterId, string StateDirectory,
+    ulong CommittedIndex, long QueueBytes);
 
 /// <summary>How an audit log is set up, and how it is doing.</summary>
 public sealed record AuditStatus(string Path, string Mode, bool HasPolicy, long MaxBytes, int MaxBackups, int MaxAgeDays)

@@ -49,7 +49,7 @@ internal sealed record EventBatch(Queue<EventPage> Pages, Loss Loss, ulong Index
 
 /// <summary>Events on their way to the writer, in bounded memory. What does not fit is counted. Thread-safe, and never waits for the
 /// writer.</summary>
-internal sealed class EventQueue(long maxBytes, ulong index)
+internal sealed class EventQueue(long maxBytes, ulong startIndex)
 {
     private const int KeptPages = 16;
 
@@ -59,7 +59,7 @@ internal sealed class EventQueue(long maxBytes, ulong index)
     private EventPage? _last;
     private TaskCompletionSource<bool>? _synced;
     private Loss _loss;
-    private ulong _index = index;
+    private ulong _index = startIndex;
     private long _bytes, _lostLines;
 
     /// <summary>Of all pages: queued, being written and free.</summary>

@@ -45,7 +45,8 @@ internal sealed class RotatedFiles(IFileSystem files, AuditOptions options, Time
         name.Length > _prefix.Length + _extension.Length
         && name.StartsWith(_prefix, StringComparison.Ordinal) && name.EndsWith(_extension, StringComparison.Ordinal)
         && DateTimeOffset.TryParseExact(
-            name[_prefix.Length..^_extension.Length], TimeFormat, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time)
+            name[_prefix.Length..^_extension.Length], TimeFormat, CultureInfo.InvariantCulture,
+            DateTimeStyles.AssumeUniversal, out var time)
             ? time
             : default;
 }

@@ -18,7 +18,9 @@ internal sealed class StateDirectory(IFileSystem files, string folder)
         string path = given.Length > 0 ? given : Path.Combine(folder, KeyName);
         if (given.Length == 0 && !files.FileExists(path))
             Save(KeyName, Encoding.ASCII.GetBytes(SigningKey.NewPem()));
-        string fix = given.Length > 0 ? $"make one with `openssl genpkey -algorithm ed25519 -out {path}`" : "delete it to start a new chain";
+        string fix = given.Length > 0
+            ? $"make one with `openssl genpkey -algorithm ed25519 -out {path}`"
+            : "delete it to start a new chain";
         if (!files.FileExists(path))
             throw new AuditException($"the audit signing key {path} does not exist", fix);
         return SigningKey.FromPem(TextFile.DecodePem(Read(path)))

@@ -41,7 +41,8 @@ internal sealed class CheckpointCopier(Func<AuditLine?> newest, IObjectStore sto
             return;
         try
         {
-            await store.CreateAsync(ArchivedCheckpoints.NameOf(checkpoint), (byte[])[.. checkpoint.Bytes.Span, (byte)'\n'], cancellationToken);
+            await store.CreateAsync(ArchivedCheckpoints.NameOf(checkpoint),
+                (byte[])[.. checkpoint.Bytes.Span, (byte)'\n'], cancellationToken);
             AuditLine? replaced = _keepsCopied ? null : _copied;
             (_keepsCopied, _copied) = (_copied?.Time.UtcDateTime.Date != checkpoint.Time.UtcDateTime.Date, checkpoint);
             if (replaced is not null)

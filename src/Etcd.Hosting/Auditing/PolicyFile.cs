@@ -28,7 +28,8 @@ internal sealed class PolicyFile
         if (top.GetValueOrDefault("kind") is { } kind and not YamlText { Value: "Policy" })
             throw file.Mistake(kind, "the kind must be Policy");
         if (top.GetValueOrDefault("rules") is not YamlList { Items.Count: > 0 } rules)
-            throw file.Mistake(top.GetValueOrDefault("rules") ?? root, "expected 'rules:' and a list of rules, each beginning with '- level:'");
+            throw file.Mistake(top.GetValueOrDefault("rules") ?? root,
+                "expected 'rules:' and a list of rules, each beginning with '- level:'");
         return new AuditPolicy(rules.Items.Select(file.ReadRule));
     }
 
@@ -69,7 +70,8 @@ internal sealed class PolicyFile
             }),
         ];
         return verbs.Length > 0 ? verbs : throw Mistake(
-            text, $"unknown verb '{text.Value}'; write changes, reads, a pattern such as lease.*, or one of {string.Join(", ", Verbs.All)}");
+            text,
+            $"unknown verb '{text.Value}'; write changes, reads, a pattern such as lease.*, or one of {string.Join(", ", Verbs.All)}");
     }
 
     private byte[] PrefixOf(YamlText text) => KeyText.ToBytes(text.Value) switch
@@ -83,7 +85,8 @@ internal sealed class PolicyFile
     private YamlText[]? TextsOf(Dictionary<string, YamlItem> fields, string name) => fields.GetValueOrDefault(name) switch
     {
         null => null,
-        YamlList { Items.Count: > 0 } list when list.Items.All(static item => item is YamlText { IsNull: false }) => [.. list.Items.Cast<YamlText>()],
+        YamlList { Items.Count: > 0 } list when list.Items.All(static item => item is YamlText { IsNull: false }) =>
+            [.. list.Items.Cast<YamlText>()],
         var other => throw Mistake(other, $"'{name}' must be a list that is not empty, such as [a, b]; leave it out to match all"),
     };
 

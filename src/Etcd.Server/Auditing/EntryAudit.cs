@@ -104,7 +104,8 @@ internal sealed class EntryAudit : IDeletionListener
     }
 
     private static byte[] KeyOf(string path) =>
-        path.Length > V2Path.KeysRoot.Length ? Encoding.UTF8.GetBytes(path, V2Path.KeysRoot.Length, path.Length - V2Path.KeysRoot.Length) : [(byte)'/'];
+        path.Length > V2Path.KeysRoot.Length ? Encoding.UTF8.GetBytes(path, V2Path.KeysRoot.Length, path.Length - V2Path.KeysRoot.Length)
+            : [(byte)'/'];
 
     private static void End(ref AuditEvent happened, EtcdError? error)
     {
@@ -146,7 +147,8 @@ internal sealed class EntryAudit : IDeletionListener
             : DescribeV2(request, done, ref happened);
     }
 
-    private ulong? DescribeV3(in RaftRequestFields fields, ReadOnlySpan<byte> request, in AppliedEntry done, bool inDatabase, ref AuditEvent happened)
+    private ulong? DescribeV3(
+        in RaftRequestFields fields, ReadOnlySpan<byte> request, in AppliedEntry done, bool inDatabase, ref AuditEvent happened)
     {
         var kind = (RequestKind)fields.Variant;
         bool isServer = fields.AuthRevision == Identity.Server.AuthRevision;

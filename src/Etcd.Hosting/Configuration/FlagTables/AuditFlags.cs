@@ -53,7 +53,8 @@ internal static class AuditFlags
         if (audit.Path.StartsWith("/dev/", StringComparison.Ordinal) && !audit.Path.StartsWith("/dev/shm/", StringComparison.Ordinal))
             return $"--audit-log-path {audit.Path} is not a regular file; for standard output write --audit-log-path=-";
         if (audit is { Path: not AuditOptions.StandardOutput, MaxBackups: 0, MaxAgeDays: 0, MaxBytes: > 0 })
-            notices.Add(Notice.Warn("old audit logs are never deleted; set --audit-log-maxbackup or --audit-log-maxage to bound their size"));
+            notices.Add(Notice.Warn(
+                "old audit logs are never deleted; set --audit-log-maxbackup or --audit-log-maxage to bound their size"));
         return null;
     }
 }

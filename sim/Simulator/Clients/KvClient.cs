@@ -99,6 +99,7 @@ internal sealed class KvClient(int number, World world)
         world.Note(_process, $"{request} → {answer.Fate} {answer.Value} {answer.Error?.Message}");
         if (answer is { Fate: CallFate.Answered, Value: { } response })
         {
+            world.Audit?.Acknowledged(target, request, response);
             call.Answer(response, world.Scheduler.Now);
             Remember(request, response);
         }

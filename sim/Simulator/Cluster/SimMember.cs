@@ -373,9 +373,10 @@ internal sealed class SimMember
     }
 
     /// <summary>Sectors of the log are there or not. Noise in its tail cannot be told from damage to what was acknowledged: there the
-    /// member refuses to start, as etcd does, and no cluster of one would survive that.</summary>
+    /// member refuses to start, as etcd does, and no cluster of one would survive that. Noise in an audit log may hit signed lines,
+    /// which verification must report.</summary>
     private static UnsyncedFates FatesOf(string path) =>
-        path.EndsWith(".wal", StringComparison.Ordinal) ? UnsyncedFates.Dropped | UnsyncedFates.Kept : UnsyncedFates.All;
+        Path.GetExtension(path) is ".wal" or ".log" ? UnsyncedFates.Dropped | UnsyncedFates.Kept : UnsyncedFates.All;
 
     private static CrashDisk NewDisk(CrashDisk disk)
     {

@@ -67,6 +67,8 @@ internal sealed class ClusterRun
         if (!Failed())
             _archive?.Check();
         if (!Failed())
+            _world.Audit?.Check(_world.Members);
+        if (!Failed())
             new LeadershipChecker(_world).Check();
         return new RunResult(
             _plan,

@@ -26,6 +26,9 @@ internal sealed record RunPlan(ulong Seed, int Members, int Clients, TimeSpan Lo
     /// <summary>Two seeds of five encrypt, and rotate their keys.</summary>
     public bool Encrypts => Bug == PlantedBug.None ? Seed % 5 is 1 or 3 : Bug == PlantedBug.OldFilesGoTooEarly;
 
+    /// <summary>Another third writes audit logs.</summary>
+    public bool Audits => Bug == PlantedBug.None && Seed % 3 == 1;
+
     /// <summary>The command that repeats this run.</summary>
     public string Command
     {

@@ -25,6 +25,7 @@ internal sealed class World
         Network = new VirtualNetwork(scheduler, SimRandom.For(plan.Seed, "network"));
         Log = new RevisionLog(Findings);
         Leases = new LeaseBook();
+        Audit = plan.Audits ? new AuditChecker(Findings) : null;
         Hashes = new HashChecker(Findings);
         _feeds = new FeedChecker(SimRandom.For(plan.Seed, "feeds"), Findings);
         _world = NewClientProcess("world");
@@ -55,6 +56,9 @@ internal sealed class World
     public List<(TimeSpan From, TimeSpan To)> Freezes { get; } = [];
 
     public HashChecker Hashes { get; }
+
+    /// <summary>Null if the members write no audit log.</summary>
+    public AuditChecker? Audit { get; }
 
     public List<SimMember> Members { get; } = [];
 
@@ -115,6 +119,7 @@ internal sealed class World
         int number = _machines++;
         MemberOptions options = For(number, Settings!) with { JoinExisting = joins, InitialCluster = joins ? initialCluster : Settings!.InitialCluster };
         options = options with { Archive = options.Archive with { Store = Bucket?.For(number) } };
+        options = Audit is null ? options : options with { Audit = AuditChecker.Options };
         var member = new SimMember(Scheduler, Network, number, options, Findings, Plan.Seed) { KeySources = () => KeySources };
         Members.Add(member);
         member.Started += _feeds.Follow;

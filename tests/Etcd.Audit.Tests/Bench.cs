@@ -1,0 +1,110 @@
+using System.Text;
+using Etcd.Audit.Format;
+using Etcd.Audit.Reading;
+using Etcd.Audit.Records;
+using Etcd.Audit.Writing;
+using Etcd.Foundation.Logging;
+using Etcd.Foundation.Threading;
+using Etcd.Protocol.Errors;
+using Etcd.TestKit.Disks;
+
+namespace Etcd.Audit.Tests;
+
+/// <summary>An audit log whose thread, timers and disk do only what the test tells them.</summary>
+internal sealed class Bench : TimeProvider, IExecutor, IOwnerLoop
+{
+    public const string LogPath = "/log/audit.log";
+
+    private Action _step = static () => { };
+    private TimeSpan _now;
+    private TimerCallback? _tick;
+
+    public Bench() => Disk.CreateDirectory("/data");
+
+    public CrashDisk Disk { get; set; } = new(1);
+
+    public AuditOptions Options { get; } = new() { Path = LogPath };
+
+    public AuditedMember Member { get; set; } = new("m1", 1, 2, "/data/audit", CommittedIndex: 0, QueueBytes: 1 << 20);
+
+    public AuditLog Log { get; private set; } = null!;
+
+    public ulong Index { get; set; }
+
+    public AuditFile[] Files =>
+        [.. Disk.List("/log").Select(name => new AuditFile(name, () => new MemoryStream(Disk.ReadAllBytes($"/log/{name}"))))];
+
+    public AuditLine[] Lines =>
+        [.. Files.SelectMany(static file => file.Read()).Select(static each => each.Line).OfType<AuditLine>()
+            .OrderBy(static line => line.Sequence)];
+
+    public bool HasThreads => false;
+
+    public override long TimestampFrequency => TimeSpan.TicksPerSecond;
+
+    public static AuditFile FileOf(IEnumerable<string> lines) =>
+        new("f", () => new MemoryStream(Encoding.UTF8.GetBytes(string.Concat(lines.Select(static line => line + "\n")))));
+
+    public Bench Start()
+    {
+        Member = Member with { CommittedIndex = Index };
+        Log = AuditLog.Open(Disk, Options, Member, this, this, Logger.None);
+        Step();
+        return this;
+    }
+
+    public void Put(string key) => Add(Verbs.Put, subject => subject.Add(KeyUse.Put, Encoding.UTF8.GetBytes(key)));
+
+    public void Add(Verb verb, Action<Subject> describe)
+    {
+        var subject = new Subject();
+        subject.Begin(Log.MaxSubjectBytes);
+        describe(subject);
+        subject.EndDeleted();
+        var happened = new AuditEvent { UtcTicks = GetUtcNow().UtcTicks, Verb = verb, Index = ++Index, Result = StatusCode.Ok };
+        Log.Add(ref happened, subject);
+        Log.Advance(Index);
+    }
+
+    public Task<bool> AnnounceAsync()
+    {
+        var happened = new AuditEvent { Verb = Verbs.Put, Stage = Stage.Received };
+        return Log.AddDurablyAsync(ref happened, new Subject());
+    }
+
+    public void Step(int afterSeconds = 0)
+    {
+        _now += TimeSpan.FromSeconds(afterSeconds);
+        _step();
+    }
+
+    public void Tick() => _tick!(null);
+
+    public Verification Verify() => ChainVerifier.Verify(Files, [], []);
+
+    public override long GetTimestamp() => _now.Ticks;
+
+    public override DateTimeOffset GetUtcNow() => new DateTimeOffset(2026, 12, 26, 14, 5, 0, TimeSpan.Zero) + _now;
+
+    public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+    {
+        _tick = period > TimeSpan.Zero ? callback : _tick;
+        return base.CreateTimer(static _ => { }, null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+    }
+
+    IOwnerLoop IExecutor.NewLoop(string name, Action<Exception> failed) => this;
+
+    void IExecutor.Post(IThreadPoolWorkItem work) => throw new NotSupportedException();
+
+    IBackgroundJob IExecutor.Start(Action work) => throw new NotSupportedException();
+
+    void IOwnerLoop.Start(Action step) => _step = step;
+
+    void IOwnerLoop.Wake()
+    {
+    }
+
+    void IOwnerLoop.Stop() => _step();
+
+    public void Dispose() => Log?.Dispose();
+}

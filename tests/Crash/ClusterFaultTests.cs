@@ -24,7 +24,8 @@ public sealed class ClusterFaultTests(ITestOutputHelper output)
         RealTool.Require("faketime", "faketime");
         // Without --max-wals, a long run fills the small disks with old segments of the log.
         using TestCluster cluster = await TestCluster.StartAsync(
-            Members, Programs.Ours, HostKind.OwnDiskAndClock, "--snapshot-count", "500", "--max-wals", "1", "--max-snapshots", "1", "--bcrypt-cost", "4");
+            Members, Programs.Ours, HostKind.OwnDiskAndClock, "--snapshot-count", "500", "--max-wals", "1", "--max-snapshots", "1", "--bcrypt-cost", "4",
+            AuditCheck.Flag);
         await cluster.EnableAuthenticationAsync();
         var faults = new FaultPlan(cluster, new Random(RunLength.Seed));
         long started = Stopwatch.GetTimestamp();
@@ -48,7 +49,7 @@ public sealed class ClusterFaultTests(ITestOutputHelper output)
     {
         await cluster.WaitUntilHealthyAsync();
         await load.ProgressAsync(ProgressAfterRepair, s_progressLimit);
-        IReadOnlyList<string> problems = await load.FinishAsync();
+        IReadOnlyList<string> problems = [.. await load.FinishAsync(), .. await AuditCheck.JudgeAsync(cluster, load)];
         output.WriteLine($"{progress}: {load.Answered} answered, {load.Unanswered} not, {problems.Count} contradictions, disks {string.Join(", ", cluster.Members.Select(static member => member.Disk!.UsedMegabytes))} MB");
         Assert.True(problems.Count == 0, $"seed {RunLength.Seed}\n" + string.Join('\n', problems.Take(20)) + "\n" + cluster.Logs);
         Assert.Single((await cluster.HashesAsync()).Distinct());

@@ -46,6 +46,9 @@ internal sealed class Load : IAsyncDisposable
     /// <summary>Requests answered so far.</summary>
     public int Answered => _operations.Count;
 
+    /// <summary>Those of them that put a value.</summary>
+    public IEnumerable<Recorded> Puts => _operations.Where(static operation => operation is { IsWrite: true, Value: not null });
+
     /// <summary>Requests that ended without an answer: they may or may not have happened.</summary>
     public long Unanswered => _workers.Sum(static worker => worker.Unanswered);
 

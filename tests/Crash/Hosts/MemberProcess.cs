@@ -8,6 +8,10 @@ namespace Crash.Hosts;
 internal sealed partial class MemberProcess(int host, TestNetwork network, string dataDirectory, SmallDisk? disk, HostClock? clock) : IDisposable
 {
     public const int ClientPort = 2379, PeerPort = 2380, FailPointPort = 22381;
+
+    /// <summary>In a flag, stands for each member's <see cref="DataDirectory"/>.</summary>
+    public const string DataDirectoryMark = "{data-dir}";
+
     private const int Terminate = 15, Continue = 18, Stop = 19;
     private static readonly TimeSpan s_stopLimit = TimeSpan.FromSeconds(30);
 
@@ -23,6 +27,8 @@ internal sealed partial class MemberProcess(int host, TestNetwork network, strin
 
     /// <summary>Its clock, if it has one of its own.</summary>
     public HostClock? Clock => clock;
+
+    public string DataDirectory => dataDirectory;
 
     public string Address => network.Address(host);
 
@@ -57,7 +63,8 @@ internal sealed partial class MemberProcess(int host, TestNetwork network, strin
             "ip", "netns", "exec", network.Namespace(host), program,
             "--name", Name, "--data-dir", dataDirectory, "--listen-client-urls", clients, "--advertise-client-urls", clients,
             "--listen-peer-urls", PeerUrl, "--initial-advertise-peer-urls", PeerUrl, "--initial-cluster", initialCluster,
-            "--logger", "zap", "--log-level", "warn", .. flags])
+            "--logger", "zap", "--log-level", "warn",
+            .. flags.Select(flag => flag.Replace(DataDirectoryMark, dataDirectory, StringComparison.Ordinal))])
         {
             RedirectStandardOutput = true,
             RedirectStandardError = true,

@@ -1,13 +1,13 @@
 using System.Globalization;
-using System.Security.Cryptography;
 using System.Text;
 using Etcd.Audit.Records;
+using Etcd.Cryptography;
 using Etcd.Protocol.Errors;
 
 namespace Etcd.Audit.Format;
 
 /// <summary>Formats lines and chains them (docs/formats/audit.md). Allocates nothing for an event. Not thread-safe.</summary>
-internal sealed class LineWriter(ChainOwner owner, SigningKey key) : IDisposable
+internal sealed class LineWriter(ChainOwner owner, SigningKey key)
 {
     /// <summary>Of the lists in one line; the rest follows in further parts. Container runtimes split lines at 16 KB.</summary>
     private const int ListBytes = 12 << 10;
@@ -18,7 +18,6 @@ internal sealed class LineWriter(ChainOwner owner, SigningKey key) : IDisposable
         [.. Enum.GetValues<StatusCode>().Select(static code => Encoding.ASCII.GetBytes(code == StatusCode.Ok ? "OK" : code.ToString()))];
 
     private readonly LineBuffer _json = new();
-    private readonly IncrementalHash _sha = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
     private readonly byte[] _member = Encoding.UTF8.GetBytes(owner.Member[..Math.Min(owner.Member.Length, Subject.MaxKeyBytes / 4)]);
     private int _lineStart, _listStart, _part;
 
@@ -66,8 +65,6 @@ internal sealed class LineWriter(ChainOwner owner, SigningKey key) : IDisposable
         _json.Text(",\"publicKey\":"u8, key.PublicKey);
         EndLine(isSigned: true);
     }
-
-    public void Dispose() => _sha.Dispose();
 
     private static byte[][] Names<T>()
         where T : struct, Enum =>
@@ -173,8 +170,7 @@ internal sealed class LineWriter(ChainOwner owner, SigningKey key) : IDisposable
         if (isSigned)
             _json.Hex(AuditLine.SignatureName, key.Sign(_json.Written[_lineStart..]));
         _json.Raw("}\n"u8);
-        _sha.AppendData(_json.Written[_lineStart..^1]);
-        _sha.GetHashAndReset(hash);
+        ShortSha256.Hash(_json.Written[_lineStart..^1], hash);
         Position = Position with { Sequence = Position.Sequence + 1, Hash = LineHash.Read(hash) };
     }
 }

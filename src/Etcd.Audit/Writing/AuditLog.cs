@@ -41,7 +41,7 @@ public sealed class AuditLog : IDisposable
         MaxSubjectBytes = (int)Math.Clamp(member.QueueBytes / 16, EventPage.UsualSubjectBytes / 2, MostSubjectBytes);
         _queue = new EventQueue(member.QueueBytes, StartIndex);
         _writer = new ChainWriter(_queue, start.Lines, target, state, start.First, clock, log);
-        _owned = [start.Lines, target, key];
+        _owned = [target, key];
         _thread = executor.NewLoop("etcd-audit", Fail);
         _batchTimer = clock.CreateTimer(_ => _thread.Wake(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         _tickTimer = clock.CreateTimer(_ => Tick(), null, s_tick, s_tick);

@@ -13,6 +13,9 @@ public sealed class DigestTests
             byte[] data = RandomNumberGenerator.GetBytes(length), key = RandomNumberGenerator.GetBytes(length % 65);
             Assert.Equal(SHA1.HashData(data), Digest.Sha1(data));
             Assert.Equal(SHA256.HashData(data), Digest.Sha256(data));
+            byte[] hash = new byte[SHA256.HashSizeInBytes];
+            ShortSha256.Hash(data, hash);
+            Assert.Equal(SHA256.HashData(data), hash);
             Assert.Equal(HMACSHA256.HashData(key, data), Digest.HmacSha256(key, data));
         }
     }

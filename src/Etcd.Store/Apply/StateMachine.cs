@@ -166,11 +166,12 @@ public sealed class StateMachine
     private bool HasRoomFor(long costBytes) => _options.Quota?.HasRoomFor(costBytes) ?? true;
 
     // Compat: a write over the quota is done all the same, so that members with other quotas have the same content. Only
-    // its answer and the alarm show it.
+    // its answer and the alarm show it. The revision stays, for the audit log.
     private AppliedEntry OverQuota(in AppliedEntry applied)
     {
         applied.Result.Large?.Dispose();
-        return new AppliedEntry(applied.RequestId, ApplyResult.Refused(EtcdError.NoSpace))
+        var result = new ApplyResult(EtcdError.NoSpace, applied.Result.Revision, default) { Branches = applied.Result.Branches };
+        return new AppliedEntry(applied.RequestId, result)
         {
             Effects = _alarms.HasNoSpace ? ApplyEffects.None : ApplyEffects.QuotaExceeded,
         };

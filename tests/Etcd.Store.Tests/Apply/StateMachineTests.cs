@@ -99,7 +99,7 @@ public sealed class StateMachineTests : IDisposable
         _rooms.RoomBytes = 0;
         AppliedEntry put = _rooms.Put("key", "value");
         Assert.Equal(EtcdError.NoSpace, put.Result.Error);
-        Assert.Equal(ApplyEffects.QuotaExceeded, put.Effects);
+        Assert.Equal((ApplyEffects.QuotaExceeded, 2), (put.Effects, put.Result.Revision));
         Assert.Single(_rooms.Range().Kvs);
         AppliedEntry grant = _rooms.Apply(new InternalRaftRequest { LeaseGrant = new LeaseGrantRequest { ID = 5, TTL = 9 } });
         Assert.Equal(EtcdError.NoSpace, grant.Result.Error);

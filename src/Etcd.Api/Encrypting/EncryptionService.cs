@@ -20,7 +20,12 @@ internal sealed class EncryptionService(IMember member, Rights rights, ResponseH
     public IEnumerable<Rpc> Routes =>
     [
         new(Service, "Status", StatusAsync) { Right = rights.Root, Cost = Costs.Small, Verb = Verbs.Status },
-        new(Service, "Rotate", RotateAsync) { Right = rights.Root, Cost = Costs.Small, Verb = Verbs.RotateEncryptionKey },
+        new(Service, "Rotate", RotateAsync)
+        {
+            Right = rights.RootAfterCatchingUp,
+            Cost = Costs.Small,
+            Verb = Verbs.RotateEncryptionKey,
+        },
     ];
 
     private ValueTask<GrpcStatus> StatusAsync(ServerCall call) => new(Respond(call, member.Encryption));

@@ -34,6 +34,10 @@ public sealed class Keyring(IReadOnlyList<IKeySource> sources, IKeySource? recov
         _current = key;
     }
 
+    /// <summary>A keyring that asks the sources again for every data key, as another process would. It shares them: do not dispose
+    /// it.</summary>
+    public Keyring WithoutCache() => new(sources, recovery, _random) { _current = _current };
+
     /// <summary>Makes a data key, and checks that it can be opened again.</summary>
     /// <exception cref="KeyException">A source cannot be used.</exception>
     public DataKey Create(DateTimeOffset now, CancellationToken cancellationToken)

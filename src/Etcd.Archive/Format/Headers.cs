@@ -90,6 +90,10 @@ public sealed record BaseHeader : IHeader<BaseHeader>
     /// <summary>The operator's keys that open the database in it, joined by commas; null if that is plain.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? KeyNames { get; init; }
+
+    /// <summary>When the database's data key was made; null if it is plain.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? KeyCreated { get; init; }
 }
 
 public sealed record PartHeader(string Base, int Number) : IHeader<PartHeader>

@@ -31,11 +31,11 @@ internal static class ArchiveSchedule
                 && !IsAfter(last, failed) && head.AgeMilliseconds > failed.AgeMilliseconds);
     }
 
-    /// <summary>Then a base is due, so that the retention ends what is plain or needs a former key of the operator. A proof waits for
-    /// it: its scratch file would be plain, too.</summary>
-    /// <param name="ofDatabase">The member's.</param>
-    public static bool HasOtherKeys(Timeline timeline, DataKey? ofDatabase) =>
-        ofDatabase is not null && timeline.Bases is [.., var last] && last.KeyNames != ofDatabase.Envelope.KeyNames;
+    /// <summary>Encryption was switched on or off, or a key has changed, since the last base. Then a base is due, so that the newest
+    /// moment needs no former key. A proof waits for it.</summary>
+    /// <param name="ofDatabase">The member's. Each member has its own, so only a newer one counts.</param>
+    public static bool HasOtherKeys(Timeline timeline, DataKey? ofDatabase) => timeline.Bases is [.., var last]
+        && (last.KeyNames != ofDatabase?.Envelope.KeyNames || last.KeyCreated < ofDatabase?.Envelope.Created);
 
     public static bool IsProofDue(Timeline timeline, SegmentHeader head, ArchiveOptions options)
     {

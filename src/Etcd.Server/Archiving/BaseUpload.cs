@@ -75,6 +75,7 @@ internal sealed class BaseUpload(
             MinimumLeaseSeconds = options.MinimumLeaseSeconds,
             MaxLearners = options.MaxLearners,
             KeyNames = database.Key?.Envelope.KeyNames,
+            KeyCreated = database.Key?.Envelope.Created,
         };
         return new Copy(header, database, v2);
     }

@@ -2,6 +2,7 @@ using Etcd.Archive;
 using Etcd.Archive.Format;
 using Etcd.Archive.Reading;
 using Etcd.Archive.Recovery;
+using Etcd.Encryption;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Memory;
@@ -132,7 +133,9 @@ internal sealed class ProofRun(
 
     private async Task<Summary> ReplayAsync(RecoveryPlan plan)
     {
-        _replay = new Replay(plan, files, ScratchPath, clock) { BufferBytes = bufferBytes, Keys = options.Keys, Pause = PauseAsync };
+        // A restore would not have the data keys that this member opened while the operator's key still could.
+        Keyring keys = options.Keys.WithoutCache();
+        _replay = new Replay(plan, files, ScratchPath, clock) { BufferBytes = bufferBytes, Keys = keys, Pause = PauseAsync };
         using ReplayedState state = await _replay.RunAsync(stopping);
         files.DeleteFile(ScratchPath); // It stays readable until it is closed.
         state.Kv.ComputeHash(0, out KeyValueHash hash);

@@ -21,7 +21,7 @@ internal static class PlainLog
         log.Log.Dispose();
         var folder = new SegmentDirectory(files, directory);
         SegmentName[] old = folder.List().Names;
-        string draft = Path.Combine(directory, "plain" + SegmentPipeline.Suffix);
+        string draft = Path.Combine(directory, SegmentPipeline.FirstName); // After a crash, no plain entry outlives the next start.
         try
         {
             using (IFile file = files.OpenFile(draft, FileOpenMode.Truncate))

@@ -137,6 +137,8 @@ internal sealed class KeyRotation : IDisposable
         try
         {
             _keys.Check(_keys.Current!, "this member's data", _stopping);
+            if (_backend.Key is { } former && former != _keys.Current)
+                _keys.Check(former, _database.Path, _stopping);
             if (!_keys.IsUpToDate(_keys.Current!))
                 problem = new("the operator's key has changed, and the data still needs the former one", "run `etcdctl encryption rotate`");
         }
@@ -185,7 +187,7 @@ internal sealed class KeyRotation : IDisposable
     }
 
     private EncryptionProblem? BeforeRestoreProblem() => _outdated is [{ Kind: FileKind.BeforeRestore, Path: var path }, ..]
-        ? new($"{path} holds plain data that a restore has kept", $"when you no longer need it: rm -r {path}")
+        ? new($"{path} is from a restore, and may hold plain data", $"when you no longer need it: rm -r {path}")
         : null;
 
     private void Report(EncryptionProblem? before, EncryptionProblem? problem)

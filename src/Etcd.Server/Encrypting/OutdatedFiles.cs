@@ -18,7 +18,7 @@ internal enum FileKind
     /// <summary>A database from the leader. It is either installed or deleted with the next snapshot.</summary>
     Received,
 
-    /// <summary>A folder in which a restore has kept the member's earlier data. Only the operator deletes it.</summary>
+    /// <summary>A folder in which a restore has kept the member's earlier data, or left its draft. Only the operator deletes it.</summary>
     BeforeRestore,
 }
 
@@ -29,8 +29,6 @@ internal sealed record OutdatedFile(string Path, FileKind Kind, bool IsPlain);
 /// after any crash.</summary>
 internal sealed class OutdatedFiles(IFileSystem files, MemberOptions options, BatchingBackend backend)
 {
-    private const string BeforeRestore = "before-restore";
-
     /// <returns>The database first, and segments oldest first.</returns>
     /// <exception cref="IOException">Also if a file is deleted meanwhile.</exception>
     public List<OutdatedFile> Find(DataKey current)
@@ -53,7 +51,7 @@ internal sealed class OutdatedFiles(IFileSystem files, MemberOptions options, Ba
                 found.Add(new OutdatedFile(path, FileKind.Received, IsPlain: true));
         }
         found.AddRange(PathsIn(options.DataDirectory).Concat(PathsIn(options.LogDirectory)).Distinct()
-            .Where(path => Path.GetFileName(path).Contains(BeforeRestore, StringComparison.Ordinal) && HoldsPlainData(path))
+            .Where(path => IsFromRestore(Path.GetFileName(path)) && MayHoldPlainData(path))
             .Select(static path => new OutdatedFile(path, FileKind.BeforeRestore, IsPlain: true)));
         return found;
 
@@ -84,10 +82,26 @@ internal sealed class OutdatedFiles(IFileSystem files, MemberOptions options, Ba
 
     private IEnumerable<string> PathsIn(string folder) => files.List(folder).Select(name => Path.Combine(folder, name));
 
-    private bool HoldsPlainData(string path) => files.DirectoryExists(path)
-        ? PathsIn(path).Any(HoldsPlainData)
-        : Path.GetFileName(path) == "db" ? KeyIdOf(path, DatabasePeek.ReadKeyHeader) is null
-        : path.EndsWith(".wal", StringComparison.Ordinal) && KeyIdOf(path, WalReader.ReadKeyHeader) is null;
+    private static bool IsFromRestore(string name) =>
+        name.Contains("before-restore", StringComparison.Ordinal) || name == "member.restoring";
+
+    private bool MayHoldPlainData(string path)
+    {
+        try
+        {
+            return files.DirectoryExists(path) ? PathsIn(path).Any(MayHoldPlainData) : Path.GetFileName(path).Split('.') switch
+            {
+                [.., "db"] or ["db", "tmp", "defrag" or "proof"] => KeyIdOf(path, DatabasePeek.ReadKeyHeader) is null,
+                [_, "wal", ..] => KeyIdOf(path, WalReader.ReadKeyHeader) is null,
+                [_, "snap", ..] => KeyIdOf(path, SnapshotDirectory.ReadKeyHeader) is null,
+                _ => false,
+            };
+        }
+        catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException or BackendLockedException)
+        {
+            return true; // These files are the operator's, and must not stop the member or the rewrite of its own.
+        }
+    }
 
     /// <returns>Null if the file is plain or damaged.</returns>
     private string? KeyIdOf(string path, Func<IFileSystem, string, byte[]?> readHeader)

@@ -9,6 +9,9 @@ internal sealed class SegmentPipeline(IFileSystem files, string directory, long 
 {
     public const string Suffix = ".tmp";
 
+    /// <summary>A member empties this file when it opens its log.</summary>
+    public const string FirstName = "0" + Suffix;
+
     private Task<IFile>? _preparing;
     private int _prepared;
 

@@ -135,15 +135,51 @@ public sealed class RewriteTests
     }
 
     [Fact]
-    public void Status_ARestoreHasKeptPlainData_IsNotDone()
+    public void Rotate_TheDatabaseStillNeedsAKeyThatIsGone_SaysSo()
     {
         var secrets = new SecretCluster(members: 1);
         SimMember member = secrets.Members[0];
-        member.Disk.CreateDirectory("/data/member.before-restore-1");
-        member.Disk.OpenFile("/data/member.before-restore-1/db", FileOpenMode.Truncate).Dispose();
+        secrets.SwitchOn();
+        secrets.Cluster.Write(30, valueBytes: 1500);
+        member.LimitDisk(100 << 10);
+        secrets.Source.Name = "second";
+        secrets.Rotate(member);
+        secrets.Cluster.Idle(61);
+        Assert.Contains("could not start again: wrong encryption key: /data/member/snap/db", member.Running!.Encryption!.Problem?.Message);
+    }
+
+    [Theory]
+    [InlineData("/data/member.before-restore-1", "db")]
+    [InlineData("/data/member.before-restore-1", "1-2.snap")]
+    [InlineData("/data/member.restoring", "2.snap.db")]
+    public void Status_ARestoreHasLeftPlainData_IsNotDone(string folder, string file)
+    {
+        var secrets = new SecretCluster(members: 1);
+        SimMember member = secrets.Members[0];
+        member.Disk.CreateDirectory(folder);
+        member.Disk.OpenFile($"{folder}/{file}", FileOpenMode.Truncate).Dispose();
         secrets.Restart(member, secrets.Source);
-        Assert.Equal(["/data/member.before-restore-1"], member.Running!.Encryption!.PlainFiles);
-        Assert.EndsWith("rm -r /data/member.before-restore-1", member.Running.Encryption.Problem?.Fix);
+        Assert.Equal([folder], member.Running!.Encryption!.PlainFiles);
+        Assert.EndsWith($"rm -r {folder}", member.Running.Encryption.Problem?.Fix);
+    }
+
+    [Fact]
+    public void Archive_AfterARotation_HasANewBase_AndAProofAsksTheSource()
+    {
+        var secrets = new SecretCluster(1, archives: true, static options => options with
+        {
+            Archive = options.Archive with { ProofInterval = TimeSpan.FromSeconds(60) },
+        });
+        SimMember member = secrets.Members[0];
+        secrets.SwitchOn();
+        secrets.Cluster.Idle(5);
+        EncryptionStatus rotated = secrets.Rotate(member);
+        secrets.Cluster.Idle(5);
+        Assert.Equal(rotated.Key.Created, secrets.Cluster.Timeline.Bases[^1].KeyCreated);
+
+        secrets.Source.IsSealed = true;
+        secrets.Cluster.Idle(150);
+        Assert.Contains(member.Running!.Archive!.Problems, static problem => problem.Fix == "unseal it");
     }
 
     [Fact]

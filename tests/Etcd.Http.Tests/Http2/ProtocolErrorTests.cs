@@ -124,15 +124,16 @@ public sealed class ProtocolErrorTests
     [Fact]
     public async Task Client_DoesNotAnswerWhenAsked_IsGone()
     {
-        var limits = new HttpLimits { KeepAliveInterval = TimeSpan.FromMilliseconds(30), KeepAliveTimeout = TimeSpan.FromMilliseconds(30) };
-        await using TestConnection client = await TestConnection.OpenAsync(WaitAsync, limits);
+        var clock = new SteppedClock();
+        var limits = new HttpLimits { KeepAliveInterval = TimeSpan.FromSeconds(1), KeepAliveTimeout = TimeSpan.FromDays(1) };
+        await using TestConnection client = await TestConnection.OpenAsync(WaitAsync, limits, clock: clock);
         for (int i = 0; i < 3; i++)
         {
-            Frame ping = await client.ReceiveAsync(FrameType.Ping);
+            Frame ping = await clock.StepUntilAsync(client.ReceiveAsync(FrameType.Ping), limits.KeepAliveInterval);
             await client.SendAsync(FrameType.Ping, FrameFlags.Ack, 0, ping.Payload);
         }
-        await client.ReceiveAsync(FrameType.Ping);
-        Assert.Null(await client.ReceiveAsync());
+        while (await clock.StepUntilAsync(client.ReceiveAsync(), limits.KeepAliveTimeout) is { } frame)
+            Assert.Equal(FrameType.Ping, frame.Type);
     }
 
     [Fact]

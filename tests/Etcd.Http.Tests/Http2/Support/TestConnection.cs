@@ -26,11 +26,11 @@ internal sealed class TestConnection : IRequestRouter, IAsyncDisposable
 
     /// <param name="application">Runs on the connection's thread until it first waits.</param>
     /// <param name="unreadBytes">What the network takes before it makes the server wait.</param>
-    public TestConnection(Func<Http2Stream, Task> application, HttpLimits? limits = null, int unreadBytes = 1024 * 1024)
+    public TestConnection(Func<Http2Stream, Task> application, HttpLimits? limits = null, int unreadBytes = 1024 * 1024, TimeProvider? clock = null)
     {
         _application = application;
         _toClient = new Pipe(new PipeOptions(pauseWriterThreshold: unreadBytes, resumeWriterThreshold: unreadBytes / 2));
-        Running = RunAsync(new Http2Connection(new Ends(_toServer.Reader, _toClient.Writer), socket: null, new ConnectionMemory(), Abort, this, limits ?? new HttpLimits(), TimeProvider.System, new ConnectionLog(new Logger(Log, LogLevel.Debug, TimeProvider.System), new IPEndPoint(IPAddress.Loopback, 7))));
+        Running = RunAsync(new Http2Connection(new Ends(_toServer.Reader, _toClient.Writer), socket: null, new ConnectionMemory(), Abort, this, limits ?? new HttpLimits(), clock ?? TimeProvider.System, new ConnectionLog(new Logger(Log, LogLevel.Debug, TimeProvider.System), new IPEndPoint(IPAddress.Loopback, 7))));
     }
 
     /// <summary>What the server logs of this connection.</summary>
@@ -40,9 +40,9 @@ internal sealed class TestConnection : IRequestRouter, IAsyncDisposable
     public Task Running { get; }
 
     /// <summary>Opens a connection whose settings are exchanged.</summary>
-    public static async Task<TestConnection> OpenAsync(Func<Http2Stream, Task> application, HttpLimits? limits = null, byte[]? settings = null, int unreadBytes = 1024 * 1024)
+    public static async Task<TestConnection> OpenAsync(Func<Http2Stream, Task> application, HttpLimits? limits = null, byte[]? settings = null, int unreadBytes = 1024 * 1024, TimeProvider? clock = null)
     {
-        var connection = new TestConnection(application, limits, unreadBytes);
+        var connection = new TestConnection(application, limits, unreadBytes, clock);
         await connection.SendAsync("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8.ToArray());
         await connection.SendAsync(FrameType.Settings, FrameFlags.None, 0, settings ?? []);
         Assert.Equal(FrameFlags.None, (await connection.ReceiveAsync(FrameType.Settings)).Flags);

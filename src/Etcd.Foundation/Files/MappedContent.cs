@@ -13,6 +13,8 @@ public sealed unsafe class MappedContent : MemoryManager<byte>
     private byte* _made;
     private int _length;
 
+    public delegate void Filler(Span<byte> bytes);
+
     private byte* Start => _mapping is null ? _made : _mapping.Pointer;
 
     /// <summary>The first bytes of a file, valid until the next call or until this is disposed.</summary>
@@ -28,7 +30,7 @@ public sealed unsafe class MappedContent : MemoryManager<byte>
     }
 
     /// <summary>Replaces the content by bytes that are made from it, outside the heap, too.</summary>
-    public ReadOnlyMemory<byte> Replace(int length, Action<Span<byte>> fill)
+    public ReadOnlyMemory<byte> Replace(int length, Filler fill)
     {
         byte* made = (byte*)NativeMemory.Alloc((nuint)length);
         try

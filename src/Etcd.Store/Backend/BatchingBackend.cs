@@ -602,8 +602,11 @@ public sealed class BatchingBackend : IBackend, IDisposable
             BoltDatabase old = _database;
             (_database, CommittedPages pages) = DatabaseSchema.Open(_files, _path, _options);
             old.Dispose();
+            // The last to unpin the old file frees its blocks, which takes long: not under the lock that every write needs.
+            BackendView last = Pin();
             lock (_gate)
                 ShowView(pages);
+            last.Unpin();
         }
         catch (Exception failure)
         {

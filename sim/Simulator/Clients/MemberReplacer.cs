@@ -97,7 +97,7 @@ internal sealed class MemberReplacer(World world)
         Joined++;
     }
 
-    private static string NameOf(string url) => new Uri(url).Host;
+    private static string NameOf(string url) => $"m{new Uri(url).Host.Split('.')[^1]}";
 
     /// <summary>Asks until the leader's view of the cluster is as wanted, or it takes too long.</summary>
     private async Task<bool> TryAsync(Func<MembershipRequest> request, Func<IReadOnlyList<StoredMember>, bool> isDone)

@@ -101,7 +101,8 @@ internal sealed class World
             Scheduler.Trace.Words(Scheduler.Now, process.Name, words);
     }
 
-    public static string PeerUrl(int machine) => $"http://m{machine}:2380";
+    /// <summary>An address, not a name: a joining member looks names up when its list differs from the cluster's.</summary>
+    public static string PeerUrl(int machine) => $"http://192.0.2.{machine}:2380";
 
     /// <summary><c>--initial-cluster</c> for the first machines.</summary>
     public static string InitialCluster(int members) => string.Join(',', Enumerable.Range(0, members).Select(static i => $"m{i}={PeerUrl(i)}"));

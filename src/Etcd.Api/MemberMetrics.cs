@@ -43,6 +43,10 @@ public sealed class MemberMetrics : IMemberObserver
             [MemberEvent.SlowReadIndex] = registry.AddCounter("etcd_server_slow_read_indexes_total", "Requests for a read index that had to be repeated."),
             [MemberEvent.FailedReadIndex] = registry.AddCounter("etcd_server_read_indexes_failed_total", "Reads that got no read index."),
             [MemberEvent.LearnerPromoted] = registry.AddCounter("etcd_server_learner_promote_successes", "Learners that got their vote through this member."),
+            [MemberEvent.PromotedAutomatically] =
+                registry.AddCounter("etcd_server_auto_promotions_total", "Learners that this member promoted by itself."),
+            [MemberEvent.RemovedAutomatically] =
+                registry.AddCounter("etcd_server_auto_removals_total", "Dead members that this member removed by itself."),
         };
         _work = new WorkMetrics(registry);
         _requests = new RequestDurations(registry);

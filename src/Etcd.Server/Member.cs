@@ -12,6 +12,7 @@ using Etcd.Raft;
 using Etcd.Server.Applying;
 using Etcd.Server.Archiving;
 using Etcd.Server.Auditing;
+using Etcd.Server.Autopilot;
 using Etcd.Server.Boot;
 using Etcd.Server.Capabilities;
 using Etcd.Server.Corruption;
@@ -199,7 +200,10 @@ public sealed class Member : IMember, IAsyncDisposable
         _upkeep.ScheduleCluster(_inbox, _stalls, quorum, capabilities);
         _upkeep.ScheduleMemory(memory);
         _upkeep.ScheduleTimeouts(_proposer, _barrier, tokens);
-        _upkeep.ScheduleLeaderJobs(_view, _v2Calls, versions, leaseWorker, corruption, autoCompactor);
+        AutopilotJob? autopilot = options.Autopilot.IsOn
+            ? new AutopilotJob(_rooms, _view, _membership, connections, questions, options, observer, clock, log.For("server/autopilot"))
+            : null;
+        _upkeep.ScheduleLeaderJobs(_view, _v2Calls, versions, leaseWorker, corruption, autoCompactor, autopilot);
 
         if (options.Archive.Store is { } store)
         {

@@ -14,4 +14,10 @@ public enum MemberEvent
 
     /// <summary>A learner got its vote through this member.</summary>
     LearnerPromoted,
+
+    /// <summary>This leader promoted a learner without being asked.</summary>
+    PromotedAutomatically,
+
+    /// <summary>This leader removed a dead member without being asked.</summary>
+    RemovedAutomatically,
 }

@@ -3,6 +3,7 @@ using Etcd.Encryption;
 using Etcd.Foundation.Memory;
 using Etcd.Foundation.Threading;
 using Etcd.Server.Archiving;
+using Etcd.Server.Autopilot;
 using Etcd.Server.Boot;
 using Etcd.Store.Backend;
 using Etcd.Store.Membership;
@@ -113,6 +114,8 @@ public sealed record MemberOptions
     public BackendOptions Backend { get; init; } = new();
 
     public ArchiveOptions Archive { get; init; } = new();
+
+    public AutopilotOptions Autopilot { get; init; } = new();
 
     public AuditOptions Audit { get; init; } = new();
 

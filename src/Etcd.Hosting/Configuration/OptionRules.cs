@@ -25,6 +25,7 @@ internal static class OptionRules
             ?? CheckAdvertised(options)
             ?? EncryptionFlags.Check(options)
             ?? CheckCompaction(options, notices)
+            ?? AutopilotFlags.Check(options)
             ?? ArchiveFlags.Check(options, notices)
             ?? AuditFlags.Check(options, notices)
             ?? CheckRotation(options);

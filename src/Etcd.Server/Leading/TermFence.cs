@@ -19,8 +19,17 @@ internal sealed class TermFence(RaftNode raft, ProposalTable clients, Answers an
         bool leads = status.SoftState.Role == RaftRole.Leader && status.HardState.Term == term;
         Planted.Bug("StaleLeaderRevokes", ref leads, wrong: true);
         if (!leads)
-            Reject(requestId);
+            Reject(requestId, EtcdError.NotLeader);
         return leads;
+    }
+
+    /// <summary>Whether the voters are still those that the leader counted. If not, the change is rejected.</summary>
+    public bool Admits(ulong requestId, OwnChange change)
+    {
+        bool holds = change.HoldsFor(raft.Status().Config.Voters);
+        if (!holds)
+            Reject(requestId, EtcdError.Unhealthy);
+        return holds;
     }
 
     /// <param name="proposal">Its id is 0 if nobody waits for it.</param>
@@ -29,12 +38,12 @@ internal sealed class TermFence(RaftNode raft, ProposalTable clients, Answers an
         if (!Admits(proposal.RequestId, term) || (proposal.RequestId != 0 && !clients.TryPropose(proposal.RequestId)))
             return;
         if (raft.Propose(proposal.Data) is not null)
-            Reject(proposal.RequestId); // It is handing its leadership over, or has removed itself.
+            Reject(proposal.RequestId, EtcdError.NotLeader); // It is handing its leadership over, or has removed itself.
     }
 
-    private void Reject(ulong requestId)
+    private void Reject(ulong requestId, EtcdError error)
     {
-        if (requestId != 0 && clients.Claim(requestId, ApplyResult.Refused(EtcdError.NotLeader)) is { } waiting)
+        if (requestId != 0 && clients.Claim(requestId, ApplyResult.Refused(error)) is { } waiting)
             answers.Add(waiting);
     }
 }

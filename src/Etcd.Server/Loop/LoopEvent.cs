@@ -1,5 +1,6 @@
 using Etcd.Protocol.Raft;
 using Etcd.Raft;
+using Etcd.Server.Leading;
 using Etcd.Server.Proposals;
 
 namespace Etcd.Server.Loop;
@@ -34,7 +35,7 @@ internal abstract record LoopEvent
 
     /// <summary>A client asks for a membership change, and waits under its id.</summary>
     /// <param name="OnlyInTerm">As for <see cref="ProposeAsLeader"/>; null if any leader may take it.</param>
-    public sealed record ProposeConfChange(ConfChange Change, ulong? OnlyInTerm) : LoopEvent;
+    public sealed record ProposeConfChange(ConfChange Change, ulong? OnlyInTerm, OwnChange? Own = null) : LoopEvent;
 
     /// <summary>Readers gathered in the read barrier.</summary>
     public sealed record ReadersWait : LoopEvent

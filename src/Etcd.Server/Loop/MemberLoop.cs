@@ -239,6 +239,8 @@ internal sealed class MemberLoop
         _trace.Received(message);
         if (message.Type == MessageType.TimeoutNow)
             _slowDisk.Ordered(message);
+        if (message.Type == MessageType.HeartbeatResp)
+            _view.NoteHeartbeatResponse(message);
         if (message.Type == MessageType.Prop)
             TakeForwarded(message);
         else if (message.Type != MessageType.App || !_backlog.IsFull) // The leader sends again what is not acknowledged.

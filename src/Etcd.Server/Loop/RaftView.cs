@@ -29,6 +29,9 @@ internal sealed class RaftView(TimeProvider clock)
     /// May repeat.</summary>
     public event Action<ulong>? TookOver;
 
+    /// <summary>Raised on the member loop when a member responds to a heartbeat: its id and its term.</summary>
+    public event Action<ulong, ulong>? HeartbeatAnswered;
+
     public ulong Term => Volatile.Read(ref _term);
 
     public ulong LeaderId => Volatile.Read(ref _leaderId);
@@ -36,6 +39,9 @@ internal sealed class RaftView(TimeProvider clock)
     public ulong CommittedIndex => Volatile.Read(ref _committedIndex);
 
     public bool IsLeader => _isLeader;
+
+    /// <summary>Member loop.</summary>
+    public void NoteHeartbeatResponse(Message response) => HeartbeatAnswered?.Invoke(response.From, response.Term);
 
     /// <summary>Whether there is a leader, or there was one less than <paramref name="grace"/> ago.</summary>
     public bool HadLeaderWithin(TimeSpan grace)

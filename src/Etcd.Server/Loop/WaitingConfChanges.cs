@@ -43,7 +43,8 @@ internal sealed class WaitingConfChanges(RaftNode raft, ProposalTable clients, T
         while (_own.TryPeek(out LoopEvent.ProposeConfChange? proposal))
         {
             ConfChange change = proposal.Change;
-            if (proposal.OnlyInTerm is { } term && !fence.Admits(change.Id, term))
+            if ((proposal.OnlyInTerm is { } term && !fence.Admits(change.Id, term))
+                || (proposal.Own is { } own && !fence.Admits(change.Id, own)))
             {
                 _own.Dequeue();
                 continue;

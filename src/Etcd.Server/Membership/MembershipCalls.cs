@@ -30,11 +30,11 @@ internal sealed class MembershipCalls(
 
     /// <summary>A change that the leader decides on by what it sees in its term.</summary>
     /// <exception cref="EtcdException">Rejected; with <see cref="EtcdError.NotLeader"/> if the term is over.</exception>
-    public async ValueTask ChangeAsLeaderAsync(MembershipRequest request, LeaderTerm term)
+    public async ValueTask ChangeAsLeaderAsync(MembershipRequest request, LeaderTerm term, OwnChange? own = null)
     {
         if (request.Action == MembershipAction.Promote && await CheckPromotionAsync(request.MemberId, term.Cancellation) is { } refusal)
             throw new EtcdException(refusal);
-        await ProposeAsync(Check(request), term.Number, term.Cancellation);
+        await ProposeAsync(Check(request), term.Number, term.Cancellation, own);
     }
 
     /// <summary>Promotes a learner if this member leads.</summary>
@@ -176,9 +176,10 @@ internal sealed class MembershipCalls(
         return EtcdError.NotLeader;
     }
 
-    private async ValueTask ProposeAsync(Func<ulong, ConfChange> change, ulong? onlyInTerm, CancellationToken cancellationToken)
+    private async ValueTask ProposeAsync(
+        Func<ulong, ConfChange> change, ulong? onlyInTerm, CancellationToken cancellationToken, OwnChange? own = null)
     {
-        if ((await proposer.ProposeAsync(change, onlyInTerm, cancellationToken)).Error is { } error)
+        if ((await proposer.ProposeAsync(change, onlyInTerm, cancellationToken, own)).Error is { } error)
             throw new EtcdException(error);
     }
 

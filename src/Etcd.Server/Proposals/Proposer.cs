@@ -79,10 +79,11 @@ internal sealed class Proposer(
     /// <summary>A membership change.</summary>
     /// <param name="change">Makes it under the id that its client waits under.</param>
     /// <param name="onlyInTerm">In which this member leads; null for a change that any leader may take.</param>
-    public ValueTask<ApplyResult> ProposeAsync(Func<ulong, ConfChange> change, ulong? onlyInTerm, CancellationToken cancellationToken)
+    public ValueTask<ApplyResult> ProposeAsync(
+        Func<ulong, ConfChange> change, ulong? onlyInTerm, CancellationToken cancellationToken, OwnChange? own = null)
     {
         ulong id = ids.Next();
-        return Enter(id, kind: null, new LoopEvent.ProposeConfChange(change(id), onlyInTerm), cancellationToken);
+        return Enter(id, kind: null, new LoopEvent.ProposeConfChange(change(id), onlyInTerm, own), cancellationToken, own);
     }
 
     /// <summary>An entry that is not an InternalRaftRequest but carries an id made by <see cref="RequestIdGenerator"/> (a v2 request).</summary>
@@ -111,9 +112,10 @@ internal sealed class Proposer(
         return answer;
     }
 
-    private ValueTask<ApplyResult> Enter(ulong id, RequestKind? kind, LoopEvent proposal, CancellationToken cancellationToken)
+    private ValueTask<ApplyResult> Enter(
+        ulong id, RequestKind? kind, LoopEvent proposal, CancellationToken cancellationToken, IRequestSource? source = null)
     {
-        ValueTask<ApplyResult> answer = table.Wait(id, kind, clock.GetTimestamp(), cancellationToken);
+        ValueTask<ApplyResult> answer = table.Wait(id, kind, clock.GetTimestamp(), cancellationToken, source);
         if (!inbox.Tell(proposal) || _stopped)
             table.Refuse(id, EtcdError.Stopped);
         return answer;

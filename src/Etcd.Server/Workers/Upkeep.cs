@@ -3,6 +3,7 @@ using Etcd.Foundation.Logging;
 using Etcd.Foundation.Memory;
 using Etcd.Protocol.Errors;
 using Etcd.Server.Applying;
+using Etcd.Server.Autopilot;
 using Etcd.Server.Capabilities;
 using Etcd.Server.Corruption;
 using Etcd.Server.Encrypting;
@@ -78,7 +79,8 @@ internal sealed class Upkeep : IDisposable
     }
 
     public void ScheduleLeaderJobs(
-        RaftView view, V2Calls v2, VersionMonitor versions, LeaseWorker leases, CorruptionMonitor corruption, AutoCompactor compactor)
+        RaftView view, V2Calls v2, VersionMonitor versions, LeaseWorker leases, CorruptionMonitor corruption, AutoCompactor compactor,
+        AutopilotJob? autopilot)
     {
         var jobs = new LeaderJobs(view, _timers, _options.Executor, _stopping);
         jobs.Every(V2Calls.SyncInterval, "v2 key expiry", v2.SyncAsync);
@@ -95,6 +97,8 @@ internal sealed class Upkeep : IDisposable
             jobs.Every(_options.CompactHashCheckInterval, "compaction hash check", corruption.CheckCompactionsAsync);
         if (compactor.Interval is { } interval)
             jobs.Every(interval, "auto compaction", compactor.StepAsync);
+        if (autopilot is not null)
+            jobs.Every(autopilot.Interval, "autopilot", autopilot.StepAsync);
     }
 
     public void Start()

@@ -8,6 +8,7 @@ internal static class FlagTable
     [
         .. MemberFlags.All,
         .. ClusteringFlags.All,
+        .. AutopilotFlags.All,
         .. DiscoveryFlags.All,
         .. UpkeepFlags.All,
         .. ArchiveFlags.All,

@@ -27,6 +27,7 @@ internal static class OptionRules
             ?? CheckCompaction(options, notices)
             ?? AutopilotFlags.Check(options)
             ?? ArchiveFlags.Check(options, notices)
+            ?? CertificateFlags.Check(options, notices)
             ?? AuditFlags.Check(options, notices)
             ?? CheckRotation(options);
     }

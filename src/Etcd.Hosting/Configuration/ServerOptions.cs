@@ -153,6 +153,12 @@ public sealed class ServerOptions
     /// <summary><c>file:///folder</c> or <c>s3://bucket/prefix</c> of the continuous backup; empty for none.</summary>
     public string ArchiveUrl { get; set; } = "";
 
+    /// <summary>The folder with the cluster's CAs; empty if the operator supplies the certificates.</summary>
+    internal string CaDir { get; set; } = "";
+
+    /// <summary>Of the certificates that are issued with <see cref="CaDir"/>.</summary>
+    internal TimeSpan CertificateLifetime { get; set; } = Enrollment.Authority.CertificateIssuer.DefaultLifetime;
+
     /// <summary>Rules for what the audit log records; empty for all changes and rejections.</summary>
     internal string AuditPolicyFile { get; set; } = "";
 

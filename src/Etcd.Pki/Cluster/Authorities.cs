@@ -38,11 +38,10 @@ internal static class Authorities
     public static IssuedPair CertifyKey(PairPath path, TimeSpan life, TimeProvider clock)
     {
         using PrivateKey key = PrivateKeyReader.Read(InputFile.ReadText(path.Key));
+        DateTimeOffset now = clock.GetUtcNow();
         var request = new RequestSpec
         {
-            // The date tells authorities apart for people, and the key's hash those that are made within one second.
-            CommonName = $"etcd {(Path.GetFileName(path.BasePath).Contains("peer", StringComparison.Ordinal) ? "peer CA" : "CA")} "
-                + $"{clock.GetUtcNow():yyyy-MM-dd HH:mm:ss} {Convert.ToHexStringLower(SHA256.HashData(key.ExportPublicKey()), 0, 3)}",
+            CommonName = NameOf(Path.GetFileName(path.BasePath).Contains("peer", StringComparison.Ordinal) ? "peer CA" : "CA", key, now),
             Names = [new RequestName { Organization = "etcd" }],
             Ca = new CaOptions(0, IsPathLengthZero: true, GoDuration.From(life).ToString(), Backdate: ""),
         };
@@ -50,6 +49,10 @@ internal static class Authorities
         AtomicFile.Write(path.Certificate, Encoding.ASCII.GetBytes(pair.CertificatePem), AtomicFile.PublicMode);
         return pair;
     }
+
+    /// <summary>The date tells authorities apart for people, and the key's hash those that are made within one second.</summary>
+    public static string NameOf(string kind, PrivateKey key, DateTimeOffset now) =>
+        $"etcd {kind} {now:yyyy-MM-dd HH:mm:ss} {Convert.ToHexStringLower(SHA256.HashData(key.ExportPublicKey()), 0, 3)}";
 
     /// <exception cref="PkiException">A file cannot be read, the two do not fit, or the certificate is not an authority's.</exception>
     public static (X509Certificate2 Certificate, PrivateKey Key) Read(PairPath path)

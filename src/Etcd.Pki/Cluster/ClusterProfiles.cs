@@ -17,6 +17,8 @@ internal static class ClusterProfiles
         _ => "client",
     };
 
+    public static IReadOnlyList<string> UsagesOf(EtcdRole role) => role == EtcdRole.Client ? s_clientOnly : s_both;
+
     public static SigningPolicy Policy(TimeSpan life) => new(
         SigningProfile.BuiltIn with { Expiry = GoDuration.From(life) },
         new Dictionary<string, SigningProfile>(StringComparer.Ordinal)

@@ -14,6 +14,7 @@ internal static class FlagTable
         .. ArchiveFlags.All,
         .. EncryptionFlags.All,
         .. SecurityFlags.All,
+        .. CertificateFlags.All,
         .. AuditFlags.All,
         .. LoggingFlags.All,
         .. V2Flags.All,

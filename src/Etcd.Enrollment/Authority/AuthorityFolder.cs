@@ -1,0 +1,80 @@
+using System.Text;
+using Etcd.Pki.Cluster;
+using Etcd.Pki.Errors;
+using Etcd.Pki.Files;
+using Etcd.Pki.Pem;
+
+namespace Etcd.Enrollment.Authority;
+
+/// <summary>Reads and writes the folder of <c>--ca-dir</c>, which is <c>ca/</c> of <see cref="ClusterLayout"/>.</summary>
+/// <remarks>Four files cannot be replaced at once. So every change first goes to <c>rotation.pem</c>, which counts in their place for as
+/// long as it exists. Thread-safe.</remarks>
+public static class AuthorityFolder
+{
+    private const string RotationFile = "rotation.pem";
+
+    private static readonly Lock s_lock = new();
+
+    /// <exception cref="PkiException">A file is missing or damaged.</exception>
+    public static ClusterAuthority Read(string folder)
+    {
+        string rotation = Path.Combine(folder, RotationFile);
+        try
+        {
+            lock (s_lock)
+            {
+                return File.Exists(rotation)
+                    ? ClusterAuthority.Parse(InputFile.ReadText(rotation))
+                    : new ClusterAuthority(new CaSet(ReadCa(ClientPath(folder)), ReadCa(PeerPath(folder))));
+            }
+        }
+        catch (PkiException error)
+        {
+            throw new PkiException(
+                $"cannot read the CAs in {(File.Exists(rotation) ? rotation : folder)}: {error.Message}",
+                $"copy that folder from another member to {folder}, and let the server's user own it");
+        }
+    }
+
+    /// <summary>After a crash, <see cref="Read"/> gives what was there before, or all of this.</summary>
+    /// <exception cref="PkiException">A file cannot be written.</exception>
+    public static void Write(string folder, ClusterAuthority authority)
+    {
+        string rotation = Path.Combine(folder, RotationFile);
+        lock (s_lock)
+        {
+            ClusterSetup.CreateFolder(folder, isPrivate: true);
+            AtomicFile.Write(rotation, Encoding.ASCII.GetBytes(authority.ToText()), AtomicFile.KeyMode);
+            if (authority.Next is not null)
+                return;
+            WriteCa(ClientPath(folder), authority.Current.Client);
+            WriteCa(PeerPath(folder), authority.Current.Peer);
+            try
+            {
+                AtomicFile.RemoveLeftovers(folder);
+                File.Delete(rotation);
+            }
+            catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+            {
+                throw new PkiException($"remove {rotation}: {InputFile.Reason(error)}");
+            }
+        }
+    }
+
+    private static PairPath ClientPath(string folder) => new(Path.Combine(folder, "ca"));
+
+    private static PairPath PeerPath(string folder) => new(Path.Combine(folder, "peer-ca"));
+
+    private static Ca ReadCa(PairPath path) => new Ca(ReadPem(path.Certificate), ReadPem(path.Key)).Checked();
+
+    // The last block: OpenSSL puts a curve's parameters before a key.
+    private static string ReadPem(string file) => PemBlock.ReadAll(InputFile.ReadText(file)) is [.., var block]
+        ? PemBlock.Write(block.Label, block.Bytes)
+        : throw new PkiException($"{file} is not in PEM form");
+
+    private static void WriteCa(PairPath path, Ca ca)
+    {
+        AtomicFile.Write(path.Key, Encoding.ASCII.GetBytes(ca.KeyPem), AtomicFile.KeyMode);
+        AtomicFile.Write(path.Certificate, Encoding.ASCII.GetBytes(ca.CertificatePem), AtomicFile.PublicMode);
+    }
+}

@@ -1,0 +1,52 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using System.Text;
+using Etcd.Pki.Cluster;
+using Etcd.Pki.Errors;
+using Etcd.Pki.Inspection;
+using Etcd.Pki.Keys;
+
+namespace Etcd.Enrollment.Authority;
+
+/// <summary>One CA with its private key.</summary>
+public sealed record Ca(string CertificatePem, string KeyPem)
+{
+    /// <summary>SHA-256 of its SubjectPublicKeyInfo.</summary>
+    public byte[] Pin
+    {
+        get
+        {
+            using X509Certificate2 certificate = ReadCertificate();
+            return SHA256.HashData(certificate.PublicKey.ExportSubjectPublicKeyInfo());
+        }
+    }
+
+    public X509Certificate2 ReadCertificate() => CertificateReader.ReadOne(CertificatePem);
+
+    public bool HasIssued(X509Certificate2 certificate)
+    {
+        using X509Certificate2 own = ReadCertificate();
+        return CertificateSignature.IsSignedBy(certificate, own);
+    }
+
+    /// <summary>32 bytes that only holders of the private key can compute, different for each purpose.</summary>
+    public byte[] DeriveKey(string purpose)
+    {
+        using PrivateKey key = PrivateKeyReader.Read(KeyPem);
+        byte[] secret = Encoding.ASCII.GetBytes(key.ToPem());
+        return HKDF.DeriveKey(HashAlgorithmName.SHA256, secret, SHA256.HashSizeInBytes, info: Encoding.UTF8.GetBytes(purpose));
+    }
+
+    /// <summary>Leaves the key out.</summary>
+    public override string ToString() => Convert.ToHexStringLower(Pin);
+
+    /// <exception cref="PkiException">It is not a CA's certificate with its key.</exception>
+    internal Ca Checked()
+    {
+        using X509Certificate2 certificate = ReadCertificate();
+        using PrivateKey key = PrivateKeyReader.Read(KeyPem);
+        return CertificateUsage.IsAuthority(certificate) && key.Matches(certificate.PublicKey)
+            ? this
+            : throw new PkiException($"\"{certificate.Subject}\" is not a CA certificate, or the key is not its own");
+    }
+}

@@ -1,0 +1,56 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using Etcd.Pki.Cluster;
+using Etcd.Pki.Errors;
+using Etcd.Pki.Keys;
+using Etcd.Pki.Names;
+using Etcd.Pki.Requests;
+
+namespace Etcd.Enrollment.Authority;
+
+/// <summary>Signs the certificates of a managed cluster's members and clients.</summary>
+/// <param name="lifetime">From the moment of signing.</param>
+public sealed class CertificateIssuer(ClusterAuthority authority, TimeSpan lifetime, TimeProvider clock)
+{
+    public static readonly TimeSpan DefaultLifetime = TimeSpan.FromDays(90);
+
+    /// <summary>A certificate is valid from this long before it was signed, for machines whose clocks are late.</summary>
+    public static readonly TimeSpan Backdate = TimeSpan.FromHours(1);
+
+    public ClusterAuthority Authority => authority;
+
+    internal TimeSpan Lifetime => lifetime;
+
+    internal DateTimeOffset Now => clock.GetUtcNow();
+
+    /// <summary>Certifies the key of a CSR. The names and extensions that it asks for are ignored.</summary>
+    /// <returns>PEM.</returns>
+    /// <exception cref="PkiException">The CSR is damaged, its key is weak, or the CA is not valid at this machine's time.</exception>
+    public string SignRequest(string csrPem, EtcdRole role, Holder holder, IReadOnlyList<string> hosts)
+    {
+        PublicKey key = CsrReader.Read(csrPem).PublicKey;
+        using RSA? rsa = key.GetRSAPublicKey();
+        return rsa is { KeySize: < KeySpec.SmallestRsaBits }
+            ? throw new PkiException($"the CSR has an RSA key of {rsa.KeySize} bits", $"make a key of at least {KeySpec.SmallestRsaBits} bits")
+            : Sign(key, role, holder, hosts);
+    }
+
+    /// <returns>PEM.</returns>
+    /// <exception cref="PkiException">The CA is not valid at this machine's time.</exception>
+    public string Sign(PublicKey key, EtcdRole role, Holder holder, IReadOnlyList<string> hosts)
+    {
+        Ca signer = authority.SignerOf(role);
+        using X509Certificate2 ca = signer.ReadCertificate();
+        DateTimeOffset now = Now;
+        // A clock that far off must not replace certificates that the other machines still accept.
+        if (now < ca.NotBefore || now > ca.NotAfter)
+        {
+            throw new PkiException(
+                $"the CA is valid from {ca.NotBefore.ToUniversalTime():u} to {ca.NotAfter.ToUniversalTime():u}, and the clock says {now:u}",
+                "set the clock of this machine: timedatectl set-ntp true");
+        }
+        using PrivateKey caKey = PrivateKeyReader.Read(signer.KeyPem);
+        var leaf = new ClusterCertificates.Leaf(key, role, holder.ToSubject(), AlternativeNames.FromHosts(hosts));
+        return ClusterCertificates.Sign(leaf, ca, caKey, now - Backdate, now + lifetime);
+    }
+}

@@ -1,0 +1,43 @@
+using System.Globalization;
+using System.Security.Cryptography.X509Certificates;
+using Etcd.Pki.Names;
+
+namespace Etcd.Enrollment.Authority;
+
+/// <summary>Whom a certificate of a managed cluster belongs to, and whose removal ends it (docs/formats/certificates.md).</summary>
+/// <param name="Name">The common name: a member's name, or a user's.</param>
+/// <param name="MemberId">The member on whose disk the key is; 0 for none.</param>
+/// <param name="Generation">Tells a client from an earlier one of the same name; empty for others.</param>
+public sealed record Holder(string Name, ulong MemberId, string Generation)
+{
+    private const string MemberUnit = "member:", ClientUnit = "client:";
+
+    public static Holder Member(string name, ulong id) => new(name, id, "");
+
+    /// <summary>The user root, for whoever works on that member's machine.</summary>
+    public static Holder Operator(ulong memberId) => new("root", memberId, "");
+
+    public static Holder Client(string name, string generation) => new(name, 0, generation);
+
+    /// <summary>A certificate that was issued in another way has only a name.</summary>
+    public static Holder Of(X509Certificate2 certificate)
+    {
+        var subject = SubjectName.FromDer(certificate.SubjectName);
+        string unit = subject.OrganizationalUnit is [var only] ? only : "";
+        if (unit.StartsWith(ClientUnit, StringComparison.Ordinal))
+            return Client(subject.CommonName, unit[ClientUnit.Length..]);
+        return unit.StartsWith(MemberUnit, StringComparison.Ordinal)
+            && ulong.TryParse(unit.AsSpan(MemberUnit.Length), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out ulong id)
+            ? Member(subject.CommonName, id)
+            : Member(subject.CommonName, 0);
+    }
+
+    internal SubjectName ToSubject() => new()
+    {
+        CommonName = Name,
+        Organization = ["etcd"],
+        OrganizationalUnit = Generation.Length > 0 ? [ClientUnit + Generation]
+            : MemberId != 0 ? [MemberUnit + MemberId.ToString("x", CultureInfo.InvariantCulture)]
+            : [],
+    };
+}

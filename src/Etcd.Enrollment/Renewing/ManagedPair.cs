@@ -1,0 +1,67 @@
+using System.Security.Cryptography.X509Certificates;
+using System.Text;
+using Etcd.Enrollment.Authority;
+using Etcd.Pki.Cluster;
+using Etcd.Pki.Errors;
+using Etcd.Pki.Files;
+using Etcd.Pki.Inspection;
+using Etcd.Pki.Keys;
+using Etcd.Pki.Names;
+
+namespace Etcd.Enrollment.Renewing;
+
+/// <summary>A certificate and its key, which a member keeps valid.</summary>
+/// <remarks>The key stays, so a renewal is the rename of one file, and no reader finds a pair that does not match.</remarks>
+/// <param name="Name">The common name.</param>
+/// <param name="Hosts">Names and addresses that it must cover. Further ones that it has are kept.</param>
+public sealed record ManagedPair(EtcdRole Role, string CertificateFile, string KeyFile, string Name, IReadOnlyList<string> Hosts)
+{
+    // Steps of the clock that are smaller than this cause no renewal.
+    private static readonly TimeSpan s_clockTolerance = TimeSpan.FromMinutes(1);
+
+    /// <summary>Null if the file is missing or damaged.</summary>
+    public X509Certificate2? ReadCertificate()
+    {
+        try
+        {
+            return CertificateReader.ReadOne(InputFile.ReadText(CertificateFile));
+        }
+        catch (PkiException)
+        {
+            return null;
+        }
+    }
+
+    /// <param name="memberId">0 keeps the id that the certificate has.</param>
+    /// <returns>Why it was issued anew; null if it stays.</returns>
+    /// <exception cref="PkiException">A file cannot be read or written, or the clock is far off.</exception>
+    internal string? Ensure(CertificateIssuer issuer, ulong memberId)
+    {
+        using X509Certificate2? old = ReadCertificate();
+        using PrivateKey key = KeyFiles.ReadOrCreate(KeyFile);
+        var holder = Holder.Member(Name, memberId == 0 && old is not null ? Holder.Of(old).MemberId : memberId);
+        string? reason = old is null ? "it was missing or damaged" : WhyRenew(old, key, holder, issuer);
+        if (reason is null)
+            return null;
+        string[] hosts = [.. Hosts.Union(old is null ? [] : AlternativeNames.Of(old).ToHosts(), StringComparer.OrdinalIgnoreCase)];
+        string pem = issuer.Sign(PublicKey.CreateFromSubjectPublicKeyInfo(key.ExportPublicKey(), out _), Role, holder, hosts);
+        AtomicFile.Write(CertificateFile, Encoding.ASCII.GetBytes(pem), AtomicFile.PublicMode);
+        return reason;
+    }
+
+    private string? WhyRenew(X509Certificate2 old, PrivateKey key, Holder holder, CertificateIssuer issuer)
+    {
+        DateTimeOffset now = issuer.Now;
+        string[] present = [.. AlternativeNames.Of(old).ToHosts()];
+        return now > old.NotAfter ? "it had expired"
+            : RenewalTime.IssuedAt(old) > now + s_clockTolerance ? "the clock has gone back since it was issued"
+            : !issuer.Authority.SignerOf(Role).HasIssued(old) ? "another CA signs from now on"
+            : !key.Matches(old.PublicKey) ? "the key has changed"
+            : Holder.Of(old) != holder ? "it did not have this member's name and id"
+            : AlternativeNames.FromHosts(Hosts).ToHosts().Except(present, StringComparer.OrdinalIgnoreCase).FirstOrDefault() is { } absent
+                ? $"it did not cover {absent}"
+            : old.NotAfter > now + issuer.Lifetime + s_clockTolerance ? "it was valid for longer than --certificate-lifetime"
+            : now >= RenewalTime.Of(old) ? "it was due"
+            : null;
+    }
+}

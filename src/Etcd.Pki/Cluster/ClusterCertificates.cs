@@ -1,0 +1,48 @@
+using System.Security.Cryptography.X509Certificates;
+using Etcd.Pki.Keys;
+using Etcd.Pki.Names;
+using Etcd.Pki.Pem;
+using Etcd.Pki.Profiles;
+using Etcd.Pki.Signing;
+
+namespace Etcd.Pki.Cluster;
+
+/// <summary>Signs certificates with the profiles of a cluster, for a caller that decides on names and dates itself. All are PEM.</summary>
+internal static class ClusterCertificates
+{
+    public static string Sign(Leaf leaf, X509Certificate2 ca, PrivateKey caKey, DateTimeOffset notBefore, DateTimeOffset notAfter)
+    {
+        var (keyUsage, extendedOids, _) = UsageNames.Translate(ClusterProfiles.UsagesOf(leaf.Role));
+        var template = new CertificateTemplate
+        {
+            PublicKey = leaf.Key,
+            Serial = SerialNumbers.Random(),
+            Subject = leaf.Subject,
+            AlternativeNames = leaf.Names,
+            KeyUsage = keyUsage,
+            ExtendedUsageOids = extendedOids,
+            NotBefore = notBefore,
+            NotAfter = notAfter,
+        };
+        return PemBlock.Write("CERTIFICATE", template.Sign(ca, caKey));
+    }
+
+    /// <summary>A CA that may issue leaves only.</summary>
+    public static string SelfSign(SubjectName subject, PrivateKey key, DateTimeOffset notBefore, DateTimeOffset notAfter)
+    {
+        var template = new CertificateTemplate
+        {
+            PublicKey = PublicKey.CreateFromSubjectPublicKeyInfo(key.ExportPublicKey(), out _),
+            Serial = SerialNumbers.Random(),
+            Subject = subject,
+            KeyUsage = X509KeyUsageFlags.KeyCertSign | X509KeyUsageFlags.CrlSign,
+            IsCa = true,
+            MaxPathLength = 0,
+            NotBefore = notBefore,
+            NotAfter = notAfter,
+        };
+        return PemBlock.Write("CERTIFICATE", template.Sign(issuer: null, key));
+    }
+
+    internal sealed record Leaf(PublicKey Key, EtcdRole Role, SubjectName Subject, AlternativeNames Names);
+}

@@ -35,6 +35,7 @@ internal static class MemberCommands
                 """,
             Run = ListAsync,
         }.With(Flag.Text("consistency", "l", "Linearizable(l) or Serializable(s)")),
+        Doctor.OkToStopCommand.Create(),
         new Command
         {
             Use = "promote <memberID>",

@@ -1,0 +1,54 @@
+using Etcd.Cli;
+using Etcd.Doctor.Facts;
+using Etcd.Doctor.Stopping;
+using Etcdctl.Cli;
+using static Etcdctl.Commands.Doctor.ClusterView;
+
+namespace Etcdctl.Commands.Doctor;
+
+/// <summary><c>member ok-to-stop</c>: whether the cluster keeps its quorum without some members.</summary>
+internal static class OkToStopCommand
+{
+    public static Command Create() => new()
+    {
+        Use = "ok-to-stop <memberName|memberID>...",
+        Short = "Says whether the cluster keeps a healthy quorum without these members",
+        Long = """
+            Asks every member, and says whether the other voters are a quorum that is healthy and has caught up.
+            It changes nothing and reserves nothing: run it right before stopping a member, one machine at a time.
+
+            Exit code 0: the members may stop; 1: they must not, or the cluster does not tell; 128: there is no such member.
+            """,
+        Run = RunAsync,
+        CheckArguments = static arguments => arguments.Count > 0 ? null : "ok-to-stop needs the name or the ID of a member",
+    };
+
+    private static async Task RunAsync(Invocation invocation)
+    {
+        using var cluster = new ClusterView(invocation);
+        var survey = new StopSurvey(cluster.Client, cluster.FindMembersAsync, cluster.Limit, TimeProvider.System);
+        string[] names = [.. invocation.Arguments];
+        StopVerdict verdict = await survey.AskAsync(facts => [.. names.Select(name => Find(name, facts))], invocation.Interrupted);
+        invocation.Terminal.Out.Write(!cluster.WritesJson
+            ? Printable($"{(verdict.IsOk ? "ok" : "not ok")} to stop {string.Join(", ", names)}: {verdict.Reason}") + "\n"
+            : ToJson(json =>
+            {
+                json.WriteBoolean("ok", verdict.IsOk);
+                json.WriteString("reason", verdict.Reason);
+            }));
+        if (!verdict.IsOk)
+            invocation.ExitCode = ExitCode.Error;
+    }
+
+    private static ulong Find(string word, ClusterFacts facts)
+    {
+        MemberFacts[] listed = [.. facts.Members.Where(static member => member.PeerUrls.Count > 0)];
+        MemberFacts[] found = [.. listed.Where(member => (word.Length > 0 && member.Name == word) || member.Id == RaftFacts.Hex(word))];
+        if (found is [var only])
+            return only.Id;
+        string members = string.Join(", ", (found.Length > 0 ? found : listed).Select(static each => $"{each.Name} ({each.Id:x})".Trim()));
+        throw Invocation.BadArguments(Printable(found.Length > 0
+            ? $"\"{word}\" means several members; give the ID of one: {members}"
+            : $"there is no member \"{word}\"; the members are {members}"));
+    }
+}

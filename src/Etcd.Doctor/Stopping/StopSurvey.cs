@@ -1,0 +1,59 @@
+using Etcd.Client;
+using Etcd.Doctor.Facts;
+using Etcd.Doctor.Reading;
+using Etcd.Protocol.Rpc;
+
+namespace Etcd.Doctor.Stopping;
+
+/// <summary>Asks a running cluster whether some of its members may stop. Works with Go's members, too.</summary>
+/// <param name="findMembers">Looks at all members, as <see cref="ClusterSurvey.FindMembersAsync"/> does.</param>
+/// <param name="limit">For the call that needs a quorum.</param>
+public sealed class StopSurvey(EtcdClient client, Func<Task<ClusterFacts>> findMembers, TimeSpan limit, TimeProvider clock)
+{
+    private static readonly TimeSpan s_timeToCatchUp = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(100);
+
+    /// <param name="select">Finds the ids of the members that would stop, among those that the cluster lists.</param>
+    public async Task<StopVerdict> AskAsync(Func<ClusterFacts, IReadOnlyCollection<ulong>> select, CancellationToken cancellationToken)
+    {
+        // Listing alarms writes an entry to the log. So even in an idle cluster, a member with a stalled disk or a cut link falls behind.
+        (AlarmResponse? alarms, string? failure) = await ListAlarmsAsync(cancellationToken);
+        ClusterFacts facts = await findMembers();
+        if (facts.Members.All(static member => member.PeerUrls.Count == 0))
+        {
+            string cause = facts.Refusal ?? facts.Members.Select(static member => member.Problem).FirstOrDefault() ?? "no response";
+            return new StopVerdict(false, $"the member list cannot be read: {cause}");
+        }
+        IReadOnlyCollection<ulong> stopping = select(facts);
+        ulong index = facts.Answering.Select(static member => member.CommittedIndex).DefaultIfEmpty().Max();
+        long started = clock.GetTimestamp();
+        while (true)
+        {
+            var verdict = StopVerdict.Of(facts with { Alarms = alarms is null ? [] : [.. alarms.Alarms] }, stopping, index);
+            if (alarms is null)
+                return verdict.IsOk ? new StopVerdict(false, $"the cluster did not confirm that it has a quorum: {failure}") : verdict;
+            if (!verdict.MayChange || clock.GetElapsedTime(started) >= s_timeToCatchUp)
+                return verdict;
+            await Task.Delay(s_pause, clock, cancellationToken);
+            facts = await findMembers();
+        }
+    }
+
+    private async Task<(AlarmResponse? Alarms, string? Failure)> ListAlarmsAsync(CancellationToken cancellationToken)
+    {
+        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        patience.CancelAfter(limit);
+        try
+        {
+            return (await client.Maintenance.AlarmListAsync(patience.Token), null);
+        }
+        catch (EtcdClientException rejected)
+        {
+            return (null, rejected.Cause);
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            return (null, $"no response within {limit.TotalSeconds:0} s");
+        }
+    }
+}

@@ -1,0 +1,56 @@
+using Etcd.Doctor.Facts;
+using Etcd.Protocol.Rpc;
+
+namespace Etcd.Doctor.Stopping;
+
+/// <summary>Whether a cluster keeps a healthy quorum without some of its members.</summary>
+/// <param name="Reason">One line, for either answer.</param>
+public sealed record StopVerdict(bool IsOk, string Reason)
+{
+    /// <summary>A member that is behind may catch up, and an election may end: a second look can give another answer.</summary>
+    internal bool MayChange { get; private init; }
+
+    /// <param name="stopping">Ids of the members that would stop. They need not respond.</param>
+    /// <param name="index">An entry that was committed a moment ago. A member that has applied it counts as caught up.</param>
+    public static StopVerdict Of(ClusterFacts facts, IReadOnlyCollection<ulong> stopping, ulong index)
+    {
+        MemberFacts[] voters = [.. facts.Voters.Where(static voter => voter.Id != 0)];
+        MemberFacts[] left = [.. voters.Where(voter => !stopping.Contains(voter.Id))];
+        int needed = (voters.Length / 2) + 1;
+        if (left.Length < needed)
+            return new(false, $"{left.Length} of {voters.Length} voters would be left, and a quorum is {needed}");
+
+        (MemberFacts Voter, string? Problem)[] judged = [.. left.Select(voter => (voter, ProblemOf(voter, facts, index)))];
+        MemberFacts[] healthy = [.. judged.Where(static each => each.Problem is null).Select(static each => each.Voter)];
+        string count = $"{healthy.Length} of {voters.Length} voters would be left healthy, and a quorum is {needed}";
+        if (healthy.Length < needed)
+        {
+            IEnumerable<string> problems =
+                judged.Where(static each => each.Problem is not null).Select(static each => $"{each.Voter.Title} {each.Problem}");
+            return new(false, $"{count}: {string.Join("; ", problems)}") { MayChange = left.Count(static voter => voter.Answers) >= needed };
+        }
+        if (facts.Leader is not { } leader || !stopping.Contains(leader.Id))
+            return new(true, count);
+        return healthy.Any(candidate => healthy.Count(voter => Reaches(candidate, voter)) >= needed)
+            ? new(true, $"{count}; {leader.Title} is the leader, so another will be elected")
+            : new(false, $"{leader.Title} is the leader, and the other voters are not connected to each other") { MayChange = true };
+    }
+
+    private static string? ProblemOf(MemberFacts voter, ClusterFacts facts, ulong index) => voter switch
+    {
+        { HasStarted: false } => "has never started",
+        { Answers: false } => $"does not respond ({voter.Problem})",
+        { HasNoData: true } => "is still starting",
+        { AppliedIndex: 0 } => "does not report its state to this user",
+        _ when facts.Alarms.Any(alarm => alarm.Alarm == AlarmType.Corrupt && alarm.MemberID == voter.Id) => "has a CORRUPT alarm",
+        { LeaderId: 0 } => "has no leader",
+        _ when voter.LeaderId != facts.Leader?.Id => "follows another leader",
+        _ when voter.AppliedIndex < index => $"is behind: it has applied entry {voter.AppliedIndex} of {index}",
+        _ => null,
+    };
+
+    /// <summary>A member that does not serve its metrics at its client URL gets the benefit of the doubt.</summary>
+    private static bool Reaches(MemberFacts from, MemberFacts to) =>
+        from.Id == to.Id || from.Metrics.All("etcd_network_active_peers") is not { Count: > 0 } peers
+        || peers.Any(peer => peer.Value > 0 && RaftFacts.Hex(peer.Label("Remote")) == to.Id);
+}

@@ -1,3 +1,4 @@
+using Etcd.Enrollment.Authority;
 using Etcd.Foundation.Logging;
 using Etcd.Protocol.Security;
 
@@ -51,6 +52,9 @@ public sealed record ApiOptions
 
     /// <summary>Completes the member's security facts with its listeners, certificates and files.</summary>
     public Action<SecurityFactsResponse> AddHostFacts { get; init; } = static _ => { };
+
+    /// <summary>Null without <c>--ca-dir</c>.</summary>
+    public CertificateServices? Certificates { get; init; }
 
     /// <summary>Further lines of <c>/readyz?verbose</c>, about what will go wrong soon. They do not make it fail.</summary>
     public Func<IReadOnlyList<string>> Forecast { get; init; } = static () => [];

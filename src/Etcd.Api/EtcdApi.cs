@@ -1,5 +1,6 @@
 using Etcd.Api.Admission;
 using Etcd.Api.Archiving;
+using Etcd.Api.Certificates;
 using Etcd.Api.Encrypting;
 using Etcd.Api.Gateway;
 using Etcd.Api.Health;
@@ -130,6 +131,7 @@ public sealed class EtcdApi : IDisposable
             .. new ClusterService(_member, Rights, callers, headers).Routes,
             .. new MaintenanceService(_member, Rights, callers, headers, metrics, _clock, _options.Log).Routes,
             .. new EncryptionService(_member, Rights, headers).Routes,
+            .. new CertificateService(_options.Certificates, Rights, headers).Routes,
             .. new ArchiveService(_member, Rights, headers, _clock).Routes,
             .. new SecurityService(Security, Rights).Routes,
             .. new TrafficService(Traffic, Rights).Routes,

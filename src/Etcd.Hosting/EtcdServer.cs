@@ -5,6 +5,7 @@ using Etcd.Archive.Stores;
 using Etcd.Console;
 using Etcd.Console.Live;
 using Etcd.Encryption;
+using Etcd.Enrollment.Renewing;
 using Etcd.Foundation;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
@@ -12,6 +13,7 @@ using Etcd.Foundation.Memory;
 using Etcd.Foundation.Metrics;
 using Etcd.Grpc.Server;
 using Etcd.Hosting.Auditing;
+using Etcd.Hosting.Certificates;
 using Etcd.Hosting.Configuration;
 using Etcd.Hosting.Discovery;
 using Etcd.Hosting.Listening;
@@ -44,6 +46,7 @@ public sealed class EtcdServer : IRunningServer
     private readonly Task _limitsWatch;
     private Task _heapWatch = Task.CompletedTask;
     private IObjectStore? _archive;
+    private ManagedCertificates? _certificates;
     private CheckpointCopier? _checkpoints;
 
     private EtcdServer(Member member, EtcdApi api, WebConsole? console, GrpcHost host, PeerSide peers, TransportPolicies policies, CallTraces? traces, CertificateExpiry expiry, LimitsFile? limits, Logger log)
@@ -77,6 +80,7 @@ public sealed class EtcdServer : IRunningServer
         if (options.Member.Audit.Path.Length > 0 && options.AuditPolicyFile.Length > 0)
             options.Member.Audit.Policy = PolicyFile.Read(options.AuditPolicyFile);
         using ListenSockets sockets = ReservedListeners.Take(options);
+        CertificateKeeper? keeper = KeeperSetup.Start(options, TimeProvider.System, log);
         TransportPolicies policies = TransportPolicies.Load(options, log, TimeProvider.System);
         CallTraces? traces = CallTraces.Start(options.Tracing, log);
         var registry = new MetricRegistry();
@@ -84,6 +88,7 @@ public sealed class EtcdServer : IRunningServer
         Member? member = null;
         EtcdServer? server = null;
         IObjectStore? archive = null;
+        ManagedCertificates? certificates = null;
         try
         {
             (MemberOptions setup, IRegistry? found) = await DiscoverySetup.PrepareAsync(options, log, cancellationToken);
@@ -94,17 +99,24 @@ public sealed class EtcdServer : IRunningServer
                 RealFileSystem.Instance, setup, peers.Links, new MemberMetrics(registry), TimeProvider.System, log, cancellationToken);
             if (member.Audit is { PublicKey: var publicKey })
                 log.For("server/audit").Info("writing the audit log", ("path", setup.Audit.Path), ("public-key", publicKey));
+            certificates = keeper is null ? null : new ManagedCertificates(keeper, member, peers.PostOffer, TimeProvider.System, log);
+            (policies.Client.Registry, peers.Managed) = (certificates, certificates);
             await peers.ListenAsync(member, options.ListenPeerUrls, cancellationToken);
             ProcessMetrics.Register(registry);
             FeatureGates.Measure(registry, options);
             MemberMetrics.Sample(registry, member);
-            var expiry = new CertificateExpiry([policies.Client, policies.Peer], registry, log, TimeProvider.System);
-            EtcdApi api = NewApi(member, options, policies, expiry, registry, log);
+            var expiry = new CertificateExpiry([policies.Client, policies.Peer], registry, log, TimeProvider.System)
+            {
+                IsManaged = certificates is not null,
+            };
+            EtcdApi api = NewApi(member, options, policies, expiry, certificates, registry, log);
+            certificates?.Measure(registry, api.Http.AdminMetrics);
             CallerMetrics.Register([policies.Client, policies.Peer], api.Http.AdminMetrics);
             WebConsole? console = options.Console.IsEnabled ? NewConsole(member, api, registry, policies.Client) : null;
             api.Http.Add(console?.Routes ?? []);
             GrpcHost host = NewHost(api, member.Memory, options, sockets, policies.Client, traces, registry, log);
             server = new EtcdServer(member, api, console, host, peers, policies, traces, expiry, limits, log) { _archive = archive };
+            server._certificates = certificates;
             if (archive is not null && member.Audit is { } audit)
                 server._checkpoints = new CheckpointCopier(() => audit.LastCheckpoint, archive, log.For("server/audit")).Start();
             api.Health.Set(isServing: false);
@@ -129,6 +141,7 @@ public sealed class EtcdServer : IRunningServer
                 await server.DisposeAsync();
                 throw;
             }
+            await (certificates?.DisposeAsync() ?? default);
             if (member is not null)
                 await member.DisposeAsync();
             archive?.Dispose();
@@ -152,6 +165,7 @@ public sealed class EtcdServer : IRunningServer
         await _host.StopAsync(EtcdError.Stopped, patience.Token);
         await _host.DisposeAsync();
         _api.Dispose();
+        await (_certificates?.DisposeAsync() ?? default);
         await _member.DisposeAsync();
         await (_checkpoints?.DisposeAsync() ?? default);
         _archive?.Dispose();
@@ -187,13 +201,15 @@ public sealed class EtcdServer : IRunningServer
     }
 
     private static EtcdApi NewApi(
-        Member member, ServerOptions options, TransportPolicies policies, CertificateExpiry expiry, MetricRegistry registry, Logger log)
+        Member member, ServerOptions options, TransportPolicies policies, CertificateExpiry expiry, ManagedCertificates? certificates,
+        MetricRegistry registry, Logger log)
     {
         ApiOptions setup = options.Api with
         {
             Log = log.For("api"),
             IsV2Explicit = options.Explicit.Contains("enable-v2"),
-            Forecast = expiry.Warnings,
+            Forecast = certificates is null ? expiry.Warnings : certificates.PublicWarnings,
+            Certificates = certificates?.Services,
             AddHostFacts = new HostFacts(options, policies).AddTo,
             CommandLine = CommandLine.WithoutSecrets(Environment.GetCommandLineArgs()),
         };

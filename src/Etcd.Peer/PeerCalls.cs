@@ -1,7 +1,9 @@
 using System.Net;
 using System.Text;
 using Etcd.Peer.Dialling;
+using Etcd.Peer.Serving;
 using Etcd.Peer.Wire;
+using Etcd.Protocol.Certificates;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Leases;
 using Etcd.Protocol.Rpc;
@@ -101,6 +103,13 @@ public sealed class PeerCalls : IPeerCalls, IDisposable
         return new PeerHash(0, 0, 0, 0, refusal);
     }
 
+    /// <returns>Null if that member does not manage certificates.</returns>
+    public async Task<AuthorityReport?> OfferAuthorityAsync(string peerUrl, AuthorityOffer offer, CancellationToken cancellationToken)
+    {
+        PeerAnswer answer = await AskAsync(HttpMethod.Post, peerUrl, ManagedEndpoints.AuthorityPath, Protobuf(offer), cancellationToken);
+        return answer.Status == HttpStatusCode.NotFound ? null : answer.RequireOk().Message(AuthorityReport.Parser);
+    }
+
     public void Dispose() => _dialer.Dispose();
 
     private async Task<PeerAnswer> AskAsync(
@@ -114,7 +123,9 @@ public sealed class PeerCalls : IPeerCalls, IDisposable
                 request.Headers.TryAddWithoutValidation("Authorization", token);
             if (clusterId != 0)
                 request.Headers.TryAddWithoutValidation(PeerHeaders.ClusterId, clusterId.ToString("x"));
-            using HttpResponseMessage response = await _dialer.Requests.SendAsync(request, cancellationToken);
+            // A pooled connection may have been made with a certificate whose CA is gone.
+            HttpMessageInvoker client = path == ManagedEndpoints.AuthorityPath ? _dialer.Streams : _dialer.Requests;
+            using HttpResponseMessage response = await client.SendAsync(request, cancellationToken);
             return await PeerAnswer.ReadAsync(response, peerUrl + path, cancellationToken);
         }
         catch (Exception e) when (e is HttpRequestException or IOException and not PeerCallException || (e is OperationCanceledException && !cancellationToken.IsCancellationRequested))

@@ -32,6 +32,9 @@ public sealed class PeerListener : IAsyncDisposable
     /// <summary>Where the server really listens, in the order of the <see cref="Listen"/> calls; empty before the start.</summary>
     public IEnumerable<EndPoint> EndPoints => _kestrel.EndPoints;
 
+    /// <summary>Null without <c>--ca-dir</c>.</summary>
+    public IManagedPeers? Managed { get; init; }
+
     /// <summary>Adds a listener; before the start.</summary>
     /// <param name="endPoint">An <see cref="IPEndPoint"/> (port 0: the kernel chooses) or a unix socket.</param>
     /// <param name="secure">Adds TLS to the listener's connections; null for clear text.</param>
@@ -43,7 +46,10 @@ public sealed class PeerListener : IAsyncDisposable
         _questions = new QuestionEndpoints(_answers, _network.Clock);
         var gate = new Gatekeeper(_network, _network.Clock);
         var application = new PeerApplication(
-            _network, new RaftEndpoints(_network, gate, _network.Clock), new SnapshotEndpoint(_network, gate), _questions, new LeaseEndpoints(_answers), _log, _stopping.Token);
+            _network, new RaftEndpoints(_network, gate, _network.Clock), new SnapshotEndpoint(_network, gate), _questions, new LeaseEndpoints(_answers), _log, _stopping.Token)
+        {
+            Managed = Managed is null ? null : new ManagedEndpoints(Managed),
+        };
         return _kestrel.StartAsync(application, Limit, cancellationToken);
     }
 

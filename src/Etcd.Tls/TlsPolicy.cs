@@ -69,6 +69,9 @@ public sealed class TlsPolicy : IDisposable
     /// <summary>The offered suites that Go calls insecure. Only <c>--cipher-suites</c> can add them.</summary>
     public IEnumerable<string> WeakCipherSuites => _suites.Where(static suite => suite.IsWeak).Select(static suite => suite.Name);
 
+    /// <summary>Has the last word on callers with a certificate; set before <see cref="Secure"/>.</summary>
+    public ICallerRegistry? Registry { get => _verifier.Registry; set => _verifier.Registry = value; }
+
     internal CallerTable CallerTable { get; }
 
     /// <summary>Our own certificates and the CAs we trust, as they are now, with the flags that named them.</summary>
@@ -112,7 +115,8 @@ public sealed class TlsPolicy : IDisposable
         IHandshake handshake = _handshake ?? throw new InvalidOperationException($"{Settings.Flag("cert-file")} is not given");
         RemoteAddressCheck? remoteAddress = kind == ListenerKind.Client || Settings.SkipsClientSanVerification ? null : new RemoteAddressCheck(_lookup);
         listener.Use(next =>
-            new TlsMiddleware(next, handshake, kind, acceptsClearText, remoteAddress, _refusals, CallerTable, _clock).OnConnectionAsync);
+            new TlsMiddleware(next, handshake, kind, acceptsClearText, remoteAddress, _refusals, CallerTable, _clock) { Registry = Registry }
+                .OnConnectionAsync);
     }
 
     /// <summary>How to dial a server of this side: with our certificate as it is now, and with our rules for the other's.</summary>

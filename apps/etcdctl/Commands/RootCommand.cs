@@ -1,6 +1,7 @@
 using Etcd.Cli;
 using Etcdctl.Commands.Archive;
 using Etcdctl.Commands.Checks;
+using Etcdctl.Commands.Clients;
 using Etcdctl.Commands.Doctor;
 using Etcdctl.Commands.Encryption;
 using Etcdctl.Commands.Transactions;
@@ -24,6 +25,6 @@ internal static class RootCommand
             TxnCommand.Create(), WatchCommand.Create(), LeaseCommands.Create(), MemberCommands.Create(), EndpointCommands.Create(),
             SnapshotCommands.Create(), AuthCommands.Create(), UserCommands.Create(), RoleCommands.Create(), LockCommand.Create(),
             ElectCommand.Create(), CheckCommands.Create(), DoctorCommand.Create(), MakeMirrorCommand.Create(), PkiCommands.Create(),
-            EncryptionCommands.Create(), ArchiveCommands.Create(), TopCommand.Create());
+            EncryptionCommands.Create(), ArchiveCommands.Create(), TopCommand.Create(), ClientCommands.Create());
     }
 }

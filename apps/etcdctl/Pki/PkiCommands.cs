@@ -35,6 +35,13 @@ internal static class PkiCommands
         }
     }
 
+    /// <inheritdoc cref="Guard{T}"/>
+    public static void Guard(Action work) => Guard(() =>
+    {
+        work();
+        return 0;
+    });
+
     /// <summary>Shows the progress of long work, and only at a terminal.</summary>
     public static PkiLog LogOf(Terminal terminal) =>
         terminal.IsConsole && !Console.IsErrorRedirected ? new PkiLog(Console.Error, PkiLogLevel.Warning, TimeProvider.System, isInteractive: true) : PkiLog.Silent;

@@ -6,19 +6,26 @@ using Etcdctl.Cli;
 
 namespace Etcdctl.Pki;
 
-/// <summary><c>pki rotate</c>: a new CA for a running cluster, in three stages.</summary>
+/// <summary><c>pki rotate</c>: a new CA for a running cluster, in three stages; or by <see cref="ManagedRotation"/>.</summary>
 internal static class RotateCommand
 {
     private const string CopyMembers = "copy every NAME/ssl to its member; members read the files at the next handshake";
     private const string CopyClients = "copy client/ and every clients/NAME to the clients";
     private const string RestartGo = "restart members that run Go's etcd, one after the other: they read CAs only when they start";
 
+    private static readonly string[] s_folderFlags = ["out", "stage", "peers", "key-type", "ca-life", "life"];
+    private static readonly string[] s_managedFlags = ["skip-members", "skip-clients", "wait"];
+
     public static Command Create() => new Command
     {
-        Use = "rotate --out <dir> [--stage 1|2|3] [--peers]",
-        Short = "Replaces the CA of a running cluster in three stages",
+        Use = "rotate [--out <dir> [--stage 1|2|3] [--peers]]",
+        Short = "Replaces the CA of a running cluster without an outage",
         Long = """
-            Replaces the CAs that pki up made, without an outage. Copy the files after each stage.
+            Without --out, replaces the CAs of a cluster that etcd init has made, through all steps. It needs root. It waits for members
+            that are off and for clients that have not run etcdctl client renew, and names them. It may be interrupted and repeated,
+            from any machine.
+
+            With --out, replaces the CAs that pki up made. Copy the files after each stage.
 
               --stage 1  new CAs; everybody trusts old and new. Restart clients, and members that run Go's etcd.
               --stage 2  every certificate again, from the new CAs, for the same key. Restart clients.
@@ -37,14 +44,32 @@ internal static class RotateCommand
             "peers", value: false, "with --stage 1: replace only the CA of the peers, or give them their own; clients are not affected"),
         Flag.Text("key-type", "ecdsa-256", "kind of the new CA's key"),
         Flag.Duration("ca-life", TimeSpan.FromHours(87600), "life of the new CA"),
-        Flag.Duration("life", TimeSpan.FromHours(43800), "life of the new certificates"));
+        Flag.Duration("life", TimeSpan.FromHours(43800), "life of the new certificates"),
+        Flag.List("skip-members", "", "without --out: go on without these members if they fail, which cuts them off"),
+        Flag.Bool("skip-clients", value: false, "without --out: go on without clients that still use the old CA, which cuts them off"),
+        Flag.Bool("wait", value: true, "without --out: wait for members and clients; if false, exit with 1 instead"));
 
-    private static async Task RunAsync(Invocation invocation)
+    private static Task RunAsync(Invocation invocation)
+    {
+        FlagSet flags = invocation.Globals;
+        bool namesFolder = s_folderFlags.Any(flags.IsChanged);
+        if (namesFolder && Array.Find(s_managedFlags, flags.IsChanged) is { } misplaced)
+            throw Invocation.BadArguments($"--{misplaced} is for a cluster that etcd init has made, and excludes --out and its flags");
+        // Such a cluster cannot be called without a certificate.
+        return namesFolder || flags.Text("cert").Length == 0 || invocation.Arguments.Count > 0
+            ? RotateFolderAsync(invocation)
+            : new ManagedRotation(invocation).RunAsync();
+    }
+
+    private static async Task RotateFolderAsync(Invocation invocation)
     {
         FlagSet flags = invocation.Globals;
         string directory = flags.Text("out");
         if (directory.Length == 0 || invocation.Arguments.Count > 0)
-            throw Invocation.BadArguments("pki rotate needs --out, and no arguments");
+        {
+            throw Invocation.BadArguments(
+                "pki rotate needs --out, and no arguments; for a cluster that etcd init has made, source root's etcdctl.env instead");
+        }
         long stage = flags.Number("stage");
         var layout = new ClusterLayout(directory);
         var rotation = new CaRotation(directory, TimeProvider.System, PkiCommands.LogOf(invocation.Terminal));

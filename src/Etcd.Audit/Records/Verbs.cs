@@ -63,6 +63,13 @@ public static class Verbs
 
     public static Verb RotateEncryptionKey { get; } = Change("encryption.rotate");
 
+    public static Verb IssueCertificate { get; } = Change("certificate.issue", User(1));
+
+    public static Verb RenewCertificate { get; } = Change("certificate.renew");
+
+    /// <summary>One round of <c>etcdctl pki rotate</c>.</summary>
+    public static Verb RotateCas { get; } = Change("ca.rotate");
+
     public static Verb Hash { get; } = Read("hash");
 
     /// <summary>It changes nothing, but hands out everything, so it is recorded like a change.</summary>

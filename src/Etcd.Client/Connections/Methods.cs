@@ -1,5 +1,6 @@
 using Etcd.Grpc.Client;
 using Etcd.Protocol.Archiving;
+using Etcd.Protocol.Certificates;
 using Etcd.Protocol.Encrypting;
 using Etcd.Protocol.Rpc;
 using Etcd.Protocol.Security;
@@ -59,6 +60,12 @@ internal static class MaintenanceMethods
         new("/encryptionpb.Encryption/Status", EncryptionStatusResponse.Parser);
     public static readonly GrpcMethod<EncryptionRotateRequest, EncryptionStatusResponse> EncryptionRotate =
         new("/encryptionpb.Encryption/Rotate", EncryptionStatusResponse.Parser);
+    public static readonly GrpcMethod<IssueRequest, CertificateResponse> IssueCertificate =
+        new("/certificatepb.Certificates/Issue", CertificateResponse.Parser);
+    public static readonly GrpcMethod<RenewRequest, CertificateResponse> RenewCertificate =
+        new("/certificatepb.Certificates/Renew", CertificateResponse.Parser);
+    public static readonly GrpcMethod<RotateRequest, RotateResponse> RotateCas =
+        new("/certificatepb.Certificates/Rotate", RotateResponse.Parser);
     public static readonly GrpcMethod<ArchiveStatusRequest, ArchiveStatusResponse> ArchiveStatus =
         new("/archivepb.Archive/Status", ArchiveStatusResponse.Parser);
     public static readonly GrpcMethod<SecurityFactsRequest, SecurityFactsResponse> SecurityFacts =

@@ -1,5 +1,6 @@
 using Etcd.Client.Connections;
 using Etcd.Protocol.Archiving;
+using Etcd.Protocol.Certificates;
 using Etcd.Protocol.Encrypting;
 using Etcd.Protocol.Rpc;
 using Etcd.Protocol.Security;
@@ -59,6 +60,19 @@ public sealed class MaintenanceClient
     public Task<EncryptionStatusResponse> RotateEncryptionKeyAsync(string endpoint, CancellationToken cancellationToken = default) =>
         _connection.For(endpoint)
             .SendAsync(MaintenanceMethods.EncryptionRotate, new EncryptionRotateRequest(), Calls.Once, cancellationToken);
+
+    /// <summary>Has a managed cluster sign a CSR, in PEM form, for a client that exists. For root.</summary>
+    public Task<CertificateResponse> IssueCertificateAsync(string client, string csr, CancellationToken cancellationToken = default) =>
+        _connection.SendAsync(
+            MaintenanceMethods.IssueCertificate, new IssueRequest { Name = client, Csr = csr }, Calls.Repeatable, cancellationToken);
+
+    /// <summary>Has a managed cluster sign the certificate of this client again, for the same key.</summary>
+    public Task<CertificateResponse> RenewCertificateAsync(CancellationToken cancellationToken = default) =>
+        _connection.SendAsync(MaintenanceMethods.RenewCertificate, new RenewRequest(), Calls.Repeatable, cancellationToken);
+
+    /// <summary>One round of the rotation of a managed cluster's CAs. For root.</summary>
+    public Task<RotateResponse> RotateCasAsync(RotateRequest request, CancellationToken cancellationToken = default) =>
+        _connection.SendAsync(MaintenanceMethods.RotateCas, request, Calls.Repeatable, cancellationToken);
 
     /// <summary>Rewrites the member's database file without free space. The member answers no requests while this runs.</summary>
     public Task<DefragmentResponse> DefragmentAsync(string endpoint, CancellationToken cancellationToken = default) =>

@@ -61,6 +61,15 @@ public static class AuthorityFolder
         }
     }
 
+    /// <summary>Completes a <see cref="Write"/> that was interrupted, which would leave an old CA's key behind.</summary>
+    /// <param name="stored">What <see cref="Read"/> gives.</param>
+    /// <exception cref="PkiException">A file cannot be written.</exception>
+    internal static void FinishWrite(string folder, ClusterAuthority stored)
+    {
+        if (stored.Next is null && File.Exists(Path.Combine(folder, RotationFile)))
+            Write(folder, stored);
+    }
+
     private static PairPath ClientPath(string folder) => new(Path.Combine(folder, "ca"));
 
     private static PairPath PeerPath(string folder) => new(Path.Combine(folder, "peer-ca"));

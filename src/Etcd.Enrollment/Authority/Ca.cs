@@ -5,6 +5,7 @@ using Etcd.Pki.Cluster;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Inspection;
 using Etcd.Pki.Keys;
+using Etcd.Pki.Pem;
 
 namespace Etcd.Enrollment.Authority;
 
@@ -18,6 +19,16 @@ public sealed record Ca(string CertificatePem, string KeyPem)
         {
             using X509Certificate2 certificate = ReadCertificate();
             return SHA256.HashData(certificate.PublicKey.ExportSubjectPublicKeyInfo());
+        }
+    }
+
+    /// <summary>As the certificates that it has issued name it.</summary>
+    public string Subject
+    {
+        get
+        {
+            using X509Certificate2 certificate = ReadCertificate();
+            return certificate.Subject;
         }
     }
 
@@ -39,6 +50,8 @@ public sealed record Ca(string CertificatePem, string KeyPem)
 
     /// <summary>Leaves the key out.</summary>
     public override string ToString() => Convert.ToHexStringLower(Pin);
+
+    internal bool Is(byte[] certificateDer) => PemBlock.Write("CERTIFICATE", certificateDer) == CertificatePem;
 
     /// <exception cref="PkiException">It is not a CA's certificate with its key.</exception>
     internal Ca Checked()

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Keys;
@@ -12,6 +13,7 @@ namespace Etcd.Enrollment.Authority;
 public sealed record CaSet(Ca Client, Ca Peer)
 {
     private const string GenerationUnit = "generation:";
+    private const int LineageBytes = 8;
 
     private static readonly TimeSpan s_life = TimeSpan.FromDays(3650);
 
@@ -29,17 +31,26 @@ public sealed record CaSet(Ca Client, Ca Peer)
         }
     }
 
-    internal static CaSet Create(long generation, TimeProvider clock)
-    {
-        return new CaSet(NewCa("CA"), NewCa("peer CA"));
+    /// <summary>The same for a CA and all its successors: the beginning of the first one's pin, which they have in their subject.</summary>
+    internal static string LineageOf(X509Certificate2 ca) => SubjectName.FromDer(ca.SubjectName).SerialNumber is { Length: > 0 } inherited
+        ? inherited
+        : Convert.ToHexStringLower(SHA256.HashData(ca.PublicKey.ExportSubjectPublicKeyInfo()), 0, LineageBytes);
 
-        Ca NewCa(string kind)
+    /// <param name="predecessor">Null for a new cluster.</param>
+    internal static CaSet Create(CaSet? predecessor, TimeProvider clock)
+    {
+        long generation = (predecessor?.Generation ?? 0) + 1;
+        return new CaSet(NewCa("CA", predecessor?.Client), NewCa("peer CA", predecessor?.Peer));
+
+        Ca NewCa(string kind, Ca? old)
         {
             using PrivateKey key = PrivateKey.Generate(KeySpec.Default);
+            using X509Certificate2? before = old?.ReadCertificate();
             DateTimeOffset now = clock.GetUtcNow();
             var subject = new SubjectName
             {
                 CommonName = Authorities.NameOf(kind, key, now),
+                SerialNumber = before is null ? "" : LineageOf(before),
                 Organization = ["etcd"],
                 OrganizationalUnit = [GenerationUnit + generation.ToString(CultureInfo.InvariantCulture)],
             };

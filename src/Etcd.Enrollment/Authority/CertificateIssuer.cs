@@ -46,7 +46,7 @@ public sealed class CertificateIssuer(ClusterAuthority authority, TimeSpan lifet
         if (now < ca.NotBefore || now > ca.NotAfter)
         {
             throw new PkiException(
-                $"the CA is valid from {ca.NotBefore.ToUniversalTime():u} to {ca.NotAfter.ToUniversalTime():u}, and the clock says {now:u}",
+                $"the CA is valid from {ca.NotBefore.ToUniversalTime():u} to {ca.NotAfter.ToUniversalTime():u}, and the clock is outside that",
                 "set the clock of this machine: timedatectl set-ntp true");
         }
         using PrivateKey caKey = PrivateKeyReader.Read(signer.KeyPem);

@@ -34,7 +34,7 @@ public sealed record ClusterAuthority
     public string MemberBundle => ClientBundle + PeerBundle;
 
     /// <summary>The CAs of a new cluster.</summary>
-    public static ClusterAuthority Create(TimeProvider clock) => new(CaSet.Create(generation: 1, clock));
+    public static ClusterAuthority Create(TimeProvider clock) => new(CaSet.Create(predecessor: null, clock));
 
     /// <summary>Reads what <see cref="ToText"/> wrote.</summary>
     /// <exception cref="PkiException">The text is damaged, or of a later version.</exception>

@@ -12,6 +12,9 @@ public sealed record Holder(string Name, ulong MemberId, string Generation)
 {
     private const string MemberUnit = "member:", ClientUnit = "client:";
 
+    /// <summary>Of <c>etcdctl client add</c>, or root on a member.</summary>
+    public bool IsClient => Generation.Length > 0 || (Name == "root" && MemberId != 0);
+
     public static Holder Member(string name, ulong id) => new(name, id, "");
 
     /// <summary>The user root, for whoever works on that member's machine.</summary>

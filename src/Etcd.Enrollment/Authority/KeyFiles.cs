@@ -7,7 +7,7 @@ using Etcd.Pki.Keys;
 namespace Etcd.Enrollment.Authority;
 
 /// <summary>Private keys are made where they are used, and once.</summary>
-internal static class KeyFiles
+public static class KeyFiles
 {
     /// <exception cref="PkiException">The file is damaged, or cannot be written.</exception>
     public static PrivateKey ReadOrCreate(string file)

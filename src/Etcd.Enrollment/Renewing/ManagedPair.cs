@@ -1,5 +1,4 @@
 using System.Security.Cryptography.X509Certificates;
-using System.Text;
 using Etcd.Enrollment.Authority;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Errors;
@@ -45,7 +44,7 @@ public sealed record ManagedPair(EtcdRole Role, string CertificateFile, string K
             return null;
         string[] hosts = [.. Hosts.Union(old is null ? [] : AlternativeNames.Of(old).ToHosts(), StringComparer.OrdinalIgnoreCase)];
         string pem = issuer.Sign(PublicKey.CreateFromSubjectPublicKeyInfo(key.ExportPublicKey(), out _), Role, holder, hosts);
-        AtomicFile.Write(CertificateFile, Encoding.ASCII.GetBytes(pem), AtomicFile.PublicMode);
+        PublicFile.Write(CertificateFile, pem);
         return reason;
     }
 
@@ -54,13 +53,13 @@ public sealed record ManagedPair(EtcdRole Role, string CertificateFile, string K
         DateTimeOffset now = issuer.Now;
         string[] present = [.. AlternativeNames.Of(old).ToHosts()];
         return now > old.NotAfter ? "it had expired"
+            : old.NotAfter - RenewalTime.IssuedAt(old) > issuer.Lifetime + s_clockTolerance ? "it lived longer than --certificate-lifetime"
             : RenewalTime.IssuedAt(old) > now + s_clockTolerance ? "the clock has gone back since it was issued"
             : !issuer.Authority.SignerOf(Role).HasIssued(old) ? "another CA signs from now on"
             : !key.Matches(old.PublicKey) ? "the key has changed"
             : Holder.Of(old) != holder ? "it did not have this member's name and id"
             : AlternativeNames.FromHosts(Hosts).ToHosts().Except(present, StringComparer.OrdinalIgnoreCase).FirstOrDefault() is { } absent
                 ? $"it did not cover {absent}"
-            : old.NotAfter > now + issuer.Lifetime + s_clockTolerance ? "it was valid for longer than --certificate-lifetime"
             : now >= RenewalTime.Of(old) ? "it was due"
             : null;
     }

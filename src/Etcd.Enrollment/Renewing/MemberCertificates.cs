@@ -41,11 +41,8 @@ public sealed record MemberCertificates(ManagedPair Server, ManagedPair Peer, st
         if (failure is not null)
             throw failure;
 
-        void EnsureBundle(string file, string text) => Attempt(file, () =>
-        {
-            ClusterSetup.CreateFolder(Path.GetDirectoryName(Path.GetFullPath(file))!);
-            return ClusterSetup.EnsureText(file, text, isForced: true).Outcome == SetupOutcome.Kept ? null : "the trusted CAs have changed";
-        });
+        void EnsureBundle(string file, string text) =>
+            Attempt(file, () => PublicFile.Write(file, text) ? "the trusted CAs have changed" : null);
 
         void Attempt(string file, Func<string?> ensure)
         {

@@ -1,4 +1,5 @@
 using System.Net;
+using Etcd.Enrollment.Rotating;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Metrics;
 using Etcd.Hosting.Configuration;
@@ -34,11 +35,16 @@ internal sealed class PeerSide : IAsyncDisposable
     /// <summary>For the member that is about to start.</summary>
     public PeerLinks Links => new(_network, _calls);
 
+    public PostOffer PostOffer => _calls.OfferAuthorityAsync;
+
+    /// <summary>Null without <c>--ca-dir</c>; set before <see cref="ListenAsync"/>.</summary>
+    public IManagedPeers? Managed { get; set; }
+
     /// <summary>Opens the peer URLs; the member runs.</summary>
     /// <exception cref="IOException">An address is in use or not ours.</exception>
     public async Task ListenAsync(Member member, IReadOnlyList<Uri> urls, CancellationToken cancellationToken)
     {
-        _listener = new PeerListener(_network, member.PeerAnswers, _options, _log);
+        _listener = new PeerListener(_network, member.PeerAnswers, _options, _log) { Managed = Managed };
         foreach (IGrouping<EndPoint, Uri> address in urls.GroupBy(ListenAddress.Of))
         {
             bool isSecure = address.Any(TransportPolicies.IsSecure);

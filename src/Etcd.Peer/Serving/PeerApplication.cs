@@ -16,6 +16,9 @@ internal sealed class PeerApplication(
 {
     private const string PromotePrefix = "/members/promote/";
 
+    /// <summary>Null without <c>--ca-dir</c>.</summary>
+    public ManagedEndpoints? Managed { get; init; }
+
     public HttpContext CreateContext(IFeatureCollection contextFeatures) => new DefaultHttpContext(contextFeatures);
 
     public void DisposeContext(HttpContext context, Exception? exception)
@@ -26,7 +29,7 @@ internal sealed class PeerApplication(
     {
         try
         {
-            await RouteAsync(context);
+            await (Managed?.RejectRemoved(context) ?? RouteAsync(context));
         }
         catch (OperationCanceledException)
         {
@@ -61,6 +64,7 @@ internal sealed class PeerApplication(
             "/leases" => leases.RenewAsync(context),
             "/leases/internal" => leases.TimeToLiveAsync(context),
             "/downgrade/enabled" => questions.DowngradeEnabledAsync(context),
+            ManagedEndpoints.AuthorityPath when Managed is not null => Managed.AuthorityAsync(context),
             _ when path.StartsWith(StreamKinds.PathPrefix, StringComparison.Ordinal) =>
                 WithRaftAsync(context, (http, started) => raft.StreamAsync(http, started, stopping)),
             _ when path.StartsWith(PromotePrefix, StringComparison.Ordinal) => questions.PromoteAsync(context, path[PromotePrefix.Length..]),

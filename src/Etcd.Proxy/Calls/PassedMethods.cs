@@ -30,6 +30,7 @@ internal static class PassedMethods
         (Lock, ["Lock", "Unlock"]),
         (Election, ["Campaign", "Proclaim", "Resign"]),
         ("encryptionpb.Encryption", ["Rotate"]),
+        ("certificatepb.Certificates", ["Issue", "Renew", "Rotate"]),
     ];
 
     private static readonly (string Service, string[] Names)[] s_streams = [(Maintenance, ["Snapshot"]), (Election, ["Observe"])];

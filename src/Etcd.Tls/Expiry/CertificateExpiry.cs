@@ -32,6 +32,10 @@ public sealed class CertificateExpiry
             "etcd_tls_certificate_not_after_seconds", "Unix time at which a certificate in use ends.", "side", "kind", "subject", "serial");
     }
 
+    /// <summary>The member renews its certificates, and reports by itself when that fails. An end that is near is no cause for a warning
+    /// then, and most certificates that callers have shown were replaced long ago.</summary>
+    public bool IsManaged { get; init; }
+
     /// <summary>One line for each certificate that ends soon or has ended.</summary>
     public IReadOnlyList<string> Warnings() => [.. InUse().Where(IsNear).Select(Describe)];
 
@@ -93,12 +97,14 @@ public sealed class CertificateExpiry
         {
             string side = policy.Settings.Side == TlsSide.Peer ? "peer" : "client";
             all.AddRange(policy.OwnCertificates.Select(own => new InUseCertificate(side, own.Kind, own.Flag, own.Certificate)));
+            if (IsManaged)
+                continue;
             all.AddRange(policy.Callers.OrderBy(static caller => caller.NotAfter).Take(MostCallers).Select(caller => new InUseCertificate(side, "caller", "", caller)));
         }
         return all;
     }
 
-    private bool IsNear(InUseCertificate certificate) => RemainingTime(certificate) < s_soon;
+    private bool IsNear(InUseCertificate certificate) => !IsManaged && RemainingTime(certificate) < s_soon;
 
     private TimeSpan RemainingTime(InUseCertificate certificate) => certificate.Certificate.NotAfter.ToUniversalTime() - _clock.GetUtcNow().UtcDateTime;
 

@@ -1,5 +1,6 @@
 using System.IO.Pipelines;
 using System.Net;
+using System.Security.Cryptography.X509Certificates;
 using Etcd.Tls.Explaining;
 using Etcd.Tls.Verification;
 using Microsoft.AspNetCore.Connections;
@@ -24,6 +25,8 @@ internal sealed class TlsMiddleware(
     // How long a refused caller may take to close the connection: closing a socket with unread bytes would destroy the alert on its way.
     private static readonly TimeSpan s_linger = TimeSpan.FromSeconds(1);
     private const int LingerBytes = 64 * 1024;
+
+    public ICallerRegistry? Registry { get; init; }
 
     public async Task OnConnectionAsync(ConnectionContext connection)
     {
@@ -101,7 +104,9 @@ internal sealed class TlsMiddleware(
         Action? ended = secured.Features.ClientCertificate is { } shown ? callers.Accept(connection.RemoteEndPoint, shown) : null;
         try
         {
-            await next(connection);
+            await (Registry is { } registry && secured.Features.ClientCertificate is { } certificate
+                ? ServeRegisteredAsync(connection, registry, certificate)
+                : next(connection));
         }
         finally
         {
@@ -109,6 +114,14 @@ internal sealed class TlsMiddleware(
             connection.Transport = transport;
             await secured.DisposeAsync();
         }
+    }
+
+    private async Task ServeRegisteredAsync(ConnectionContext connection, ICallerRegistry registry, X509Certificate2 certificate)
+    {
+        using IDisposable? admitted = registry.Admit(
+            certificate, connection.RemoteEndPoint, () => connection.Abort(new ConnectionAbortedException("the certificate is revoked")));
+        if (admitted is not null)
+            await next(connection);
     }
 
     private static PipeOptions InputOptions(ConnectionContext connection) => new(

@@ -25,6 +25,8 @@ internal sealed class CertificateVerifier(
 
     public TlsSettings Settings => settings;
 
+    public ICallerRegistry? Registry { get; set; }
+
     /// <summary>Certificates of callers that were accepted.</summary>
     public IReadOnlyList<VerifiedCertificate> Callers => _callers.All;
 
@@ -121,6 +123,8 @@ internal sealed class CertificateVerifier(
                 TlsRule.Revoked, isRevoked, settings.CrlFlag,
                 "its CA has withdrawn this certificate: the other side needs a new one. Take the serial off the list only if it is there by mistake", leaf);
         }
+        if (isCaller && Registry?.WhyRejected(leaf) is { } removed)
+            return new TlsRefusal(TlsRule.Revoked, "tls: the certificate is revoked", "--ca-dir", removed, leaf);
         if (settings.AllowedCommonNames.Count > 0 && !settings.AllowedCommonNames.Contains(SubjectName.FromDer(leaf.SubjectName).CommonName))
             return NotAllowed("cert-allowed-cn", settings.AllowedCommonNames, leaf);
         if (settings.AllowedHostnames.Count > 0 && !settings.AllowedHostnames.Any(host => HostMatch.Covers(AlternativeNames.Of(leaf), host)))

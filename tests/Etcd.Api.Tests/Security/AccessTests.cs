@@ -116,6 +116,9 @@ public sealed class AccessTests
 
         new("/encryptionpb.Encryption/Status", Needs.Root, new Empty()),
         new("/encryptionpb.Encryption/Rotate", Needs.Root, new Empty()),
+        new("/certificatepb.Certificates/Issue", Needs.Root, new Empty()),
+        new("/certificatepb.Certificates/Renew", Needs.AnyUser, new Empty()),
+        new("/certificatepb.Certificates/Rotate", Needs.Root, new Empty()),
         new("/archivepb.Archive/Status", Needs.Root, new Empty()),
         new("/securitypb.Security/Facts", Needs.Root, new Empty()),
         new("/trafficpb.Traffic/Top", Needs.Root, new Etcd.Protocol.Traffic.TopRequest { DurationMs = 1 }),

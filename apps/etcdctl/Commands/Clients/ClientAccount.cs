@@ -1,0 +1,48 @@
+using System.Text.Json;
+using Etcd.Cli.Text;
+using Etcd.Client;
+using Etcd.Enrollment.Clients;
+using Etcd.Protocol.Auth;
+
+namespace Etcdctl.Commands.Clients;
+
+/// <summary>A client as the auth store has it.</summary>
+/// <param name="Permissions">Of its own role.</param>
+internal sealed record ClientAccount(ClientRole Role, IReadOnlyList<Permission> Permissions, IReadOnlyList<string> OtherRoles)
+{
+    public string Rights => string.Join(
+        ", ", Permissions.Select(Describe).Concat(OtherRoles.Select(static role => $"role {role}")).DefaultIfEmpty("no permissions"));
+
+    public void WriteTo(Utf8JsonWriter json)
+    {
+        json.WriteStartObject();
+        json.WriteString("name", Role.Client);
+        json.WriteStartArray("roles");
+        foreach (string role in OtherRoles.Prepend(Role.Name))
+            json.WriteStringValue(role);
+        json.WriteEndArray();
+        json.WriteStartArray("permissions");
+        foreach (Permission permission in Permissions)
+        {
+            json.WriteStartObject();
+            json.WriteString("type", TypeOf(permission));
+            json.WriteBase64String("key", permission.Key.Span);
+            json.WriteBase64String("range_end", permission.RangeEnd.Span);
+            json.WriteEndObject();
+        }
+        json.WriteEndArray();
+        json.WriteEndObject();
+    }
+
+    private static string TypeOf(Permission permission) => permission.PermType.ToString().ToLowerInvariant();
+
+    private static string Describe(Permission permission)
+    {
+        string key = GoString.Quote(permission.Key.Span);
+        string keys = permission.RangeEnd.IsEmpty ? $"key {key}"
+            : permission.Key == KeyRange.All.Key && permission.RangeEnd == KeyRange.All.End ? "all keys"
+            : permission.RangeEnd == KeyRange.PrefixEnd(permission.Key) ? $"prefix {key}"
+            : $"from {key} to {GoString.Quote(permission.RangeEnd.Span)}";
+        return $"{TypeOf(permission)} {keys}";
+    }
+}

@@ -1,0 +1,71 @@
+using System.Security.Cryptography.X509Certificates;
+using Etcd.Enrollment.Authority;
+using Etcd.Enrollment.Clients;
+using Etcd.Pki.Errors;
+using Etcd.Pki.Files;
+using Etcd.Pki.Keys;
+using Etcd.Pki.Requests;
+using Etcd.Pki.Text;
+
+namespace Etcdctl.Commands.Clients;
+
+/// <summary>The folder that <c>client add</c> writes.</summary>
+/// <param name="installed">Where it will be on the client's machine.</param>
+internal sealed class ClientFolder(string folder, string installed)
+{
+    private const string Certificate = "client.pem", Key = "client-key.pem", Trust = "ca.pem", Settings = "etcdctl.env";
+
+    public ClientFiles Files { get; } = new(Path.Combine(folder, Certificate), Path.Combine(folder, Trust));
+
+    public string InstalledSettings => Path.Combine(installed, Settings);
+
+    public string InstalledKey => Path.Combine(installed, Key);
+
+    private string KeyFile => Path.Combine(folder, Key);
+
+    /// <summary>Whose certificate it has; null for none, or a damaged one.</summary>
+    private Holder? Owner
+    {
+        get
+        {
+            try
+            {
+                using X509Certificate2? certificate = Files.ReadCertificate();
+                return certificate is null ? null : Holder.Of(certificate);
+            }
+            catch (PkiException)
+            {
+                return null;
+            }
+        }
+    }
+
+    /// <exception cref="PkiException">It has another name's files.</exception>
+    public void CheckIsFreeFor(string name)
+    {
+        if (Owner is { } owner && owner.Name != name)
+            throw new PkiException($"{folder} has the certificate of \"{owner.Name}\"", "name another folder with --out");
+    }
+
+    /// <summary>A CSR for the folder's key. The key of a removed client is replaced: it may be why that one was removed.</summary>
+    /// <exception cref="PkiException">The key cannot be read or written.</exception>
+    public string RequestFor(ClientRole role)
+    {
+        if (Owner is { } owner && owner.Generation != role.Generation)
+        {
+            using PrivateKey fresh = PrivateKey.Generate(KeySpec.Default);
+            AtomicFile.Write(KeyFile, System.Text.Encoding.ASCII.GetBytes(fresh.ToPem()), AtomicFile.KeyMode);
+        }
+        using PrivateKey key = KeyFiles.ReadOrCreate(KeyFile);
+        return CsrBuilder.Create(new RequestSpec { CommonName = role.Client }, key, PkiLog.Silent);
+    }
+
+    /// <exception cref="PkiException">The file cannot be written.</exception>
+    public void WriteSettings(IEnumerable<string> endpoints) => PublicFile.Write(Path.Combine(folder, Settings), $"""
+        export ETCDCTL_ENDPOINTS={ShellWord.Quote(string.Join(',', endpoints))}
+        export ETCDCTL_CACERT={ShellWord.Quote(Path.Combine(installed, Trust))}
+        export ETCDCTL_CERT={ShellWord.Quote(Path.Combine(installed, Certificate))}
+        export ETCDCTL_KEY={ShellWord.Quote(InstalledKey)}
+
+        """);
+}

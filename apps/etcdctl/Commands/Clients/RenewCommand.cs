@@ -1,0 +1,84 @@
+using System.Security.Cryptography.X509Certificates;
+using Etcd.Cli;
+using Etcd.Client;
+using Etcd.Enrollment.Authority;
+using Etcd.Enrollment.Clients;
+using Etcd.Pki.Text;
+using Etcd.Protocol.Certificates;
+using Etcdctl.Cli;
+using Etcdctl.Globals;
+using Etcdctl.Pki;
+
+namespace Etcdctl.Commands.Clients;
+
+/// <summary><c>client renew</c>: replaces the files of <c>--cert</c> and <c>--cacert</c>.</summary>
+internal static class RenewCommand
+{
+    private static readonly TimeSpan s_showPatience = TimeSpan.FromSeconds(2);
+
+    public static Command Create() => new Command
+    {
+        Use = "renew",
+        Short = "Renews the certificate that etcdctl itself is given, and its CA bundle",
+        Long = """
+            Replaces the files of --cert and --cacert. The key stays. A client runs this with its own settings, daily from cron:
+
+              . /path/to/etcdctl.env && etcdctl client renew
+
+            A certificate that has expired cannot be renewed. Root then repeats etcdctl client add.
+            """,
+        Run = static async invocation =>
+            invocation.Terminal.Out.Write($"Renewed: valid until {await RenewAsync(invocation, ClientSettings.From(invocation)):u}\n"),
+        CheckArguments = static arguments => arguments.Count == 0 ? null : "client renew accepts no arguments: it renews the file of --cert",
+    };
+
+    /// <summary>Null without <c>--cert</c>.</summary>
+    public static Holder? OwnHolder(Invocation invocation)
+    {
+        using X509Certificate2? own = PkiCommands.Guard(new ClientFiles(invocation.Globals.Text("cert"), "").ReadCertificate);
+        return own is null ? null : Holder.Of(own);
+    }
+
+    /// <returns>When the new certificate ends.</returns>
+    public static async Task<DateTimeOffset> RenewAsync(Invocation invocation, ClientSettings settings)
+    {
+        if (settings.Tls.Cert.Length == 0 || settings.Tls.CaCert.Length == 0)
+            throw Invocation.BadArguments("client renew needs --cert, --key and --cacert; source the client's etcdctl.env first");
+        if (settings.Tls.Cert == settings.Tls.Key || settings.Tls.Cert == settings.Tls.CaCert)
+            throw Invocation.BadArguments("client renew replaces the file of --cert, so the key and the CA must be in files of their own");
+        var files = new ClientFiles(settings.Tls.Cert, settings.Tls.CaCert);
+        using EtcdClient client = await invocation.ConnectAsync(settings);
+        using X509Certificate2 own = PkiCommands.Guard(files.ReadCertificate)!;
+        CheckNotExpired(own, Path.GetDirectoryName(Path.GetFullPath(files.CertificateFile))!);
+        CertificateResponse response = await ClientCommands.ManagedAsync(client.Maintenance.RenewCertificateAsync(invocation.Interrupted));
+        DateTimeOffset end = PkiCommands.Guard(() => files.Store(response, own.PublicKey, TimeProvider.System.GetUtcNow()));
+        await Task.WhenAll(settings.Endpoints.Select(endpoint => ShowAsync(invocation, settings, endpoint)));
+        return end;
+    }
+
+    private static void CheckNotExpired(X509Certificate2 own, string folder)
+    {
+        if (TimeProvider.System.GetUtcNow() <= own.NotAfter)
+            return;
+        Holder holder = Holder.Of(own);
+        string fix = holder.MemberId != 0
+            ? $"start member {holder.MemberId:x}, which renews it"
+            : $"as root, run: etcdctl client add {ShellWord.Quote(holder.Name)} --out {ShellWord.Quote(folder)}";
+        throw new ExitException(ExitCode.Error, $"the certificate expired at {own.NotAfter.ToUniversalTime():u} and cannot be renewed; {fix}");
+    }
+
+    /// <summary>A member that has only seen the old certificate would report this client as overdue.</summary>
+    private static async Task ShowAsync(Invocation invocation, ClientSettings settings, string endpoint)
+    {
+        try
+        {
+            ClientSettings one = settings with { Endpoints = [endpoint], Credentials = null, CommandTimeout = s_showPatience };
+            using EtcdClient client = one.Create(invocation.Terminal);
+            await client.Cluster.ListAsync(isSerializable: true, invocation.Interrupted);
+        }
+        catch (Exception failure) when (failure is EtcdClientException or ExitException)
+        {
+            // A member that is down forgets what it has seen.
+        }
+    }
+}

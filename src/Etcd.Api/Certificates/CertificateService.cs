@@ -1,0 +1,74 @@
+using Etcd.Api.Pipeline;
+using Etcd.Api.Services;
+using Etcd.Audit.Records;
+using Etcd.Enrollment.Authority;
+using Etcd.Grpc;
+using Etcd.Grpc.Server;
+using Etcd.Pki.Errors;
+using Etcd.Protocol.Certificates;
+using Etcd.Protocol.Errors;
+using Google.Protobuf;
+
+namespace Etcd.Api.Certificates;
+
+/// <summary>certificatepb.Certificates (docs/formats/certificates.md#calls).</summary>
+/// <param name="managed">Null without <c>--ca-dir</c>.</param>
+internal sealed class CertificateService(CertificateServices? managed, Rights rights, ResponseHeaders headers)
+{
+    private const string Service = "certificatepb.Certificates";
+
+    private static readonly GrpcStatus s_unmanaged = new(
+        StatusCode.FailedPrecondition,
+        "this member does not manage certificates: it runs without --ca-dir; see etcdctl pki up --help for a cluster like this one");
+
+    public IEnumerable<Rpc> Routes =>
+    [
+        new(Service, "Issue", call => RespondAsync(call, IssueAsync))
+        {
+            Right = rights.RootAfterCatchingUp, Cost = Costs.Small, Verb = Verbs.IssueCertificate,
+        },
+        new(Service, "Renew", call => RespondAsync(call, RenewAsync)) { Right = rights.User, Cost = Costs.Small, Verb = Verbs.RenewCertificate },
+        new(Service, "Rotate", call => RespondAsync(call, RotateAsync))
+        {
+            Right = rights.RootAfterCatchingUp, Cost = Costs.Small, Verb = Verbs.RotateCas,
+        },
+    ];
+
+    private async Task<IMessage> IssueAsync(CertificateServices services, ServerCall call)
+    {
+        CertificateResponse response =
+            await services.Clients.IssueAsync(call.Parse(IssueRequest.Parser), call.Connection.RemoteEndPoint, call.CancellationToken);
+        response.Header = headers.Create();
+        return response;
+    }
+
+    private Task<IMessage> RenewAsync(CertificateServices services, ServerCall call)
+    {
+        CertificateResponse response = services.Clients.Renew(call.Connection.ClientCertificate, call.Connection.RemoteEndPoint);
+        response.Header = headers.Create();
+        return Task.FromResult<IMessage>(response);
+    }
+
+    private async Task<IMessage> RotateAsync(CertificateServices services, ServerCall call)
+    {
+        RotateResponse response =
+            await services.Rotation.RunAsync(call.Parse(RotateRequest.Parser), call.Connection.ClientCertificate, call.CancellationToken);
+        response.Header = headers.Create();
+        return response;
+    }
+
+    private async ValueTask<GrpcStatus> RespondAsync(ServerCall call, Func<CertificateServices, ServerCall, Task<IMessage>> work)
+    {
+        if (managed is null)
+            return s_unmanaged;
+        try
+        {
+            call.WriteMessage(await work(managed, call));
+            return GrpcStatus.Ok;
+        }
+        catch (PkiException failure)
+        {
+            return new GrpcStatus(StatusCode.FailedPrecondition, failure.Cure is null ? failure.Message : $"{failure.Message}; {failure.Cure}");
+        }
+    }
+}

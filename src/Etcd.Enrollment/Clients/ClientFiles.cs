@@ -1,0 +1,53 @@
+using System.Security.Cryptography.X509Certificates;
+using Etcd.Enrollment.Authority;
+using Etcd.Pki.Errors;
+using Etcd.Pki.Files;
+using Etcd.Pki.Inspection;
+using Etcd.Pki.Pem;
+using Etcd.Protocol.Certificates;
+
+namespace Etcd.Enrollment.Clients;
+
+/// <summary>A client's certificate and its bundle of trusted CAs.</summary>
+public sealed record ClientFiles(string CertificateFile, string TrustFile)
+{
+    /// <summary>Null if the file does not exist.</summary>
+    /// <exception cref="PkiException">It is damaged.</exception>
+    public X509Certificate2? ReadCertificate() =>
+        File.Exists(CertificateFile) ? CertificateReader.ReadAll(InputFile.ReadText(CertificateFile))[0] : null;
+
+    /// <summary>Writes what a member has issued. The bundle goes first: a certificate of a new CA tells the cluster that its holder
+    /// trusts that CA.</summary>
+    /// <param name="key">That the certificate must be for.</param>
+    /// <returns>When the certificate ends.</returns>
+    /// <exception cref="PkiException">The certificate would not work, or a file cannot be written.</exception>
+    public DateTimeOffset Store(CertificateResponse response, PublicKey key, DateTimeOffset now)
+    {
+        using X509Certificate2 certificate = CertificateReader.ReadOne(response.Certificate);
+        if (!certificate.PublicKey.ExportSubjectPublicKeyInfo().AsSpan().SequenceEqual(key.ExportSubjectPublicKeyInfo()))
+        {
+            throw new PkiException(
+                "the new certificate is for another key: a proxy has called the member with its own", "name the members in --endpoints");
+        }
+        if (now < certificate.NotBefore || now > certificate.NotAfter)
+        {
+            throw new PkiException(
+                $"member {response.Header.MemberId:x} has issued a certificate that is not valid at this machine's time; it was not stored",
+                "on both machines, run: timedatectl set-ntp true");
+        }
+        PublicFile.Write(TrustFile, OtherCas(response.Trusted) + response.Trusted);
+        PublicFile.Write(CertificateFile, response.Certificate);
+        return new DateTimeOffset(certificate.NotAfter).ToUniversalTime();
+    }
+
+    /// <summary>A bundle may serve other purposes, too. Only this cluster's CAs are replaced.</summary>
+    private string OtherCas(string trusted)
+    {
+        if (!File.Exists(TrustFile))
+            return "";
+        string lineage = CaSet.LineageOf(CertificateReader.ReadAll(trusted)[0]);
+        return string.Concat(PemBlock.ReadAll(InputFile.ReadText(TrustFile))
+            .Where(block => block.Label == "CERTIFICATE" && CaSet.LineageOf(CertificateReader.ReadDer(block.Bytes)) != lineage)
+            .Select(static block => PemBlock.Write(block.Label, block.Bytes)));
+    }
+}

@@ -1,0 +1,133 @@
+using System.Globalization;
+using System.Security.Cryptography.X509Certificates;
+using Etcd.Enrollment.Authority;
+using Etcd.Foundation.Logging;
+using Etcd.Pki.Errors;
+using Etcd.Pki.Files;
+
+namespace Etcd.Enrollment.Renewing;
+
+/// <summary>Keeps a running member's certificates and bundles in line with its CAs and the clock. It needs no other member.</summary>
+/// <remarks>Thread-safe. Every check starts from the files, so nothing is lost by a crash, and what an operator has put right counts.</remarks>
+/// <param name="folder">Of <c>--ca-dir</c>.</param>
+public sealed class CertificateKeeper(string folder, MemberCertificates files, TimeSpan lifetime, TimeProvider clock, Logger log)
+{
+    private static readonly TimeSpan s_longestInterval = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan s_caWarning = TimeSpan.FromDays(365);
+
+    private readonly Lock _lock = new();
+    private volatile ClusterAuthority? _authority;
+    private volatile string? _failure;
+    private ulong _memberId;
+    private long _renewals;
+
+    /// <summary>As of the last check; null if the CAs have never been readable.</summary>
+    public ClusterAuthority? Authority => _authority;
+
+    /// <summary>Why the last check failed, with the fix; null if it did not.</summary>
+    public string? Failure => _failure;
+
+    /// <summary>Certificates issued for this member since its start.</summary>
+    public long Renewals => Interlocked.Read(ref _renewals);
+
+    /// <summary>Between two checks: a fifth of a certificate's life leaves time for a dozen attempts.</summary>
+    public TimeSpan Interval => lifetime / 60 < s_longestInterval ? lifetime / 60 : s_longestInterval;
+
+    /// <summary>Null until a year before the CAs expire, and while they are being replaced.</summary>
+    public string? CaWarning
+    {
+        get
+        {
+            if (_authority is not { Next: null } authority)
+                return null;
+            using X509Certificate2 client = authority.Current.Client.ReadCertificate(), peer = authority.Current.Peer.ReadCertificate();
+            DateTime end = (client.NotAfter < peer.NotAfter ? client.NotAfter : peer.NotAfter).ToUniversalTime();
+            return end - clock.GetUtcNow().UtcDateTime > s_caWarning ? null
+                : $"the cluster's CAs expire on {end.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture)}: run etcdctl pki rotate";
+        }
+    }
+
+    /// <summary>Puts the member's id into its certificates from now on.</summary>
+    public void Check(ulong memberId)
+    {
+        lock (_lock)
+        {
+            _memberId = memberId;
+            Check();
+        }
+    }
+
+    /// <summary>Writes what is due. A failure is kept in <see cref="Failure"/>, and logged when it is new.</summary>
+    public void Check() => Change(static _ => null);
+
+    /// <summary>Stores other CAs, or another step of their rotation, and brings the files in line.</summary>
+    /// <param name="change">Gets what is stored; returns null to keep it.</param>
+    /// <returns>What is stored afterwards, and <see cref="Failure"/> at that moment.</returns>
+    internal (ClusterAuthority? Authority, string? Failure) Change(Func<ClusterAuthority, ClusterAuthority?> change)
+    {
+        lock (_lock)
+        {
+            string? failure = null;
+            try
+            {
+                ClusterAuthority stored = _authority = ReadOwn();
+                if (change(stored) is { } changed)
+                    Store(changed);
+                else
+                    AuthorityFolder.FinishWrite(folder, stored);
+                // An operator may take root's key off this machine.
+                bool hasRoot = files.OperatorFolder is not null && File.Exists(files.Pairs[^1].KeyFile);
+                (hasRoot ? files : files with { OperatorFolder = null })
+                    .Ensure(new CertificateIssuer(_authority, lifetime, clock), _memberId, Written);
+            }
+            catch (PkiException error)
+            {
+                failure = $"{error.Message}; {error.Cure ?? "make room on that disk, and let the server's user write to that folder"}";
+            }
+            if (failure is not null && _failure is null)
+                log.Error("cannot renew certificates", ("error", failure));
+            else if (failure is null && _failure is not null)
+                log.Info("certificates can be renewed again");
+            _failure = failure;
+            return (_authority, failure);
+        }
+    }
+
+    /// <exception cref="PkiException">The CAs cannot be read.</exception>
+    internal CertificateIssuer NewIssuer()
+    {
+        lock (_lock)
+            return new CertificateIssuer(ReadOwn(), lifetime, clock);
+    }
+
+    private void Store(ClusterAuthority changed)
+    {
+        AuthorityFolder.Write(folder, changed);
+        _authority = changed;
+        log.Info(
+            changed.Next is null ? "dropped the old CAs" : "took a step in the rotation of the CAs",
+            ("generation", changed.Trusted[^1].Generation), ("step", (int)changed.Step));
+    }
+
+    /// <summary>The CAs of another cluster would replace every file of this member, and cut it off.</summary>
+    private ClusterAuthority ReadOwn()
+    {
+        ClusterAuthority authority = AuthorityFolder.Read(folder);
+        if (authority == _authority || !File.Exists(files.PeerTrustFile))
+            return authority;
+        byte[][] trusted = [.. Pki.Pem.PemBlock.ReadAll(InputFile.ReadText(files.PeerTrustFile)).Select(static block => block.Bytes)];
+        return trusted.Length == 0 || authority.Trusted.Any(set => trusted.Any(set.Peer.Is))
+            ? authority
+            : throw new PkiException(
+                $"{files.PeerTrustFile} has none of the CAs in {folder}, which may be those of another cluster",
+                $"correct --ca-dir, or if that folder is right: rm {files.PeerTrustFile}");
+    }
+
+    private void Written(string file, string reason)
+    {
+        bool isCertificate = files.Pairs.Any(pair => pair.CertificateFile == file);
+        if (isCertificate)
+            Interlocked.Increment(ref _renewals);
+        log.Info(isCertificate ? "renewed certificate" : "wrote CA bundle", ("file", file), ("reason", reason));
+    }
+}

@@ -1,0 +1,30 @@
+using Etcd.Enrollment.Authority;
+using Etcd.Protocol.Certificates;
+using Google.Protobuf;
+
+namespace Etcd.Enrollment.Rotating;
+
+/// <summary>Orders the states of the CAs. A member only ever moves forward, so all end at the same one.</summary>
+internal static class Positions
+{
+    public static AuthorityPosition Of(ClusterAuthority authority) => new()
+    {
+        Generation = authority.Current.Generation,
+        Step = (int)authority.Step,
+        Pin = ByteString.CopyFrom(authority.Trusted[^1].Client.Pin),
+    };
+
+    /// <summary>Of two rotations that began at once, the pins choose one. Neither has signed anything by then.</summary>
+    public static bool IsAfter(this AuthorityPosition one, AuthorityPosition other) =>
+        one.Generation != other.Generation ? one.Generation > other.Generation
+        : one.Step != other.Step ? one.Step > other.Step
+        : one.Pin.Span.SequenceCompareTo(other.Pin.Span) > 0;
+
+    /// <summary>Makes new CAs, takes them a step further, or drops the old ones.</summary>
+    public static ClusterAuthority Advance(ClusterAuthority authority, TimeProvider clock) => authority.Step switch
+    {
+        RotationStep.None => new(authority.Current, CaSet.Create(authority.Current, clock), RotationStep.Trust),
+        RotationStep.Servers => new(authority.Next!),
+        var step => new(authority.Current, authority.Next, step + 1),
+    };
+}

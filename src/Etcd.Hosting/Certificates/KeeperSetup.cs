@@ -1,0 +1,50 @@
+using System.Net;
+using System.Security.Cryptography.X509Certificates;
+using Etcd.Enrollment.Authority;
+using Etcd.Enrollment.Renewing;
+using Etcd.Foundation.Logging;
+using Etcd.Hosting.Configuration;
+using Etcd.Pki.Cluster;
+using Etcd.Server.Boot;
+
+namespace Etcd.Hosting.Certificates;
+
+/// <summary>Finds the files that <c>--ca-dir</c> makes the member look after, and brings them up to date before anything reads them.</summary>
+internal static class KeeperSetup
+{
+    /// <returns>Null without <c>--ca-dir</c>.</returns>
+    /// <exception cref="BootException">The folder does not exist.</exception>
+    public static CertificateKeeper? Start(ServerOptions options, TimeProvider clock, Logger log)
+    {
+        if (options.CaDir.Length == 0)
+            return null;
+        string folder = Path.TrimEndingDirectorySeparator(Path.GetFullPath(options.CaDir));
+        if (!Directory.Exists(folder))
+            throw new BootException($"--ca-dir {folder} is not a folder", "copy that folder from another member, or correct --ca-dir");
+        // Any other failure leaves the member running with the certificates that it has.
+        var keeper = new CertificateKeeper(folder, FilesOf(options, folder), options.CertificateLifetime, clock, log.For("pki"));
+        keeper.Check();
+        return keeper;
+    }
+
+    private static MemberCertificates FilesOf(ServerOptions options, string folder)
+    {
+        (TransportSecurity client, TransportSecurity peer) = (options.ClientTls, options.PeerTls);
+        string[] serverHosts = [.. HostsOf(options.AdvertiseClientUrls).Union(["127.0.0.1", "localhost"], StringComparer.OrdinalIgnoreCase)];
+        var files = new MemberCertificates(
+            new ManagedPair(EtcdRole.Server, client.CertFile, client.KeyFile, options.Name, serverHosts),
+            new ManagedPair(EtcdRole.Peer, peer.CertFile, peer.KeyFile, options.Name, HostsOf(options.InitialAdvertisePeerUrls)),
+            client.TrustedCaFile, peer.TrustedCaFile)
+        {
+            OperatorFolder = new ClusterLayout(Path.GetDirectoryName(folder) ?? folder).ClientFolder,
+        };
+        using X509Certificate2? certificate = files.Pairs[^1].ReadCertificate();
+        // pki up may have put another client's files there.
+        return certificate is null || Holder.Of(certificate).Name == "root" ? files : files with { OperatorFolder = null };
+    }
+
+    private static string[] HostsOf(IEnumerable<Uri> urls) => [.. urls.Where(static url => url.Scheme == "https")
+        .Select(static url => url.IdnHost.Split('%')[0])
+        .Where(static host => !IPAddress.TryParse(host, out IPAddress? ip) || !(ip.Equals(IPAddress.Any) || ip.Equals(IPAddress.IPv6Any)))
+        .Distinct(StringComparer.OrdinalIgnoreCase)];
+}

@@ -1,0 +1,56 @@
+using Etcd.Http;
+using Etcd.Peer.Wire;
+using Etcd.Protocol.Certificates;
+using Google.Protobuf;
+using Microsoft.AspNetCore.Http;
+
+namespace Etcd.Peer.Serving;
+
+/// <summary>Turns removed members away from every path, and takes offers of CAs (docs/formats/certificates.md#the-peer-port).</summary>
+internal sealed class ManagedEndpoints(IManagedPeers peers)
+{
+    public const string AuthorityPath = "/authority";
+
+    private const int MaxOfferBytes = 64 * 1024;
+
+    /// <returns>Null if the request may go on.</returns>
+    public Task? RejectRemoved(HttpContext http)
+    {
+        if (http.Connection.ClientCertificate is not { } certificate || peers.RemovedMemberOf(certificate) is not (not 0 and var removed))
+            return null;
+        // Gone makes the caller exit for good. One that has a new id, after a restore, is about to renew its certificate.
+        bool hasOtherId = Gatekeeper.TryReadId(http.Request.Headers[PeerHeaders.From].ToString(), out ulong sender) && sender != removed;
+        http.Response.Headers.Connection = "close";
+        return hasOtherId
+            ? PlainReply.ErrorAsync(http, StatusCodes.Status401Unauthorized, $"the certificate is that of removed member {removed:x}")
+            : PlainReply.ErrorAsync(http, StatusCodes.Status410Gone, "removed member");
+    }
+
+    public async Task AuthorityAsync(HttpContext http)
+    {
+        // An offer may change the certificates, so the next one needs a handshake of its own.
+        http.Response.Headers.Connection = "close";
+        if (!HttpMethods.IsPost(http.Request.Method))
+            await PlainReply.MethodNotAllowedAsync(http, HttpMethods.Post);
+        else if (await ReadOfferAsync(http) is not { } offer)
+            await PlainReply.ErrorAsync(http, StatusCodes.Status400BadRequest, "error unmarshalling request");
+        else if (await peers.RespondAsync(offer, http.Connection.ClientCertificate, http.RequestAborted) is { } report)
+            await PlainReply.BodyAsync(http, "application/protobuf", report.ToByteArray());
+        else
+            await PlainReply.ErrorAsync(http, StatusCodes.Status401Unauthorized, "this needs a certificate of the peers' CA");
+    }
+
+    private static async Task<AuthorityOffer?> ReadOfferAsync(HttpContext http)
+    {
+        try
+        {
+            return await PostedBody.ReadAsync(http.Request, MaxOfferBytes, http.RequestAborted) is { } body
+                ? AuthorityOffer.Parser.ParseFrom(body.Span)
+                : null;
+        }
+        catch (InvalidProtocolBufferException)
+        {
+            return null;
+        }
+    }
+}

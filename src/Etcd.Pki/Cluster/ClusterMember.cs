@@ -21,6 +21,13 @@ public sealed record ClusterMember(string Name, string Address, IReadOnlyList<st
     /// <summary>The member is reached from its own machine only.</summary>
     public bool IsLoopback => Address == "localhost" || (HostText.TryParseIp(Address, out IPAddress? address) && IPAddress.IsLoopback(address));
 
+    internal string[] ServerHosts => [.. OwnNames.Union(["127.0.0.1", "localhost"], StringComparer.OrdinalIgnoreCase)];
+
+    // etcd compares a calling member's IP with its peer certificate. Calls between loopback addresses come from 127.0.0.1.
+    internal string[] PeerHosts => [.. OwnNames.Union(IsLoopback ? ["127.0.0.1"] : [], StringComparer.OrdinalIgnoreCase)];
+
+    private string[] OwnNames => [Address, .. OtherNames];
+
     /// <summary>Reads <c>a=10.0.0.1,b=10.0.0.2/b.example</c>.</summary>
     /// <exception cref="PkiException">A part is not of that form, or two members share a name or an address.</exception>
     public static IReadOnlyList<ClusterMember> ParseList(string text)
@@ -47,7 +54,7 @@ public sealed record ClusterMember(string Name, string Address, IReadOnlyList<st
         return new ClusterMember(name, names[0], names[1..]);
     }
 
-    private static void CheckHost(string part, string host)
+    internal static void CheckHost(string part, string host)
     {
         bool isIp = HostText.TryParseIp(host, out IPAddress? address);
         if (isIp && (IPAddress.Any.Equals(address) || IPAddress.IPv6Any.Equals(address)))

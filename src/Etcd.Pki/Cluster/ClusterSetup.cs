@@ -131,13 +131,9 @@ public sealed class ClusterSetup(TimeProvider clock, PkiLog log)
     private static void EnsureMember(
         ClusterPlan plan, ClusterLayout layout, ClusterMember member, PairIssuer issuer, PairIssuer? peerIssuer, List<SetupAction> actions)
     {
-        string[] own = [member.Address, .. member.OtherNames];
-        string[] serverHosts = [.. own.Concat(["127.0.0.1", "localhost"]).Distinct(StringComparer.OrdinalIgnoreCase)];
-        // etcd compares a calling member's IP with its peer certificate. Calls between loopback addresses come from 127.0.0.1.
-        string[] peerHosts = [.. own.Concat(member.IsLoopback ? ["127.0.0.1"] : []).Distinct(StringComparer.OrdinalIgnoreCase)];
         PairPath server = layout.Server(member.Name), peer = layout.Peer(member.Name);
-        actions.Add(issuer.Ensure(server, EtcdRole.Server, member.Name, serverHosts, WhyNewKey(server)));
-        actions.Add((peerIssuer ?? issuer).Ensure(peer, EtcdRole.Peer, member.Name, peerHosts, WhyNewKey(peer)));
+        actions.Add(issuer.Ensure(server, EtcdRole.Server, member.Name, member.ServerHosts, WhyNewKey(server)));
+        actions.Add((peerIssuer ?? issuer).Ensure(peer, EtcdRole.Peer, member.Name, member.PeerHosts, WhyNewKey(peer)));
         string folder = layout.MemberFolder(member.Name);
         var files = new MemberFiles(plan, member, folder, hasPeerAuthority: peerIssuer is not null);
         actions.Add(EnsureText(Path.Combine(folder, "etcd.conf"), files.Environment(), plan.IsForced));

@@ -65,6 +65,9 @@ public interface IMember
     /// <summary>What was sent to and received from other members.</summary>
     AppendTraffic AppendTraffic { get; }
 
+    /// <summary>What this member sees of another, or of itself.</summary>
+    PeerCondition ConditionOf(ulong memberId) => default;
+
     ulong CommittedIndex { get; }
 
     ulong AppliedIndex { get; }
@@ -205,7 +208,7 @@ public enum MembershipAction
 }
 
 /// <summary>A membership change as a client asks for it.</summary>
-/// <param name="MemberId">Ignored by Add and AddLearner, which compute it.</param>
+/// <param name="MemberId">For Add and AddLearner, 0 has one computed.</param>
 /// <param name="PeerUrls">For Add, AddLearner and Update; validated.</param>
 public sealed record MembershipRequest(MembershipAction Action, ulong MemberId, IReadOnlyList<string> PeerUrls)
 {

@@ -60,6 +60,7 @@ public sealed class Member : IMember, IAsyncDisposable
     private readonly StoreRooms _rooms;
     private readonly MemberOptions _options;
     private readonly IPeerNetwork _network;
+    private readonly ClusterCapabilities _capabilities;
     private readonly PeerFront _front;
     private readonly MemberEnd _end;
     private readonly Logger _log;
@@ -136,6 +137,7 @@ public sealed class Member : IMember, IAsyncDisposable
         var heartbeats = new HeartbeatPace(options.HeartbeatInterval, clock, log.For("server/raft"));
         var questions = new PeerQuestions(peers.Calls, clock, log.For("server/peers"));
         var capabilities = new ClusterCapabilities(MemberId, Feature.Own, cluster, connections, questions, clock, log.For("server/versions"));
+        _capabilities = capabilities;
         var snapshotSender = new SnapshotSender(
             _rooms, _network, applyInbox, _applied, Feed, _inbox, capabilities, clock, log.For("server/snapshots"));
         var peerSender = new PeerSender(cluster, _network, snapshotSender, AppendTraffic, heartbeats, observer);
@@ -374,6 +376,9 @@ public sealed class Member : IMember, IAsyncDisposable
         while (id == 0);
         return id;
     }
+
+    public PeerCondition ConditionOf(ulong memberId) =>
+        memberId == MemberId ? new(TimeSpan.MaxValue, IsOurs: true) : new(_network.ConnectedFor(memberId), _capabilities.IsOurs(memberId));
 
     public ValueTask<IReadOnlyList<StoredMember>> ChangeMembershipAsync(MembershipRequest request, CancellationToken cancellationToken) =>
         _membership.ChangeAsync(request, cancellationToken);

@@ -45,6 +45,10 @@ public sealed record MemberOptions
     /// <summary>The cluster runs already: join it instead of starting a new one.</summary>
     public bool JoinExisting { get; set; }
 
+    /// <summary>The id under which a member that joins was added; 0 to find it by its peer URLs. With an id,
+    /// <see cref="InitialCluster"/> need not be complete: it only says whom to ask.</summary>
+    public ulong AssignedId { get; set; }
+
     /// <summary>Make this member the only one of a new cluster that has its data.</summary>
     public bool ForceNewCluster { get; set; }
 

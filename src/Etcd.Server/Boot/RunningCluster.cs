@@ -99,6 +99,12 @@ internal sealed class RunningCluster(MemberOptions options, PeerQuestions questi
 
     private async Task<ulong> MatchAsync(IReadOnlyList<StoredMember> listed, PeerMembers found, CancellationToken cancellationToken)
     {
+        if (options.AssignedId is not 0 and var assigned)
+        {
+            return found.Members.Any(member => member.Id == assigned) ? assigned : throw new BootException(
+                $"member {assigned:x} is not part of the running cluster",
+                $"it has been removed; get a new token for `etcd join`: etcdctl member invite {options.Name}");
+        }
         const string Cure = "list all members of the running cluster, and this one, in --initial-cluster with the peer URLs that `etcdctl member list` shows";
         string members = string.Join(' ', found.Members.Select(static member => $"{member.Id:x}=[{string.Join(' ', member.PeerUrls)}]"));
         if (found.Members.Count != listed.Count)

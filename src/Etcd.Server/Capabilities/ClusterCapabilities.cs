@@ -45,6 +45,10 @@ internal sealed class ClusterCapabilities(
     public bool? Supports(ulong id, Feature feature) =>
         cluster.Current.Find(id) is { } member && CurrentProgram(member) is { } program ? feature.IsSupportedBy(program) : null;
 
+    /// <summary>False for Go's etcd. Null until that member has responded on its present connection.</summary>
+    public bool? IsOurs(ulong id) =>
+        cluster.Current.Find(id) is { } member && CurrentProgram(member) is { } program ? program.Features is not null : null;
+
     /// <summary>Asks the members that joined or reconnected, and logs the result if it has changed.</summary>
     public async Task RefreshAsync(CancellationToken stopping)
     {

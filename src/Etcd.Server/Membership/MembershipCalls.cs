@@ -79,7 +79,7 @@ internal sealed class MembershipCalls(
         if ((options.StrictReconfigCheck || RemovesLastVoter(request)) && CheckQuorum(request) is { } refusal)
             throw new EtcdException(refusal);
         bool isLearner = request.Action == MembershipAction.AddLearner;
-        ulong changedId = request.Action is MembershipAction.Add or MembershipAction.AddLearner
+        ulong changedId = request is { Action: MembershipAction.Add or MembershipAction.AddLearner, MemberId: 0 }
             ? ClusterIdentity.AddedMemberId(urls, clock.GetUtcNow())
             : request.MemberId;
         var member = new StoredMember(changedId) { PeerUrls = urls, IsLearner = isLearner };

@@ -11,6 +11,7 @@ using Etcd.Hosting.Configuration;
 using Etcd.Hosting.Gateway;
 using Etcd.Hosting.GrpcProxying;
 using Etcd.Hosting.DiscoveryServing;
+using Etcd.Hosting.Joining;
 using Etcd.Hosting.Systemd;
 using Etcd.Server;
 using Etcd.Server.Boot;
@@ -44,6 +45,13 @@ internal static class Program
 
     private static async Task<int> RunAsync(string[] arguments)
     {
+        if (arguments is ["init" or "join", ..])
+        {
+            await using StreamWriter output = new(StandardStream.OpenOutput()) { AutoFlush = true };
+            await using StreamWriter notes = new(StandardStream.OpenError()) { AutoFlush = true };
+            await SetupCommand.RunAsync(arguments, output, notes, CancellationToken.None);
+            return 0;
+        }
         if (arguments is ["discovery", .. var flags])
             return await ServeDiscoveryAsync(flags);
         if (arguments is ["gateway", .. var gateway])

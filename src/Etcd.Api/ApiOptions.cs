@@ -1,4 +1,5 @@
 using Etcd.Enrollment.Authority;
+using Etcd.Enrollment.Joining;
 using Etcd.Foundation.Logging;
 using Etcd.Protocol.Security;
 
@@ -46,6 +47,9 @@ public sealed record ApiOptions
 
     /// <summary><c>--enable-pprof</c>.</summary>
     public bool EnableProfiles { get; set; }
+
+    /// <summary>Null without <c>--ca-dir</c>.</summary>
+    public Inviter? Inviter { get; init; }
 
     /// <summary>How the process was started, as <c>/debug/vars</c> shows it: without secrets.</summary>
     public IReadOnlyList<string> CommandLine { get; init; } = [];

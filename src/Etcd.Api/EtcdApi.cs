@@ -129,6 +129,7 @@ public sealed class EtcdApi : IDisposable
             .. new WatchService(_member, callers, Records, headers, metrics, _options, _clock).Routes,
             .. new LeaseService(_member, Rights, callers, headers, space, metrics).Routes,
             .. new ClusterService(_member, Rights, callers, headers).Routes,
+            .. new InvitationService(_options.Inviter, Rights, headers).Routes,
             .. new MaintenanceService(_member, Rights, callers, headers, metrics, _clock, _options.Log).Routes,
             .. new EncryptionService(_member, Rights, headers).Routes,
             .. new CertificateService(_options.Certificates, Rights, headers).Routes,

@@ -16,6 +16,7 @@ using Etcd.Hosting.Auditing;
 using Etcd.Hosting.Certificates;
 using Etcd.Hosting.Configuration;
 using Etcd.Hosting.Discovery;
+using Etcd.Hosting.Joining;
 using Etcd.Hosting.Listening;
 using Etcd.Hosting.Security;
 using Etcd.Hosting.Tracing;
@@ -45,6 +46,7 @@ public sealed class EtcdServer : IRunningServer
     private readonly Task _expiryWatch;
     private readonly Task _limitsWatch;
     private Task _heapWatch = Task.CompletedTask;
+    private Task _recordWatch = Task.CompletedTask;
     private IObjectStore? _archive;
     private ManagedCertificates? _certificates;
     private CheckpointCopier? _checkpoints;
@@ -101,7 +103,8 @@ public sealed class EtcdServer : IRunningServer
                 log.For("server/audit").Info("writing the audit log", ("path", setup.Audit.Path), ("public-key", publicKey));
             certificates = keeper is null ? null : new ManagedCertificates(keeper, member, peers.PostOffer, TimeProvider.System, log);
             (policies.Client.Registry, peers.Managed) = (certificates, certificates);
-            await peers.ListenAsync(member, options.ListenPeerUrls, cancellationToken);
+            JoinSide? joins = keeper is null ? null : new JoinSide(options, member, log);
+            await peers.ListenAsync(member, options.ListenPeerUrls, joins, cancellationToken);
             ProcessMetrics.Register(registry);
             FeatureGates.Measure(registry, options);
             MemberMetrics.Sample(registry, member);
@@ -109,7 +112,7 @@ public sealed class EtcdServer : IRunningServer
             {
                 IsManaged = certificates is not null,
             };
-            EtcdApi api = NewApi(member, options, policies, expiry, certificates, registry, log);
+            EtcdApi api = NewApi(member, options, policies, expiry, certificates, joins, registry, log);
             certificates?.Measure(registry, api.Http.AdminMetrics);
             CallerMetrics.Register([policies.Client, policies.Peer], api.Http.AdminMetrics);
             WebConsole? console = options.Console.IsEnabled ? NewConsole(member, api, registry, policies.Client) : null;
@@ -120,8 +123,14 @@ public sealed class EtcdServer : IRunningServer
             if (archive is not null && member.Audit is { } audit)
                 server._checkpoints = new CheckpointCopier(() => audit.LastCheckpoint, archive, log.For("server/audit")).Start();
             api.Health.Set(isServing: false);
+            if (joins is { Record.IsFounding: true })
+            {
+                await WaitUntilReadyAsync(member, setup, cancellationToken);
+                await joins.Record.FoundAsync(cancellationToken);
+            }
             await host.StartAsync(cancellationToken);
             await WaitUntilReadyAsync(member, setup, cancellationToken);
+            server._recordWatch = joins?.Record.FollowAsync(server._stopping.Token) ?? Task.CompletedTask;
             if (options.OwnsProcess)
                 HeapLimit.Check(server._log);
             server._heapWatch = HeapLimit.FollowAsync(options, member.Memory, server._log, server._stopping.Token);
@@ -156,7 +165,8 @@ public sealed class EtcdServer : IRunningServer
     {
         _api.Health.Set(isServing: false); // Load balancers that ask go elsewhere from now on.
         await _stopping.CancelAsync();
-        await Task.WhenAll(_leaderWatch, _expiryWatch, _limitsWatch, _heapWatch).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAll(_leaderWatch, _expiryWatch, _limitsWatch, _heapWatch, _recordWatch)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await _member.ResignAsync(); // First, while clients are still served.
         await _api.EndHttpWatchesAsync();
         if (_console is not null)
@@ -202,11 +212,12 @@ public sealed class EtcdServer : IRunningServer
 
     private static EtcdApi NewApi(
         Member member, ServerOptions options, TransportPolicies policies, CertificateExpiry expiry, ManagedCertificates? certificates,
-        MetricRegistry registry, Logger log)
+        JoinSide? joins, MetricRegistry registry, Logger log)
     {
         ApiOptions setup = options.Api with
         {
             Log = log.For("api"),
+            Inviter = joins?.Inviter,
             IsV2Explicit = options.Explicit.Contains("enable-v2"),
             Forecast = certificates is null ? expiry.Warnings : certificates.PublicWarnings,
             Certificates = certificates?.Services,

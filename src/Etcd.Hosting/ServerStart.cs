@@ -1,6 +1,7 @@
 using Etcd.Foundation.Logging;
 using Etcd.Hosting.Configuration;
 using Etcd.Hosting.Discovery;
+using Etcd.Hosting.Joining;
 using Etcd.Hosting.V2Proxying;
 using Etcd.Server.Boot;
 
@@ -25,7 +26,7 @@ public static class ServerStart
             own.Warn("--proxy is ignored: the data directory belongs to a member", ("data-dir", options.DataDir));
         try
         {
-            return await EtcdServer.StartAsync(options, log, cancellationToken);
+            return await JoinSide.StartMemberAsync(options, log, cancellationToken);
         }
         catch (ClusterFullException) when (options.Discovery.Fallback == "proxy")
         {

@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using Etcd.Foundation;
+using Etcd.Pki.Errors;
 using Etcd.Server.Boot;
 using Etcd.Tls;
 
@@ -13,6 +14,7 @@ public static class StartFailure
     {
         BootException known => known,
         TlsConfigException settings => new BootException(settings.Message, settings.Cure, cause: settings),
+        PkiException files => new BootException(files.Message, files.Cure ?? "check the file that the message names", cause: files),
         SocketException or IOException or UnauthorizedAccessException => new BootException(problem.Message, "check the file or address that the message names", cause: problem),
         OutOfMemoryException => new BootException("out of memory", "give the process more memory (MemoryMax= in the unit file, the container's limit)", ProcessEnd.BrokenStatus, problem),
         _ => new BootException(

@@ -36,6 +36,8 @@ internal static class MemberCommands
             Run = ListAsync,
         }.With(Flag.Text("consistency", "l", "Linearizable(l) or Serializable(s)")),
         Doctor.OkToStopCommand.Create(),
+        InviteCommands.Invite(),
+        InviteCommands.Replace(),
         new Command
         {
             Use = "promote <memberID>",
@@ -69,7 +71,7 @@ internal static class MemberCommands
     }
 
     /// <summary>The settings with which the new member must be started.</summary>
-    private static void PrintConfiguration(Invocation invocation, MemberAddResponse response, string name, string peerUrls)
+    internal static void PrintConfiguration(Invocation invocation, MemberAddResponse response, string name, string peerUrls)
     {
         IEnumerable<string> cluster = response.Members.SelectMany(
             member => member.PeerURLs.Select(url => $"{(member.ID == response.Member.ID ? name : member.Name)}={url}"));
@@ -85,6 +87,8 @@ internal static class MemberCommands
         ulong id = MemberId(invocation.Arguments);
         EtcdClient client = await invocation.ConnectAsync();
         invocation.Printer.MemberRemove(id, await client.Cluster.RemoveAsync(id, invocation.Interrupted));
+        if (InviteCommands.IsManaged(invocation))
+            InviteCommands.WarnOfKeys(invocation);
     }
 
     private static async Task UpdateAsync(Invocation invocation)
@@ -123,7 +127,7 @@ internal static class MemberCommands
     }
 
     /// <summary>The list, checked as Go's client checks it before it asks the server.</summary>
-    private static string[] CheckedUrls(string text)
+    internal static string[] CheckedUrls(string text)
     {
         string[] urls = text.Split(',');
         foreach (string url in urls)

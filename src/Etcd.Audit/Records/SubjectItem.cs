@@ -40,6 +40,7 @@ public enum Detail : byte
     Type,
     Version,
     Path,
+    Name,
 }
 
 /// <summary>A key, a range or a detail of a <see cref="Subject"/>.</summary>

@@ -49,6 +49,11 @@ public static class Verbs
 
     public static Verb MemberPromote { get; } = Change("member.promote", Member(1));
 
+    public static Verb MemberInvite { get; } = Change("member.invite", new(1, FieldKind.Text, Detail.Name), Member(3));
+
+    /// <summary>A token is used, at the peer port.</summary>
+    public static Verb MemberJoin { get; } = Change("member.join");
+
     public static Verb MemberList { get; } = Read("member.list");
 
     public static Verb AlarmList { get; } = Probe("alarm.list");

@@ -1,4 +1,5 @@
 using Etcd.Client.Connections;
+using Etcd.Protocol.Joining;
 using Etcd.Protocol.Rpc;
 
 namespace Etcd.Client;
@@ -25,6 +26,10 @@ public sealed class ClusterClient
     public Task<MemberUpdateResponse> UpdateAsync(ulong memberId, IEnumerable<string> peerUrls, CancellationToken cancellationToken = default) =>
         _connection.SendAsync(ClusterMethods.MemberUpdate, new MemberUpdateRequest { ID = memberId, PeerURLs = { peerUrls } },
             Calls.Repeatable, cancellationToken);
+
+    /// <summary>Gets a token for <c>etcd join</c>, from a cluster that <c>etcd init</c> has created.</summary>
+    public Task<InviteResponse> InviteAsync(InviteRequest request, CancellationToken cancellationToken = default) =>
+        _connection.SendAsync(InvitationMethods.Invite, request, Calls.Repeatable, cancellationToken);
 
     /// <summary>Makes a learner a voting member.</summary>
     public Task<MemberPromoteResponse> PromoteAsync(ulong memberId, CancellationToken cancellationToken = default) =>

@@ -2,6 +2,7 @@ using Etcd.Grpc.Client;
 using Etcd.Protocol.Archiving;
 using Etcd.Protocol.Certificates;
 using Etcd.Protocol.Encrypting;
+using Etcd.Protocol.Joining;
 using Etcd.Protocol.Rpc;
 using Etcd.Protocol.Security;
 using Etcd.Protocol.Traffic;
@@ -43,6 +44,11 @@ internal static class ClusterMethods
     public static readonly GrpcMethod<MemberUpdateRequest, MemberUpdateResponse> MemberUpdate = new(Service + "MemberUpdate", MemberUpdateResponse.Parser);
     public static readonly GrpcMethod<MemberListRequest, MemberListResponse> MemberList = new(Service + "MemberList", MemberListResponse.Parser);
     public static readonly GrpcMethod<MemberPromoteRequest, MemberPromoteResponse> MemberPromote = new(Service + "MemberPromote", MemberPromoteResponse.Parser);
+}
+
+internal static class InvitationMethods
+{
+    public static readonly GrpcMethod<InviteRequest, InviteResponse> Invite = new("/joinpb.Invitations/Invite", InviteResponse.Parser);
 }
 
 internal static class MaintenanceMethods

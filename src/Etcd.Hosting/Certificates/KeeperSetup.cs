@@ -27,7 +27,7 @@ internal static class KeeperSetup
         return keeper;
     }
 
-    private static MemberCertificates FilesOf(ServerOptions options, string folder)
+    public static MemberCertificates FilesOf(ServerOptions options, string folder)
     {
         (TransportSecurity client, TransportSecurity peer) = (options.ClientTls, options.PeerTls);
         string[] serverHosts = [.. HostsOf(options.AdvertiseClientUrls).Union(["127.0.0.1", "localhost"], StringComparer.OrdinalIgnoreCase)];

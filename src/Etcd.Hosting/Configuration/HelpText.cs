@@ -12,6 +12,12 @@ public static class HelpText
           etcd [flags]
             Start an etcd server.
 
+          etcd init --name <name> --address <address> [flags]
+            Set up the first member of a secure cluster.
+
+          etcd join --name <name> --address <address> [flags] <token>
+            Set up a further member, with a token from `etcdctl member invite`.
+
           etcd discovery [flags]
             Run the service that the first members of a new cluster use to find each other (--discovery).
 

@@ -3,6 +3,7 @@ using Etcd.Enrollment.Rotating;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Metrics;
 using Etcd.Hosting.Configuration;
+using Etcd.Hosting.Joining;
 using Etcd.Networking.Sockets;
 using Etcd.Peer;
 using Etcd.Server;
@@ -42,14 +43,19 @@ internal sealed class PeerSide : IAsyncDisposable
 
     /// <summary>Opens the peer URLs; the member runs.</summary>
     /// <exception cref="IOException">An address is in use or not ours.</exception>
-    public async Task ListenAsync(Member member, IReadOnlyList<Uri> urls, CancellationToken cancellationToken)
+    public async Task ListenAsync(Member member, IReadOnlyList<Uri> urls, JoinSide? joins, CancellationToken cancellationToken)
     {
         _listener = new PeerListener(_network, member.PeerAnswers, _options, _log) { Managed = Managed };
         foreach (IGrouping<EndPoint, Uri> address in urls.GroupBy(ListenAddress.Of))
         {
             bool isSecure = address.Any(TransportPolicies.IsSecure);
             bool isMixed = isSecure && !address.All(TransportPolicies.IsSecure);
-            _listener.Listen(address.Key, isSecure ? listener => _tls.Secure(listener, ListenerKind.Peer, acceptsClearText: isMixed) : null);
+            _listener.Listen(address.Key, !isSecure ? null : listener =>
+            {
+                if (joins is not null)
+                    listener.Use(joins.Divert);
+                _tls.Secure(listener, ListenerKind.Peer, acceptsClearText: isMixed);
+            });
         }
         await _listener.StartAsync(cancellationToken);
         foreach (Uri url in urls)

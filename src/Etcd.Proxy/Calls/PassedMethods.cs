@@ -15,6 +15,7 @@ internal static class PassedMethods
         (Auth, ["AuthStatus", "Authenticate", "UserGet", "UserList", "RoleGet", "RoleList"]),
         (Lease, ["LeaseLeases"]),
         (Election, ["Leader"]),
+        ("joinpb.Invitations", ["Invite"]),
         ("encryptionpb.Encryption", ["Status"]),
         ("archivepb.Archive", ["Status"]),
         ("securitypb.Security", ["Facts"]),

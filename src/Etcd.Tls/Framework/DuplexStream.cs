@@ -4,7 +4,7 @@ using Etcd.Foundation.Files;
 namespace Etcd.Tls.Framework;
 
 /// <summary>The two pipes of a connection as one stream, for <see cref="System.Net.Security.SslStream"/>.</summary>
-internal sealed class DuplexStream(IDuplexPipe transport) : SequentialStream
+public sealed class DuplexStream(IDuplexPipe transport) : SequentialStream
 {
     private readonly Stream _input = transport.Input.AsStream(leaveOpen: true);
     private readonly Stream _output = transport.Output.AsStream(leaveOpen: true);

@@ -26,8 +26,8 @@ internal static class CertificateFlags
                 notices.Add(Notice.Warn("--certificate-lifetime has no effect without --ca-dir: this member issues no certificates"));
             return null;
         }
-        if (options.CertificateLifetime < s_shortestLifetime || options.CertificateLifetime > s_longestLifetime)
-            return "--certificate-lifetime must be between 1m and 87600h";
+        if (CheckLifetime(options) is { } unfit)
+            return unfit;
         if (!options.ClientTls.ReloadsTrustedCa)
             return "--ca-dir needs --trusted-ca-reload: without it a rotation of the CAs would cut this member off";
         return CheckFiles(options.ClientTls) ?? CheckFiles(options.PeerTls)
@@ -36,6 +36,11 @@ internal static class CertificateFlags
                 ? "--ca-dir needs separate files for clients and peers: their certificates come from different CAs"
                 : null);
     }
+
+    public static string? CheckLifetime(ServerOptions options) =>
+        options.CertificateLifetime < s_shortestLifetime || options.CertificateLifetime > s_longestLifetime
+            ? "--certificate-lifetime must be between 1m and 87600h"
+            : null;
 
     private static string? CheckFiles(TransportSecurity side) =>
         side.CertFile.Length == 0 || side.KeyFile.Length == 0 || side.TrustedCaFile.Length == 0

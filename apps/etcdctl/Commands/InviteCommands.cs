@@ -1,0 +1,277 @@
+using System.Text.Json;
+using Etcd.Cli;
+using Etcd.Client;
+using Etcd.Enrollment.Authority;
+using Etcd.Foundation;
+using Etcd.Pki.Errors;
+using Etcd.Pki.Files;
+using Etcd.Pki.Inspection;
+using Etcd.Pki.Text;
+using Etcd.Protocol.Errors;
+using Etcd.Protocol.Joining;
+using Etcd.Protocol.Rpc;
+using Etcdctl.Cli;
+
+namespace Etcdctl.Commands;
+
+/// <summary><c>member invite</c> and <c>member replace</c>.</summary>
+internal static class InviteCommands
+{
+    private const string Ttl = "ttl", Force = "force", PeerUrls = "peer-urls";
+
+    private static readonly TimeSpan s_probeLimit = TimeSpan.FromSeconds(2), s_settling = TimeSpan.FromSeconds(15);
+
+    public static Command Invite() => new Command
+    {
+        Use = "invite <memberName>",
+        Short = "Prints the command that makes another machine a member",
+        Long = """
+            For a cluster that `etcd init` has created. The last word of the output is a token for `etcd join`. It works once, for this
+            name, and gives its holder full control of the cluster. If a member of that name is down, the join replaces it.
+            """,
+        Run = InviteAsync,
+        CheckArguments = OneName,
+    }.With(TtlFlag());
+
+    public static Command Replace() => new Command
+    {
+        Use = "replace <memberName|memberID>",
+        Short = "Removes a member that is lost, and prepares its successor",
+        Long = """
+            In a cluster that `etcd init` has created, prints the `etcd join` command for the new member. In any other, adds a learner
+            and prints the settings to start it with. Changes nothing if the member is running or too few of the others are.
+            """,
+        Run = ReplaceAsync,
+        CheckArguments = OneName,
+    }.With(
+        TtlFlag(),
+        Flag.Text(PeerUrls, "", "comma separated peer URLs for the learner, in a cluster without tokens (default: the old member's)"),
+        Flag.Bool(Force, value: false, "Replace it even if it is running, or if other members do not respond to etcdctl"));
+
+    /// <summary>Whether a cluster of <c>etcd init</c> has issued this client's certificate.</summary>
+    public static bool IsManaged(Invocation invocation)
+    {
+        try
+        {
+            return invocation.Globals.Text("cert") is { Length: > 0 } file
+                && Holder.Of(CertificateReader.ReadAll(InputFile.ReadText(file))[0]) is { MemberId: not 0 } or { Generation.Length: > 0 };
+        }
+        catch (PkiException)
+        {
+            return false; // A pipe can be read only once.
+        }
+    }
+
+    public static void WarnOfKeys(Invocation invocation) => invocation.Terminal.Error.WriteLine(
+        "The removed member's disk has the keys of the CAs. Unless it is wiped or still yours, replace them: etcdctl pki rotate");
+
+    private static Flag TtlFlag() => Flag.Duration(Ttl, TimeSpan.FromMinutes(15), "How long the token can be used, at most 24h");
+
+    private static string? OneName(IReadOnlyList<string> arguments) => arguments.Count == 1 ? null : "give the name of one member";
+
+    private static InviteRequest RequestFor(Invocation invocation, string name)
+    {
+        TimeSpan ttl = invocation.Flags.Duration(Ttl);
+        if (invocation.Globals.Text("write-out") is not ("simple" or "json"))
+            throw new ExitException(ExitCode.BadFeature, "this command prints --write-out=simple or json");
+        return ttl.TotalMilliseconds >= 1
+            ? new InviteRequest { Name = name, TtlMs = (long)ttl.TotalMilliseconds }
+            : throw Invocation.BadArguments("--ttl must be positive, such as 15m");
+    }
+
+    private static async Task InviteAsync(Invocation invocation)
+    {
+        InviteRequest request = RequestFor(invocation, invocation.Arguments[0]);
+        EtcdClient client = await invocation.ConnectAsync();
+        PrintInvitation(invocation, request, await AskAsync(client, request, invocation.Interrupted), isRemoved: false);
+    }
+
+    private static async Task<InviteResponse> AskAsync(EtcdClient client, InviteRequest request, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await client.Cluster.InviteAsync(request, cancellationToken);
+        }
+        catch (EtcdClientException failure) when (failure.Code == StatusCode.FailedPrecondition)
+        {
+            throw new ExitException(ExitCode.Error, failure.Description);
+        }
+        catch (EtcdClientException failure) when (failure.Code == StatusCode.Unimplemented)
+        {
+            throw new ExitException(
+                ExitCode.Error,
+                $"{failure.Endpoint} is Go's etcd or an older release, which makes no tokens; name another member in --endpoints, "
+                    + "or use `etcdctl member add`");
+        }
+    }
+
+    private static async Task ReplaceAsync(Invocation invocation)
+    {
+        InviteRequest request = RequestFor(invocation, invocation.Arguments[0]);
+        EtcdClient client = await invocation.ConnectAsync();
+        IList<Member> members = (await client.Cluster.ListAsync(isSerializable: false, invocation.Interrupted)).Members;
+        Member old = await FindAsync(invocation, client, members, request);
+        string[]? urls = invocation.Flags.Text(PeerUrls) is { Length: > 0 } given ? MemberCommands.CheckedUrls(given) : null;
+        if (urls is not null && members.FirstOrDefault(other => other != old && other.PeerURLs.Intersect(urls).Any()) is { } owner)
+            throw new ExitException(ExitCode.Error, $"nothing was changed: --peer-urls names the member {NameOf(owner)}");
+        await CheckAsync(invocation, client, members, old);
+        (request.Name, request.RemovingId) = (old.Name.Length > 0 ? old.Name : request.Name, old.ID);
+        // First: the removal may end this client's certificate.
+        InviteResponse? invitation = IsManaged(invocation) ? await AskAsync(client, request, invocation.Interrupted) : null;
+        if (invitation is not null && urls is not null)
+            throw Invocation.BadArguments("--peer-urls has no use in this cluster: `etcd join --address` gives the new address");
+        if (invitation is null && members.FirstOrDefault(other => other != old && other.IsLearner) is { } learner
+            && !invocation.Flags.IsOn(Force))
+        {
+            throw new ExitException(
+                ExitCode.Error,
+                $"nothing was changed: {NameOf(learner)} is a learner, and one is allowed by default; run `etcdctl member promote "
+                    + $"{learner.ID:x}` first, or add --force if --max-learners allows more");
+        }
+        MemberRemoveResponse removed = await WhenSettledAsync(invocation, () => client.Cluster.RemoveAsync(old.ID, invocation.Interrupted));
+        if (invocation.Globals.Text("write-out") == "simple")
+            invocation.Printer.MemberRemove(old.ID, removed);
+        if (invitation is null)
+        {
+            await AddLearnerAsync(invocation, client, request.Name, urls ?? [.. old.PeerURLs]);
+            return;
+        }
+        invocation.Terminal.Out.Flush();
+        WarnOfKeys(invocation);
+        invocation.Terminal.Error.Flush();
+        PrintInvitation(invocation, request, invitation, isRemoved: true);
+    }
+
+    private static async Task<Member> FindAsync(Invocation invocation, EtcdClient client, IList<Member> members, InviteRequest request)
+    {
+        string word = request.Name;
+        Member[] found = [.. members.Where(member => member.Name == word)];
+        if (found.Length == 0)
+            found = [.. members.Where(member => $"{member.ID:x}" == word.TrimStart('0'))];
+        // One that has joined and never started is not listed by name, but its cluster can tell.
+        if (found.Length == 0 && members.Any(static member => member.Name.Length == 0)
+            && IsManaged(invocation) && await AskAsync(client, request, invocation.Interrupted) is { Replaced: { } unstarted })
+        {
+            found = [.. members.Where(member => member.ID == unstarted.ID)];
+        }
+        return found is [var only] ? only : throw new ExitException(ExitCode.Error, found.Length == 0
+            ? $"no member is called {word}; the members are {string.Join(", ", members.Select(NameOf))}"
+            : $"several members are called {word}; give one of their IDs: {string.Join(", ", found.Select(static one => $"{one.ID:x}"))}");
+    }
+
+    /// <summary>The cluster takes a learner only if the voters that are up would be a quorum with one voter more.</summary>
+    private static async Task CheckAsync(Invocation invocation, EtcdClient client, IList<Member> members, Member old)
+    {
+        Member[] voters = [.. members.Where(other => other != old && !other.IsLearner)];
+        if (voters.Length == 0)
+            throw new ExitException(ExitCode.Error, $"{NameOf(old)} is the only voter; add another member first, or restore it from a backup");
+        if (invocation.Flags.IsOn(Force))
+            return;
+        bool[] isUp = await Task.WhenAll(voters.Prepend(old).Select(member => RespondsAsync(client, member, invocation.Interrupted)));
+        if (isUp[0])
+            throw new ExitException(ExitCode.Error, $"nothing was changed: {NameOf(old)} is running; stop it first, or add --force");
+        Member[] down = [.. voters.Where((_, i) => !isUp[i + 1])];
+        if (voters.Length - down.Length < Math.Min(voters.Length, ((voters.Length + 1) / 2) + 1))
+        {
+            throw new ExitException(
+                ExitCode.Error,
+                $"nothing was changed: {string.Join(", ", down.Select(NameOf))} does not respond either, which puts the quorum at risk; "
+                    + "start it first, or add --force if only etcdctl cannot reach it");
+        }
+    }
+
+    private static async Task<bool> RespondsAsync(EtcdClient client, Member member, CancellationToken interrupted)
+    {
+        foreach (string url in member.ClientURLs)
+        {
+            using var limit = CancellationTokenSource.CreateLinkedTokenSource(interrupted);
+            limit.CancelAfter(s_probeLimit);
+            try
+            {
+                if ((await client.Maintenance.StatusAsync(url, limit.Token)).Header.MemberId == member.ID)
+                    return true;
+            }
+            catch (Exception silent) when (silent is EtcdClientException or OperationCanceledException)
+            {
+                interrupted.ThrowIfCancellationRequested();
+            }
+        }
+        return false;
+    }
+
+    private static async Task AddLearnerAsync(Invocation invocation, EtcdClient client, string name, string[] urls)
+    {
+        string list = string.Join(',', urls);
+        MemberAddResponse added;
+        try
+        {
+            added = await WhenSettledAsync(invocation, () => client.Cluster.AddAsync(urls, isLearner: true, invocation.Interrupted));
+        }
+        catch (EtcdClientException failure)
+        {
+            throw new ExitException(
+                ExitCode.Error,
+                $"{name} was removed, but no learner was added: {failure.Message}; "
+                    + $"add it with: etcdctl member add {ShellWord.Quote(name)} --learner --peer-urls={list}");
+        }
+        invocation.Printer.MemberAdd(added);
+        if (invocation.Globals.Text("write-out") != "simple")
+            return;
+        MemberCommands.PrintConfiguration(invocation, added, name, list);
+        invocation.Terminal.Out.WriteLine(
+            $"\nStart it with these settings and an empty data directory. When it has caught up:\n  etcdctl member promote {added.Member.ID:x}");
+    }
+
+    /// <summary>Members reject changes for five seconds after one of them has connected.</summary>
+    private static async Task<T> WhenSettledAsync<T>(Invocation invocation, Func<Task<T>> change)
+    {
+        long started = TimeProvider.System.GetTimestamp();
+        while (true)
+        {
+            try
+            {
+                return await change();
+            }
+            catch (EtcdClientException failure) when (
+                failure.Description == EtcdError.Unhealthy.Message && TimeProvider.System.GetElapsedTime(started) < s_settling)
+            {
+                await Task.Delay(TimeSpan.FromMilliseconds(500), invocation.Interrupted);
+            }
+        }
+    }
+
+    private static void PrintInvitation(Invocation invocation, InviteRequest request, InviteResponse response, bool isRemoved)
+    {
+        string name = request.Name;
+        if (invocation.Globals.Text("write-out") == "json")
+        {
+            string replaced = response.Replaced is { } member ? $"{member.ID:x}" : "";
+            invocation.Terminal.Out.WriteLine(
+                $"{{\"name\":\"{JsonEncodedText.Encode(name)}\",\"expires\":\"{DateTimeOffset.FromUnixTimeMilliseconds(response.Expires):s}Z\","
+                + $"\"replaces\":\"{replaced}\",\"token\":\"{JsonEncodedText.Encode(response.Token)}\"}}");
+            return;
+        }
+        string flags = "--address ADDRESS";
+        if (response.Replaced is { } old)
+        {
+            if (!isRemoved)
+                invocation.Terminal.Out.WriteLine($"{name} ({old.ID:x}) is down. The join will remove it and take its place.");
+            flags = FlagsOf(old) ?? flags;
+        }
+        string within = GoDuration.Format(TimeSpan.FromMilliseconds(request.TtlMs));
+        invocation.Terminal.Out.WriteLine($"Run this on the new member's machine within {within}, with its address. Keep the token secret.");
+        invocation.Terminal.Out.WriteLine($"  etcd join --name {name} {flags} {response.Token}");
+    }
+
+    /// <summary>The flags that give the new member the URLs of the old one.</summary>
+    private static string? FlagsOf(Member old)
+    {
+        if (!Uri.TryCreate(old.PeerURLs.FirstOrDefault(), UriKind.Absolute, out Uri? peer))
+            return null;
+        int clientPort = Uri.TryCreate(old.ClientURLs.FirstOrDefault(), UriKind.Absolute, out Uri? client) ? client.Port : 2379;
+        return $"--address {peer.IdnHost}" + (clientPort == 2379 ? "" : $" --client-port {clientPort}")
+            + (peer.Port == 2380 ? "" : $" --peer-port {peer.Port}");
+    }
+
+    private static string NameOf(Member member) => member.Name.Length > 0 ? member.Name : $"{member.ID:x}";
+}

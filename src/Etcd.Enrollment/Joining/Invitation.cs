@@ -1,0 +1,122 @@
+using System.Buffers.Binary;
+using System.Buffers.Text;
+using System.Security.Cryptography;
+using System.Text;
+using Etcd.Foundation;
+
+namespace Etcd.Enrollment.Joining;
+
+/// <summary>What a token says (docs/formats/joining.md#tokens). No member stores it.</summary>
+/// <remarks><code>
+/// "etcd1-" base64url( kind 1 │ expiry 8 │ cluster 8 │ replaced 8 │ secret 16 │ pin 32 │ name │ count 1 │ addresses │ MAC 16 │ CRC 4 )
+/// </code></remarks>
+/// <param name="Pin">SHA-256 of the peer CA's public key.</param>
+/// <param name="Addresses"><c>host:port</c> of members' peer listeners.</param>
+internal sealed record Invitation(
+    string Name, DateTimeOffset Expires, ulong ClusterId, byte[] Secret, byte[] Pin, IReadOnlyList<string> Addresses)
+{
+    public const string KeyPurpose = "etcd join token 1";
+    public const int SecretBytes = 16;
+
+    private const string Family = "etcd", Prefix = "etcd1-";
+    private const int MacBytes = 16, ChecksumBytes = 4;
+    private const byte JoinKind = 1, RejoinKind = 2;
+
+    /// <summary>The member whose place the new one takes; 0 for none.</summary>
+    public ulong ReplacedId { get; init; }
+
+    /// <summary>A member has asked for it to replace itself. It works only with that member's certificate.</summary>
+    public bool IsRejoin { get; init; }
+
+    /// <summary>Raft accepts an id once, so a token can be used once.</summary>
+    /// <remarks>A member has no name in the cluster until it starts, so its id shows whose it is:
+    /// <code>hash of the name 24 bits │ hash of the secret 32 bits │ kind 8 bits</code></remarks>
+    public ulong MemberId => NameBits(Name) | ((ulong)BinaryPrimitives.ReadUInt32BigEndian(SHA256.HashData(Secret)) << 8) | Kind;
+
+    private byte Kind => IsRejoin ? RejoinKind : JoinKind;
+
+    public static bool IsIdOf(string name, ulong memberId) => memberId >> 40 << 40 == NameBits(name);
+
+    /// <param name="name">Null for a member that has not started.</param>
+    public static bool IsIdOfRejoin(string? name, ulong memberId) => (byte)memberId == RejoinKind && (name is null || IsIdOf(name, memberId));
+
+    /// <summary>Checks the form only; <see cref="IsSigned"/> tells whether a member has made it.</summary>
+    /// <exception cref="JoinException">It is not a whole token.</exception>
+    public static Invitation Parse(string token)
+    {
+        try
+        {
+            using var reader = new BinaryReader(new MemoryStream(Decode(token)[..^MacBytes]));
+            (byte kind, long expiry) = (reader.ReadByte(), reader.ReadInt64());
+            (ulong cluster, ulong replaced) = (reader.ReadUInt64(), reader.ReadUInt64());
+            (byte[] secret, byte[] pin) = (reader.ReadBytes(SecretBytes), reader.ReadBytes(SHA256.HashSizeInBytes));
+            string name = reader.ReadString();
+            string[] addresses = [.. Enumerable.Range(0, reader.ReadByte()).Select(_ => reader.ReadString())];
+            if (kind is not (JoinKind or RejoinKind) || addresses.Length == 0)
+                throw Damaged();
+            return new Invitation(name, DateTimeOffset.FromUnixTimeMilliseconds(expiry), cluster, secret, pin, addresses)
+            {
+                ReplacedId = replaced,
+                IsRejoin = kind == RejoinKind,
+            };
+        }
+        catch (Exception malformed) when (malformed is IOException or FormatException or ArgumentOutOfRangeException)
+        {
+            throw Damaged();
+        }
+    }
+
+    /// <exception cref="JoinException">It is not a whole token.</exception>
+    public static bool IsSigned(string token, byte[] key)
+    {
+        ReadOnlySpan<byte> signed = Decode(token);
+        return CryptographicOperations.FixedTimeEquals(signed[^MacBytes..], Mac(key, signed[..^MacBytes]));
+    }
+
+    public string ToToken(byte[] key)
+    {
+        var bytes = new MemoryStream();
+        using var writer = new BinaryWriter(bytes);
+        writer.Write(Kind);
+        writer.Write(Expires.ToUnixTimeMilliseconds());
+        writer.Write(ClusterId);
+        writer.Write(ReplacedId);
+        writer.Write([.. Secret, .. Pin]);
+        writer.Write(Name);
+        writer.Write(checked((byte)Addresses.Count));
+        foreach (string address in Addresses)
+            writer.Write(address);
+        writer.Write(Mac(key, bytes.ToArray()));
+        writer.Write(Crc32C.Compute(bytes.ToArray()));
+        return Prefix + Base64Url.EncodeToString(bytes.ToArray());
+    }
+
+    /// <summary>Leaves the secret out.</summary>
+    public override string ToString() => $"the invitation of {Name}";
+
+    private static ulong NameBits(string name) =>
+        BinaryPrimitives.ReadUInt64BigEndian(SHA256.HashData(Encoding.UTF8.GetBytes(name))) >> 40 << 40;
+
+    private static byte[] Mac(byte[] key, ReadOnlySpan<byte> content) => HMACSHA256.HashData(key, content)[..MacBytes];
+
+    /// <returns>All but the checksum.</returns>
+    private static byte[] Decode(string token)
+    {
+        if (!token.StartsWith(Prefix, StringComparison.Ordinal))
+        {
+            throw token.StartsWith(Family, StringComparison.Ordinal) && token.AsSpan(Family.Length) is [> '1' and <= '9', '-', ..]
+                ? new JoinException("the token has a newer format than this release reads", "install the release that the members run")
+                : new JoinException(
+                    $"that is not a token: a token begins with {Prefix}", "copy the last word that `etcdctl member invite NAME` prints");
+        }
+        ReadOnlySpan<char> text = token.AsSpan(Prefix.Length);
+        byte[] bytes = Base64Url.IsValid(text) ? Base64Url.DecodeFromChars(text) : [];
+        return bytes.Length > MacBytes + ChecksumBytes
+            && BinaryPrimitives.ReadUInt32LittleEndian(bytes.AsSpan(^ChecksumBytes)) == Crc32C.Compute(bytes.AsSpan(..^ChecksumBytes))
+            ? bytes[..^ChecksumBytes]
+            : throw Damaged();
+    }
+
+    private static JoinException Damaged() =>
+        new("the token is cut off or damaged", "copy it again: it is one word, the last that `etcdctl member invite NAME` prints");
+}

@@ -1,0 +1,69 @@
+using Etcd.Cryptography;
+using Etcd.Enrollment.Authority;
+using Etcd.Pki.Cluster;
+using Etcd.Pki.Errors;
+using Etcd.Protocol.Joining;
+using Etcd.Server;
+using Etcd.Store.Membership;
+
+namespace Etcd.Enrollment.Joining;
+
+/// <summary>Makes tokens. An invitation changes nothing: the member that it replaces is removed when the token is used.</summary>
+public sealed class Inviter(IMember member, string caDirectory, TimeProvider clock)
+{
+    private const int MaxAddresses = 5;
+
+    private static readonly TimeSpan s_defaultTtl = TimeSpan.FromMinutes(15), s_longestTtl = TimeSpan.FromHours(24);
+
+    private readonly Vacancy _vacancy = new(member);
+
+    /// <exception cref="JoinException">The name is taken or unfit, or the cluster has no quorum.</exception>
+    /// <exception cref="PkiException">The CAs cannot be read.</exception>
+    public async Task<InviteResponse> InviteAsync(InviteRequest request, CancellationToken cancellationToken)
+    {
+        MemberPlan.CheckName(request.Name);
+        if (request.TtlMs < 0 || request.TtlMs > s_longestTtl.TotalMilliseconds)
+            throw new JoinException("a token lives for at most 24 hours", "choose a --ttl between 1s and 24h");
+        ClusterView cluster = await _vacancy.ReadAsync(cancellationToken);
+        StoredMember? replaced = request.RemovingId != 0 ? cluster.Find(request.RemovingId) : Vacancy.HolderOf(request.Name, cluster);
+        if (replaced is not null && request.RemovingId == 0)
+            _vacancy.CheckIsDown(replaced, request.Name);
+        TimeSpan ttl = request.TtlMs == 0 ? s_defaultTtl : TimeSpan.FromMilliseconds(request.TtlMs);
+        DateTimeOffset expires = clock.GetUtcNow() + ttl;
+        return new InviteResponse
+        {
+            Token = Sign(request.Name, expires, cluster, replaced?.Id ?? 0, isRejoin: false),
+            Expires = expires.ToUnixTimeMilliseconds(),
+            Replaced = replaced is null ? null : Vacancy.ToMessage(replaced),
+        };
+    }
+
+    /// <summary><c>host:port</c> of those URLs at which a join can be asked for.</summary>
+    internal static IEnumerable<string> AddressesOf(IEnumerable<string> peerUrls) => peerUrls
+        .Where(static url => url.StartsWith("https://", StringComparison.Ordinal))
+        .Select(static url => url["https://".Length..]);
+
+    internal string InviteBack(string name, ulong oldId, ClusterView cluster) =>
+        Sign(name, clock.GetUtcNow() + s_defaultTtl, cluster, oldId, isRejoin: true);
+
+    private string Sign(string name, DateTimeOffset expires, ClusterView cluster, ulong replacedId, bool isRejoin)
+    {
+        // Joins at the same time should meet at one member, which decides them one after the other.
+        IEnumerable<StoredMember> contacts = cluster.Members.Where(other => other.Id != replacedId && other.IsStarted)
+            .OrderByDescending(other => (_vacancy.IsUp(other), other.Id == member.LeaderId));
+        string[] addresses = [.. AddressesOf(contacts.SelectMany(static other => other.PeerUrls)).Take(MaxAddresses)];
+        if (addresses.Length == 0)
+        {
+            throw new JoinException(
+                "no other member has an https peer URL at which the new one could join",
+                "check the peer URLs in `etcdctl member list`, and correct them with `etcdctl member update`");
+        }
+        Ca ca = AuthorityFolder.Read(caDirectory).SignerOf(EtcdRole.Peer);
+        var invitation = new Invitation(name, expires, member.ClusterId, SecureRandom.GetBytes(Invitation.SecretBytes), ca.Pin, addresses)
+        {
+            ReplacedId = replacedId,
+            IsRejoin = isRejoin,
+        };
+        return invitation.ToToken(ca.DeriveKey(Invitation.KeyPurpose));
+    }
+}

@@ -1,0 +1,125 @@
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Security.Authentication;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using Etcd.Pki.Errors;
+using Etcd.Pki.Inspection;
+using Etcd.Protocol.Joining;
+using Outcome = Etcd.Protocol.Joining.JoinResponse.Types.Outcome;
+
+namespace Etcd.Enrollment.Joining;
+
+/// <summary>Sends a join request to members, each only after it has shown a certificate of a pinned CA.</summary>
+/// <param name="addresses"><c>host:port</c> of peer listeners, in the order in which they are asked.</param>
+/// <param name="identity">The peer certificate of a member that rejoins.</param>
+internal sealed class JoinClient(
+    IReadOnlyList<string> addresses, IReadOnlyList<byte[]> pins, SslStreamCertificateContext? identity, TimeProvider clock)
+{
+    private static readonly TimeSpan s_connectLimit = TimeSpan.FromSeconds(5), s_responseLimit = TimeSpan.FromSeconds(30);
+
+    /// <summary>Asks one member after the other until one decides.</summary>
+    /// <exception cref="JoinException">None has accepted; it is the reason that says most.</exception>
+    public async Task<JoinResponse> AskAsync(JoinRequest request, CancellationToken cancellationToken)
+    {
+        JoinException? undecided = null;
+        List<string> foreign = [], silent = [];
+        foreach (string address in addresses)
+        {
+            JoinResponse? response;
+            try
+            {
+                response = await ExchangeAsync(address, request, cancellationToken);
+            }
+            catch (Exception failure) when (failure is IOException or SocketException or OperationCanceledException)
+            {
+                cancellationToken.ThrowIfCancellationRequested();
+                silent.Add($"{address}: {(failure is OperationCanceledException ? "timed out" : failure.Message.TrimEnd('.'))}");
+                continue;
+            }
+            if (response is null)
+            {
+                foreign.Add(address);
+                continue;
+            }
+            if (response.Outcome == Outcome.Accepted)
+                return response;
+            var rejection = new JoinException(response.Error, response.Fix, response.Outcome);
+            if (response.Outcome is not (Outcome.Unavailable or Outcome.Used))
+                throw rejection;
+            undecided = undecided is null || response.Outcome == Outcome.Used ? rejection : undecided;
+        }
+        throw undecided ?? (foreign.Count > 0 ? NotPinned(foreign, request.Name) : Unreachable(silent));
+    }
+
+    private static JoinException Unreachable(List<string> silent) => new(
+        $"no member responds ({string.Join("; ", silent)})",
+        "start the members, and check that this machine can connect to their peer ports",
+        Outcome.Unavailable);
+
+    private JoinException NotPinned(List<string> foreign, string name) => new(
+        $"the server at {string.Join(", ", foreign)} did not prove that it has a certificate of the pinned CA, so nothing was sent to it",
+        "it belongs to another cluster, is Go's etcd, runs without --ca-dir, or the CAs have been rotated; "
+            + $"check the address, and get a new token with: etcdctl member invite {name}",
+        identity is null ? Outcome.Rejected : Outcome.Unavailable);
+
+    /// <returns>Null if the server is not a member of the pinned cluster.</returns>
+    private async Task<JoinResponse?> ExchangeAsync(string address, JoinRequest request, CancellationToken cancellationToken)
+    {
+        if (!Uri.TryCreate($"https://{address}", UriKind.Absolute, out Uri? url))
+            throw new IOException("not an address");
+        using var limit = new CancellationTokenSource(s_connectLimit, clock);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellationToken);
+        using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        await socket.ConnectAsync(url.IdnHost, url.Port, either.Token);
+        await using var tls = new SslStream(new NetworkStream(socket, ownsSocket: true));
+        try
+        {
+            await tls.AuthenticateAsClientAsync(TlsOptions(), either.Token);
+        }
+        catch (AuthenticationException)
+        {
+            return null;
+        }
+        if (!await IsPinnedAsync(tls, either.Token))
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            return null;
+        }
+        limit.CancelAfter(s_responseLimit);
+        request.Time = clock.GetUtcNow().ToUnixTimeMilliseconds();
+        await JoinChannel.SendAsync(tls, request, either.Token);
+        return await JoinChannel.ReceiveAsync(tls, JoinResponse.Parser, either.Token);
+    }
+
+    private SslClientAuthenticationOptions TlsOptions() => new()
+    {
+        TargetHost = JoinChannel.ServerName,
+        ClientCertificateContext = identity,
+        CertificateChainPolicy = JoinChannel.NoLookups,
+        AllowTlsResume = false,
+        RemoteCertificateValidationCallback = static (_, certificate, _, _) => certificate is not null,
+    };
+
+    /// <summary>Dates are not checked: this machine's clock may be wrong, and the member says so more clearly.</summary>
+    private async Task<bool> IsPinnedAsync(SslStream tls, CancellationToken cancellationToken)
+    {
+        try
+        {
+            JoinGreeting greeting = await JoinChannel.ReceiveAsync(tls, JoinGreeting.Parser, cancellationToken);
+            return tls.RemoteCertificate is X509Certificate2 shown
+                && CertificateReader.ReadAll(greeting.Authorities).Any(ca => IsPinned(ca) && CertificateSignature.IsSignedBy(shown, ca));
+        }
+        catch (Exception failure) when (
+            failure is IOException or OperationCanceledException or AuthenticationException or PkiException or CryptographicException)
+        {
+            return false;
+        }
+    }
+
+    private bool IsPinned(X509Certificate2 ca)
+    {
+        byte[] hash = SHA256.HashData(ca.PublicKey.ExportSubjectPublicKeyInfo());
+        return pins.Any(pin => pin.AsSpan().SequenceEqual(hash));
+    }
+}

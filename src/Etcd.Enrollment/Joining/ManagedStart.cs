@@ -1,0 +1,170 @@
+using Etcd.Enrollment.Authority;
+using Etcd.Enrollment.Renewing;
+using Etcd.Foundation.Files;
+using Etcd.Foundation.Logging;
+using Etcd.Pki.Errors;
+using Etcd.Protocol.Joining;
+using Etcd.Server;
+using Etcd.Server.Boot;
+using Outcome = Etcd.Protocol.Joining.JoinResponse.Types.Outcome;
+
+namespace Etcd.Enrollment.Joining;
+
+/// <summary>The start of a member that <c>etcd init</c> or <c>etcd join</c> has set up: it never begins an empty cluster a second time, and
+/// after losing its log it comes back as a new learner (docs/members.md#a-member-loses-its-data).</summary>
+/// <remarks><code>
+/// log lost → ask for a token → record it → the others replace the id → set the data aside → record the new id → start
+/// </code>Each step can be repeated after a crash. Nothing is moved before a quorum has accepted.</remarks>
+/// <param name="options">Gets the id and the peers with which the member joins.</param>
+public sealed class ManagedStart(
+    MemberOptions options, string caDirectory, TimeSpan lifetime, MemberCertificates certificates, TimeProvider clock, Logger log)
+{
+    private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(1), s_reminder = TimeSpan.FromSeconds(30);
+
+    private readonly string _recordFile = MemberRecord.PathBeside(certificates.Peer.CertificateFile);
+    private readonly LostData _data = new(options, clock);
+
+    private string ReplaceByHand => $"run `etcdctl member replace {options.Name}` on another member, move {options.MemberDirectory} away if "
+        + "it exists, and run the `etcd join` command that it prints on this machine";
+
+    /// <param name="startAsync">Starts the member with the options as they are then.</param>
+    /// <exception cref="BootException">It cannot start.</exception>
+    /// <exception cref="PkiException">A certificate or the record cannot be written.</exception>
+    public async Task<T> RunAsync<T>(Func<Task<T>> startAsync, CancellationToken cancellationToken)
+    {
+        if (ReadRecord() is not { } record)
+            return await startAsync();
+        if (record.Stage == MemberStage.Preparing)
+            throw new BootException("the set-up of this member did not finish", "repeat the `etcd init` or `etcd join` command");
+        if (record.Stage == MemberStage.Rejoining)
+            record = await UseTokenAsync(record, cancellationToken) ?? WithoutToken(record);
+        string? loss = record.Stage == MemberStage.Running && _data.IsWiped ? $"this member has run, and {options.DataDirectory} is empty" : null;
+        return await StartAsAsync(loss is null ? record : await RejoinAsync(record, loss, cancellationToken), startAsync);
+    }
+
+    private MemberRecord? ReadRecord()
+    {
+        try
+        {
+            return MemberRecord.Read(_recordFile);
+        }
+        catch (PkiException damage)
+        {
+            log.Warn("cannot read this member's record; it is written anew when the member serves", LogField.Error(damage));
+            return new MemberRecord(MemberStage.Running, 0, []);
+        }
+    }
+
+    private async Task<T> StartAsAsync<T>(MemberRecord record, Func<Task<T>> startAsync)
+    {
+        // These settings matter only if there is no log. The ones in the file are as old as the member.
+        if (record.Stage != MemberStage.Founding)
+        {
+            IEnumerable<string> others = record.Peers.Except(options.PeerUrls).Select((url, i) => $"{options.Name}-peer{i}={url}");
+            options.InitialCluster = string.Join(',', others.Concat(options.PeerUrls.Select(url => $"{options.Name}={url}")));
+            (options.JoinExisting, options.AssignedId) = (true, record.Id);
+        }
+        if (record.Stage == MemberStage.Joining && !Member.HasBegun(RealFileSystem.Instance, options))
+            Certify(record.Id);
+        try
+        {
+            return await startAsync();
+        }
+        catch (BootException removed) when (removed.ExitCode == 0)
+        {
+            throw new BootException(
+                removed.Message,
+                $"to let it return: move {options.MemberDirectory} away, run `etcdctl member invite {options.Name}` on another member, "
+                    + "and run the `etcd join` command that it prints on this machine",
+                exitCode: 0);
+        }
+    }
+
+    private async Task<MemberRecord> RejoinAsync(MemberRecord record, string loss, CancellationToken cancellationToken)
+    {
+        CheckMayRejoin(record, loss);
+        log.Warn(
+            "this member has lost its log; it asks the other members to replace it with a learner",
+            ("error", loss), LogField.Hex("local-member-id", record.Id), ("peers", record.Peers));
+        JoinResponse invited = await AskAsync(record, token: "", cancellationToken);
+        record = record with { Stage = MemberStage.Rejoining, Secret = invited.Token };
+        record.Write(_recordFile);
+        return await UseTokenAsync(record, cancellationToken)
+            ?? throw new BootException($"{loss}, and the other members did not replace it in time", "start it again");
+    }
+
+    private void CheckMayRejoin(MemberRecord record, string loss)
+    {
+        if (record.Id == 0)
+            throw new BootException(loss, $"put its data back; or {ReplaceByHand}; a lone member is restored from a backup");
+        if (record.Peers.Count == 0)
+        {
+            throw new BootException(
+                $"{loss}; it is the only member, and does not start without its data",
+                $"put the data back, or restore it from a backup with `etcdutl restore`; to begin an empty cluster, move "
+                    + $"{Path.GetDirectoryName(Path.GetFullPath(caDirectory))} and the data directory away and run `etcd init`");
+        }
+        if (_data.HasRecurred)
+            throw new BootException($"{loss}, as it has many times today", $"replace the disk; then {ReplaceByHand}");
+    }
+
+    /// <returns>Null if the token is no longer good.</returns>
+    private async Task<MemberRecord?> UseTokenAsync(MemberRecord record, CancellationToken cancellationToken)
+    {
+        JoinResponse welcome;
+        try
+        {
+            welcome = await AskAsync(record, record.Secret, cancellationToken);
+        }
+        catch (JoinException stale) when (stale.Outcome is Outcome.Expired or Outcome.Used)
+        {
+            WithoutToken(record).Write(_recordFile);
+            return null;
+        }
+        string[] aside = _data.SetAside();
+        var joining = new MemberRecord(MemberStage.Joining, welcome.MemberId, [.. welcome.Members.SelectMany(static other => other.PeerURLs)]);
+        joining.Write(_recordFile);
+        log.Warn(
+            "this member rejoins as a learner under a new id",
+            LogField.Hex("former-member-id", record.Id), LogField.Hex("local-member-id", joining.Id), ("old-data-kept-in", aside));
+        foreach (string warning in welcome.Warnings)
+            log.Warn(warning);
+        return joining;
+    }
+
+    /// <summary>Waits for as long as it takes.</summary>
+    /// <exception cref="JoinException">The request was rejected.</exception>
+    private async Task<JoinResponse> AskAsync(MemberRecord record, string token, CancellationToken cancellationToken)
+    {
+        var request = new JoinRequest { Token = token, Name = options.Name, PeerUrls = { options.PeerUrls } };
+        (string? said, long saidAt) = (null, 0);
+        while (true)
+        {
+            byte[][] pins = [.. Certify(record.Id).Trusted.Select(static set => set.Peer.Pin)];
+            var client = new JoinClient([.. Inviter.AddressesOf(record.Peers)], pins, JoinChannel.IdentityOf(certificates.Peer), clock);
+            try
+            {
+                return await client.AskAsync(request, cancellationToken);
+            }
+            catch (JoinException delay) when (delay.IsTemporary)
+            {
+                if (said != delay.Message || clock.GetElapsedTime(saidAt) > s_reminder)
+                {
+                    log.Warn("this member waits to rejoin; it does not vote or serve meanwhile", LogField.Error(delay), ("cure", delay.Cure));
+                    (said, saidAt) = (delay.Message, clock.GetTimestamp());
+                }
+            }
+            await Task.Delay(s_pause, clock, cancellationToken);
+        }
+    }
+
+    /// <summary>The member may have been off, or waiting, for longer than its certificates are valid.</summary>
+    private ClusterAuthority Certify(ulong memberId)
+    {
+        ClusterAuthority authority = AuthorityFolder.Read(caDirectory);
+        certificates.Ensure(new CertificateIssuer(authority, lifetime, clock), memberId);
+        return authority;
+    }
+
+    private static MemberRecord WithoutToken(MemberRecord record) => record with { Stage = MemberStage.Running, Secret = "" };
+}

@@ -1,0 +1,93 @@
+using System.ComponentModel;
+using System.Diagnostics;
+using System.Text;
+using Etcd.Pki.Cluster;
+using Etcd.Pki.Files;
+using static Etcd.Pki.Text.ShellWord;
+
+namespace Etcd.Enrollment.Joining;
+
+/// <summary>Makes packaging/etcd.service run the member of a <see cref="MemberFolder"/>.</summary>
+internal static class PackagedService
+{
+    public const string Folder = "/etc/etcd", LogFolder = "/var/log/etcd";
+
+    private const string Defaults = "/etc/default/etcd", DropIns = "/etc/systemd/system/etcd.service.d";
+    private const string WithoutService = "to keep everything in a folder instead, add --dir DIR";
+
+    private static readonly string[] s_unitFolders = ["/lib", "/usr/lib", "/usr/local/lib", "/etc"];
+
+    /// <summary>With these the service ignores /etc/etcd/etcd.conf, or has its data where no check looks.</summary>
+    private static readonly string[] s_conflicting = ["DAEMON_ARGS", "ETCD_CONFIG_FILE", "ETCD_DATA_DIR", "ETCD_WAL_DIR"];
+
+    /// <exception cref="JoinException">This user cannot set the service up, or it has been set up in another way.</exception>
+    public static void Check(MemberFolder folder)
+    {
+        if (!s_unitFolders.Any(static prefix => File.Exists($"{prefix}/systemd/system/etcd.service")))
+            throw new JoinException("etcd.service is not installed", $"install the Debian package or the tarball; {WithoutService}");
+        if (!Environment.IsPrivilegedProcess)
+            throw new JoinException("only root can set up the etcd service", $"run the command with sudo; {WithoutService}");
+        IEnumerable<string[]> variables = (File.Exists(Defaults) ? File.ReadAllLines(Defaults) : [])
+            .Select(static line => line.Split('=', 2, StringSplitOptions.TrimEntries));
+        foreach (string[] variable in variables)
+        {
+            if (variable is [var name, var quoted] && s_conflicting.Contains(name) && quoted.Trim('"', '\'') is { Length: > 0 } value
+                && !(name == "ETCD_DATA_DIR" && value.TrimEnd('/') == folder.DataDirectory))
+            {
+                throw new JoinException(
+                    $"{Defaults} sets {name}, so this machine may be running another member",
+                    $"if it is not: sed -i 's/^ *{name} *=/#&/' {Defaults}");
+            }
+        }
+    }
+
+    /// <summary>Sets aside the store of the package's first start if nothing was ever written to it.</summary>
+    /// <exception cref="JoinException">The data directory holds another cluster's data.</exception>
+    public static void SetUnusedStoreAside(MemberFolder folder, TextWriter output) =>
+        output.Write(Run(MachineScript.Text(Folder, folder.DataDirectory, folder.PeerUrl)));
+
+    /// <summary>Stops the service, which must not read half of the files.</summary>
+    /// <exception cref="JoinException">A command has failed.</exception>
+    public static void Stop() => Run("systemctl stop etcd");
+
+    /// <summary>Lets the service, whose /etc is read-only, renew its certificates and write its audit log.</summary>
+    /// <exception cref="JoinException">A command has failed.</exception>
+    public static void Install(MemberFolder folder)
+    {
+        ClusterSetup.CreateFolder(DropIns);
+        // In the form that check-data looks for.
+        string paths = string.Concat(folder.ManagedFolders.Select(static path => $"ReadWritePaths=\"-{path}\"\n"));
+        string text = $"[Service]\n{paths}LogsDirectory=etcd\nLogsDirectoryMode=0700\n";
+        AtomicFile.Write($"{DropIns}/managed.conf", Encoding.UTF8.GetBytes(text), AtomicFile.PublicMode);
+        Run($"""
+            set -e
+            getent passwd etcd >/dev/null || useradd --system --user-group etcd
+            install -d -m 700 -o etcd -g etcd {Quote(folder.DataDirectory)}
+            chown -hR etcd:etcd {string.Join(' ', folder.ManagedFolders)} {folder.ConfigFile}
+            systemctl daemon-reload
+            """);
+    }
+
+    private static string Run(string script)
+    {
+        var start = new ProcessStartInfo("/bin/sh", ["-c", $"exec 2>&1\n{script}"]) { RedirectStandardOutput = true };
+        // The script calls the etcdctl beside this program, and must not reach the cluster that the operator's shell is set up for.
+        start.Environment.Clear();
+        start.Environment["PATH"] =
+            $"{Path.GetDirectoryName(Environment.ProcessPath)}:{Environment.GetEnvironmentVariable("PATH")}:/usr/sbin:/usr/bin:/sbin:/bin";
+        try
+        {
+            using Process shell = Process.Start(start)!;
+            string output = shell.StandardOutput.ReadToEnd();
+            shell.WaitForExit();
+            return shell.ExitCode == 0 ? output : throw Failed(output.Trim().Replace("prepare.sh: ", "", StringComparison.Ordinal));
+        }
+        catch (Win32Exception failure)
+        {
+            throw Failed(failure.Message);
+        }
+    }
+
+    private static JoinException Failed(string reason) =>
+        new($"cannot prepare the etcd service: {reason}", $"correct that and repeat the command; {WithoutService}");
+}

@@ -1,0 +1,94 @@
+using System.Globalization;
+using System.IO.Pipelines;
+using System.Net;
+using Etcd.Enrollment.Joining;
+using Etcd.Enrollment.Renewing;
+using Etcd.Foundation;
+using Etcd.Foundation.Logging;
+using Etcd.Hosting.Certificates;
+using Etcd.Hosting.Configuration;
+using Etcd.Server;
+using Etcd.Tls.Framework;
+using Microsoft.AspNetCore.Connections;
+
+namespace Etcd.Hosting.Joining;
+
+/// <summary>What a member with <c>--ca-dir</c> does for joins: it takes their connections off its peer listeners, and keeps its own
+/// record.</summary>
+internal sealed class JoinSide
+{
+    /// <summary>As for a handshake.</summary>
+    private static readonly TimeSpan s_firstBytesLimit = TimeSpan.FromSeconds(10);
+
+    private readonly JoinServer _server;
+
+    public JoinSide(ServerOptions options, IMember member, Logger log)
+    {
+        (TimeProvider clock, log) = (TimeProvider.System, log.For("enrollment"));
+        var setup = new AdmissionOptions(options.CaDir, options.CertificateLifetime, options.MaxLearners, SharedSettings(options));
+        _server = new JoinServer(new Admission(member, setup, clock, log), options.CaDir, FilesOf(options).Peer, clock, log);
+        Inviter = new Inviter(member, options.CaDir, clock);
+        Record = new RecordKeeper(member, options.PeerTls.CertFile, clock, log);
+    }
+
+    public Inviter Inviter { get; }
+
+    public RecordKeeper Record { get; }
+
+    /// <summary>Starts a member. One that <c>etcd init</c> or <c>etcd join</c> has set up rejoins first if it has lost its log.</summary>
+    /// <inheritdoc cref="EtcdServer.StartAsync"/>
+    public static Task<EtcdServer> StartMemberAsync(ServerOptions options, Logger log, CancellationToken cancellationToken)
+    {
+        return options.CaDir.Length == 0 ? StartAsync() : new ManagedStart(
+            options.Member, options.CaDir, options.CertificateLifetime, FilesOf(options), TimeProvider.System, log.For("enrollment"))
+            .RunAsync(StartAsync, cancellationToken);
+
+        Task<EtcdServer> StartAsync() => EtcdServer.StartAsync(options, log, cancellationToken);
+    }
+
+    /// <summary>A layer under a peer listener's TLS. A join connection ends here, and never reaches the layers above.</summary>
+    public ConnectionDelegate Divert(ConnectionDelegate next) => async connection =>
+    {
+        bool isJoin;
+        try
+        {
+            using var limit = new CancellationTokenSource(s_firstBytesLimit);
+            ReadResult first = await connection.Transport.Input.ReadAsync(limit.Token);
+            isJoin = JoinServer.IsJoin(first.Buffer);
+            connection.Transport.Input.AdvanceTo(first.Buffer.Start);
+        }
+        catch (Exception gone) when (gone is IOException or OperationCanceledException)
+        {
+            return;
+        }
+        await (isJoin && connection.RemoteEndPoint is IPEndPoint caller
+            ? _server.ServeAsync(new DuplexStream(connection.Transport), caller)
+            : next(connection));
+    };
+
+    private static MemberCertificates FilesOf(ServerOptions options) =>
+        KeeperSetup.FilesOf(options, Path.TrimEndingDirectorySeparator(Path.GetFullPath(options.CaDir)));
+
+    /// <summary>Settings that should be the same on all members, if this one was given them.</summary>
+    private static Dictionary<string, string> SharedSettings(ServerOptions options)
+    {
+        (string Flag, string Value)[] shared =
+        [
+            ("certificate-lifetime", GoDuration.Format(options.CertificateLifetime)),
+            ("max-learners", Number(options.MaxLearners)),
+            ("heartbeat-interval", Number((long)options.HeartbeatInterval.TotalMilliseconds)),
+            ("election-timeout", Number((long)options.ElectionTimeout.TotalMilliseconds)),
+            ("quota-backend-bytes", Number(options.QuotaBackendBytes)),
+            ("max-request-bytes", Number(options.MaxRequestBytes)),
+            ("auto-compaction-mode", options.AutoCompactionMode),
+            ("auto-compaction-retention", options.AutoCompactionRetention),
+            ("archive-url", options.ArchiveUrl),
+            ("encryption-key", options.EncryptionKey),
+            ("encryption-recovery-key", options.EncryptionRecoveryKey),
+        ];
+        return shared.Where(setting => options.Explicit.Contains(setting.Flag) && setting.Value.Length > 0)
+            .ToDictionary(StringComparer.Ordinal);
+
+        static string Number(long value) => value.ToString(CultureInfo.InvariantCulture);
+    }
+}

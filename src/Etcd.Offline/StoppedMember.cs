@@ -1,6 +1,7 @@
 using Etcd.Encryption;
 using Etcd.Foundation.Files;
 using Etcd.Protocol.Raft;
+using Etcd.Store.Backend;
 using Etcd.Wal;
 using Etcd.Wal.Snapshots;
 
@@ -9,9 +10,11 @@ namespace Etcd.Offline;
 /// <summary>What the log of a member holds after its newest snapshot.</summary>
 /// <param name="Snapshot">Null if there is none: then the log is read from its newest snapshot record on, or from its beginning.</param>
 /// <param name="Start">What the entries follow.</param>
-/// <param name="Entries">Committed or not.</param>
-public sealed record StoppedMember(Snapshot? Snapshot, WalSnapshot Start, IReadOnlyList<Entry> Entries)
+public sealed record StoppedMember(Snapshot? Snapshot, WalSnapshot Start, WalContents Log)
 {
+    /// <summary>Committed or not.</summary>
+    public IReadOnlyList<Entry> Entries => Log.Entries;
+
     /// <exception cref="WalException">There is no log, or files of it are missing.</exception>
     /// <exception cref="Foundation.CorruptException">A record is damaged.</exception>
     public static StoppedMember Read(IFileSystem files, MemberFolders folders, Keyring keys)
@@ -22,6 +25,13 @@ public sealed record StoppedMember(Snapshot? Snapshot, WalSnapshot Start, IReadO
             ? new WalSnapshot(snapshot.Metadata.Index, snapshot.Metadata.Term, snapshot.Metadata.ConfState)
             // Compat: etcd 3.7 needs no .snap file, and those before 3.5 wrote records without the members.
             : valid.LastOrDefault() is { ConfState: not null } newest ? newest : default;
-        return new StoppedMember(snapshot, start, WalReader.Read(files, folders.Wal, start, keys).Entries);
+        return new StoppedMember(snapshot, start, WalReader.Read(files, folders.Wal, start, keys));
+    }
+
+    /// <summary>The database that the log continues. One from the leader may be received and not yet in place.</summary>
+    public string FindDatabase(IFileSystem files, MemberFolders folders)
+    {
+        string received = new SnapshotDirectory(files, folders.Snap).DatabasePath(Start.Index);
+        return files.FileExists(received) && StoredPosition.Read(files, folders.Database).Index < Start.Index ? received : folders.Database;
     }
 }

@@ -25,7 +25,7 @@ internal sealed class MemberDecryption(IFileSystem files, MemberFolders folders,
         if (!WriteAheadLog.Exists(files, folders.Wal))
             throw new OfflineException($"{folders.Wal} holds no write-ahead log", "give the same --wal-dir as the member has, or none");
         var member = StoppedMember.Read(files, folders, keys);
-        string database = FindDatabase(member.Start.Index);
+        string database = member.FindDatabase(files, folders);
         bool isDatabaseEncrypted = DatabaseDecryption.Check(databases, database, database, keys);
         bool isLogEncrypted = WalReader.Segments(files, folders.Wal).Any(path => WalReader.ReadKeyHeader(files, path) is not null);
         if (!isDatabaseEncrypted && !isLogEncrypted && !EncryptedSnapshots().Any())
@@ -48,20 +48,6 @@ internal sealed class MemberDecryption(IFileSystem files, MemberFolders folders,
         files.SyncDirectory(folders.Snap);
         return true;
     }
-
-    /// <summary>One from the leader may be received and not yet in place.</summary>
-    private string FindDatabase(ulong snapshotIndex)
-    {
-        string received = _snapshots.DatabasePath(snapshotIndex);
-        return files.FileExists(received) && DatabasePeek.Read(files, folders.Database, AppliedIndex) < snapshotIndex
-            ? received
-            : folders.Database;
-    }
-
-    private static ulong AppliedIndex(BoltReadTransaction transaction) =>
-        transaction.Bucket("meta"u8).TryGet("consistent_index"u8, out ReadOnlySpan<byte> index)
-            ? System.Buffers.Binary.BinaryPrimitives.ReadUInt64BigEndian(index)
-            : 0;
 
     /// <summary>Once the newest is plain, no start needs these.</summary>
     private IEnumerable<string> EncryptedSnapshots() => files.List(folders.Snap).Select(name => Path.Combine(folders.Snap, name))

@@ -7,9 +7,7 @@ using Etcd.Offline;
 using Etcd.Offline.Restore;
 using Etcd.Pki.Text;
 using Etcd.Protocol.Raft;
-using Etcd.Protocol.Rpc;
 using Etcd.Settings;
-using Etcd.Store.AtRest;
 using Etcd.Store.Membership;
 using Etcdutl.Archive;
 
@@ -18,8 +16,6 @@ namespace Etcdutl.Restore;
 /// <summary><c>restore</c> (docs/adr/0045-restore-in-one-command.md).</summary>
 internal static class RestoreCommand
 {
-    private const int MostUsersShown = 20;
-
     public static Command Create() => new Command
     {
         Use = "restore <archive url | snapshot file> [--rev N | --at TIME]",
@@ -62,9 +58,9 @@ internal static class RestoreCommand
         UseCredentialsOf(member, invocation.Terminal);
 
         Keyring keys = KeyFlag.Read(invocation, member.EncryptionKey, member.Variables);
-        FileOwner? placeOwner = FileOwner.Of(NearestExisting(member.DataDirectory));
+        FileOwner? placeOwner = DataOwner.OfPlace(member.DataDirectory);
         using var replacement = new MemberReplacement(Invocation.Files, member.DataDirectory, member.WalDirectory);
-        FileOwner? owner = ChooseOwner(member, replacement, placeOwner);
+        FileOwner? owner = DataOwner.Choose(member.Unit, replacement, placeOwner);
         var restore = new MemberRestore(Invocation.Files, replacement.Draft, invocation.Interrupted) { Keys = keys };
         RestoreSource source = RestoreSource.IsArchive(invocation.Arguments[0])
             ? await RestoreSource.FromArchiveAsync(invocation, moment, pinned, restore, replacement.Draft.Database, bump)
@@ -87,7 +83,8 @@ internal static class RestoreCommand
         output.WriteLine($"  old data  {(asides.Count > 0 ? string.Join(", ", asides) : "none")}");
         if (keys.Current is { } key)
             output.WriteLine($"  encrypted for {key.Envelope.KeyNames}; the member needs that key in --encryption-key");
-        foreach (string line in DescribeContent(source).Concat(DescribeNextSteps(invocation, member, source, cluster)))
+        IEnumerable<string> content = ContentText.Of(source.Content, source.V2, source.Revision);
+        foreach (string line in content.Concat(DescribeNextSteps(invocation, member, source, cluster)))
             output.WriteLine(line);
     }
 
@@ -128,20 +125,6 @@ internal static class RestoreCommand
         }
     }
 
-    private static string NearestExisting(string path) => Path.Exists(path) ? path : NearestExisting(Path.GetDirectoryName(path)!);
-
-    /// <returns>Null if the files stay with the user who runs this.</returns>
-    private static FileOwner? ChooseOwner(RestoredMember member, MemberReplacement replacement, FileOwner? placeOwner)
-    {
-        FileOwner? known = (replacement.OldMember is { } old ? FileOwner.Of(old) : null)
-            ?? (member.Unit is { User.Length: > 0 } unit ? FileOwner.Find(unit.User) : null);
-        if (FileOwner.CanBeSet)
-            return (known ?? placeOwner) is { IsCurrentUser: false } other ? other : null;
-        return known is { IsCurrentUser: false } owner
-            ? throw new OfflineException($"the member's data must belong to user {owner.Name}", $"run this as {owner.Name}, or as root")
-            : null;
-    }
-
     /// <summary>Clients that saw a higher revision would miss every change up to it.</summary>
     private static void CheckRevision(long? old, RestoreSource source, bool isPinned)
     {
@@ -152,27 +135,6 @@ internal static class RestoreCommand
             $"this member's present data has revision {reached}, and the restored cluster would continue at {source.Revision}",
             (isPinned ? "if it has already run in the restored cluster, replace it with `etcdctl member remove` and `add`. Otherwise " : "")
             + $"restore all members, the first one with --{RestoreSource.Bump} {needed}");
-    }
-
-    private static IEnumerable<string> DescribeContent(RestoreSource source)
-    {
-        StoredContent content = source.Content;
-        yield return $"  revision  raised to {source.Revision} and marked compacted, so that watchers read everything again";
-        string more = content.Users.Count > MostUsersShown ? $" and {content.Users.Count - MostUsersShown} more" : "";
-        string users = content.Users.Count == 0 ? "none"
-            : $"{string.Join(", ", content.Users.Take(MostUsersShown))}{more}, with the passwords and roles of that moment";
-        yield return $"  users     {users}; authentication is {(content.IsAuthEnabled ? "on" : "off")}";
-        yield return "  leases    "
-            + (content.Leases == 0 ? "none" : $"{content.Leases}, with their keys and locks; their time to live begins again at the start");
-        if (source.V2.HasKeys)
-            yield return "  v2 keys   kept";
-        if (content.Version is { } version)
-            yield return $"  version   {version.Major}.{version.Minor}, as the old cluster had";
-        if (content.Alarms.Count > 0)
-        {
-            yield return $"  alarms    cleared: {string.Join(", ", content.Alarms).ToUpperInvariant()}"
-                + (content.Alarms.Contains(AlarmType.Corrupt) ? ". The old members' data differed, so check this copy's keys" : "");
-        }
     }
 
     private static IEnumerable<string> DescribeNextSteps(

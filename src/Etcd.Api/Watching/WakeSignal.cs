@@ -26,7 +26,7 @@ internal sealed class WakeSignal : IValueTaskSource
         if (Interlocked.CompareExchange(ref _state, Waiting, Idle) == Idle)
             return new ValueTask(this, _core.Version);
         // Set came between the two looks.
-        Volatile.Write(ref _state, Idle);
+        Interlocked.Exchange(ref _state, Idle);
         return ValueTask.CompletedTask;
     }
 
@@ -38,7 +38,7 @@ internal sealed class WakeSignal : IValueTaskSource
     void IValueTaskSource.GetResult(short token)
     {
         _core.GetResult(token);
-        // A signal that came after the wake-up is covered too: the waiter looks for work only after this.
-        Volatile.Write(ref _state, Idle);
+        // A signal that came after the wake-up is covered too: the waiter looks for work only after this full fence.
+        Interlocked.Exchange(ref _state, Idle);
     }
 }

@@ -53,9 +53,12 @@ public sealed class OwnerThread : IOwnerLoop
     {
         try
         {
-            while (!_stopping)
+            while (true)
             {
-                Volatile.Write(ref _state, Running);
+                // This overwrites a wake-up, so everything that a waker has written must be read after it: that takes a full fence.
+                Interlocked.Exchange(ref _state, Running);
+                if (_stopping)
+                    break;
                 _step();
                 if (Interlocked.CompareExchange(ref _state, Asleep, Running) == Running)
                     _event.WaitOne();

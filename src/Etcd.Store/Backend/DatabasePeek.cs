@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using Etcd.Bolt;
 using Etcd.Foundation.Files;
 
@@ -16,7 +17,7 @@ public static class DatabasePeek
         using (IFile file = files.OpenFile(path, FileOpenMode.Read))
         {
             // The first commit makes it longer than these pages; they may be half written if the first start was cut off.
-            if (file.Length <= 4L * Environment.SystemPageSize)
+            if (file.Length <= 4L * PageBytesOf(file))
                 return default;
         }
         try
@@ -34,4 +35,16 @@ public static class DatabasePeek
 
     /// <inheritdoc cref="DatabaseFormat.ReadHeader"/>
     public static byte[]? ReadKeyHeader(IFileSystem files, string path) => Read(files, path, DatabaseFormat.ReadHeader);
+
+    /// <summary>A file keeps the page size of the machine that made it: 4 KiB on x64, up to 64 KiB on arm64.</summary>
+    private static int PageBytesOf(IFile file)
+    {
+        const int MagicOffset = 16, SizeOffset = 24;
+        const uint Magic = 0xED0CDAED;
+        Span<byte> meta = stackalloc byte[SizeOffset + sizeof(int)];
+        return file.Read(0, meta) == meta.Length && BinaryPrimitives.ReadUInt32LittleEndian(meta[MagicOffset..]) == Magic
+            && BinaryPrimitives.ReadInt32LittleEndian(meta[SizeOffset..]) is 1024 or 2048 or 4096 or 8192 or 16384 or 32768 or 65536
+            ? BinaryPrimitives.ReadInt32LittleEndian(meta[SizeOffset..])
+            : Environment.SystemPageSize;
+    }
 }

@@ -1,12 +1,14 @@
 #!/usr/bin/env bash
-# package.sh PROGRAMS INTO [KIND …]: makes packages from a folder with the programs (out/bin) in the folder INTO: a deb, a tarball and an image, or
-# those kinds that are named. The kind "folder" is the tarball unpacked, for `./dev install`.
+# package.sh PROGRAMS[:PROGRAMS] INTO [KIND …]: makes packages from a folder with the programs (out/bin) in the folder INTO: a deb, a tarball and an
+# image, or those kinds that are named. The kind "folder" is the tarball unpacked, for `./dev install`. With a folder for each of several
+# architectures, each gets its packages, and one more image has them all.
 #
 # The same commit gives the same bytes: names are sorted, owners are root, and every time is that of the commit.
 set -euo pipefail
 
 packaging=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 root=$(dirname "$packaging")
+source "$packaging/architectures.sh"
 programs=(etcd etcdctl etcdutl cfssl cfssljson cfssl-certinfo)
 
 say()  { printf '%s\n' "package: $*" >&2; }
@@ -26,10 +28,12 @@ fill() {
 man_page() {
   local name=$1 program=$stage/bin/$1 command
   printf '.TH %s 1 "%s" "etcd %s"\n.SH NAME\n%s \\- %s\n.SH DESCRIPTION\n' "${name^^}" "${date%T*}" "$release" "$name" "$2"
-  verbatim "$program" --help
+  verbatim "${emulator[@]}" "$program" --help
   if [[ $name == etcdctl || $name == etcdutl ]]; then
     echo '.SH COMMANDS'
-    for command in $("$program" __complete -- ''); do printf '.SS %s %s\n' "$name" "$command"; verbatim "$program" "$command" --help; done
+    for command in $("${emulator[@]}" "$program" __complete -- ''); do
+      printf '.SS %s %s\n' "$name" "$command"; verbatim "${emulator[@]}" "$program" "$command" --help
+    done
   fi
 }
 
@@ -41,6 +45,7 @@ make_tree() {
   mkdir -p "$stage"/{bin,lib/etcd,lib/systemd/system,share/man/man1,share/doc/etcd/examples}
   for name in "${programs[@]}"; do
     [ -x "$1/$name" ] || fail "$1/$name is missing; ./dev publish makes it"
+    [ "$(architecture_of "$1/$name")" = "$arch" ] || fail "$1/$name is not for $arch, as $1/etcd is"
     install -m 0755 "$1/$name" "$stage/bin/"
   done
   install -m 0755 "$packaging/check-data" "$stage/lib/etcd/"
@@ -55,9 +60,9 @@ make_tree() {
 
   mkdir -p "$stage"/share/{bash-completion/completions,zsh/vendor-completions,fish/vendor_completions.d}
   for name in etcdctl etcdutl; do
-    "$stage/bin/$name" completion bash >"$stage/share/bash-completion/completions/$name"
-    "$stage/bin/$name" completion zsh >"$stage/share/zsh/vendor-completions/_$name"
-    "$stage/bin/$name" completion fish >"$stage/share/fish/vendor_completions.d/$name.fish"
+    "${emulator[@]}" "$stage/bin/$name" completion bash >"$stage/share/bash-completion/completions/$name"
+    "${emulator[@]}" "$stage/bin/$name" completion zsh >"$stage/share/zsh/vendor-completions/_$name"
+    "${emulator[@]}" "$stage/bin/$name" completion fish >"$stage/share/fish/vendor_completions.d/$name.fish"
   done
   man_page etcd 'distributed key-value store' | gzip -9n >"$stage/share/man/man1/etcd.1.gz"
   man_page etcdctl 'client of etcd' | gzip -9n >"$stage/share/man/man1/etcdctl.1.gz"
@@ -99,7 +104,7 @@ make_deb() {
 make_folder() {
   local folder=$1/etcd-$release-$arch
   cp -a "$stage" "$folder"
-  fill "$packaging/install.sh" "GLIBC=$glibc" "MACHINE=$(uname -m)" >"$folder/install.sh"
+  fill "$packaging/install.sh" "GLIBC=$glibc" "MACHINE=$(machine_of "$arch")" >"$folder/install.sh"
   chmod 755 "$folder/install.sh"
 }
 
@@ -108,16 +113,29 @@ make_tarball() {
   archive "$work" "etcd-$release-$arch" | gzip -n >"$into/etcd-$release-$arch.tar.gz"
 }
 
+# add_libraries TREE: those that the programs name, and those for TLS and SQLite, which they open when they need them.
+add_libraries() {
+  local from='' library named opened program
+  if [ ${#emulator[@]} -eq 0 ]; then
+    named=$(ldd "$1"/usr/local/bin/* || true)
+    opened=$(ldconfig -p)
+  else
+    from=$(libraries_for "$arch")
+    named=$(for program in "$1"/usr/local/bin/*; do "${emulator[@]}" -E LD_TRACE_LOADED_OBJECTS=1 "$program"; done)
+    opened=$(find "$from" -name 'lib*.so.*' ! -name '*.so.*.*' -printf '/%P\n')
+  fi
+  for library in $(grep -oE '/[^ :]+\.so[^ :]*' <<<"$named") $(grep -oE '/.*/lib(ssl|crypto|sqlite3)\.so\.[0-9.]+$' <<<"$opened"); do
+    install -D "$from$library" "$1$library"
+  done
+}
+
 # An image of the format that all container tools read, made of files alone. packaging/Containerfile says the same to those who have an engine.
 # https://github.com/opencontainers/image-spec
 make_image() {
-  local tree=$work/image/tree layout=$work/image/layout name library config manifest layer contents
+  local tree=$work/image/tree layout=$work/image/layout config manifest layer contents
   mkdir -p "$tree"/{usr/local/bin,etc/ssl/certs,tmp} "$layout/blobs/sha256" "$work/image/data/var/lib/etcd"
   cp -a "$stage"/bin/* "$tree/usr/local/bin/"
-  # Besides what the programs name, the libraries for TLS and SQLite, which they open when they need them.
-  for library in $(ldd "$tree"/usr/local/bin/* | grep -oE '/[^ :]+\.so[^ :]*') $(ldconfig -p | grep -oE '/.*/lib(ssl|crypto|sqlite3)\.so\.[0-9.]+$'); do
-    install -D "$library" "$tree$library"
-  done
+  add_libraries "$tree"
   cp /etc/ssl/certs/ca-certificates.crt "$tree/etc/ssl/certs/" 2>/dev/null || say "no /etc/ssl/certs/ca-certificates.crt here: the image has no public authorities"
   printf 'root:x:0:0::/:\netcd:x:65532:65532::/var/lib/etcd:\n' >"$tree/etc/passwd"
   printf 'root:x:0:\netcd:x:65532:\n' >"$tree/etc/group"
@@ -137,13 +155,27 @@ make_image() {
 END
   )
   manifest=$(blob application/vnd.oci.image.manifest.v1+json <<<"{\"schemaVersion\":2,\"mediaType\":\"application/vnd.oci.image.manifest.v1+json\",\"config\":$config,\"layers\":[$layer]}")
-  # A tag has no "+".
-  name=localhost/etcd:${release//+/-}
-  printf '{"schemaVersion":2,"manifests":[%s,"annotations":{"org.opencontainers.image.ref.name":"%s","io.containerd.image.name":"%s"}}]}' "${manifest%\}}" "$name" "$name" >"$layout/index.json"
-  echo '{"imageLayoutVersion":"1.0.0"}' >"$layout/oci-layout"
+  manifests+=("${manifest%\}},\"platform\":{\"architecture\":\"$arch\",\"os\":\"linux\"}}")
   # Docker's classic image store, the default before Docker 29, reads only this file.
-  printf '[{"Config":"%s","RepoTags":["%s"],"Layers":["%s"]}]' "$(blob_path "$config")" "$name" "$(blob_path "$layer")" >"$layout/manifest.json"
-  archive "$layout" blobs index.json manifest.json oci-layout >"$into/etcd-$release-$arch.oci.tar"
+  printf '[{"Config":"%s","RepoTags":["%s"],"Layers":["%s"]}]' "$(blob_path "$config")" "$image" "$(blob_path "$layer")" >"$layout/manifest.json"
+  write_image "$manifest" "$arch"
+}
+
+# The images of all architectures under one name, of which an engine or a registry takes the right one. Docker's classic store gets the first.
+make_multiarch_image() {
+  local layout=$work/layout each list
+  mkdir "$layout"
+  for each in "${architectures[@]}"; do cp -al "$work/$each/image/layout/blobs" "$layout/"; done
+  cp "$work/${architectures[0]}/image/layout/manifest.json" "$layout/"
+  list=$(IFS=,; echo "${manifests[*]}")
+  write_image "$(blob application/vnd.oci.image.index.v1+json <<<"{\"schemaVersion\":2,\"mediaType\":\"application/vnd.oci.image.index.v1+json\",\"manifests\":[$list]}")" multiarch
+}
+
+# write_image DESCRIPTOR SUFFIX: gives that blob the image's name, and packs the layout.
+write_image() {
+  printf '{"schemaVersion":2,"manifests":[%s,"annotations":{"org.opencontainers.image.ref.name":"%s","io.containerd.image.name":"%s"}}]}' "${1%\}}" "$image" "$image" >"$layout/index.json"
+  echo '{"imageLayoutVersion":"1.0.0"}' >"$layout/oci-layout"
+  archive "$layout" blobs index.json manifest.json oci-layout >"$into/etcd-$release-$2.oci.tar"
 }
 
 # blob TYPE: stores standard input in the image, and prints what refers to it.
@@ -160,34 +192,50 @@ blob_path() { sed 's|.*"digest":"sha256:\([0-9a-f]*\)".*|blobs/sha256/\1|' <<<"$
 # archive FOLDER NAME …: a tar with nothing in it that depends on the time and the place.
 archive() { tar --create --sort=name --format=gnu --owner=root:0 --group=root:0 --mtime="@$SOURCE_DATE_EPOCH" -C "$@"; }
 
-main() {
-  [ $# -ge 2 ] || fail "usage: package.sh PROGRAMS INTO [deb|tarball|image|folder …]"
-  local kinds=("${@:3}") kind
-  if [ ${#kinds[@]} -eq 0 ]; then kinds=(deb tarball image); fi
-  local work stage into release date arch glibc maintainer
-  { read -r release; read -r _; read -r date; } < <("$packaging/version.sh")
-  SOURCE_DATE_EPOCH=$(date -d "${date:-1970-01-01}" +%s); export SOURCE_DATE_EPOCH
-  maintainer=$(git -C "$root" log -1 --format='%an <%ae>' 2>/dev/null) || maintainer='unknown <root@localhost>'
-  arch=$(uname -m | sed 's/x86_64/amd64/;s/aarch64/arm64/')
+# make_packages PROGRAMS KIND …: for the architecture of those programs.
+make_packages() {
+  local arch glibc emulator kind
+  [ -x "$1/etcd" ] || fail "$1/etcd is missing; ./dev publish makes it"
+  arch=$(architecture_of "$1/etcd")
+  local work=$work/$arch; local stage=$work/tree
+  [ ! -e "$work" ] || fail "two folders have programs for $arch"
+  emulator_for "$arch" || fail "the manual pages for $arch cannot be made"
+  architectures+=("$arch")
   glibc=$(needed_glibc "$1"); glibc=${glibc:-2.31}
-
-  umask 022
-  work=$(mktemp -d); stage=$work/tree
-  # shellcheck disable=SC2064 # The folder of this run.
-  trap "rm -rf '$work'" EXIT
-  mkdir -p "$2"; into=$(cd "$2" && pwd)
-  rm -rf "$into"/etcd[_-]* "$into/SHA256SUMS"
   say "etcd $release for $arch and glibc $glibc or newer"
   make_tree "$1"
-  for kind in "${kinds[@]}"; do
+  for kind in "${@:2}"; do
     case $kind in
       deb) make_deb ;;
       tarball) make_tarball ;;
       image) make_image ;;
-      folder) make_folder "$into"; return ;;
+      folder) make_folder "$into" ;;
       *) fail "$kind is not a kind of package" ;;
     esac
   done
+}
+
+main() {
+  [ $# -ge 2 ] || fail "usage: package.sh PROGRAMS[:PROGRAMS] INTO [deb|tarball|image|folder …]"
+  local kinds=("${@:3}") folders folder architectures=() manifests=()
+  if [ ${#kinds[@]} -eq 0 ]; then kinds=(deb tarball image); fi
+  local work into release date image maintainer
+  { read -r release; read -r _; read -r date; } < <("$packaging/version.sh")
+  # A tag has no "+".
+  image=localhost/etcd:${release//+/-}
+  SOURCE_DATE_EPOCH=$(date -d "${date:-1970-01-01}" +%s); export SOURCE_DATE_EPOCH
+  maintainer=$(git -C "$root" log -1 --format='%an <%ae>' 2>/dev/null) || maintainer='unknown <root@localhost>'
+
+  umask 022
+  work=$(mktemp -d)
+  # shellcheck disable=SC2064 # The folder of this run.
+  trap "rm -rf '$work'" EXIT
+  mkdir -p "$2"; into=$(cd "$2" && pwd)
+  rm -rf "$into"/etcd[_-]* "$into/SHA256SUMS"
+  if [ -d "$1" ]; then folders=("$1"); else IFS=: read -r -a folders <<<"$1"; fi
+  for folder in "${folders[@]}"; do make_packages "$folder" "${kinds[@]}"; done
+  if [[ " ${kinds[*]} " == *" folder "* ]]; then return; fi
+  if [ ${#manifests[@]} -gt 1 ]; then make_multiarch_image; fi
   (cd "$into" && find . -maxdepth 1 \( -name 'etcd*' -o -name '*.nupkg' \) -printf '%f\0' | sort -z | xargs -0 sha256sum >SHA256SUMS)
   ls -l "$into" >&2
 }

@@ -31,7 +31,7 @@ make_base() {
 boot() {
   machine=$work/$1
   rm -rf "$machine"; cp -a "$base" "$machine"
-  cp "$packages"/etcd_*.deb "$machine/debs/etcd.deb"
+  cp "$packages"/etcd_*_"$(dpkg --print-architecture)".deb "$machine/debs/etcd.deb"
   systemd-nspawn --quiet --directory="$machine" --boot --private-network --register=no --keep-unit --machine="try-$1" >"$work/$1.log" 2>&1 </dev/null &
   container=$!
   trap 'kill $container 2>/dev/null || true' EXIT
@@ -126,7 +126,7 @@ refusals() {
 
 tarball() {
   say "A machine with the tarball"; boot tarball
-  cp "$packages"/etcd-*.tar.gz "$machine/debs/etcd.tar.gz"
+  cp "$packages"/etcd-*-"$(dpkg --print-architecture)".tar.gz "$machine/debs/etcd.tar.gz"
   check 'installs' 'Installed in /usr/local' inside sh -c 'cd /debs && tar -xzf etcd.tar.gz && etcd-*/install.sh --prefix /usr/local | tee said'
   inside sh -c 'sed "1,/as root/d" /debs/said | sh' 2>/dev/null || true
   check 'the commands that it prints start the service' '^active' inside systemctl is-active etcd

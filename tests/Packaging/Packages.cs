@@ -5,15 +5,13 @@ namespace Packaging;
 /// <summary>The packages of packaging/package.sh, made once for all tests, of programs that are shell scripts.</summary>
 public sealed class Packages : IDisposable
 {
-    private static readonly string[] s_programs = ["etcd", "etcdctl", "etcdutl", "cfssl", "cfssljson", "cfssl-certinfo"];
-
     private readonly TempDirectory _folder = new();
 
     public Packages()
     {
         string programs = _folder.Combine("programs");
         Directory.CreateDirectory(programs);
-        foreach (string name in s_programs)
+        foreach (string name in Programs)
         {
             string path = Path.Combine(programs, name);
             File.WriteAllText(path, $$"""
@@ -26,6 +24,8 @@ public sealed class Packages : IDisposable
         }
         RealTool.Run(Path.Combine(Sources, "package.sh"), [programs, Output]).Succeeded();
     }
+
+    public static IReadOnlyList<string> Programs { get; } = ["etcd", "etcdctl", "etcdutl", "cfssl", "cfssljson", "cfssl-certinfo"];
 
     /// <summary>packaging/ of this repository.</summary>
     public static string Sources { get; } = Path.GetFullPath(Path.Combine(Golden.Root, "..", "..", "packaging"));

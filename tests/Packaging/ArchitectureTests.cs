@@ -1,0 +1,68 @@
+using System.Runtime.InteropServices;
+using System.Text.Json.Nodes;
+using Etcd.TestKit;
+
+namespace Packaging;
+
+/// <summary>Packages for the other architecture, of programs that are only ELF headers. packaging/smoke.sh runs real ones.</summary>
+public sealed class ArchitectureTests
+{
+    private static readonly bool s_isArm = RuntimeInformation.OSArchitecture == Architecture.Arm64;
+    private static readonly string s_own = s_isArm ? "arm64" : "amd64", s_other = s_isArm ? "amd64" : "arm64";
+    private static readonly string s_otherMachine = s_isArm ? "x86_64" : "aarch64";
+
+    [Fact]
+    public void Package_ProgramsOfTwoArchitectures_GivesEachItsPackagesAndOneImageOfBoth()
+    {
+        using var folder = new TempDirectory();
+        string own = folder.Combine("own"), other = folder.Combine("other"), into = folder.Combine("packages");
+        byte[] header = [0x7F, .. "ELF"u8, .. new byte[14], s_isArm ? (byte)0x3E : (byte)0xB7, 0, .. "GLIBC_2.28"u8];
+        foreach (string name in Packages.Programs)
+        {
+            WriteProgram(Path.Combine(own, name), "#!/bin/sh\n# GLIBC_2.17\n"u8.ToArray());
+            WriteProgram(Path.Combine(other, name), header);
+        }
+        WriteProgram(folder.Combine($"tools/qemu-{s_otherMachine}"), "#!/bin/sh\necho /lib/libc.so.6\n"u8.ToArray());
+        WriteProgram(folder.Combine("root/lib/libc.so.6"), "the other libc"u8.ToArray());
+        WriteProgram(folder.Combine("root/usr/lib/libssl.so.3"), []);
+        var environment = new Dictionary<string, string>(StringComparer.Ordinal)
+        {
+            ["PATH"] = $"{folder.Combine("tools")}:{Environment.GetEnvironmentVariable("PATH")}",
+            ["ETCD_FOREIGN_LIBRARIES"] = folder.Combine("root"),
+        };
+
+        RealTool.Run(Path.Combine(Packages.Sources, "package.sh"), [$"{own}:{other}", into], environment: environment).Succeeded();
+
+        string deb = Directory.GetFiles(into, $"*_{s_other}.deb").Single();
+        Assert.Matches($@"Architecture: {s_other}\nDepends: .*libc6 \(>= 2.28\)", Run("/usr/bin/dpkg-deb", "-f", deb, "Architecture", "Depends"));
+        string tarball = Directory.GetFiles(into, $"*-{s_other}.tar.gz").Single();
+        Assert.Contains($"are for {s_otherMachine},", Run("/bin/tar", "-xzOf", tarball, "--wildcards", "*/install.sh"), StringComparison.Ordinal);
+
+        Run("/bin/tar", "-xf", Directory.GetFiles(into, "*-multiarch.oci.tar").Single(), "-C", folder.Path);
+        string PathOf(JsonNode? descriptor) => folder.Combine("blobs/" + ((string)descriptor!["digest"]!).Replace(':', '/'));
+        JsonNode Read(JsonNode? descriptor) => JsonNode.Parse(File.ReadAllText(PathOf(descriptor)))!;
+        JsonArray images = Read(JsonNode.Parse(File.ReadAllText(folder.Combine("index.json")))!["manifests"]![0])["manifests"]!.AsArray();
+        Assert.Equal([s_own, s_other], images.Select(static image => (string?)image!["platform"]!["architecture"]));
+        Assert.Equal([s_own, s_other], images.Select(image => (string?)Read(Read(image)["config"])["architecture"]));
+        string layer = PathOf(Read(images[1])["layers"]![0]);
+        Assert.Equal("the other libc", Run("/bin/tar", "-xzOf", layer, "./lib/libc.so.6", "./usr/lib/libssl.so.3"));
+    }
+
+    [Theory]
+    [InlineData("--arch", "sparc")]
+    [InlineData("arm64")]
+    public void DevPackage_WrongArgument_IsRejectedBeforeTheBuild(params string[] arguments)
+    {
+        ToolResult result = RealTool.Run(Path.Combine(Packages.Sources, "..", "dev"), ["package", .. arguments]);
+        Assert.Equal((1, "dev: package takes --arch amd64 or --arch arm64; without it, it builds both\n"), (result.ExitCode, result.Error));
+    }
+
+    private static string Run(string program, params string[] arguments) => RealTool.Run(program, arguments).Succeeded().Output;
+
+    private static void WriteProgram(string path, byte[] content)
+    {
+        Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+        File.WriteAllBytes(path, content);
+        File.SetUnixFileMode(path, UnixFileMode.UserRead | UnixFileMode.UserExecute);
+    }
+}

@@ -14,6 +14,8 @@ internal sealed class Cures(IReadOnlyList<string> etcdctl, IReadOnlyList<string>
     /// <summary>Nobody can see from outside that a member has lost its data. It then refuses to start, and its log has the commands that replace it.</summary>
     public const string StartService = "systemctl start etcd || " + ReadLog;
 
+    public const string StartServiceOrRecover = StartService + " # if most members are lost for good: etcdutl recover --help";
+
     /// <summary>One start with <c>--force-new-cluster</c>, without a setting that stays behind.</summary>
     public const string ForceNewCluster =
         "systemctl set-environment ETCD_FORCE_NEW_CLUSTER=true && systemctl restart etcd; systemctl unset-environment ETCD_FORCE_NEW_CLUSTER";

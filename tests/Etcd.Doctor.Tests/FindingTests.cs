@@ -8,6 +8,7 @@ namespace Etcd.Doctor.Tests;
 public sealed class FindingTests
 {
     private const string Start = "systemctl start etcd || journalctl --unit=etcd --lines=50";
+    private const string StartOrRecover = Start + " # if most members are lost for good: etcdutl recover --help";
     private const string AtTheOthers = "etcdctl --endpoints=http://10.0.0.1:2379,http://10.0.0.3:2379";
 
     [Fact]
@@ -62,7 +63,14 @@ public sealed class FindingTests
         ClusterFacts facts = Clusters.Healthy with { Members = [Clusters.Member(1) with { LeaderId = 0 }, Clusters.Dead(Clusters.Member(2)), Clusters.Dead(Clusters.Member(3))] };
         var diagnosis = Diagnosis.Of(facts, ["etcdctl"]);
         Assert.Equal("no quorum: 1 of 3 members answer and 2 are needed, so writes are refused (and 2 more)", diagnosis.Headline);
-        Assert.Equal(("10.0.0.2 and 10.0.0.3", Start), (diagnosis.Findings[0].Machine, diagnosis.Findings[0].Cure));
+        Assert.Equal(("10.0.0.2 and 10.0.0.3", StartOrRecover), (diagnosis.Findings[0].Machine, diagnosis.Findings[0].Cure));
+    }
+
+    [Fact]
+    public void Quorum_TheMemberListNeedsALogin_DoesNotTakeTheOneMemberForAll()
+    {
+        ClusterFacts facts = Clusters.Healthy with { Members = [Clusters.Member(1) with { LeaderId = 0 }], Refusal = "no answer within 5 s" };
+        Assert.Equal(StartOrRecover, Diagnosis.Of(facts, ["etcdctl"]).Findings[0].Cure);
     }
 
     [Fact]

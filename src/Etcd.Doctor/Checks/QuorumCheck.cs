@@ -22,6 +22,14 @@ internal static class QuorumCheck
                 Machine = Machines(facts.Answering),
             };
         }
+        // With authentication on, the list takes a login, and a login takes a quorum.
+        if (facts.Refusal is not null && facts.Members.All(static member => member.PeerUrls.Count == 0) && answering == 1)
+        {
+            return new Finding(Name, Severity.Error, "no leader: writes are refused, and the members cannot be listed; start those that are down")
+            {
+                Cure = Cures.StartServiceOrRecover,
+            };
+        }
         if (answering >= facts.Majority)
         {
             return new Finding(Name, Severity.Error, "no leader: enough members answer, but they do not elect one; most likely they cannot reach each other's peer URLs")
@@ -46,7 +54,7 @@ internal static class QuorumCheck
         MemberFacts[] missing = [.. started.Where(static member => !member.Answers)];
         return new Finding(Name, Severity.Error, what)
         {
-            Cure = Cures.StartService,
+            Cure = Cures.StartServiceOrRecover,
             Machine = Machines(missing.Length > 0 ? missing : facts.Voters.Where(static member => !member.Answers)),
         };
     }

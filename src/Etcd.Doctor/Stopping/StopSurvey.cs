@@ -21,6 +21,9 @@ public sealed class StopSurvey(EtcdClient client, Func<Task<ClusterFacts>> findM
         ClusterFacts facts = await findMembers();
         if (facts.Members.All(static member => member.PeerUrls.Count == 0))
         {
+            // With authentication on, the list takes a login, and a login takes a quorum.
+            if (facts.Answering.Any() && facts.Answering.All(static member => member is { LeaderId: 0, Term: > 0 }))
+                return new StopVerdict(false, "the cluster has no leader");
             string cause = facts.Refusal ?? facts.Members.Select(static member => member.Problem).FirstOrDefault() ?? "no response";
             return new StopVerdict(false, $"the member list cannot be read: {cause}");
         }

@@ -14,6 +14,18 @@ public sealed class DoctorTests(RealEtcdFixture fixture)
         Assert.Matches("^open to all: anybody who reaches http://127.0.0.1:[^\n]*doctor --security\n$", result.Error);
     }
 
+    [Theory]
+    [InlineData(null, 1, "0 of 1 voters would be left")]
+    [InlineData("nobody", 128, "there is no member \"nobody\"")]
+    public async Task OkToStop_OnlyMemberOrUnknownName_IsNotOk(string? name, int code, string reason)
+    {
+        string endpoint = (await fixture.ServerAsync()).Endpoint;
+        name ??= (await Tool.RunAsync("member", "list", "--endpoints", endpoint)).Output.Split(',')[0];
+        ToolResult result = await Tool.RunAsync("member", "ok-to-stop", name, "--endpoints", endpoint);
+        Assert.Contains(reason, result.Output + result.Error, StringComparison.Ordinal);
+        Assert.Equal(code, result.Code);
+    }
+
     [Fact]
     public async Task Doctor_NobodyAnswers_IsAnErrorWithACure()
     {

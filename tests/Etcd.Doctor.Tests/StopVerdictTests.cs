@@ -1,0 +1,72 @@
+using Etcd.Doctor.Facts;
+using Etcd.Doctor.Stopping;
+using Etcd.Protocol.Rpc;
+
+namespace Etcd.Doctor.Tests;
+
+public sealed class StopVerdictTests
+{
+    private const ulong Index = 9000;
+
+    [Theory]
+    [InlineData(true, "2 of 3 voters would be left healthy, and a quorum is 2", 3UL)]
+    [InlineData(true, "m1 is the leader, so another will be elected", 1UL)]
+    [InlineData(false, "1 of 3 voters would be left, and a quorum is 2", 2UL, 3UL)]
+    public void HealthyCluster_KeepsItsQuorumWithoutOneMember(bool isOk, string reason, params ulong[] stopping) =>
+        AssertVerdict(isOk, reason, Clusters.Healthy, stopping);
+
+    [Theory]
+    [InlineData("m2 does not respond (connection refused)")]
+    [InlineData("m2 has never started")]
+    [InlineData("m2 is behind: it has applied entry 8999 of 9000")]
+    [InlineData("m2 has no leader")]
+    [InlineData("m2 follows another leader")]
+    [InlineData("m2 is still starting")]
+    [InlineData("m2 does not report its state")]
+    public void UnhealthyVoter_MayStopItselfAndNobodyElse(string reason)
+    {
+        ClusterFacts facts = Clusters.With(member => reason.Split(' ')[^1] switch
+        {
+            "refused)" => Clusters.Dead(member),
+            "started" => member with { Endpoint = "" },
+            "9000" => member with { AppliedIndex = Index - 1 },
+            "leader" => member with { LeaderId = reason.Contains("another", StringComparison.Ordinal) ? 2UL : 0 },
+            "starting" => member with { Metrics = MetricSamples.Parse("etcd_server_readiness 0\n") },
+            _ => member with { AppliedIndex = 0 },
+        });
+        AssertVerdict(false, reason, facts, 3);
+        AssertVerdict(true, "2 of 3", facts, 2);
+    }
+
+    [Fact]
+    public void CorruptVoter_DoesNotCount() => AssertVerdict(
+        false, "m2 has a CORRUPT alarm", Clusters.Healthy with { Alarms = [new AlarmMember { MemberID = 2, Alarm = AlarmType.Corrupt }] }, 3);
+
+    [Fact]
+    public void Learner_DoesNotCountAndMayStop()
+    {
+        ClusterFacts facts = Clusters.With(static member => member with { IsLearner = true });
+        AssertVerdict(false, "1 of 2 voters would be left", facts, 3);
+        AssertVerdict(true, "2 of 2", facts, 2);
+    }
+
+    [Fact]
+    public void Leader_IsTheOnlyLinkBetweenTheOthers_MustNotStop()
+    {
+        static MemberFacts Linked(ulong id, ulong other) => Clusters.Member(id) with
+        {
+            Metrics = MetricSamples.Parse(
+                $"etcd_network_active_peers{{Local=\"{id}\",Remote=\"1\"}} 1\netcd_network_active_peers{{Local=\"{id}\",Remote=\"{other}\"}} 0\n"),
+        };
+        ClusterFacts facts = Clusters.Healthy with { Members = [Clusters.Member(1), Linked(2, 3), Linked(3, 2)] };
+        AssertVerdict(false, "not connected to each other", facts, 1);
+        AssertVerdict(true, "2 of 3", facts, 2);
+    }
+
+    private static void AssertVerdict(bool isOk, string reason, ClusterFacts facts, params ulong[] stopping)
+    {
+        var verdict = StopVerdict.Of(facts, stopping, Index);
+        Assert.Contains(reason, verdict.Reason, StringComparison.Ordinal);
+        Assert.Equal(isOk, verdict.IsOk);
+    }
+}

@@ -72,6 +72,7 @@ public sealed class CommandLineTests
     [InlineData("should be at least as 5 times as --heartbeat-interval", "--election-timeout", "400")]
     [InlineData("is too long, and should be set less than 50000ms", "--election-timeout", "50001")]
     [InlineData("--heartbeat-interval must be >0", "--heartbeat-interval", "0")]
+    [InlineData("at least 10 election timeouts (10s)", "--auto-remove-dead-members-after", "9s")]
     [InlineData("expected IP in URL for binding", "--listen-peer-urls", "http://example.org:2380")]
     [InlineData("error parsing CompactionRetention", "--auto-compaction-retention", "often")]
     public void Parse_WhatEtcdRefuses_ExitsWith1(string text, params string[] arguments)

@@ -54,7 +54,7 @@ internal sealed class MemberReplacer(World world)
             old.IsWanted = false;
             world.Members.Remove(old);
             string url = World.PeerUrl(world.NextMachine);
-            bool asLearner = _chance.Chance(5000);
+            bool asLearner = _chance.Chance(5000) || world.Plan.PromotesLearners;
             var add = new MembershipRequest(asLearner ? MembershipAction.AddLearner : MembershipAction.Add, 0, [url]);
             if (await TryAsync(() => add, view => Lists(view, url)) && FindMemberThatKnows(url) is { } knowing)
             {
@@ -75,6 +75,12 @@ internal sealed class MemberReplacer(World world)
 
     private async Task PromoteAsync(string url)
     {
+        if (world.Plan.PromotesLearners)
+        {
+            while (!world.LoadIsOver && world.Leader?.Running?.Cluster.Current.Voters.Any(voter => voter.PeerUrls.Contains(url)) != true)
+                await world.PauseAsync(_process, s_pause);
+            return;
+        }
         if (world.Leader?.Running?.Cluster.Current.Members.FirstOrDefault(member => member.PeerUrls.Contains(url)) is { Id: var id })
         {
             await TryAsync(

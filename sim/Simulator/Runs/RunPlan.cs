@@ -29,6 +29,9 @@ internal sealed record RunPlan(ulong Seed, int Members, int Clients, TimeSpan Lo
     /// <summary>Another third writes audit logs.</summary>
     public bool Audits => Bug == PlantedBug.None && Seed % 3 == 1;
 
+    /// <summary>In every fourth seed the leader promotes learners by itself.</summary>
+    public bool PromotesLearners => Bug == PlantedBug.None && Seed % 4 == 2;
+
     /// <summary>The command that repeats this run.</summary>
     public string Command
     {

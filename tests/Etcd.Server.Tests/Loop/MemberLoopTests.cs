@@ -5,6 +5,7 @@ using Etcd.Protocol.Raft;
 using Etcd.Raft;
 using Etcd.Server.Applying;
 using Etcd.Server.Feed;
+using Etcd.Server.Leading;
 using Etcd.Server.Loop;
 using Etcd.Server.Peers;
 using Etcd.Server.Proposals;
@@ -93,6 +94,21 @@ public sealed class MemberLoopTests : IDisposable
         Assert.Equal(Successor, _view.LeaderId);
         Assert.DoesNotContain(_sent.All, static message => message.Type == MessageType.Prop);
         Assert.Same(EtcdError.NotLeader, (await response.WaitAsync(TimeSpan.FromSeconds(30))).Error);
+    }
+
+    // An operator's removal may get into the log between the leader's decision and its proposal.
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void ProposeOwnChange_TheVotersAreNoLongerThoseThatWereCounted_IsRejected(bool haveChanged)
+    {
+        Lead();
+        long before = _loop.EntryBytes;
+        _ = _clients.Wait(7, kind: null, 0, CancellationToken.None).AsTask();
+        var counted = new OwnChange(haveChanged ? [Self, 2] : [Self]);
+        _inbox.Tell(new LoopEvent.ProposeConfChange(new ConfChange(7, ConfChangeType.RemoveNode, 3, default), _view.Term, counted));
+        _loop.Step();
+        Assert.Equal((haveChanged, haveChanged), (_loop.EntryBytes == before, _clients.Waiting == 0));
     }
 
     // A cluster without a leader refuses writes. When it has one again, a refused write must not overwrite an acknowledged one.

@@ -19,6 +19,7 @@ public static class ConsoleProgram
         {
             IsConsole = true,
             IsErrorOnScreen = static () => !Console.IsErrorRedirected && Environment.GetEnvironmentVariable("TERM") != "dumb",
+            IsInputTyped = static () => !Console.IsInputRedirected,
         };
         return await run(RawArguments.Restore(arguments), terminal, interruption);
     }

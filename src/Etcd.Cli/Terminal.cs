@@ -16,4 +16,7 @@ public sealed class Terminal(Stream input, ByteWriter output, ByteWriter error, 
 
     /// <summary>Whether standard error is a terminal that can erase a line. Asked only when needed, because it costs start-up time.</summary>
     public Func<bool> IsErrorOnScreen { get; init; } = static () => false;
+
+    /// <summary>Whether standard input is a terminal, at which a person can answer a question.</summary>
+    public Func<bool> IsInputTyped { get; init; } = static () => false;
 }

@@ -6,11 +6,11 @@ public sealed class MemberSettings
 {
     public const string Name = "name", DataDirectory = "data-dir", WalDirectory = "wal-dir", PeerUrls = "initial-advertise-peer-urls";
     public const string InitialCluster = "initial-cluster", ClusterState = "initial-cluster-state", ConfigFile = "config-file";
-    public const string EncryptionKey = "encryption-key";
+    public const string EncryptionKey = "encryption-key", CaDirectory = "ca-dir";
 
     private static readonly string[] s_discovery = ["discovery", "discovery-srv", "discovery-token"];
     private static readonly string[] s_names =
-        [Name, DataDirectory, WalDirectory, PeerUrls, InitialCluster, ClusterState, EncryptionKey, .. s_discovery];
+        [Name, DataDirectory, WalDirectory, PeerUrls, InitialCluster, ClusterState, EncryptionKey, CaDirectory, .. s_discovery];
 
     private readonly Dictionary<string, string> _values = [];
 

@@ -12,12 +12,21 @@ internal static class Tool
 
     public static Task<ToolResult> RunAsync(params string[] arguments) => RunAsync(Stream.Null, arguments);
 
-    public static async Task<ToolResult> RunAsync(Stream input, params string[] arguments)
+    public static Task<ToolResult> RunAsync(Stream input, params string[] arguments) => RunAsync(input, isTyped: false, arguments);
+
+    /// <summary>As at a terminal, where a person answers its questions.</summary>
+    public static Task<ToolResult> TypeAsync(string answers, params string[] arguments) =>
+        RunAsync(new MemoryStream(GoString.Encode(answers)), isTyped: true, arguments);
+
+    private static async Task<ToolResult> RunAsync(Stream input, bool isTyped, string[] arguments)
     {
         using var output = new MemoryStream();
         using var error = new MemoryStream();
         using var interruption = new Interruption();
-        var terminal = new Terminal(input, new ByteWriter(output), new ByteWriter(error), new Dictionary<string, string>());
+        var terminal = new Terminal(input, new ByteWriter(output), new ByteWriter(error), new Dictionary<string, string>())
+        {
+            IsInputTyped = () => isTyped,
+        };
         int code = await Program.RunAsync(arguments, terminal, interruption);
         return new ToolResult(code, GoString.Decode(output.ToArray()), GoString.Decode(error.ToArray()));
     }

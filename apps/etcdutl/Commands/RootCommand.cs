@@ -4,6 +4,7 @@ using Etcdutl.Archive;
 using Etcdutl.Audit;
 using Etcdutl.Commands.Bbolt;
 using Etcdutl.Decrypt;
+using Etcdutl.Recover;
 using Etcdutl.Restore;
 
 namespace Etcdutl.Commands;
@@ -21,7 +22,7 @@ internal static class RootCommand
         return root.Add(
             SnapshotCommands.Create(), DefragCommand.Create(), HashKvCommand.Create(), MigrateCommand.Create(), BackupCommand.Create(),
             CheckCommands.Create(), BboltCommands.Create(), DumpCommands.Create(), DumpCommands.ListBucket(), DumpCommands.IterateBucket(), DumpCommands.Hash(),
-            ArchiveCommands.Create(), AuditCommands.Create(), RestoreCommand.Create(), DecryptCommand.Create(),
+            ArchiveCommands.Create(), AuditCommands.Create(), RestoreCommand.Create(), RecoverCommand.Create(), DecryptCommand.Create(),
             HelpCommand.Create(root), VersionCommand());
     }
 

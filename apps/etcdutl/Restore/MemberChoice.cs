@@ -59,7 +59,7 @@ internal static class MemberChoice
         ? cluster
         : throw new OfflineException($"initial-cluster: {error}", "write name=URL for each member, with commas between them");
 
-    private static IReadOnlyList<string>? UrlsOf(RestoredMember member) =>
+    public static IReadOnlyList<string>? UrlsOf(RestoredMember member) =>
         member.PeerUrls is null ? null
         : PeerUrls.TryNormalize(member.PeerUrls.Split(',', StringSplitOptions.TrimEntries), out var urls, out string? error) ? urls
         : throw new OfflineException($"initial-advertise-peer-urls: {error}", "write URLs such as https://10.0.0.1:2380");

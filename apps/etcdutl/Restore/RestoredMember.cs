@@ -19,6 +19,12 @@ internal sealed record RestoredMember(
     private const string EnvFile = "env-file", UnitFlag = "unit", UsualUnit = "etcd.service";
     private const string Fix = "name the member's settings with --config-file, --env-file or --unit, or give --name and --data-dir";
 
+    /// <summary>The YAML file that its settings are from, if they are.</summary>
+    public string? ConfigFile { get; init; }
+
+    /// <summary>Its cluster was made by <c>etcd init</c>.</summary>
+    public bool ManagesCertificates { get; init; }
+
     public static Flag[] Flags() =>
     [
         Flag.Text(MemberSettings.ConfigFile, "", "Read the member's settings from this YAML file"),
@@ -119,7 +125,11 @@ internal sealed record RestoredMember(
             name, data, wal,
             flags.IsChanged(MemberSettings.PeerUrls) ? flags.Text(MemberSettings.PeerUrls) : settings[MemberSettings.PeerUrls],
             settings[MemberSettings.InitialCluster], settings.UsesDiscovery || settings[MemberSettings.ClusterState] == "existing",
-            source.Origin, isOwnData ? source.Unit : null, source.Variables, settings[MemberSettings.EncryptionKey]);
+            source.Origin, isOwnData ? source.Unit : null, source.Variables, settings[MemberSettings.EncryptionKey])
+        {
+            ConfigFile = isOwnData ? settings.FilePath : null,
+            ManagesCertificates = settings[MemberSettings.CaDirectory] is not null,
+        };
     }
 
     private sealed record Source(string Origin, MemberSettings Settings, IReadOnlyDictionary<string, string> Variables, ServiceUnit? Unit);

@@ -105,7 +105,8 @@ public sealed class Replay(RecoveryPlan plan, IFileSystem files, string database
     {
         try
         {
-            return new ReplayedState(files, databasePath, start, v2Document, BufferBytes / 2, Keys, clock);
+            var begin = new ReplayStart(v2Document, start.MinimumLeaseSeconds, start.MaxLearners);
+            return new ReplayedState(files, databasePath, begin, BufferBytes / 2, Keys, clock);
         }
         catch (CorruptException damage)
         {

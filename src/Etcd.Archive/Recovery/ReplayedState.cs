@@ -1,4 +1,3 @@
-using Etcd.Archive.Format;
 using Etcd.Encryption;
 using Etcd.Foundation.Files;
 using Etcd.Protocol.Errors;
@@ -26,20 +25,24 @@ public sealed class ReplayedState : IDisposable
     private readonly StoreRooms _rooms;
     private readonly StateMachine _machine;
 
-    internal ReplayedState(
-        IFileSystem files, string path, BaseHeader start, ReadOnlyMemory<byte> v2Document, long pendingBytes, Keyring keys,
-        TimeProvider clock)
+    internal ReplayedState(IFileSystem files, string path, ReplayStart start, long pendingBytes, Keyring keys, TimeProvider clock)
     {
         _backend = BatchingBackend.Open(files, path, new BackendOptions { MaxPendingBytes = () => pendingBytes, Keys = keys }, clock);
         try
         {
             var v2 = new V2Store();
-            v2.Recover(v2Document);
+            if (!start.V2Document.IsEmpty)
+                v2.Recover(start.V2Document);
             _rooms = StoreRooms.Open(
                 _backend, v2, new LessorOptions { MinimumTtlSeconds = start.MinimumLeaseSeconds },
                 new MvccOptions { CompactionBatchLimit = CompactionBatchRecords }, new NoTokens(), Bcrypt.DefaultCost, start.MaxLearners);
-            Cluster.Load(Cluster.ChooseSource(_backend));
-            _machine = new StateMachine(Kv, Leases, Auth, Cluster, V2, Alarms, new StateMachineOptions { LocalMemberId = 0 });
+            // etcd 3.7 may leave no document. Only the database knows the members then.
+            bool lacksDocument = start.V2Document.IsEmpty && start.V2Index > 0;
+            Cluster.Load(lacksDocument ? MembershipSource.Database : Cluster.ChooseSource(_backend));
+            if (lacksDocument)
+                Cluster.RebuildV2Store();
+            var options = new StateMachineOptions { LocalMemberId = 0, V2Index = start.V2Index };
+            _machine = new StateMachine(Kv, Leases, Auth, Cluster, V2, Alarms, options);
         }
         catch
         {
@@ -81,11 +84,25 @@ public sealed class ReplayedState : IDisposable
         _backend.Dispose();
     }
 
+    /// <summary>The membership in the database, which may be ahead of <see cref="Cluster"/> until the entries that it has are applied.</summary>
+    internal ClusterView ReadStoredCluster()
+    {
+        var stored = new Cluster(_backend, V2, maxLearners: 0);
+        stored.Load(MembershipSource.Database);
+        return stored.Current;
+    }
+
     internal void Encrypt() => _backend.Defragment();
 
     /// <param name="entry">The stores may keep its data.</param>
     internal void Apply(in Entry entry, long unixNanoseconds)
     {
+        if (entry.Index <= Index)
+        {
+            // The v2 store and the members in it may be older than the database.
+            _machine.Apply(entry, new ApplyContext(InDatabase: true, TimeSpan.Zero, unixNanoseconds));
+            return;
+        }
         _backend.BeginApply(entry.Index, entry.Term);
         AppliedEntry done = _machine.Apply(entry, new ApplyContext(InDatabase: false, TimeSpan.Zero, unixNanoseconds));
         done.Result.Large?.Dispose();

@@ -14,11 +14,13 @@ internal static class FirstLog
     private const WireDialect Dialect = WireDialect.Gogo;
 
     /// <param name="name">Of the member whose log it is.</param>
+    /// <param name="clusterId">Null derives it from the members' ids.</param>
     public static MemberMetadata Write(
-        IFileSystem files, string directory, IReadOnlyList<StoredMember> members, string name, SnapshotMetadata position, Keyring keys)
+        IFileSystem files, string directory, IReadOnlyList<StoredMember> members, string name, SnapshotMetadata position, Keyring keys,
+        ulong? clusterId = null)
     {
-        ulong clusterId = ClusterIdentity.ClusterId(members.Select(static member => member.Id));
-        var identity = new MemberMetadata(members.Single(member => member.Name == name).Id, clusterId);
+        clusterId ??= ClusterIdentity.ClusterId(members.Select(static member => member.Id));
+        var identity = new MemberMetadata(members.Single(member => member.Name == name).Id, clusterId.Value);
         var options = new WalOptions { Dialect = Dialect, PreparesSegmentsInBackground = false, Keys = keys };
         using WriteAheadLog wal = WriteAheadLog.Create(files, directory, identity.Encode(), options);
         Entry[] entries = [.. members.Select(static (member, i) => EntryFor(member, (ulong)i + 1))];

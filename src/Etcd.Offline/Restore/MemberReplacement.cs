@@ -23,7 +23,7 @@ public sealed class MemberReplacement : IDisposable
     private readonly MemberFolders _old;
     private readonly DraftFolder _draft;
     private readonly IFile? _draftLock;
-    private readonly string? _interruptedStamp;
+    private string? _interruptedStamp;
     private IFile? _databaseLock;
     private bool _isDraftDisposable;
 
@@ -36,11 +36,7 @@ public sealed class MemberReplacement : IDisposable
         _walDirectory = walDirectory.Length == 0 ? "" : Path.TrimEndingDirectorySeparator(Path.GetFullPath(walDirectory));
         _old = MemberFolders.Of(_dataDirectory, _walDirectory);
         CheckPlaces();
-        if (!files.DirectoryExists(Member) && files.DirectoryExists(Path.Combine(_dataDirectory, DraftFolder.Name)))
-        {
-            _interruptedStamp = files.List(_dataDirectory)
-                .LastOrDefault(static name => name.StartsWith(MemberAsidePrefix, StringComparison.Ordinal))?[MemberAsidePrefix.Length..];
-        }
+        _interruptedStamp = FindInterruptedStamp(files, _dataDirectory);
         OldRevision = ReadOldRevision();
         _draft = new DraftFolder(files, _dataDirectory);
         try
@@ -74,6 +70,28 @@ public sealed class MemberReplacement : IDisposable
         : Path.Combine(_dataDirectory, MemberAsidePrefix + _interruptedStamp);
 
     private string Member => Path.Combine(_dataDirectory, "member");
+
+    /// <summary>Whether a replacement has moved the old data aside, and has not put the new data in its place.</summary>
+    public static bool IsInterrupted(IFileSystem files, string dataDirectory) => FindInterruptedStamp(files, dataDirectory) is not null;
+
+    /// <summary>Undoes steps 3 and 2 of an interrupted replacement, for a caller that needs the old data. After a crash, repeat it.</summary>
+    public void PutOldDataBack()
+    {
+        if (_interruptedStamp is null)
+            return;
+        string walAside = Path.Combine(_old.Wal, AsidePrefix + _interruptedStamp);
+        if (_files.DirectoryExists(walAside))
+        {
+            foreach (string name in _files.List(walAside))
+                _files.Rename(Path.Combine(walAside, name), Path.Combine(_old.Wal, name));
+            _files.SyncDirectory(_old.Wal);
+            _files.SyncDirectory(walAside);
+            _files.DeleteDirectory(walAside);
+        }
+        _files.Rename(OldMember!, Member);
+        _files.SyncDirectory(_dataDirectory);
+        _interruptedStamp = null;
+    }
 
     /// <summary>Steps 2 to 5; durable when this returns.</summary>
     /// <param name="own">Called for each file and folder that was made.</param>
@@ -131,6 +149,12 @@ public sealed class MemberReplacement : IDisposable
             _databaseLock?.Dispose();
         }
     }
+
+    private static string? FindInterruptedStamp(IFileSystem files, string dataDirectory) =>
+        files.DirectoryExists(Path.Combine(dataDirectory, "member")) || !files.DirectoryExists(Path.Combine(dataDirectory, DraftFolder.Name))
+            ? null
+            : files.List(dataDirectory)
+                .LastOrDefault(static name => name.StartsWith(MemberAsidePrefix, StringComparison.Ordinal))?[MemberAsidePrefix.Length..];
 
     private void CheckPlaces()
     {

@@ -22,6 +22,12 @@ public sealed class MemberRestore(IFileSystem files, MemberFolders draft, Cancel
     /// <summary>An encrypted database stays so, and the other files get its data key.</summary>
     public Keyring Keys { get; init; } = Keyring.None;
 
+    /// <summary>Null derives it from the members' ids.</summary>
+    public ulong? ClusterId { get; init; }
+
+    /// <inheritdoc cref="NewCluster.Removed"/>
+    public IReadOnlyCollection<ulong> Removed { get; init; } = [];
+
     /// <summary>Makes the database of a snapshot.</summary>
     /// <returns>Its SHA-256.</returns>
     /// <exception cref="OfflineException">The snapshot is not sound.</exception>
@@ -53,7 +59,7 @@ public sealed class MemberRestore(IFileSystem files, MemberFolders draft, Cancel
     /// <param name="version">The old cluster's; null lets the members decide.</param>
     public MemberMetadata Write(IReadOnlyList<StoredMember> members, string name, long revision, V2Store v2, ClusterVersion? version)
     {
-        var cluster = new NewCluster(members);
+        var cluster = new NewCluster(members) { Removed = Removed };
         using (BoltDatabase database = _databases.Write(draft.Database, FirstMapBytes))
         {
             cluster.TakeOver(database, revision);
@@ -61,6 +67,6 @@ public sealed class MemberRestore(IFileSystem files, MemberFolders draft, Cancel
         }
         var position = new SnapshotMetadata(cluster.ConfState, cluster.LastIndex, NewCluster.Term);
         new SnapshotDirectory(files, draft.Snap) { Keys = Keys }.Save(new Snapshot(position, cluster.MakeV2Document(v2, version)));
-        return FirstLog.Write(files, draft.Wal, members, name, position, Keys);
+        return FirstLog.Write(files, draft.Wal, members, name, position, Keys, ClusterId);
     }
 }

@@ -1,7 +1,7 @@
 namespace Etcd.Server.Autopilot;
 
 /// <summary>Decides, round by round, which learner to promote and which dead member to remove
-///. It has no clock and changes nothing. Not thread-safe.</summary>
+/// (docs/adr/0056-autopilot-and-recover.md). It has no clock and changes nothing. Not thread-safe.</summary>
 /// <remarks>Only time that this leader has watched in its term counts. A new leader starts from zero, and a round counts for at most
 /// two intervals, however long the process or its machine was paused.</remarks>
 /// <param name="interval">Between two rounds.</param>

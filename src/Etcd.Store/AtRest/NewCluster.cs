@@ -16,7 +16,10 @@ public sealed class NewCluster(IReadOnlyList<StoredMember> members)
     /// <summary>The term of those entries.</summary>
     public const ulong Term = 1;
 
-    /// <summary>Index of the last of them.</summary>
+    /// <summary>Ids that count as removed from the start, so that their certificates stay void.</summary>
+    public IReadOnlyCollection<ulong> Removed { get; init; } = [];
+
+    /// <summary>Index of the last of those entries.</summary>
     public ulong LastIndex => (ulong)members.Count;
 
     public ConfState ConfState { get; } = new() { Voters = [.. members.Select(static member => member.Id)] };
@@ -37,6 +40,8 @@ public sealed class NewCluster(IReadOnlyList<StoredMember> members)
             MembershipV2.SetVersion(store, kept);
         foreach (StoredMember member in members)
             MembershipV2.Add(store, member);
+        foreach (ulong id in Removed)
+            MembershipV2.AddRemoved(store, id);
         return store.Save();
     }
 
@@ -54,6 +59,8 @@ public sealed class NewCluster(IReadOnlyList<StoredMember> members)
         BoltWriteBucket stored = transaction.Bucket(BucketNames.Of(Bucket.Members));
         foreach (StoredMember member in members)
             stored.Put(MembershipBuckets.Key(member.Id), MemberJson.Encode(member));
+        foreach (ulong id in Removed)
+            transaction.Bucket(BucketNames.Of(Bucket.MembersRemoved)).Put(MembershipBuckets.Key(id), MembershipBuckets.RemovedValue);
         if (nextRevision is { } revision)
         {
             Span<byte> key = stackalloc byte[RevisionKey.TombstoneBytes];

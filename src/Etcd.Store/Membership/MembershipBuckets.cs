@@ -12,9 +12,9 @@ namespace Etcd.Store.Membership;
 internal static class MembershipBuckets
 {
     internal static readonly byte[] VersionKey = "clusterVersion"u8.ToArray();
+    internal static readonly byte[] RemovedValue = "removed"u8.ToArray();
 
     private static readonly byte[] s_downgradeKey = "downgrade"u8.ToArray();
-    private static readonly byte[] s_removedValue = "removed"u8.ToArray();
 
     /// <exception cref="CorruptException">A record cannot be read.</exception>
     public static ClusterView Load(IBackend backend) => new(
@@ -37,7 +37,7 @@ internal static class MembershipBuckets
 
     public static void Store(IBackend backend, StoredMember member) => backend.Put(Bucket.Members, Key(member.Id), MemberJson.Encode(member));
 
-    public static void StoreRemoved(IBackend backend, ulong id) => backend.Put(Bucket.MembersRemoved, Key(id), s_removedValue);
+    public static void StoreRemoved(IBackend backend, ulong id) => backend.Put(Bucket.MembersRemoved, Key(id), RemovedValue);
 
     public static void Delete(IBackend backend, ulong id) => backend.Delete(Bucket.Members, Key(id));
 

@@ -35,6 +35,7 @@ public sealed class EncryptedFilesTests(EncryptedMember member) : IClassFixture<
     [InlineData("backup --data-dir DATA --backup-dir OUT", "")]
     [InlineData("restore SNAPSHOT --data-dir OUT --name default", Marker)]
     [InlineData("restore ARCHIVE --data-dir OUT --name default", "v2 keys   kept")]
+    [InlineData("recover DATA --data-dir OUT --yes", "v2 keys   kept")]
     [InlineData("archive export ARCHIVE OUT", "revision 3")]
     [InlineData("archive verify ARCHIVE", "no damage found")]
     public async Task Command_MissingWrongAndRightKey_SaysWhichAndWritesNothingReadable(string line, string expected)

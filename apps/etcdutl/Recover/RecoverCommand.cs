@@ -1,0 +1,194 @@
+using Etcd.Cli;
+using Etcd.Foundation.Files;
+using Etcd.Offline;
+using Etcd.Offline.Recover;
+using Etcd.Offline.Restore;
+using Etcd.Store.Membership;
+using Etcdutl.Archive;
+using Etcdutl.Restore;
+
+namespace Etcdutl.Recover;
+
+/// <summary><c>recover</c> (docs/adr/0056-autopilot-and-recover.md).</summary>
+internal static class RecoverCommand
+{
+    private const string Yes = "yes", Summary = "summary";
+
+    public static Command Create() => new Command
+    {
+        Use = "recover [DATA-DIR[:WAL-DIR] | SUMMARY]...",
+        Short = "After a quorum is lost for good, makes a new cluster of the freshest surviving member",
+        Long = """
+            Compares stopped members of one cluster, picks the one with the freshest log, says what would be lost, and asks.
+            The result is a cluster of one member with a new cluster ID and a raised revision. The old data is kept beside it.
+
+            On one machine, give the survivors' data directories, or copies: the freshest is recovered where it is.
+            For survivors on several machines, run `etcdutl recover --summary` on the others, and give the words that they print.
+
+            Without a directory, or with a flag that names settings, the member of those settings is a survivor, too,
+            and the recovered data goes into its data directory.
+            """,
+        Run = RunAsync,
+        CleansUp = true,
+    }.With(
+    [
+        .. SurvivorSet.SettingsFlags(),
+        Flag.Bool(Summary, value: false, "Only print one word that describes the survivor, for `recover` on another machine"),
+        Flag.Bool(Yes, value: false, "Do not ask"),
+        Flag.Number(RestoreSource.Bump, RestorePoint.UsualBump, "Raise the revision by at least this much"),
+    ]);
+
+    private static async Task RunAsync(Invocation invocation)
+    {
+        invocation.RequireSimpleFormat();
+        long bump = MomentFlags.Positive(invocation.Flags, RestoreSource.Bump, long.MaxValue / 4) ?? RestorePoint.UsualBump;
+        var survivors = new SurvivorSet(invocation);
+        await UndoInterruptionsAsync(invocation, survivors);
+        Survey(invocation, survivors);
+        ByteWriter output = invocation.Terminal.Out;
+        if (invocation.Flags.IsOn(Summary))
+        {
+            foreach (Survivor survivor in survivors.Directories.Select(static each => each.Survivor).OfType<Survivor>())
+                output.WriteLine(SurvivorSummary.Write(survivor));
+            return;
+        }
+
+        output.Write(RecoveryText.Table(survivors));
+        IReadOnlyList<Survivor> all = survivors.All;
+        Survivor chosen = SurvivorChoice.Choose(all);
+        SurvivorDirectory source = survivors.DirectoryOf(chosen) ?? throw Elsewhere(chosen, all);
+        Place target = survivors.Own is null ? new Place(source.DataDirectory, source.WalDirectory) : survivors.Places[0];
+        StoredMember self = ChooseSelf(survivors, source, target);
+        output.WriteLine($"{RecoveryText.Printable(chosen.Title)} has the freshest log{(all.Any(static each => each.IsDamaged) ? " of those with a sound database" : "")}.");
+        foreach (string line in RecoveryText.Consequences(source, all))
+            output.WriteLine(line);
+        await ConfirmAsync(invocation, $"Make it a new cluster of one member, {RecoveryText.Printable(self.Name)}, in {target.Data}?");
+
+        var recovery = new MemberRecovery(Invocation.Files, source, self, survivors.Keys, TimeProvider.System)
+        {
+            Bump = bump,
+            HighestRevision = all.Max(static each => each.Revision),
+        };
+        Replace(invocation, survivors, source, target, self, recovery);
+        foreach (string line in RecoveryText.NextSteps(survivors.Own, target, self, [.. source.Members.Where(member => member.Id != self.Id)]))
+            output.WriteLine(line);
+    }
+
+    private static async Task UndoInterruptionsAsync(Invocation invocation, SurvivorSet survivors)
+    {
+        foreach (Place place in survivors.Places.Where(static place => MemberReplacement.IsInterrupted(Invocation.Files, place.Data)))
+        {
+            await ConfirmAsync(invocation, $"A recovery or restore in {place.Data} was interrupted. Put its old data back, to begin again?");
+            using var replacement = new MemberReplacement(Invocation.Files, place.Data, place.Wal);
+            replacement.PutOldDataBack();
+        }
+    }
+
+    private static void Survey(Invocation invocation, SurvivorSet survivors)
+    {
+        using (var progress = new ProgressLine(invocation.Terminal, TimeProvider.System))
+        {
+            progress.Show(static () => "checking the survivors' files");
+            survivors.ReadDirectories(invocation.Interrupted);
+        }
+        foreach (SurvivorDirectory damaged in survivors.Directories.Where(static each => each.Damage is not null))
+        {
+            string outcome = damaged.Survivor is null ? "is left out, and may have had later writes" : "cannot be recovered";
+            invocation.Terminal.Error.WriteLine($"warning: {damaged.DataDirectory} {outcome}: {damaged.Damage}");
+        }
+        invocation.Terminal.Error.Flush();
+        if (survivors.Directories.All(static each => each.Survivor is null))
+        {
+            throw new OfflineException(
+                "no directory here has a log that can be read",
+                "run this on another survivor, or restore a backup. A database alone: etcdutl restore DATA-DIR/member/snap/db --skip-hash-check");
+        }
+    }
+
+    private static OfflineException Elsewhere(Survivor chosen, IReadOnlyList<Survivor> all)
+    {
+        string title = RecoveryText.Printable(chosen.Title);
+        bool isTie = all.Any(each => each != chosen && !each.IsDamaged && (each.LastTerm, each.LastIndex) == (chosen.LastTerm, chosen.LastIndex));
+        return new OfflineException(
+            isTie ? $"{title} has the freshest log, and the lowest ID among its equals; nothing was changed here"
+                : $"{title} has the freshest log; nothing was changed here",
+            $"on its machine run: etcdutl recover {string.Join(' ', all.Where(each => each != chosen).Select(SurvivorSummary.Write))}");
+    }
+
+    /// <summary>The member keeps its id, because its certificates may carry it.</summary>
+    private static StoredMember ChooseSelf(SurvivorSet survivors, SurvivorDirectory source, Place target)
+    {
+        RestoredMember? own = survivors.Own;
+        Survivor? resident = survivors.Directories.FirstOrDefault(each => each.DataDirectory == target.Data)?.Survivor;
+        // "default" is also what a command without settings has.
+        string? name = own?.Name is "default" ? null : own?.Name;
+        StoredMember? known = resident is not null ? source.Members.FirstOrDefault(member => member.Id == resident.MemberId)
+            : source.Members.FirstOrDefault(member => name is null ? member.Id == source.Survivor!.MemberId : member.Name == name);
+        name ??= known is { IsStarted: true } ? known.Name : own?.Name;
+        IReadOnlyList<string>? urls = (own is null ? null : MemberChoice.UrlsOf(own)) ?? known?.PeerUrls;
+        if (name is null || urls is null)
+        {
+            throw new OfflineException(
+                $"the cluster does not know the name and the peer URLs of the member in {target.Data}",
+                $"name its settings with --config-file, or add --data-dir {target.Data} --name NAME --initial-advertise-peer-urls URL");
+        }
+        ulong id = known?.Id ?? ClusterIdentity.AddedMemberId(urls, TimeProvider.System.GetUtcNow());
+        return new StoredMember(id) { Name = name, PeerUrls = urls };
+    }
+
+    private static async Task ConfirmAsync(Invocation invocation, string question)
+    {
+        if (invocation.Flags.IsOn(Yes))
+            return;
+        Terminal terminal = invocation.Terminal;
+        terminal.Out.Flush();
+        if (!terminal.IsInputTyped())
+            throw new OfflineException($"nothing was changed, because there is no terminal to ask: {question}", "to agree, add --yes");
+        terminal.Error.Write($"{question} Type yes to go on: ");
+        terminal.Error.Flush();
+        string answer = await Task.Run(() => ReadLine(terminal.In)).WaitAsync(invocation.Interrupted);
+        if (answer.Trim().ToUpperInvariant() is not ("YES" or "Y"))
+            throw new OfflineException("nothing was changed");
+    }
+
+    // Byte by byte: a buffer would take the answer to the next question.
+    private static string ReadLine(Stream input)
+    {
+        var line = new System.Text.StringBuilder();
+        while (input.ReadByte() is >= 0 and not '\n' and var next)
+            line.Append((char)next);
+        return line.ToString();
+    }
+
+    private static void Replace(
+        Invocation invocation, SurvivorSet survivors, SurvivorDirectory source, Place target, StoredMember self, MemberRecovery recovery)
+    {
+        try
+        {
+            FileOwner? placeOwner = DataOwner.OfPlace(target.Data);
+            using var replacement = new MemberReplacement(Invocation.Files, target.Data, target.Wal);
+            // The replacement has locked its own.
+            using IFile? locked = source.DataDirectory == target.Data ? null : SurvivorDirectory.Lock(Invocation.Files, source.Folders.Database);
+            FileOwner? owner = DataOwner.Choose(survivors.Own?.Unit, replacement, placeOwner);
+            Recovered recovered = recovery.Build(replacement, invocation.Interrupted);
+            IReadOnlyList<string> asides = replacement.Complete(TimeProvider.System.GetUtcNow(), path => owner?.Take(path));
+
+            ByteWriter output = invocation.Terminal.Out;
+            output.WriteLine($"Recovered revision {recovered.Content.Revision}, at index {source.Survivor!.LastIndex}");
+            output.WriteLine($"  member    {RecoveryText.Printable(self.Name)} ({self.Id:x})");
+            output.WriteLine($"  cluster   {recovered.ClusterId:x}, which rejects the members of {source.Survivor.ClusterId:x}");
+            output.WriteLine($"  data      {target.Data}{(target.Wal.Length > 0 ? $", log in {target.Wal}" : "")}");
+            output.WriteLine($"  old data  {(asides.Count > 0 ? string.Join(", ", asides) : "none")}");
+            if (survivors.Keys.Current is { } key)
+                output.WriteLine($"  encrypted for {key.Envelope.KeyNames}; the member needs that key in --encryption-key");
+            foreach (string line in ContentText.Of(recovered.Content, recovered.V2, recovered.Revision))
+                output.WriteLine(line);
+        }
+        catch (IOException problem)
+        {
+            throw new OfflineException(
+                $"cannot recover: {problem.Message}",
+                "the old data is untouched. Its disk needs room for a copy of the database, and 64 MB for the log", problem);
+        }
+    }
+}

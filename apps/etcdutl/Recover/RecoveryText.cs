@@ -1,0 +1,94 @@
+using Etcd.Cli.Text;
+using Etcd.Offline.Recover;
+using Etcd.Pki.Text;
+using Etcd.Protocol.Rpc;
+using Etcd.Store.Membership;
+using Etcdutl.Restore;
+
+namespace Etcdutl.Recover;
+
+/// <summary>What <c>recover</c> tells the operator.</summary>
+internal static class RecoveryText
+{
+    public static string Table(SurvivorSet survivors)
+    {
+        IReadOnlyList<string> RowOf(Survivor each) =>
+        [
+            Printable(each.Name), $"{each.MemberId:x}", $"{each.Term}", $"{each.LastIndex} (term {each.LastTerm})", $"{each.CommittedIndex}",
+            each.IsDamaged ? "damaged" : $"{each.Revision}" + (each.UnappliedEntries > 0 ? $" + {Entries(each.UnappliedEntries)}" : ""),
+            survivors.DirectoryOf(each)?.DataDirectory ?? "summary",
+        ];
+        return TextTable.Render(["member", "id", "term", "last index", "committed", "revision", "from"], [.. survivors.All.Select(RowOf)]);
+    }
+
+    /// <summary>What a recovery from this survivor keeps, loses, and leaves uncertain.</summary>
+    public static IEnumerable<string> Consequences(SurvivorDirectory source, IReadOnlyList<Survivor> all)
+    {
+        Survivor chosen = source.Survivor!;
+        if (chosen.LastIndex - chosen.CommittedIndex is > 0 and var tail)
+        {
+            yield return $"  kept       {Entries(tail)} after its committed index: "
+                + "they may have been acknowledged, or their clients may have seen a timeout";
+        }
+        Survivor[] fresher = [.. all.Where(each => !chosen.HasCommittedOf(each) || IsAhead(each, chosen))];
+        foreach (Survivor other in all.Where(each => chosen.CountMissingOf(each) > 0))
+        {
+            string entries = $"{Entries(chosen.CountMissingOf(other))} that only {Printable(other.Title)} has";
+            yield return fresher.Contains(other)
+                ? $"  lost       {entries}, whose database is damaged; they may have been acknowledged"
+                : $"  dropped    {entries}: a later leader replaced them, so they were never acknowledged";
+        }
+
+        StoredMember[] voters = [.. source.Members.Where(static member => !member.IsLearner)];
+        ulong[] compared = [.. all.Select(static each => each.MemberId)];
+        string absent = string.Join(", ", voters.Where(voter => !compared.Contains(voter.Id)).Select(TitleOf));
+        if (!SurvivorChoice.MeetEveryQuorum(compared, [.. voters.Select(static voter => voter.Id)]))
+            yield return $"  uncertain  {absent} were a quorum by themselves. Writes that only they had are lost; nothing here tells how many";
+        else if (source.HasUncommittedMembership)
+            yield return "  uncertain  the membership was changing, so members that are not compared here may have had later writes";
+        else if (fresher.Length == 0)
+            yield return "  lost       no acknowledged write: each one reached at least one of these survivors";
+
+        int sound = voters.Count(voter => all.Any(each => each.MemberId == voter.Id && !each.IsDamaged));
+        if (sound > voters.Length / 2)
+            yield return $"  note       {sound} of {voters.Length} voters are a quorum: if they can be started, no recovery is needed";
+        if (source.Content!.Alarms.Contains(AlarmType.Corrupt))
+            yield return "  warning    the cluster had a CORRUPT alarm: its members' data differed, and this copy may be the wrong one";
+    }
+
+    /// <param name="others">The members of the lost cluster that are not in the new one.</param>
+    public static IEnumerable<string> NextSteps(RestoredMember? own, Place place, StoredMember self, IReadOnlyList<StoredMember> others)
+    {
+        string wal = place.Wal.Length > 0 ? $" --wal-dir {ShellWord.Quote(place.Wal)}" : "";
+        yield return own switch
+        {
+            { Unit: { } unit } => $"Start the member:\n  systemctl start {Path.GetFileNameWithoutExtension(unit.Name)}",
+            { ConfigFile: { } file } => $"Start the member:\n  etcd --config-file {ShellWord.Quote(file)}",
+            _ => $"Start the member at {string.Join(',', self.PeerUrls)}, with its other settings as they were:\n"
+                + $"  etcd --name {ShellWord.Quote(self.Name)} --data-dir {ShellWord.Quote(place.Data)}{wal}",
+        };
+        if (others.Count == 0)
+            yield break;
+        yield return "Keep the other members stopped: a quorum of them would go on as a second cluster.";
+        yield return "Then add them one at a time, after moving each one's DATA-DIR/member away:";
+        foreach (StoredMember other in others)
+        {
+            string name = ShellWord.Quote(TitleOf(other));
+            yield return own is { ManagesCertificates: true }
+                ? $"  etcdctl member invite {name}"
+                : $"  etcdctl member add {name} --learner --peer-urls {ShellWord.Quote(string.Join(',', other.PeerUrls))}";
+        }
+        yield return own is { ManagesCertificates: true }
+            ? "The lost machines' disks have the CAs' keys. Unless they were wiped, end with: etcdctl pki rotate"
+            : "Promote each with `etcdctl member promote ID` before adding the next, unless --auto-promote-learners does.";
+    }
+
+    /// <summary>Names come from files, and a terminal obeys control characters.</summary>
+    public static string Printable(string text) => string.Concat(text.Select(static each => char.IsControl(each) ? '?' : each));
+
+    private static bool IsAhead(Survivor one, Survivor other) => (one.LastTerm, one.LastIndex).CompareTo((other.LastTerm, other.LastIndex)) > 0;
+
+    private static string TitleOf(StoredMember member) => member.IsStarted ? Printable(member.Name) : $"{member.Id:x}";
+
+    private static string Entries(ulong count) => count == 1 ? "1 entry" : $"{count} entries";
+}

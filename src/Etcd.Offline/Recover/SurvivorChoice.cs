@@ -1,0 +1,29 @@
+namespace Etcd.Offline.Recover;
+
+/// <summary>Picks the survivor from which a cluster is recovered. Every machine that compares the same survivors picks the same.</summary>
+public static class SurvivorChoice
+{
+    /// <summary>Raft's rule for elections: the last entry's term, then its index. A log that lacks something that another survivor
+    /// knows to be committed comes after all that do not.</summary>
+    /// <exception cref="OfflineException">They are of different clusters, or all are damaged.</exception>
+    public static Survivor Choose(IReadOnlyList<Survivor> survivors)
+    {
+        if (survivors.FirstOrDefault(each => each.ClusterId != survivors[0].ClusterId) is { } other)
+        {
+            throw new OfflineException(
+                $"{survivors[0].Title} is of cluster {survivors[0].ClusterId:x}, and {other.Title} is of cluster {other.ClusterId:x}",
+                "give only members of the lost cluster. If one of the two has been recovered or restored already, start that one");
+        }
+        return survivors.Where(static each => !each.IsDamaged)
+            .OrderByDescending(each => survivors.Count(each.HasCommittedOf))
+            .ThenByDescending(static each => (each.LastTerm, each.LastIndex))
+            .ThenBy(static each => each.MemberId)
+            .FirstOrDefault()
+            ?? throw new OfflineException("no survivor has a sound database", "restore a backup: etcdutl restore --help");
+    }
+
+    /// <summary>Whether every quorum of the voters includes one of these members, so that one of their logs has each acknowledged
+    /// write.</summary>
+    public static bool MeetEveryQuorum(IEnumerable<ulong> memberIds, IReadOnlyCollection<ulong> voters) =>
+        voters.Except(memberIds).Count() < (voters.Count / 2) + 1;
+}

@@ -1,0 +1,81 @@
+using Etcd.Encryption;
+using Etcd.Offline.Recover;
+using Etcd.Offline.Restore;
+using Etcd.Store.Membership;
+using Etcd.TestKit.Disks;
+using Etcdutl.Recover;
+
+namespace Etcdutl.Tests.Recover;
+
+public sealed class RecoverInterruptionTests
+{
+    private const string Data = "/data", Log = "/log";
+
+    [Fact]
+    public void Recover_PowerCutAtEveryOperation_LeavesTheSurvivorOrTheNewMember()
+    {
+        CrashDisk disk = NewDisk();
+        string old = SurvivorSummary.Write(Read(disk).Survivor!);
+        List<CrashDisk> cuts = CutsOf(disk, () => Recover(disk));
+        SurvivorDirectory whole = Read(disk);
+        string[] content = DirectoryDump.Of(disk, Data, Log);
+
+        CrashDisk[] interrupted = [.. cuts.Where(static cut => MemberReplacement.IsInterrupted(cut, Data))];
+        Assert.NotEmpty(interrupted);
+        // The power may fail again while the old data is put back.
+        cuts.AddRange(CutsOf(interrupted[^1], () => PutBack(interrupted[^1])));
+        foreach (CrashDisk cut in cuts)
+        {
+            PutBack(cut);
+            SurvivorDirectory found = Read(cut);
+            Assert.Null(found.Damage);
+            if (found.Survivor!.ClusterId == whole.Survivor!.ClusterId)
+                Assert.Equal(content, DirectoryDump.Of(cut, Data, found.Folders.Wal));
+            else
+                Assert.Equal(old, SurvivorSummary.Write(found.Survivor));
+        }
+    }
+
+    private static List<CrashDisk> CutsOf(CrashDisk disk, Action work)
+    {
+        List<CrashDisk> cuts = [];
+        disk.Fault = operation =>
+        {
+            cuts.Add(disk.AfterPowerCut((int)operation.Ordinal, UnsyncedFates.Dropped | UnsyncedFates.Kept));
+            return DiskFault.None;
+        };
+        work();
+        disk.Fault = null;
+        return cuts;
+    }
+
+    private static SurvivorDirectory Read(CrashDisk disk) => SurvivorDirectory.Read(disk, Data, Log, Keyring.None, CancellationToken.None);
+
+    private static void Recover(CrashDisk disk)
+    {
+        SurvivorDirectory source = Read(disk);
+        var self = new StoredMember(source.Survivor!.MemberId) { Name = "m1", PeerUrls = ["http://a:1"] };
+        using var replacement = new MemberReplacement(disk, Data, Log);
+        new MemberRecovery(disk, source, self, Keyring.None, TimeProvider.System).Build(replacement, CancellationToken.None);
+        replacement.Complete(DateTimeOffset.UnixEpoch, static _ => { });
+    }
+
+    private static void PutBack(CrashDisk disk)
+    {
+        if (!MemberReplacement.IsInterrupted(disk, Data))
+            return;
+        using var replacement = new MemberReplacement(disk, Data, Log);
+        replacement.PutOldDataBack();
+    }
+
+    private static CrashDisk NewDisk()
+    {
+        var disk = new CrashDisk(seed: 1);
+        disk.CreateDirectory($"{Data}/member/snap");
+        disk.CreateDirectory(Log);
+        Array.ForEach(["/", Data, $"{Data}/member"], disk.SyncDirectory);
+        foreach ((string name, byte[] content) in SmallGolden.Read("v35-mixed"))
+            disk.Install(name.EndsWith(".wal", StringComparison.Ordinal) ? $"{Log}/{Path.GetFileName(name)}" : $"{Data}/{name}", content);
+        return disk;
+    }
+}

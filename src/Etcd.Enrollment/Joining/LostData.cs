@@ -13,7 +13,7 @@ internal sealed class LostData(MemberOptions options, TimeProvider clock)
 
     /// <summary>There is neither a log nor a database, nor a restore that was interrupted.</summary>
     public bool IsWiped => !Member.HasBegun(RealFileSystem.Instance, options) && !File.Exists(options.DatabasePath)
-        && !Directory.Exists(options.MemberDirectory + ".restoring");
+        && !Directory.Exists(options.MemberDirectory + ".restoring") && !IsClosed(options.LogDirectory) && !IsClosed(options.SnapDirectory);
 
     public bool HasRecurred => Directory.Exists(options.DataDirectory)
         && Directory.GetDirectories(options.DataDirectory, $"{Prefix}{clock.GetUtcNow():yyyyMMdd}T*").Length >= MaxPerDay;
@@ -40,5 +40,19 @@ internal sealed class LostData(MemberOptions options, TimeProvider clock)
             RealFileSystem.Instance.SyncDirectory(options.DataDirectory);
         }
         return [.. kept];
+    }
+
+    /// <summary>What this user may not look at seems to be missing, as after a restore by root.</summary>
+    private static bool IsClosed(string folder)
+    {
+        try
+        {
+            _ = Directory.GetFileSystemEntries(folder);
+            return false;
+        }
+        catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
+        {
+            return problem is not DirectoryNotFoundException;
+        }
     }
 }

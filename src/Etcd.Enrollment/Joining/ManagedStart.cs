@@ -37,7 +37,7 @@ public sealed class ManagedStart(
         if (record.Stage == MemberStage.Preparing)
             throw new BootException("the set-up of this member did not finish", "repeat the `etcd init` or `etcd join` command");
         if (record.Stage == MemberStage.Rejoining)
-            record = await UseTokenAsync(record, cancellationToken) ?? WithoutToken(record);
+            record = await UseTokenAsync(record, cancellationToken) ?? record.WithoutToken();
         string? loss = record.Stage == MemberStage.Running && _data.IsWiped ? $"this member has run, and {options.DataDirectory} is empty" : null;
         return await StartAsAsync(loss is null ? record : await RejoinAsync(record, loss, cancellationToken), startAsync);
     }
@@ -118,7 +118,7 @@ public sealed class ManagedStart(
         }
         catch (JoinException stale) when (stale.Outcome is Outcome.Expired or Outcome.Used)
         {
-            WithoutToken(record).Write(_recordFile);
+            record.WithoutToken().Write(_recordFile);
             return null;
         }
         string[] aside = _data.SetAside();
@@ -165,6 +165,4 @@ public sealed class ManagedStart(
         certificates.Ensure(new CertificateIssuer(authority, lifetime, clock), memberId);
         return authority;
     }
-
-    private static MemberRecord WithoutToken(MemberRecord record) => record with { Stage = MemberStage.Running, Secret = "" };
 }

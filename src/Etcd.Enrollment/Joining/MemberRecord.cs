@@ -31,7 +31,7 @@ internal sealed record MemberRecord(MemberStage Stage, ulong Id, IReadOnlyList<s
 
     private static readonly string[] s_stages = ["preparing", "founding", "joining", "running", "rejoining"];
 
-    /// <summary>While preparing, what lets a join be repeated; while rejoining, the token.</summary>
+    /// <summary>While rejoining, the token. Otherwise what lets an <c>etcd join</c> be repeated, if one is under way.</summary>
     public string Secret { get; init; } = "";
 
     /// <summary>Beside the peer certificate: the member can write there, and it is not part of the data.</summary>
@@ -62,6 +62,8 @@ internal sealed record MemberRecord(MemberStage Stage, ulong Id, IReadOnlyList<s
 
         IEnumerable<string> ValuesOf(string key) => rest.Where(line => line[0] == key).Select(static line => line[1]);
     }
+
+    public MemberRecord WithoutToken() => this with { Stage = MemberStage.Running, Secret = "" };
 
     public string ToText() => $"{Magic} {Version}\nstage {s_stages[(int)Stage]}\nid {Id:x}\n"
         + string.Concat(Peers.Select(static url => $"peer {url}\n")) + (Secret.Length > 0 ? $"secret {Secret}\n" : "") + $"{End}\n";

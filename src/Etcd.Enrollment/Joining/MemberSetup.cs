@@ -27,6 +27,8 @@ public sealed class MemberSetup(MemberPlan plan, TextWriter output, TextWriter n
     /// <summary>Long enough for an election, or for a member's restart.</summary>
     private static readonly TimeSpan s_longestOutage = TimeSpan.FromSeconds(10);
 
+    private static readonly MemberRecord s_preparing = new(MemberStage.Preparing, 0, []);
+
     private readonly MemberFolder _folder = new(plan);
 
     /// <exception cref="JoinException">The folder is in use.</exception>
@@ -38,7 +40,7 @@ public sealed class MemberSetup(MemberPlan plan, TextWriter output, TextWriter n
         CheckNoData();
         if (!IsLocal(_folder.Address))
             notes.WriteLine($"warning: {_folder.Address} is not an address of this machine, so the member cannot start here yet");
-        Begin(attempt: "");
+        Begin(s_preparing);
         string token = "etcd-" + Convert.ToHexStringLower(SecureRandom.GetBytes(8));
         var settings = new Dictionary<string, string>(plan.Settings) { ["initial-cluster-token"] = token, ["max-learners"] = MaxLearners };
         _ = PeerUrls.TryNormalize([_folder.PeerUrl], out IReadOnlyList<string>? urls, out _);
@@ -62,7 +64,7 @@ public sealed class MemberSetup(MemberPlan plan, TextWriter output, TextWriter n
         MemberRecord? record = ReadRecordOfJoiner(invitation);
         CheckNoData();
         if (record is not { Stage: MemberStage.Joining } || record.Id != invitation.MemberId)
-            await EnterAsync(token, invitation, record, cancellationToken);
+            WriteJoiner(await EnterAsync(token, invitation, record, cancellationToken));
         else if (!InputFile.ReadText(_folder.ConfigFile).Contains(_folder.PeerUrl, StringComparison.Ordinal))
             throw new JoinException("the token has been used, with another address", $"get a new one: etcdctl member invite {plan.Name}");
         else if (_folder.IsPackaged)
@@ -71,12 +73,12 @@ public sealed class MemberSetup(MemberPlan plan, TextWriter output, TextWriter n
         PrintNextSteps();
     }
 
-    private async Task EnterAsync(string token, Invitation invitation, MemberRecord? record, CancellationToken cancellationToken)
+    /// <summary>A rejection leaves the folder as it was.</summary>
+    private async Task<JoinResponse> EnterAsync(string token, Invitation invitation, MemberRecord? record, CancellationToken cancellation)
     {
-        string attempt = record is { Stage: MemberStage.Preparing, Secret: { Length: > 0 } earlier }
-            ? earlier
-            : Convert.ToHexStringLower(SecureRandom.GetBytes(16));
-        Begin(attempt);
+        MemberRecord before = record is { Stage: MemberStage.Rejoining } ? record.WithoutToken() : record ?? s_preparing;
+        string attempt = before.Secret.Length > 0 ? before.Secret : Convert.ToHexStringLower(SecureRandom.GetBytes(16));
+        Begin(before with { Secret = attempt });
         var request = new JoinRequest
         {
             Token = token,
@@ -84,7 +86,23 @@ public sealed class MemberSetup(MemberPlan plan, TextWriter output, TextWriter n
             PeerUrls = { _folder.PeerUrl },
             Attempt = ByteString.CopyFromUtf8(attempt),
         };
-        JoinResponse welcome = await AskAsync(new JoinClient(invitation.Addresses, [invitation.Pin], null, clock), request, cancellationToken);
+        try
+        {
+            JoinResponse welcome = await AskAsync(new JoinClient(invitation.Addresses, [invitation.Pin], null, clock), request, cancellation);
+            (s_preparing with { Secret = attempt }).Write(_folder.RecordFile);
+            return welcome;
+        }
+        catch (JoinException rejection) when (record is null && !rejection.IsTemporary)
+        {
+            File.Delete(_folder.RecordFile);
+            if (!Directory.EnumerateFileSystemEntries(_folder.SslFolder).Any())
+                Directory.Delete(_folder.SslFolder);
+            throw;
+        }
+    }
+
+    private void WriteJoiner(JoinResponse welcome)
+    {
         IEnumerable<string> members = welcome.Members
             .SelectMany(static other => other.PeerURLs.Select(url => $"{(other.Name.Length > 0 ? other.Name : $"{other.ID:x}")}={url}"));
         var settings = new Dictionary<string, string>(welcome.Settings)
@@ -119,7 +137,7 @@ public sealed class MemberSetup(MemberPlan plan, TextWriter output, TextWriter n
             catch (JoinException delay) when (delay.IsTemporary)
             {
                 if (clock.GetElapsedTime(started) > (delay.Outcome == Outcome.Wait ? s_longestWait : s_longestOutage))
-                    throw new JoinException(delay.Message, $"{delay.Cure}; then repeat this command");
+                    throw new JoinException(delay.Message, $"{delay.Cure}; then repeat this command", delay.Outcome);
                 if (said != delay.Message)
                     notes.WriteLine($"waiting: {said = delay.Message}");
             }
@@ -133,7 +151,7 @@ public sealed class MemberSetup(MemberPlan plan, TextWriter output, TextWriter n
         MemberRecord? record = MemberRecord.Read(_folder.RecordFile);
         bool isSameCluster = record is { Stage: not MemberStage.Preparing }
             && AuthorityFolder.Read(_folder.Layout.AuthorityFolder).Trusted.Any(set => set.Peer.Pin.AsSpan().SequenceEqual(invitation.Pin));
-        if (!isSameCluster || (record!.Id != invitation.ReplacedId && !Invitation.IsIdOf(plan.Name, record.Id) && !HasSettingsOfThisName()))
+        if (!isSameCluster || !HasSettingsOfThisName())
             CheckNoSettings(record, "etcd join");
         return record;
     }
@@ -196,13 +214,13 @@ public sealed class MemberSetup(MemberPlan plan, TextWriter output, TextWriter n
         }
     }
 
-    private void Begin(string attempt)
+    private void Begin(MemberRecord record)
     {
         if (_folder.IsPackaged)
             PackagedService.Stop();
         ClusterSetup.CreateFolder(_folder.SslFolder);
         _folder.Layout.RemoveLeftovers([""]);
-        new MemberRecord(MemberStage.Preparing, 0, []) { Secret = attempt }.Write(_folder.RecordFile);
+        record.Write(_folder.RecordFile);
     }
 
     private void Finish(MemberRecord record)

@@ -1,0 +1,132 @@
+using Etcd.Client;
+using Etcd.Enrollment.Joining;
+using Etcd.Hosting.Configuration;
+using Etcd.Server.Boot;
+
+namespace Etcd.Hosting.Tests.Joining;
+
+public sealed class InitTests
+{
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task FirstStart_TheFirstResponseThatAClientGets_HasAuthenticationOn()
+    {
+        await using var cluster = new ManagedCluster();
+        await cluster.InitAsync("a");
+        // The member's own certificate is accepted by the client port, and is not a user's.
+        using var nobody = new EtcdClient(new EtcdClientOptions { Endpoints = [$"https://127.0.0.1:{cluster.PortsOf("a").Client}"] }
+            .UseTls(cluster.PathOf("a", "ssl/ca.pem"), cluster.PathOf("a", "ssl/server.pem"), cluster.PathOf("a", "ssl/server-key.pem")));
+        Task starting = cluster.StartAsync("a");
+
+        await ManagedCluster.UntilAsync(async () =>
+            (await Assert.ThrowsAsync<EtcdClientException>(() => nobody.Kv.PutAsync("k", "v", Cancellation))).Description
+                == "etcdserver: permission denied");
+
+        await starting;
+        using EtcdClient root = cluster.RootOf("a");
+        await root.Kv.PutAsync("k", "v", Cancellation);
+        int enabled = cluster.Log.IndexOf("authentication is on", StringComparison.Ordinal);
+        Assert.InRange(enabled, 0, cluster.Log.IndexOf("ready to serve client requests", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Restart_AfterTheOperatorTurnedAuthenticationOff_LeavesItOff()
+    {
+        await using ManagedCluster cluster = await ManagedCluster.StartNewAsync();
+        using EtcdClient root = cluster.RootOf("a");
+        await root.Auth.DisableAsync(Cancellation);
+        await cluster.StopAsync("a");
+
+        await cluster.StartAsync("a");
+
+        using EtcdClient again = cluster.RootOf("a");
+        Assert.False((await again.Auth.StatusAsync(Cancellation)).Enabled);
+    }
+
+    [Fact]
+    public async Task Files_AreKnownSettingsAndPrivateKeys()
+    {
+        await using var cluster = new ManagedCluster();
+        await cluster.InitAsync("a", "--certificate-lifetime=2m", "--encryption-key=pkcs11:token=t?pin-value=1234");
+
+        Dictionary<string, string> variables = File.ReadLines(cluster.PathOf("a", "etcd.conf"))
+            .Select(static line => line.Split('=', 2)).ToDictionary(static pair => pair[0], static pair => pair[1].Trim('"'));
+        ParsedCommandLine fromEnvironment = CommandLine.Parse([], variables);
+
+        Assert.Null(fromEnvironment.Failure);
+        Assert.Equal(cluster.OptionsOf("a").Explicit.Order(), fromEnvironment.Options.Explicit.Order());
+        Assert.Equal(TimeSpan.FromMinutes(2), cluster.OptionsOf("a").CertificateLifetime);
+        string[] secret = [.. Directory.GetFiles(cluster.PathOf("a"), "*", SearchOption.AllDirectories)
+            .Where(static file => File.ReadAllText(file) is var text && (text.Contains("PRIVATE KEY") || text.Contains("pin-value")))];
+        Assert.Equal(7, secret.Length);
+        Assert.All(secret, static file => Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(file)));
+    }
+
+    [Theory]
+    [InlineData("--name=", "has no name")]
+    [InlineData("--name=a b", "not a member's name")]
+    [InlineData("--name=root", "cannot be called root")]
+    [InlineData("--address=", "has no address")]
+    [InlineData("--address=0.0.0.0", "not an address at which others can reach")]
+    [InlineData("--address=https://10.0.0.1:2379", "not an address at which others can reach")]
+    [InlineData("--peer-port=70000", "two different ports")]
+    [InlineData("--certificate-lifetime=10s", "between 1m and")]
+    [InlineData("--archive-url=ftp://host/folder", "invalid --archive-url")]
+    [InlineData("--dir=", "--dir is empty")]
+    [InlineData("--data-dri=x", "unknown flag")]
+    [InlineData("etcd1-token", "takes only flags")]
+    public async Task BadFlag_IsRejectedBeforeAnythingIsWritten(string flag, string error)
+    {
+        await using var cluster = new ManagedCluster();
+
+        BootException rejection = await Assert.ThrowsAnyAsync<BootException>(() => cluster.InitAsync("a", flag));
+
+        Assert.Contains(error, rejection.Message, StringComparison.Ordinal);
+        Assert.False(Directory.Exists(cluster.PathOf("a")));
+    }
+
+    [Theory]
+    [InlineData("data/member/wal/0.wal", "holds the data of a member")]
+    [InlineData("member/snap/db", "holds the data of a member")]
+    [InlineData("ca/ca-key.pem", "does not overwrite")]
+    [InlineData("etcd.yaml", "does not overwrite")]
+    public async Task Folder_WithDataOrSettings_IsLeftAsItIs(string file, string error)
+    {
+        await using var cluster = new ManagedCluster();
+        Directory.CreateDirectory(Path.GetDirectoryName(cluster.PathOf("a", file))!);
+        await File.WriteAllTextAsync(cluster.PathOf("a", file), "mine", Cancellation);
+
+        JoinException rejection = await Assert.ThrowsAsync<JoinException>(() => cluster.InitAsync("a"));
+
+        Assert.Contains(error, rejection.Message, StringComparison.Ordinal);
+        Assert.Equal("mine", File.ReadAllText(Assert.Single(Directory.GetFiles(cluster.PathOf("a"), "*", SearchOption.AllDirectories))));
+    }
+
+    [Fact]
+    public async Task Init_Twice_KeepsTheFirstCluster()
+    {
+        await using var cluster = new ManagedCluster();
+        await cluster.InitAsync("a");
+        string key = File.ReadAllText(cluster.PathOf("a", "ca/ca-key.pem"));
+
+        await Assert.ThrowsAsync<JoinException>(() => cluster.InitAsync("a"));
+
+        Assert.Equal(key, File.ReadAllText(cluster.PathOf("a", "ca/ca-key.pem")));
+    }
+
+    [Fact]
+    public async Task Init_KilledBeforeItsEnd_DoesNotStartUntilItIsRepeated()
+    {
+        await using var cluster = new ManagedCluster();
+        await cluster.InitAsync("a");
+        new MemberRecord(MemberStage.Preparing, 0, []).Write(cluster.PathOf("a", "ssl/member.state"));
+
+        BootException rejection = await Assert.ThrowsAsync<BootException>(() => cluster.StartAsync("a"));
+        await cluster.InitAsync("a");
+        await cluster.StartAsync("a");
+
+        Assert.Equal("the set-up of this member did not finish", rejection.Message);
+        Assert.Single(await cluster.MembersAsync());
+    }
+}

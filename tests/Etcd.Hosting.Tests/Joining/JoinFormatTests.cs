@@ -1,0 +1,70 @@
+using Etcd.Enrollment.Joining;
+using Etcd.Pki.Errors;
+
+namespace Etcd.Hosting.Tests.Joining;
+
+/// <summary>docs/formats/joining.md. The golden files are of version 1, which every later release has to read.</summary>
+public sealed class JoinFormatTests
+{
+    private static readonly byte[] s_key = Count(100, 32);
+
+    private static string Token => Read("token").Trim();
+
+    [Fact]
+    public void Token_OfVersion1_IsReadAndWrittenAsItWas()
+    {
+        var invitation = Invitation.Parse(Token);
+
+        Assert.Equal(("b", 0x1122334455667788UL, 0x8e9e05c52164694dUL), (invitation.Name, invitation.ClusterId, invitation.ReplacedId));
+        Assert.Equal(DateTimeOffset.FromUnixTimeSeconds(1_800_000_000), invitation.Expires);
+        Assert.Equal(["10.0.0.1:2380", "c.example:2380"], invitation.Addresses);
+        Assert.Equal(Count(0, 16), invitation.Secret);
+        Assert.Equal(Count(16, 32), invitation.Pin);
+        Assert.Equal(0x3e23e8be45cb2601UL, invitation.MemberId);
+        Assert.True(Invitation.IsSigned(Token, s_key));
+        Assert.False(Invitation.IsSigned(Token, Count(101, 32)));
+        Assert.Equal(Token, invitation.ToToken(s_key));
+    }
+
+    [Fact]
+    public void Token_CutOffOrMistypedAnywhere_IsRejected()
+    {
+        string token = Token;
+        for (int i = "etcd1-".Length; i < token.Length; i++)
+        {
+            foreach (string damaged in new[] { token[..i], token.Remove(i, 1).Insert(i, token[i] == 'Q' ? "g" : "Q") })
+                Assert.Equal("the token is cut off or damaged", Assert.Throws<JoinException>(() => Invitation.Parse(damaged)).Message);
+        }
+    }
+
+    [Theory]
+    [InlineData("", "not a token")]
+    [InlineData("TOKEN", "not a token")]
+    [InlineData("etcd2-AAAA", "newer format")]
+    [InlineData("etcd1-ü", "damaged")]
+    public void Token_OfAnotherKind_SaysWhich(string token, string error) =>
+        Assert.Contains(error, Assert.Throws<JoinException>(() => Invitation.Parse(token)).Message, StringComparison.Ordinal);
+
+    [Fact]
+    public void Record_OfVersion1_IsReadAndWrittenAsItWas()
+    {
+        var record = MemberRecord.Parse(Read("member.state"), "member.state");
+
+        Assert.Equal((MemberStage.Rejoining, 0x8e9e05c52164694dUL, Token), (record.Stage, record.Id, record.Secret));
+        Assert.Equal(["https://10.0.0.1:2380", "https://c.example:2380"], record.Peers);
+        Assert.Equal(Read("member.state"), record.ToText());
+    }
+
+    [Fact]
+    public void Record_CutOffAnywhere_IsRejected()
+    {
+        string text = Read("member.state").TrimEnd();
+        for (int length = 0; length < text.Length; length++)
+            Assert.Throws<PkiException>(() => MemberRecord.Parse(text[..length], "member.state"));
+    }
+
+    private static byte[] Count(int first, int length) => [.. Enumerable.Range(first, length).Select(static value => (byte)value)];
+
+    private static string Read(string name) =>
+        File.ReadAllText(Path.Combine(TestKit.Golden.Root, "../Etcd.Hosting.Tests/Joining/Golden", name));
+}

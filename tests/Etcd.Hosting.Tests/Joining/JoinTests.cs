@@ -1,0 +1,199 @@
+using System.Net;
+using System.Net.Security;
+using System.Net.Sockets;
+using Etcd.Client;
+using Etcd.Enrollment.Joining;
+using Etcd.Enrollment.Renewing;
+using Etcd.Pki.Cluster;
+using Etcd.Protocol.Joining;
+using Etcd.Protocol.Rpc;
+using Etcd.Server.Boot;
+using Google.Protobuf;
+
+namespace Etcd.Hosting.Tests.Joining;
+
+public sealed class JoinTests
+{
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task TwoMembers_JoinAtOnceAndStartLater_AreLearnersWithTheClustersSettings()
+    {
+        await using ManagedCluster cluster = await ManagedCluster.StartNewAsync("--certificate-lifetime=48h");
+        string[] tokens = [await cluster.InviteAsync("b"), await cluster.InviteAsync("c")];
+
+        await Task.WhenAll(cluster.JoinAsync("b", tokens[0]), cluster.JoinAsync("c", tokens[1]));
+        await Task.WhenAll(cluster.StartAsync("b"), cluster.StartAsync("c"));
+
+        await ManagedCluster.UntilAsync(async () => (await cluster.MembersAsync()).All(static member => member.Name.Length > 0));
+        Assert.Equal([("a", false), ("b", true), ("c", true)], (await cluster.MembersAsync()).Select(static one => (one.Name, one.IsLearner)));
+        Assert.Equal((TimeSpan.FromHours(48), 4), (cluster.OptionsOf("c").CertificateLifetime, cluster.OptionsOf("c").MaxLearners));
+        Assert.NotEqual(File.ReadAllText(cluster.PathOf("a", "client/client-key.pem")), File.ReadAllText(cluster.PathOf("b", "client/client-key.pem")));
+        await cluster.StopAsync("a");
+        string audit = File.ReadAllText(cluster.PathOf("a", "log/audit.log"));
+        Assert.Matches("\"verb\":\"member.invite\",\"user\":\"root\".*\"name\":\"b\"", audit);
+        Assert.Matches("\"verb\":\"member.join\".*\"result\":\"OK\".*\"name\":\"c\"", audit);
+        Assert.DoesNotContain("etcd1-", audit + cluster.Log, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task BadTokens_AreRejectedAndLeaveNothingBehind()
+    {
+        await using ManagedCluster cluster = await ManagedCluster.StartNewAsync();
+        string token = await cluster.InviteAsync("b"), expired = await cluster.InviteAsync("b", ttlMs: 1);
+        await ManagedCluster.UntilAsync(() => Task.FromResult(DateTimeOffset.UtcNow > Invitation.Parse(expired).Expires));
+
+        await RejectedAsync(cluster.JoinAsync("b", expired), "the token expired at");
+        await RejectedAsync(cluster.JoinAsync("b", token[..^9]), "cut off");
+        await RejectedAsync(cluster.JoinAsync("c", token, folder: "b"), "the token is for the name b, not for c");
+        await RejectedAsync(cluster.JoinAsync("b", Invitation.Parse(token).ToToken(new byte[32])), "not from this cluster");
+        await RejectedAsync(AskAsync(token, static request => request.Name = "c"), "the token is for the name b, not for c");
+        await RejectedAsync(AskAsync(token, static request => request.Token = ""), "neither a token nor a peer certificate");
+        await RejectedAsync(AskAsync(token, static request => request.PeerUrls[0] = "nowhere"), "the peer URL is not valid");
+        string taken = $"https://127.0.0.1:{cluster.PortsOf("a").Peer}";
+        await RejectedAsync(AskAsync(token, request => request.PeerUrls[0] = taken), "is the peer URL of the member a");
+        await RejectedAsync(AskAsync(token, clock: new ShiftedClock(TimeSpan.FromHours(2))), "ahead of the member's");
+        await RejectedAsync(AskAsync(token, clock: new ShiftedClock(TimeSpan.FromDays(-4000))), "behind the member's");
+
+        Assert.Single(await cluster.MembersAsync());
+        Assert.Empty(Directory.GetFileSystemEntries(cluster.PathOf("b")));
+        await cluster.JoinAsync("b", token);
+    }
+
+    [Fact]
+    public async Task OneToken_UsedTwiceAtOnce_AdmitsOne()
+    {
+        await using ManagedCluster cluster = await ManagedCluster.StartNewAsync();
+        string token = await cluster.InviteAsync("b");
+
+        Task[] joins = [cluster.JoinAsync("b", token, "first"), cluster.JoinAsync("b", token, "second")];
+
+        await RejectedAsync(Task.WhenAll(joins), "the token has been used");
+        Assert.Equal(1, joins.Count(static join => join.IsCompletedSuccessfully));
+        Member learner = Assert.Single(await cluster.MembersAsync(), static member => member.IsLearner);
+        await RejectedAsync(AskAsync(token, request => request.PeerUrls[0] = learner.PeerURLs[0]), "the token has been used");
+        using EtcdClient root = cluster.RootOf("a");
+        await root.Cluster.RemoveAsync(learner.ID, Cancellation);
+        await RejectedAsync(cluster.JoinAsync("b", token, "third"), "the token has been used");
+    }
+
+    [Fact]
+    public async Task Join_KilledAfterTheClusterAccepted_CanBeRepeated()
+    {
+        await using ManagedCluster cluster = await ManagedCluster.StartNewAsync();
+        string token = await cluster.InviteAsync("b");
+        Directory.CreateDirectory(cluster.PathOf("b", "ssl"));
+        new MemberRecord(MemberStage.Preparing, 0, []) { Secret = "mine" }.Write(cluster.PathOf("b", "ssl/member.state"));
+        await AskAsync(token, request =>
+            (request.PeerUrls[0], request.Attempt) = ($"https://127.0.0.1:{cluster.PortsOf("b").Peer}", ByteString.CopyFromUtf8("mine")));
+
+        await cluster.JoinAsync("b", token);
+        await cluster.JoinAsync("b", token);
+        await cluster.StartAsync("b");
+
+        Assert.Equal(2, (await cluster.MembersAsync()).Length);
+        await RejectedAsync(cluster.JoinAsync("b", token), "holds the data of a member");
+    }
+
+    [Fact]
+    public async Task Invitation_ForATakenName_ReplacesOnlyAMemberThatIsDown()
+    {
+        await using ManagedCluster cluster = await ManagedCluster.StartNewAsync();
+        string early = await cluster.InviteAsync("b");
+        await cluster.JoinAsync("b", await cluster.InviteAsync("b"), "never-started");
+        await RejectedAsync(cluster.JoinAsync("b", early), "a member called b has joined since the token was made");
+        await cluster.AddAsync("b");
+        ulong first = (await cluster.MembersAsync()).Single(static member => member.IsLearner).ID;
+
+        await ManagedCluster.UntilAsync(async () => await Record.ExceptionAsync(() => cluster.InviteAsync("b")) is EtcdClientException running
+            && running.Description.StartsWith("b is a member of the cluster and is running", StringComparison.Ordinal));
+        await cluster.WipeAsync("b");
+        await ManagedCluster.UntilAsync(async () => await Record.ExceptionAsync(() => cluster.InviteAsync("b")) is null);
+        await cluster.AddAsync("b");
+
+        Assert.NotEqual(first, (await cluster.MembersAsync()).Single(static member => member.IsLearner).ID);
+    }
+
+    [Fact]
+    public async Task Server_OfAnotherCluster_GetsNoToken()
+    {
+        await using ManagedCluster cluster = await ManagedCluster.StartNewAsync();
+        await using ManagedCluster other = await ManagedCluster.StartNewAsync();
+        Invitation invitation = Invitation.Parse(await cluster.InviteAsync("b")) with { Addresses = [$"127.0.0.1:{other.PortsOf("a").Peer}"] };
+
+        await RejectedAsync(cluster.JoinAsync("b", invitation.ToToken(new byte[32])), "did not prove that it has a certificate of the pinned CA");
+
+        Assert.DoesNotContain("rejected a join request", other.Log, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Server_ThatShowsThePinnedCaWithoutBeingCertifiedByIt_GetsNoByte()
+    {
+        await using ManagedCluster cluster = await ManagedCluster.StartNewAsync();
+        await cluster.InitAsync("other");
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        Invitation invitation = Invitation.Parse(await cluster.InviteAsync("b")) with { Addresses = [listener.LocalEndpoint.ToString()!] };
+        Task join = cluster.JoinAsync("b", invitation.ToToken(new byte[32]));
+
+        using TcpClient caller = await listener.AcceptTcpClientAsync(Cancellation);
+        await using var tls = new SslStream(caller.GetStream());
+        var pair = new ManagedPair(EtcdRole.Peer, cluster.PathOf("other", "ssl/peer.pem"), cluster.PathOf("other", "ssl/peer-key.pem"), "", []);
+        await tls.AuthenticateAsServerAsync(new() { ServerCertificateContext = JoinChannel.IdentityOf(pair) }, Cancellation);
+        string authorities = File.ReadAllText(cluster.PathOf("a", "ssl/peer-ca.pem")) + File.ReadAllText(cluster.PathOf("other", "ssl/peer-ca.pem"));
+        await JoinChannel.SendAsync(tls, new JoinGreeting { Authorities = authorities }, Cancellation);
+
+        await RejectedAsync(join, "did not prove");
+        Assert.Equal(0, await tls.ReadAsync(new byte[1], Cancellation));
+    }
+
+    [Fact]
+    public async Task JoinConnection_LeadsToNoOtherRoute()
+    {
+        await using ManagedCluster cluster = await ManagedCluster.StartNewAsync();
+        using var caller = new TcpClient();
+        await caller.ConnectAsync(IPAddress.Loopback, cluster.PortsOf("a").Peer, Cancellation);
+        await using var tls = new SslStream(caller.GetStream(), false, static (_, certificate, _, _) => certificate is not null);
+        await tls.AuthenticateAsClientAsync(new SslClientAuthenticationOptions { TargetHost = JoinChannel.ServerName }, Cancellation);
+        await JoinChannel.ReceiveAsync(tls, JoinGreeting.Parser, Cancellation);
+
+        await tls.WriteAsync("GET /members HTTP/1.1\r\nHost: a\r\n\r\n"u8.ToArray(), Cancellation);
+
+        await Assert.ThrowsAnyAsync<IOException>(() => tls.ReadExactlyAsync(new byte[1], Cancellation).AsTask());
+    }
+
+    [Fact]
+    public async Task Learners_BeyondTheLimit_AreRejectedWithTheCommandThatMakesRoom()
+    {
+        await using var cluster = new ManagedCluster { Adjust = static options => options.MaxLearners = 1 };
+        await cluster.InitAsync("a");
+        await cluster.StartAsync("a");
+        await cluster.JoinAsync("b", await cluster.InviteAsync("b"));
+
+        BootException rejection = await RejectedAsync(AskAsync(await cluster.InviteAsync("c")), "the number of learners is limited to 1");
+
+        Assert.Contains($"etcdctl member remove {(await cluster.MembersAsync())[0].ID:x}", rejection.Cure, StringComparison.Ordinal);
+    }
+
+    private static async Task<BootException> RejectedAsync(Task attempt, string error)
+    {
+        BootException rejection = await Assert.ThrowsAnyAsync<BootException>(() => attempt);
+        Assert.Contains(error, rejection.Message, StringComparison.Ordinal);
+        Assert.NotEmpty(rejection.Cure);
+        return rejection;
+    }
+
+    /// <summary>One request, without the checks and the retries of <c>etcd join</c>.</summary>
+    private static Task<JoinResponse> AskAsync(string token, Action<JoinRequest>? change = null, TimeProvider? clock = null)
+    {
+        var invitation = Invitation.Parse(token);
+        var request = new JoinRequest { Token = token, Name = invitation.Name, PeerUrls = { "https://127.0.0.1:1" } };
+        change?.Invoke(request);
+        return new JoinClient(invitation.Addresses, [invitation.Pin], null, clock ?? TimeProvider.System).AskAsync(request, Cancellation);
+    }
+
+    private sealed class ShiftedClock(TimeSpan ahead) : TimeProvider
+    {
+        public override DateTimeOffset GetUtcNow() => base.GetUtcNow() + ahead;
+    }
+}

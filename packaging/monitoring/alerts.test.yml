@@ -185,3 +185,29 @@ tests:
           - exp_labels: {severity: critical, job: etcd, instance: b}
             exp_annotations: {summary: 'etcd member b cannot write its audit log, or has lost lines'}
       - {alertname: EtcdAuditLogIncomplete, eval_time: 60m}
+
+  - name: short-lived certificates are no cause for an alert while they are renewed
+    interval: 1m
+    input_series:
+      - {series: 'etcd_tls_certificate_not_after_seconds{job="etcd", instance="a", subject="CN=a"}', values: 120+60x30}
+      - {series: 'etcd_pki_renewal_failing{job="etcd", instance="a"}', values: 0x9 1x20}
+      - {series: 'etcd_pki_overdue_clients{job="etcd", instance="a"}', values: 0x9 2x20}
+      - {series: 'etcd_pki_ca_expiring{job="etcd", instance="a"}', values: 0x9 1x20}
+    alert_rule_test:
+      - {alertname: EtcdCertificateExpires, eval_time: 9m}
+      - {alertname: EtcdCertificateRenewalFailing, eval_time: 14m}
+      - alertname: EtcdCertificateRenewalFailing
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: etcd, instance: a}
+            exp_annotations: {summary: etcd member a cannot renew its certificates; its log has the cause and the fix}
+      - alertname: EtcdClientCertificateOverdue
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: etcd, instance: a}
+            exp_annotations: {summary: 'a client of etcd member a has not renewed its certificate; `etcdctl doctor` names it'}
+      - alertname: EtcdCaExpires
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: etcd}
+            exp_annotations: {summary: 'the CAs of etcd expire within a year; run `etcdctl pki rotate`'}

@@ -103,11 +103,32 @@ groups:
         annotations:
           summary: 'etcd member {{ $labels.instance }} rejects requests or disconnects clients: its memory for "{{ $labels.use }}" is full'
 
+      # Members with --ca-dir renew their certificates, and have the three alerts after this one instead.
       - alert: EtcdCertificateExpires
-        expr: (etcd_tls_certificate_not_after_seconds - time()) / 86400 < 14
+        expr: (etcd_tls_certificate_not_after_seconds - time()) / 86400 < 14 unless on (job, instance) etcd_pki_renewal_failing
         labels: {severity: warning}
         annotations:
           summary: 'the certificate {{ $labels.subject }} of {{ $labels.instance }} expires in {{ $value | printf "%.1f" }} days'
+
+      - alert: EtcdCertificateRenewalFailing
+        expr: etcd_pki_renewal_failing > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: 'etcd member {{ $labels.instance }} cannot renew its certificates; its log has the cause and the fix'
+
+      - alert: EtcdClientCertificateOverdue
+        expr: etcd_pki_overdue_clients > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'a client of etcd member {{ $labels.instance }} has not renewed its certificate; `etcdctl doctor` names it'
+
+      - alert: EtcdCaExpires
+        expr: max without (instance) (etcd_pki_ca_expiring) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: 'the CAs of etcd expire within a year; run `etcdctl pki rotate`'
 
       # Only members with --encryption-key have these metrics. A member whose key's source fails would not start again.
       - alert: EtcdEncryptionFailing

@@ -46,7 +46,8 @@ public sealed class PeerListener : IAsyncDisposable
         _questions = new QuestionEndpoints(_answers, _network.Clock);
         var gate = new Gatekeeper(_network, _network.Clock);
         var application = new PeerApplication(
-            _network, new RaftEndpoints(_network, gate, _network.Clock), new SnapshotEndpoint(_network, gate), _questions, new LeaseEndpoints(_answers), _log, _stopping.Token)
+            _network, new RaftEndpoints(_network, gate, _network.Clock), new SnapshotEndpoint(_network, gate), _questions,
+            new LeaseEndpoints(_answers), _log, _stopping.Token)
         {
             Managed = Managed is null ? null : new ManagedEndpoints(Managed),
         };

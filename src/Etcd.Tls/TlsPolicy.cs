@@ -115,8 +115,10 @@ public sealed class TlsPolicy : IDisposable
         IHandshake handshake = _handshake ?? throw new InvalidOperationException($"{Settings.Flag("cert-file")} is not given");
         RemoteAddressCheck? remoteAddress = kind == ListenerKind.Client || Settings.SkipsClientSanVerification ? null : new RemoteAddressCheck(_lookup);
         listener.Use(next =>
-            new TlsMiddleware(next, handshake, kind, acceptsClearText, remoteAddress, _refusals, CallerTable, _clock) { Registry = Registry }
-                .OnConnectionAsync);
+            new TlsMiddleware(next, handshake, kind, acceptsClearText, remoteAddress, _refusals, CallerTable, _clock)
+            {
+                Registry = Registry,
+            }.OnConnectionAsync);
     }
 
     /// <summary>How to dial a server of this side: with our certificate as it is now, and with our rules for the other's.</summary>

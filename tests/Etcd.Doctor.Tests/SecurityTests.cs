@@ -120,6 +120,17 @@ public sealed class SecurityTests
         " ETCD_PEER_CERT_ALLOWED_CN=m1,m2,m3 ", Item(With(s_faults["clients-as-peers"]), "clients-as-peers").Observations[0].Fix!.Command,
         StringComparison.Ordinal);
 
+    [Theory]
+    [InlineData(0, Outcome.Passed)]
+    [InlineData(1, Outcome.Failed)]
+    public void Expiry_MemberThatRenews_DependsOnItsRenewalAlone(int failing, Outcome expected)
+    {
+        InspectedMember second = Good(2);
+        second.Report!.Peer.Certificates[0].NotAfter = Clusters.Now.AddMinutes(1).ToUnixTimeSeconds();
+        MemberFacts renewing = second.Member with { Metrics = MetricSamples.Parse($"etcd_pki_renewal_failing {failing}") };
+        Assert.Equal(expected, Item(Of(second with { Member = renewing }), "expiry").Outcome);
+    }
+
     private static SecurityItem Item(SecurityReport report, string id) => report.Items.Single(item => item.Id == id);
 
     private static SecurityReport With(Action<SecurityFactsResponse> change)

@@ -91,14 +91,15 @@ internal sealed class ManagedRotation(Invocation invocation)
         foreach (Obstacle skipped in response.Skipped)
         {
             Tell(skipped.IsMember
-                ? $"going on without member {skipped.Name}, which is cut off; afterwards: etcdctl member replace {ShellWord.Quote(skipped.Name)}"
-                : $"going on without client {skipped.Name}; whatever has only its old files is cut off until etcdctl client add is repeated");
+                ? $"going on without member {skipped.Name}, which is cut off; then: etcdctl member replace {ShellWord.Quote(skipped.Name)}"
+                : $"going on without client {skipped.Name}; its old files stop working, and etcdctl client add makes new ones");
         }
         foreach (Obstacle obstacle in response.WaitingFor)
             Tell($"waiting for {(obstacle.IsMember ? "member" : "client")} {obstacle.Name}: {obstacle.Reason}");
         if (response.WaitingFor.Count == 0 || response.CallerMustRenew)
             return;
-        string[] members = [.. response.WaitingFor.Concat(response.Skipped).Where(static one => one.IsMember).Select(static one => one.Name)];
+        string[] members =
+            [.. response.WaitingFor.Concat(response.Skipped).Where(static one => one.IsMember).Select(static one => one.Name)];
         Tell("to cut them off instead: etcdctl pki rotate"
             + (members.Length > 0 ? $" --skip-members {ShellWord.Quote(string.Join(',', members))}" : "")
             + (response.WaitingFor.Any(static one => !one.IsMember) ? " --skip-clients" : ""));

@@ -27,7 +27,10 @@ internal sealed class CertificateService(CertificateServices? managed, Rights ri
         {
             Right = rights.RootAfterCatchingUp, Cost = Costs.Small, Verb = Verbs.IssueCertificate,
         },
-        new(Service, "Renew", call => RespondAsync(call, RenewAsync)) { Right = rights.User, Cost = Costs.Small, Verb = Verbs.RenewCertificate },
+        new(Service, "Renew", call => RespondAsync(call, RenewAsync))
+        {
+            Right = rights.User, Cost = Costs.Small, Verb = Verbs.RenewCertificate,
+        },
         new(Service, "Rotate", call => RespondAsync(call, RotateAsync))
         {
             Right = rights.RootAfterCatchingUp, Cost = Costs.Small, Verb = Verbs.RotateCas,
@@ -68,7 +71,8 @@ internal sealed class CertificateService(CertificateServices? managed, Rights ri
         }
         catch (PkiException failure)
         {
-            return new GrpcStatus(StatusCode.FailedPrecondition, failure.Cure is null ? failure.Message : $"{failure.Message}; {failure.Cure}");
+            return new GrpcStatus(
+                StatusCode.FailedPrecondition, failure.Cure is null ? failure.Message : $"{failure.Message}; {failure.Cure}");
         }
     }
 }

@@ -10,7 +10,7 @@ internal static class CertificateCheck
 
     public static IEnumerable<Finding> Of(ClusterFacts facts, Cures cures)
     {
-        foreach (MemberFacts member in facts.Members)
+        foreach (MemberFacts member in facts.Members.Where(static member => !member.RenewsCertificates))
         {
             foreach (CertificateFacts certificate in member.Certificates.DistinctBy(static one => (one.Subject, one.NotAfter)))
             {

@@ -3,7 +3,7 @@ namespace Etcd.Doctor.Facts;
 /// <summary>What one member said, or why it said nothing. Numbers that it did not tell are 0.</summary>
 public sealed record MemberFacts
 {
-    private const string CertificateEnds = "etcd_tls_certificate_not_after_seconds";
+    private const string CertificateEnds = "etcd_tls_certificate_not_after_seconds", RenewalFailing = "etcd_pki_renewal_failing";
 
     /// <summary>The client URL at which it was asked; empty if it has none because it has never run.</summary>
     public required string Endpoint { get; init; }
@@ -84,6 +84,11 @@ public sealed record MemberFacts
         .Select(static sample => new CertificateFacts($"{sample.Label("side")} {sample.Label("kind")}", sample.Label("subject"), DateTimeOffset.FromUnixTimeSeconds((long)sample.Value)))
         .Concat(Certificate is { } shown && Metrics.All(CertificateEnds).Count == 0 ? [shown] : [])
         .Distinct();
+
+    /// <summary>It runs with <c>--ca-dir</c>.</summary>
+    internal bool RenewsCertificates => Metrics.All(RenewalFailing).Count > 0;
+
+    internal bool CannotRenew => Metrics.Sum(RenewalFailing) > 0;
 
     /// <summary>Whether it runs this etcd and not Go's, which lacks that metric.</summary>
     public bool IsOurs => Metrics.All("etcd_disk_backend_near_quota").Count > 0;

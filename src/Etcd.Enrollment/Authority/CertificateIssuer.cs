@@ -15,7 +15,7 @@ public sealed class CertificateIssuer(ClusterAuthority authority, TimeSpan lifet
     public static readonly TimeSpan DefaultLifetime = TimeSpan.FromDays(90);
 
     /// <summary>A certificate is valid from this long before it was signed, for machines whose clocks are late.</summary>
-    public static readonly TimeSpan Backdate = TimeSpan.FromHours(1);
+    public static readonly TimeSpan Backdate = ClusterCertificates.Backdate;
 
     public ClusterAuthority Authority => authority;
 
@@ -31,7 +31,8 @@ public sealed class CertificateIssuer(ClusterAuthority authority, TimeSpan lifet
         PublicKey key = CsrReader.Read(csrPem).PublicKey;
         using RSA? rsa = key.GetRSAPublicKey();
         return rsa is { KeySize: < KeySpec.SmallestRsaBits }
-            ? throw new PkiException($"the CSR has an RSA key of {rsa.KeySize} bits", $"make a key of at least {KeySpec.SmallestRsaBits} bits")
+            ? throw new PkiException(
+                $"the CSR has an RSA key of {rsa.KeySize} bits", $"make a key of at least {KeySpec.SmallestRsaBits} bits")
             : Sign(key, role, holder, hosts);
     }
 
@@ -43,10 +44,10 @@ public sealed class CertificateIssuer(ClusterAuthority authority, TimeSpan lifet
         using X509Certificate2 ca = signer.ReadCertificate();
         DateTimeOffset now = Now;
         // A clock that far off must not replace certificates that the other machines still accept.
-        if (now < ca.NotBefore || now > ca.NotAfter)
+        if (!ca.IsValidAt(now))
         {
             throw new PkiException(
-                $"the CA is valid from {ca.NotBefore.ToUniversalTime():u} to {ca.NotAfter.ToUniversalTime():u}, and the clock is outside that",
+                $"the CA is valid from {ca.Start():u} to {ca.End():u}, and the clock is outside that",
                 "set the clock of this machine: timedatectl set-ntp true");
         }
         using PrivateKey caKey = PrivateKeyReader.Read(signer.KeyPem);

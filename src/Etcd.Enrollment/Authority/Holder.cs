@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Security.Cryptography.X509Certificates;
 using Etcd.Pki.Names;
+using static Etcd.Pki.Cluster.ClusterCertificates;
 
 namespace Etcd.Enrollment.Authority;
 
@@ -10,8 +11,6 @@ namespace Etcd.Enrollment.Authority;
 /// <param name="Generation">Tells a client from an earlier one of the same name; empty for others.</param>
 public sealed record Holder(string Name, ulong MemberId, string Generation)
 {
-    private const string MemberUnit = "member:", ClientUnit = "client:";
-
     /// <summary>Of <c>etcdctl client add</c>, or root on a member.</summary>
     public bool IsClient => Generation.Length > 0 || (Name == "root" && MemberId != 0);
 

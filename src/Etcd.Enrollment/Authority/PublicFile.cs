@@ -8,7 +8,7 @@ namespace Etcd.Enrollment.Authority;
 /// <summary>Writes certificates and bundles.</summary>
 public static class PublicFile
 {
-    /// <summary>Replaces a file by a rename, whoever owns it: root may have written it last, and the server's user owns only the folder.</summary>
+    /// <summary>Replaces a file by a rename, whoever owns it: root may have written it last, and the server owns the folder.</summary>
     /// <returns>False if it has that text already.</returns>
     /// <exception cref="PkiException">It cannot be written.</exception>
     public static bool Write(string file, string text)

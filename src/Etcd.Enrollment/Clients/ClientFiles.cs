@@ -29,7 +29,7 @@ public sealed record ClientFiles(string CertificateFile, string TrustFile)
             throw new PkiException(
                 "the new certificate is for another key: a proxy has called the member with its own", "name the members in --endpoints");
         }
-        if (now < certificate.NotBefore || now > certificate.NotAfter)
+        if (!certificate.IsValidAt(now))
         {
             throw new PkiException(
                 $"member {response.Header.MemberId:x} has issued a certificate that is not valid at this machine's time; it was not stored",
@@ -37,7 +37,7 @@ public sealed record ClientFiles(string CertificateFile, string TrustFile)
         }
         PublicFile.Write(TrustFile, OtherCas(response.Trusted) + response.Trusted);
         PublicFile.Write(CertificateFile, response.Certificate);
-        return new DateTimeOffset(certificate.NotAfter).ToUniversalTime();
+        return certificate.End();
     }
 
     /// <summary>A bundle may serve other purposes, too. Only this cluster's CAs are replaced.</summary>

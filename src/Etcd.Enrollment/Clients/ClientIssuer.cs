@@ -26,7 +26,7 @@ public sealed class ClientIssuer(IMember member, CertificateKeeper keeper, Visit
         if (ClientRole.CheckName(request.Name) is { } invalid)
             throw new PkiException(invalid);
         if (!auth.Users.TryGetValue(request.Name, out User? user) || ClientRole.Of(request.Name, user.Roles) is not { } role)
-            throw new PkiException($"there is no client \"{request.Name}\"", $"run: etcdctl client add {request.Name} --out {request.Name}");
+            throw new PkiException($"there is no client \"{request.Name}\"", $"run: etcdctl client add {request.Name} --prefix PREFIX");
         CertificateIssuer issuer = keeper.NewIssuer();
         return Respond(issuer, issuer.SignRequest(request.Csr, EtcdRole.Client, Holder.Client(role.Client, role.Generation), []), from);
     }

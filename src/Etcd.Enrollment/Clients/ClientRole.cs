@@ -2,8 +2,8 @@ using System.Security.Cryptography;
 
 namespace Etcd.Enrollment.Clients;
 
-/// <summary>The role <c>client:NAME:GENERATION</c>. It has a client's permissions, and its certificates are valid while its user has it.</summary>
-/// <param name="Generation">Random, so that a client that is added again does not revive the certificates of the one that was removed.</param>
+/// <summary>The role <c>client:NAME:GENERATION</c>. It has a client's permissions, and keeps its certificates valid.</summary>
+/// <param name="Generation">Random, so that a client that is added again does not revive its old certificates.</param>
 public sealed record ClientRole(string Client, string Generation)
 {
     private const string Prefix = "client";
@@ -20,7 +20,8 @@ public sealed record ClientRole(string Client, string Generation)
             : null;
 
     /// <summary>Null if the user is not a client.</summary>
-    public static ClientRole? Of(string user, IEnumerable<string> roles) => roles.Select(Parse).FirstOrDefault(role => role?.Client == user);
+    public static ClientRole? Of(string user, IEnumerable<string> roles) =>
+        roles.Select(Parse).FirstOrDefault(role => role?.Client == user);
 
     /// <returns>Why a client cannot have that name, or null.</returns>
     public static string? CheckName(string name) =>

@@ -80,7 +80,8 @@ public sealed class Revocation : IDisposable
             if (_keeper.Authority is not { } authority || authority == _trusted)
                 return;
             string[] dropped = _trustedNames;
-            (_trusted, _trustedNames) = (authority, [.. authority.Trusted.SelectMany(static set => new[] { set.Client.Subject, set.Peer.Subject })]);
+            _trusted = authority;
+            _trustedNames = [.. authority.Trusted.SelectMany(static set => new[] { set.Client.Subject, set.Peer.Subject })];
             Close(credential => dropped.Contains(credential.Issuer) && !_trustedNames.Contains(credential.Issuer), "its CA was dropped");
         }
     }

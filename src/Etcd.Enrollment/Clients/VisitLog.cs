@@ -4,6 +4,7 @@ using System.Security.Cryptography.X509Certificates;
 using Etcd.Enrollment.Authority;
 using Etcd.Enrollment.Renewing;
 using Etcd.Protocol.Certificates;
+using static Etcd.Pki.Cluster.ClusterCertificates;
 
 namespace Etcd.Enrollment.Clients;
 
@@ -12,9 +13,6 @@ namespace Etcd.Enrollment.Clients;
 public sealed class VisitLog(TimeProvider clock)
 {
     private const int MostVisits = 8192;
-
-    /// <summary>Of a certificate's life. A client that renews at any time before 80 % is never reported.</summary>
-    private const double OverdueShare = 0.85;
 
     /// <summary>Long enough to catch a job that runs every hour.</summary>
     internal static readonly TimeSpan Recent = TimeSpan.FromMinutes(90);
@@ -27,7 +25,7 @@ public sealed class VisitLog(TimeProvider clock)
     {
         string address = from is IPEndPoint { Address: var ip } ? (ip.IsIPv4MappedToIPv6 ? ip.MapToIPv4() : ip).ToString() : "local";
         var visitor = new Visitor(Holder.Of(certificate), address, certificate.Issuer);
-        DateTimeOffset issued = RenewalTime.IssuedAt(certificate), end = new DateTimeOffset(certificate.NotAfter).ToUniversalTime();
+        DateTimeOffset issued = RenewalTime.IssuedAt(certificate), end = certificate.End();
         lock (_lock)
         {
             if (!_visits.TryGetValue(visitor, out Visit? visit))
@@ -50,7 +48,8 @@ public sealed class VisitLog(TimeProvider clock)
         {
             return [.. _visits.Where(row => row.Key.Holder.Generation.Length > 0 && !isRemoved(row.Key.Holder))
                 .GroupBy(static row => (row.Key.Holder.Name, row.Key.Address), static row => row.Value)
-                .Select(static same => (same.Key, Last: same.MaxBy(static visit => visit.Began)!, IsOpen: same.Any(static one => one.Open > 0)))
+                .Select(static same =>
+                    (same.Key, Last: same.MaxBy(static visit => visit.Began)!, IsOpen: same.Any(static one => one.Open > 0)))
                 .Where(row => now > row.Last.OverdueAt && (row.IsOpen || IsUsedAfterItWasOverdue(row.Last, now)))
                 .Select(static row => new OverdueClient(row.Key.Name, row.Key.Address, row.Last.NotAfter))];
         }

@@ -8,7 +8,7 @@ using Etcd.Pki.Files;
 namespace Etcd.Enrollment.Renewing;
 
 /// <summary>Keeps a running member's certificates and bundles in line with its CAs and the clock. It needs no other member.</summary>
-/// <remarks>Thread-safe. Every check starts from the files, so nothing is lost by a crash, and what an operator has put right counts.</remarks>
+/// <remarks>Thread-safe. Every check starts from the files, so a crash loses nothing, and an operator's fix counts.</remarks>
 /// <param name="folder">Of <c>--ca-dir</c>.</param>
 public sealed class CertificateKeeper(string folder, MemberCertificates files, TimeSpan lifetime, TimeProvider clock, Logger log)
 {
@@ -41,8 +41,8 @@ public sealed class CertificateKeeper(string folder, MemberCertificates files, T
             if (_authority is not { Next: null } authority)
                 return null;
             using X509Certificate2 client = authority.Current.Client.ReadCertificate(), peer = authority.Current.Peer.ReadCertificate();
-            DateTime end = (client.NotAfter < peer.NotAfter ? client.NotAfter : peer.NotAfter).ToUniversalTime();
-            return end - clock.GetUtcNow().UtcDateTime > s_caWarning ? null
+            DateTimeOffset end = client.End() < peer.End() ? client.End() : peer.End();
+            return end - clock.GetUtcNow() > s_caWarning ? null
                 : $"the cluster's CAs expire on {end.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture)}: run etcdctl pki rotate";
         }
     }

@@ -52,8 +52,8 @@ public sealed record ManagedPair(EtcdRole Role, string CertificateFile, string K
     {
         DateTimeOffset now = issuer.Now;
         string[] present = [.. AlternativeNames.Of(old).ToHosts()];
-        return now > old.NotAfter ? "it had expired"
-            : old.NotAfter - RenewalTime.IssuedAt(old) > issuer.Lifetime + s_clockTolerance ? "it lived longer than --certificate-lifetime"
+        return now > old.End() ? "it had expired"
+            : old.End() - RenewalTime.IssuedAt(old) > issuer.Lifetime + s_clockTolerance ? "it lived longer than --certificate-lifetime"
             : RenewalTime.IssuedAt(old) > now + s_clockTolerance ? "the clock has gone back since it was issued"
             : !issuer.Authority.SignerOf(Role).HasIssued(old) ? "another CA signs from now on"
             : !key.Matches(old.PublicKey) ? "the key has changed"

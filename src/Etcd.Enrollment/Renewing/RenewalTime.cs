@@ -13,9 +13,8 @@ public static class RenewalTime
     {
         DateTimeOffset issued = IssuedAt(certificate);
         double share = Earliest + (Latest - Earliest) * certificate.SerialNumberBytes.Span[^1] / byte.MaxValue;
-        return issued + (certificate.NotAfter - issued) * share;
+        return issued + (certificate.End() - issued) * share;
     }
 
-    public static DateTimeOffset IssuedAt(X509Certificate2 certificate) =>
-        new DateTimeOffset(certificate.NotBefore).ToUniversalTime() + CertificateIssuer.Backdate;
+    public static DateTimeOffset IssuedAt(X509Certificate2 certificate) => certificate.Start() + CertificateIssuer.Backdate;
 }

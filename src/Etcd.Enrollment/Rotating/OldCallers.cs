@@ -7,6 +7,8 @@ namespace Etcd.Enrollment.Rotating;
 /// <remarks>A client gets the new CA together with its certificate from it, so such a certificate proves both.</remarks>
 internal static class OldCallers
 {
+    private const string NotRenewed = "it has no certificate of the new CA; with its settings, run: etcdctl client renew";
+
     /// <param name="clients">Names of all clients, connected or not.</param>
     /// <param name="visits">Of all members.</param>
     public static IEnumerable<Obstacle> Among(IEnumerable<string> clients, IReadOnlyList<CallerVisit> visits)
@@ -14,7 +16,7 @@ internal static class OldCallers
         HashSet<string> renewed = [.. visits.Where(static visit => visit.HasNewCa).Select(static visit => visit.Name)];
         HashSet<string> absent = [.. clients.Where(name => !renewed.Contains(name))];
         foreach (string name in absent.Order(StringComparer.Ordinal))
-            yield return new Obstacle { Name = name, Reason = "it has no certificate of the new CA; with its settings, run: etcdctl client renew" };
+            yield return new Obstacle { Name = name, Reason = NotRenewed };
         IEnumerable<IGrouping<(string Name, string Address), CallerVisit>> callers = visits.Where(visit => !absent.Contains(visit.Name))
             .GroupBy(static visit => (visit.Name, visit.Address))
             .OrderBy(static same => same.Key.Name, StringComparer.Ordinal).ThenBy(static same => same.Key.Address, StringComparer.Ordinal);

@@ -76,7 +76,8 @@ public sealed class Rotation(IMember member, CertificateKeeper keeper, Authority
     }
 
     private IEnumerable<Obstacle> OldClients(Answer[] answers) => OldCallers.Among(
-        member.Auth.Current.Users.Where(static user => ClientRole.Of(user.Key, user.Value.Roles) is not null).Select(static user => user.Key),
+        member.Auth.Current.Users.Where(static user => ClientRole.Of(user.Key, user.Value.Roles) is not null)
+            .Select(static user => user.Key),
         [.. answers.SelectMany(static answer => answer.Report!.Visits)]);
 
     private async Task AdvanceAsync(ClusterAuthority from, IReadOnlyList<StoredMember> members, CancellationToken cancellationToken)

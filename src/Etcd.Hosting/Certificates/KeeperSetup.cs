@@ -9,7 +9,7 @@ using Etcd.Server.Boot;
 
 namespace Etcd.Hosting.Certificates;
 
-/// <summary>Finds the files that <c>--ca-dir</c> makes the member look after, and brings them up to date before anything reads them.</summary>
+/// <summary>Finds the files that <c>--ca-dir</c> makes the member look after, and updates them before anything reads them.</summary>
 internal static class KeeperSetup
 {
     /// <returns>Null without <c>--ca-dir</c>.</returns>
@@ -30,7 +30,8 @@ internal static class KeeperSetup
     public static MemberCertificates FilesOf(ServerOptions options, string folder)
     {
         (TransportSecurity client, TransportSecurity peer) = (options.ClientTls, options.PeerTls);
-        string[] serverHosts = [.. HostsOf(options.AdvertiseClientUrls).Union(["127.0.0.1", "localhost"], StringComparer.OrdinalIgnoreCase)];
+        string[] serverHosts =
+            [.. HostsOf(options.AdvertiseClientUrls).Union(["127.0.0.1", "localhost"], StringComparer.OrdinalIgnoreCase)];
         var files = new MemberCertificates(
             new ManagedPair(EtcdRole.Server, client.CertFile, client.KeyFile, options.Name, serverHosts),
             new ManagedPair(EtcdRole.Peer, peer.CertFile, peer.KeyFile, options.Name, HostsOf(options.InitialAdvertisePeerUrls)),

@@ -13,7 +13,7 @@ using Etcd.Tls;
 
 namespace Etcd.Hosting.Certificates;
 
-/// <summary>Connects what Etcd.Enrollment does for a member with <c>--ca-dir</c> to its two ports, its clock, its log and its metrics.</summary>
+/// <summary>Connects what Etcd.Enrollment does for a member with <c>--ca-dir</c> to its ports, clock, log and metrics.</summary>
 internal sealed class ManagedCertificates : ICallerRegistry, IManagedPeers, IAsyncDisposable
 {
     private static readonly TimeSpan s_repeat = TimeSpan.FromDays(1);
@@ -64,7 +64,8 @@ internal sealed class ManagedCertificates : ICallerRegistry, IManagedPeers, IAsy
         registry.AddSampledGauge(
             "etcd_pki_renewal_failing", "1 while this member cannot read its CAs or write a certificate that is due, otherwise 0.",
             () => _keeper.Failure is null ? 0 : 1);
-        registry.AddSampledCounter("etcd_pki_renewals_total", "Certificates that this member has issued to itself.", () => _keeper.Renewals);
+        registry.AddSampledCounter(
+            "etcd_pki_renewals_total", "Certificates that this member has issued to itself.", () => _keeper.Renewals);
         registry.AddSampledGauge(
             "etcd_pki_ca_expiring", "1 from a year before the cluster's CAs expire, otherwise 0.", () => _keeper.CaWarning is null ? 0 : 1);
         registry.AddSampledGauge(
@@ -115,7 +116,8 @@ internal sealed class ManagedCertificates : ICallerRegistry, IManagedPeers, IAsy
     private void WarnDaily(Dictionary<string, long> warnedAt)
     {
         IReadOnlyList<string> warnings = Warnings();
-        foreach (string past in warnedAt.Keys.Where(old => !warnings.Contains(old) || _clock.GetElapsedTime(warnedAt[old]) >= s_repeat).ToArray())
+        string[] over = [.. warnedAt.Keys.Where(old => !warnings.Contains(old) || _clock.GetElapsedTime(warnedAt[old]) >= s_repeat)];
+        foreach (string past in over)
             warnedAt.Remove(past);
         foreach (string warning in warnings.Where(warning => warnedAt.TryAdd(warning, _clock.GetTimestamp())))
             _log.Warn("certificates need attention", ("problem", warning));

@@ -13,11 +13,11 @@ internal sealed class ManagedEndpoints(IManagedPeers peers)
 
     private const int MaxOfferBytes = 64 * 1024;
 
-    /// <returns>Null if the request may go on.</returns>
-    public Task? RejectRemoved(HttpContext http)
+    /// <param name="next">Serves the request of any other caller.</param>
+    public Task UnlessRemovedAsync(HttpContext http, Func<HttpContext, Task> next)
     {
         if (http.Connection.ClientCertificate is not { } certificate || peers.RemovedMemberOf(certificate) is not (not 0 and var removed))
-            return null;
+            return next(http);
         // Gone makes the caller exit for good. One that has a new id, after a restore, is about to renew its certificate.
         bool hasOtherId = Gatekeeper.TryReadId(http.Request.Headers[PeerHeaders.From].ToString(), out ulong sender) && sender != removed;
         http.Response.Headers.Connection = "close";

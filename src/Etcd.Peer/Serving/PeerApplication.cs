@@ -29,7 +29,7 @@ internal sealed class PeerApplication(
     {
         try
         {
-            await (Managed?.RejectRemoved(context) ?? RouteAsync(context));
+            await (Managed is null ? RouteAsync(context) : Managed.UnlessRemovedAsync(context, RouteAsync));
         }
         catch (OperationCanceledException)
         {

@@ -20,6 +20,16 @@ internal sealed class Cures
         _profiles = home is not null && File.Exists(Path.Combine(home, "config.json")) ? Path.Combine(home, "config.json") : "config.json";
     }
 
+    /// <summary>Null unless a managed cluster has issued the certificate.</summary>
+    public static string? ManagedRenewal(X509Certificate2 certificate, bool expired) => SubjectName.FromDer(certificate.SubjectName) switch
+    {
+        { OrganizationalUnit: [var unit] } when unit.StartsWith(ClusterCertificates.MemberUnit, StringComparison.Ordinal) =>
+            "its member renews it while it runs; if it runs, see why it cannot: etcdctl doctor",
+        { OrganizationalUnit: [var unit] } subject when unit.StartsWith(ClusterCertificates.ClientUnit, StringComparison.Ordinal) =>
+            expired ? $"as root: etcdctl client add {ShellWord.Quote(subject.CommonName)}" : "with its settings: etcdctl client renew",
+        _ => null,
+    };
+
     /// <summary>Issues a certificate again for the same key, with other names or another usage.</summary>
     public string Reissue(string path, X509Certificate2 certificate, EtcdRole role, IEnumerable<string> moreHosts)
     {

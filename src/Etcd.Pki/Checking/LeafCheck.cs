@@ -48,7 +48,11 @@ internal sealed class LeafCheck(IReadOnlyList<X509Certificate2> authorities, IRe
     {
         DateTime start = certificate.NotBefore.ToUniversalTime();
         DateTime end = certificate.NotAfter.ToUniversalTime();
-        string mend = isAuthority ? "etcdctl pki rotate, or a new CA: cfssl gencert -renewca -ca CA -ca-key CA-KEY" : cures.Reissue(path, certificate, EtcdRole.Peer, []);
+        string? renewal = Cures.ManagedRenewal(certificate, expired: now.UtcDateTime > end);
+        string mend = isAuthority ? "etcdctl pki rotate, or a new CA: cfssl gencert -renewca -ca CA -ca-key CA-KEY"
+            : renewal ?? cures.Reissue(path, certificate, EtcdRole.Peer, []);
+        // A managed cluster's certificates may live for less than a month.
+        TimeSpan soon = renewal is null ? s_soon : (end - start - ClusterCertificates.Backdate) * (1 - ClusterCertificates.OverdueShare);
         if (now.UtcDateTime < start)
         {
             yield return new Finding(
@@ -66,7 +70,7 @@ internal sealed class LeafCheck(IReadOnlyList<X509Certificate2> authorities, IRe
             yield return new Finding(
                 FindingLevel.Error, path, $"expired on {end:yyyy-MM-dd HH:mm:ss} UTC, {Days(now.UtcDateTime - end)} ago; every handshake with it fails{(isAuthority ? ", and so does everything that it signed" : "")}", mend);
         }
-        else if (end - now.UtcDateTime < s_soon)
+        else if (end - now.UtcDateTime < soon)
         {
             yield return new Finding(FindingLevel.Warning, path, $"expires on {end:yyyy-MM-dd}, in {Days(end - now.UtcDateTime)}", mend);
         }

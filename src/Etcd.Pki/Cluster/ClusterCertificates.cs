@@ -10,6 +10,14 @@ namespace Etcd.Pki.Cluster;
 /// <summary>Signs certificates with the profiles of a cluster, for a caller that decides on names and dates itself. All are PEM.</summary>
 internal static class ClusterCertificates
 {
+    /// <summary>How the organizational unit of a managed cluster's certificate begins.</summary>
+    public const string MemberUnit = "member:", ClientUnit = "client:";
+
+    /// <summary>Of such a certificate's life. One that is renewed at any time before 80 % is never reported.</summary>
+    public const double OverdueShare = 0.85;
+
+    public static readonly TimeSpan Backdate = TimeSpan.FromHours(1);
+
     public static string Sign(Leaf leaf, X509Certificate2 ca, PrivateKey caKey, DateTimeOffset notBefore, DateTimeOffset notAfter)
     {
         var (keyUsage, extendedOids, _) = UsageNames.Translate(ClusterProfiles.UsagesOf(leaf.Role));

@@ -69,7 +69,7 @@ internal sealed class AddCommand(Invocation invocation, EtcdClient client, strin
     {
         IReadOnlyList<string>? roles = await _accounts.RolesOfAsync(name);
         ClientRole? existing = ClientRole.Of(name, roles ?? []);
-        if (roles is null && Prefixes.Count + Roles.Count == 0)
+        if (existing is null && Prefixes.Count + Roles.Count == 0)
             throw Invocation.BadArguments($"a new client needs permissions: etcdctl client add {name} --prefix /{name}/");
         ClientRole role = existing ?? await _accounts.CreateAsync(name, hasUser: roles is not null);
         DateTimeOffset end;

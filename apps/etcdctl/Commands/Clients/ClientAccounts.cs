@@ -20,7 +20,8 @@ internal sealed class ClientAccounts(AuthClient auth, CancellationToken cancella
     {
         IReadOnlyList<string> roles = (await auth.UserGetAsync(name, cancellationToken)).Roles;
         return ClientRole.Of(name, roles) is not { } own ? null
-            : new ClientAccount(own, (await auth.RoleGetAsync(own.Name, cancellationToken)).Perm, [.. roles.Where(role => role != own.Name)]);
+            : new ClientAccount(own, (await auth.RoleGetAsync(own.Name, cancellationToken)).Perm,
+                [.. roles.Where(role => role != own.Name)]);
     }
 
     public async Task<IReadOnlyList<ClientAccount>> ListAsync()

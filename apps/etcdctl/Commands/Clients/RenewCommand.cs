@@ -29,7 +29,8 @@ internal static class RenewCommand
             """,
         Run = static async invocation =>
             invocation.Terminal.Out.Write($"Renewed: valid until {await RenewAsync(invocation, ClientSettings.From(invocation)):u}\n"),
-        CheckArguments = static arguments => arguments.Count == 0 ? null : "client renew accepts no arguments: it renews the file of --cert",
+        CheckArguments = static arguments =>
+            arguments.Count == 0 ? null : "client renew accepts no arguments: it renews the file of --cert",
     };
 
     /// <summary>Null without <c>--cert</c>.</summary>
@@ -58,13 +59,13 @@ internal static class RenewCommand
 
     private static void CheckNotExpired(X509Certificate2 own, string folder)
     {
-        if (TimeProvider.System.GetUtcNow() <= own.NotAfter)
+        if (TimeProvider.System.GetUtcNow() <= own.End())
             return;
         Holder holder = Holder.Of(own);
         string fix = holder.MemberId != 0
             ? $"start member {holder.MemberId:x}, which renews it"
             : $"as root, run: etcdctl client add {ShellWord.Quote(holder.Name)} --out {ShellWord.Quote(folder)}";
-        throw new ExitException(ExitCode.Error, $"the certificate expired at {own.NotAfter.ToUniversalTime():u} and cannot be renewed; {fix}");
+        throw new ExitException(ExitCode.Error, $"the certificate expired at {own.End():u} and cannot be renewed; {fix}");
     }
 
     /// <summary>A member that has only seen the old certificate would report this client as overdue.</summary>

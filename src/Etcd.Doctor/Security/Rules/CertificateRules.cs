@@ -98,8 +98,16 @@ internal static class CertificateRules
         return fix with { Advice = fix.Advice + "; no client may have one of these names, and a new member's must be added" };
     }
 
+    private static Observation RenewsInTime(Inspection cluster, MemberFacts member) =>
+        member.CannotRenew ? Failed("it cannot renew its certificates", new Fix("its log has the cause", Checks.RenewalCheck.ReadFailure))
+        : member.Metrics.Sum("etcd_pki_ca_expiring") > 0
+            ? Failed("its CAs expire within a year", new Fix("replace them", cluster.Cures.Anywhere("pki", "rotate")))
+        : Passed("it renews its certificates by itself, and its CAs last for more than a year");
+
     private static IReadOnlyList<Observation> NothingExpires(Inspection cluster) => cluster.Each(member =>
     {
+        if (member.Member.RenewsCertificates)
+            return RenewsInTime(cluster, member.Member);
         (string Subject, DateTimeOffset NotAfter)[] known = member.Report is { } report
             ? [.. new[] { report.Client, report.Peer }.SelectMany(static tls => tls.Certificates.Concat(tls.Authorities))
                 .Select(static one => (one.Subject, DateTimeOffset.FromUnixTimeSeconds(Math.Clamp(one.NotAfter, 0, 253_402_300_799))))]

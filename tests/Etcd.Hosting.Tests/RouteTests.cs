@@ -71,6 +71,9 @@ public sealed partial class RouteTests : IDisposable
         new("POST", "/raft/snapshot", Right.PeerCertificate, Listeners.Peer),
         new("GET", "/raft/stream/message/1", Right.PeerCertificate, Listeners.Peer),
 
+        // Only with --ca-dir; ManagedClusterTests of Etcdctl.Tests has its callers.
+        new("POST", "/authority", Right.PeerCertificate, Listeners.ManagedPeer),
+
         // What the proxies and the discovery service serve themselves. They have no users; members check what they pass on.
         new("GET", "/proxy/metrics", Right.Nothing, Listeners.OtherProgram),
         new("GET", "/proxy/health", Right.Nothing, Listeners.OtherProgram),
@@ -99,6 +102,7 @@ public sealed partial class RouteTests : IDisposable
         Metrics = 2,
         Peer = 4,
         OtherProgram = 8,
+        ManagedPeer = 16,
     }
 
     [Fact]

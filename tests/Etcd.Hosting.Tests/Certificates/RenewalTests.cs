@@ -1,0 +1,210 @@
+using System.Security.Cryptography.X509Certificates;
+using Etcd.Enrollment.Authority;
+using Etcd.Enrollment.Renewing;
+using Etcd.Enrollment.Rotating;
+using Etcd.Foundation.Logging;
+using Etcd.Pki.Cluster;
+using Etcd.Pki.Errors;
+using Etcd.Pki.Names;
+using Etcd.TestKit;
+
+namespace Etcd.Hosting.Tests.Certificates;
+
+/// <summary>A member's files under a clock that the test sets.</summary>
+public sealed class RenewalTests : IDisposable
+{
+    private const ulong Id = 0xabc;
+
+    private static readonly TimeSpan s_life = TimeSpan.FromDays(90);
+
+    private readonly TempDirectory _folder = new();
+    private readonly SetClock _clock = new();
+    private readonly MemberCertificates _files;
+    private readonly CertificateKeeper _keeper;
+
+    public RenewalTests()
+    {
+        var authority = ClusterAuthority.Create(_clock);
+        AuthorityFolder.Write(CaFolder, authority);
+        _files = MemberCertificates.InLayout(new ClusterLayout(_folder.Path), "a", ["10.0.0.1", "a.example"], ["10.0.0.1"]);
+        _files.Ensure(new CertificateIssuer(authority, s_life, _clock), Id);
+        _keeper = NewKeeper();
+    }
+
+    private string CaFolder => _folder.Combine("ca");
+
+    public void Dispose() => _folder.Dispose();
+
+    [Fact]
+    public void Certificates_AreRenewedBetweenHalfAndFourFifthsOfTheirLife_ForTheSameKeysAndNames()
+    {
+        string[] keys = [.. _files.Pairs.Select(static pair => File.ReadAllText(pair.KeyFile))];
+        DateTimeOffset start = _clock.Now;
+        CheckAt(start + s_life * 0.499);
+        Assert.Equal(0, _keeper.Renewals);
+
+        CheckAt(start + s_life * 0.801);
+
+        Assert.Equal(3, _keeper.Renewals);
+        AssertAllAreNew();
+        Assert.Equal(keys, _files.Pairs.Select(static pair => File.ReadAllText(pair.KeyFile)));
+        Assert.Equal(["10.0.0.1", "a.example"], AlternativeNames.Of(_files.Server.ReadCertificate()!).ToHosts());
+        Assert.Equal(Holder.Operator(Id), Holder.Of(_files.Pairs[^1].ReadCertificate()!));
+    }
+
+    [Fact]
+    public void Start_LongAfterExpiry_RenewsAllBeforeTheIdIsKnown()
+    {
+        _clock.Now += s_life * 5;
+        NewKeeper().Check();
+        AssertAllAreNew();
+        Assert.Equal(Holder.Member("a", Id), Holder.Of(_files.Peer.ReadCertificate()!));
+    }
+
+    [Fact]
+    public void Clock_ThatWasAhead_LeavesNoCertificateFromTheFuture()
+    {
+        DateTimeOffset right = _clock.Now.AddDays(1);
+        CheckAt(right.AddYears(2));
+        CheckAt(right);
+        AssertAllAreNew();
+    }
+
+    [Theory]
+    [InlineData(-40)]
+    [InlineData(40)]
+    public void Clock_OutsideTheLifeOfTheCa_ReplacesNothingAndIsReported(int years)
+    {
+        DateTimeOffset right = _clock.Now;
+        CheckAt(right.AddYears(years));
+        Assert.Contains("timedatectl", _keeper.Failure, StringComparison.Ordinal);
+        CheckAt(right);
+        Assert.Equal((0, null), (_keeper.Renewals, _keeper.Failure));
+    }
+
+    [Fact]
+    public void Id_ThatHasChanged_GoesIntoEveryCertificate()
+    {
+        _keeper.Check(memberId: 7);
+        Assert.All(_files.Pairs, static pair => Assert.Equal(7UL, Holder.Of(pair.ReadCertificate()!).MemberId));
+    }
+
+    [Fact]
+    public void File_ThatCannotBeWritten_IsReportedUntilItCanAndDelaysNoOther()
+    {
+        File.Delete(_files.Server.CertificateFile);
+        Directory.CreateDirectory(_files.Server.CertificateFile);
+        CheckAt(_clock.Now + s_life);
+        Assert.Contains(_files.Server.CertificateFile, _keeper.Failure, StringComparison.Ordinal);
+        Assert.Equal(2, _keeper.Renewals);
+
+        Directory.Delete(_files.Server.CertificateFile);
+        _keeper.Check();
+
+        Assert.Null(_keeper.Failure);
+        AssertAllAreNew();
+    }
+
+    [Fact]
+    public void RootsKey_TakenOffTheMachine_IsNotMadeAgain()
+    {
+        Directory.Delete(_files.OperatorFolder!, recursive: true);
+        CheckAt(_clock.Now + s_life);
+        Assert.Equal((null, false), (_keeper.Failure, Directory.Exists(_files.OperatorFolder)));
+    }
+
+    [Fact]
+    public void Cas_OfAnotherCluster_ReplaceNothing()
+    {
+        string trusted = File.ReadAllText(_files.TrustFile);
+        AuthorityFolder.Write(CaFolder, ClusterAuthority.Create(_clock));
+        _keeper.Check();
+        Assert.Contains("another cluster", _keeper.Failure, StringComparison.Ordinal);
+        Assert.Equal((0, trusted), (_keeper.Renewals, File.ReadAllText(_files.TrustFile)));
+    }
+
+    [Fact]
+    public void Cas_AYearBeforeTheirEnd_CauseAWarning()
+    {
+        CheckAt(_clock.Now.AddYears(8));
+        Assert.Null(_keeper.CaWarning);
+        CheckAt(_clock.Now.AddYears(1));
+        Assert.EndsWith("etcdctl pki rotate", _keeper.CaWarning, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Rotation_MembersOneStepApart_TrustEachOthersCertificates()
+    {
+        ClusterAuthority earlier = AuthorityFolder.Read(CaFolder);
+        string oldKey = earlier.Current.Client.KeyPem;
+        for (int step = 1; step <= Rotation.Done; step++)
+        {
+            ClusterAuthority later = _keeper.Change(stored => Positions.Advance(stored, _clock)).Authority!;
+            Assert.Equal(later, AuthorityFolder.Read(CaFolder));
+            Assert.True(Positions.Of(later).IsAfter(Positions.Of(earlier)));
+            Assert.All(_files.Pairs, pair =>
+            {
+                Assert.True(later.SignerOf(pair.Role).HasIssued(pair.ReadCertificate()!));
+                Assert.Contains(later.SignerOf(pair.Role).CertificatePem, earlier.MemberBundle, StringComparison.Ordinal);
+                Assert.Contains(earlier.SignerOf(pair.Role).CertificatePem, File.ReadAllText(_files.TrustFile), StringComparison.Ordinal);
+            });
+            earlier = later;
+        }
+        Assert.Equal((2, RotationStep.None), (earlier.Current.Generation, earlier.Step));
+        Assert.DoesNotContain(Directory.GetFiles(CaFolder), file => File.ReadAllText(file).Contains(oldKey, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void Rotations_ThatBeganAtOnce_HaveOneWinner_UnlessTheOtherIsFurther()
+    {
+        ClusterAuthority start = AuthorityFolder.Read(CaFolder);
+        ClusterAuthority one = Positions.Advance(start, _clock), other = Positions.Advance(start, _clock);
+        Assert.NotEqual(Positions.Of(one).IsAfter(Positions.Of(other)), Positions.Of(other).IsAfter(Positions.Of(one)));
+        Assert.True(Positions.Of(Positions.Advance(one, _clock)).IsAfter(Positions.Of(other)));
+        Assert.True(Positions.Of(Positions.Advance(other, _clock)).IsAfter(Positions.Of(one)));
+    }
+
+    [Fact]
+    public void LastStep_InterruptedBetweenTwoFiles_IsFinishedByTheNextStart()
+    {
+        for (int step = 1; step < Rotation.Done; step++)
+            _keeper.Change(stored => Positions.Advance(stored, _clock));
+        ClusterAuthority last = Positions.Advance(_keeper.Authority!, _clock);
+        File.WriteAllText(Path.Combine(CaFolder, "rotation.pem"), last.ToText());
+        File.WriteAllText(Path.Combine(CaFolder, "ca-key.pem"), last.Current.Client.KeyPem);
+
+        NewKeeper().Check();
+
+        Assert.False(File.Exists(Path.Combine(CaFolder, "rotation.pem")));
+        Assert.Equal(last, AuthorityFolder.Read(CaFolder));
+        Assert.Equal(last.PeerBundle, File.ReadAllText(_files.PeerTrustFile));
+    }
+
+    [Fact]
+    public void Format_Version1_IsReadAndWrittenAsItWas()
+    {
+        string text = File.ReadAllText(Path.Combine(Golden.Root, "rotation-v1.pem"));
+        var authority = ClusterAuthority.Parse(text);
+        Assert.Equal((RotationStep.Callers, 1, 2), (authority.Step, authority.Current.Generation, authority.Next!.Generation));
+        Assert.Equal(text, authority.ToText());
+        Assert.Throws<PkiException>(() => ClusterAuthority.Parse(text[..^200]));
+        PkiException later =
+            Assert.Throws<PkiException>(() => ClusterAuthority.Parse(text.Replace(" 1 ", " 2 ", StringComparison.Ordinal)));
+        Assert.Contains("version 2", later.Message, StringComparison.Ordinal);
+    }
+
+    private CertificateKeeper NewKeeper() => new(CaFolder, _files, s_life, _clock, Logger.None);
+
+    private void CheckAt(DateTimeOffset time)
+    {
+        _clock.Now = time;
+        _keeper.Check();
+    }
+
+    private void AssertAllAreNew() => Assert.All(_files.Pairs, pair =>
+    {
+        using X509Certificate2 certificate = pair.ReadCertificate()!;
+        Assert.Equal(_clock.Now.AddHours(-1), certificate.Start(), TimeSpan.FromSeconds(1));
+        Assert.Equal(_clock.Now + s_life, certificate.End(), TimeSpan.FromSeconds(1));
+    });
+}

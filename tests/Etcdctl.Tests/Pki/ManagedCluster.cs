@@ -1,0 +1,139 @@
+using System.Diagnostics;
+using System.Net.Security;
+using System.Security.Cryptography.X509Certificates;
+using Etcd.TestKit;
+
+namespace Etcdctl.Tests.Pki;
+
+/// <summary>Members with <c>--ca-dir</c> on 127.0.0.1 and up, each with its own copy of the CAs, and authentication on.</summary>
+internal sealed class ManagedCluster(params string[] names) : IDisposable
+{
+    private readonly TempDirectory _folder = new();
+    private readonly Dictionary<string, Process> _members = new(StringComparer.Ordinal);
+    private readonly int _clientPort = Ports.Next(), _peerPort = Ports.Next();
+
+    public string P(string path) => _folder.Combine(path);
+
+    public string ClientUrl(string member) => $"https://{AddressOf(member)}:{_clientPort}";
+
+    public string PeerUrl(string member) => $"https://{AddressOf(member)}:{_peerPort}";
+
+    public async Task StartAsync()
+    {
+        ToolResult up = await Tool.RunAsync(
+            "pki", "up", "--members", string.Join(',', names.Select(name => $"{name}={AddressOf(name)}")), "--out", _folder.Path,
+            "--in-place",
+            $"--client-port={_clientPort}", $"--peer-port={_peerPort}");
+        Assert.True(up.Code == 0, up.Error);
+        foreach (string name in names)
+        {
+            Copy("ca", $"{name}/ca");
+            Copy("client", $"{name}/client");
+            Launch(name);
+        }
+        foreach (string name in names)
+            await WaitUntilServingAsync(name);
+        await MustAsync(Root(names[0]), "user", "add", "root", "--no-password");
+        await MustAsync(Root(names[0]), "user", "grant-role", "root", "root");
+        await MustAsync(Root(names[0]), "auth", "enable");
+    }
+
+    public void Launch(string name, bool isManaged = true)
+    {
+        string settings = $"{File.ReadAllText(P($"{name}/etcd.yaml"))}unsafe-no-fsync: true\nlog-outputs: ['{P($"{name}.log")}']\n"
+            + $"audit-log-path: '{P($"{name}.audit")}'\n{(isManaged ? $"ca-dir: '{P($"{name}/ca")}'\n" : "")}";
+        File.WriteAllText(P($"{name}.yaml"), settings);
+        File.WriteAllText(P($"{name}.log"), "");
+        _members[name] = Process.Start(OurProgram.Path("etcd"), ["--config-file", P($"{name}.yaml")]);
+    }
+
+    public Task WaitUntilServingAsync(string name) => UntilAsync($"{name}.log", "ready to serve client requests");
+
+    /// <summary>Waits until a file of the cluster has that text.</summary>
+    public async Task UntilAsync(string file, string text)
+    {
+        for (var waited = Stopwatch.StartNew(); !Read(file).Contains(text, StringComparison.Ordinal);)
+        {
+            Assert.True(waited.Elapsed < TimeSpan.FromMinutes(2), $"no \"{text}\" in {Read(file)}");
+            await Task.Delay(20, TestContext.Current.CancellationToken);
+        }
+    }
+
+    public string Read(string file)
+    {
+        using var reader = new StreamReader(new FileStream(P(file), FileMode.Open, FileAccess.Read, FileShare.ReadWrite));
+        return reader.ReadToEnd();
+    }
+
+    /// <summary>Gracefully, so that a leader hands over first.</summary>
+    public async Task StopAsync(string name)
+    {
+        _members.Remove(name, out Process? member);
+        RealTool.Run("/bin/kill", ["-TERM", $"{member!.Id}"]).Succeeded();
+        await member.WaitForExitAsync(TestContext.Current.CancellationToken);
+        member.Dispose();
+    }
+
+    /// <summary>The settings of root on a member's machine.</summary>
+    public ToolInput Root(string member) => As($"{member}/client", member);
+
+    /// <summary>The settings of the client whose files are in that folder.</summary>
+    public ToolInput As(string folder, string member) => new()
+    {
+        Environment = new Dictionary<string, string>(StringComparer.Ordinal)
+        {
+            ["ETCDCTL_ENDPOINTS"] = ClientUrl(member),
+            ["ETCDCTL_CACERT"] = P($"{folder}/ca.pem"),
+            ["ETCDCTL_CERT"] = P($"{folder}/client.pem"),
+            ["ETCDCTL_KEY"] = P($"{folder}/client-key.pem"),
+            ["ETCDCTL_COMMAND_TIMEOUT"] = "60s",
+            ["ETCDCTL_DIAL_TIMEOUT"] = "60s",
+        },
+    };
+
+    /// <summary>Shows that pair, and takes any server.</summary>
+    public HttpClient Http(string pair) => new(new SocketsHttpHandler
+    {
+        UseProxy = false,
+        PooledConnectionIdleTimeout = Timeout.InfiniteTimeSpan,
+        SslOptions = new SslClientAuthenticationOptions
+        {
+            ClientCertificates = [X509Certificate2.CreateFromPemFile(P($"{pair}.pem"), P($"{pair}-key.pem"))],
+            RemoteCertificateValidationCallback = static (_, certificate, _, _) => certificate is not null,
+        },
+    });
+
+    public void Copy(string from, string to)
+    {
+        Directory.CreateDirectory(P(to));
+        foreach (string file in Directory.GetFiles(P(from)))
+            File.Copy(file, Path.Combine(P(to), Path.GetFileName(file)));
+    }
+
+    /// <returns>Its output.</returns>
+    public static async Task<string> MustAsync(ToolInput settings, params string[] command)
+    {
+        ToolResult result = await Tool.RunAsync(settings, command);
+        Assert.True(result.Code == 0, result.ToString());
+        return result.Output;
+    }
+
+    public static async Task MustFailAsync(ToolInput settings, string text, params string[] command)
+    {
+        ToolResult result = await Tool.RunAsync(settings, command);
+        Assert.True(result.Code != 0 && (result.Output + result.Complaint).Contains(text, StringComparison.Ordinal), result.ToString());
+    }
+
+    public void Dispose()
+    {
+        foreach (Process member in _members.Values)
+        {
+            member.Kill();
+            member.WaitForExit();
+            member.Dispose();
+        }
+        _folder.Dispose();
+    }
+
+    private string AddressOf(string member) => $"127.0.0.{Array.IndexOf(names, member) + 1}";
+}

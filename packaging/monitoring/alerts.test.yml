@@ -186,7 +186,7 @@ tests:
             exp_annotations: {summary: 'etcd member b cannot write its audit log, or has lost lines'}
       - {alertname: EtcdAuditLogIncomplete, eval_time: 60m}
 
-  - name: short-lived certificates are no cause for an alert while they are renewed
+  - name: short-lived certificates do not cause an alert while they are renewed
     interval: 1m
     input_series:
       - {series: 'etcd_tls_certificate_not_after_seconds{job="etcd", instance="a", subject="CN=a"}', values: 120+60x30}

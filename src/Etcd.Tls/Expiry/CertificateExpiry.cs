@@ -32,7 +32,7 @@ public sealed class CertificateExpiry
             "etcd_tls_certificate_not_after_seconds", "Unix time at which a certificate in use ends.", "side", "kind", "subject", "serial");
     }
 
-    /// <summary>The member renews its certificates, and reports by itself when that fails. An end that is near is no cause for a warning
+    /// <summary>The member renews its certificates, and reports by itself when that fails. An end that is near does not cause a warning
     /// then, and most certificates that callers have shown were replaced long ago.</summary>
     public bool IsManaged { get; init; }
 

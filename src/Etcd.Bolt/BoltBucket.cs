@@ -8,11 +8,13 @@ public readonly struct BoltBucket
 {
     private readonly BoltReadTransaction _transaction;
     private readonly BucketValue _value;
+    private readonly bool _isWriteOnce;
 
-    internal BoltBucket(BoltReadTransaction transaction, BucketValue value)
+    internal BoltBucket(BoltReadTransaction transaction, BucketValue value, bool isWriteOnce = false)
     {
         _transaction = transaction;
         _value = value;
+        _isWriteOnce = isWriteOnce;
     }
 
     internal BucketValue Value => _value;
@@ -55,10 +57,18 @@ public readonly struct BoltBucket
 
     public BoltCursor Cursor() => new(_transaction, _value);
 
-    private bool TryFind(DatabaseView view, ReadOnlySpan<byte> key, out Element element)
+    /// <summary>The same bucket, for a caller who knows that none of its keys has ever had another value. A look-up then verifies the
+    /// record that it finds and not the pages on the way: wherever a damaged page leads, that key has the right value there.</summary>
+    public BoltBucket AsWriteOnce() => new(_transaction, _value, isWriteOnce: !_value.IsInline);
+
+    private bool TryFind(DatabaseView view, ReadOnlySpan<byte> key, out Element element) =>
+        (_isWriteOnce && view.HasChecksums && TryFind(view, key, verifiesPages: false, out element))
+        || TryFind(view, key, verifiesPages: true, out element);
+
+    private bool TryFind(DatabaseView view, ReadOnlySpan<byte> key, bool verifiesPages, out Element element)
     {
         var search = new SearchKey(key);
-        TreePage page = _value.RootPage(view);
+        TreePage page = verifiesPages ? _value.RootPage(view) : view.UnverifiedPage(_value.Root);
         KeyBounds bounds = default;
         for (int depth = 0; !page.IsLeaf; depth++)
         {
@@ -66,10 +76,10 @@ public readonly struct BoltBucket
                 throw page.Corrupt($"tree is deeper than {PageFormat.MaxDepth} pages: it has a cycle");
             int child = page.FindChild(search, bounds);
             bounds = page.BoundsOf(child);
-            page = view.Page(page[child].Child);
+            page = verifiesPages ? view.Page(page[child].Child) : view.UnverifiedPage(page[child].Child);
         }
         int index = page.Find(search, bounds, out bool isFound);
-        element = isFound ? page[index] : default;
+        element = !isFound ? default : verifiesPages ? page[index] : page.Verified(index);
         return isFound;
     }
 }

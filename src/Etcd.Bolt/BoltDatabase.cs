@@ -1,4 +1,5 @@
 using Etcd.Bolt.Audit;
+using Etcd.Bolt.Checksums;
 using Etcd.Bolt.Pages;
 using Etcd.Foundation.FailPoints;
 using Etcd.Foundation.Files;
@@ -14,6 +15,7 @@ public sealed class BoltDatabase : IDisposable
     private readonly BoltOptions _options;
     private readonly Views _views;
     private readonly DatabaseWriter? _writer;
+    private readonly ChecksumFile? _checksums;
     private int _isClosed;
 
     private BoltDatabase(IFileSystem files, DatabaseFile file, BoltOptions options)
@@ -21,11 +23,14 @@ public sealed class BoltDatabase : IDisposable
         _files = files;
         _file = file;
         _options = options;
-        var view = new DatabaseView(file.Map(file.Meta.SizeBytes), file.Meta, file.Path);
+        _checksums = options.ChecksumPath is { } path ? new ChecksumFile(files, path) : null;
+        Checksums = _checksums is null ? null : new BoltChecksums(this, file.File, _checksums);
+        var view = new DatabaseView(file.Map(file.Meta.SizeBytes), file.Meta, file.Path, _checksums?.Sums, options.Damaged);
         _views = new Views(view);
         try
         {
-            _writer = options.ReadOnly ? null : new DatabaseWriter(file, _views, options);
+            _checksums?.Load(view.Mapping, file.Meta);
+            _writer = options.ReadOnly ? null : new DatabaseWriter(file, _views, _checksums, options);
         }
         catch
         {
@@ -59,6 +64,9 @@ public sealed class BoltDatabase : IDisposable
     }
 
     public string Path => _file.Path;
+
+    /// <summary>Null without <see cref="BoltOptions.ChecksumPath"/>.</summary>
+    public BoltChecksums? Checksums { get; }
 
     public int PageSizeBytes => _file.Meta.PageSizeBytes;
 
@@ -164,10 +172,11 @@ public sealed class BoltDatabase : IDisposable
             return;
         _writer?.Dispose();
         _views.Close();
+        _checksums?.Dispose();
         _file.Dispose();
     }
 
-    private DatabaseWriter Writer => _writer ?? throw new BoltException(BoltError.DatabaseReadOnly);
+    internal DatabaseWriter Writer => _writer ?? throw new BoltException(BoltError.DatabaseReadOnly);
 
     private BoltDatabase OpenCopy(string path, bool noSync, CancellationToken cancellation)
     {

@@ -25,6 +25,13 @@ public sealed class BoltOptions
     /// <summary>Called after every refused attempt (every 50 ms) with the time waited so far.</summary>
     public Action<TimeSpan>? WaitingForLock { get; init; }
 
+    /// <summary>A file in which checksums of the database are kept; null for none. With them, nothing is read or rewritten without being
+    /// verified. Programs that do not know the file can still use the database.</summary>
+    public string? ChecksumPath { get; init; }
+
+    /// <summary>Told of damage on the thread that finds it, before the exception is thrown.</summary>
+    public Action<Foundation.CorruptException>? Damaged { get; init; }
+
     internal void Validate()
     {
         bool isPageSizeAllowed = PageSizeBytes == 0

@@ -83,8 +83,9 @@ public sealed class BoltReadTransaction : IDisposable
         int pageSize = view.Meta.PageSizeBytes;
         byte[] pages = new byte[MetaPages * pageSize];
         // Compat: page 0 gets the id whatever its parity, and page 1 the one before, over the same tree (bbolt, Tx.WriteTo).
-        view.Meta.Write(pages.AsSpan(0, pageSize), slot: 0);
-        (view.Meta with { TransactionId = view.Meta.TransactionId - 1 }).Write(pages.AsSpan(pageSize), slot: 1);
+        Format.Meta meta = view.Meta with { Tag = 0 }; // The checksums are not copied.
+        meta.Write(pages.AsSpan(0, pageSize), slot: 0);
+        (meta with { TransactionId = meta.TransactionId - 1 }).Write(pages.AsSpan(pageSize), slot: 1);
         return pages;
     }
 }

@@ -26,6 +26,7 @@ public sealed class BoltSnapshot : IDisposable
 
     /// <summary>Copies the next bytes.</summary>
     /// <returns>Bytes copied; less than the buffer only at the end.</returns>
+    /// <exception cref="CorruptException">The database has checksums, and a page does not match them.</exception>
     public int Read(Span<byte> buffer)
     {
         long start = _position, end = start + Transaction.ReadCopy(start, buffer);
@@ -58,7 +59,7 @@ public sealed class BoltSnapshot : IDisposable
             TreePage page = view.Page(id);
             return (page.Overflow + 1L, page.UsedBytes);
         }
-        catch (CorruptException)
+        catch (CorruptException) when (!view.HasChecksums)
         {
             return (1, _pageSizeBytes); // Copied as it is: a backup of a damaged file is better than none.
         }

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Etcd.Bolt.Checksums;
 using Etcd.Bolt.Format;
 using Etcd.Bolt.Pages;
 using Etcd.Bolt.Tree;
@@ -8,8 +9,8 @@ namespace Etcd.Bolt;
 
 /// <summary>The side of an open database that changes the file: hands out the one write transaction and commits it.</summary>
 /// <remarks>
-/// Order of a commit: merge, split and place pages; make the file long enough; write data pages; sync; write the meta page;
-/// sync. Up to the first sync nothing that the old meta page refers to has been touched, so a failure leaves the old state
+/// Order of a commit: merge, split and place pages; make the file long enough; write data pages; sync; write and sync their
+/// checksums; write the meta page; sync. Up to the first sync nothing that the old meta page refers to has been touched, so a failure leaves the old state
 /// and the database goes on. From then on a failure leaves the disk in a state that only a reopen can tell: the database
 /// refuses further writes.
 /// </remarks>
@@ -18,6 +19,7 @@ internal sealed unsafe class DatabaseWriter : IDisposable
     private readonly DatabaseFile _file;
     private readonly Views _views;
     private readonly BoltOptions _options;
+    private readonly ChecksumFile? _checksums;
     private readonly Freelist _freelist;
     private readonly PageWriter _pageWriter;
     private readonly SemaphoreSlim _turn = new(1, 1);
@@ -29,13 +31,14 @@ internal sealed unsafe class DatabaseWriter : IDisposable
     private long _pendingPages;
     private long _pinnedPages;
 
-    public DatabaseWriter(DatabaseFile file, Views views, BoltOptions options)
+    public DatabaseWriter(DatabaseFile file, Views views, ChecksumFile? checksums, BoltOptions options)
     {
+        _checksums = checksums;
         _file = file;
         _views = views;
         _options = options;
         _freelist = FreePages.Load(views.Current);
-        _pageWriter = new PageWriter(file.File, file.Meta.PageSizeBytes);
+        _pageWriter = new PageWriter(file.File, file.Meta.PageSizeBytes, checksums);
         Plan = new PagePlan(_freelist);
         NoteCounts();
     }
@@ -76,7 +79,7 @@ internal sealed unsafe class DatabaseWriter : IDisposable
     /// <summary>Commits what was done since <see cref="Begin"/>; the turn is over whatever happens.</summary>
     public BoltCommitTimes Commit(BoltWriteBucket root)
     {
-        DatabaseView? next = null;
+        MappedFile? map = null;
         try
         {
             long start = Stopwatch.GetTimestamp();
@@ -97,13 +100,15 @@ internal sealed unsafe class DatabaseWriter : IDisposable
                 HighWater = Plan.HighWater,
                 TransactionId = Plan.TransactionId,
             };
-            next = new DatabaseView(MapFor(meta), meta, _file.Path);
-            _file.Grow(meta.HighWater, next.Mapping.Length); // Durable with the pages: their sync covers the length.
+            map = MapFor(meta);
+            _file.Grow(meta.HighWater, map.Length); // Durable with the pages: their sync covers the length.
             long pages = Plan.PageCount;
             FailPoint.FailDisk("lackOfDiskSpace");
             _pageWriter.Write(Plan.Images());
             FailPoint.Reach("beforeSyncDataPages");
             TimeSpan syncPages = Sync();
+            meta = meta with { Tag = SaveChecksums() };
+            var next = new DatabaseView(map, meta, _file.Path, _checksums?.Sums, _options.Damaged);
             WriteMeta(meta);
             FailPoint.Reach("beforeSyncMetaPage");
             TimeSpan syncMeta = Sync();
@@ -112,7 +117,7 @@ internal sealed unsafe class DatabaseWriter : IDisposable
             _lastHighWater = Plan.Base.Meta.HighWater;
             Plan.Commit();
             _views.Publish(next);
-            next = null;
+            map = null;
             End();
             var times = new BoltCommitTimes(rebalance, spill, write, syncPages, syncMeta, pages);
             Leave();
@@ -120,7 +125,7 @@ internal sealed unsafe class DatabaseWriter : IDisposable
         }
         catch
         {
-            next?.Retire();
+            map?.Release();
             Rollback();
             throw;
         }
@@ -175,6 +180,16 @@ internal sealed unsafe class DatabaseWriter : IDisposable
         if (hasWritten)
             Sync();
         return offset < length ? offset : null;
+    });
+
+    /// <summary>Runs something that writes the right content over pages in use, between two write transactions, and syncs.</summary>
+    public T WriteInPlace<T>(Func<DatabaseView, T> write) => Between(view =>
+    {
+        if (_isPoisoned)
+            throw new BoltException(BoltError.DatabasePoisoned);
+        T result = write(view);
+        Sync();
+        return result;
     });
 
     /// <summary>Runs something between two write transactions.</summary>
@@ -253,6 +268,23 @@ internal sealed unsafe class DatabaseWriter : IDisposable
         MappedFile current = Plan.Base.Mapping;
         long needed = meta.SizeBytes + meta.PageSizeBytes;
         return needed <= current.Length ? current.Share() : _file.Map(Math.Max(needed, current.Length + 1));
+    }
+
+    /// <returns>The tag for the meta page.</returns>
+    private ulong SaveChecksums()
+    {
+        try
+        {
+            ulong tag = _checksums?.Write(before: Plan.Base.Meta.Tag) ?? 0;
+            if (!_options.NoSync)
+                _checksums?.Sync();
+            return tag;
+        }
+        catch
+        {
+            _isPoisoned = true; // The file may name a commit whose sums it lacks.
+            throw;
+        }
     }
 
     private void WriteMeta(Meta meta)

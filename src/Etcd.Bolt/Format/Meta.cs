@@ -4,11 +4,11 @@ namespace Etcd.Bolt.Format;
 
 /// <summary>One of the two meta pages: where a committed state begins.</summary>
 /// <remarks><code>
-///  0           16      20      24        28      32     40         48        56    64    72         80
-///  | page head | magic | vers. | page sz | flags | root | sequence | freelist | pgid | txid | checksum |
+///  0           16      20      24        28      32     40         48        56    64    72         80    88
+///  | page head | magic | vers. | page sz | flags | root | sequence | freelist | pgid | txid | checksum | tag |
 /// </code>
 /// Transaction N writes page N mod 2, so the state before it stays intact until this page is whole. The checksum is FNV-1a
-/// over bytes 16 to 71. All 80 bytes lie in one sector.</remarks>
+/// over bytes 16 to 71. All 88 bytes lie in one sector.</remarks>
 internal readonly record struct Meta(
     int PageSizeBytes,
     PageId Root,
@@ -17,11 +17,14 @@ internal readonly record struct Meta(
     ulong HighWater,
     ulong TransactionId)
 {
-    public const int Bytes = 80;
+    public const int Bytes = 88;
 
     private const uint Magic = 0xED0CDAED;
     private const uint Version = 2;
-    private const int BodyStart = PageFormat.HeaderBytes, ChecksumStart = 72;
+    private const int BodyStart = PageFormat.HeaderBytes, ChecksumStart = 72, TagStart = 80;
+
+    /// <summary>Ours: names the checksums that belong to this state; 0 if there are none. bbolt does not read it, and writes 0.</summary>
+    public ulong Tag { get; init; }
 
     /// <summary>Page that this state's meta is stored in.</summary>
     public int Slot => (int)(TransactionId % 2);
@@ -41,7 +44,10 @@ internal readonly record struct Meta(
             BinaryPrimitives.ReadUInt64LittleEndian(page[40..]),
             new PageId(BinaryPrimitives.ReadUInt64LittleEndian(page[48..])),
             BinaryPrimitives.ReadUInt64LittleEndian(page[56..]),
-            BinaryPrimitives.ReadUInt64LittleEndian(page[64..]));
+            BinaryPrimitives.ReadUInt64LittleEndian(page[64..]))
+        {
+            Tag = BinaryPrimitives.ReadUInt64LittleEndian(page[TagStart..]),
+        };
         if (BinaryPrimitives.ReadUInt32LittleEndian(page[16..]) != Magic)
             return "invalid database";
         if (BinaryPrimitives.ReadUInt32LittleEndian(page[20..]) != Version)
@@ -71,6 +77,7 @@ internal readonly record struct Meta(
         BinaryPrimitives.WriteUInt64LittleEndian(page[56..], HighWater);
         BinaryPrimitives.WriteUInt64LittleEndian(page[64..], TransactionId);
         BinaryPrimitives.WriteUInt64LittleEndian(page[ChecksumStart..], Checksum(page));
+        BinaryPrimitives.WriteUInt64LittleEndian(page[TagStart..], Tag);
     }
 
     /// <summary>What the checksum of a meta page must be.</summary>

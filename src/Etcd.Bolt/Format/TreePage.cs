@@ -125,6 +125,14 @@ internal readonly unsafe struct TreePage
         }
     }
 
+    /// <summary>Reads a leaf element, and verifies only the blocks that it lies in.</summary>
+    public Element Verified(int index)
+    {
+        Element element = this[index];
+        _view.VerifyRecord(ElementAt(index), element);
+        return element;
+    }
+
     /// <summary>Checks that keys ascend strictly.</summary>
     public void RequireOrder()
     {

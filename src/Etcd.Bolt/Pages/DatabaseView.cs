@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.Intrinsics.X86;
+using Etcd.Bolt.Checksums;
 using Etcd.Bolt.Format;
 using Etcd.Foundation;
 
@@ -17,13 +18,18 @@ internal sealed unsafe class DatabaseView
     private readonly byte* _base;
     private readonly int _pageSizeBytes;
     private readonly ulong _highWater;
+    private readonly BlockSums? _sums;
+    private readonly Action<CorruptException>? _damaged;
 
     // Number of readers; the sign bit is set once retired.
     private int _readers;
 
     /// <param name="mapping">One share of it, which the view gives up in the end.</param>
-    public DatabaseView(MappedFile mapping, Meta meta, string path)
+    /// <param name="sums">Null if the file has no checksums.</param>
+    /// <param name="damaged">Told of every fault that is found.</param>
+    public DatabaseView(MappedFile mapping, Meta meta, string path, BlockSums? sums = null, Action<CorruptException>? damaged = null)
     {
+        (_sums, _damaged) = (sums, damaged);
         Invariant.Holds(mapping.Length >= meta.SizeBytes, $"map of {mapping.Length} bytes is shorter than {meta.HighWater} pages");
         _mapping = mapping;
         _base = mapping.Pointer;
@@ -38,6 +44,8 @@ internal sealed unsafe class DatabaseView
     public string Path { get; }
 
     public MappedFile Mapping => _mapping;
+
+    public bool HasChecksums => _sums is not null;
 
     public int Readers => Volatile.Read(ref _readers) & ~Retired;
 
@@ -81,13 +89,43 @@ internal sealed unsafe class DatabaseView
             _mapping.Release();
     }
 
-    /// <summary>A branch or leaf page.</summary>
+    /// <summary>A branch or leaf page that matches its checksums.</summary>
     /// <exception cref="CorruptException">The id is out of bounds or the page is not what it should be.</exception>
     public TreePage Page(PageId id)
     {
         PageHeader header = Header(id, out byte* start);
+        long bytes = (header.Overflow + 1L) * _pageSizeBytes;
+        Verify(start, bytes);
+        return Checked(start, bytes, header);
+    }
+
+    /// <summary>As <see cref="Page"/>, without the checksums: it is safe to read, and may be wrong.</summary>
+    public TreePage UnverifiedPage(PageId id)
+    {
+        PageHeader header = Header(id, out byte* start);
         return Checked(start, (header.Overflow + 1L) * _pageSizeBytes, header);
     }
+
+    /// <summary>Compares the blocks that hold some bytes with their checksums. Bytes outside the map have none.</summary>
+    public void Verify(byte* start, long bytes)
+    {
+        if (_sums is not null && IsInMap(start) && _sums.FindMismatch(_base, BlockOf(start), BlockOf(start + bytes - 1)) is >= 0 and var block)
+            throw Mismatch(block);
+    }
+
+    /// <summary>As <see cref="Verify"/>, for one key with its value, and for the element that says where they are.</summary>
+    public void VerifyRecord(byte* element, in Element record)
+    {
+        if (_sums is null)
+            return;
+        long first = BlockOf(record.Data), last = BlockOf(record.Data + record.KeyBytes + record.ValueBytes - 1);
+        long block = _sums.FindMismatch(_base, BlockOf(element), first, Math.Min(first + 1, last));
+        if (block >= 0 || (block = _sums.FindMismatch(_base, first + 2, last)) >= 0)
+            throw Mismatch(block);
+    }
+
+    public CorruptException Mismatch(long block) => Corrupt(
+        block * BlockSums.BlockBytes, $"page {block * BlockSums.BlockBytes / _pageSizeBytes} does not match its checksum");
 
     /// <summary>Asks for the beginning of a page that will be needed soon. A hint: any id will do.</summary>
     public void Prefetch(PageId id)
@@ -117,6 +155,7 @@ internal sealed unsafe class DatabaseView
     {
         if (bytes < PageFormat.HeaderBytes)
             throw Corrupt(start, $"inline bucket is too short for a page: {bytes} bytes");
+        Verify(start, bytes);
         PageHeader header = Unsafe.ReadUnaligned<PageHeader>(start);
         if (header.Flags != PageFormat.LeafFlag)
             throw Corrupt(start, $"page of an inline bucket: expected flags {PageFormat.LeafFlag}, found {header.Flags}");
@@ -125,17 +164,22 @@ internal sealed unsafe class DatabaseView
 
     /// <summary>An exception that names the place of the damage.</summary>
     /// <param name="where">A byte inside the map; other memory gives no offset.</param>
-    public CorruptException Corrupt(byte* where, string reason)
-    {
-        long offset = where >= _base && where < _base + Meta.SizeBytes ? where - _base : -1;
-        return Corrupt(offset, reason);
-    }
+    public CorruptException Corrupt(byte* where, string reason) => Corrupt(IsInMap(where) ? where - _base : -1, reason);
 
     /// <param name="offset">In the file; -1 if no single place can be named.</param>
-    public CorruptException Corrupt(long offset, string reason) => new(Path, offset, reason);
+    public CorruptException Corrupt(long offset, string reason)
+    {
+        var damage = new CorruptException(Path, offset, reason);
+        _damaged?.Invoke(damage);
+        return damage;
+    }
+
+    private bool IsInMap(byte* place) => place >= _base && place < _base + Meta.SizeBytes;
+
+    private long BlockOf(byte* place) => (long)((ulong)(place - _base) / BlockSums.BlockBytes);
 
     private CorruptException OutOfBounds(PageId id) =>
-        new(Path, -1, $"page id out of bounds: expected 2 to {_highWater - 1}, found {id}");
+        Corrupt(-1, $"page id out of bounds: expected 2 to {_highWater - 1}, found {id}");
 
     private TreePage Checked(byte* start, long bytes, PageHeader header)
     {

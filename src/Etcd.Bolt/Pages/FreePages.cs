@@ -44,7 +44,7 @@ internal static unsafe class FreePages
         waiting.Push(view.Meta.Root);
         while (waiting.TryPop(out PageId id))
         {
-            TreePage page = view.Page(id);
+            TreePage page = view.UnverifiedPage(id); // Whoever reads the records verifies them.
             for (ulong number = id.Number; number <= id.Number + page.Overflow; number++)
             {
                 if (!reachable.Add(number))
@@ -77,6 +77,7 @@ internal static unsafe class FreePages
     {
         PageHeader header = StoredHeader(view, out start);
         long bytes = (header.Overflow + 1L) * view.Meta.PageSizeBytes;
+        view.Verify(start, bytes);
         ulong count = header.Count;
         byte* numbers = start + PageFormat.HeaderBytes;
         if (count == ushort.MaxValue) // Too many for the header: the first number is the count.

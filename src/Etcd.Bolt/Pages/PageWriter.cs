@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Etcd.Bolt.Checksums;
 using Etcd.Bolt.Format;
 using Etcd.Foundation.Files;
 
@@ -13,12 +14,14 @@ internal sealed unsafe class PageWriter : IDisposable
 
     private readonly IFile _file;
     private readonly int _pageSizeBytes;
+    private readonly ChecksumFile? _checksums;
     private readonly byte* _buffer = (byte*)NativeMemory.Alloc(BufferBytes);
     private int _filled;
     private long _fileOffset;
 
-    public PageWriter(IFile file, int pageSizeBytes)
+    public PageWriter(IFile file, int pageSizeBytes, ChecksumFile? checksums)
     {
+        _checksums = checksums;
         _file = file;
         _pageSizeBytes = pageSizeBytes;
     }
@@ -118,7 +121,11 @@ internal sealed unsafe class PageWriter : IDisposable
     private void Flush()
     {
         if (_filled > 0)
+        {
+            // Whole blocks: the buffer is flushed when it is full, and at the end of a page.
+            _checksums?.Note(_fileOffset / BlockSums.BlockBytes, _buffer, _filled / BlockSums.BlockBytes);
             _file.Write(_fileOffset, new ReadOnlySpan<byte>(_buffer, _filled));
+        }
         _fileOffset += _filled;
         _filled = 0;
     }

@@ -62,6 +62,11 @@ public interface IFile : IDisposable
     /// <summary>Reads up to <paramref name="buffer"/>.Length bytes; fewer only at the end of the file.</summary>
     int Read(long offset, Span<byte> buffer);
 
+    /// <summary>As <see cref="Read"/>, but from the disk and not from the kernel's cache, where the file system can do that.</summary>
+    /// <param name="offset">A multiple of 4096, like the buffer's address and length; otherwise the cache may be read.</param>
+    /// <param name="buffer">Not on the managed heap.</param>
+    int ReadUncached(long offset, Span<byte> buffer) => Read(offset, buffer);
+
     /// <summary>Writes all bytes at the offset, growing the file if needed. Durable only after a sync.</summary>
     void Write(long offset, ReadOnlySpan<byte> bytes);
 

@@ -45,6 +45,15 @@ internal static unsafe partial class Posix
         };
     }
 
+    /// <summary>Opens an open file once more, for reads that bypass the kernel's cache.</summary>
+    /// <returns>Null where the file system cannot do that.</returns>
+    public static SafeFileHandle? TryReopenDirect(SafeFileHandle handle)
+    {
+        int direct = RuntimeInformation.ProcessArchitecture == Architecture.Arm64 ? 0x10000 : 0x4000; // O_DIRECT
+        int descriptor = open($"/proc/self/fd/{handle.DangerousGetHandle()}", OpenReadOnly | OpenCloseOnExec | direct, 0);
+        return descriptor < 0 ? null : new SafeFileHandle(descriptor, ownsHandle: true);
+    }
+
     public static void SyncData(SafeFileHandle handle, string path)
     {
         if (fdatasync(handle) != 0)

@@ -28,6 +28,22 @@ internal sealed class RealFile(string path, SafeFileHandle handle) : IFile
         return total;
     }
 
+    public int ReadUncached(long offset, Span<byte> buffer)
+    {
+        const int InputOutputError = 5;
+        using SafeFileHandle? direct = OperatingSystem.IsLinux() ? Posix.TryReopenDirect(_handle) : null;
+        try
+        {
+            if (direct is not null && RandomAccess.Read(direct, buffer, offset) == buffer.Length)
+                return buffer.Length;
+        }
+        catch (Exception unfit) when (unfit is ArgumentException or IOException { HResult: not InputOutputError })
+        {
+            // The file system wants another alignment.
+        }
+        return Read(offset, buffer);
+    }
+
     public void Write(long offset, ReadOnlySpan<byte> bytes) => RandomAccess.Write(_handle, bytes, offset);
 
     public void SetLength(long length) => RandomAccess.SetLength(_handle, length);

@@ -8,13 +8,14 @@ using Etcd.Foundation.Logging;
 using Etcd.Hosting;
 using Etcd.Hosting.Commands;
 using Etcd.Hosting.Configuration;
+using Etcd.Hosting.DiscoveryServing;
 using Etcd.Hosting.Gateway;
 using Etcd.Hosting.GrpcProxying;
-using Etcd.Hosting.DiscoveryServing;
 using Etcd.Hosting.Joining;
 using Etcd.Hosting.Systemd;
 using Etcd.Server;
 using Etcd.Server.Boot;
+using Etcd.Server.Repairing;
 
 namespace Etcd.App;
 
@@ -156,31 +157,75 @@ internal static class Program
 
         using PosixSignalRegistration interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, OnSignal);
         using PosixSignalRegistration terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, OnSignal);
-        try
+        systemd.Starting("starting; a member of a new cluster waits until a majority of its members is up");
+        for (var restarts = new RestartLimit(TimeProvider.System); ;)
         {
-            systemd.Starting("starting; a member of a new cluster waits until a majority of its members is up");
-            IRunningServer server = await startAsync(stopping.Token);
-            systemd.Ready();
-            Task watchdog = systemd.WatchAsync(() => server.Pulse, stopping.Token);
-            Task memory = IdleMemory.ReturnAsync(stopping.Token);
-            await Task.WhenAny(signalled.Task, server.Stopped);
+            try
+            {
+                Exception? broke = await ServeAsync(await StartServerAsync(isAgain: restarts.HasAny), systemd, signalled.Task, log);
+                if (broke is DamageException && MayRestart(restarts))
+                    continue;
+                // Without a signal: removed from its cluster.
+                return broke is not null ? ProcessEnd.BrokenStatus : signalled.Task.IsCompleted ? EndBy(await signalled.Task) : 0;
+            }
+            catch (DamageException) when (MayRestart(restarts))
+            {
+                // It stopped before it was ready.
+            }
+            catch (OperationCanceledException) when (stopping.IsCancellationRequested)
+            {
+                return EndBy(await signalled.Task);
+            }
+        }
+
+        // systemd goes on watching a service that has been ready, and a repair may take longer than its patience.
+        async Task<IRunningServer> StartServerAsync(bool isAgain)
+        {
+            if (!isAgain)
+                return await startAsync(stopping.Token);
+            systemd.Starting("repairing the member; see its log");
+            using var started = new CancellationTokenSource();
+            _ = systemd.WatchAsync(static () => Environment.TickCount64, started.Token);
+            try
+            {
+                return await startAsync(stopping.Token);
+            }
+            finally
+            {
+                await started.CancelAsync();
+            }
+        }
+
+        bool MayRestart(RestartLimit restarts)
+        {
+            if (signalled.Task.IsCompleted || !restarts.TryTake())
+                return false;
+            ProcessEnd.Cancel();
+            log.Warn("starting the member again");
+            return true;
+        }
+    }
+
+    /// <summary>Returns when the server has stopped, after a signal or by itself.</summary>
+    /// <returns>What broke, or null.</returns>
+    private static async Task<Exception?> ServeAsync(IRunningServer server, ServiceNotifier systemd, Task<PosixSignal> signalled, Logger log)
+    {
+        using var stopped = new CancellationTokenSource();
+        systemd.Ready();
+        Task watchdog = systemd.WatchAsync(() => server.Pulse, stopped.Token);
+        Task memory = IdleMemory.ReturnAsync(stopped.Token);
+        await Task.WhenAny(signalled, server.Stopped);
+        Exception? broke = server.Stopped.IsCompleted ? await server.Stopped : null;
+        if (broke is not DamageException)
             systemd.Stopping();
-            if (signalled.Task.IsCompleted)
-                log.Info("received signal; shutting down", ("signal", signalled.Task.Result == PosixSignal.SIGINT ? "interrupt" : "terminated"));
-            Exception? broke = server.Stopped.IsCompleted ? await server.Stopped : null;
-            if (broke is not null)
-                ProcessEnd.Begin(broke);
-            await server.DisposeAsync();
-            await stopping.CancelAsync();
-            await Task.WhenAll(watchdog, memory).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (broke is not null)
-                return ProcessEnd.BrokenStatus;
-            return signalled.Task.IsCompleted ? EndBy(await signalled.Task) : 0; // Without a signal: removed from its cluster.
-        }
-        catch (OperationCanceledException) when (stopping.IsCancellationRequested)
-        {
-            return EndBy(await signalled.Task);
-        }
+        if (signalled.IsCompleted)
+            log.Info("received signal; shutting down", ("signal", await signalled == PosixSignal.SIGINT ? "interrupt" : "terminated"));
+        if (broke is not null)
+            ProcessEnd.Begin(broke);
+        await server.DisposeAsync();
+        await stopped.CancelAsync();
+        await Task.WhenAll(watchdog, memory).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return broke;
     }
 
     /// <summary>Compat: the Go server ends by the signal itself, which systemd takes for a clean end; as process 1 it exits 0.</summary>

@@ -82,6 +82,9 @@ public static unsafe partial class ProcessEnd
         }
     }
 
+    /// <summary>Takes <see cref="Begin"/> back: what broke has stopped in order, and the process goes on without it.</summary>
+    public static void Cancel() => Volatile.Write(ref s_deadline, long.MaxValue);
+
     /// <summary>Ends the process by a signal's own action, as if it had never been handled: a supervisor then sees a clean end.</summary>
     /// <remarks>Returns only where there are no signals, and for process 1, which the kernel spares.</remarks>
     public static void BySignal(PosixSignal signal)

@@ -110,14 +110,31 @@ public sealed class PeerCalls : IPeerCalls, IDisposable
         return answer.Status == HttpStatusCode.NotFound ? null : answer.RequireOk().Message(AuthorityReport.Parser);
     }
 
+    public async Task<DatabaseCondition> ConditionAsync(string peerUrl, CancellationToken cancellationToken)
+    {
+        PeerAnswer answer = await AskAsync(HttpMethod.Get, peerUrl, RepairEndpoints.ConditionPath, content: null, cancellationToken);
+        return Enum.GetValues<DatabaseCondition>().Where(condition => RepairEndpoints.TextOf(condition) == answer.RequireOk().Text)
+            .Cast<DatabaseCondition?>().FirstOrDefault() ?? throw answer.Unexpected();
+    }
+
+    public Task<Stream> OpenDatabaseAsync(string peerUrl, ulong clusterId, ulong memberId, CancellationToken cancellationToken) =>
+        CallAsync(HttpMethod.Post, peerUrl, RepairEndpoints.DatabasePath, async request =>
+        {
+            request.Headers.TryAddWithoutValidation(PeerHeaders.ClusterId, clusterId.ToString("x"));
+            request.Headers.TryAddWithoutValidation(PeerHeaders.From, memberId.ToString("x"));
+            HttpResponseMessage response = await _dialer.Streams.SendAsync(request, cancellationToken);
+            if (response.StatusCode == HttpStatusCode.OK)
+                return await response.Content.ReadAsStreamAsync(cancellationToken); // Disposing the stream ends the response.
+            using (response)
+                throw (await PeerAnswer.ReadAsync(response, peerUrl + RepairEndpoints.DatabasePath, cancellationToken)).Unexpected();
+        }, cancellationToken);
+
     public void Dispose() => _dialer.Dispose();
 
-    private async Task<PeerAnswer> AskAsync(
-        HttpMethod method, string peerUrl, string path, HttpContent? content, CancellationToken cancellationToken, string token = "", ulong clusterId = 0)
-    {
-        try
+    private Task<PeerAnswer> AskAsync(
+        HttpMethod method, string peerUrl, string path, HttpContent? content, CancellationToken cancellationToken, string token = "", ulong clusterId = 0) =>
+        CallAsync(method, peerUrl, path, async request =>
         {
-            using HttpRequestMessage request = PeerDialer.Request(method, peerUrl, path);
             request.Content = content;
             if (token.Length > 0)
                 request.Headers.TryAddWithoutValidation("Authorization", token);
@@ -127,6 +144,15 @@ public sealed class PeerCalls : IPeerCalls, IDisposable
             HttpMessageInvoker client = path == ManagedEndpoints.AuthorityPath ? _dialer.Streams : _dialer.Requests;
             using HttpResponseMessage response = await client.SendAsync(request, cancellationToken);
             return await PeerAnswer.ReadAsync(response, peerUrl + path, cancellationToken);
+        }, cancellationToken);
+
+    private static async Task<T> CallAsync<T>(
+        HttpMethod method, string peerUrl, string path, Func<HttpRequestMessage, Task<T>> call, CancellationToken cancellationToken)
+    {
+        try
+        {
+            using HttpRequestMessage request = PeerDialer.Request(method, peerUrl, path);
+            return await call(request);
         }
         catch (Exception e) when (e is HttpRequestException or IOException and not PeerCallException || (e is OperationCanceledException && !cancellationToken.IsCancellationRequested))
         {

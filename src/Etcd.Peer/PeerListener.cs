@@ -47,7 +47,7 @@ public sealed class PeerListener : IAsyncDisposable
         var gate = new Gatekeeper(_network, _network.Clock);
         var application = new PeerApplication(
             _network, new RaftEndpoints(_network, gate, _network.Clock), new SnapshotEndpoint(_network, gate), _questions,
-            new LeaseEndpoints(_answers), _log, _stopping.Token)
+            new LeaseEndpoints(_answers), new RepairEndpoints(_answers), _log, _stopping.Token)
         {
             Managed = Managed is null ? null : new ManagedEndpoints(Managed),
         };

@@ -7,6 +7,7 @@ using Etcd.Protocol.Requests;
 using Etcd.Protocol.Rpc;
 using Etcd.Raft;
 using Etcd.Server.Peers;
+using Etcd.Server.Repairing;
 using Etcd.Server.Tokens;
 using Etcd.Store.Alarms;
 using Etcd.Store.Apply;
@@ -31,6 +32,8 @@ public interface IMember
 
     /// <summary>It does not serve because another member has other data, and no quorum confirms its own.</summary>
     bool DiffersFromPeers => false;
+
+    DamageStatus Damage => default;
 
     /// <summary>For how long the log's disk or the state machine has been busy with one batch; zero if both are idle.</summary>
     TimeSpan Stall => TimeSpan.Zero;

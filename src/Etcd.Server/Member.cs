@@ -26,6 +26,7 @@ using Etcd.Server.Peers;
 using Etcd.Server.Proposals;
 using Etcd.Server.Publishing;
 using Etcd.Server.Reads;
+using Etcd.Server.Repairing;
 using Etcd.Server.Snapshots;
 using Etcd.Server.Storage;
 using Etcd.Server.Tokens;
@@ -99,6 +100,7 @@ public sealed class Member : IMember, IAsyncDisposable
     private readonly ClusterEntry _entry;
     private readonly Archiver? _archiver;
     private readonly KeyRotation? _rotation;
+    private readonly DamageWatch _damage;
 
     private Member(BootedMember booted, IFileSystem files, DiskReserve reserve, MemberOptions options, PeerLinks peers, TokenProvider tokens, MemoryAccountant memory, IMemberObserver observer, TimeProvider clock, Logger log)
     {
@@ -163,6 +165,7 @@ public sealed class Member : IMember, IAsyncDisposable
         _view.LeaderChanged += new LeaderChanges(MemberId, _view, _rooms.Leases, heartbeats, observer, raftLog).Follow;
         _view.LeaderReplaced += () => _barrier.FailUnanswered(EtcdError.LeaderChanged);
         _memberLoop = new MemberLoop(raft, booted.Storage, _inbox, logInbox, applyInbox, peerSender, _view, _barrier, _clients, Feed, limits, options, observer, log.For("server/raft"));
+        _memberLoop.LogIsShort += () => new DamageMarks(files, options).HasLostEntries = true;
         _logWriter = new LogWriter(booted.Log, booted.Snapshots, logInbox, _inbox, _stalls, log.For("wal"));
         _snapshots = new SnapshotKeeper(_rooms, booted.Storage, booted.Snapshots, logInbox, _inbox, limits, options, _end, log.For("server/snapshots"));
         var quota = new Quota(_rooms.Backend);
@@ -186,7 +189,9 @@ public sealed class Member : IMember, IAsyncDisposable
         _v2Calls = new V2Calls(_rooms.V2, _memory, capabilities, _proposer, _ids, _inbox, clock);
         _logins = new Logins(_rooms.Auth, _proposer, tokens, ReadBarrierAsync, options.BcryptCost, log.For("auth"));
         Tokens = tokens.CreateDirectory(() => _rooms.Auth.Current, () => _applied.Index, options.RequestTimeout);
-        PeerAnswers = new PeerAnswers(ClusterId, _rooms, _view, _applied, _leaseCalls, _membership, Tokens, ReadBarrierAsync, clock);
+        _damage = new DamageWatch(booted, files, questions, _leadership, options, _end, clock, log.For("server/repair"), stopping);
+        var repairs = new RepairSource(_rooms, applyInbox, _applied, connections, _damage, ReadBarrierAsync, clock, log.For("server/repair"));
+        PeerAnswers = new PeerAnswers(ClusterId, _rooms, _view, _applied, _leaseCalls, _membership, Tokens, repairs, ReadBarrierAsync, clock);
 
         // What happens by the clock.
         var leaseWorker = new LeaseWorker(_rooms.Leases, _proposer, uptime, clock, log.For("server/leases"));
@@ -201,6 +206,7 @@ public sealed class Member : IMember, IAsyncDisposable
         var quorum = new QuorumWatch(MemberId, cluster, _view, connections, options, clock, log.For("server/quorum"));
         _upkeep.ScheduleCluster(_inbox, _stalls, quorum, capabilities);
         _upkeep.ScheduleMemory(memory);
+        _upkeep.ScheduleRepair(_damage);
         _upkeep.ScheduleTimeouts(_proposer, _barrier, tokens);
         AutopilotJob? autopilot = options.Autopilot.IsOn
             ? new AutopilotJob(_rooms, _view, _membership, connections, questions, options, observer, clock, log.For("server/autopilot"))
@@ -341,6 +347,8 @@ public sealed class Member : IMember, IAsyncDisposable
 
     public AuditLog? Audit { get; private set; }
 
+    public DamageStatus Damage => _damage.Status;
+
     public ArchiveStatus? Archive => _archiver?.Status;
 
     public EncryptionStatus? Encryption =>
@@ -419,6 +427,7 @@ public sealed class Member : IMember, IAsyncDisposable
         RefuseRequests();
         _rotation?.Dispose();
         _upkeep.Dispose();
+        _damage.Dispose();
         await _network.StopAsync();
         _raftThread.Stop();
         _applyThread.Stop();

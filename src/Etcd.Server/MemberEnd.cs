@@ -1,5 +1,6 @@
 using Etcd.Foundation;
 using Etcd.Foundation.Logging;
+using Etcd.Server.Repairing;
 
 namespace Etcd.Server;
 
@@ -22,7 +23,12 @@ internal sealed class MemberEnd(Logger log)
         ProcessEnd.Begin(exception);
         if (Interlocked.Exchange(ref _hasFailed, 1) == 1)
             return;
-        log.Fatal("the member stops: going on could lose data", LogField.Error(exception));
+        if (exception is CorruptException)
+            exception = new DamageException(exception.Message, exception);
+        if (exception is DamageException)
+            log.Error("the member stops because of damage", LogField.Error(exception));
+        else
+            log.Fatal("the member stops: going on could lose data", LogField.Error(exception));
         Failing?.Invoke();
         _ended.TrySetResult(exception);
     }

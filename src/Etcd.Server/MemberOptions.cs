@@ -64,6 +64,15 @@ public sealed record MemberOptions
     /// <summary>How often the leader compares the hashes that compactions left; zero is never.</summary>
     public TimeSpan CompactHashCheckInterval { get; set; } = TimeSpan.FromMinutes(1);
 
+    /// <summary>Keep checksums of the database, and verify whatever is read from it.</summary>
+    public bool KeepsChecksums { get; set; } = true;
+
+    /// <summary>Replace a damaged database by that of another member, or correct it, without being asked.</summary>
+    public bool RepairsItself { get; set; } = true;
+
+    /// <summary>Time between two steps of the scrubber; zero is never.</summary>
+    public TimeSpan ScrubInterval { get; set; } = TimeSpan.FromSeconds(10);
+
     /// <summary>Keep the cluster version that an older etcd recorded instead of raising it to ours.</summary>
     public bool HoldClusterVersion { get; set; } = true;
 
@@ -176,6 +185,11 @@ public sealed record MemberOptions
     public string SnapDirectory => Path.Combine(MemberDirectory, "snap");
 
     public string DatabasePath => Path.Combine(SnapDirectory, "db");
+
+    // These two are not in the folder of the database, where Go's etcd warns of files that it does not know.
+    public string ChecksumPath => Path.Combine(MemberDirectory, "checksums");
+
+    public string DamagedDatabasePath => Path.Combine(MemberDirectory, "damaged.db");
 
     public string LogDirectory => WalDirectory.Length > 0 ? WalDirectory : Path.Combine(MemberDirectory, "wal");
 }

@@ -19,7 +19,7 @@ public sealed record StoreRooms(
     AlarmStore Alarms)
 {
     /// <summary>Their memory, without the history of the v2 store.</summary>
-    public long Bytes => Mvcc.IndexBytes + Leases.Bytes + Auth.Bytes + V2.TreeBytes;
+    public long Bytes => Backend.ChecksumBytes + Mvcc.IndexBytes + Leases.Bytes + Auth.Bytes + V2.TreeBytes;
 
     /// <summary>Reads the state from a database. The caller then loads the members, from the source that it trusts.</summary>
     /// <param name="v2">Has its document already.</param>

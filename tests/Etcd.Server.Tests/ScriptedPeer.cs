@@ -38,4 +38,9 @@ internal sealed class ScriptedPeer : IPeerCalls
     public Task<EtcdError?> PromoteAsync(string peerUrl, ulong memberId, string token, CancellationToken cancellationToken) => throw new NotSupportedException();
 
     public Task<PeerHash> HashKvAsync(string peerUrl, ulong clusterId, long revision, CancellationToken cancellationToken) => throw new NotSupportedException();
+
+    public Task<DatabaseCondition> ConditionAsync(string peerUrl, CancellationToken cancellationToken) => throw new NotSupportedException();
+
+    public Task<Stream> OpenDatabaseAsync(string peerUrl, ulong clusterId, ulong memberId, CancellationToken cancellationToken) =>
+        throw new NotSupportedException();
 }

@@ -36,4 +36,15 @@ internal sealed class MemoryCalls(MemoryNetwork network) : IPeerCalls
         await network.DelaysHash(peerUrl, cancellationToken);
         return network.Tampers(peerUrl, network.Ask(peerUrl).HashKv(revision));
     }
+
+    public async Task<DatabaseCondition> ConditionAsync(string peerUrl, CancellationToken cancellationToken) =>
+        await network.Ask(peerUrl).ConditionAsync(cancellationToken);
+
+    public async Task<Stream> OpenDatabaseAsync(string peerUrl, ulong clusterId, ulong memberId, CancellationToken cancellationToken)
+    {
+        var database = new MemoryStream();
+        await network.Ask(peerUrl).SendDatabaseAsync(memberId, database, cancellationToken);
+        database.Position = 0;
+        return database;
+    }
 }

@@ -31,6 +31,20 @@ internal sealed class PeerLine(VirtualNetwork network, SimMember self, SimProces
     public Task<PeerHash> HashKvAsync(string peerUrl, ulong clusterId, long revision, CancellationToken cancellationToken) =>
         AskAsync(peerUrl, answers => Task.FromResult(answers.HashKv(revision)), cancellationToken);
 
+    public Task<DatabaseCondition> ConditionAsync(string peerUrl, CancellationToken cancellationToken) =>
+        AskAsync(peerUrl, static answers => answers.ConditionAsync(CancellationToken.None).AsTask(), cancellationToken);
+
+    public Task<Stream> OpenDatabaseAsync(string peerUrl, ulong clusterId, ulong memberId, CancellationToken cancellationToken) =>
+        AskAsync<Stream>(peerUrl, async answers =>
+        {
+            var database = new MemoryStream();
+            await answers.SendDatabaseAsync(memberId, database, CancellationToken.None);
+            if (network.Loses())
+                database.SetLength(database.Length / 2);
+            database.Position = 0;
+            return database;
+        }, cancellationToken);
+
     private Task<T> AskAsync<T>(string url, Func<IPeerAnswers, Task<T>> ask, CancellationToken cancellationToken)
     {
         var done = new TaskCompletionSource<T>();

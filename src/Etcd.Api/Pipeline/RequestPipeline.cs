@@ -41,6 +41,10 @@ internal sealed class RequestPipeline(IMember member, RateLimiter limits, CallRe
             {
                 status = rejection.Error;
             }
+            catch (Foundation.CorruptException)
+            {
+                status = EtcdError.DatabaseDamaged;
+            }
             if (!status.IsOk)
                 await reject(call, status);
         }

@@ -22,6 +22,7 @@ public static class CallStatus
     {
         RpcException refusal => refusal.Status,
         EtcdException refusal => refusal.Error,
+        Foundation.CorruptException => EtcdError.DatabaseDamaged,
         OperationCanceledException => canceled,
         _ => (GrpcStatus?)null,
     };

@@ -11,8 +11,8 @@ namespace Etcd.Peer.Serving;
 
 /// <summary>Takes requests straight from Kestrel and hands them to their endpoints (docs/formats/peer.md#endpoints).</summary>
 internal sealed class PeerApplication(
-    PeerNetwork network, RaftEndpoints raft, SnapshotEndpoint snapshots, QuestionEndpoints questions, LeaseEndpoints leases, Logger log,
-    CancellationToken stopping) : IHttpApplication<HttpContext>
+    PeerNetwork network, RaftEndpoints raft, SnapshotEndpoint snapshots, QuestionEndpoints questions, LeaseEndpoints leases,
+    RepairEndpoints repairs, Logger log, CancellationToken stopping) : IHttpApplication<HttpContext>
 {
     private const string PromotePrefix = "/members/promote/";
 
@@ -60,6 +60,8 @@ internal sealed class PeerApplication(
             Prober.Path => questions.ProbeAsync(context),
             "/members" => questions.MembersAsync(context),
             "/members/hashkv" => questions.HashKvAsync(context),
+            RepairEndpoints.ConditionPath => repairs.ConditionAsync(context),
+            RepairEndpoints.DatabasePath => repairs.DatabaseAsync(context),
             "/version" => questions.VersionAsync(context),
             "/leases" => leases.RenewAsync(context),
             "/leases/internal" => leases.TimeToLiveAsync(context),

@@ -87,7 +87,13 @@ public sealed record EtcdError(StatusCode Code, string Message)
     /// <summary>The call has had no effect, and another member may take it at once: Go's clients send a write to another member only if they read these words.</summary>
     public static readonly EtcdError NotReady = new(StatusCode.Unavailable, "there is no connection available");
 
+    /// <summary>Ours. Another member has the record, and this one may have it again soon.</summary>
+    public static readonly EtcdError DatabaseDamaged = new(StatusCode.Unavailable, Prefix + "the database of this member is damaged");
+
     // DataLoss
+
+    /// <summary>Ours. No member has the record.</summary>
+    public static readonly EtcdError RecordDamaged = new(StatusCode.DataLoss, Prefix + "a stored record is damaged");
     public static readonly EtcdError Corrupt = new(StatusCode.DataLoss, Prefix + "corrupt cluster");
 
     // Unauthenticated

@@ -1,5 +1,6 @@
 using Etcd.Protocol.Raft;
 using Etcd.Raft;
+using Etcd.Server.Repairing;
 using Etcd.Store;
 using Etcd.Store.Membership;
 using Etcd.Wal;
@@ -22,6 +23,8 @@ internal sealed record BootedMember
     public required MemoryStorage Storage { get; init; }
 
     public required StoreRooms Rooms { get; init; }
+
+    public required DamageReports Damage { get; init; }
 
     /// <summary>Where the replay starts: index and term of the snapshot, 0 and 0 without one.</summary>
     public required SnapshotMetadata Start { get; init; }

@@ -25,9 +25,10 @@ internal static class LogBelonging
                 + $"(mkdir -p {options.WalDirectory} && mv {usual}/*.wal {options.WalDirectory})"
             : options.WalDirectory.Length > 0 ? "name the folder that holds this member's *.wal files in --wal-dir"
             : "start it with the --wal-dir (or ETCD_WAL_DIR) of its earlier starts, or of its restore";
-        throw new BootException(
-            $"{options.DatabasePath} belongs to a member that has run before, and {options.LogDirectory} has no write-ahead log",
-            isInUsualPlace ? cure : $"{cure}; if the log is lost, restore this member from a backup");
+        string message = $"{options.DatabasePath} belongs to a member that has run before, and {options.LogDirectory} has no write-ahead log";
+        throw isInUsualPlace
+            ? new BootException(message, cure)
+            : new LostLogException(message, $"{cure}; if the log is lost, {Replacement.GeneralCure(options)}");
     }
 
     /// <summary>The log and the database must tell one history: the entry that the database applied last has the same term in both, and both

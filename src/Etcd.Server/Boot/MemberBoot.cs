@@ -4,10 +4,12 @@ using Etcd.Foundation.Logging;
 using Etcd.Foundation.Memory;
 using Etcd.GoText;
 using Etcd.Protocol.Raft;
+using Etcd.Protocol.Wire;
 using Etcd.Raft;
 using Etcd.Server.Encrypting;
 using Etcd.Server.Loop;
 using Etcd.Server.Peers;
+using Etcd.Server.Repairing;
 using Etcd.Server.Storage;
 using Etcd.Store;
 using Etcd.Store.Auth;
@@ -43,6 +45,9 @@ internal sealed class MemberBoot(
     };
     private readonly KeysAtStart _keys = new(files, options, calls, clock, log);
 
+    private readonly DamageReports _damage = new();
+    private readonly DamageMarks _marks = new(files, options);
+
     /// <exception cref="BootException">Settings and disk do not go together, or the disk is damaged.</exception>
     public async Task<BootedMember> RunAsync(CancellationToken cancellationToken)
     {
@@ -54,10 +59,10 @@ internal sealed class MemberBoot(
         }
         catch (CorruptException exception)
         {
-            throw new BootException(
-                exception.Message,
-                $"{exception.File} is damaged: {Replacement.GeneralCure(options)}",
-                cause: exception);
+            string cure = $"{exception.File} is damaged: {Replacement.GeneralCure(options)}";
+            throw IsInLog(exception)
+                ? new LostLogException(exception.Message, cure, cause: exception)
+                : new BootException(exception.Message, cure, cause: exception);
         }
         catch (BackendLockedException exception)
         {
@@ -65,10 +70,10 @@ internal sealed class MemberBoot(
         }
         catch (WalException exception)
         {
-            string cure = exception.Error == WalError.Locked
-                ? DirectoryOwner.Cure(null)
-                : "files of the write-ahead log are missing; put them back, or restore this member from a backup";
-            throw new BootException(exception.Message, cure, cause: exception);
+            string cure = $"files of the write-ahead log are missing; put them back, or {Replacement.GeneralCure(options)}";
+            throw exception.Error == WalError.Locked
+                ? new BootException(exception.Message, DirectoryOwner.Cure(null), cause: exception)
+                : new LostLogException(exception.Message, cure, cause: exception);
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
@@ -97,7 +102,7 @@ internal sealed class MemberBoot(
     private async Task<BootedMember> RestartOrBeginAgainAsync(CancellationToken cancellationToken)
     {
         CreateFolders();
-        BootedMember restarted = Restart();
+        BootedMember restarted = await RestartOrRepairAsync(cancellationToken);
         NewMember? self = null;
         try
         {
@@ -119,6 +124,52 @@ internal sealed class MemberBoot(
         WriteAheadLog.Delete(files, options.LogDirectory);
         files.DeleteFile(options.DatabasePath);
         return StartNew(self);
+    }
+
+    private async Task<BootedMember> RestartOrRepairAsync(CancellationToken cancellationToken)
+    {
+        if (_marks.HasLostEntries && !options.ForceNewCluster)
+        {
+            throw new LostLogException(
+                "the write-ahead log lacks entries that this member has acknowledged",
+                $"{Replacement.GeneralCure(options)}. If you have put its newest files back, delete {_marks.LostEntriesPath}");
+        }
+        _marks.HasLostEntries = false;
+        var repair = new RepairAtStart(
+            files, options, _snapshots, new PeerQuestions(calls, clock, log), ReadOwnLog,
+            start => WriteAheadLog.Open(files, options.LogDirectory, start, WalOptions(version: null)).Log, OpenBackend, clock,
+            log.For("server/repair"));
+        while (true)
+        {
+            try
+            {
+                _damage.Clear();
+                BootedMember restarted = Restart();
+                repair.Report(restarted.Rooms.Backend);
+                return restarted;
+            }
+            catch (Exception damage) when (damage is MissingDatabaseException or WireFormatException
+                || (damage is CorruptException corrupt && !IsInLog(corrupt)))
+            {
+                if (await repair.TryAsync(damage, cancellationToken))
+                    continue;
+                if (damage is BootException)
+                    throw;
+                string file = (damage as CorruptException)?.File ?? options.DatabasePath;
+                throw new BootException(damage.Message, $"{file} is damaged: {repair.Cure}", cause: damage);
+            }
+        }
+    }
+
+    private static bool IsInLog(CorruptException damage) => Path.GetExtension(damage.File) == ".wal";
+
+    private OwnLog ReadOwnLog()
+    {
+        IReadOnlyList<WalSnapshot> valid = WalReader.ValidSnapshots(files, options.LogDirectory);
+        Snapshot? snapshot = _snapshots.LoadNewest(valid).Snapshot;
+        SnapshotMetadata start = StartOf(snapshot, valid);
+        WalContents contents = WalReader.Read(files, options.LogDirectory, new WalSnapshot(start.Index, start.Term), options.Keys);
+        return new OwnLog(start, snapshot?.Data ?? default, contents);
     }
 
     private async Task UseCurrentKeyAsync(BootedMember restarted, CancellationToken cancellationToken)
@@ -175,6 +226,7 @@ internal sealed class MemberBoot(
                 Snapshots = _snapshots,
                 Storage = new MemoryStorage(),
                 Rooms = rooms,
+                Damage = _damage,
                 Start = new SnapshotMetadata(ConfState.Empty, 0, 0),
                 HadNoLeader = true,
                 Bootstrap = self.Peers,
@@ -194,6 +246,8 @@ internal sealed class MemberBoot(
         using var document = new MappedContent();
         Snapshot? snapshot = LoadSnapshot(valid, document);
         SnapshotMetadata start = StartOf(snapshot, valid);
+        if (_marks.NeedsRepair)
+            throw new CorruptException(options.DatabasePath, -1, "damage was found before this start");
         if (start.Index > 0 && !files.FileExists(options.DatabasePath) && !files.FileExists(_snapshots.DatabasePath(start.Index)))
             throw MissingDatabase($"{options.DatabasePath} is missing", start);
         BatchingBackend backend = OpenBackendAt(start);
@@ -229,6 +283,7 @@ internal sealed class MemberBoot(
                 Snapshots = _snapshots,
                 Storage = storage,
                 Rooms = rooms,
+                Damage = _damage,
                 Start = start,
                 HadNoLeader = FirstStart.HadNoLeader(storage, recovery.Metadata.NodeId),
             };
@@ -252,6 +307,9 @@ internal sealed class MemberBoot(
         }
         foreach (string name in load.UnexpectedFiles)
             log.Warn("found unexpected non-snap file; skipping", ("path", name));
+        // Without the file, this member would lose the v2 keys that the others have.
+        if (load is { Snapshot: null, Broken.Count: > 0 } && valid is [.., { Index: > 0 }])
+            _marks.NeedsRepair = true;
         if (load.Snapshot is null)
             log.Info("No snapshot found. Recovering WAL from scratch!");
         else
@@ -300,10 +358,14 @@ internal sealed class MemberBoot(
         {
             Observer = commits,
             Keys = options.Keys,
+            ChecksumPath = options.KeepsChecksums ? options.ChecksumPath : null,
+            Damaged = _damage.Add,
             MaxPendingBytes = () => LogLimits.PendingBytes(options),
         };
         BatchingBackend backend = BatchingBackend.Open(files, options.DatabasePath, batching, clock);
         log.Info("opened backend db", ("path", options.DatabasePath), ("took", clock.GetElapsedTime(started)));
+        if (options.KeepsChecksums && backend.ConsistentIndex > 0 && !new DatabaseDamage(backend).WereChecksumsFound)
+            log.Info("the database was last written without checksums, as by Go's etcd or a restore; it is taken as it is");
         return backend;
     }
 
@@ -323,10 +385,9 @@ internal sealed class MemberBoot(
         return OpenBackend();
     }
 
-    private BootException MissingDatabase(string reason, SnapshotMetadata start) => new(
+    private MissingDatabaseException MissingDatabase(string reason, SnapshotMetadata start) => new(
         "failed to recover v3 backend from snapshot: failed to find database snapshot file (snap: snapshot file doesn't exist)",
-        $"{reason}, and the log begins at index {start.Index}; put the file back, or restore this member from a backup",
-        exitCode: 2);
+        $"{reason}, and the log begins at index {start.Index}; put the file back, or {Replacement.GeneralCure(options)}");
 
     private void DefragmentIfWorthwhile(BatchingBackend backend)
     {
@@ -419,9 +480,9 @@ internal sealed class MemberBoot(
         if (last >= consistentIndex)
             return;
         recovery.Log.Dispose();
-        throw new BootException(
+        throw new LostLogException(
             $"the write-ahead log ends at index {last} but the database holds the effects of index {consistentIndex}",
-            $"part of {options.LogDirectory} was lost; put it back, or restore this member from a backup (new writes would be lost otherwise)");
+            $"part of {options.LogDirectory} was lost, and new writes would be lost, too; put it back, or {Replacement.GeneralCure(options)}");
     }
 
     /// <summary>The saved commit index lags after a crash, and what the database has applied was committed. A leader that had not applied that
@@ -445,4 +506,7 @@ internal sealed class MemberBoot(
         storage.Append([.. recovery.Entries]);
         return storage;
     }
+
+    // Compat: etcd panics.
+    private sealed class MissingDatabaseException(string message, string cure) : BootException(message, cure, exitCode: 2);
 }

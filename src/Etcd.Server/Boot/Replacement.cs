@@ -12,7 +12,7 @@ public static class Replacement
 
     /// <summary>For a member that has nothing but its flags, while its cluster knows it as having run.</summary>
     /// <inheritdoc cref="CureFor"/>
-    internal static BootException DataIsLost(MemberOptions options, ulong memberId, IEnumerable<StoredMember> members, bool hasData) => new(
+    internal static LostLogException DataIsLost(MemberOptions options, ulong memberId, IEnumerable<StoredMember> members, bool hasData) => new(
         $"member {memberId:x} has already been bootstrapped",
         $"its data is not in {options.DataDirectory}: put it back; or, if it is lost, {CureFor(options, memberId, members, hasData)}");
 

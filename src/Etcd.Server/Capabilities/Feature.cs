@@ -14,8 +14,11 @@ internal sealed record Feature(string Name)
     /// <summary>Encrypted databases in snapshots. Whether a member has the key shows when it receives one.</summary>
     public static readonly Feature Encryption = new("encryption");
 
+    /// <summary>Says how it is, and sends its database to a member that repairs its own. One such voter is enough.</summary>
+    public static readonly Feature Repair = new("repair");
+
     /// <summary>What this build supports.</summary>
-    public static readonly IReadOnlyList<Feature> Own = [V2, Encryption];
+    public static readonly IReadOnlyList<Feature> Own = [V2, Encryption, Repair];
 
     /// <summary>The version of Go's etcd that removed it; null if Go's etcd never had it.</summary>
     public ClusterVersion? InGoBefore { get; init; }

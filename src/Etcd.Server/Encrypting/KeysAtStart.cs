@@ -44,7 +44,15 @@ internal sealed class KeysAtStart(IFileSystem files, MemberOptions options, IPee
     /// <exception cref="KeyException">The files are encrypted, and the keys do not open them.</exception>
     public void Unlock(CancellationToken cancellationToken)
     {
-        DataKey? ofDatabase = Open(DatabasePeek.ReadKeyHeader(files, options.DatabasePath), options.DatabasePath);
+        DataKey? ofDatabase = null;
+        try
+        {
+            ofDatabase = Open(DatabasePeek.ReadKeyHeader(files, options.DatabasePath), options.DatabasePath);
+        }
+        catch (Foundation.CorruptException)
+        {
+            // It shows again when the database is opened, and the repair needs the key of the log.
+        }
         string? tail = WriteAheadLog.Exists(files, options.LogDirectory) ? WalReader.Segments(files, options.LogDirectory)[^1] : null;
         if (((tail is null ? null : Open(WalReader.ReadKeyHeader(files, tail), tail)) ?? ofDatabase) is { } key)
             _keys.Use(key);

@@ -18,7 +18,8 @@ internal enum FileKind
     /// <summary>A database from the leader. It is either installed or deleted with the next snapshot.</summary>
     Received,
 
-    /// <summary>A folder in which a restore has kept the member's earlier data, or left its draft. Only the operator deletes it.</summary>
+    /// <summary>A folder in which a restore has kept the member's earlier data, or left its draft, or a damaged database that
+    /// a repair has kept. Only the operator deletes it.</summary>
     BeforeRestore,
 }
 
@@ -51,7 +52,9 @@ internal sealed class OutdatedFiles(IFileSystem files, MemberOptions options, Ba
                 found.Add(new OutdatedFile(path, FileKind.Received, IsPlain: true));
         }
         found.AddRange(PathsIn(options.DataDirectory).Concat(PathsIn(options.LogDirectory)).Distinct()
-            .Where(path => IsFromRestore(Path.GetFileName(path)) && MayHoldPlainData(path))
+            .Where(static path => IsFromRestore(Path.GetFileName(path)))
+            .Concat(PathsIn(options.MemberDirectory).Where(path => path == options.DamagedDatabasePath))
+            .Where(MayHoldPlainData)
             .Select(static path => new OutdatedFile(path, FileKind.BeforeRestore, IsPlain: true)));
         return found;
 

@@ -102,6 +102,9 @@ internal sealed class MemberLoop
         _readRounds = (int)(options.RequestTimeout / options.HeartbeatInterval) / ReadIndexRetryTicks;
     }
 
+    /// <summary>The log lacks entries that this member has acknowledged. Raised before the loop fails.</summary>
+    public event Action? LogIsShort;
+
     /// <summary>Heartbeat intervals handled so far. Any thread may ask: if the count does not grow, the loop is stuck.</summary>
     public long Ticks => Volatile.Read(ref _ticks);
 
@@ -237,6 +240,8 @@ internal sealed class MemberLoop
     {
         _inbox.Took(message);
         _trace.Received(message);
+        if (message.Type == MessageType.Heartbeat && message.Commit > _storage.LastIndex)
+            RequireAcknowledged(message);
         if (message.Type == MessageType.TimeoutNow)
             _slowDisk.Ordered(message);
         if (message.Type == MessageType.HeartbeatResp)
@@ -245,6 +250,16 @@ internal sealed class MemberLoop
             TakeForwarded(message);
         else if (message.Type != MessageType.App || !_backlog.IsFull) // The leader sends again what is not acknowledged.
             _raft.Step(message);
+    }
+
+    /// <summary>A heartbeat commits only what its receiver has acknowledged, and that is on its disk.</summary>
+    private void RequireAcknowledged(Message heartbeat)
+    {
+        if (heartbeat.Term < _raft.BasicStatus().HardState.Term)
+            return;
+        LogIsShort?.Invoke();
+        throw new Repairing.DamageException(
+            $"tocommit({heartbeat.Commit}) is out of range [lastIndex({_storage.LastIndex})]. Was the raft log corrupted, truncated, or lost?");
     }
 
     /// <summary>Raft drops questions when the leader changes or is not ready; the readers still wait.</summary>

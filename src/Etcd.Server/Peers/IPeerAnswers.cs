@@ -38,4 +38,13 @@ public interface IPeerAnswers
     /// <summary>Hash of this member's key space. Reads all of it.</summary>
     /// <param name="revision">0 for the current one.</param>
     PeerHash HashKv(long revision);
+
+    /// <summary>Read linearizably.</summary>
+    /// <exception cref="EtcdException">There is no quorum.</exception>
+    ValueTask<DatabaseCondition> ConditionAsync(CancellationToken cancellationToken);
+
+    /// <summary>Writes this member's state for a member that repairs its database.</summary>
+    /// <exception cref="PeerCallException">It is rejected; nothing was written.</exception>
+    /// <exception cref="EtcdException">There is no quorum; nothing was written.</exception>
+    Task SendDatabaseAsync(ulong memberId, Stream target, CancellationToken cancellationToken);
 }

@@ -33,6 +33,23 @@ public interface IPeerCalls
     /// <summary><c>GET /members/hashkv</c>: hash of the key space at a revision.</summary>
     /// <param name="revision">0 for the current one.</param>
     Task<PeerHash> HashKvAsync(string peerUrl, ulong clusterId, long revision, CancellationToken cancellationToken);
+
+    /// <summary><c>GET /members/condition</c>: fails unless that member has a leader and has caught up.</summary>
+    Task<DatabaseCondition> ConditionAsync(string peerUrl, CancellationToken cancellationToken);
+
+    /// <summary><c>POST /members/database</c>: that member's state, for a repair. The token ends only the wait for its beginning.</summary>
+    /// <param name="memberId">Of the caller.</param>
+    Task<Stream> OpenDatabaseAsync(string peerUrl, ulong clusterId, ulong memberId, CancellationToken cancellationToken);
+}
+
+/// <summary>Whether a member can give its database for a repair.</summary>
+public enum DatabaseCondition
+{
+    Sound,
+
+    /// <summary>It is giving it to another member.</summary>
+    Sending,
+    Damaged,
 }
 
 /// <param name="ClusterId">0 if the answer did not say.</param>

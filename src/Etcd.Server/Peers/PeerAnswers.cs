@@ -4,6 +4,7 @@ using Etcd.Server.Capabilities;
 using Etcd.Server.Leases;
 using Etcd.Server.Loop;
 using Etcd.Server.Membership;
+using Etcd.Server.Repairing;
 using Etcd.Store;
 using Etcd.Store.Membership;
 using Etcd.Store.Mvcc;
@@ -12,7 +13,8 @@ namespace Etcd.Server.Peers;
 
 /// <inheritdoc/>
 internal sealed class PeerAnswers(
-    ulong clusterId, StoreRooms rooms, RaftView view, AppliedPosition applied, LeaseCalls leases, MembershipCalls membership, ITokenDirectory tokens, Func<CancellationToken, ValueTask> readBarrier, TimeProvider clock) : IPeerAnswers
+    ulong clusterId, StoreRooms rooms, RaftView view, AppliedPosition applied, LeaseCalls leases, MembershipCalls membership, ITokenDirectory tokens,
+    RepairSource repairs, Func<CancellationToken, ValueTask> readBarrier, TimeProvider clock) : IPeerAnswers
 {
     /// <summary>How long a question waits until what was committed before it is applied here.</summary>
     private static readonly TimeSpan s_applyPatience = TimeSpan.FromSeconds(1);
@@ -61,6 +63,11 @@ internal sealed class PeerAnswers(
             AuthRevision = (long)rooms.Auth.Current.Revision,
         };
     }
+
+    public ValueTask<DatabaseCondition> ConditionAsync(CancellationToken cancellationToken) => repairs.ConditionAsync(cancellationToken);
+
+    public Task SendDatabaseAsync(ulong memberId, Stream target, CancellationToken cancellationToken) =>
+        repairs.SendAsync(memberId, target, cancellationToken);
 
     private async ValueTask<EtcdError?> CheckAdminAsync(string token, CancellationToken cancellationToken)
     {

@@ -12,6 +12,7 @@ using Etcd.Server.Leases;
 using Etcd.Server.Loop;
 using Etcd.Server.Proposals;
 using Etcd.Server.Reads;
+using Etcd.Server.Repairing;
 using Etcd.Server.Storage;
 using Etcd.Server.Tokens;
 using Etcd.Server.V2;
@@ -68,6 +69,13 @@ internal sealed class Upkeep : IDisposable
     }
 
     public void ScheduleEncryption(KeyRotation rotation) => _timers.Every(KeyRotation.Interval, "encryption", rotation.Look);
+
+    public void ScheduleRepair(DamageWatch damage)
+    {
+        _timers.Every(DamageWatch.Interval, "damage", damage.LookAsync);
+        if (_options.KeepsChecksums && _options.ScrubInterval > TimeSpan.Zero)
+            _timers.Every(_options.ScrubInterval, "scrubber", damage.Scrub);
+    }
 
     public void ScheduleMemory(MemoryAccountant memory) => _timers.Every(TimeSpan.FromSeconds(1), "memory", memory.Tick);
 

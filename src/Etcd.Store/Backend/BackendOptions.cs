@@ -39,6 +39,12 @@ public sealed record BackendOptions
     /// <summary>Opens an encrypted file. A new or rewritten one gets the current key.</summary>
     public Keyring Keys { get; init; } = Keyring.None;
 
+    /// <summary>The file with the checksums of the database; null for none.</summary>
+    public string? ChecksumPath { get; init; }
+
+    /// <summary>Told of damage by the thread that finds it, which may hold any lock.</summary>
+    public Action<Foundation.CorruptException>? Damaged { get; init; }
+
     /// <summary>Told about every commit; null if nobody wants to know.</summary>
     public ICommitObserver? Observer { get; init; }
 }

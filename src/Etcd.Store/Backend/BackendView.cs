@@ -1,5 +1,6 @@
 using Etcd.Bolt;
 using Etcd.Foundation.Threading;
+using Etcd.Protocol.Errors;
 
 namespace Etcd.Store.Backend;
 
@@ -25,6 +26,22 @@ internal sealed class BackendView
     /// <summary>Batches that are not in the pages, oldest first.</summary>
     public PendingBatch[] Batches { get; }
 
+    /// <summary>Records in quarantine are handed out as they are, where any other view throws. For one thread.</summary>
+    public bool IsLenient { get; init; }
+
+    /// <summary>A lenient view has handed out a record in quarantine.</summary>
+    public bool HasReadDamage { get; private set; }
+
+    public bool IsQuarantined(Revision revision) => _pages.Format.Quarantine?.Contains(revision) == true;
+
+    /// <summary>Called for each record of the pages, after it was found: its block stops counting as damaged only when it is listed.</summary>
+    /// <exception cref="EtcdException">It is in quarantine.</exception>
+    public void Admit(Revision revision)
+    {
+        if (IsQuarantined(revision))
+            HasReadDamage = IsLenient ? true : throw new EtcdException(EtcdError.RecordDamaged);
+    }
+
     /// <returns>False if the view is gone: take the current one.</returns>
     public bool TryPin() => _pins.TryPin();
 
@@ -47,7 +64,10 @@ internal sealed class BackendView
             value = found ? Batches[batch].Records[index].Value.Span : default;
             return found;
         }
-        return _pages.TryGetRecord(revision, out value);
+        bool isFound = _pages.TryGetRecord(revision, out value);
+        if (isFound)
+            Admit(revision);
+        return isFound;
     }
 
     /// <summary>The record at a place that was found in this view.</summary>
@@ -116,7 +136,7 @@ internal sealed class CommittedPages(BoltReadTransaction transaction, DatabaseFo
     public DatabaseFormat Format => format;
 
     /// <summary>As they are stored; <see cref="Format"/> reads them.</summary>
-    public BoltBucket Records { get; } = transaction.Bucket(BucketNames.Of(Backend.Bucket.Key));
+    public BoltBucket Records { get; } = transaction.Bucket(BucketNames.Of(Backend.Bucket.Key)).AsWriteOnce();
 
     public BoltBucket Bucket(Bucket bucket) => transaction.Bucket(BucketNames.Of(bucket));
 

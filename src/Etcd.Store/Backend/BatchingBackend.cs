@@ -127,6 +127,9 @@ public sealed class BatchingBackend : IBackend, IDisposable
     /// <inheritdoc cref="BackendOptions.DisarmsNoSpace"/>
     public bool DisarmsNoSpace => _options.DisarmsNoSpace;
 
+    /// <summary>Memory that the checksums take.</summary>
+    public long ChecksumBytes => _database.Checksums?.MemoryBytes ?? 0;
+
     /// <summary>Read transactions open on the database file.</summary>
     public int OpenReaders => _database.Statistics.OpenReaders;
 
@@ -269,6 +272,8 @@ public sealed class BatchingBackend : IBackend, IDisposable
     {
         lock (_committing)
         {
+            if (new DatabaseDamage(this).ListQuarantined() is [var first, ..])
+                throw new CorruptException(_path, -1, $"a snapshot would have the damaged record of revision {first.Revision}");
             if (!CommitLocked(force: true))
                 throw new IOException("a snapshot needs a commit, for which the disk has no room");
             long opened = _time.GetTimestamp();
@@ -343,6 +348,17 @@ public sealed class BatchingBackend : IBackend, IDisposable
             if (view.TryPin())
                 return view;
         }
+    }
+
+    /// <summary>As <see cref="Pin"/>, for a reader that cannot stop half-way: see <see cref="BackendView.IsLenient"/>.</summary>
+    internal BackendView PinLenient()
+    {
+        BackendView shared = Pin();
+        if (shared.Pages.Format.Quarantine is null)
+            return shared;
+        var own = new BackendView(shared.Pages, shared.Batches) { IsLenient = true };
+        shared.Unpin();
+        return own;
     }
 
     /// <summary>Commits everything pending and, in the same transaction, deletes what the judge does not want to keep.</summary>

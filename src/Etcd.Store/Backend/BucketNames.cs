@@ -30,6 +30,9 @@ internal static class BucketNames
     /// <summary>Ours: the envelope of an encrypted file.</summary>
     public static ReadOnlySpan<byte> Encryption => "encryption"u8;
 
+    /// <summary>Ours: see <see cref="Quarantine"/>.</summary>
+    public static ReadOnlySpan<byte> DamagedRecords => "damagedRecords"u8;
+
     public static byte[] Of(Bucket bucket) => s_names[(int)bucket];
 
     /// <returns>Null if etcd has no such bucket.</returns>

@@ -23,6 +23,12 @@ public sealed class DatabaseFormat
     /// <summary>Null if the file is plain.</summary>
     public DataKey? Key { get; }
 
+    /// <summary>Null unless the file has records that must not be served.</summary>
+    internal Quarantine? Quarantine { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
+    /// <summary>Told of a record that cannot be decrypted.</summary>
+    internal Action<CorruptException>? Altered { get; set; }
+
     /// <param name="path">For messages.</param>
     /// <exception cref="KeyException">The file is encrypted, and the keys do not open it.</exception>
     /// <exception cref="CorruptException">Its envelope is damaged.</exception>
@@ -114,7 +120,12 @@ public sealed class DatabaseFormat
         return (plain[sizeof(int)..nameEnd], plain[nameEnd..]);
     }
 
-    private CorruptException Damaged(string what) => new(_path, -1, $"the encrypted record of {what} was altered; the key is right");
+    private CorruptException Damaged(string what)
+    {
+        var damage = new CorruptException(_path, -1, $"the encrypted record of {what} was altered; the key is right");
+        Altered?.Invoke(damage);
+        return damage;
+    }
 
     /// <param name="Plain">Weak, so that it takes no memory that anything else needs.</param>
     private sealed record LargeRecord(Revision Revision, WeakReference<byte[]> Plain);

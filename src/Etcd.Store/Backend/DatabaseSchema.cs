@@ -21,13 +21,23 @@ internal static class DatabaseSchema
     {
         // As etcd: enough address space that a database within its quota is never mapped anew.
         long mapBytes = options.QuotaBackendBytes > 0 ? options.QuotaBackendBytes + (options.QuotaBackendBytes / 10) : DefaultMapBytes;
-        BoltDatabase database = OpenFile(files, path, new BoltOptions { InitialMapBytes = mapBytes, LockTimeout = LockPatience });
+        BoltDatabase database = OpenFile(files, path, new BoltOptions
+        {
+            InitialMapBytes = mapBytes,
+            LockTimeout = LockPatience,
+            ChecksumPath = options.ChecksumPath,
+            Damaged = options.Damaged,
+        });
         try
         {
             CreateMissingBuckets(database, options.Keys.Current);
             DatabaseFormat format;
             using (BoltReadTransaction reading = database.BeginRead())
+            {
                 format = DatabaseFormat.Read(reading, options.Keys, path);
+                format.Altered = options.Damaged;
+                format.Quarantine = options.ChecksumPath is null ? null : Quarantine.Read(reading);
+            }
             return (database, new CommittedPages(database.BeginRead(), format));
         }
         catch

@@ -71,6 +71,7 @@ internal ref struct RecordCursor
             return false;
         Revision = RevisionKey.Parse(_pages.Key, out bool tombstone);
         IsTombstone = tombstone;
+        _view.Admit(Revision);
         _value = _view.Pages.Format.ReadRecord(_pages.Key, _pages.Value, ref _buffer);
         return true;
     }

@@ -29,9 +29,11 @@ internal struct RecordFinder(BackendView view)
             return found;
         }
         found = TryFindInPages(revision, out BoltPlace inPage);
-        if (found)
-            place = new RecordPlace(inPage, view.Pages.Format.RecordBytes(inPage.Bytes));
-        return found;
+        if (!found)
+            return false;
+        view.Admit(revision);
+        place = new RecordPlace(inPage, view.Pages.Format.RecordBytes(inPage.Bytes));
+        return true;
     }
 
     private bool TryFindInPages(Revision revision, out BoltPlace place)

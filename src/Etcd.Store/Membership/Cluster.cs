@@ -38,6 +38,9 @@ public sealed class Cluster
 
     public ClusterView Current => _current;
 
+    /// <summary>The members that a v2 store lists, for a caller that has no database.</summary>
+    public static IReadOnlyList<StoredMember> ReadMembers(V2Store store) => MembershipV2.Load(store).Members;
+
     /// <summary>Which source to trust in a database that was just opened.</summary>
     public static MembershipSource ChooseSource(IBackend backend) =>
         StorageVersion.Read(backend).Length > 0 ? MembershipSource.Database : MembershipSource.V2Store;

@@ -137,12 +137,14 @@ public sealed class MvccStore : IDisposable
             _writer.Put(put.Key, put.Value, put.Lease);
             return Finish(ReadOnlyMemory<byte>.Empty);
         }
-        BackendView records = _backend.Pin();
+        BackendView records = _backend.PinLenient();
         try
         {
+            if ((put.IgnoreValue || put.IgnoreLease) && _writer.TryFind(put.Key, out KeyEntry kept) && records.IsQuarantined(kept.Mod))
+                return ApplyResult.Refused(EtcdError.RecordDamaged);
             _response.Clear();
             Operations(records).Put(put, _response, nested: false);
-            return FinishWithResponse();
+            return FinishWithResponse(records);
         }
         finally
         {
@@ -153,13 +155,13 @@ public sealed class MvccStore : IDisposable
     /// <param name="request">An encoded DeleteRangeRequest that passed <see cref="RequestValidation.DeleteRange"/>.</param>
     public ApplyResult DeleteRange(ReadOnlyMemory<byte> request)
     {
-        BackendView records = _backend.Pin();
+        BackendView records = _backend.PinLenient();
         try
         {
             _response.Clear();
             _writer.Begin();
             Operations(records).DeleteRange(DeleteRangeRequestFields.Parse(request.Span), _response, nested: false);
-            return FinishWithResponse();
+            return FinishWithResponse(records);
         }
         finally
         {
@@ -170,7 +172,7 @@ public sealed class MvccStore : IDisposable
     /// <param name="request">An encoded TxnRequest that passed <see cref="RequestValidation.Txn"/>.</param>
     public ApplyResult Txn(ReadOnlyMemory<byte> request)
     {
-        BackendView records = _backend.Pin();
+        BackendView records = _backend.PinLenient();
         try
         {
             _writer.Begin();
@@ -183,7 +185,7 @@ public sealed class MvccStore : IDisposable
             runner.Run(request.Span, _response);
             Counts.Transaction(runner.Operations, runner.Ranges);
             Invariant.Holds(!runner.IsRecordMissing, "a key in a transaction has no record");
-            return FinishWithResponse() with { Branches = runner.Branches };
+            return FinishWithResponse(records) with { Branches = runner.Branches };
         }
         finally
         {
@@ -195,7 +197,7 @@ public sealed class MvccStore : IDisposable
     /// <param name="request">An encoded RangeRequest that passed <see cref="RequestValidation.Range"/>.</param>
     public ApplyResult ApplyRange(ReadOnlyMemory<byte> request)
     {
-        BackendView records = _backend.Pin();
+        BackendView records = _backend.PinLenient();
         try
         {
             Counts.Range();
@@ -207,7 +209,7 @@ public sealed class MvccStore : IDisposable
             _response.Clear();
             query.WriteBody(records, range.KeysOnly, _response);
             Invariant.Holds(!query.IsRecordMissing, "a key in a range has no record");
-            return _response.Finish(this, _writer.CurrentRevision);
+            return Respond(records, _writer.CurrentRevision);
         }
         finally
         {
@@ -323,7 +325,7 @@ public sealed class MvccStore : IDisposable
     public int PairBytes(ReadOnlySpan<byte> key)
     {
         IndexSnapshot index = PinIndex();
-        BackendView records = PinRecords();
+        BackendView records = _backend.PinLenient();
         try
         {
             return index.View.TryFind(key, out KeyEntry entry) && records.TryGetRecord(entry.Mod, out ReadOnlySpan<byte> record) ? record.Length : 0;
@@ -380,10 +382,19 @@ public sealed class MvccStore : IDisposable
 
     private StoreOperations Operations(BackendView records) => new(_writer, _index, records, _compactedRevision);
 
-    private ApplyResult FinishWithResponse()
+    private ApplyResult FinishWithResponse(BackendView records)
     {
         _isDirty |= _writer.HasChanges;
-        return _response.Finish(this, _writer.End());
+        return Respond(records, _writer.End());
+    }
+
+    /// <summary>A request that only returns a damaged record takes effect, because that shows too late. It gets no response.</summary>
+    private ApplyResult Respond(BackendView records, long revision)
+    {
+        if (!records.HasReadDamage)
+            return _response.Finish(this, revision);
+        _response.Clear();
+        return ApplyResult.Refused(EtcdError.RecordDamaged);
     }
 
     private ApplyResult Finish(ReadOnlyMemory<byte> body)
@@ -399,7 +410,7 @@ public sealed class MvccStore : IDisposable
         var index = new KeyIndex();
         var writer = new StoreWriter(_backend, index, _leases, _changes, Counts);
         var compactor = new Compactor(_backend, index, _options.CompactionBatchLimit, Counts);
-        BackendView records = _backend.Pin();
+        BackendView records = _backend.PinLenient();
         try
         {
             writer.Restore(new StoreLoader(index, records, _leases).Load(Math.Max(finished, scheduled)));

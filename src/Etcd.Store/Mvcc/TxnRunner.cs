@@ -45,7 +45,7 @@ internal sealed class TxnRunner
     {
         Decide(request);
         _next = 0;
-        return Check(request);
+        return _view.Records.HasReadDamage ? EtcdError.RecordDamaged : Check(request);
     }
 
     /// <summary>Runs the branches; writes the TxnResponse fields that follow the header.</summary>
@@ -173,7 +173,9 @@ internal sealed class TxnRunner
             return EtcdError.LeaseNotFound;
         if (!put.IgnoreValue && !put.IgnoreLease)
             return null;
-        return _view.Index.TryFind(put.Key, out KeyEntry entry) && !entry.IsTombstone ? null : EtcdError.KeyNotFound;
+        if (!_view.Index.TryFind(put.Key, out KeyEntry entry) || entry.IsTombstone)
+            return EtcdError.KeyNotFound;
+        return _view.Records.IsQuarantined(entry.Mod) ? EtcdError.RecordDamaged : null;
     }
 
     private void RunBranch(ReadOnlySpan<byte> request, ResponseBuffer output)

@@ -49,10 +49,10 @@ internal sealed class ChangeEncoder(MvccStore store, long maxBytes) : IDisposabl
         return encoded;
     }
 
-    // Empty if a compaction has removed it already: then the event comes without it, as in etcd.
+    // Empty if it is damaged, or a compaction has removed it already: then the event comes without it, as in etcd.
     private ReadOnlySpan<byte> Previous(Revision revision)
     {
         _records ??= store.PinRecords();
-        return _records.TryGetRecord(revision, out ReadOnlySpan<byte> record) ? record : default;
+        return !_records.IsQuarantined(revision) && _records.TryGetRecord(revision, out ReadOnlySpan<byte> record) ? record : default;
     }
 }

@@ -41,7 +41,9 @@ internal sealed class HistoryBatch
                 // A compaction may have removed records that this index still lists.
                 if (store.CompactedRevision != index.CompactedRevision)
                     continue;
-                var batch = new HistoryBatch(maxCopiedBytes, index.CompactedRevision);
+                // For a watcher, history up to a damaged record is as good as compacted: it cannot be told what happened there.
+                long first = Math.Max(index.CompactedRevision, records.Pages.Format.Quarantine?.LastMain + 1 ?? -1);
+                var batch = new HistoryBatch(maxCopiedBytes, first);
                 batch.Collect(index, records, watchers, target);
                 return batch;
             }
@@ -71,12 +73,12 @@ internal sealed class HistoryBatch
         return Math.Max(watcher.NextRevision, _nextRevision);
     }
 
-    /// <summary>The pair that a change replaced; empty if there was none, or a compaction has removed it.</summary>
+    /// <summary>The pair that a change replaced; empty if there was none, it is damaged, or a compaction has removed it.</summary>
     public static ReadOnlySpan<byte> Previous(ReadOnlySpan<byte> key, Revision revision, IndexSnapshot index, BackendView records)
     {
         if (!index.View.TryFind(key, out KeyEntry entry) || !index.View.TryResolve(entry, revision.Main - 1, out Revision previous))
             return default;
-        return records.TryGetRecord(previous, out ReadOnlySpan<byte> record) ? record : default;
+        return !records.IsQuarantined(previous) && records.TryGetRecord(previous, out ReadOnlySpan<byte> record) ? record : default;
     }
 
     private void Collect(IndexSnapshot index, BackendView records, List<Watcher> watchers, long target)

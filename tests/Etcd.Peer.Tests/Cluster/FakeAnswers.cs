@@ -32,4 +32,12 @@ internal sealed class FakeAnswers(ulong clusterId) : IPeerAnswers
     public ValueTask<EtcdError?> PromoteHereAsync(ulong memberId, string token, CancellationToken cancellationToken) => new(Promote(memberId));
 
     public PeerHash HashKv(long revision) => Hash(revision);
+
+    public Func<DatabaseCondition> Condition { get; set; } = static () => DatabaseCondition.Sound;
+
+    public Func<ulong, Stream, Task> Database { get; set; } = static (_, _) => Task.CompletedTask;
+
+    public ValueTask<DatabaseCondition> ConditionAsync(CancellationToken cancellationToken) => new(Condition());
+
+    public Task SendDatabaseAsync(ulong memberId, Stream target, CancellationToken cancellationToken) => Database(memberId, target);
 }

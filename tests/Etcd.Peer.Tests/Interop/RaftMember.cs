@@ -223,5 +223,10 @@ internal sealed class RaftMember : IPeerMember, IAsyncDisposable
             member.Answers.PromoteHereAsync(memberId, token, cancellationToken);
 
         public PeerHash HashKv(long revision) => member.Answers.HashKv(revision);
+
+        public ValueTask<DatabaseCondition> ConditionAsync(CancellationToken cancellationToken) => member.Answers.ConditionAsync(cancellationToken);
+
+        public Task SendDatabaseAsync(ulong memberId, Stream target, CancellationToken cancellationToken) =>
+            member.Answers.SendDatabaseAsync(memberId, target, cancellationToken);
     }
 }

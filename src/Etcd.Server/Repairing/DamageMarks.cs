@@ -1,0 +1,28 @@
+using Etcd.Foundation.Files;
+
+namespace Etcd.Server.Repairing;
+
+/// <summary>Empty files by which a member tells its next start what that cannot see for itself (docs/formats/checksums.md#files).</summary>
+internal sealed class DamageMarks(IFileSystem files, MemberOptions options)
+{
+    /// <summary>The database is damaged, perhaps by a page that would end the process that reads it.</summary>
+    public bool NeedsRepair { get => files.FileExists(PathOf("needs-repair")); set => Set(PathOf("needs-repair"), value); }
+
+    /// <summary>The log lacks entries that this member has acknowledged.</summary>
+    public bool HasLostEntries { get => files.FileExists(LostEntriesPath); set => Set(LostEntriesPath, value); }
+
+    public string LostEntriesPath => PathOf("lost-entries");
+
+    private string PathOf(string name) => Path.Combine(options.MemberDirectory, name);
+
+    private void Set(string path, bool exists)
+    {
+        if (exists == files.FileExists(path))
+            return;
+        if (exists)
+            files.OpenFile(path, FileOpenMode.OpenOrCreate).Dispose();
+        else
+            files.DeleteFile(path);
+        files.SyncDirectory(options.MemberDirectory);
+    }
+}

@@ -1,0 +1,164 @@
+using Etcd.Foundation;
+using Etcd.Foundation.Files;
+using Etcd.Foundation.Logging;
+using Etcd.Foundation.Threading;
+using Etcd.Server.Boot;
+using Etcd.Server.Membership;
+using Etcd.Server.Peers;
+using Etcd.Store.Backend;
+using Etcd.Store.Membership;
+
+namespace Etcd.Server.Repairing;
+
+/// <summary>Looks for damage in a running member's database, and decides what follows from it (ADR 0053).</summary>
+/// <remarks>The member stops for a repair only if the others are a healthy quorum. Until then it votes, and serves what it can verify.</remarks>
+internal sealed class DamageWatch(
+    BootedMember booted, IFileSystem files, PeerQuestions questions, LeadershipCalls leadership, MemberOptions options, MemberEnd end,
+    TimeProvider clock, Logger log, CancellationToken stopping) : IDisposable
+{
+    public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
+
+    private const int ScrubBytes = 1 << 20;
+
+    private static readonly TimeSpan s_reminder = TimeSpan.FromMinutes(10);
+
+    private readonly DatabaseDamage _database = new(booted.Rooms.Backend);
+    private readonly LocalRepair _local = new(booted.Rooms.Backend, options, log);
+    private readonly Lock _lock = new();
+    private IBackgroundJob? _job;
+    private volatile CorruptException? _beyondLocalRepair;
+    private long _scrubOffset, _scrubPasses;
+    private long? _reportedAt;
+    private string _reportedObstacle = "";
+
+    public bool IsDamaged => booted.Damage.First is not null || _database.QuarantinedCount > 0;
+
+    public DamageStatus Status => new(IsDamaged, _database.QuarantinedCount, Volatile.Read(ref _scrubPasses));
+
+    private IReadOnlyList<StoredMember> Members => booted.Rooms.Cluster.Current.Members;
+
+    /// <summary>Verifies the next part of the file.</summary>
+    public void Scrub()
+    {
+        if (booted.Damage.First is null)
+            RunInBackground(ScrubNext);
+    }
+
+    public async Task LookAsync()
+    {
+        if (booted.Damage.First is not { } damage)
+        {
+            if (_database.QuarantinedCount > 0)
+                RunInBackground(RemindOfQuarantine);
+            return;
+        }
+        bool isAlone = Members.Count == 1;
+        RepairPlan plan = isAlone ? new RepairPlan(null, "more is damaged than the values of keys")
+            : !options.RepairsItself ? new RepairPlan(null, "--auto-repair is off")
+            : await RepairPlan.MakeAsync(booted.MemberId, Members, isRunning: true, questions, options.RequestTimeout, stopping);
+        if (damage != booted.Damage.First)
+            return;
+        if (plan.Source is not null)
+            await StopForRepairAsync(damage);
+        else if (damage != _beyondLocalRepair && options.KeepsChecksums)
+            RunInBackground(() => RepairHere(damage, isAlone));
+        else if (IsTimeToReport(plan.Obstacle))
+            ReportUnrepaired(damage, plan.Obstacle);
+    }
+
+    /// <summary>Returns when nothing reads the database any more. After the member's token was cancelled.</summary>
+    public void Dispose()
+    {
+        lock (_lock)
+            _job?.Finish();
+    }
+
+    private async Task StopForRepairAsync(CorruptException damage)
+    {
+        await leadership.ResignAsync();
+        if (stopping.IsCancellationRequested)
+            return;
+        new DamageMarks(files, options).NeedsRepair = true;
+        end.Fail(damage);
+    }
+
+    private void RepairHere(CorruptException damage, bool isAlone)
+    {
+        if (damage != booted.Damage.First)
+            return;
+        // More damage shows again when it is read.
+        if ((options.RepairsItself && _local.CorrectFlippedBits()) || (isAlone && _local.TryQuarantine()))
+        {
+            _reportedAt = null;
+            booted.Damage.Clear();
+        }
+        else
+        {
+            _beyondLocalRepair = damage;
+        }
+    }
+
+    private void ReportUnrepaired(CorruptException damage, string obstacle) => log.Error(
+        "the database is damaged, and this member serves only what it can verify", LogField.Error(damage),
+        ("cure", $"{obstacle}. If that does not change, {Replacement.CureFor(options, booted.MemberId, Members, hasData: true)}"));
+
+    private void RemindOfQuarantine()
+    {
+        if (_database.ListQuarantined().Count == 0)
+            log.Info("the damaged records are gone from the database");
+        else if (IsTimeToReport(obstacle: ""))
+            _local.ReportQuarantine();
+    }
+
+    private bool IsTimeToReport(string obstacle)
+    {
+        if (obstacle == _reportedObstacle && _reportedAt is { } last && clock.GetElapsedTime(last) < s_reminder)
+            return false;
+        (_reportedObstacle, _reportedAt) = (obstacle, clock.GetTimestamp());
+        return true;
+    }
+
+    private void ScrubNext()
+    {
+        _scrubOffset = _database.Scrub(_scrubOffset, ScrubBytes, out int rewritten) ?? 0;
+        if (_scrubOffset == 0)
+            Interlocked.Increment(ref _scrubPasses);
+        if (rewritten > 0)
+        {
+            log.Error(
+                "pages of the database were damaged on the disk, and were written again from memory", ("path", options.DatabasePath),
+                ("pages", rewritten), ("fix", "check this machine's disk"));
+        }
+    }
+
+    /// <summary>One job at a time; the timers ask again.</summary>
+    private void RunInBackground(Action work)
+    {
+        lock (_lock)
+        {
+            if (_job is not { IsFinished: false } && !stopping.IsCancellationRequested)
+                _job = options.Executor.Start(() => Run(work));
+        }
+    }
+
+    private void Run(Action work)
+    {
+        try
+        {
+            work();
+        }
+        catch (CorruptException damage)
+        {
+            booted.Damage.Add(damage);
+        }
+        catch (Exception failure)
+        {
+            end.Fail(failure);
+        }
+    }
+}
+
+/// <param name="IsDamaged">The database has damage that is not repaired.</param>
+/// <param name="QuarantinedRecords">Records that a lone member does not serve.</param>
+/// <param name="ScrubPasses">How often the whole file was verified since the start.</param>
+public readonly record struct DamageStatus(bool IsDamaged, int QuarantinedRecords, long ScrubPasses);

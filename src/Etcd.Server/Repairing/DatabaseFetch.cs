@@ -1,0 +1,84 @@
+using Etcd.Foundation.Files;
+using Etcd.Protocol.Raft;
+using Etcd.Server.Peers;
+using Etcd.Store.Backend;
+using Etcd.Store.Membership;
+using Etcd.Wal.Snapshots;
+
+namespace Etcd.Server.Repairing;
+
+/// <summary>Gets the state of another member, and lets a quorum confirm it.</summary>
+/// <remarks>The source verifies its pages as it sends them, and the transfer has a checksum. So the file has what the source hashes, and
+/// comparing the members' hashes needs no pass over it here.</remarks>
+internal sealed class DatabaseFetch(
+    OwnLog own, IReadOnlyList<StoredMember> members, SnapshotDirectory snapshots, IFileSystem files, PeerQuestions questions,
+    MemberOptions options, TimeProvider clock)
+{
+    private const int HashAttempts = 3;
+
+    /// <summary>A hash reads the whole database.</summary>
+    private static readonly TimeSpan s_hashLimit = TimeSpan.FromMinutes(2);
+
+    /// <returns>The snapshot. Its database is durable under the name of a received one.</returns>
+    /// <exception cref="IOException">The source, the network or the disk failed, or no quorum has the same keys.</exception>
+    public async Task<Snapshot> RunAsync(StoredMember source, CancellationToken cancellationToken)
+    {
+        string problem = "";
+        using Stream stream = await questions.AskAsync(
+            source.PeerUrls, options.RequestTimeout,
+            (calls, url, token) => calls.OpenDatabaseAsync(url, own.ClusterId, own.MemberId, token),
+            (_, failure) => problem = failure.Message, cancellationToken) ?? throw new IOException(problem);
+        using var transfer = new DatabaseTransfer(stream, clock, cancellationToken);
+        TransferHead head = await transfer.ReadHeadAsync();
+        RequireUsable(head, source);
+        // At once, before a compaction passes the revision.
+        Task<bool> confirmed = ConfirmAsync(source, head.Revision, cancellationToken);
+        byte[] document = new byte[head.DocumentBytes];
+        await transfer.ReadAsync(document);
+        using IncomingDatabase incoming = snapshots.ReceiveDatabase();
+        byte[] chunk = new byte[DatabaseTransfer.ChunkBytes];
+        while (incoming.Length < head.DatabaseBytes)
+        {
+            Memory<byte> part = chunk.AsMemory(0, (int)Math.Min(chunk.Length, head.DatabaseBytes - incoming.Length));
+            await transfer.ReadAsync(part);
+            incoming.Write(part.Span);
+        }
+        await transfer.ReadEndAsync();
+        if (DatabasePeek.ReadKeyHeader(files, incoming.TemporaryPath) is { } header)
+            options.Keys.Open(header, $"the database of member {source.Name}", cancellationToken);
+        if (!await confirmed)
+            throw new IOException($"no quorum confirms the keys of member {source.Name}");
+        files.DeleteFile(snapshots.DatabasePath(head.Metadata.Index));
+        incoming.Complete(head.Metadata.Index);
+        return new Snapshot(head.Metadata, document);
+    }
+
+    private void RequireUsable(TransferHead head, StoredMember source)
+    {
+        if (head.Metadata.Index < own.Contents.HardState.Commit)
+            throw new IOException($"member {source.Name} is at index {head.Metadata.Index}, behind this member's log; was it restored?");
+        if (files.FreeBytes(options.SnapDirectory) is { } free && free < head.DatabaseBytes)
+            throw new IOException($"a second database needs {(head.DatabaseBytes / 1_000_000) + 1} MB in {options.SnapDirectory}: make room");
+    }
+
+    private async Task<bool> ConfirmAsync(StoredMember source, long revision, CancellationToken cancellationToken)
+    {
+        StoredMember[] voters = [source, .. members.Where(member => !member.IsLearner && member.Id != own.MemberId && member != source)];
+        for (int attempt = 0; attempt < HashAttempts; attempt++)
+        {
+            if (attempt > 0)
+                await Task.Delay(options.ElectionTimeout / 2, clock, cancellationToken); // A voter may not have the revision yet.
+            // Compat: for the revision of a compaction, only members that ran it give the hash of before. With 0 all give the present one.
+            long asked = attempt == HashAttempts - 1 ? 0 : revision;
+            PeerHash?[] hashes = await Task.WhenAll(voters.Select(voter => questions.AskAsync(
+                "hash kv", voter.Id, voter.PeerUrls, s_hashLimit,
+                (calls, url, token) => calls.HashKvAsync(url, own.ClusterId, asked, token), cancellationToken)));
+            if (hashes[0] is { Refusal: null } wanted && hashes.Count(IsSame(wanted)) >= RepairPlan.QuorumOf(members))
+                return true;
+        }
+        return false;
+    }
+
+    private static Func<PeerHash?, bool> IsSame(PeerHash wanted) =>
+        hash => hash is { Refusal: null } && (hash.Hash, hash.CompactRevision) == (wanted.Hash, wanted.CompactRevision);
+}

@@ -1,0 +1,154 @@
+using Etcd.Foundation;
+using Etcd.Foundation.Files;
+using Etcd.Foundation.Logging;
+using Etcd.Protocol.Raft;
+using Etcd.Server.Boot;
+using Etcd.Server.Peers;
+using Etcd.Store.Backend;
+using Etcd.Store.Membership;
+using Etcd.Wal;
+using Etcd.Wal.Snapshots;
+
+namespace Etcd.Server.Repairing;
+
+/// <summary>Gives a starting member whose log is whole a database that it can open (ADR 0053).</summary>
+/// <remarks><code>
+/// another member's database ─ else → correct flipped bits ─ else, alone → quarantine ─ else → wait for a quorum, or give up
+/// </code>
+/// Each is tried once for a start. The fetched state is stored as a leader's snapshot is, so the member keeps its id, its vote and its later
+/// entries, and a crash at any point is finished by the next start.</remarks>
+internal sealed class RepairAtStart(
+    IFileSystem files, MemberOptions options, SnapshotDirectory snapshots, PeerQuestions questions, Func<OwnLog> readLog,
+    Func<WalSnapshot, WriteAheadLog> openLog, Func<BatchingBackend> openBackend, TimeProvider clock, Logger log)
+{
+    /// <summary>After a restart for a repair, the others may need a moment to elect a leader and to miss this member.</summary>
+    private const int RoundsAfterRestart = 5;
+
+    private static readonly TimeSpan s_longestPause = TimeSpan.FromSeconds(15);
+
+    private readonly DamageMarks _marks = new(files, options);
+    private IReadOnlyList<StoredMember> _members = [];
+    private IReadOnlyList<long> _corrected = [];
+    private bool _hasFetched, _hasCorrected, _hasQuarantined;
+
+    /// <summary>Why there was no repair, and what the operator can do. After <see cref="TryAsync"/> has failed.</summary>
+    public string Cure { get; private set; } = "";
+
+    /// <returns>True if the start is worth another attempt.</returns>
+    /// <exception cref="IOException">The log cannot be read either.</exception>
+    public async Task<bool> TryAsync(Exception damage, CancellationToken cancellationToken)
+    {
+        OwnLog own = readLog();
+        bool isAlone = own.IsAlone || options.ForceNewCluster;
+        TimeSpan pause = options.ElectionTimeout / 4;
+        for (int round = 1; ; round++, pause = pause < s_longestPause ? pause * 1.5 : pause)
+        {
+            RepairPlan plan = isAlone ? new RepairPlan(null, IsFinal: true)
+                : !options.RepairsItself ? new RepairPlan(null, "--auto-repair is off", IsFinal: true)
+                : _hasFetched ? new RepairPlan(null, "the database of another member was damaged here as well; check the disk", IsFinal: true)
+                : await TryFetchAsync(own, damage, cancellationToken);
+            if (plan.Source is not null)
+                return true;
+            if (_marks.NeedsRepair && (plan.IsFinal || round == RoundsAfterRestart))
+            {
+                _marks.NeedsRepair = false;
+                return true;
+            }
+            if (!_marks.NeedsRepair && TryAlone(isAlone))
+                return true;
+            Cure = Describe(own, isAlone, plan.Obstacle);
+            if (plan.IsFinal)
+                return false;
+            if (!_marks.NeedsRepair)
+                log.Error("the database is damaged; waiting until it can be repaired", LogField.Error(damage), ("cure", Cure));
+            await Task.Delay(pause, clock, cancellationToken);
+        }
+    }
+
+    /// <summary>Says what is known only when the database is open.</summary>
+    public void Report(BatchingBackend backend) => new LocalRepair(backend, options, log).ReportCorrected(_corrected);
+
+    private string Describe(OwnLog own, bool isAlone, string obstacle)
+    {
+        string replace = _members.Count > 0 ? Replacement.CureFor(options, own.MemberId, _members, hasData: true) : Replacement.GeneralCure(options);
+        string asItIs = options.KeepsChecksums ? ". --checksums=false takes the file as it is, and may serve wrong data" : "";
+        return (isAlone ? Replacement.GeneralCure(options) : $"{obstacle}. If that does not change, {replace}") + asItIs;
+    }
+
+    private bool TryAlone(bool isAlone)
+    {
+        if (!options.KeepsChecksums || !files.FileExists(options.DatabasePath))
+            return false;
+        try
+        {
+            if (options.RepairsItself && !Exchange(ref _hasCorrected)
+                && (_corrected = DatabaseDamage.CorrectFlippedBits(files, options.DatabasePath, options.ChecksumPath)).Count > 0)
+                return true;
+            if (!isAlone || Exchange(ref _hasQuarantined))
+                return false;
+            using BatchingBackend backend = openBackend();
+            bool isConfined = new LocalRepair(backend, options, log).TryQuarantine();
+            backend.Abandon();
+            return isConfined;
+        }
+        catch (CorruptException)
+        {
+            return false;
+        }
+
+        static bool Exchange(ref bool isDone) => Interlocked.Exchange(ref isDone, true);
+    }
+
+    /// <returns>A plan with a source if its database is in place.</returns>
+    private async Task<RepairPlan> TryFetchAsync(OwnLog own, Exception damage, CancellationToken cancellationToken)
+    {
+        PeerMembers?[] lists = await Task.WhenAll(own.PeerUrls(options).Select(url => questions.AskAsync(
+            "the member list", 0, [url], options.ElectionTimeout, static (calls, at, token) => calls.MembersAsync(at, token), cancellationToken)));
+        IReadOnlyList<StoredMember>[] known = [.. lists.Where(list => list?.ClusterId == own.ClusterId).Select(static list => list!.Members)];
+        if (known.FirstOrDefault(members => members.Any(member => member.Id == own.MemberId)) is not { } listed)
+            return new RepairPlan(null, known.Length == 0 ? "no other member responds" : "the others do not list this member");
+        _members = listed;
+        RepairPlan plan = await RepairPlan.MakeAsync(own.MemberId, listed, isRunning: false, questions, options.RequestTimeout, cancellationToken);
+        if (plan.Source is not { } source)
+            return plan;
+        long began = clock.GetTimestamp();
+        log.Warn("the database is damaged; fetching another", LogField.Error(damage), ("from", source.Name));
+        Snapshot snapshot;
+        try
+        {
+            snapshot = await new DatabaseFetch(own, listed, snapshots, files, questions, options, clock).RunAsync(source, cancellationToken);
+        }
+        catch (IOException failure)
+        {
+            return new RepairPlan(null, failure.Message);
+        }
+        Install(own, snapshot);
+        log.Warn(
+            "repaired the database", ("from", source.Name), ("snapshot-index", snapshot.Metadata.Index), ("took", clock.GetElapsedTime(began)),
+            ("damaged-file", options.DamagedDatabasePath), ("fix", "check this machine's disk and memory, then delete the damaged file"));
+        return plan;
+    }
+
+    private void Install(OwnLog own, Snapshot snapshot)
+    {
+        SnapshotMetadata position = snapshot.Metadata;
+        HardState before = own.Contents.HardState;
+        snapshots.Save(snapshot);
+        using (WriteAheadLog wal = openLog(new WalSnapshot(own.Start.Index, own.Start.Term)))
+        {
+            wal.SaveSnapshot(new WalSnapshot(position.Index, position.Term, position.ConfState));
+            // In a later term than its own, this member has not voted.
+            wal.Save(position.Term > before.Term ? new HardState(position.Term, 0, position.Index) : before with { Commit = position.Index }, []);
+            wal.Sync();
+        }
+        if (files.FileExists(options.DatabasePath))
+        {
+            files.Rename(options.DatabasePath, options.DamagedDatabasePath);
+            files.SyncDirectory(options.MemberDirectory);
+        }
+        files.Rename(snapshots.DatabasePath(position.Index), options.DatabasePath);
+        files.SyncDirectory(options.SnapDirectory);
+        _marks.NeedsRepair = false;
+        _hasFetched = true;
+    }
+}

@@ -1,0 +1,95 @@
+using Etcd.Foundation.Logging;
+using Etcd.Protocol.Raft;
+using Etcd.Server.Applying;
+using Etcd.Server.Peers;
+using Etcd.Store;
+using Etcd.Store.Backend;
+using Etcd.Store.V2;
+
+namespace Etcd.Server.Repairing;
+
+/// <summary>Gives this member's state to another one whose database is damaged, one at a time. Thread-safe.</summary>
+internal sealed class RepairSource(
+    StoreRooms rooms, ApplyInbox apply, AppliedPosition applied, Connections connections, DamageWatch damage,
+    Func<CancellationToken, ValueTask> readBarrier, TimeProvider clock, Logger log)
+{
+    private int _isSending;
+
+    /// <inheritdoc cref="IPeerAnswers.ConditionAsync"/>
+    public async ValueTask<DatabaseCondition> ConditionAsync(CancellationToken cancellationToken)
+    {
+        await readBarrier(cancellationToken);
+        return damage.IsDamaged ? DatabaseCondition.Damaged : Volatile.Read(ref _isSending) == 1 ? DatabaseCondition.Sending : DatabaseCondition.Sound;
+    }
+
+    /// <inheritdoc cref="IPeerAnswers.SendDatabaseAsync"/>
+    public async Task SendAsync(ulong memberId, Stream target, CancellationToken cancellationToken)
+    {
+        // A member asks before it starts raft. So while all members run, nobody gets the database by naming one of them.
+        if (rooms.Cluster.Current.Find(memberId) is null || connections.IsConnected(memberId, TimeSpan.Zero))
+            throw new PeerCallException($"{memberId:x} is not a member that has stopped");
+        if (Interlocked.Exchange(ref _isSending, 1) == 1)
+            throw new PeerCallException("another member is being repaired");
+        try
+        {
+            await readBarrier(cancellationToken); // The state then has all that the other member has ever applied.
+            using State state = await CaptureAsync(cancellationToken);
+            log.Warn(
+                "sending the database to a member that repairs its own", LogField.Hex("remote-peer-id", memberId),
+                ("snapshot-index", state.Head.Metadata.Index), ("bytes", state.Head.DatabaseBytes));
+            await WriteAsync(state, target, cancellationToken);
+        }
+        finally
+        {
+            Volatile.Write(ref _isSending, 0);
+        }
+    }
+
+    private async Task WriteAsync(State state, Stream target, CancellationToken cancellationToken)
+    {
+        using var transfer = new DatabaseTransfer(target, clock, cancellationToken);
+        await transfer.WriteHeadAsync(state.Head);
+        foreach (ReadOnlyMemory<byte> piece in state.Document.Pieces())
+            await transfer.WriteAsync(piece);
+        byte[] chunk = new byte[DatabaseTransfer.ChunkBytes];
+        for (int read; (read = state.Database.Read(chunk)) > 0;)
+            await transfer.WriteAsync(chunk.AsMemory(0, read));
+        await transfer.WriteEndAsync();
+    }
+
+    private async Task<State> CaptureAsync(CancellationToken cancellationToken)
+    {
+        var captured = new TaskCompletionSource<State>(TaskCreationOptions.RunContinuationsAsynchronously);
+        apply.Commands.Add(() =>
+        {
+            try
+            {
+                State state = Capture();
+                if (!captured.TrySetResult(state))
+                    state.Dispose();
+            }
+            catch (IOException failure)
+            {
+                captured.TrySetException(new PeerCallException(failure.Message, failure));
+            }
+        });
+        using CancellationTokenRegistration cancellation = cancellationToken.Register(() => captured.TrySetCanceled(cancellationToken));
+        return await captured.Task;
+    }
+
+    /// <summary>Apply thread: between two entries the database, the members and the v2 store agree.</summary>
+    private State Capture()
+    {
+        if (damage.IsDamaged || applied.Index < rooms.Backend.ConsistentIndex)
+            throw new IOException("this member has no database to give");
+        BackendSnapshot database = rooms.Backend.OpenSnapshot();
+        V2Capture document = rooms.V2.Capture();
+        var metadata = new SnapshotMetadata(rooms.Cluster.Current.ConfState, applied.Index, applied.Term);
+        return new State(new TransferHead(metadata, rooms.Mvcc.AppliedRevision, document.Length, database.Length), document, database);
+    }
+
+    private sealed record State(TransferHead Head, V2Capture Document, BackendSnapshot Database) : IDisposable
+    {
+        public void Dispose() => Database.Dispose();
+    }
+}

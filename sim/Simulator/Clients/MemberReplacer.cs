@@ -26,7 +26,7 @@ internal sealed class MemberReplacer(World world)
     public void Replace(SimMember old)
     {
         // A member that has lost its disk never returns, so no other may leave before it.
-        if (IsBusy || world.Members.Count < 3 || world.Members.Exists(member => member.HasWrongData && member != old))
+        if (IsBusy || world.Members.Count < 3 || world.Members.Exists(member => (member.HasWrongData || member.HasDamage) && member != old))
             return;
         IsBusy = true;
         _process.Soon("replace", () => _ = ReplaceAsync(old));

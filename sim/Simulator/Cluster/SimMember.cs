@@ -5,6 +5,7 @@ using Etcd.Offline.Restore;
 using Etcd.Server;
 using Etcd.Server.Boot;
 using Etcd.Server.Peers;
+using Etcd.Server.Repairing;
 using Etcd.Simulation.Checkers;
 using Etcd.Simulation.Clock;
 using Etcd.Simulation.Disks;
@@ -101,6 +102,9 @@ internal sealed class SimMember
 
     /// <summary>Its disk was wiped, or holds other data than those of the others: it may refuse to run.</summary>
     public bool HasWrongData { get; set; }
+
+    /// <summary>One of its files was damaged: it may stop for a repair, or refuse to run if that was its log.</summary>
+    public bool HasDamage { get; set; }
 
     /// <summary>Of the last member that ran here; 0 before the first.</summary>
     public ulong MemberId { get; private set; }
@@ -299,7 +303,8 @@ internal sealed class SimMember
     {
         BootFailure = exception;
         _scheduler.Trace.Event(_scheduler.Now, Name, $"does not start: {exception.Message}");
-        if (!_disk.IsOff && !_diskWasFaulty && !HasWrongData && (_hasStarted || !_options.JoinExisting))
+        if (!_disk.IsOff && !_diskWasFaulty && !HasWrongData && !(HasDamage && exception is LostLogException)
+            && (_hasStarted || !_options.JoinExisting))
         {
             string cure = exception is BootException { Cure: { } text } ? $"; {text}" : "";
             _findings.Add("boot", $"{Name} does not start: {exception.Message}{cure}");
@@ -321,6 +326,12 @@ internal sealed class SimMember
 
     private void Stopped(Exception? reason)
     {
+        if (HasDamage && reason is DamageException && !_disk.IsOff && !_diskWasFaulty)
+        {
+            Kill(); // The program starts it again by itself.
+            Boot(TimeSpan.FromMilliseconds(10));
+            return;
+        }
         // Its removal may have been refused; only who really was removed stops without a complaint.
         if (IsBeingRemoved && reason is null && !_disk.IsOff)
             IsWanted = false;

@@ -13,17 +13,10 @@ internal sealed class DiskWipe(World world, SimMember target, SimRandom chance)
 {
     private static readonly TimeSpan s_lag = TimeSpan.FromSeconds(3);
 
-    /// <summary>A member that none of the others remembers as having run cannot be told from a new one. One disk is lost at a time.</summary>
-    private bool IsSurvivable =>
-        !world.LoadIsOver && !world.Replacer.IsBusy && world.Members.Count >= 3 && world.Members.Contains(target)
-        && world.Members.TrueForAll(machine => !machine.HasWrongData && machine.Running is { IsReady: true } member
-            && member.Cluster.Current.Members.Count == world.Members.Count
-            && member.Cluster.Current.Members.All(static one => !one.IsLearner && one.ClientUrls.Count > 0));
-
     /// <param name="down">How long the member with the writes is down.</param>
     public void Begin(TimeSpan down)
     {
-        if (!IsSurvivable)
+        if (!world.CanLoseADisk(target))
             return;
         SimMember lagging = chance.Pick([.. world.Members.Where(member => member != target)]);
         SimMember holder = chance.Pick([.. world.Members.Where(member => member != target && member != lagging)]);
@@ -38,7 +31,7 @@ internal sealed class DiskWipe(World world, SimMember target, SimRandom chance)
     private void Wipe(SimMember lagging, SimMember holder, TimeSpan down)
     {
         world.Network.MendAll();
-        if (!IsSurvivable)
+        if (!world.CanLoseADisk(target))
             return;
         target.Wipe();
         target.Boot(TimeSpan.FromMilliseconds(10));

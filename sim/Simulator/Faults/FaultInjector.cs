@@ -25,6 +25,8 @@ internal sealed class FaultInjector(World world)
             return;
         SimMember target = fault.HitsLeader && world.Leader is { } leader ? leader : world.Members[fault.Member % world.Members.Count];
         var chance = new SimRandom(fault.Seed);
+        if (fault.Kind >= FaultKind.FlippedBit && !new FileDamage(world, target, fault.Kind, chance).TryBegin())
+            return;
         world.Scheduler.Trace.Event(world.Scheduler.Now, target.Name, fault.Kind.ToString());
         _injected[fault.Kind] = _injected.GetValueOrDefault(fault.Kind) + 1;
         switch (fault.Kind)
@@ -94,6 +96,8 @@ internal sealed class FaultInjector(World world)
                 break;
             case FaultKind.WipedDisk:
                 new DiskWipe(world, target, chance).Begin(fault.Lasts);
+                break;
+            case >= FaultKind.FlippedBit:
                 break;
             default:
                 throw new InvalidOperationException($"unknown fault {fault.Kind}");

@@ -9,8 +9,23 @@ internal static class FaultPlan
 
     public static IReadOnlyList<PlannedFault> Draw(ulong seed, int members, TimeSpan load)
     {
+        List<PlannedFault> faults = DrawTrouble(seed, members, load);
+        if (members < 3 || seed % 4 != 2)
+            return faults;
+        // Many, because each waits until the one before is repaired and all members are up.
+        var chance = SimRandom.For(seed, "damage");
+        for (TimeSpan at = s_quietStart; at < load; at += chance.Between(TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(2)))
+        {
+            var kind = (FaultKind)chance.Between((int)FaultKind.FlippedBit, (int)FaultKind.LostFile + 1);
+            faults.Add(new PlannedFault(faults.Count, at, kind, chance.Below(members), chance.Chance(3000), TimeSpan.Zero, chance.Next()));
+        }
+        return faults;
+    }
+
+    private static List<PlannedFault> DrawTrouble(ulong seed, int members, TimeSpan load)
+    {
         var chance = SimRandom.For(seed, "faults");
-        FaultKind[] kinds = [.. Enum.GetValues<FaultKind>().Where(kind => Fits(kind, members) && chance.Chance(5000))];
+        FaultKind[] kinds = [.. Enum.GetValues<FaultKind>().Where(kind => kind < FaultKind.FlippedBit && Fits(kind, members) && chance.Chance(5000))];
         if (kinds.Length == 0)
             return [];
         var averageGap = TimeSpan.FromSeconds(chance.Between(1, 8));

@@ -75,4 +75,13 @@ internal enum FaultKind
 
     /// <summary>A machine starts with its old flags on an empty disk, while one member lags and another is down. Later it is replaced.</summary>
     WipedDisk,
+
+    // From here on damage to a file of one member, in a quarter of the seeds.
+
+    FlippedBit,
+    ZeroedPage,
+
+    /// <summary>A page has other content than was written.</summary>
+    LostPage,
+    LostFile,
 }

@@ -131,6 +131,7 @@ internal sealed class ClusterRun
         PreVote = !chance.Chance(2000),
         LeastSurplusBytes = chance.Between(1, 64) << 10,
         SurplusWindow = TimeSpan.FromMilliseconds(chance.Between(100, 5000)),
+        ScrubInterval = TimeSpan.FromMilliseconds(500),
         BootDefragmentationBytes = chance.Chance(5000) ? 1 : 0,
     };
 
@@ -163,11 +164,11 @@ internal sealed class ClusterRun
         // A learner that runs gets its vote, unless the leader leaves that to the operator.
         if (_plan.PromotesLearners && _world.Members.Exists(m => m.IsWanted && leader.Cluster.Current.Find(m.MemberId) is { IsLearner: true }))
             return false;
-        return _world.Members.TrueForAll(m => !m.IsWanted || (m.Running is { } member && member.LeaderId == leader.MemberId && member.AppliedIndex == leader.CommittedIndex));
+        return _world.Members.TrueForAll(m => !m.IsWanted || (!m.HasDamage && m.Running is { } member && member.LeaderId == leader.MemberId && member.AppliedIndex == leader.CommittedIndex));
     }
 
     private static string Describe(SimMember member) => member.Running is { } running
-        ? $"{member.Name}: term {running.RaftTerm}, leader {running.LeaderId:x}, committed {running.CommittedIndex}, applied {running.AppliedIndex}"
+        ? $"{member.Name}: term {running.RaftTerm}, leader {running.LeaderId:x}, committed {running.CommittedIndex}, applied {running.AppliedIndex}, {running.Damage}"
         : $"{member.Name}: down";
 
     private bool Check(TimeSpan calmSince)

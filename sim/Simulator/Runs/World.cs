@@ -88,6 +88,14 @@ internal sealed class World
 
     public SimMember? Leader => Members.Find(static m => m.Running is { } member && member.LeaderId == member.MemberId);
 
+    /// <summary>One disk is lost or damaged at a time. A member that none of the others remembers as having run cannot be told from a new
+    /// one.</summary>
+    public bool CanLoseADisk(SimMember target) =>
+        !LoadIsOver && !Replacer.IsBusy && Members.Count >= 3 && Members.Contains(target)
+        && Members.TrueForAll(machine => machine is { HasWrongData: false, HasDamage: false, Running: { IsReady: true } member }
+            && member.Cluster.Current.Members.Count == Members.Count
+            && member.Cluster.Current.Members.All(static one => !one.IsLearner && one.ClientUrls.Count > 0));
+
     public Task PauseAsync(SimProcess process, TimeSpan time)
     {
         var over = new TaskCompletionSource();

@@ -12,6 +12,7 @@ internal sealed record Arguments
         ./dev sim --seeds N             runs so many seeds
         ./dev sim --seed S              runs one seed
           --first S                     seed to begin with (default: from the clock)
+          --step N                      every Nth seed; --first 2 --step 4 runs those that damage files
           --members N  --clients N  --seconds N   size of a run
           --faults 1,5,7 | none         only these faults of the seed's plan
           --bug NAME                    with a planted bug
@@ -23,6 +24,8 @@ internal sealed record Arguments
     public ulong? Seed { get; init; }
 
     public ulong FirstSeed { get; init; } = (ulong)DateTimeOffset.UtcNow.ToUnixTimeSeconds() * 100_000;
+
+    public ulong Step { get; init; } = 1;
 
     public double Minutes { get; init; } = 1;
 
@@ -58,6 +61,7 @@ internal sealed record Arguments
                     "--seeds" => parsed with { Seeds = ulong.Parse(words[++i], CultureInfo.InvariantCulture) },
                     "--seed" => parsed with { Seed = ulong.Parse(words[++i], CultureInfo.InvariantCulture) },
                     "--first" => parsed with { FirstSeed = ulong.Parse(words[++i], CultureInfo.InvariantCulture) },
+                    "--step" => parsed with { Step = Math.Max(ulong.Parse(words[++i], CultureInfo.InvariantCulture), 1) },
                     "--members" => parsed with { Members = int.Parse(words[++i], CultureInfo.InvariantCulture) },
                     "--clients" => parsed with { Clients = int.Parse(words[++i], CultureInfo.InvariantCulture) },
                     "--seconds" => parsed with { Load = TimeSpan.FromSeconds(int.Parse(words[++i], CultureInfo.InvariantCulture)) },
@@ -78,7 +82,7 @@ internal sealed record Arguments
         }
     }
 
-    public bool Goes(ulong seed, TimeSpan elapsed) => Seeds is { } count ? seed < FirstSeed + count : elapsed < TimeSpan.FromMinutes(Minutes);
+    public bool Goes(ulong seed, TimeSpan elapsed) => Seeds is { } count ? seed < FirstSeed + (count * Step) : elapsed < TimeSpan.FromMinutes(Minutes);
 
     public RunPlan PlanFor(ulong seed)
     {

@@ -40,11 +40,11 @@ internal static class Program
     {
         var report = new BatchReport();
         var watch = Stopwatch.StartNew();
-        for (ulong seed = arguments.FirstSeed; arguments.Goes(seed, watch.Elapsed); seed++)
+        for (ulong seed = arguments.FirstSeed; arguments.Goes(seed, watch.Elapsed); seed += arguments.Step)
         {
             RunResult result = ClusterRun.Run(arguments.PlanFor(seed));
             report.Add(result);
-            if (seed % SeedsPerCollection == 0)
+            if (seed / arguments.Step % SeedsPerCollection == 0)
                 GC.Collect(); // Maps of killed members are memory that the collector does not count, gigabytes of addresses each.
             if (result.Findings.Count == 0)
                 continue;

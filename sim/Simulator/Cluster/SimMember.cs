@@ -206,6 +206,9 @@ internal sealed class SimMember
         };
     }
 
+    /// <summary>Until the result is disposed, the disk does not fail: what happens to it is not the member's doing.</summary>
+    public IDisposable HoldDiskFaults() => new HeldFaults(_disk);
+
     /// <summary>kill -9 in the middle of the disk operation after so many more.</summary>
     public void KillInDiskOperation(int afterOperations)
     {
@@ -303,7 +306,7 @@ internal sealed class SimMember
     {
         BootFailure = exception;
         _scheduler.Trace.Event(_scheduler.Now, Name, $"does not start: {exception.Message}");
-        if (!_disk.IsOff && !_diskWasFaulty && !HasWrongData && !(HasDamage && exception is LostLogException)
+        if (!_disk.IsOff && !_diskWasFaulty && !HasWrongData && !IsExplainedByDamage(exception)
             && (_hasStarted || !_options.JoinExisting))
         {
             string cure = exception is BootException { Cure: { } text } ? $"; {text}" : "";
@@ -312,6 +315,10 @@ internal sealed class SimMember
         }
         EndOfBrokenDisk();
     }
+
+    /// <summary>While encryption is switched on, a member that has no key yet cannot take the database of one that has.</summary>
+    private bool IsExplainedByDamage(Exception failure) => HasDamage
+        && (failure is LostLogException || (failure is BootException { Cure: var cure } && cure.Contains("--encryption-key", StringComparison.Ordinal)));
 
     /// <summary>After each turn: has the power failed, or has the member stopped itself?</summary>
     private void LookAfter()

@@ -21,6 +21,7 @@ internal sealed class FileDamage(World world, SimMember target, FaultKind kind, 
     {
         if (!world.CanLoseADisk(target))
             return false;
+        using IDisposable quiet = target.HoldDiskFaults();
         string path = Choose();
         bool isLog = Path.GetExtension(path) == ".wal";
         // The log is read only at a start, and an open file is not lost with its name.
@@ -88,6 +89,14 @@ internal sealed class FileDamage(World world, SimMember target, FaultKind kind, 
         return other;
     }
 
+    private void Clean()
+    {
+        target.HasDamage = false;
+        using IDisposable quiet = target.HoldDiskFaults();
+        target.Disk.DeleteFile(target.Options.DamagedDatabasePath);
+        target.Disk.SyncDirectory(target.Options.MemberDirectory);
+    }
+
     private void LookAfter()
     {
         if (target is { Running: null, BootFailure: LostLogException })
@@ -99,7 +108,7 @@ internal sealed class FileDamage(World world, SimMember target, FaultKind kind, 
         }
         _passesNeeded = target.Running is null ? 2 : _passesNeeded;
         if (target.Running is { IsReady: true, Damage: { IsDamaged: false } status } && status.ScrubPasses >= _passesNeeded)
-            target.HasDamage = false;
+            Clean();
         else if (target.IsWanted)
             world.At(world.Scheduler.Now + s_look, "look after the damaged member", LookAfter);
     }

@@ -48,7 +48,7 @@ internal sealed class VirtualNetwork(Scheduler scheduler, SimRandom chance)
     /// <summary>For how long both directions have worked and the other has run; null if they do not now.</summary>
     public TimeSpan? ConnectedFor(SimMember from, SimMember to)
     {
-        if (to.Process is null || !Reaches(from, to) || !Reaches(to, from))
+        if (to.Running is null || !Reaches(from, to) || !Reaches(to, from))
             return null;
         TimeSpan since = Latest(from.LifeBegan, to.LifeBegan, _mendedAt.GetValueOrDefault((from, to)), _mendedAt.GetValueOrDefault((to, from)));
         return scheduler.Now - since;

@@ -153,10 +153,11 @@ internal sealed class MemberBoot(
             {
                 if (await repair.TryAsync(damage, cancellationToken))
                     continue;
-                if (damage is BootException)
-                    throw;
-                string file = (damage as CorruptException)?.File ?? options.DatabasePath;
-                throw new BootException(damage.Message, $"{file} is damaged: {repair.Cure}", cause: damage);
+                // Compat: etcd panics without its database.
+                throw damage is MissingDatabaseException missing
+                    ? new BootException(missing.Message, $"{missing.Reason}; put the file back, or: {repair.Cure}", exitCode: 2)
+                    : new BootException(
+                        damage.Message, $"{(damage as CorruptException)?.File ?? options.DatabasePath} is damaged: {repair.Cure}", cause: damage);
             }
         }
     }
@@ -166,7 +167,15 @@ internal sealed class MemberBoot(
     private OwnLog ReadOwnLog()
     {
         IReadOnlyList<WalSnapshot> valid = WalReader.ValidSnapshots(files, options.LogDirectory);
-        Snapshot? snapshot = _snapshots.LoadNewest(valid).Snapshot;
+        Snapshot? snapshot = null;
+        try
+        {
+            snapshot = _snapshots.LoadNewest(valid).Snapshot;
+        }
+        catch (CorruptException)
+        {
+            // The repair brings a newer one.
+        }
         SnapshotMetadata start = StartOf(snapshot, valid);
         WalContents contents = WalReader.Read(files, options.LogDirectory, new WalSnapshot(start.Index, start.Term), options.Keys);
         return new OwnLog(start, snapshot?.Data ?? default, contents);
@@ -385,9 +394,8 @@ internal sealed class MemberBoot(
         return OpenBackend();
     }
 
-    private MissingDatabaseException MissingDatabase(string reason, SnapshotMetadata start) => new(
-        "failed to recover v3 backend from snapshot: failed to find database snapshot file (snap: snapshot file doesn't exist)",
-        $"{reason}, and the log begins at index {start.Index}; put the file back, or {Replacement.GeneralCure(options)}");
+    private static MissingDatabaseException MissingDatabase(string reason, SnapshotMetadata start) =>
+        new($"{reason}, and the log begins at index {start.Index}");
 
     private void DefragmentIfWorthwhile(BatchingBackend backend)
     {
@@ -507,6 +515,9 @@ internal sealed class MemberBoot(
         return storage;
     }
 
-    // Compat: etcd panics.
-    private sealed class MissingDatabaseException(string message, string cure) : BootException(message, cure, exitCode: 2);
+    private sealed class MissingDatabaseException(string reason)
+        : Exception("failed to recover v3 backend from snapshot: failed to find database snapshot file (snap: snapshot file doesn't exist)")
+    {
+        public string Reason => reason;
+    }
 }

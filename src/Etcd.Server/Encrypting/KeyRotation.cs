@@ -187,7 +187,7 @@ internal sealed class KeyRotation : IDisposable
     }
 
     private EncryptionProblem? BeforeRestoreProblem() => _outdated is [{ Kind: FileKind.BeforeRestore, Path: var path }, ..]
-        ? new($"{path} is from a restore, and may hold plain data", $"when you no longer need it: rm -r {path}")
+        ? new($"{path} was kept by a restore or a repair, and may hold plain data", $"when you no longer need it: rm -r {path}")
         : null;
 
     private void Report(EncryptionProblem? before, EncryptionProblem? problem)

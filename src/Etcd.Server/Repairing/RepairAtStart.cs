@@ -1,3 +1,4 @@
+using Etcd.Encryption;
 using Etcd.Foundation;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
@@ -117,6 +118,10 @@ internal sealed class RepairAtStart(
         try
         {
             snapshot = await new DatabaseFetch(own, listed, snapshots, files, questions, options, clock).RunAsync(source, cancellationToken);
+        }
+        catch (KeyException failure)
+        {
+            return new RepairPlan(null, $"{failure.Message}; {failure.Fix}", IsFinal: failure.Error != KeyError.Unavailable);
         }
         catch (IOException failure)
         {

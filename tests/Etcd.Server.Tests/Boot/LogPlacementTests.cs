@@ -89,7 +89,7 @@ public sealed class LogPlacementTests : IAsyncDisposable
 
         for (int attempt = 0; attempt < 2; attempt++)
         {
-            BootException rejected = await Assert.ThrowsAsync<BootException>(() => StartAsync("old"));
+            BootException rejected = await Assert.ThrowsAnyAsync<BootException>(() => StartAsync("old"));
             Assert.Contains(_folder.Combine("old"), rejected.Message, StringComparison.Ordinal);
         }
 

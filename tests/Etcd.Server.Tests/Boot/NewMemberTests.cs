@@ -67,7 +67,7 @@ public sealed class NewMemberTests
     [Fact]
     public async Task Decide_OnlyTheFirstPeerKnowsThatTheMemberHasRun_IsRejected()
     {
-        BootException rejection = await Assert.ThrowsAsync<BootException>(
+        BootException rejection = await Assert.ThrowsAsync<LostLogException>(
             () => JoinAsync(atFirstPeer: [Self(7, hasRun: true)], atSecondPeer: [Self(7)]));
         Assert.Contains("has already been bootstrapped", rejection.Message, StringComparison.Ordinal);
     }

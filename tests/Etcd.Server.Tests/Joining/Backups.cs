@@ -42,5 +42,5 @@ internal static class Backups
 
     /// <summary>Why the member stopped by itself.</summary>
     public static async Task<BootException> RefusalAsync(this Member member) =>
-        Assert.IsType<BootException>(await member.Stopped.WaitAsync(TimeSpan.FromSeconds(30), CancellationToken.None));
+        Assert.IsAssignableFrom<BootException>(await member.Stopped.WaitAsync(TimeSpan.FromSeconds(30), CancellationToken.None));
 }

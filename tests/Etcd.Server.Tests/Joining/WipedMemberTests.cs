@@ -57,7 +57,7 @@ public sealed class WipedMemberTests
         cluster.Network.Loses = static _ => true; // No election tells the first one.
         Member first = await cluster.StartOneAsync("a", Backups.Three), survivor = await cluster.StartOneAsync("c", "");
         await TestCluster.WaitUntilAsync(() => first.AppliedIndex == 3 && survivor.Kv.CurrentRevision == 2 && survivor.Readiness > Readiness.Starting, "no replay");
-        await Assert.ThrowsAsync<BootException>(() => cluster.StartOneAsync("b", Backups.Three));
+        await Assert.ThrowsAsync<LostLogException>(() => cluster.StartOneAsync("b", Backups.Three));
     }
 
     [Fact]

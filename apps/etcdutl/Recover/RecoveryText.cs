@@ -27,8 +27,7 @@ internal static class RecoveryText
         Survivor chosen = source.Survivor!;
         if (chosen.LastIndex - chosen.CommittedIndex is > 0 and var tail)
         {
-            yield return $"  kept       {Entries(tail)} after its committed index: "
-                + "they may have been acknowledged, or their clients may have seen a timeout";
+            yield return $"  kept       {Entries(tail)} after its committed index: such a write may have been acknowledged, or timed out";
         }
         Survivor[] fresher = [.. all.Where(each => !chosen.HasCommittedOf(each) || IsAhead(each, chosen))];
         foreach (Survivor other in all.Where(each => chosen.CountMissingOf(each) > 0))

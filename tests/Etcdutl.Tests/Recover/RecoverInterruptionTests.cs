@@ -1,8 +1,10 @@
 using Etcd.Encryption;
+using Etcd.Foundation.Files;
 using Etcd.Offline.Recover;
 using Etcd.Offline.Restore;
 using Etcd.Store.Membership;
 using Etcd.TestKit.Disks;
+using Etcd.Wal;
 using Etcdutl.Recover;
 
 namespace Etcdutl.Tests.Recover;
@@ -57,6 +59,12 @@ public sealed class RecoverInterruptionTests
         var self = new StoredMember(source.Survivor!.MemberId) { Name = "m1", PeerUrls = ["http://a:1"] };
         using var replacement = new MemberReplacement(disk, Data, Log);
         new MemberRecovery(disk, source, self, Keyring.None, TimeProvider.System).Build(replacement, CancellationToken.None);
+        // Every cut would read its 64 MB of zeros.
+        using (IFile log = disk.OpenFile(WalReader.Segments(disk, replacement.Draft.Wal)[0], FileOpenMode.ReadWrite))
+        {
+            log.SetLength(4096);
+            log.Sync();
+        }
         replacement.Complete(DateTimeOffset.UnixEpoch, static _ => { });
     }
 
@@ -71,9 +79,11 @@ public sealed class RecoverInterruptionTests
     private static CrashDisk NewDisk()
     {
         var disk = new CrashDisk(seed: 1);
-        disk.CreateDirectory($"{Data}/member/snap");
-        disk.CreateDirectory(Log);
-        Array.ForEach(["/", Data, $"{Data}/member"], disk.SyncDirectory);
+        foreach (string directory in new[] { Log, Data, $"{Data}/member", $"{Data}/member/snap" })
+        {
+            disk.CreateDirectory(directory);
+            disk.SyncDirectory(Path.GetDirectoryName(directory)!);
+        }
         foreach ((string name, byte[] content) in SmallGolden.Read("v35-mixed"))
             disk.Install(name.EndsWith(".wal", StringComparison.Ordinal) ? $"{Log}/{Path.GetFileName(name)}" : $"{Data}/{name}", content);
         return disk;

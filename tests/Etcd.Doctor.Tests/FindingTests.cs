@@ -69,7 +69,7 @@ public sealed class FindingTests
     [Fact]
     public void Quorum_TheMemberListNeedsALogin_DoesNotTakeTheOneMemberForAll()
     {
-        ClusterFacts facts = Clusters.Healthy with { Members = [Clusters.Member(1) with { LeaderId = 0 }], Refusal = "no answer within 5 s" };
+        ClusterFacts facts = Clusters.Healthy with { Members = [Clusters.Member(1) with { LeaderId = 0 }], Refusal = "timeout" };
         Assert.Equal(StartOrRecover, Diagnosis.Of(facts, ["etcdctl"]).Findings[0].Cure);
     }
 

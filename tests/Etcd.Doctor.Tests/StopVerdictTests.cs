@@ -40,7 +40,8 @@ public sealed class StopVerdictTests
 
     [Fact]
     public void CorruptVoter_DoesNotCount() => AssertVerdict(
-        false, "m2 has a CORRUPT alarm", Clusters.Healthy with { Alarms = [new AlarmMember { MemberID = 2, Alarm = AlarmType.Corrupt }] }, 3);
+        false, "m2 has a CORRUPT alarm",
+        Clusters.Healthy with { Alarms = [new AlarmMember { MemberID = 2, Alarm = AlarmType.Corrupt }] }, 3);
 
     [Fact]
     public void Learner_DoesNotCountAndMayStop()
@@ -56,7 +57,8 @@ public sealed class StopVerdictTests
         static MemberFacts Linked(ulong id, ulong other) => Clusters.Member(id) with
         {
             Metrics = MetricSamples.Parse(
-                $"etcd_network_active_peers{{Local=\"{id}\",Remote=\"1\"}} 1\netcd_network_active_peers{{Local=\"{id}\",Remote=\"{other}\"}} 0\n"),
+                $"etcd_network_active_peers{{Local=\"{id}\",Remote=\"1\"}} 1\n"
+                + $"etcd_network_active_peers{{Local=\"{id}\",Remote=\"{other}\"}} 0\n"),
         };
         ClusterFacts facts = Clusters.Healthy with { Members = [Clusters.Member(1), Linked(2, 3), Linked(3, 2)] };
         AssertVerdict(false, "not connected to each other", facts, 1);

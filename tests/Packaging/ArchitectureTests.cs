@@ -34,9 +34,11 @@ public sealed class ArchitectureTests
         RealTool.Run(Path.Combine(Packages.Sources, "package.sh"), [$"{own}:{other}", into], environment: environment).Succeeded();
 
         string deb = Directory.GetFiles(into, $"*_{s_other}.deb").Single();
-        Assert.Matches($@"Architecture: {s_other}\nDepends: .*libc6 \(>= 2.28\)", Run("/usr/bin/dpkg-deb", "-f", deb, "Architecture", "Depends"));
+        Assert.Matches(
+            $@"Architecture: {s_other}\nDepends: .*libc6 \(>= 2.28\)", Run("/usr/bin/dpkg-deb", "-f", deb, "Architecture", "Depends"));
         string tarball = Directory.GetFiles(into, $"*-{s_other}.tar.gz").Single();
-        Assert.Contains($"are for {s_otherMachine},", Run("/bin/tar", "-xzOf", tarball, "--wildcards", "*/install.sh"), StringComparison.Ordinal);
+        Assert.Contains(
+            $"are for {s_otherMachine},", Run("/bin/tar", "-xzOf", tarball, "--wildcards", "*/install.sh"), StringComparison.Ordinal);
 
         Run("/bin/tar", "-xf", Directory.GetFiles(into, "*-multiarch.oci.tar").Single(), "-C", folder.Path);
         string PathOf(JsonNode? descriptor) => folder.Combine("blobs/" + ((string)descriptor!["digest"]!).Replace(':', '/'));

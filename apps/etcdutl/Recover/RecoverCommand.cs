@@ -59,7 +59,8 @@ internal static class RecoverCommand
         SurvivorDirectory source = survivors.DirectoryOf(chosen) ?? throw Elsewhere(chosen, all);
         Place target = survivors.Own is null ? new Place(source.DataDirectory, source.WalDirectory) : survivors.Places[0];
         StoredMember self = ChooseSelf(survivors, source, target);
-        output.WriteLine($"{RecoveryText.Printable(chosen.Title)} has the freshest log{(all.Any(static each => each.IsDamaged) ? " of those with a sound database" : "")}.");
+        string among = all.Any(static each => each.IsDamaged) ? " of those with a sound database" : "";
+        output.WriteLine($"{RecoveryText.Printable(chosen.Title)} has the freshest log{among}.");
         foreach (string line in RecoveryText.Consequences(source, all))
             output.WriteLine(line);
         await ConfirmAsync(invocation, $"Make it a new cluster of one member, {RecoveryText.Printable(self.Name)}, in {target.Data}?");
@@ -70,7 +71,8 @@ internal static class RecoverCommand
             HighestRevision = all.Max(static each => each.Revision),
         };
         Replace(invocation, survivors, source, target, self, recovery);
-        foreach (string line in RecoveryText.NextSteps(survivors.Own, target, self, [.. source.Members.Where(member => member.Id != self.Id)]))
+        StoredMember[] others = [.. source.Members.Where(member => member.Id != self.Id)];
+        foreach (string line in RecoveryText.NextSteps(survivors.Own, target, self, others))
             output.WriteLine(line);
     }
 
@@ -78,7 +80,7 @@ internal static class RecoverCommand
     {
         foreach (Place place in survivors.Places.Where(static place => MemberReplacement.IsInterrupted(Invocation.Files, place.Data)))
         {
-            await ConfirmAsync(invocation, $"A recovery or restore in {place.Data} was interrupted. Put its old data back, to begin again?");
+            await ConfirmAsync(invocation, $"A recovery or restore in {place.Data} was interrupted. Put its old data back first?");
             using var replacement = new MemberReplacement(Invocation.Files, place.Data, place.Wal);
             replacement.PutOldDataBack();
         }
@@ -101,14 +103,16 @@ internal static class RecoverCommand
         {
             throw new OfflineException(
                 "no directory here has a log that can be read",
-                "run this on another survivor, or restore a backup. A database alone: etcdutl restore DATA-DIR/member/snap/db --skip-hash-check");
+                "run this on another survivor, or restore a backup. "
+                + "A database alone: etcdutl restore DATA-DIR/member/snap/db --skip-hash-check");
         }
     }
 
     private static OfflineException Elsewhere(Survivor chosen, IReadOnlyList<Survivor> all)
     {
         string title = RecoveryText.Printable(chosen.Title);
-        bool isTie = all.Any(each => each != chosen && !each.IsDamaged && (each.LastTerm, each.LastIndex) == (chosen.LastTerm, chosen.LastIndex));
+        bool isTie = all.Any(each =>
+            each != chosen && !each.IsDamaged && (each.LastTerm, each.LastIndex) == (chosen.LastTerm, chosen.LastIndex));
         return new OfflineException(
             isTie ? $"{title} has the freshest log, and the lowest ID among its equals; nothing was changed here"
                 : $"{title} has the freshest log; nothing was changed here",
@@ -168,7 +172,8 @@ internal static class RecoverCommand
             FileOwner? placeOwner = DataOwner.OfPlace(target.Data);
             using var replacement = new MemberReplacement(Invocation.Files, target.Data, target.Wal);
             // The replacement has locked its own.
-            using IFile? locked = source.DataDirectory == target.Data ? null : SurvivorDirectory.Lock(Invocation.Files, source.Folders.Database);
+            using IFile? locked =
+                source.DataDirectory == target.Data ? null : SurvivorDirectory.Lock(Invocation.Files, source.Folders.Database);
             FileOwner? owner = DataOwner.Choose(survivors.Own?.Unit, replacement, placeOwner);
             Recovered recovered = recovery.Build(replacement, invocation.Interrupted);
             IReadOnlyList<string> asides = replacement.Complete(TimeProvider.System.GetUtcNow(), path => owner?.Take(path));

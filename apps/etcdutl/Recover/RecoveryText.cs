@@ -14,7 +14,8 @@ internal static class RecoveryText
     {
         IReadOnlyList<string> RowOf(Survivor each) =>
         [
-            Printable(each.Name), $"{each.MemberId:x}", $"{each.Term}", $"{each.LastIndex} (term {each.LastTerm})", $"{each.CommittedIndex}",
+            Printable(each.Name), $"{each.MemberId:x}", $"{each.Term}",
+            $"{each.LastIndex} (term {each.LastTerm})", $"{each.CommittedIndex}",
             each.IsDamaged ? "damaged" : $"{each.Revision}" + (each.UnappliedEntries > 0 ? $" + {Entries(each.UnappliedEntries)}" : ""),
             survivors.DirectoryOf(each)?.DataDirectory ?? "summary",
         ];
@@ -39,10 +40,10 @@ internal static class RecoveryText
         }
 
         StoredMember[] voters = [.. source.Members.Where(static member => !member.IsLearner)];
-        ulong[] compared = [.. all.Select(static each => each.MemberId)];
+        ulong[] compared = [.. all.Where(static each => !each.HasLostEntries).Select(static each => each.MemberId)];
         string absent = string.Join(", ", voters.Where(voter => !compared.Contains(voter.Id)).Select(TitleOf));
         if (!SurvivorChoice.MeetEveryQuorum(compared, [.. voters.Select(static voter => voter.Id)]))
-            yield return $"  uncertain  {absent} were a quorum by themselves. Writes that only they had are lost; nothing here tells how many";
+            yield return $"  uncertain  {absent} were a quorum. Writes that only they had are lost; nothing here tells how many";
         else if (source.HasUncommittedMembership)
             yield return "  uncertain  the membership was changing, so members that are not compared here may have had later writes";
         else if (fresher.Length == 0)
@@ -85,7 +86,8 @@ internal static class RecoveryText
     /// <summary>Names come from files, and a terminal obeys control characters.</summary>
     public static string Printable(string text) => string.Concat(text.Select(static each => char.IsControl(each) ? '?' : each));
 
-    private static bool IsAhead(Survivor one, Survivor other) => (one.LastTerm, one.LastIndex).CompareTo((other.LastTerm, other.LastIndex)) > 0;
+    private static bool IsAhead(Survivor one, Survivor other) =>
+        (one.LastTerm, one.LastIndex).CompareTo((other.LastTerm, other.LastIndex)) > 0;
 
     private static string TitleOf(StoredMember member) => member.IsStarted ? Printable(member.Name) : $"{member.Id:x}";
 

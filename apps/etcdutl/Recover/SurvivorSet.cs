@@ -25,12 +25,14 @@ internal sealed class SurvivorSet
     {
         if (invocation.Arguments.Any(string.IsNullOrWhiteSpace))
             throw CommandRun.BadArguments("an argument is empty");
-        ILookup<bool, string> words = invocation.Arguments.ToLookup(static word => SurvivorSummary.LooksLike(word) && !Path.Exists(word.Split(':')[0]));
+        ILookup<bool, string> words =
+            invocation.Arguments.ToLookup(static word => SurvivorSummary.LooksLike(word) && !Path.Exists(word.Split(':')[0]));
         _summaries = [.. words[true].Select(SurvivorSummary.Parse)];
         Place[] given = [.. words[false].Select(ParsePlace)];
         if (given.Length == 0 || SettingsFlags().Any(flag => invocation.Flags.IsChanged(flag.Name)))
             Own = RestoredMember.Read(invocation);
-        IEnumerable<Place> own = Own is null ? [] : [new Place(Own.DataDirectory, Own.WalDirectory.Length > 0 ? Path.GetFullPath(Own.WalDirectory) : "")];
+        IEnumerable<Place> own = Own is null ? []
+            : [new Place(Own.DataDirectory, Own.WalDirectory.Length > 0 ? Path.GetFullPath(Own.WalDirectory) : "")];
         Places = [.. own.Concat(given).DistinctBy(static place => s_files.ResolvePath(place.Data), StringComparer.Ordinal)];
         Keys = KeyFlag.Read(invocation, Own?.EncryptionKey, Own?.Variables);
     }
@@ -49,10 +51,12 @@ internal sealed class SurvivorSet
     public IReadOnlyList<Survivor> All =>
     [
         .. _directories.Select(static directory => directory.Survivor).OfType<Survivor>()
-            .Concat(_summaries.Where(summary => !_directories.Exists(directory => IsSame(directory.Survivor, summary))).DistinctBy(SurvivorSummary.Write)),
+            .Concat(_summaries.Where(summary => !_directories.Exists(directory => IsSame(directory.Survivor, summary)))
+                .DistinctBy(SurvivorSummary.Write)),
     ];
 
-    public static IEnumerable<Flag> SettingsFlags() => RestoredMember.Flags().Where(static flag => flag.Name != MemberSettings.InitialCluster);
+    public static IEnumerable<Flag> SettingsFlags() =>
+        RestoredMember.Flags().Where(static flag => flag.Name != MemberSettings.InitialCluster);
 
     /// <summary>Checks every page of every database.</summary>
     public void ReadDirectories(CancellationToken cancellationToken)
@@ -68,16 +72,19 @@ internal sealed class SurvivorSet
     }
 
     /// <returns>Null if it is known by its summary.</returns>
-    public SurvivorDirectory? DirectoryOf(Survivor survivor) => _directories.Find(directory => ReferenceEquals(directory.Survivor, survivor));
+    public SurvivorDirectory? DirectoryOf(Survivor survivor) =>
+        _directories.Find(directory => ReferenceEquals(directory.Survivor, survivor));
 
-    private static bool IsSame(Survivor? read, Survivor summary) => read is not null && SurvivorSummary.Write(read) == SurvivorSummary.Write(summary);
+    private static bool IsSame(Survivor? read, Survivor summary) =>
+        read is not null && SurvivorSummary.Write(read) == SurvivorSummary.Write(summary);
 
     private static Place ParsePlace(string word)
     {
         if (File.Exists(word))
         {
             throw new OfflineException(
-                $"{word} is a file, not a data directory", "give settings with --config-file or --env-file; for a snapshot, use `etcdutl restore`");
+                $"{word} is a file, not a data directory",
+                "give settings with --config-file or --env-file; for a snapshot, use `etcdutl restore`");
         }
         return !Directory.Exists(word) && word.Split(':') is [{ Length: > 0 } data, { Length: > 0 } wal]
             ? new Place(Path.GetFullPath(data), Path.GetFullPath(wal))

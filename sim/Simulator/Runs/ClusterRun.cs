@@ -89,7 +89,8 @@ internal sealed class ClusterRun
     {
         var chance = SimRandom.For(_plan.Seed, "settings");
         _world.Settings = Settings(chance, World.InitialCluster(_plan.Members));
-        (_world.Settings.Autopilot.PromotesLearners, _world.Settings.Autopilot.StableAfter) = (_plan.PromotesLearners, TimeSpan.FromSeconds(2));
+        _world.Settings.Autopilot.PromotesLearners = _plan.PromotesLearners;
+        _world.Settings.Autopilot.StableAfter = TimeSpan.FromSeconds(2);
         _archive?.Begin();
         _encryption?.Begin();
         for (int i = 0; i < _plan.Members; i++)
@@ -162,7 +163,8 @@ internal sealed class ClusterRun
         if (_world.Leader?.Running is not { } leader)
             return false;
         // A learner that runs gets its vote, unless the leader leaves that to the operator.
-        if (_plan.PromotesLearners && _world.Members.Exists(m => m.IsWanted && leader.Cluster.Current.Find(m.MemberId) is { IsLearner: true }))
+        if (_plan.PromotesLearners
+            && _world.Members.Exists(m => m.IsWanted && leader.Cluster.Current.Find(m.MemberId) is { IsLearner: true }))
             return false;
         return _world.Members.TrueForAll(m => !m.IsWanted || (!m.HasDamage && m.Running is { } member && member.LeaderId == leader.MemberId && member.AppliedIndex == leader.CommittedIndex));
     }

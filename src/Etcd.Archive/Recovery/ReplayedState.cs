@@ -84,7 +84,7 @@ public sealed class ReplayedState : IDisposable
         _backend.Dispose();
     }
 
-    /// <summary>The membership in the database, which may be ahead of <see cref="Cluster"/> until the entries that it has are applied.</summary>
+    /// <summary>The membership in the database, which may be ahead of <see cref="Cluster"/>.</summary>
     internal ClusterView ReadStoredCluster()
     {
         var stored = new Cluster(_backend, V2, maxLearners: 0);

@@ -25,10 +25,8 @@ internal static class QuorumCheck
         // With authentication on, the list takes a login, and a login takes a quorum.
         if (facts.Refusal is not null && facts.Members.All(static member => member.PeerUrls.Count == 0) && answering == 1)
         {
-            return new Finding(Name, Severity.Error, "no leader: writes are refused, and the members cannot be listed; start those that are down")
-            {
-                Cure = Cures.StartServiceOrRecover,
-            };
+            const string Unlisted = "no leader: writes are refused, and the members cannot be listed; start those that are down";
+            return new Finding(Name, Severity.Error, Unlisted) { Cure = Cures.StartServiceOrRecover };
         }
         if (answering >= facts.Majority)
         {

@@ -33,7 +33,8 @@ public sealed record RaftFacts(ulong Id, ulong Term, ulong VotedFor, ulong Leade
         }
     }
 
-    public static ulong Hex(string? id) => ulong.TryParse(id, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out ulong value) ? value : 0;
+    public static ulong Hex(string? id) =>
+        ulong.TryParse(id, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out ulong value) ? value : 0;
 }
 
 /// <summary>A member as its leader sees it.</summary>

@@ -27,7 +27,8 @@ public sealed record StopVerdict(bool IsOk, string Reason)
         {
             IEnumerable<string> problems =
                 judged.Where(static each => each.Problem is not null).Select(static each => $"{each.Voter.Title} {each.Problem}");
-            return new(false, $"{count}: {string.Join("; ", problems)}") { MayChange = left.Count(static voter => voter.Answers) >= needed };
+            bool mayChange = left.Count(static voter => voter.Answers) >= needed;
+            return new(false, $"{count}: {string.Join("; ", problems)}") { MayChange = mayChange };
         }
         if (facts.Leader is not { } leader || !stopping.Contains(leader.Id))
             return new(true, count);

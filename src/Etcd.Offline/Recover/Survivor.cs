@@ -25,6 +25,9 @@ public sealed record Survivor
     /// <summary>Entries of its log that its database does not have.</summary>
     public required ulong UnappliedEntries { get; init; }
 
+    /// <summary>The member has found that its log lacks entries that it had acknowledged.</summary>
+    public bool HasLostEntries { get; init; }
+
     /// <summary>Its log can be read, and its database cannot.</summary>
     public bool IsDamaged => Revision == 0;
 

@@ -19,7 +19,10 @@ public static class SurvivorChoice
             .ThenByDescending(static each => (each.LastTerm, each.LastIndex))
             .ThenBy(static each => each.MemberId)
             .FirstOrDefault()
-            ?? throw new OfflineException("no survivor has a sound database", "restore a backup: etcdutl restore --help");
+            ?? throw new OfflineException(
+                "no survivor has a sound database",
+                "restore a backup with `etcdutl restore`. Without one, copy a survivor's directory and start it once with "
+                + "--force-new-cluster: it corrects what it can, and names the keys that are damaged");
     }
 
     /// <summary>Whether every quorum of the voters includes one of these members, so that one of their logs has each acknowledged

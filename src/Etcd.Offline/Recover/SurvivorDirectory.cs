@@ -14,6 +14,9 @@ namespace Etcd.Offline.Recover;
 /// <summary>A stopped member's files, read and checked without changing them.</summary>
 public sealed class SurvivorDirectory
 {
+    // What a member leaves for its next start (docs/formats/checksums.md#files).
+    private const string NeedsRepairMark = "needs-repair", LostEntriesMark = "lost-entries";
+
     private readonly IFileSystem _files;
     private readonly Keyring _keys;
 
@@ -67,6 +70,8 @@ public sealed class SurvivorDirectory
         {
             directory.Damage = damage.Message;
         }
+        if (directory.Survivor is { } survivor && files.FileExists(directory.InMember(LostEntriesMark)))
+            directory.Survivor = survivor with { HasLostEntries = true };
         return directory;
     }
 
@@ -81,9 +86,9 @@ public sealed class SurvivorDirectory
         if (file.TryLock(FileLockKind.FlockShared))
             return file;
         file.Dispose();
+        string holder = files.FindLockHolder(database) is { } id ? $"process {id}" : "another process";
         throw new OfflineException(
-            $"the member is running: {(files.FindLockHolder(database) is { } id ? $"process {id}" : "another process")} has {database} open",
-            "stop all surviving members first (systemctl stop etcd)");
+            $"the member is running: {holder} has {database} open", "stop all surviving members first (systemctl stop etcd)");
     }
 
     /// <summary>Reads the entries again: a survey does not keep them, and the member may have run since.</summary>
@@ -95,7 +100,7 @@ public sealed class SurvivorDirectory
         return Survivor is { } before
             && (now.ClusterId, now.Term, now.LastTerm, now.LastIndex) == (before.ClusterId, before.Term, before.LastTerm, before.LastIndex)
             ? log
-            : throw new OfflineException($"{DataDirectory} has changed since it was compared", "keep the member stopped, and run this again");
+            : throw new OfflineException($"{DataDirectory} has changed since it was compared", "keep the member stopped, and repeat this");
     }
 
     /// <summary>A replacement that was cut off in its last step has left the log in the data directory.</summary>
@@ -125,6 +130,8 @@ public sealed class SurvivorDirectory
             UnappliedEntries = last - appliedIndex,
         };
     }
+
+    private string InMember(string name) => Path.Combine(DataDirectory, "member", name);
 
     private void CheckThatItIsAMember()
     {
@@ -156,10 +163,13 @@ public sealed class SurvivorDirectory
         {
             throw new CorruptException(Path.Combine(Folders.Snap, snapshot), -1, "the snapshot file cannot be read");
         }
+        if (_files.FileExists(InMember(NeedsRepairMark)))
+            throw new CorruptException(Database, -1, "the member has found its database damaged, and has not repaired it yet");
         Database = log.FindDatabase(_files, Folders);
         StoredPosition applied = StoredPosition.Read(_files, Database);
         CheckBelonging(log, applied);
-        using BoltDatabase database = BoltDatabase.Open(_files, Database, new BoltOptions { ReadOnly = true, InitialMapBytes = 0 }, cancellationToken);
+        var options = new BoltOptions { ReadOnly = true, InitialMapBytes = 0 };
+        using BoltDatabase database = BoltDatabase.Open(_files, Database, options, cancellationToken);
         if (database.Check(cancellationToken) is [var fault, ..])
             throw new CorruptException(Database, -1, $"{fault}");
         using BoltReadTransaction transaction = database.BeginRead();

@@ -5,7 +5,7 @@ using Etcd.Foundation;
 namespace Etcd.Offline.Recover;
 
 /// <summary>A <see cref="Survivor"/> as one word that an operator carries to another machine (docs/formats/disk.md#recovering).</summary>
-/// <remarks><code>survivor1:NAME:CLUSTER:MEMBER:TERM:COMMITTED:TERM-INDEX,…:REVISION:UNAPPLIED:CRC</code></remarks>
+/// <remarks><code>survivor1:NAME:CLUSTER:MEMBER:TERM:COMMITTED:TERM-INDEX,…:REVISION:UNAPPLIED:LOST:CRC</code></remarks>
 public static class SurvivorSummary
 {
     private const string Family = "survivor", Version = Family + "1";
@@ -20,7 +20,7 @@ public static class SurvivorSummary
     {
         string tail = string.Join(',', survivor.Tail.Select(static run => $"{run.Term}-{run.LastIndex}"));
         string body = $"{Version}:{Uri.EscapeDataString(survivor.Name)}:{survivor.ClusterId:x}:{survivor.MemberId:x}:{survivor.Term}:"
-            + $"{survivor.CommittedIndex}:{tail}:{survivor.Revision}:{survivor.UnappliedEntries}";
+            + $"{survivor.CommittedIndex}:{tail}:{survivor.Revision}:{survivor.UnappliedEntries}:{(survivor.HasLostEntries ? 1 : 0)}";
         return $"{body}:{Checksum(body)}";
     }
 
@@ -31,8 +31,8 @@ public static class SurvivorSummary
         string[] parts = word.Split(':');
         if (parts[0] != Version)
             throw new OfflineException($"{parts[0]} is a summary of another version of etcdutl", "use the same version on all machines");
-        if (parts is not [_, var name, var cluster, var member, var term, var committed, var tail, var revision, var unapplied, var sum]
-            || sum != Checksum(string.Join(':', parts[..^1])))
+        if (parts is not [_, var name, var cluster, var member, var term, var committed, var tail, var revision, var unapplied, var lost, _]
+            || parts[^1] != Checksum(string.Join(':', parts[..^1])))
         {
             throw new OfflineException($"the summary {word} is cut off or mistyped", Fix);
         }
@@ -48,6 +48,7 @@ public static class SurvivorSummary
                 Tail = [.. tail.Split(',').Select(ParseRun)],
                 Revision = checked((long)Number(revision)),
                 UnappliedEntries = Number(unapplied),
+                HasLostEntries = Number(lost) != 0,
             };
         }
         catch (Exception invalid) when (invalid is FormatException or OverflowException)

@@ -74,7 +74,7 @@ public sealed class MemberReplacement : IDisposable
     /// <summary>Whether a replacement has moved the old data aside, and has not put the new data in its place.</summary>
     public static bool IsInterrupted(IFileSystem files, string dataDirectory) => FindInterruptedStamp(files, dataDirectory) is not null;
 
-    /// <summary>Undoes steps 3 and 2 of an interrupted replacement, for a caller that needs the old data. After a crash, repeat it.</summary>
+    /// <summary>Undoes steps 3 and 2 of an interrupted replacement. After a crash, repeat it.</summary>
     public void PutOldDataBack()
     {
         if (_interruptedStamp is null)
@@ -151,7 +151,8 @@ public sealed class MemberReplacement : IDisposable
     }
 
     private static string? FindInterruptedStamp(IFileSystem files, string dataDirectory) =>
-        files.DirectoryExists(Path.Combine(dataDirectory, "member")) || !files.DirectoryExists(Path.Combine(dataDirectory, DraftFolder.Name))
+        files.DirectoryExists(Path.Combine(dataDirectory, "member"))
+        || !files.DirectoryExists(Path.Combine(dataDirectory, DraftFolder.Name))
             ? null
             : files.List(dataDirectory)
                 .LastOrDefault(static name => name.StartsWith(MemberAsidePrefix, StringComparison.Ordinal))?[MemberAsidePrefix.Length..];

@@ -80,7 +80,8 @@ internal sealed class AutopilotRules(AutopilotOptions options, TimeSpan interval
     {
         if (!member.IsLearner && now.Members.Count(static each => !each.IsLearner) <= FewestVoters)
             return $"fewer than {FewestVoters} voters would be left; add a member first";
-        TimeSpan pause = options.RemovesDeadAfter < s_longestPauseBetweenRemovals ? options.RemovesDeadAfter : s_longestPauseBetweenRemovals;
+        TimeSpan pause =
+            options.RemovesDeadAfter < s_longestPauseBetweenRemovals ? options.RemovesDeadAfter : s_longestPauseBetweenRemovals;
         return ObstacleToChanges(now) ?? (_sinceChange < pause ? "the membership has just changed" : null);
     }
 
@@ -91,7 +92,8 @@ internal sealed class AutopilotRules(AutopilotOptions options, TimeSpan interval
         return voters.Count(IsStable) > voters.Length / 2 ? null : "too few voters are healthy";
     }
 
-    private bool IsStable(ObservedMember member) => _members[member.Id] is { Problem: null } history && history.Healthy >= options.StableAfter;
+    private bool IsStable(ObservedMember member) =>
+        _members[member.Id] is { Problem: null } history && history.Healthy >= options.StableAfter;
 
     private sealed class History
     {

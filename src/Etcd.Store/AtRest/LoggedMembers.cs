@@ -2,12 +2,12 @@ using System.Text;
 using Etcd.Foundation;
 using Etcd.Protocol.Membership;
 using Etcd.Protocol.Raft;
-using Etcd.Protocol.Requests;
 using Etcd.Protocol.Rpc;
 using Etcd.Protocol.Wire;
 using Etcd.Store.Apply;
 using Etcd.Store.Membership;
 using Etcd.Store.V2;
+using Google.Protobuf;
 
 namespace Etcd.Store.AtRest;
 
@@ -40,7 +40,7 @@ public static class LoggedMembers
                     ? Change(view, ConfChangeCodec.Read(entry.Data), entry.Index <= appliedIndex ? stored : null)
                     : Publish(view, entry.Data);
             }
-            catch (Exception damage) when (damage is FormatException or WireFormatException or Google.Protobuf.InvalidProtocolBufferException)
+            catch (Exception damage) when (damage is FormatException or WireFormatException or InvalidProtocolBufferException)
             {
                 throw new CorruptException("wal", -1, $"entry {entry.Index} cannot be read: {damage.Message}");
             }

@@ -130,7 +130,8 @@ public sealed class AutopilotRulesTests
         Assert.Empty(Changes(DeadAfter - 1, Voter(1), Voter(2), Voter(3), Dead(4)));
     }
 
-    private static ObservedMember Voter(ulong id) => new(id) { Responded = true, IsConnected = true, HasPublished = true, MatchIndex = 1000 };
+    private static ObservedMember Voter(ulong id) =>
+        new(id) { Responded = true, IsConnected = true, HasPublished = true, MatchIndex = 1000 };
 
     private static ObservedMember Learner(ulong id) => Voter(id) with { IsLearner = true };
 
@@ -140,7 +141,8 @@ public sealed class AutopilotRulesTests
 
     private static Decision Remove(ulong id) => new(DecisionKind.Remove, id);
 
-    private IReadOnlyList<Decision> Round(params ObservedMember[] members) => _rules.Decide(new Observation(_term, 1000, s_second, members));
+    private IReadOnlyList<Decision> Round(params ObservedMember[] members) =>
+        _rules.Decide(new Observation(_term, 1000, s_second, members));
 
     private Decision[] Changes(int rounds, params ObservedMember[] members) =>
     [

@@ -60,7 +60,8 @@ public sealed class RecoverCommandTests : IDisposable
         Survivor after = Read(m2).Survivor!;
         Assert.Equal(before.MemberId, after.MemberId);
         Assert.NotEqual(before.ClusterId, after.ClusterId);
-        Assert.Contains($"{Read(m1).Survivor!.MemberId:x}", (await Tool.RunAsync("iterate-bucket", m2, "members_removed")).Output, StringComparison.Ordinal);
+        string removed = (await Tool.RunAsync("iterate-bucket", m2, "members_removed")).Output;
+        Assert.Contains($"{Read(m1).Survivor!.MemberId:x}", removed, StringComparison.Ordinal);
         await AssertRejectedAsync("is of cluster", "recover", m1, m2, "--yes");
 
         using var server = new EtcdProcess(RealTool.RequireEtcd35("etcd"), m2, "m2");
@@ -141,20 +142,33 @@ public sealed class RecoverCommandTests : IDisposable
         Assert.Equal(damaged, Listing(m2));
     }
 
+    [Theory]
+    [InlineData("needs-repair", "warning: ")]
+    [InlineData("lost-entries", "uncertain  ")]
+    public async Task Recover_AMemberHasMarkedItsDamage_IsNotTrusted(string mark, string said)
+    {
+        (string m1, string m2, _) = Cluster();
+        File.WriteAllText(Path.Combine(m2, "member", mark), "");
+        ToolResult summary = await Tool.RunAsync("recover", "--summary", m2), result = await Tool.RunAsync("recover", m1, summary.Output);
+        Assert.Contains(said, summary.Error + result.Output, StringComparison.Ordinal);
+    }
+
     // etcd 3.5 does not store a promotion in its database. Counted by that, one of three voters would be one of two, and lose nothing.
     [Fact]
     public void Members_PromotedOrRejectedInTheLog_AreCountedByTheLog()
     {
         (string m1, _, _) = Cluster();
         static Entry Change(ulong id, ConfChangeType type, string json) => new(
-            0, 0, EntryType.ConfChange, ConfChangeCodec.Encode(new ConfChange(0, type, id, Encoding.UTF8.GetBytes(json)), WireDialect.Gogo));
+            0, 0, EntryType.ConfChange,
+            ConfChangeCodec.Encode(new ConfChange(0, type, id, Encoding.UTF8.GetBytes(json)), WireDialect.Gogo));
         Append(
             m1, commits: true,
             Change(4, ConfChangeType.AddLearnerNode, """{"id":4,"peerURLs":["http://d:1"],"isLearner":true}"""),
             Change(5, ConfChangeType.AddNode, """{"id":5,"peerURLs":["http://d:1"]}"""),
             Change(4, ConfChangeType.AddNode, """{"id":4,"peerURLs":null,"isPromote":true}"""));
 
-        Assert.Equal(["", "m1", "m2", "m3"], Read(m1).Members.Where(static each => !each.IsLearner).Select(static each => each.Name).Order());
+        Assert.Equal(
+            ["", "m1", "m2", "m3"], Read(m1).Members.Where(static each => !each.IsLearner).Select(static each => each.Name).Order());
     }
 
     [Theory]
@@ -173,7 +187,8 @@ public sealed class RecoverCommandTests : IDisposable
     private static string[] Listing(string folder) =>
     [
         .. new DirectoryInfo(folder).EnumerateFiles("*", SearchOption.AllDirectories)
-            .Select(file => $"{Path.GetRelativePath(folder, file.FullName)} {file.Length} {file.LastWriteTimeUtc:O}").Order(StringComparer.Ordinal),
+            .Select(file => $"{Path.GetRelativePath(folder, file.FullName)} {file.Length} {file.LastWriteTimeUtc:O}")
+            .Order(StringComparer.Ordinal),
     ];
 
     private static async Task<string> AssertRejectedAsync(string reason, params string[] arguments)
@@ -196,7 +211,8 @@ public sealed class RecoverCommandTests : IDisposable
     {
         MemberFolders folders = MemberFolders.Of(data);
         WalSnapshot start = StoppedMember.Read(RealFileSystem.Instance, folders, Etcd.Encryption.Keyring.None).Start;
-        WalRecovery log = WriteAheadLog.Open(RealFileSystem.Instance, folders.Wal, start, new WalOptions { PreparesSegmentsInBackground = false });
+        var options = new WalOptions { PreparesSegmentsInBackground = false };
+        WalRecovery log = WriteAheadLog.Open(RealFileSystem.Instance, folders.Wal, start, options);
         using (log.Log)
         {
             (ulong term, ulong last) = (log.HardState.Term + 5, start.Index + (ulong)log.Entries.Count);

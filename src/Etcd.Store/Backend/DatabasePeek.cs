@@ -22,7 +22,7 @@ public static class DatabasePeek
         }
         try
         {
-            var options = new BoltOptions { ReadOnly = true, LockTimeout = DatabaseSchema.LockPatience };
+            var options = new BoltOptions { ReadOnly = true, LockTimeout = DatabaseSchema.LockPatience, InitialMapBytes = 0 };
             using BoltDatabase database = BoltDatabase.Open(files, path, options);
             using BoltReadTransaction reading = database.BeginRead();
             return read(reading);

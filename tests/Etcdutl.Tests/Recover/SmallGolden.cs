@@ -4,10 +4,10 @@ using Etcd.TestKit;
 
 namespace Etcdutl.Tests.Recover;
 
-/// <summary>The files of a golden set, without the 64 MB of zeros that end each log.</summary>
+/// <summary>The files of a golden set, without the megabytes of zeros that end each log and database.</summary>
 internal static class SmallGolden
 {
-    private const int UsedLogBytes = 128 << 10;
+    private const int UsedBytes = 128 << 10;
 
     /// <returns>By path below the set's folder.</returns>
     public static Dictionary<string, byte[]> Read(string set)
@@ -19,7 +19,7 @@ internal static class SmallGolden
         {
             if (entry.DataStream is not { } data)
                 continue;
-            byte[] content = new byte[entry.Name.EndsWith(".wal", StringComparison.Ordinal) ? UsedLogBytes : entry.Length];
+            byte[] content = new byte[Math.Min(entry.Length, UsedBytes)];
             data.ReadExactly(content);
             files[entry.Name[(set.Length + 1)..]] = content;
         }

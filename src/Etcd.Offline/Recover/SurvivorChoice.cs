@@ -17,7 +17,7 @@ public static class SurvivorChoice
         return survivors.Where(static each => !each.IsDamaged)
             .OrderByDescending(each => survivors.Count(each.HasCommittedOf))
             .ThenByDescending(static each => (each.LastTerm, each.LastIndex))
-            .ThenBy(static each => each.MemberId)
+            .ThenBy(static each => (each.HasLostEntries, each.MemberId))
             .FirstOrDefault()
             ?? throw new OfflineException(
                 "no survivor has a sound database",

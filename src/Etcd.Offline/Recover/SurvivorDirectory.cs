@@ -168,12 +168,14 @@ public sealed class SurvivorDirectory
         Database = log.FindDatabase(_files, Folders);
         StoredPosition applied = StoredPosition.Read(_files, Database);
         CheckBelonging(log, applied);
-        var options = new BoltOptions { ReadOnly = true, InitialMapBytes = 0 };
+        var options = new BoltOptions { ReadOnly = true, InitialMapBytes = 0, ChecksumPath = InMember("checksums") };
         using BoltDatabase database = BoltDatabase.Open(_files, Database, options, cancellationToken);
         if (database.Check(cancellationToken) is [var fault, ..])
             throw new CorruptException(Database, -1, $"{fault}");
         using BoltReadTransaction transaction = database.BeginRead();
-        StoredContent content = StoredContent.Read(transaction, DatabaseFormat.Read(transaction, _keys, Database));
+        DatabaseFormat format = DatabaseFormat.Read(transaction, _keys, Database);
+        _ = DatabaseSummary.Read(transaction, format); // Reads every record, which verifies its checksum.
+        StoredContent content = StoredContent.Read(transaction, format);
 
         Survivor survivor = Describe(log, applied.Index);
         IEnumerable<Entry> committed = log.Entries.TakeWhile(entry => entry.Index <= survivor.CommittedIndex);

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json.Nodes;
+using Etcd.Bolt;
 using Etcd.Foundation.Files;
 using Etcd.Offline;
 using Etcd.Offline.Recover;
@@ -140,6 +141,27 @@ public sealed class RecoverCommandTests : IDisposable
         Assert.Matches("lost       [0-9]+ entr(y|ies) that only", result.Output);
         Assert.DoesNotContain("no acknowledged write", result.Output, StringComparison.Ordinal);
         Assert.Equal(damaged, Listing(m2));
+    }
+
+    [Fact]
+    public void Read_OneBitOfAValueIsFlipped_IsDamagedByItsChecksums()
+    {
+        string member = Path.Combine(Cluster().M1, "member"), path = Path.Combine(member, "snap", "db");
+        byte[] value = Encoding.ASCII.GetBytes(new string('v', 20_000));
+        var options = new BoltOptions { ChecksumPath = Path.Combine(member, "checksums"), InitialMapBytes = 0 };
+        using (BoltDatabase database = BoltDatabase.Open(RealFileSystem.Instance, path, options))
+        {
+            using BoltWriteTransaction transaction = database.BeginWrite();
+            transaction.CreateBucket("large"u8).Put("key"u8, value);
+            transaction.Commit();
+        }
+        Assert.Null(Read(Path.GetDirectoryName(member)!).Damage);
+
+        byte[] file = File.ReadAllBytes(path);
+        file[file.AsSpan().IndexOf(value) + 15_000] ^= 1;
+        File.WriteAllBytes(path, file);
+
+        Assert.True(Read(Path.GetDirectoryName(member)!).Survivor!.IsDamaged);
     }
 
     [Theory]

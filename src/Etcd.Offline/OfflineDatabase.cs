@@ -47,6 +47,7 @@ public sealed class OfflineDatabase(IFileSystem files, TimeSpan? lockTimeout, Ca
     public BoltDatabase Write(string path, long initialMapBytes = 0)
     {
         Read(path).Dispose(); // Opened for changes, an empty file would become an empty database.
+        MemberChecksums.Verify(files, path);
         var options = new BoltOptions { LockTimeout = lockTimeout };
         return Open(path, initialMapBytes == 0 ? options : new BoltOptions { LockTimeout = lockTimeout, InitialMapBytes = initialMapBytes });
     }

@@ -24,6 +24,7 @@ internal static class DatabaseDecryption
     /// <summary>The plain copy replaces the file when it is complete and durable.</summary>
     public static void Run(IFileSystem files, string path, Keyring keys)
     {
+        MemberChecksums.Verify(files, path);
         using BatchingBackend backend = BatchingBackend.Open(files, path, new BackendOptions { Keys = keys }, TimeProvider.System);
         FileCleaning.Decrypt(backend);
     }

@@ -97,7 +97,10 @@ public sealed class MemberBackup(IFileSystem files, MemberFolders from, MemberFo
             },
         };
         using (BoltDatabase database = BoltDatabase.Open(files, source, options))
+        {
+            MemberChecksums.Verify(files, source);
             database.CompactTo(to.Database);
+        }
         return RemoveMembership();
     }
 

@@ -33,6 +33,7 @@ public sealed class MemberRestore(IFileSystem files, MemberFolders draft, Cancel
     /// <exception cref="OfflineException">The snapshot is not sound.</exception>
     public byte[] Copy(SnapshotFile snapshot, string snapshotPath, bool skipsHashCheck)
     {
+        MemberChecksums.Verify(files, snapshotPath);
         SnapshotChecksum checksum = SnapshotCopy.Write(files, snapshot, draft.Database, skipsHashCheck, cancellationToken);
         if (skipsHashCheck)
         {

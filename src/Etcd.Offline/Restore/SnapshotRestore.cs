@@ -32,6 +32,7 @@ public sealed class SnapshotRestore(IFileSystem files, RestoreRequest request, T
         CheckTarget();
         log.Info("restoring snapshot", Places());
         using SnapshotFile snapshot = SnapshotFile.Open(files, request.SnapshotPath, request.StandardInput);
+        MemberChecksums.Verify(files, request.SnapshotPath);
         using var draft = new DraftFolder(files, request.DataDirectory);
         SnapshotCopy.Write(files, snapshot, draft.Folders.Database, request.SkipsHashCheck, cancellationToken);
         var cluster = new NewCluster(members);

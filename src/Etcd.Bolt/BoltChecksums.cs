@@ -72,14 +72,15 @@ public sealed class BoltChecksums
     /// <param name="bucket">A top-level bucket without buckets in it.</param>
     /// <param name="remember">Gets the keys and values as they were found, before they stop counting as damaged. It may commit to other
     /// buckets, and throws to accept nothing.</param>
+    /// <returns>How many blocks were damaged.</returns>
     /// <exception cref="CorruptException">Anything else is damaged, too.</exception>
-    public unsafe void AcceptDamagedRecords(ReadOnlySpan<byte> bucket, Action<IReadOnlyList<KeyValuePair<byte[], byte[]>>> remember)
+    public unsafe int AcceptDamagedRecords(ReadOnlySpan<byte> bucket, Action<IReadOnlyList<KeyValuePair<byte[], byte[]>>> remember)
     {
         using BoltReadTransaction reading = _database.BeginRead();
         var survey = new DamageSurvey(reading.View, _sums.Sums);
         survey.Run(bucket);
         remember(survey.Records);
-        _database.Writer.Between(_ =>
+        return _database.Writer.Between(_ =>
         {
             foreach (long block in survey.Blocks)
                 _sums.Note(block, reading.View.Mapping.Pointer + (block * BlockSums.BlockBytes), blocks: 1);

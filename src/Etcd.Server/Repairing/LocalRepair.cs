@@ -30,13 +30,12 @@ internal sealed class LocalRepair(BatchingBackend backend, MemberOptions options
     }
 
     /// <summary>Only for a lone member: one that skips what it cannot read would differ from the others.</summary>
-    /// <returns>False if more is damaged than the values of records.</returns>
+    /// <returns>False unless the damage is in the values of records.</returns>
     public bool TryQuarantine()
     {
         try
         {
-            _damage.Quarantine();
-            return true;
+            return _damage.Quarantine();
         }
         catch (CorruptException)
         {

@@ -63,11 +63,12 @@ public sealed class DatabaseDamage(BatchingBackend backend)
     });
 
     /// <summary>Keeps the damaged records from clients, and makes all others usable again. Reads the whole file, and commits wait.</summary>
+    /// <returns>False if every page matches its checksums.</returns>
     /// <exception cref="CorruptException">More is damaged than the content of records, or a record no longer says whose it is.</exception>
-    public void Quarantine() => backend.BetweenCommits(current =>
+    public bool Quarantine() => backend.BetweenCommits(current =>
     {
         DatabaseFormat format = backend.Format;
-        current.Checksums!.AcceptDamagedRecords(BucketNames.Of(Bucket.Key), records =>
+        int blocks = current.Checksums!.AcceptDamagedRecords(BucketNames.Of(Bucket.Key), records =>
         {
             foreach ((byte[] key, byte[] value) in records)
                 _ = Name(format, key, value);
@@ -78,7 +79,9 @@ public sealed class DatabaseDamage(BatchingBackend backend)
             all.Write(transaction);
             transaction.Commit();
         });
-        return backend.CommitNow(); // Saves the checksums.
+        if (blocks > 0)
+            backend.CommitNow(); // Saves the checksums.
+        return blocks > 0;
     });
 
     /// <summary>Forgets the records that a compaction has removed.</summary>

@@ -16,7 +16,12 @@ public sealed class KeyTroubleTests
     [InlineData("first", "snap", "snap: crc mismatch")]
     public void Start_MissingKeyWrongKeyOrDamage_SaysWhichAndChangesNoFile(string? key, string? damage, string message)
     {
-        var secrets = new SecretCluster(1, settings: static options => options with { SnapshotCount = 1000, MaxSnapshotFiles = 1 });
+        var secrets = new SecretCluster(1, settings: options => options with
+        {
+            SnapshotCount = 1000,
+            MaxSnapshotFiles = 1,
+            KeepsChecksums = damage is not ("envelope" or "record"), // They would find it first.
+        });
         SimMember member = secrets.Members[0];
         secrets.WriteSecrets();
         secrets.SwitchOn();

@@ -128,6 +128,25 @@ tests:
             exp_annotations: {summary: 'the archive of etcd has a new gap, whose moments cannot be restored'}
       - {alertname: EtcdArchiveGap, eval_time: 135m}
 
+  - name: a damaged database is repaired after five minutes
+    interval: 1m
+    input_series:
+      - {series: 'etcd_disk_database_damaged{job="etcd", instance="a"}', values: 0x4 1x4 0x10}
+      - {series: 'etcd_disk_recent_repairs{job="etcd", instance="a"}', values: 0x9 1x10}
+    alert_rule_test:
+      - {alertname: EtcdDatabaseDamaged, eval_time: 5m}
+      - alertname: EtcdDatabaseDamaged
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: etcd, instance: a}
+            exp_annotations: {summary: 'the database of etcd member a is damaged and is not being repaired; its log has the cause and the fix'}
+      - {alertname: EtcdDatabaseRepaired, eval_time: 7m}
+      - alertname: EtcdDatabaseRepaired
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: etcd, instance: a}
+            exp_annotations: {summary: 'etcd member a has repaired its database; check its disk and memory'}
+
   - name: one member's key check fails for a while, and another's rewrite never ends
     interval: 1m
     input_series:

@@ -130,6 +130,19 @@ groups:
         annotations:
           summary: 'the CAs of etcd expire within a year; run `etcdctl pki rotate`'
 
+      - alert: EtcdDatabaseDamaged
+        expr: etcd_disk_database_damaged > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: 'the database of etcd member {{ $labels.instance }} is damaged and is not being repaired; its log has the cause and the fix'
+
+      - alert: EtcdDatabaseRepaired
+        expr: etcd_disk_recent_repairs > 0
+        labels: {severity: warning}
+        annotations:
+          summary: 'etcd member {{ $labels.instance }} has repaired its database; check its disk and memory'
+
       # Only members with --encryption-key have these metrics. A member whose key's source fails would not start again.
       - alert: EtcdEncryptionFailing
         expr: etcd_encryption_failing > 0 or min_over_time((etcd_encryption_plain_files + etcd_encryption_old_key_files)[1h:1m]) > 0 and etcd_encryption_failing offset 1h

@@ -22,6 +22,9 @@ internal static class ConditionMetrics
         registry.AddSampledGauge(
             "etcd_disk_damaged_records", "Damaged records that a lone member does not serve.", () => member.Damage.QuarantinedRecords);
         registry.AddSampledGauge(
+            "etcd_disk_recent_repairs", "Repairs of the database since the start, or since member/damaged.db was last deleted.",
+            () => member.Damage.RecentRepairs);
+        registry.AddSampledGauge(
             "etcd_disk_scrub_passes", "How often the scrubber has verified the whole database since the start.", () => member.Damage.ScrubPasses);
         registry.AddSampledGauge(
             "etcd_disk_stall_seconds", "For how long the log's disk or the state machine has been busy with one batch.", () => member.Stall.TotalSeconds);

@@ -26,6 +26,8 @@ internal sealed record BootedMember
 
     public required DamageReports Damage { get; init; }
 
+    public bool HasCorrectedBits { get; init; }
+
     /// <summary>Where the replay starts: index and term of the snapshot, 0 and 0 without one.</summary>
     public required SnapshotMetadata Start { get; init; }
 

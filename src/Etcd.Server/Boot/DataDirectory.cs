@@ -19,6 +19,9 @@ internal static class DataDirectory
     /// <summary>What <c>etcdutl restore</c> calls the new and the old <c>member</c> (docs/formats/disk.md#restoring-in-place).</summary>
     private const string RestoreDraft = "member.restoring", RestoreAsidePrefix = "member.before-restore-";
 
+    /// <summary>What a member that has rejoined calls its earlier <c>member</c>.</summary>
+    private const string LostPrefix = "member.lost-";
+
     /// <exception cref="BootException">This user may not use the folders or a file in them, or they hold something else.</exception>
     public static void Check(IFileSystem files, MemberOptions options, Logger log)
     {
@@ -152,7 +155,7 @@ internal static class DataDirectory
             draft |= name == RestoreDraft;
             bool isAside = name.StartsWith(RestoreAsidePrefix, StringComparison.Ordinal);
             aside |= isAside;
-            if (!isAside && name is not ("member" or "proxy" or "fixtures" or AuditFolder or RecoveryFolder))
+            if (!isAside && !name.StartsWith(LostPrefix, StringComparison.Ordinal) && name is not ("member" or "proxy" or "fixtures" or AuditFolder or RecoveryFolder))
                 log.Warn("found invalid file under data directory", ("filename", name), ("data-dir", dataDirectory));
         }
         // Without its folder the member would begin again, empty.

@@ -145,8 +145,8 @@ internal sealed class MemberBoot(
             {
                 _damage.Clear();
                 BootedMember restarted = Restart();
-                repair.Report(restarted.Rooms.Backend);
-                return restarted;
+                new LocalRepair(restarted.Rooms.Backend, options, log.For("server/repair")).ReportCorrected(repair.Corrected);
+                return restarted with { HasCorrectedBits = repair.Corrected.Count > 0 };
             }
             catch (Exception damage) when (damage is MissingDatabaseException or WireFormatException
                 || (damage is CorruptException corrupt && !IsInLog(corrupt)))

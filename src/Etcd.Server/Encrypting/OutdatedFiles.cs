@@ -86,7 +86,8 @@ internal sealed class OutdatedFiles(IFileSystem files, MemberOptions options, Ba
     private IEnumerable<string> PathsIn(string folder) => files.List(folder).Select(name => Path.Combine(folder, name));
 
     private static bool IsFromRestore(string name) =>
-        name.Contains("before-restore", StringComparison.Ordinal) || name == "member.restoring";
+        name.Contains("before-restore", StringComparison.Ordinal) || name == "member.restoring"
+        || name.Contains(".lost-", StringComparison.Ordinal);
 
     private bool MayHoldPlainData(string path)
     {

@@ -28,12 +28,15 @@ internal sealed class DamageWatch(
     private IBackgroundJob? _job;
     private volatile CorruptException? _beyondLocalRepair;
     private long _scrubOffset, _scrubPasses;
+    private int _localRepairs = booted.HasCorrectedBits ? 1 : 0;
     private long? _reportedAt;
     private string _reportedObstacle = "";
 
     public bool IsDamaged => booted.Damage.First is not null || _database.QuarantinedCount > 0;
 
-    public DamageStatus Status => new(IsDamaged, _database.QuarantinedCount, Volatile.Read(ref _scrubPasses));
+    public DamageStatus Status => new(
+        IsDamaged, _database.QuarantinedCount, Volatile.Read(ref _scrubPasses),
+        Volatile.Read(ref _localRepairs) + (files.FileExists(options.DamagedDatabasePath) ? 1 : 0));
 
     private IReadOnlyList<StoredMember> Members => booted.Rooms.Cluster.Current.Members;
 
@@ -89,6 +92,7 @@ internal sealed class DamageWatch(
         // More damage shows again when it is read.
         if ((options.RepairsItself && _local.CorrectFlippedBits()) || (isAlone && _local.TryQuarantine()))
         {
+            Interlocked.Increment(ref _localRepairs);
             _reportedAt = null;
             booted.Damage.Clear();
         }
@@ -125,6 +129,7 @@ internal sealed class DamageWatch(
             Interlocked.Increment(ref _scrubPasses);
         if (rewritten > 0)
         {
+            Interlocked.Increment(ref _localRepairs);
             log.Error(
                 "pages of the database were damaged on the disk, and were written again from memory", ("path", options.DatabasePath),
                 ("pages", rewritten), ("fix", "check this machine's disk"));
@@ -161,4 +166,5 @@ internal sealed class DamageWatch(
 /// <param name="IsDamaged">The database has damage that is not repaired.</param>
 /// <param name="QuarantinedRecords">Records that a lone member does not serve.</param>
 /// <param name="ScrubPasses">How often the whole file was verified since the start.</param>
-public readonly record struct DamageStatus(bool IsDamaged, int QuarantinedRecords, long ScrubPasses);
+/// <param name="RecentRepairs">Those in place since the start, and one more while a damaged file is kept.</param>
+public readonly record struct DamageStatus(bool IsDamaged, int QuarantinedRecords, long ScrubPasses, int RecentRepairs);

@@ -29,8 +29,10 @@ internal sealed class RepairAtStart(
 
     private readonly DamageMarks _marks = new(files, options);
     private IReadOnlyList<StoredMember> _members = [];
-    private IReadOnlyList<long> _corrected = [];
     private bool _hasFetched, _hasCorrected, _hasQuarantined;
+
+    /// <summary>Offsets of the bits that were corrected. Their keys can be named only when the database is open.</summary>
+    public IReadOnlyList<long> Corrected { get; private set; } = [];
 
     /// <summary>Why there was no repair, and what the operator can do. After <see cref="TryAsync"/> has failed.</summary>
     public string Cure { get; private set; } = "";
@@ -66,9 +68,6 @@ internal sealed class RepairAtStart(
         }
     }
 
-    /// <summary>Says what is known only when the database is open.</summary>
-    public void Report(BatchingBackend backend) => new LocalRepair(backend, options, log).ReportCorrected(_corrected);
-
     private string Describe(OwnLog own, bool isAlone, string obstacle)
     {
         string replace = _members.Count > 0 ? Replacement.CureFor(options, own.MemberId, _members, hasData: true) : Replacement.GeneralCure(options);
@@ -83,7 +82,7 @@ internal sealed class RepairAtStart(
         try
         {
             if (options.RepairsItself && !Exchange(ref _hasCorrected)
-                && (_corrected = DatabaseDamage.CorrectFlippedBits(files, options.DatabasePath, options.ChecksumPath)).Count > 0)
+                && (Corrected = DatabaseDamage.CorrectFlippedBits(files, options.DatabasePath, options.ChecksumPath)).Count > 0)
                 return true;
             if (!isAlone || Exchange(ref _hasQuarantined))
                 return false;

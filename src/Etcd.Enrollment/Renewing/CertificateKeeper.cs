@@ -82,7 +82,9 @@ public sealed class CertificateKeeper(string folder, MemberCertificates files, T
             }
             catch (PkiException error)
             {
-                failure = $"{error.Message}; {error.Cure ?? "make room on that disk, and let the server's user write to that folder"}";
+                // The runtime appends the name of the temporary file, which would make every attempt look like a new failure.
+                string cause = error.Message.Split(" : '")[0];
+                failure = $"{cause}; {error.Cure ?? "make room on that disk, and let the server's user write to that folder"}";
             }
             if (failure is not null && _failure is null)
                 log.Error("cannot renew certificates", ("error", failure));

@@ -96,6 +96,7 @@ public sealed class RenewalTests : IDisposable
         Directory.CreateDirectory(_files.Server.CertificateFile);
         CheckAt(_clock.Now + s_life);
         Assert.Contains(_files.Server.CertificateFile, _keeper.Failure, StringComparison.Ordinal);
+        Assert.DoesNotContain(" : '", _keeper.Failure, StringComparison.Ordinal);
         Assert.Equal(2, _keeper.Renewals);
 
         Directory.Delete(_files.Server.CertificateFile);

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Etcd.Audit;
@@ -142,6 +143,13 @@ public sealed class Admission(IMember member, AdmissionOptions options, TimeProv
                 $"{string.Join(", ", urls)} is the peer URL of the member {Vacancy.Names([owner])}",
                 $"choose another --address or --peer-port; or, if that member is gone for good: etcdctl member remove {owner.Id:x}");
         }
+        string[] known = [.. cluster.Members.SelectMany(static other => other.PeerUrls)];
+        if (!invitation.IsRejoin && KindOf(urls[0]) is { } kind && known.All(url => KindOf(url) is { } other && other != kind))
+        {
+            throw new JoinException(
+                $"{urls[0]} is {kind} address, and the members could not connect to it from theirs, such as {known[0]}",
+                "give --address one of the same kind as theirs");
+        }
         CheckRoom(cluster, cluster.Find(invitation.ReplacedId), name, invitation.IsRejoin);
     }
 
@@ -269,6 +277,11 @@ public sealed class Admission(IMember member, AdmissionOptions options, TimeProv
         }
         return subject;
     }
+
+    /// <returns>Null for a host name.</returns>
+    private static string? KindOf(string url) =>
+        !Uri.TryCreate(url, UriKind.Absolute, out Uri? parsed) || !IPAddress.TryParse(parsed.IdnHost, out IPAddress? address) ? null
+        : (address.AddressFamily == AddressFamily.InterNetwork ? "an IPv4" : "an IPv6") + (IPAddress.IsLoopback(address) ? " loopback" : "");
 
     private static byte[] HashOf(JoinRequest request) => SHA256.HashData(request.Attempt.Span);
 

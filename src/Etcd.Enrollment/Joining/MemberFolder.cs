@@ -90,7 +90,10 @@ internal sealed class MemberFolder
         {
             ["ca-dir"] = Layout.AuthorityFolder,
             ["auto-promote-learners"] = "true",
+            ["auto-compaction-mode"] = "periodic", // Compat: Go's etcd 3.5 has no default for it in a config file.
             ["auto-compaction-retention"] = "1h",
+            // Peers accept a call only from an address in the caller's certificate, and a machine may have several.
+            ["feature-gates"] = "SetMemberLocalAddr=true",
             ["enable-v2"] = "false",
             ["audit-log-path"] = Path.Combine(LogFolder, "audit.log"),
             ["audit-log-maxbackup"] = "10",

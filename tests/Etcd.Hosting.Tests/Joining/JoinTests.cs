@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
@@ -8,6 +10,7 @@ using Etcd.Pki.Cluster;
 using Etcd.Protocol.Joining;
 using Etcd.Protocol.Rpc;
 using Etcd.Server.Boot;
+using Etcd.TestKit;
 using Google.Protobuf;
 
 namespace Etcd.Hosting.Tests.Joining;
@@ -50,6 +53,7 @@ public sealed class JoinTests
         await RejectedAsync(AskAsync(token, static request => request.Name = "c"), "the token is for the name b, not for c");
         await RejectedAsync(AskAsync(token, static request => request.Token = ""), "neither a token nor a peer certificate");
         await RejectedAsync(AskAsync(token, static request => request.PeerUrls[0] = "nowhere"), "the peer URL is not valid");
+        await RejectedAsync(AskAsync(token, static request => request.PeerUrls[0] = "https://[::1]:1"), "is an IPv6 loopback address");
         string taken = $"https://127.0.0.1:{cluster.PortsOf("a").Peer}";
         await RejectedAsync(AskAsync(token, request => request.PeerUrls[0] = taken), "is the peer URL of the member a");
         await RejectedAsync(AskAsync(token, clock: new ShiftedClock(TimeSpan.FromHours(2))), "ahead of the member's");
@@ -175,6 +179,26 @@ public sealed class JoinTests
         Assert.Contains($"etcdctl member remove {(await cluster.MembersAsync())[0].ID:x}", rejection.Cure, StringComparison.Ordinal);
     }
 
+    /// <summary>Go's etcd 3.5 would reject a second learner when it applies the change, and differ from the others from then on.</summary>
+    [Fact]
+    public async Task GosEtcd_RunsOnTheseFiles_AndLimitsTheClusterToOneLearner()
+    {
+        await using var cluster = new ManagedCluster();
+        await cluster.InitAsync("a");
+        // A cluster that this server begins has a version that 3.5 cannot join.
+        using (var first = new GoMember(cluster.PathOf("a", "etcd.yaml")))
+            await ManagedCluster.UntilAsync(() => Task.FromResult(first.Log.Contains("cluster version is updated", StringComparison.Ordinal)));
+        await cluster.StartAsync("a");
+        await cluster.JoinAsync("b", await cluster.InviteAsync("b"));
+        using var go = new GoMember(cluster.PathOf("b", "etcd.yaml"));
+        await cluster.UntilLoggedAsync("capabilities of all members False");
+
+        await RejectedAsync(AskAsync(await cluster.InviteAsync("c")), "runs Go's etcd");
+
+        Invitation atGo = Invitation.Parse(await cluster.InviteAsync("c")) with { Addresses = [$"127.0.0.1:{cluster.PortsOf("b").Peer}"] };
+        await RejectedAsync(AskAsync(atGo.ToToken(new byte[32])), "did not prove");
+    }
+
     private static async Task<BootException> RejectedAsync(Task attempt, string error)
     {
         BootException rejection = await Assert.ThrowsAnyAsync<BootException>(() => attempt);
@@ -190,6 +214,29 @@ public sealed class JoinTests
         var request = new JoinRequest { Token = token, Name = invitation.Name, PeerUrls = { "https://127.0.0.1:1" } };
         change?.Invoke(request);
         return new JoinClient(invitation.Addresses, [invitation.Pin], null, clock ?? TimeProvider.System).AskAsync(request, Cancellation);
+    }
+
+    private sealed class GoMember : IDisposable
+    {
+        private readonly ConcurrentQueue<string?> _log = new();
+        private readonly Process _process;
+
+        public GoMember(string configFile)
+        {
+            var start = new ProcessStartInfo(RealTool.RequireEtcd35("etcd"), ["--config-file", configFile]) { RedirectStandardError = true };
+            _process = Process.Start(start)!;
+            _process.ErrorDataReceived += (_, line) => _log.Enqueue(line.Data);
+            _process.BeginErrorReadLine();
+        }
+
+        public string Log => _process.HasExited ? throw new InvalidOperationException(string.Join('\n', _log)) : string.Join('\n', _log);
+
+        public void Dispose()
+        {
+            _process.Kill();
+            _process.WaitForExit();
+            _process.Dispose();
+        }
     }
 
     private sealed class ShiftedClock(TimeSpan ahead) : TimeProvider

@@ -112,15 +112,18 @@ internal static class InviteCommands
         IList<Member> members = (await client.Cluster.ListAsync(isSerializable: false, invocation.Interrupted)).Members;
         Member old = await FindAsync(invocation, client, members, request);
         string[]? urls = invocation.Flags.Text(PeerUrls) is { Length: > 0 } given ? MemberCommands.CheckedUrls(given) : null;
-        if (urls is not null && members.FirstOrDefault(other => other != old && other.PeerURLs.Intersect(urls).Any()) is { } owner)
+        if (urls is not null
+            && members.FirstOrDefault(other => other.ID != old.ID && other.PeerURLs.Intersect(urls).Any()) is { } owner)
+        {
             throw new ExitException(ExitCode.Error, $"nothing was changed: --peer-urls names the member {NameOf(owner)}");
+        }
         await CheckAsync(invocation, client, members, old);
         (request.Name, request.RemovingId) = (old.Name.Length > 0 ? old.Name : request.Name, old.ID);
         // First: the removal may end this client's certificate.
         InviteResponse? invitation = IsManaged(invocation) ? await AskAsync(client, request, invocation.Interrupted) : null;
         if (invitation is not null && urls is not null)
             throw Invocation.BadArguments("--peer-urls has no use in this cluster: `etcd join --address` gives the new address");
-        if (invitation is null && members.FirstOrDefault(other => other != old && other.IsLearner) is { } learner
+        if (invitation is null && members.FirstOrDefault(other => other.ID != old.ID && other.IsLearner) is { } learner
             && !invocation.Flags.IsOn(Force))
         {
             throw new ExitException(
@@ -162,9 +165,9 @@ internal static class InviteCommands
     /// <summary>The cluster takes a learner only if the voters that are up would be a quorum with one voter more.</summary>
     private static async Task CheckAsync(Invocation invocation, EtcdClient client, IList<Member> members, Member old)
     {
-        Member[] voters = [.. members.Where(other => other != old && !other.IsLearner)];
+        Member[] voters = [.. members.Where(other => other.ID != old.ID && !other.IsLearner)];
         if (voters.Length == 0)
-            throw new ExitException(ExitCode.Error, $"{NameOf(old)} is the only voter; add another member first, or restore it from a backup");
+            throw new ExitException(ExitCode.Error, $"{NameOf(old)} is the only voter; add another member first, or restore a backup");
         if (invocation.Flags.IsOn(Force))
             return;
         bool[] isUp = await Task.WhenAll(voters.Prepend(old).Select(member => RespondsAsync(client, member, invocation.Interrupted)));
@@ -219,7 +222,8 @@ internal static class InviteCommands
             return;
         MemberCommands.PrintConfiguration(invocation, added, name, list);
         invocation.Terminal.Out.WriteLine(
-            $"\nStart it with these settings and an empty data directory. When it has caught up:\n  etcdctl member promote {added.Member.ID:x}");
+            $"\nStart it with these settings and an empty data directory. When it has caught up:\n"
+            + $"  etcdctl member promote {added.Member.ID:x}");
     }
 
     /// <summary>Members reject changes for five seconds after one of them has connected.</summary>
@@ -245,9 +249,10 @@ internal static class InviteCommands
         string name = request.Name;
         if (invocation.Globals.Text("write-out") == "json")
         {
+            var expires = DateTimeOffset.FromUnixTimeMilliseconds(response.Expires);
             string replaced = response.Replaced is { } member ? $"{member.ID:x}" : "";
             invocation.Terminal.Out.WriteLine(
-                $"{{\"name\":\"{JsonEncodedText.Encode(name)}\",\"expires\":\"{DateTimeOffset.FromUnixTimeMilliseconds(response.Expires):s}Z\","
+                $"{{\"name\":\"{JsonEncodedText.Encode(name)}\",\"expires\":\"{expires:s}Z\","
                 + $"\"replaces\":\"{replaced}\",\"token\":\"{JsonEncodedText.Encode(response.Token)}\"}}");
             return;
         }
@@ -259,7 +264,7 @@ internal static class InviteCommands
             flags = FlagsOf(old) ?? flags;
         }
         string within = GoDuration.Format(TimeSpan.FromMilliseconds(request.TtlMs));
-        invocation.Terminal.Out.WriteLine($"Run this on the new member's machine within {within}, with its address. Keep the token secret.");
+        invocation.Terminal.Out.WriteLine($"Run this on the new machine within {within}, with its address. Keep the token secret.");
         invocation.Terminal.Out.WriteLine($"  etcd join --name {name} {flags} {response.Token}");
     }
 

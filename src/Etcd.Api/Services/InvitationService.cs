@@ -15,7 +15,12 @@ internal sealed class InvitationService(Inviter? inviter, Rights rights, Respons
 {
     public IEnumerable<Rpc> Routes =>
     [
-        new("joinpb.Invitations", "Invite", InviteAsync) { Right = rights.RootAfterCatchingUp, Cost = Costs.Small, Verb = Verbs.MemberInvite },
+        new("joinpb.Invitations", "Invite", InviteAsync)
+        {
+            Right = rights.RootAfterCatchingUp,
+            Cost = Costs.Small,
+            Verb = Verbs.MemberInvite,
+        },
     ];
 
     private async ValueTask<GrpcStatus> InviteAsync(ServerCall call)

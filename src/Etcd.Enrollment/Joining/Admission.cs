@@ -2,7 +2,6 @@ using System.Net;
 using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Etcd.Audit;
 using Etcd.Audit.Format;
 using Etcd.Audit.Records;
 using Etcd.Audit.Writing;
@@ -115,7 +114,7 @@ public sealed class Admission(IMember member, AdmissionOptions options, TimeProv
         if (shown is null || !AuthorityFolder.Read(options.CaDirectory).Trusted.Any(set => set.Peer.HasIssued(shown)))
             throw new JoinException("the caller has neither a token nor a peer certificate of this cluster", InviteAgain(request.Name));
         DateTimeOffset now = clock.GetUtcNow();
-        return now >= shown.NotBefore && now <= shown.NotAfter
+        return now >= new DateTimeOffset(shown.NotBefore) && now <= new DateTimeOffset(shown.NotAfter)
             ? Holder.Of(shown)
             : throw new JoinException($"the caller's peer certificate is not valid at {now:u}", ClockFix, Outcome.Unavailable);
     }
@@ -159,7 +158,9 @@ public sealed class Admission(IMember member, AdmissionOptions options, TimeProv
         if (now > invitation.Expires)
         {
             throw new JoinException(
-                $"the token expired at {invitation.Expires:u}; the member's clock says {now:u}", InviteAgain(invitation.Name), Outcome.Expired);
+                $"the token expired at {invitation.Expires:u}; the member's clock says {now:u}",
+                InviteAgain(invitation.Name),
+                Outcome.Expired);
         }
         // The new member signs its certificates by its own clock.
         double aheadSeconds = ((double)request.Time - now.ToUnixTimeMilliseconds()) / 1000;
@@ -281,7 +282,8 @@ public sealed class Admission(IMember member, AdmissionOptions options, TimeProv
     /// <returns>Null for a host name.</returns>
     private static string? KindOf(string url) =>
         !Uri.TryCreate(url, UriKind.Absolute, out Uri? parsed) || !IPAddress.TryParse(parsed.IdnHost, out IPAddress? address) ? null
-        : (address.AddressFamily == AddressFamily.InterNetwork ? "an IPv4" : "an IPv6") + (IPAddress.IsLoopback(address) ? " loopback" : "");
+        : (address.AddressFamily == AddressFamily.InterNetwork ? "an IPv4" : "an IPv6")
+            + (IPAddress.IsLoopback(address) ? " loopback" : "");
 
     private static byte[] HashOf(JoinRequest request) => SHA256.HashData(request.Attempt.Span);
 

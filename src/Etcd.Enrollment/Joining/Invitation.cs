@@ -38,7 +38,8 @@ internal sealed record Invitation(
     public static bool IsIdOf(string name, ulong memberId) => memberId >> 40 << 40 == NameBits(name);
 
     /// <param name="name">Null for a member that has not started.</param>
-    public static bool IsIdOfRejoin(string? name, ulong memberId) => (byte)memberId == RejoinKind && (name is null || IsIdOf(name, memberId));
+    public static bool IsIdOfRejoin(string? name, ulong memberId) =>
+        (byte)memberId == RejoinKind && (name is null || IsIdOf(name, memberId));
 
     /// <summary>Checks the form only; <see cref="IsSigned"/> tells whether a member has made it.</summary>
     /// <exception cref="JoinException">It is not a whole token.</exception>

@@ -24,7 +24,8 @@ public sealed class ManagedStart(
     private readonly string _recordFile = MemberRecord.PathBeside(certificates.Peer.CertificateFile);
     private readonly LostData _data = new(options, clock);
 
-    private string ReplaceByHand => $"run `etcdctl member replace {options.Name}` on another member, move {options.MemberDirectory} away if "
+    private string ReplaceByHand =>
+        $"run `etcdctl member replace {options.Name}` on another member, move {options.MemberDirectory} away if "
         + "it exists, and run the `etcd join` command that it prints on this machine";
 
     /// <param name="startAsync">Starts the member with the options as they are then.</param>
@@ -38,7 +39,9 @@ public sealed class ManagedStart(
             throw new BootException("the set-up of this member did not finish", "repeat the `etcd init` or `etcd join` command");
         if (record.Stage == MemberStage.Rejoining)
             record = await UseTokenAsync(record, cancellationToken) ?? record.WithoutToken();
-        string? loss = record.Stage == MemberStage.Running && _data.IsWiped ? $"this member has run, and {options.DataDirectory} is empty" : null;
+        string? loss = record.Stage == MemberStage.Running && _data.IsWiped
+            ? $"this member has run, and {options.DataDirectory} is empty"
+            : null;
         return await StartAsAsync(loss is null ? record : await RejoinAsync(record, loss, cancellationToken), startAsync);
     }
 
@@ -122,7 +125,8 @@ public sealed class ManagedStart(
             return null;
         }
         string[] aside = _data.SetAside();
-        var joining = new MemberRecord(MemberStage.Joining, welcome.MemberId, [.. welcome.Members.SelectMany(static other => other.PeerURLs)]);
+        var joining =
+            new MemberRecord(MemberStage.Joining, welcome.MemberId, [.. welcome.Members.SelectMany(static other => other.PeerURLs)]);
         joining.Write(_recordFile);
         log.Warn(
             "this member rejoins as a learner under a new id",
@@ -150,7 +154,8 @@ public sealed class ManagedStart(
             {
                 if (said != delay.Message || clock.GetElapsedTime(saidAt) > s_reminder)
                 {
-                    log.Warn("this member waits to rejoin; it does not vote or serve meanwhile", LogField.Error(delay), ("cure", delay.Cure));
+                    log.Warn(
+                        "this member waits to rejoin; it does not vote or serve meanwhile", LogField.Error(delay), ("cure", delay.Cure));
                     (said, saidAt) = (delay.Message, clock.GetTimestamp());
                 }
             }

@@ -65,7 +65,8 @@ internal sealed class MemberFolder
     /// <param name="otherEndpoints">Client URLs of the other members.</param>
     /// <exception cref="PkiException">A file cannot be written.</exception>
     public void Write(
-        ClusterAuthority authority, ulong memberId, Dictionary<string, string> settings, IEnumerable<string> otherEndpoints, TimeProvider clock)
+        ClusterAuthority authority, ulong memberId, Dictionary<string, string> settings, IEnumerable<string> otherEndpoints,
+        TimeProvider clock)
     {
         TimeSpan lifetime = GoDuration.TryParse(settings.GetValueOrDefault(LifetimeFlag, ""), out TimeSpan given)
             ? given

@@ -88,7 +88,8 @@ public sealed class MemberSetup(MemberPlan plan, TextWriter output, TextWriter n
         };
         try
         {
-            JoinResponse welcome = await AskAsync(new JoinClient(invitation.Addresses, [invitation.Pin], null, clock), request, cancellation);
+            var client = new JoinClient(invitation.Addresses, [invitation.Pin], identity: null, clock);
+            JoinResponse welcome = await AskAsync(client, request, cancellation);
             (s_preparing with { Secret = attempt }).Write(_folder.RecordFile);
             return welcome;
         }
@@ -210,7 +211,8 @@ public sealed class MemberSetup(MemberPlan plan, TextWriter output, TextWriter n
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
-            throw new JoinException($"cannot write to {_folder.Root}: {InputFile.Reason(error)}", "choose a --dir that this user can write");
+            throw new JoinException(
+                $"cannot write to {_folder.Root}: {InputFile.Reason(error)}", "choose a --dir that this user can write");
         }
     }
 

@@ -70,7 +70,11 @@ internal static class PackagedService
 
     private static string Run(string script)
     {
-        var start = new ProcessStartInfo("/bin/sh", ["-c", $"exec 2>&1\n{script}"]) { RedirectStandardOutput = true };
+        var start = new ProcessStartInfo("/bin/sh", ["-c", $"exec 2>&1\n{script}"])
+        {
+            RedirectStandardOutput = true,
+            UseShellExecute = false,
+        };
         // The script calls the etcdctl beside this program, and must not reach the cluster that the operator's shell is set up for.
         start.Environment.Clear();
         start.Environment["PATH"] =

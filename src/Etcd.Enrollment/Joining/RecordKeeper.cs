@@ -21,7 +21,7 @@ public sealed class RecordKeeper(IMember member, string peerCertificateFile, Tim
 
     /// <summary>Turns authentication on. The member is ready, and no client can reach it yet.</summary>
     /// <exception cref="BootException">It stays off.</exception>
-    /// <exception cref="PkiException">The record cannot be written, so the member could not tell a later loss from a first start.</exception>
+    /// <exception cref="PkiException">The record cannot be written, so a later loss would look like a first start.</exception>
     public async Task FoundAsync(CancellationToken cancellationToken)
     {
         await RootAccount.CreateAsync(member, cancellationToken);
@@ -76,7 +76,8 @@ public sealed class RecordKeeper(IMember member, string peerCertificateFile, Tim
         ClusterView cluster = member.Cluster.Current;
         if (ReferenceEquals(cluster, _seen))
             return;
-        IEnumerable<StoredMember> others = cluster.Members.Where(other => other.Id != member.MemberId && (other.IsStarted || !other.IsLearner));
+        IEnumerable<StoredMember> others =
+            cluster.Members.Where(other => other.Id != member.MemberId && (other.IsStarted || !other.IsLearner));
         var record = new MemberRecord(MemberStage.Running, member.MemberId, [.. others.SelectMany(static other => other.PeerUrls)]);
         if (record.ToText() != _written)
             record.Write(_path);

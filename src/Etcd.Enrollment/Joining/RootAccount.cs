@@ -34,7 +34,8 @@ internal static class RootAccount
             }
             catch (EtcdException failure)
             {
-                throw new BootException($"cannot turn authentication on: {failure.Message}", "check the disk, and start again", cause: failure);
+                throw new BootException(
+                    $"cannot turn authentication on: {failure.Message}", "check the disk, and start again", cause: failure);
             }
         }
     }

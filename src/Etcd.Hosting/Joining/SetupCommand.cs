@@ -55,7 +55,8 @@ internal static class SetupCommand
             Short = isInit ? InitHelp : JoinHelp,
             Run = static _ => Task.CompletedTask,
         };
-        new Command<CommandRun> { Use = "etcd", Short = "" }.Add(command.With([.. s_common.Concat(isInit ? s_initOnly : []).Select(Create)]));
+        command.With([.. s_common.Concat(isInit ? s_initOnly : []).Select(flag => flag.Create(plan))]);
+        new Command<CommandRun> { Use = "etcd", Short = "" }.Add(command);
         FlagSet given = command.AllFlags();
         string seeHelp = $"see '{command.Path} --help'";
         try
@@ -84,8 +85,6 @@ internal static class SetupCommand
             setup.Init();
         else
             await setup.JoinAsync(given.Arguments[0].Trim(), cancellationToken);
-
-        Flag Create(OptionFlag<MemberPlan> flag) => flag.Create(plan);
     }
 
     private static OptionFlag<MemberPlan> Passed(string flag, string usage) => Text(flag, "", usage, (o, v) => o.Settings[flag] = v);

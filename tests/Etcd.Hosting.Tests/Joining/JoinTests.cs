@@ -29,9 +29,11 @@ public sealed class JoinTests
         await Task.WhenAll(cluster.StartAsync("b"), cluster.StartAsync("c"));
 
         await ManagedCluster.UntilAsync(async () => (await cluster.MembersAsync()).All(static member => member.Name.Length > 0));
-        Assert.Equal([("a", false), ("b", true), ("c", true)], (await cluster.MembersAsync()).Select(static one => (one.Name, one.IsLearner)));
+        Assert.Equal(
+            [("a", false), ("b", true), ("c", true)], (await cluster.MembersAsync()).Select(static one => (one.Name, one.IsLearner)));
         Assert.Equal((TimeSpan.FromHours(48), 4), (cluster.OptionsOf("c").CertificateLifetime, cluster.OptionsOf("c").MaxLearners));
-        Assert.NotEqual(File.ReadAllText(cluster.PathOf("a", "client/client-key.pem")), File.ReadAllText(cluster.PathOf("b", "client/client-key.pem")));
+        Assert.NotEqual(
+            File.ReadAllText(cluster.PathOf("a", "client/client-key.pem")), File.ReadAllText(cluster.PathOf("b", "client/client-key.pem")));
         await cluster.StopAsync("a");
         string audit = File.ReadAllText(cluster.PathOf("a", "log/audit.log"));
         Assert.Matches("\"verb\":\"member.invite\",\"user\":\"root\".*\"name\":\"b\"", audit);
@@ -109,10 +111,11 @@ public sealed class JoinTests
         await cluster.AddAsync("b");
         ulong first = (await cluster.MembersAsync()).Single(static member => member.IsLearner).ID;
 
-        await ManagedCluster.UntilAsync(async () => await Record.ExceptionAsync(() => cluster.InviteAsync("b")) is EtcdClientException running
+        await ManagedCluster.UntilAsync(async () =>
+            await Record.ExceptionAsync(() => cluster.InviteAsync("b")) is EtcdClientException running
             && running.Description.StartsWith("b is a member of the cluster and is running", StringComparison.Ordinal));
         await cluster.WipeAsync("b");
-        await ManagedCluster.UntilAsync(async () => await Record.ExceptionAsync(() => cluster.InviteAsync("b")) is null);
+        await ManagedCluster.UntilSuccessAsync(() => cluster.InviteAsync("b"));
         await cluster.AddAsync("b");
 
         Assert.NotEqual(first, (await cluster.MembersAsync()).Single(static member => member.IsLearner).ID);
@@ -123,9 +126,10 @@ public sealed class JoinTests
     {
         await using ManagedCluster cluster = await ManagedCluster.StartNewAsync();
         await using ManagedCluster other = await ManagedCluster.StartNewAsync();
-        Invitation invitation = Invitation.Parse(await cluster.InviteAsync("b")) with { Addresses = [$"127.0.0.1:{other.PortsOf("a").Peer}"] };
+        Invitation invitation =
+            Invitation.Parse(await cluster.InviteAsync("b")) with { Addresses = [$"127.0.0.1:{other.PortsOf("a").Peer}"] };
 
-        await RejectedAsync(cluster.JoinAsync("b", invitation.ToToken(new byte[32])), "did not prove that it has a certificate of the pinned CA");
+        await RejectedAsync(cluster.JoinAsync("b", invitation.ToToken(new byte[32])), "a certificate of the pinned CA");
 
         Assert.DoesNotContain("rejected a join request", other.Log, StringComparison.Ordinal);
     }
@@ -142,9 +146,11 @@ public sealed class JoinTests
 
         using TcpClient caller = await listener.AcceptTcpClientAsync(Cancellation);
         await using var tls = new SslStream(caller.GetStream());
-        var pair = new ManagedPair(EtcdRole.Peer, cluster.PathOf("other", "ssl/peer.pem"), cluster.PathOf("other", "ssl/peer-key.pem"), "", []);
+        var pair = new ManagedPair(
+            EtcdRole.Peer, cluster.PathOf("other", "ssl/peer.pem"), cluster.PathOf("other", "ssl/peer-key.pem"), "", []);
         await tls.AuthenticateAsServerAsync(new() { ServerCertificateContext = JoinChannel.IdentityOf(pair) }, Cancellation);
-        string authorities = File.ReadAllText(cluster.PathOf("a", "ssl/peer-ca.pem")) + File.ReadAllText(cluster.PathOf("other", "ssl/peer-ca.pem"));
+        string authorities =
+            File.ReadAllText(cluster.PathOf("a", "ssl/peer-ca.pem")) + File.ReadAllText(cluster.PathOf("other", "ssl/peer-ca.pem"));
         await JoinChannel.SendAsync(tls, new JoinGreeting { Authorities = authorities }, Cancellation);
 
         await RejectedAsync(join, "did not prove");
@@ -187,7 +193,7 @@ public sealed class JoinTests
         await cluster.InitAsync("a");
         // A cluster that this server begins has a version that 3.5 cannot join.
         using (var first = new GoMember(cluster.PathOf("a", "etcd.yaml")))
-            await ManagedCluster.UntilAsync(() => Task.FromResult(first.Log.Contains("cluster version is updated", StringComparison.Ordinal)));
+            await ManagedCluster.UntilAsync(() => Task.FromResult(first.Log.Contains("cluster version is updated")));
         await cluster.StartAsync("a");
         await cluster.JoinAsync("b", await cluster.InviteAsync("b"));
         using var go = new GoMember(cluster.PathOf("b", "etcd.yaml"));
@@ -223,7 +229,11 @@ public sealed class JoinTests
 
         public GoMember(string configFile)
         {
-            var start = new ProcessStartInfo(RealTool.RequireEtcd35("etcd"), ["--config-file", configFile]) { RedirectStandardError = true };
+            var start = new ProcessStartInfo(RealTool.RequireEtcd35("etcd"), ["--config-file", configFile])
+            {
+                RedirectStandardError = true,
+                UseShellExecute = false,
+            };
             _process = Process.Start(start)!;
             _process.ErrorDataReceived += (_, line) => _log.Enqueue(line.Data);
             _process.BeginErrorReadLine();

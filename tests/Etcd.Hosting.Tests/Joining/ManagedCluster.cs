@@ -10,7 +10,7 @@ using Etcd.TestKit;
 
 namespace Etcd.Hosting.Tests.Joining;
 
-/// <summary>Members that <c>etcd init</c> and <c>etcd join</c> set up, running in this process. Each has a folder; a is the first.</summary>
+/// <summary>Members that <c>etcd init</c> and <c>etcd join</c> set up, running in this process. The first is a.</summary>
 internal sealed class ManagedCluster : IAsyncDisposable, ILogSink
 {
     private readonly TempDirectory _root = new();
@@ -39,6 +39,8 @@ internal sealed class ManagedCluster : IAsyncDisposable, ILogSink
         for (var waited = Stopwatch.StartNew(); !await holds(); await Task.Delay(50, Cancellation))
             Assert.True(waited.Elapsed < TimeSpan.FromMinutes(2), "the condition never held");
     }
+
+    public static Task UntilSuccessAsync(Func<Task> attempt) => UntilAsync(async () => await Record.ExceptionAsync(attempt) is null);
 
     public string PathOf(string folder, string file = "") => Path.Combine(_root.Path, folder, file);
 
@@ -116,7 +118,8 @@ internal sealed class ManagedCluster : IAsyncDisposable, ILogSink
     {
         (int client, int peer) = PortsOf(folder);
         await using var output = new StringWriter();
-        string[] flags = [$"--name={name}", "--address=127.0.0.1", $"--dir={PathOf(folder)}", $"--client-port={client}", $"--peer-port={peer}"];
+        string[] flags =
+            [$"--name={name}", "--address=127.0.0.1", $"--dir={PathOf(folder)}", $"--client-port={client}", $"--peer-port={peer}"];
         await SetupCommand.RunAsync([command, .. flags, .. more], output, output, Cancellation);
         return output.ToString();
     }

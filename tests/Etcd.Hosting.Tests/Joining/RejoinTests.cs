@@ -63,7 +63,7 @@ public sealed class RejoinTests
         await stopping.CancelAsync();
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => second);
-        Assert.Equal([before[0].ID, before[2].ID], (await cluster.MembersAsync()).Select(static one => one.ID).Intersect(before.Select(static one => one.ID)));
+        Assert.Equal([true, false, true], before.Zip(await cluster.MembersAsync(), static (was, now) => was.ID == now.ID));
     }
 
     /// <summary>The other way round, the wiped member and one that lags would elect a leader without the write.</summary>
@@ -79,7 +79,7 @@ public sealed class RejoinTests
         ulong former = (await cluster.MembersAsync())[0].ID;
         await cluster.StopAsync("c");
         using (EtcdClient writer = cluster.RootOf("a"))
-            await ManagedCluster.UntilAsync(async () => await Record.ExceptionAsync(() => writer.Kv.PutAsync("k", "v", Cancellation)) is null);
+            await ManagedCluster.UntilSuccessAsync(() => writer.Kv.PutAsync("k", "v", Cancellation));
         await cluster.StopAsync("b");
         await cluster.WipeAsync("a");
 
@@ -89,7 +89,7 @@ public sealed class RejoinTests
         await Task.WhenAll([cluster.StartAsync("b"), .. starts]);
 
         using EtcdClient root = cluster.RootOf("a");
-        await ManagedCluster.UntilAsync(async () => await Record.ExceptionAsync(() => root.Kv.GetAsync("k", Cancellation)) is null);
+        await ManagedCluster.UntilSuccessAsync(() => root.Kv.GetAsync("k", Cancellation));
         Assert.NotNull(await root.Kv.GetAsync("k", Cancellation));
         Assert.DoesNotContain(former, (await cluster.MembersAsync()).Select(static member => member.ID));
     }

@@ -42,8 +42,7 @@ public sealed class InviteTests(RealEtcdFixture go) : IDisposable
     [Fact]
     public async Task ManagedCluster_InvitesAndReplaces_WithTheTokenAsTheLastWord()
     {
-        int peerPort = Ports.Next();
-        string[] ports = [$"--client-port={Ports.Next()}", $"--peer-port={peerPort}"];
+        string[] ports = [$"--client-port={Ports.Next()}", $"--peer-port={Ports.Next()}"];
         SetUp("init", "a", $"--client-port={Ports.Next()}", $"--peer-port={Ports.Next()}");
         _members.Start("a");
         ToolResult invited = await AsRootAsync("member", "invite", "b", "--ttl=1h");
@@ -58,8 +57,10 @@ public sealed class InviteTests(RealEtcdFixture go) : IDisposable
         ToolResult json = await UntilAsync(static result => result.Code == 0, "member", "invite", "b", "-w", "json");
         ToolResult replaced = await AsRootAsync("member", "replace", "b");
 
-        Assert.Contains($"{(string?)JsonNode.Parse(json.Output)!["replaces"]} removed from cluster", replaced.Output, StringComparison.Ordinal);
-        Assert.Contains($"etcd join --name b --address 127.0.0.1 {ports[0].Replace('=', ' ')} --peer-port {peerPort} etcd1-", replaced.Output, StringComparison.Ordinal);
+        string? id = (string?)JsonNode.Parse(json.Output)!["replaces"];
+        Assert.Contains($"{id} removed from cluster", replaced.Output, StringComparison.Ordinal);
+        string flags = string.Join(' ', ports).Replace('=', ' ');
+        Assert.Contains($"etcd join --name b --address 127.0.0.1 {flags} etcd1-", replaced.Output, StringComparison.Ordinal);
         Assert.Contains("etcdctl pki rotate", replaced.Error, StringComparison.Ordinal);
         Directory.Delete(_members.Folder.Combine("b/data"), recursive: true);
         SetUp("join", "b", [.. ports, LastWord(replaced)]);
@@ -70,8 +71,8 @@ public sealed class InviteTests(RealEtcdFixture go) : IDisposable
 
     private void SetUp(string command, string name, params string[] more)
     {
-        RealTool.Run(OurProgram.Path("etcd"), [command, $"--name={name}", "--address=127.0.0.1", $"--dir={_members.Folder.Combine(name)}", .. more])
-            .Succeeded();
+        string[] flags = [$"--name={name}", "--address=127.0.0.1", $"--dir={_members.Folder.Combine(name)}"];
+        RealTool.Run(OurProgram.Path("etcd"), [command, .. flags, .. more]).Succeeded();
         // With b as a voter, its end would be that of the quorum.
         string file = _members.Folder.Combine($"{name}/etcd.yaml");
         File.WriteAllText(

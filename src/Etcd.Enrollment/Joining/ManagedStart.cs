@@ -1,5 +1,6 @@
 using Etcd.Enrollment.Authority;
 using Etcd.Enrollment.Renewing;
+using Etcd.Foundation;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Pki.Errors;
@@ -38,11 +39,22 @@ public sealed class ManagedStart(
         if (record.Stage == MemberStage.Preparing)
             throw new BootException("the set-up of this member did not finish", "repeat the `etcd init` or `etcd join` command");
         if (record.Stage == MemberStage.Rejoining)
-            record = await UseTokenAsync(record, cancellationToken) ?? record.WithoutToken();
+            record = (options.RepairsItself ? await UseTokenAsync(record, cancellationToken) : null) ?? record.WithoutToken();
         string? loss = record.Stage == MemberStage.Running && _data.IsWiped
             ? $"this member has run, and {options.DataDirectory} is empty"
             : null;
-        return await StartAsAsync(loss is null ? record : await RejoinAsync(record, loss, cancellationToken), startAsync);
+        try
+        {
+            if (loss is null)
+                return await StartAsAsync(record, startAsync);
+        }
+        catch (LostLogException lost) when (record.Stage != MemberStage.Founding && !cancellationToken.IsCancellationRequested)
+        {
+            // A member that stops before it is ready has set a deadline for the process.
+            ProcessEnd.Cancel();
+            loss = lost.Message;
+        }
+        return await StartAsAsync(await RejoinAsync(record, loss, cancellationToken), startAsync);
     }
 
     private MemberRecord? ReadRecord()
@@ -107,6 +119,8 @@ public sealed class ManagedStart(
                 $"put the data back, or restore it from a backup with `etcdutl restore`; to begin an empty cluster, move "
                     + $"{Path.GetDirectoryName(Path.GetFullPath(caDirectory))} and the data directory away and run `etcd init`");
         }
+        if (!options.RepairsItself)
+            throw new BootException($"{loss}, and --auto-repair is off", $"put its data back; or {ReplaceByHand}");
         if (_data.HasRecurred)
             throw new BootException($"{loss}, as it has many times today", $"replace the disk; then {ReplaceByHand}");
     }

@@ -1,5 +1,8 @@
 using Etcd.Client;
+using Etcd.Enrollment.Authority;
 using Etcd.Enrollment.Joining;
+using Etcd.Enrollment.Renewing;
+using Etcd.Pki.Cluster;
 using Etcd.Protocol.Rpc;
 using Etcd.Server.Boot;
 
@@ -46,6 +49,53 @@ public sealed class RejoinTests
 
         Assert.Contains("is no longer a member", rejection.Message, StringComparison.Ordinal);
         Assert.Single(await cluster.MembersAsync());
+    }
+
+    [Fact]
+    public async Task Member_WithADamagedLog_KeepsItAndRejoinsUnlessThatIsSwitchedOff()
+    {
+        await using ManagedCluster cluster = await ManagedCluster.StartNewAsync();
+        await cluster.AddAsync("b");
+        ulong former = (await cluster.MembersAsync())[1].ID;
+        await cluster.StopAsync("b");
+        string segment = Directory.GetFiles(cluster.PathOf("b", "data/member/wal"), "*.wal").Single();
+        byte[] damaged = await File.ReadAllBytesAsync(segment, Cancellation);
+        damaged[damaged.AsSpan().IndexOf("peerURLs"u8)] ^= 0x11;
+        await File.WriteAllBytesAsync(segment, damaged, Cancellation);
+
+        cluster.Adjust = static options => options.Member.RepairsItself = false;
+        BootException off = await Assert.ThrowsAsync<BootException>(() => cluster.StartAsync("b"));
+        cluster.Adjust = static _ => { };
+        await cluster.StartAsync("b");
+
+        Assert.Contains("etcdctl member replace b", off.Cure, StringComparison.Ordinal);
+        Assert.NotEqual(former, Assert.Single(await cluster.MembersAsync(), static member => member.IsLearner).ID);
+        string aside = Directory.GetDirectories(cluster.PathOf("b", "data"), "member.lost-*").Single();
+        Assert.Equal(damaged, await File.ReadAllBytesAsync(Path.Combine(aside, "wal", Path.GetFileName(segment)), Cancellation));
+    }
+
+    [Fact]
+    public async Task Member_KilledBetweenItsRemovalAndItsReturn_ComesBackWithItsToken()
+    {
+        await using ManagedCluster cluster = await ManagedCluster.StartNewAsync();
+        await cluster.AddAsync("b");
+        await cluster.WipeAsync("b");
+        string file = cluster.PathOf("b", "ssl/member.state");
+        MemberRecord record = MemberRecord.Read(file)!;
+        var peer = new ManagedPair(EtcdRole.Peer, cluster.PathOf("b", "ssl/peer.pem"), cluster.PathOf("b", "ssl/peer-key.pem"), "b", []);
+        byte[] pin = AuthorityFolder.Read(cluster.PathOf("b", "ca")).Current.Peer.Pin;
+        var client = new JoinClient([.. Inviter.AddressesOf(record.Peers)], [pin], JoinChannel.IdentityOf(peer), TimeProvider.System);
+        string token = "";
+        await ManagedCluster.UntilSuccessAsync(async () => token = (await client.AskAsync(new() { Name = "b" }, Cancellation)).Token);
+        (record with { Stage = MemberStage.Rejoining, Secret = token }).Write(file);
+        using EtcdClient root = cluster.RootOf("a");
+        await root.Cluster.RemoveAsync(record.Id, Cancellation);
+
+        JoinException stolen = await Assert.ThrowsAsync<JoinException>(() => cluster.JoinAsync("b", token, folder: "thief"));
+        await cluster.StartAsync("b");
+
+        Assert.Contains("neither a token nor a peer certificate", stolen.Message, StringComparison.Ordinal);
+        Assert.Equal(Invitation.Parse(token).MemberId, Assert.Single(await cluster.MembersAsync(), static member => member.IsLearner).ID);
     }
 
     [Fact]

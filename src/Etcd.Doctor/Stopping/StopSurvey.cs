@@ -24,6 +24,8 @@ public sealed class StopSurvey(EtcdClient client, Func<Task<ClusterFacts>> findM
             // With authentication on, the list takes a login, and a login takes a quorum.
             if (facts.Answering.Any() && facts.Answering.All(static member => member is { LeaderId: 0, Term: > 0 }))
                 return new StopVerdict(false, "the cluster has no leader");
+            if (facts.Answering.Any() && facts.Answering.All(static member => member.IsLearner))
+                return new StopVerdict(false, "a learner does not list the members; add a voter to --endpoints");
             string cause = facts.Refusal ?? facts.Members.Select(static member => member.Problem).FirstOrDefault() ?? "no response";
             return new StopVerdict(false, $"the member list cannot be read: {cause}");
         }

@@ -34,6 +34,13 @@ internal sealed class OurMembers : IDisposable
         }
     }
 
+    /// <param name="number">In the order of their starts, from 0.</param>
+    public void Kill(int number)
+    {
+        _members[number].Kill();
+        _members[number].WaitForExit();
+    }
+
     /// <summary>Starts the member that <c>etcd init</c> or <c>etcd join</c> has set up in the folder of that name.</summary>
     public Process Start(string name)
     {

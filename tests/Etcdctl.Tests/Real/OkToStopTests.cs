@@ -1,0 +1,32 @@
+using System.Text.Json.Nodes;
+
+namespace Etcdctl.Tests.Real;
+
+/// <summary><c>member ok-to-stop</c> against running members; its rule is tested in Etcd.Doctor.Tests.</summary>
+public sealed class OkToStopTests : IDisposable
+{
+    private readonly OurMembers _members = new();
+
+    public void Dispose() => _members.Dispose();
+
+    [Fact]
+    public async Task OkToStop_AskedAtTheMemberItself_FollowsTheOtherVoters()
+    {
+        string[] endpoints = _members.Start(["a", "b", "c"], static _ => []);
+        string own = endpoints[0];
+        Assert.Equal(0, (await OurMembers.UntilAsync(own, "a: 2 of 3 voters would be left healthy", "member", "ok-to-stop", "a")).Code);
+        Assert.Equal(1, (await OurMembers.UntilAsync(own, "1 of 3 voters would be left,", "member", "ok-to-stop", "a", "b")).Code);
+
+        // A call that is forwarded to a dead leader would wait for its timeout.
+        _members.Kill(await LeadsAsync(endpoints[2]) ? 1 : 2);
+
+        Assert.Equal(1, (await OurMembers.UntilAsync(own, "does not respond", "member", "ok-to-stop", "a")).Code);
+    }
+
+    private static async Task<bool> LeadsAsync(string endpoint)
+    {
+        ToolResult printed = await OurMembers.UntilAsync(endpoint, "\"leader\"", "endpoint", "status", "-w=json");
+        JsonNode status = JsonNode.Parse(printed.Output)![0]!["Status"]!;
+        return (ulong?)status["leader"] == (ulong)status["header"]!["member_id"]!;
+    }
+}

@@ -15,6 +15,9 @@ public sealed class Command<TRun>
     /// <summary>Shown by help instead of <see cref="Short"/>.</summary>
     public string? Long { get; init; }
 
+    /// <summary>Help shows <see cref="Long"/> even in a program with <see cref="ListsGlobalFlags"/>.</summary>
+    public bool AlwaysShowsLong { get; init; }
+
     /// <summary>Which headline of the parent's list it stands under; null: none.</summary>
     public CommandGroup? Group { get; init; }
 

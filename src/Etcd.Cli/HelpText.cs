@@ -12,7 +12,7 @@ public static class HelpText
         where TRun : CommandRun
     {
         if (command.Root.ListsGlobalFlags)
-            return Usage(command);
+            return (command.AlwaysShowsLong ? $"{command.Long}\n\n" : "") + Usage(command);
         return (command.Long ?? command.Short).TrimEnd() + "\n\n" + Usage(command)
             + $"Use \"{command.Root.Name} options\" for a list of global command-line options (applies to all commands).\n";
     }

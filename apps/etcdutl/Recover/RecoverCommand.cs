@@ -28,6 +28,7 @@ internal static class RecoverCommand
             Without a directory, or with a flag that names settings, the member of those settings is a survivor, too,
             and the recovered data goes into its data directory.
             """,
+        AlwaysShowsLong = true,
         Run = RunAsync,
         CleansUp = true,
     }.With(

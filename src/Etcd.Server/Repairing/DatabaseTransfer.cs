@@ -93,9 +93,9 @@ internal sealed class DatabaseTransfer(Stream stream, TimeProvider clock, Cancel
         {
             await transfer(either.Token);
         }
-        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        catch (OperationCanceledException stalled) when (!cancellationToken.IsCancellationRequested)
         {
-            throw new IOException($"the transfer made no progress for {s_stallLimit.TotalSeconds} s");
+            throw new IOException($"the transfer made no progress for {s_stallLimit.TotalSeconds} s", stalled);
         }
     }
 }

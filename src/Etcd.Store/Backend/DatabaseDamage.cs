@@ -1,7 +1,6 @@
 using Etcd.Bolt;
 using Etcd.Foundation;
 using Etcd.Foundation.Files;
-using Etcd.Protocol.Requests;
 using Etcd.Protocol.Wire;
 
 namespace Etcd.Store.Backend;

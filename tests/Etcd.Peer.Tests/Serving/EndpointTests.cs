@@ -308,6 +308,22 @@ public sealed class EndpointTests : IAsyncLifetime
         Assert.Equal((500, "failed linearized read: etcdserver: request timed out\n"), await TextAsync(await SendAsync(HttpMethod.Get, "/downgrade/enabled")));
     }
 
+    [Fact]
+    public async Task Repair_Endpoints_NeedAQuorumAndTheCluster()
+    {
+        _node.Answers.Condition = static () => DatabaseCondition.Sending;
+        Assert.Equal((200, "sending"), await TextAsync(await SendAsync(HttpMethod.Get, "/members/condition")));
+        _node.Answers.Condition = static () => throw new EtcdException(EtcdError.Timeout);
+        Assert.Equal(503, (await TextAsync(await SendAsync(HttpMethod.Get, "/members/condition"))).Item1);
+
+        _node.Answers.Database = static (id, target) => target.WriteAsync(Encoding.ASCII.GetBytes($"for {id}")).AsTask();
+        Assert.Equal(405, (await TextAsync(await SendAsync(HttpMethod.Get, "/members/database"))).Item1);
+        Assert.Equal(412, (await TextAsync(await SendAsync(HttpMethod.Post, "/members/database"))).Item1);
+        Assert.Equal((200, "for 2"), await TextAsync(await SendAsync(HttpMethod.Post, "/members/database", [], Signed())));
+        _node.Answers.Database = static (_, _) => throw new PeerCallException("busy");
+        Assert.Equal((503, "busy\n"), await TextAsync(await SendAsync(HttpMethod.Post, "/members/database", [], Signed())));
+    }
+
     private static (string, string)[] Signed() =>
         [("X-Server-From", "2"), ("X-Server-Version", "3.5.30"), ("X-Min-Cluster-Version", "3.0.0"), ("X-Etcd-Cluster-ID", "c1"), ("X-PeerURLs", "http://127.0.0.1:1")];
 

@@ -2,7 +2,6 @@ using Etcd.Foundation;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Memory;
-using Etcd.GoText;
 using Etcd.Protocol.Raft;
 using Etcd.Protocol.Wire;
 using Etcd.Raft;
@@ -262,7 +261,7 @@ internal sealed class MemberBoot(
         BatchingBackend backend = OpenBackendAt(start);
         try
         {
-            CheckLayout(backend);
+            RestartChecks.CheckLayout(backend);
             DefragmentIfWorthwhile(backend);
             bool fromV2 = snapshot is { Data.IsEmpty: false };
             // Without the document only the database knows the members that joined before the start; etcd 3.5 keeps both.
@@ -274,14 +273,14 @@ internal sealed class MemberBoot(
                 rooms.Cluster.RebuildV2Store();
                 start = start with { ConfState = rooms.Cluster.Current.ConfState };
             }
-            CheckVersion(rooms.Cluster.Current.Version);
+            RestartChecks.CheckVersion(rooms.Cluster.Current.Version);
             WalRecovery recovery = WriteAheadLog.Open(files, options.LogDirectory, new WalSnapshot(start.Index, start.Term), WalOptions(rooms.Cluster.Current.Version));
             LogRecovery(recovery);
             LogBelonging.CheckSameHistory(recovery, start, rooms, options);
-            CheckOwner(recovery, rooms.Cluster.Current);
+            RestartChecks.CheckOwner(recovery, rooms.Cluster.Current, options);
             if (options.ForceNewCluster)
                 recovery = new ForcedCluster(log).Take(recovery, start, backend.ConsistentIndex);
-            CheckNotBehind(recovery, start, backend.ConsistentIndex);
+            RestartChecks.CheckNotBehind(recovery, start, backend.ConsistentIndex, options);
             recovery = CommitUpTo(backend.ConsistentIndex, recovery);
             MemoryStorage storage = FillStorage(snapshot?.Metadata ?? start, recovery);
             return new BootedMember
@@ -432,41 +431,6 @@ internal sealed class MemberBoot(
         return rooms;
     }
 
-    /// <summary>Two members with the same id would both vote under it. Go's etcd starts on the data of any member.</summary>
-    private void CheckOwner(WalRecovery recovery, ClusterView cluster)
-    {
-        bool Fits(StoredMember member) => member.Name == options.Name && member.PeerUrls.Order(GoStringComparer.Instance).SequenceEqual(options.PeerUrls.Order(GoStringComparer.Instance));
-        ulong ownId = recovery.Metadata.NodeId;
-        if (options.ForceNewCluster || cluster.Find(ownId) is not { } owner || Fits(owner) || cluster.Members.FirstOrDefault(Fits) is not { } other)
-            return;
-        recovery.Log.Dispose();
-        throw new BootException(
-            $"this data directory belongs to member {ownId:x} ({owner.Name}), and the flags are those of member {other.Id:x} ({other.Name})",
-            $"start {other.Name} on its own data directory; or, if that is lost, {Replacement.CureFor(options, other.Id, cluster.Members, hasData: false)}");
-    }
-
-    /// <summary>What a newer etcd keeps in its database is unknown here, and would be lost.</summary>
-    private static void CheckLayout(BatchingBackend backend)
-    {
-        string storage = StorageVersion.Read(backend);
-        if (ClusterVersion.TryParse(storage, out ClusterVersion version) && version > MemberOptions.OwnVersion)
-        {
-            throw new BootException(
-                $"version \"{version}\" is not supported",
-                $"the database has the layout of etcd {version.Major}.{version.Minor}: start that one, or convert the database with its `etcdutl migrate`");
-        }
-    }
-
-    private static void CheckVersion(ClusterVersion? cluster)
-    {
-        if (cluster is { } version && version > MemberOptions.OwnVersion)
-        {
-            throw new BootException(
-                $"invalid downgrade; server version is lower than determined cluster version (current-server-version {MemberOptions.ServerVersion}, determined-cluster-version {version.Major}.{version.Minor})",
-                "this data directory belongs to a newer etcd; start that one");
-        }
-    }
-
     private void LogRecovery(WalRecovery recovery)
     {
         foreach (string name in recovery.Contents.IgnoredFiles)
@@ -478,19 +442,6 @@ internal sealed class MemberBoot(
         log.Info("repairing", ("path", repair.Tail.Path));
         log.Info("repaired", ("path", repair.Tail.Path), ("error", "unexpected EOF"), ("broken-path", repair.BrokenPath), ("bytes-dropped", repair.BytesDropped));
         log.Info("repaired WAL", ("error", repair.Tail.Error));
-    }
-
-    /// <summary>Entries that the database has seen but the log has lost would make new entries look applied
-    /// (docs/formats/disk.md#consistent-index): etcd then acknowledges writes that have no effect. We refuse instead.</summary>
-    private void CheckNotBehind(WalRecovery recovery, SnapshotMetadata start, ulong consistentIndex)
-    {
-        ulong last = recovery.Entries.Count > 0 ? recovery.Entries[^1].Index : start.Index;
-        if (last >= consistentIndex)
-            return;
-        recovery.Log.Dispose();
-        throw new LostLogException(
-            $"the write-ahead log ends at index {last} but the database holds the effects of index {consistentIndex}",
-            $"part of {options.LogDirectory} was lost, and new writes would be lost, too; put it back, or {Replacement.GeneralCure(options)}");
     }
 
     /// <summary>The saved commit index lags after a crash, and what the database has applied was committed. A leader that had not applied that

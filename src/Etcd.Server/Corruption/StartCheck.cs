@@ -113,7 +113,7 @@ internal sealed class StartCheck(
             log.Error("another member differs in its data from a quorum that includes this one", ("members", Describe(peers)));
     }
 
-    /// <returns>Null while the cluster has no leader.</returns>
+    /// <returns>Null while the cluster has no leader, or the database waits for its repair.</returns>
     private async Task<Round?> TryCompareAsync(CancellationToken stopping)
     {
         try
@@ -123,7 +123,8 @@ internal sealed class StartCheck(
             IReadOnlyList<ComparedPeer> peers = await CompareAsync(stopping);
             return new Round(peers, Judge(peers, wasWritten: booted.Rooms.Mvcc.CurrentRevision != revision), clock.GetElapsedTime(began));
         }
-        catch (EtcdException failure) when (failure.Error != EtcdError.Stopped)
+        catch (Exception failure) when (failure is Foundation.CorruptException
+            || (failure is EtcdException { Error: var error } && error != EtcdError.Stopped))
         {
             return null;
         }

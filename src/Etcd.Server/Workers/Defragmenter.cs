@@ -227,7 +227,7 @@ internal sealed class Defragmenter : IDisposable
         catch (CorruptException damage)
         {
             _isDamaged = true; // Whoever needs the page will meet it; there is no use in looking at it again and again.
-            _log.Error("defragmentation met a damaged page; restore this member from a healthy one", LogField.Error(damage));
+            _log.Error("defragmentation met a damaged page", LogField.Error(damage));
             Answer(damage);
         }
         catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)

@@ -143,7 +143,9 @@ internal sealed class MemberBoot(
             try
             {
                 _damage.Clear();
-                BootedMember restarted = Restart();
+                BootedMember restarted = Restart(repair.IsPostponed);
+                if (_marks.NeedsRepair)
+                    _damage.Add(MarkedDamage());
                 new LocalRepair(restarted.Rooms.Backend, options, log.For("server/repair")).ReportCorrected(repair.Corrected);
                 return restarted with { HasCorrectedBits = repair.Corrected.Count > 0 };
             }
@@ -160,6 +162,8 @@ internal sealed class MemberBoot(
             }
         }
     }
+
+    private CorruptException MarkedDamage() => new(options.SnapDirectory, -1, "the database was found damaged, or its .snap file is lost");
 
     private static bool IsInLog(CorruptException damage) => Path.GetExtension(damage.File) == ".wal";
 
@@ -248,14 +252,18 @@ internal sealed class MemberBoot(
         }
     }
 
-    private BootedMember Restart()
+    /// <param name="ignoresMarks">The member runs although it needs a repair, which cannot be had at present.</param>
+    private BootedMember Restart(bool ignoresMarks)
     {
         IReadOnlyList<WalSnapshot> valid = WalReader.ValidSnapshots(files, options.LogDirectory);
         using var document = new MappedContent();
         Snapshot? snapshot = LoadSnapshot(valid, document);
         SnapshotMetadata start = StartOf(snapshot, valid);
-        if (_marks.NeedsRepair)
-            throw new CorruptException(options.DatabasePath, -1, "damage was found before this start");
+        // Without the file, this member would lose the v2 keys that the others have.
+        if (snapshot is null && start.Index > 0 && !ignoresMarks)
+            _marks.NeedsRepair = true;
+        if (_marks.NeedsRepair && !ignoresMarks)
+            throw MarkedDamage();
         if (start.Index > 0 && !files.FileExists(options.DatabasePath) && !files.FileExists(_snapshots.DatabasePath(start.Index)))
             throw MissingDatabase($"{options.DatabasePath} is missing", start);
         BatchingBackend backend = OpenBackendAt(start);
@@ -315,9 +323,6 @@ internal sealed class MemberBoot(
         }
         foreach (string name in load.UnexpectedFiles)
             log.Warn("found unexpected non-snap file; skipping", ("path", name));
-        // Without the file, this member would lose the v2 keys that the others have.
-        if (load is { Snapshot: null, Broken.Count: > 0 } && valid is [.., { Index: > 0 }])
-            _marks.NeedsRepair = true;
         if (load.Snapshot is null)
             log.Info("No snapshot found. Recovering WAL from scratch!");
         else

@@ -31,6 +31,9 @@ internal sealed class RepairAtStart(
     private IReadOnlyList<StoredMember> _members = [];
     private bool _hasFetched, _hasCorrected, _hasQuarantined;
 
+    /// <summary>No other member can help at present, so the start is to try the files as they are.</summary>
+    public bool IsPostponed { get; private set; }
+
     /// <summary>Offsets of the bits that were corrected. Their keys can be named only when the database is open.</summary>
     public IReadOnlyList<long> Corrected { get; private set; } = [];
 
@@ -52,17 +55,22 @@ internal sealed class RepairAtStart(
                 : await TryFetchAsync(own, damage, cancellationToken);
             if (plan.Source is not null)
                 return true;
-            if (_marks.NeedsRepair && (plan.IsFinal || round == RoundsAfterRestart))
+            // A mark alone does not keep a member from running. It stays for a later repair, unless there can be none.
+            bool isOnlyMarked = _marks.NeedsRepair && !IsPostponed;
+            if (isOnlyMarked && (plan.IsFinal || round == RoundsAfterRestart))
+            {
+                (IsPostponed, _marks.NeedsRepair) = (true, !plan.IsFinal);
+                return true;
+            }
+            if (!isOnlyMarked && TryAlone(isAlone))
             {
                 _marks.NeedsRepair = false;
                 return true;
             }
-            if (!_marks.NeedsRepair && TryAlone(isAlone))
-                return true;
             Cure = Describe(own, isAlone, plan.Obstacle);
             if (plan.IsFinal)
                 return false;
-            if (!_marks.NeedsRepair)
+            if (!isOnlyMarked)
                 log.Error("the database is damaged; waiting until it can be repaired", LogField.Error(damage), ("cure", Cure));
             await Task.Delay(pause, clock, cancellationToken);
         }

@@ -158,6 +158,25 @@ public sealed class ClusterRepairTests
     }
 
     [Fact]
+    public void LostSnapFiles_WhileTheOthersAreDown_TheV2KeysComeBackLater()
+    {
+        var secrets = new SecretCluster();
+        secrets.WriteSecrets();
+        secrets.Cluster.Write(2);
+        SimMember hit = secrets.Members[1];
+        secrets.Cluster.Kill();
+        hit.HasDamage = true;
+        foreach (string name in hit.Disk.List(hit.Options.SnapDirectory).Where(static name => Path.GetExtension(name) == ".snap"))
+            hit.Disk.DeleteFile(Path.Combine(hit.Options.SnapDirectory, name));
+        secrets.Restart(hit);
+        secrets.Cluster.Idle(3);
+        Assert.True(hit.Running!.Damage.IsDamaged);
+        secrets.Cluster.Boot();
+        secrets.Cluster.Idle(10);
+        Assert.Equal(("SECRET1", false), (hit.Running.V2.ValueOf("/1/SECRET1"), hit.Running.Damage.IsDamaged));
+    }
+
+    [Fact]
     public void Database_IsSentOnlyToAMemberThatHasStopped()
     {
         var cluster = new DamagedCluster();

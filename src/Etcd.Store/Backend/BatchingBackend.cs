@@ -618,6 +618,7 @@ public sealed class BatchingBackend : IBackend, IDisposable
             BoltDatabase old = _database;
             (_database, CommittedPages pages) = DatabaseSchema.Open(_files, _path, _options);
             old.Dispose();
+            DatabaseSchema.SaveChecksums(_database);
             // The last to unpin the old file frees its blocks, which takes long: not under the lock that every write needs.
             BackendView last = Pin();
             lock (_gate)

@@ -84,6 +84,18 @@ public sealed class LoneMemberTests
         Assert.Contains("restore this member from a backup", Assert.IsType<BootException>(Lone.BootFailure).Cure);
     }
 
+    [Fact]
+    public void Defragmentation_ThenNoWriteUntilACrash_KeepsTheChecksums()
+    {
+        _cluster.Cluster.Call(Lone, static async member =>
+        {
+            await member.DefragmentAsync(default);
+            return true;
+        });
+        DamageAndWait("j", OneBit, isRunning: false);
+        _cluster.AssertAllSound();
+    }
+
     private void DamageAndWait(string key, byte bits, bool isRunning)
     {
         if (!isRunning)

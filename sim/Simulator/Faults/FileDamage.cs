@@ -24,8 +24,8 @@ internal sealed class FileDamage(World world, SimMember target, FaultKind kind, 
         using IDisposable quiet = target.HoldDiskFaults();
         string path = Choose();
         bool isLog = Path.GetExtension(path) == ".wal";
-        // The log is read only at a start, and an open file is not lost with its name.
-        if (isLog || kind == FaultKind.LostFile || chance.Chance(3000))
+        // The other files are read only at a start, and an open file is not lost with its name.
+        if (path != target.Options.DatabasePath || kind == FaultKind.LostFile || chance.Chance(3000))
         {
             target.Kill();
             target.Boot(TimeSpan.FromMilliseconds(100));

@@ -149,7 +149,7 @@ internal sealed class MemberBoot(
                 new LocalRepair(restarted.Rooms.Backend, options, log.For("server/repair")).ReportCorrected(repair.Corrected);
                 return restarted with { HasCorrectedBits = repair.Corrected.Count > 0 };
             }
-            catch (Exception damage) when (damage is MissingDatabaseException or WireFormatException
+            catch (Exception damage) when (damage is MissingDatabaseException or WireFormatException or InvariantException
                 || (damage is CorruptException corrupt && !IsInLog(corrupt)))
             {
                 if (await repair.TryAsync(damage, cancellationToken))
@@ -167,6 +167,9 @@ internal sealed class MemberBoot(
 
     private static bool IsInLog(CorruptException damage) => Path.GetExtension(damage.File) == ".wal";
 
+    private static bool LacksNewest(Snapshot? snapshot, IReadOnlyList<WalSnapshot> valid) =>
+        valid is [.., { ConfState: not null } newest] && newest.Index > (snapshot?.Metadata.Index ?? 0);
+
     private OwnLog ReadOwnLog()
     {
         IReadOnlyList<WalSnapshot> valid = WalReader.ValidSnapshots(files, options.LogDirectory);
@@ -179,7 +182,7 @@ internal sealed class MemberBoot(
         {
             // The repair brings a newer one.
         }
-        SnapshotMetadata start = StartOf(snapshot, valid);
+        SnapshotMetadata start = StartOf(LacksNewest(snapshot, valid) ? null : snapshot, valid);
         WalContents contents = WalReader.Read(files, options.LogDirectory, new WalSnapshot(start.Index, start.Term), options.Keys);
         return new OwnLog(start, snapshot?.Data ?? default, contents);
     }
@@ -259,8 +262,8 @@ internal sealed class MemberBoot(
         using var document = new MappedContent();
         Snapshot? snapshot = LoadSnapshot(valid, document);
         SnapshotMetadata start = StartOf(snapshot, valid);
-        // Without the file, this member would lose the v2 keys that the others have.
-        if (snapshot is null && start.Index > 0 && !ignoresMarks)
+        // Without the file, this member would lose the v2 keys that the others have, or need entries that it never had.
+        if (LacksNewest(snapshot, valid) && !ignoresMarks)
             _marks.NeedsRepair = true;
         if (_marks.NeedsRepair && !ignoresMarks)
             throw MarkedDamage();

@@ -8,7 +8,7 @@ namespace Etcd.Server.Repairing;
 
 /// <summary>What a member knows about itself and its cluster without its database.</summary>
 /// <param name="Start">Of the entries.</param>
-/// <param name="Document">The v2 store at that index, which has the members; empty if there is none.</param>
+/// <param name="Document">The v2 store at that index or before, which has the members; empty if there is none.</param>
 internal sealed record OwnLog(SnapshotMetadata Start, ReadOnlyMemory<byte> Document, WalContents Contents)
 {
     public ulong MemberId => MemberMetadata.Read(Contents.Metadata.Span).NodeId;

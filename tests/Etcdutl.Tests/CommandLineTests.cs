@@ -50,6 +50,7 @@ public sealed class CommandLineTests
               iterate-bucket iterate-bucket lists key-value pairs in reverse order.
               list-bucket    bucket lists all buckets.
               migrate        Migrates schema of etcd data dir files to make them compatible with different etcd version
+              recover        After a quorum is lost for good, makes a new cluster of the freshest surviving member
               restore        Replaces a stopped member's data with a backup; run it on every member
               snapshot       Manages etcd node snapshots
               version        Prints the version of etcdutl

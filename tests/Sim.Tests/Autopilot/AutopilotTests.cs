@@ -4,7 +4,6 @@ using Etcd.Simulation.Cluster;
 using Etcd.Simulation.Network;
 using Etcd.Simulation.Runs;
 using Etcd.Simulation.Scheduling;
-using Etcd.Store.Membership;
 
 namespace Etcd.Simulation.Tests.Autopilot;
 

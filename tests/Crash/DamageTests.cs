@@ -46,7 +46,7 @@ public sealed class DamageTests(ITestOutputHelper output)
         while (Stopwatch.GetElapsedTime(started) < RunLength.Soak);
     }
 
-    /// <summary>What Go's etcd writes on our directory is no damage, and a Go member confirms a database.</summary>
+    /// <summary>What Go's etcd writes on our directory is not taken for damage, and a Go member confirms a database.</summary>
     [Fact]
     public async Task GoMember_InBetweenAndBeside_DisturbsNothing()
     {

@@ -6,7 +6,7 @@ namespace Etcd.Bolt.Checksums;
 /// <summary>Finds the records of one top-level bucket that lie in damaged blocks, and makes sure that nothing else is damaged.</summary>
 internal sealed unsafe class DamageSurvey(DatabaseView view, BlockSums sums)
 {
-    /// <summary>More is no accident of a few sectors.</summary>
+    /// <summary>More is not an accident of a few sectors.</summary>
     private const int MostRecords = 1000;
 
     public List<KeyValuePair<byte[], byte[]>> Records { get; } = [];

@@ -36,7 +36,7 @@ internal sealed record RepairPlan(StoredMember? Source, string Obstacle = "", bo
         string[] unfit = [.. voters.Where(static voter => voter.Health is null or { Condition: DatabaseCondition.Damaged })
             .Select(static voter => $"{voter.Member.Name} {(voter.Health is null ? "does not respond or has no leader" : "is damaged, too")}")];
         if (voters.Length - unfit.Length < quorum)
-            return new RepairPlan(null, $"the other members are no healthy quorum: {string.Join("; ", unfit)}");
+            return new RepairPlan(null, $"the other members are not a healthy quorum: {string.Join("; ", unfit)}");
         if (others.Any(other => other.Health?.Condition is var condition
             && (condition == DatabaseCondition.Sending || (isRunning && condition == DatabaseCondition.Damaged && other.Member.Id < ownId))))
             return new RepairPlan(null, "another member is being repaired");

@@ -320,8 +320,15 @@ public sealed class BatchingBackend : IBackend, IDisposable
         _commits?.Dispose();
         lock (_committing)
         {
-            if (_health != BackendHealth.Failed && !_isAbandoned && !_inEntry)
-                CommitLocked(force: true);
+            try
+            {
+                if (_health != BackendHealth.Failed && !_isAbandoned && !_inEntry)
+                    CommitLocked(force: true);
+            }
+            catch (CorruptException) when (_options.Damaged is not null)
+            {
+                // The owner has been told. Its log has these writes, and its next start needs the file closed.
+            }
             _view.Unpin();
             _database.Dispose();
         }

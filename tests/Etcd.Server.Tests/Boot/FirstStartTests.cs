@@ -32,7 +32,7 @@ public sealed class FirstStartTests
         ulong id = cluster["c"].MemberId;
         string folder = "";
         await cluster.StopAsync("c");
-        BootException refusal = await Assert.ThrowsAsync<BootException>(() => cluster.StartOneAsync(
+        BootException refusal = await Assert.ThrowsAsync<LostLogException>(() => cluster.StartOneAsync(
             "c", TestCluster.InitialCluster("a", "b", "c"), joins, options => options with { DataDirectory = folder = options.DataDirectory + "-lost" }));
         Assert.Equal($"member {id:x} has already been bootstrapped", refusal.Message);
         Assert.Matches($"1\\. etcdctl --endpoints=http://.:2379,http://.:2379 member remove {id:x}; 2\\. etcdctl .* member add c --peer-urls=http://c:2380; 3\\. start this server with --initial-cluster-state=existing", refusal.Cure);

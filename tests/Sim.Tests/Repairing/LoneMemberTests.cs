@@ -96,6 +96,17 @@ public sealed class LoneMemberTests
         _cluster.AssertAllSound();
     }
 
+    [Fact]
+    public void OrderlyStop_WhoseLastCommitMeetsTheDamage_LosesNoWrite()
+    {
+        _cluster.Propose(RequestKind.Put, Put("last"));
+        Damage(Lone, "j", OneBit);
+        Lone.Restart();
+        _cluster.Cluster.Idle(4);
+        _cluster.AssertAllSound();
+        Assert.Equal(11, Lone.Running!.Kv.KeyCount);
+    }
+
     private void DamageAndWait(string key, byte bits, bool isRunning)
     {
         if (!isRunning)

@@ -87,7 +87,15 @@ internal static class Program
             return parsed.ExitCode;
         }
         parsed.Options.OwnsProcess = true;
-        return await RunLoggedAsync(stopping => ServerStart.RunAsync(parsed.Options, log, stopping), log);
+        return await RunLoggedAsync(StartMemberAsync, log);
+
+        async Task<IRunningServer> StartMemberAsync(CancellationToken stopping)
+        {
+            IRunningServer server = await ServerStart.RunAsync(parsed.Options, log, stopping);
+            // A restart for a repair must not remove the members that have joined since.
+            parsed.Options.Member.ForceNewCluster = false;
+            return server;
+        }
     }
 
     /// <summary><c>etcd discovery</c>: the service that <c>--discovery</c> names.</summary>
@@ -220,7 +228,7 @@ internal static class Program
             systemd.Stopping();
         if (signalled.IsCompleted)
             log.Info("received signal; shutting down", ("signal", await signalled == PosixSignal.SIGINT ? "interrupt" : "terminated"));
-        if (broke is not null)
+        if (broke is not (null or DamageException))
             ProcessEnd.Begin(broke);
         await server.DisposeAsync();
         await stopped.CancelAsync();

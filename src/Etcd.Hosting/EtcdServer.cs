@@ -199,7 +199,7 @@ public sealed class EtcdServer : IRunningServer
         if (member.Stopped.IsCompleted || member.Ready.IsFaulted)
         {
             Exception? cause = await member.Stopped.WaitAsync(cancellationToken);
-            if (cause is not null)
+            if (cause is not (null or Server.Repairing.DamageException))
                 ProcessEnd.Begin(cause);
             if (cause is BootException explained)
                 throw explained;

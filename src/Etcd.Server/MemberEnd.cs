@@ -7,6 +7,9 @@ namespace Etcd.Server;
 /// <summary>How a member ends by itself: because something broke, or because it was removed from its cluster.</summary>
 internal sealed class MemberEnd(Logger log)
 {
+    /// <summary>A member that is to start again in this process must first stop in order, which waits for slow clients.</summary>
+    private static readonly TimeSpan s_restartLimit = TimeSpan.FromSeconds(20);
+
     private readonly TaskCompletionSource<Exception?> _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _hasFailed;
 
@@ -20,7 +23,10 @@ internal sealed class MemberEnd(Logger log)
     public void Fail(Exception exception)
     {
         // First of all: whatever follows may hang, the log line included. Then the process is gone in a few seconds all the same.
-        ProcessEnd.Begin(exception);
+        if (exception is CorruptException or DamageException)
+            ProcessEnd.Within(s_restartLimit);
+        else
+            ProcessEnd.Begin(exception);
         if (Interlocked.Exchange(ref _hasFailed, 1) == 1)
             return;
         if (exception is CorruptException)

@@ -103,7 +103,7 @@ internal sealed class RangeRecords(BackendView view, bool keysOnly, int field) :
     public bool TryMoveTo(BackendView newer, long maxCopiedBytes)
     {
         bool isThere = newer.Pages == _view.Pages;
-        if (isThere || (Bytes > maxCopiedBytes && BytesMissingIn(newer) > maxCopiedBytes))
+        if (isThere || !CanMoveTo(newer, maxCopiedBytes))
         {
             newer.Unpin();
             return isThere;
@@ -151,6 +151,19 @@ internal sealed class RangeRecords(BackendView view, bool keysOnly, int field) :
         writer.Write(record[_writtenBytes..end]);
         _writtenBytes = end < record.Length ? end : 0;
         return _writtenBytes == 0;
+    }
+
+    // Before any place is changed, so that damage in the newer view leaves them all in the old one.
+    private bool CanMoveTo(BackendView newer, long maxCopiedBytes)
+    {
+        try
+        {
+            return BytesMissingIn(newer) <= maxCopiedBytes;
+        }
+        catch (Exception damage) when (damage is Foundation.CorruptException or Protocol.Errors.EtcdException)
+        {
+            return false;
+        }
     }
 
     private long BytesMissingIn(BackendView newer)

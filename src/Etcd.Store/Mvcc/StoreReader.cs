@@ -143,6 +143,11 @@ internal readonly struct StoreReader(MvccStore store)
             revision = snapshot.CurrentRevision;
             return query.Find(ViewOf(snapshot, records), request, counts);
         }
+        catch
+        {
+            records.Unpin(); // Sorting reads records, and one may be damaged.
+            throw;
+        }
         finally
         {
             snapshot.Unpin();

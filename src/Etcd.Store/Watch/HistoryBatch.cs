@@ -25,6 +25,9 @@ internal sealed class HistoryBatch
     /// <summary>History below this revision is gone; -1 if all is there.</summary>
     public long CompactedRevision { get; }
 
+    /// <summary>The history cannot be read. A reader must not stop the member, whose vote may be needed.</summary>
+    public bool IsDamaged { get; private init; }
+
     /// <summary>Of its copies of events.</summary>
     public long Bytes { get; private set; }
 
@@ -46,6 +49,10 @@ internal sealed class HistoryBatch
                 var batch = new HistoryBatch(maxCopiedBytes, first);
                 batch.Collect(index, records, watchers, target);
                 return batch;
+            }
+            catch (Foundation.CorruptException)
+            {
+                return new HistoryBatch(maxCopiedBytes, index.CompactedRevision) { IsDamaged = true };
             }
             finally
             {

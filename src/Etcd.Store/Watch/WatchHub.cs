@@ -477,11 +477,13 @@ public sealed class WatchHub : IDisposable
                 continue;
             bool isCompacted = watcher.NextRevision < history.CompactedRevision;
             Planted.Bug("WatchSkipsCompacted", ref isCompacted, wrong: false);
-            if (isCompacted)
+            if (isCompacted || history.IsDamaged)
             {
                 watcher.State = WatcherState.Compacted;
-                watcher.Stream.Queue.Add(
-                    new WatchPiece { Canceled = true, WatchId = watcher.Id, CompactRevision = history.CompactedRevision }, closesPieces: false);
+                WatchPiece end = isCompacted
+                    ? new WatchPiece { Canceled = true, WatchId = watcher.Id, CompactRevision = history.CompactedRevision }
+                    : new WatchPiece { Canceled = true, WatchId = watcher.Id, CancelReason = EtcdError.DatabaseDamaged.Message };
+                watcher.Stream.Queue.Add(end, closesPieces: false);
                 continue;
             }
             watcher.NextRevision = history.QueueFor(watcher);

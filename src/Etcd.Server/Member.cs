@@ -363,7 +363,9 @@ public sealed class Member : IMember, IAsyncDisposable
 
     public ValueTask<ApplyResult> ProposeAsync(
         RequestKind kind, ReadOnlyMemory<byte> request, Identity identity, CancellationToken cancellationToken, IRequestSource? source = null) =>
-        _proposer.ProposeAsync(kind, request.Span, identity, cancellationToken, source);
+        _rooms.Mvcc.NeedsQuarantined(kind, request.Span)
+            ? new(ApplyResult.Refused(EtcdError.RecordDamaged))
+            : _proposer.ProposeAsync(kind, request.Span, identity, cancellationToken, source);
 
     public ValueTask<V2Result> ProposeV2Async(Request request, CancellationToken cancellationToken, IRequestSource? source = null) =>
         _v2Calls.ProposeAsync(request, source, cancellationToken);
@@ -389,7 +391,9 @@ public sealed class Member : IMember, IAsyncDisposable
         memberId == MemberId ? new(TimeSpan.MaxValue, IsOurs: true) : new(_network.ConnectedFor(memberId), _capabilities.IsOurs(memberId));
 
     public ValueTask<IReadOnlyList<StoredMember>> ChangeMembershipAsync(MembershipRequest request, CancellationToken cancellationToken) =>
-        _membership.ChangeAsync(request, cancellationToken);
+        request.Action is MembershipAction.Add or MembershipAction.AddLearner && _damage.HasQuarantine
+            ? ValueTask.FromException<IReadOnlyList<StoredMember>>(new EtcdException(EtcdError.RecordDamaged)) // It could get no snapshot.
+            : _membership.ChangeAsync(request, cancellationToken);
 
     public ValueTask MoveLeaderAsync(ulong target, CancellationToken cancellationToken) => _leadership.MoveAsync(target, cancellationToken);
 

@@ -32,7 +32,9 @@ internal sealed class DamageWatch(
     private long? _reportedAt;
     private string _reportedObstacle = "";
 
-    public bool IsDamaged => booted.Damage.First is not null || _database.QuarantinedCount > 0;
+    public bool IsDamaged => booted.Damage.First is not null || HasQuarantine;
+
+    public bool HasQuarantine => _database.QuarantinedCount > 0;
 
     public DamageStatus Status => new(
         IsDamaged, _database.QuarantinedCount, Volatile.Read(ref _scrubPasses),
@@ -51,7 +53,7 @@ internal sealed class DamageWatch(
     {
         if (booted.Damage.First is not { } damage)
         {
-            if (_database.QuarantinedCount > 0)
+            if (HasQuarantine)
                 RunInBackground(RemindOfQuarantine);
             return;
         }
@@ -90,7 +92,7 @@ internal sealed class DamageWatch(
         if (damage != booted.Damage.First)
             return;
         // More damage shows again when it is read.
-        if ((options.RepairsItself && _local.CorrectFlippedBits()) || (isAlone && _local.TryQuarantine()))
+        if ((options.RepairsItself && _local.CorrectFlippedBits()) || (isAlone && _local.TryQuarantine(IsInIndex)))
         {
             Interlocked.Increment(ref _localRepairs);
             _reportedAt = null;
@@ -101,6 +103,10 @@ internal sealed class DamageWatch(
             _beyondLocalRepair = damage;
         }
     }
+
+    // A record with a damaged name would be taken for garbage by the next compaction.
+    private bool IsInIndex(KeyAtRevision record) =>
+        record.Key.Length == 0 || booted.Rooms.Mvcc.CountKeys(record.Key, [.. record.Key, 0], withDeleted: true) > 0;
 
     private void ReportUnrepaired(CorruptException damage, string obstacle) => log.Error(
         "the database is damaged, and this member serves only what it can verify", LogField.Error(damage),

@@ -30,12 +30,13 @@ internal sealed class LocalRepair(BatchingBackend backend, MemberOptions options
     }
 
     /// <summary>Only for a lone member: one that skips what it cannot read would differ from the others.</summary>
+    /// <inheritdoc cref="DatabaseDamage.Quarantine" path="/param"/>
     /// <returns>False unless the damage is in the values of records.</returns>
-    public bool TryQuarantine()
+    public bool TryQuarantine(Func<KeyAtRevision, bool> isKnown)
     {
         try
         {
-            return _damage.Quarantine();
+            return _damage.Quarantine(isKnown);
         }
         catch (CorruptException)
         {

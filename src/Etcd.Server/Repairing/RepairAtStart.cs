@@ -95,7 +95,7 @@ internal sealed class RepairAtStart(
             if (!isAlone || Exchange(ref _hasQuarantined))
                 return false;
             using BatchingBackend backend = openBackend();
-            bool isConfined = new LocalRepair(backend, options, log).TryQuarantine();
+            bool isConfined = new LocalRepair(backend, options, log).TryQuarantine(static _ => true);
             backend.Abandon();
             return isConfined;
         }

@@ -62,15 +62,19 @@ public sealed class DatabaseDamage(BatchingBackend backend)
     });
 
     /// <summary>Keeps the damaged records from clients, and makes all others usable again. Reads the whole file, and commits wait.</summary>
+    /// <param name="isKnown">Whether the key that a damaged record names exists.</param>
     /// <returns>False if every page matches its checksums.</returns>
     /// <exception cref="CorruptException">More is damaged than the content of records, or a record no longer says whose it is.</exception>
-    public bool Quarantine() => backend.BetweenCommits(current =>
+    public bool Quarantine(Func<KeyAtRevision, bool> isKnown) => backend.BetweenCommits(current =>
     {
         DatabaseFormat format = backend.Format;
         int blocks = current.Checksums!.AcceptDamagedRecords(BucketNames.Of(Bucket.Key), records =>
         {
             foreach ((byte[] key, byte[] value) in records)
-                _ = Name(format, key, value);
+            {
+                if (Name(format, key, value) is var record && !isKnown(record))
+                    throw new CorruptException(backend.Location.Path, -1, $"the record of revision {record.Revision} has a damaged key");
+            }
             if (Backend.Quarantine.Of(records.Select(static record => record.Key).Concat(format.Quarantine?.Keys ?? [])) is not { } all)
                 return;
             format.Quarantine = all;

@@ -203,7 +203,7 @@ public sealed class Lessor : ILeaseKeys
         lock (_lock)
         {
             var byBytes = _leaseOfKey.GetAlternateLookup<ReadOnlySpan<byte>>();
-            if (!byBytes.TryGetValue(key.Span, out byte[]? owned, out LeaseEntry? lease) || lease.Id != leaseId)
+            if (!byBytes.TryGetValue(key.Span, out byte[]? owned, out LeaseEntry? lease) || (leaseId != 0 && lease.Id != leaseId))
                 return;
             byBytes.Remove(key.Span);
             _keyBytes -= owned.Length;

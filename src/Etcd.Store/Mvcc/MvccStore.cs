@@ -321,6 +321,25 @@ public sealed class MvccStore : IDisposable
         }
     }
 
+    /// <inheritdoc cref="QuarantineCheck"/>
+    public bool NeedsQuarantined(RequestKind kind, ReadOnlySpan<byte> request)
+    {
+        if (_backend.Format.Quarantine is null || kind is not (RequestKind.Put or RequestKind.Txn))
+            return false;
+        IndexSnapshot index = PinIndex();
+        BackendView records = PinRecords();
+        try
+        {
+            var check = new QuarantineCheck(index.View, records);
+            return kind == RequestKind.Put ? check.PutNeeds(request) : check.TxnNeeds(request);
+        }
+        finally
+        {
+            index.Unpin();
+            records.Unpin();
+        }
+    }
+
     /// <summary>How large a key's pair is at present; 0 if there is none.</summary>
     public int PairBytes(ReadOnlySpan<byte> key)
     {

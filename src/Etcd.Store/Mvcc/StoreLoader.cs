@@ -11,12 +11,12 @@ internal sealed class StoreLoader(KeyIndex index, BackendView records, ILeaseKey
 {
     private long _lastMain = 1;
 
-    /// <summary>The lease in the record of a put that the index knows; 0 if it has none.</summary>
+    /// <summary>The lease in the record of a put that the index knows; 0 if it has none, or is damaged.</summary>
     public static long LeaseOf(BackendView view, Revision revision)
     {
         bool found = view.TryGetRecord(revision, out ReadOnlySpan<byte> record);
         Invariant.Holds(found, $"the index knows revision {revision} but the database has no record of it");
-        return KeyValueFields.Parse(record).Lease;
+        return view.IsQuarantined(revision) ? 0 : KeyValueFields.Parse(record).Lease;
     }
 
     /// <returns>The store's revision: that of the last record, or of the last compaction if it is higher.</returns>

@@ -1,11 +1,13 @@
 using Etcd.Foundation;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
+using Etcd.Server;
 using Etcd.Server.Boot;
 using Etcd.Simulation.Clients;
 using Etcd.Simulation.Cluster;
 using Etcd.Store.Apply;
 using Etcd.TestKit.Keys;
+using Google.Protobuf;
 using static Etcd.Simulation.Tests.Repairing.DamagedCluster;
 
 namespace Etcd.Simulation.Tests.Repairing;
@@ -52,6 +54,7 @@ public sealed class LoneMemberTests
     {
         DamageAndWait("c", ManyBits, isRunning: true);
         long revision = Lone.Running!.Kv.CurrentRevision;
+        ulong index = Lone.Running.AppliedIndex;
         var keepValue = new PutRequest { Key = KvCodec.Bytes("c"), IgnoreValue = true };
         var byValue = new Compare { Key = KvCodec.Bytes("c"), Target = Compare.Types.CompareTarget.Value, Value = Put("c").Value };
         EtcdError?[] errors =
@@ -61,10 +64,17 @@ public sealed class LoneMemberTests
             _cluster.Propose(RequestKind.Txn, new TxnRequest { Compare = { byValue }, Failure = { new RequestOp { RequestPut = Put("x") } } }).Error,
         ];
         Assert.All(errors, static error => Assert.Equal(EtcdError.RecordDamaged, error));
-        Assert.Equal(revision, Lone.Running.Kv.CurrentRevision);
+        var add = new MembershipRequest(MembershipAction.AddLearner, 0, ["http://192.0.2.9:2380"]);
+        Assert.Throws<EtcdException>(() => _cluster.Cluster.Call(Lone, member => member.ChangeMembershipAsync(add, default).AsTask()));
+        Assert.Equal(index, Lone.Running.AppliedIndex); // A replay of the archive would give such entries another outcome.
+
+        var sorted = new RangeRequest { Key = KvCodec.Bytes("a"), RangeEnd = KvCodec.Bytes("z"), SortTarget = RangeRequest.Types.SortTarget.Value };
+        Assert.Throws<EtcdException>(() => Lone.Running.Kv.Range(sorted.ToByteArray(), out _));
 
         var delete = new DeleteRangeRequest { Key = KvCodec.Bytes("c"), PrevKv = true };
         Assert.Equal(EtcdError.RecordDamaged, _cluster.Propose(RequestKind.DeleteRange, delete).Error);
+        _cluster.Cluster.Idle(1);
+        Assert.Equal(1, Lone.Running.Backend.OpenReaders);
         _cluster.Restart(Lone);
         Assert.Equal((revision + 1, 9), (Lone.Running.Kv.CurrentRevision, Lone.Running.Kv.KeyCount));
     }

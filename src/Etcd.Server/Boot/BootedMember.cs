@@ -28,6 +28,9 @@ internal sealed record BootedMember
 
     public bool HasCorrectedBits { get; init; }
 
+    /// <summary>It lacks its .snap file, and no other member could help at its start.</summary>
+    public bool OwesRepair { get; init; }
+
     /// <summary>Where the replay starts: index and term of the snapshot, 0 and 0 without one.</summary>
     public required SnapshotMetadata Start { get; init; }
 

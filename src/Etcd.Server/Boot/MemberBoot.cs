@@ -134,6 +134,7 @@ internal sealed class MemberBoot(
                 $"{Replacement.GeneralCure(options)}. If you have put its newest files back, delete {_marks.LostEntriesPath}");
         }
         _marks.HasLostEntries = false;
+        bool wasMarked = _marks.NeedsRepair;
         var repair = new RepairAtStart(
             files, options, _snapshots, new PeerQuestions(calls, clock, log), ReadOwnLog,
             start => WriteAheadLog.Open(files, options.LogDirectory, start, WalOptions(version: null)).Log, OpenBackend, clock,
@@ -144,12 +145,10 @@ internal sealed class MemberBoot(
             {
                 _damage.Clear();
                 BootedMember restarted = Restart(repair.IsPostponed);
-                if (_marks.NeedsRepair)
-                    _damage.Add(MarkedDamage());
                 new LocalRepair(restarted.Rooms.Backend, options, log.For("server/repair")).ReportCorrected(repair.Corrected);
-                return restarted with { HasCorrectedBits = repair.Corrected.Count > 0 };
+                return restarted with { HasCorrectedBits = repair.Corrected.Count > 0, OwesRepair = repair.MayWorkLater && !wasMarked };
             }
-            catch (Exception damage) when (damage is MissingDatabaseException or WireFormatException or InvariantException
+            catch (Exception damage) when (damage is RepairWantedException or MissingDatabaseException or WireFormatException or InvariantException
                 || (damage is CorruptException corrupt && !IsInLog(corrupt)))
             {
                 if (await repair.TryAsync(damage, cancellationToken))
@@ -162,8 +161,6 @@ internal sealed class MemberBoot(
             }
         }
     }
-
-    private CorruptException MarkedDamage() => new(options.SnapDirectory, -1, "the database was found damaged, or its .snap file is lost");
 
     private static bool IsInLog(CorruptException damage) => Path.GetExtension(damage.File) == ".wal";
 
@@ -263,10 +260,10 @@ internal sealed class MemberBoot(
         Snapshot? snapshot = LoadSnapshot(valid, document);
         SnapshotMetadata start = StartOf(snapshot, valid);
         // Without the file, this member would lose the v2 keys that the others have, or need entries that it never had.
-        if (LacksNewest(snapshot, valid) && !ignoresMarks)
-            _marks.NeedsRepair = true;
-        if (_marks.NeedsRepair && !ignoresMarks)
-            throw MarkedDamage();
+        if (!ignoresMarks && LacksNewest(snapshot, valid))
+            throw new RepairWantedException($"the .snap file of index {valid[^1].Index} is lost or damaged");
+        if (!ignoresMarks && _marks.NeedsRepair)
+            throw new RepairWantedException("damage was found before this start");
         if (start.Index > 0 && !files.FileExists(options.DatabasePath) && !files.FileExists(_snapshots.DatabasePath(start.Index)))
             throw MissingDatabase($"{options.DatabasePath} is missing", start);
         BatchingBackend backend = OpenBackendAt(start);

@@ -55,12 +55,12 @@ internal sealed class DamageWatch(
         {
             if (HasQuarantine)
                 RunInBackground(RemindOfQuarantine);
+            else if (booted.OwesRepair && (await PlanAsync()).Source is not null)
+                await StopForRepairAsync(new CorruptException(options.SnapDirectory, -1, "the newest .snap file was lost"));
             return;
         }
         bool isAlone = Members.Count == 1;
-        RepairPlan plan = isAlone ? new RepairPlan(null, "more is damaged than the values of keys")
-            : !options.RepairsItself ? new RepairPlan(null, "--auto-repair is off")
-            : await RepairPlan.MakeAsync(booted.MemberId, Members, isRunning: true, questions, options.RequestTimeout, stopping);
+        RepairPlan plan = await PlanAsync();
         if (damage != booted.Damage.First)
             return;
         if (plan.Source is not null)
@@ -77,6 +77,12 @@ internal sealed class DamageWatch(
         lock (_lock)
             _job?.Finish();
     }
+
+    private async Task<RepairPlan> PlanAsync() =>
+        Members.Count == 1 ? new RepairPlan(null, "more is damaged than the values of keys")
+        : !options.RepairsItself ? new RepairPlan(null, "--auto-repair is off")
+        : DatabaseFetch.FindLackOfRoom(files, options, booted.Rooms.Backend.SizeBytes) is { } lack ? new RepairPlan(null, lack)
+        : await RepairPlan.MakeAsync(booted.MemberId, Members, isRunning: true, questions, options.RequestTimeout, stopping);
 
     private async Task StopForRepairAsync(CorruptException damage)
     {

@@ -19,6 +19,15 @@ internal sealed class DatabaseFetch(
     /// <summary>A hash reads the whole database.</summary>
     private static readonly TimeSpan s_hashLimit = TimeSpan.FromMinutes(2);
 
+    /// <returns>Null if a database of that size fits beside the member's own, in place of one that an earlier repair has kept.</returns>
+    public static string? FindLackOfRoom(IFileSystem files, MemberOptions options, long bytes)
+    {
+        using IFile? kept = files.FileExists(options.DamagedDatabasePath) ? files.OpenFile(options.DamagedDatabasePath, FileOpenMode.Read) : null;
+        return files.FreeBytes(options.SnapDirectory) + (kept?.Length ?? 0) < bytes
+            ? $"a second database needs {(bytes / 1_000_000) + 1} MB in {options.SnapDirectory}: make room"
+            : null;
+    }
+
     /// <returns>The snapshot. Its database is durable under the name of a received one.</returns>
     /// <exception cref="IOException">The source, the network or the disk failed, or no quorum has the same keys.</exception>
     public async Task<Snapshot> RunAsync(StoredMember source, CancellationToken cancellationToken)
@@ -57,8 +66,10 @@ internal sealed class DatabaseFetch(
     {
         if (head.Metadata.Index < own.Contents.HardState.Commit)
             throw new IOException($"member {source.Name} is at index {head.Metadata.Index}, behind this member's log; was it restored?");
-        if (files.FreeBytes(options.SnapDirectory) is { } free && free < head.DatabaseBytes)
-            throw new IOException($"a second database needs {(head.DatabaseBytes / 1_000_000) + 1} MB in {options.SnapDirectory}: make room");
+        if (files.FreeBytes(options.SnapDirectory) < head.DatabaseBytes)
+            files.DeleteFile(options.DamagedDatabasePath); // This repair is about to replace it.
+        if (FindLackOfRoom(files, options, head.DatabaseBytes) is { } lack)
+            throw new IOException(lack);
     }
 
     private async Task<bool> ConfirmAsync(StoredMember source, long revision, CancellationToken cancellationToken)

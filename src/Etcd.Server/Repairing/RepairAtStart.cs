@@ -34,6 +34,9 @@ internal sealed class RepairAtStart(
     /// <summary>No other member can help at present, so the start is to try the files as they are.</summary>
     public bool IsPostponed { get; private set; }
 
+    /// <summary>The repair was postponed for a reason that may pass.</summary>
+    public bool MayWorkLater { get; private set; }
+
     /// <summary>Offsets of the bits that were corrected. Their keys can be named only when the database is open.</summary>
     public IReadOnlyList<long> Corrected { get; private set; } = [];
 
@@ -55,22 +58,18 @@ internal sealed class RepairAtStart(
                 : await TryFetchAsync(own, damage, cancellationToken);
             if (plan.Source is not null)
                 return true;
-            // A mark alone does not keep a member from running. It stays for a later repair, unless there can be none.
-            bool isOnlyMarked = _marks.NeedsRepair && !IsPostponed;
-            if (isOnlyMarked && (plan.IsFinal || round == RoundsAfterRestart))
+            bool isOptional = damage is RepairWantedException;
+            if (isOptional && (plan.IsFinal || round == RoundsAfterRestart))
             {
-                (IsPostponed, _marks.NeedsRepair) = (true, !plan.IsFinal);
+                (IsPostponed, MayWorkLater, _marks.NeedsRepair) = (true, !plan.IsFinal, false);
                 return true;
             }
-            if (!isOnlyMarked && TryAlone(isAlone))
-            {
-                _marks.NeedsRepair = false;
+            if (!isOptional && TryAlone(isAlone))
                 return true;
-            }
             Cure = Describe(own, isAlone, plan.Obstacle);
             if (plan.IsFinal)
                 return false;
-            if (!isOnlyMarked)
+            if (!isOptional)
                 log.Error("the database is damaged; waiting until it can be repaired", LogField.Error(damage), ("cure", Cure));
             await Task.Delay(pause, clock, cancellationToken);
         }
@@ -113,8 +112,10 @@ internal sealed class RepairAtStart(
         PeerMembers?[] lists = await Task.WhenAll(own.PeerUrls(options).Select(url => questions.AskAsync(
             "the member list", 0, [url], options.ElectionTimeout, static (calls, at, token) => calls.MembersAsync(at, token), cancellationToken)));
         IReadOnlyList<StoredMember>[] known = [.. lists.Where(list => list?.ClusterId == own.ClusterId).Select(static list => list!.Members)];
+        if (known.Length == 0)
+            return new RepairPlan(null, "no other member responds");
         if (known.FirstOrDefault(members => members.Any(member => member.Id == own.MemberId)) is not { } listed)
-            return new RepairPlan(null, known.Length == 0 ? "no other member responds" : "the others do not list this member");
+            return new RepairPlan(null, "the others have removed this member", IsFinal: known.Length >= RepairPlan.QuorumOf(known[0]));
         _members = listed;
         RepairPlan plan = await RepairPlan.MakeAsync(own.MemberId, listed, isRunning: false, questions, options.RequestTimeout, cancellationToken);
         if (plan.Source is not { } source)
@@ -161,6 +162,6 @@ internal sealed class RepairAtStart(
         files.Rename(snapshots.DatabasePath(position.Index), options.DatabasePath);
         files.SyncDirectory(options.SnapDirectory);
         _marks.NeedsRepair = false;
-        _hasFetched = true;
+        (_hasFetched, MayWorkLater) = (true, false);
     }
 }

@@ -54,6 +54,21 @@ public sealed class ClusterRepairTests
     }
 
     [Fact]
+    public void WithoutRoomForASecondDatabase_TheMemberKeepsRunning()
+    {
+        var cluster = new DamagedCluster();
+        SimMember hit = cluster.Follower;
+        Server.Member running = hit.Running!;
+        hit.LimitDisk(freeBytes: 10_000);
+        Damage(hit, "a");
+        cluster.Cluster.Idle(10);
+        Assert.Same(running, hit.Running);
+        hit.LimitDisk(null);
+        cluster.Cluster.Idle(8);
+        cluster.AssertAllSound();
+    }
+
+    [Fact]
     public void TwoOfThreeDamaged_NeitherStops_AndNoWrongValueIsServed()
     {
         var cluster = new DamagedCluster();
@@ -170,7 +185,7 @@ public sealed class ClusterRepairTests
             hit.Disk.DeleteFile(Path.Combine(hit.Options.SnapDirectory, name));
         secrets.Restart(hit);
         secrets.Cluster.Idle(3);
-        Assert.True(hit.Running!.Damage.IsDamaged);
+        Assert.NotNull(hit.Running);
         secrets.Cluster.Boot();
         secrets.Cluster.Idle(10);
         Assert.Equal(("SECRET1", false), (hit.Running.V2.ValueOf("/1/SECRET1"), hit.Running.Damage.IsDamaged));

@@ -135,7 +135,13 @@ internal sealed class AutopilotJob
 
     private async Task<Decision?> RemoveAsync(StoredMember dead, LeaderTerm term, IReadOnlyList<ulong> voters)
     {
-        // A member that is starting, or repairing its database, may listen without taking part in raft.
+        // A member that fetches a database does not listen. Only its source knows of it.
+        if (await IsAnyRepairRunningAsync(dead, term.Cancellation))
+        {
+            _rules.NoteAlive(dead.Id);
+            return null;
+        }
+        // A member that is starting may listen without taking part in raft.
         if (await _questions.VersionsAsync(dead, term.Cancellation) is not null)
         {
             _rules.NoteAlive(dead.Id);
@@ -151,6 +157,12 @@ internal sealed class AutopilotJob
             LogField.Hex("member-id", dead.Id), ("name", dead.Name), ("silent-for", _options.RemovesDeadAfter));
         return null;
     }
+
+    private async Task<bool> IsAnyRepairRunningAsync(StoredMember dead, CancellationToken cancellationToken) =>
+        (await Task.WhenAll(_cluster.Current.Voters.Where(voter => voter.Id != dead.Id).Select(voter => _questions.AskAsync<object>(
+            "the condition", voter.Id, voter.PeerUrls, Interval,
+            static async (calls, url, token) => await calls.ConditionAsync(url, token), cancellationToken))))
+        .Any(static condition => condition is DatabaseCondition.Sending);
 
     private void Report(List<Decision> waits, ClusterView cluster)
     {

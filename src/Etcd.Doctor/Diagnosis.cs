@@ -10,7 +10,7 @@ public sealed record Diagnosis(string Praise, IReadOnlyList<Finding> Findings)
 {
     private static readonly Func<ClusterFacts, Cures, IEnumerable<Finding>>[] s_checks =
     [
-        QuorumCheck.Of, DataCheck.Of, DamageCheck.Of, AlarmCheck.Of,
+        QuorumCheck.Of, DataCheck.Of, static (facts, _) => DamageCheck.Of(facts), AlarmCheck.Of,
         MemberCheck.Of, DiskCheck.Of, SpaceCheck.Of, MemoryCheck.Of, CertificateCheck.Of,
         RenewalCheck.Of,
         ClockCheck.Of, LeaseCheck.Of, WatcherCheck.Of, VersionCheck.Of, OpenKeysCheck.Of, RejectedCallerCheck.Of, ArchiveCheck.Of,

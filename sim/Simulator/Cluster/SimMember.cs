@@ -66,6 +66,9 @@ internal sealed class SimMember
     /// <summary>The operator's keys for the next start; none leaves the member's files plain.</summary>
     public Func<IReadOnlyList<IKeySource>> KeySources { get; set; } = static () => [];
 
+    /// <inheritdoc cref="ForgetfulDisk.ReportedFreeBytes"/>
+    public long? ReportedFreeBytes { get; set; }
+
     /// <summary>Why the last start failed; null if it did not.</summary>
     public Exception? BootFailure { get; private set; }
 
@@ -286,7 +289,8 @@ internal sealed class SimMember
             var log = new Logger(new SimLogSink(process), LogLevel.Info, _clock);
             var links = new PeerLinks(Port, new PeerLine(_network, this, process));
             MemberOptions options = _options with { Executor = _executor, Keys = new Keyring(KeySources(), random: _keyChance.Bytes) };
-            Running = await Member.StartAsync(new ForgetfulDisk(_disk), options, links, _observer, _clock, log, CancellationToken.None);
+            var files = new ForgetfulDisk(_disk) { ReportedFreeBytes = () => ReportedFreeBytes };
+            Running = await Member.StartAsync(files, options, links, _observer, _clock, log, CancellationToken.None);
             (_hasStarted, MemberId, BootFailure) = (true, Running.MemberId, null);
             SlowDisk(_diskLatency);
             Started?.Invoke(this);

@@ -15,6 +15,11 @@ internal sealed class ForgetfulDisk(IFileSystem disk) : IFileSystem
         return forgets ? new ForgetfulFile(file) : file;
     }
 
+    /// <summary>What the disk says that it has; null if it does not say, so that members meet a full disk unwarned.</summary>
+    public Func<long?> ReportedFreeBytes { get; init; } = static () => null;
+
+    public long? FreeBytes(string directory) => ReportedFreeBytes();
+
     public bool FileExists(string path) => disk.FileExists(path);
 
     public bool DirectoryExists(string path) => disk.DirectoryExists(path);

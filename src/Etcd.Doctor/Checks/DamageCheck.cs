@@ -7,9 +7,9 @@ internal static class DamageCheck
 {
     private const string ReadRepairs = "journalctl --unit=etcd --grep=server/repair --lines=10";
 
-    public static IEnumerable<Finding> Of(ClusterFacts facts, Cures cures) => facts.Answering.Select(Of).OfType<Finding>();
+    public static IEnumerable<Finding> Of(ClusterFacts facts) => facts.Answering.Select(OfMember).OfType<Finding>();
 
-    private static Finding? Of(MemberFacts member)
+    private static Finding? OfMember(MemberFacts member)
     {
         (Severity severity, string? what) =
             member.Metrics.Sum("etcd_disk_damaged_records") is > 0 and var records

@@ -159,7 +159,7 @@ internal sealed class AutopilotJob
     }
 
     private async Task<bool> IsAnyRepairRunningAsync(StoredMember dead, CancellationToken cancellationToken) =>
-        (await Task.WhenAll(_cluster.Current.Voters.Where(voter => voter.Id != dead.Id).Select(voter => _questions.AskAsync<object>(
+        (await Task.WhenAll(_rooms.Cluster.Current.Voters.Where(voter => voter.Id != dead.Id).Select(voter => _questions.AskAsync<object>(
             "the condition", voter.Id, voter.PeerUrls, Interval,
             static async (calls, url, token) => await calls.ConditionAsync(url, token), cancellationToken))))
         .Any(static condition => condition is DatabaseCondition.Sending);

@@ -59,11 +59,11 @@ public sealed class ClusterRepairTests
         var cluster = new DamagedCluster();
         SimMember hit = cluster.Follower;
         Server.Member running = hit.Running!;
-        hit.LimitDisk(freeBytes: 10_000);
+        hit.ReportedFreeBytes = 10_000;
         Damage(hit, "a");
         cluster.Cluster.Idle(10);
         Assert.Same(running, hit.Running);
-        hit.LimitDisk(null);
+        hit.ReportedFreeBytes = null;
         cluster.Cluster.Idle(8);
         cluster.AssertAllSound();
     }

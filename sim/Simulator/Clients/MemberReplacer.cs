@@ -47,6 +47,18 @@ internal sealed class MemberReplacer(World world)
         }
     }
 
+    /// <summary>Gives up the machines whose removal took effect after the last attempt to see it. One without a log sends nothing, so it
+    /// never learns of that here.</summary>
+    public void ForgetRemoved(Member leader)
+    {
+        foreach (SimMember old in world.Members.FindAll(machine => machine.IsBeingRemoved && leader.Cluster.Current.IsRemoved(machine.MemberId)))
+        {
+            old.IsWanted = false;
+            old.Kill();
+            world.Members.Remove(old);
+        }
+    }
+
     private async Task ReplaceAsync(SimMember old)
     {
         if (old.MemberId is not 0 and var id && await TryAsync(Remove(old, id), view => view.All(member => member.Id != id)))

@@ -162,6 +162,7 @@ internal sealed class ClusterRun
     {
         if (_world.Leader?.Running is not { } leader)
             return false;
+        _world.Replacer.ForgetRemoved(leader);
         // A learner that runs gets its vote, unless the leader leaves that to the operator.
         if (_plan.PromotesLearners
             && _world.Members.Exists(m => m.IsWanted && leader.Cluster.Current.Find(m.MemberId) is { IsLearner: true }))

@@ -102,6 +102,7 @@ public sealed class LargeEventTests
     }
 
     private static Task<ApiServer> StartAsync(bool hasBacklogRoom = true) => ApiServer.StartAsync(
-        configure: static options => options with { HeapBytes = Heaps.WithEvents(20_000) },
+        // This heap is smaller than any real one, and the checksums of a few large values would fill it.
+        configure: static options => options with { HeapBytes = Heaps.WithEvents(20_000), KeepsChecksums = false },
         clients: hasBacklogRoom ? new MemoryAccountant() : new MemoryAccountant().WithoutBacklogRoom());
 }

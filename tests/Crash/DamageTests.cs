@@ -70,7 +70,8 @@ public sealed class DamageTests(ITestOutputHelper output)
         await JudgeAsync(cluster, load, damages: 1);
     }
 
-    private static int Repairs(MemberProcess member) => member.Log.AsSpan().Count(Repaired);
+    // On a slow machine the others may have no leader for so long that the member corrects the bits itself.
+    private static int Repairs(MemberProcess member) => member.Log.AsSpan().Count(Repaired) + member.Log.AsSpan().Count("and corrected it");
 
     private async Task DamageAndWaitAsync(TestCluster cluster, MemberProcess member, Kind kind)
     {

@@ -22,8 +22,8 @@ internal sealed class RepairAtStart(
     IFileSystem files, MemberOptions options, SnapshotDirectory snapshots, PeerQuestions questions, Func<OwnLog> readLog,
     Func<WalSnapshot, WriteAheadLog> openLog, Func<BatchingBackend> openBackend, TimeProvider clock, Logger log)
 {
-    /// <summary>After a restart for a repair, the others may need a moment to elect a leader and to miss this member.</summary>
-    private const int RoundsAfterRestart = 5;
+    /// <summary>The others may need a moment to elect a leader and to miss this member.</summary>
+    private const int PatientElections = 3;
 
     private static readonly TimeSpan s_longestPause = TimeSpan.FromSeconds(15);
 
@@ -50,7 +50,7 @@ internal sealed class RepairAtStart(
         OwnLog own = readLog();
         bool isAlone = own.IsAlone || options.ForceNewCluster;
         TimeSpan pause = options.ElectionTimeout / 4;
-        for (int round = 1; ; round++, pause = pause < s_longestPause ? pause * 1.5 : pause)
+        for (long began = clock.GetTimestamp(); ; pause = pause < s_longestPause ? pause * 1.5 : pause)
         {
             RepairPlan plan = isAlone ? new RepairPlan(null, IsFinal: true)
                 : !options.RepairsItself ? new RepairPlan(null, "--auto-repair is off", IsFinal: true)
@@ -58,18 +58,19 @@ internal sealed class RepairAtStart(
                 : await TryFetchAsync(own, damage, cancellationToken);
             if (plan.Source is not null)
                 return true;
-            bool isOptional = damage is RepairWantedException;
-            if (isOptional && (plan.IsFinal || round == RoundsAfterRestart))
+            bool hasWaited = plan.IsFinal || IsPostponed
+                || clock.GetElapsedTime(began) >= PatientElections * options.ElectionTimeout;
+            if (hasWaited && damage is RepairWantedException)
             {
                 (IsPostponed, MayWorkLater, _marks.NeedsRepair) = (true, !plan.IsFinal, false);
                 return true;
             }
-            if (!isOptional && TryAlone(isAlone))
+            if (hasWaited && TryAlone(isAlone))
                 return true;
             Cure = Describe(own, isAlone, plan.Obstacle);
             if (plan.IsFinal)
                 return false;
-            if (!isOptional)
+            if (hasWaited)
                 log.Error("the database is damaged; waiting until it can be repaired", LogField.Error(damage), ("cure", Cure));
             await Task.Delay(pause, clock, cancellationToken);
         }

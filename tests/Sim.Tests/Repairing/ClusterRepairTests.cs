@@ -88,7 +88,7 @@ public sealed class ClusterRepairTests
         Damage(cluster.Members[0], "a", OneBit);
         Damage(cluster.Members[1], "b", OneBit);
         cluster.Cluster.Boot();
-        cluster.Cluster.Idle(8);
+        cluster.Cluster.Idle(15);
         cluster.AssertAllSound();
     }
 

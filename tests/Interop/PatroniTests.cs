@@ -69,8 +69,9 @@ public sealed class PatroniTests : IDisposable
         return node;
     }
 
-    private static Func<CancellationToken, Task<bool>> Streams(PatroniNode leader) =>
-        _ => Task.FromResult(leader.Sql("SELECT count(*) FROM pg_stat_replication WHERE state = 'streaming'") == "1");
+    // The base backup of a new replica streams, too. A switchover before the replica itself does would leave the old leader ahead of it.
+    private static Func<CancellationToken, Task<bool>> Streams(PatroniNode leader) => _ => Task.FromResult(
+        leader.Sql("SELECT count(*) FROM pg_stat_replication WHERE state = 'streaming' AND application_name <> 'pg_basebackup'") == "1");
 
     // Patroni calls a node the leader as soon as it has the key; PostgreSQL's promotion ends a moment later.
     private static Func<CancellationToken, Task<bool>> TakesWrites(PatroniNode leader) =>

@@ -133,6 +133,12 @@ internal sealed class WatchClient
 
     private void Canceled(WatchResponse response)
     {
+        if (response.CancelReason == Protocol.Errors.EtcdError.DatabaseDamaged.Message && _world.Members.Exists(static one => one.HasDamage))
+        {
+            _feed?.Close();
+            _feed = null;
+            return;
+        }
         if (response.CompactRevision == 0)
         {
             _world.Findings.Add("watch: refused", $"{Record.Watcher}: {response.CancelReason}");

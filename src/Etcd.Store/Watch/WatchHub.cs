@@ -19,6 +19,10 @@ namespace Etcd.Store.Watch;
 public sealed class WatchHub : IDisposable
 {
     private const int MaxWatchersPerStep = 512, MaxClosedPerStep = 64;
+
+    /// <summary>Attempts in a row, some seconds, after which watchers are cancelled. A repair usually ends their streams before, and clients
+    /// resume those by themselves.</summary>
+    private const int MostDamagedReads = 50;
     private const long DefaultFragmentBytes = 2 << 20;
     private readonly WatchBudget _budget;
     private readonly Lock _lock = new();
@@ -30,6 +34,7 @@ public sealed class WatchHub : IDisposable
     private readonly List<Watcher> _gathering = [];
     private long _revision;
     private int _behindCount;
+    private int _damagedReads;
 
     internal WatchHub(MvccStore store, MvccOptions options)
     {
@@ -122,6 +127,7 @@ public sealed class WatchHub : IDisposable
         HistoryBatch history = HistoryBatch.Read(Store, chosen, target, _budget.MaxCopiedBytes);
         lock (_lock)
         {
+            _damagedReads = history.IsDamaged ? _damagedReads + 1 : 0;
             HandOut(chosen, history);
             // What was applied meanwhile is little: read it under the lock, so that nothing can come after it.
             List<Watcher> almost = chosen.FindAll(watcher => watcher.State == WatcherState.CatchingUp && watcher.NextRevision > target);
@@ -129,7 +135,7 @@ public sealed class WatchHub : IDisposable
                 HandOut(almost, HistoryBatch.Read(Store, almost, _revision, _budget.MaxCopiedBytes));
             foreach (Watcher watcher in chosen)
                 Settle(watcher);
-            return _behind.Any(static watcher => watcher.Stream.Queue.HasRoom);
+            return !history.IsDamaged && _behind.Any(static watcher => watcher.Stream.Queue.HasRoom);
         }
     }
 
@@ -477,6 +483,8 @@ public sealed class WatchHub : IDisposable
                 continue;
             bool isCompacted = watcher.NextRevision < history.CompactedRevision;
             Planted.Bug("WatchSkipsCompacted", ref isCompacted, wrong: false);
+            if (history.IsDamaged && !isCompacted && _damagedReads < MostDamagedReads)
+                continue;
             if (isCompacted || history.IsDamaged)
             {
                 watcher.State = WatcherState.Compacted;

@@ -127,16 +127,11 @@ internal sealed unsafe class DatabaseView
     public CorruptException Mismatch(long block) => Corrupt(
         block * BlockSums.BlockBytes, $"page {block * BlockSums.BlockBytes / _pageSizeBytes} does not match its checksum");
 
-    /// <summary>Asks for the beginning of a page that will be needed soon, or for all of it if it will be verified. A hint: any id will
-    /// do.</summary>
+    /// <summary>Asks for the beginning of a page that will be needed soon. A hint: any id will do.</summary>
     public void Prefetch(PageId id)
     {
-        const int LineBytes = 64, MostBytes = 4096;
-        if (!Sse.IsSupported || id.Number >= _highWater)
-            return;
-        byte* page = _base + ((long)id.Number * _pageSizeBytes);
-        for (int at = 0; at < (_sums is null ? LineBytes : MostBytes); at += LineBytes)
-            Sse.Prefetch0(page + at);
+        if (Sse.IsSupported && id.Number < _highWater)
+            Sse.Prefetch0(_base + ((long)id.Number * _pageSizeBytes));
     }
 
     /// <summary>The header of a page of any kind, which with its overflow lies below the high water mark.</summary>

@@ -216,7 +216,8 @@ internal static class Program
 
     /// <summary>Returns when the server has stopped, after a signal or by itself.</summary>
     /// <returns>What broke, or null.</returns>
-    private static async Task<Exception?> ServeAsync(IRunningServer server, ServiceNotifier systemd, Task<PosixSignal> signalled, Logger log)
+    private static async Task<Exception?> ServeAsync(
+        IRunningServer server, ServiceNotifier systemd, Task<PosixSignal> signalled, Logger log)
     {
         using var stopped = new CancellationTokenSource();
         systemd.Ready();

@@ -82,7 +82,8 @@ internal sealed record Arguments
         }
     }
 
-    public bool Goes(ulong seed, TimeSpan elapsed) => Seeds is { } count ? seed < FirstSeed + (count * Step) : elapsed < TimeSpan.FromMinutes(Minutes);
+    public bool Goes(ulong seed, TimeSpan elapsed) =>
+        Seeds is { } count ? seed < FirstSeed + (count * Step) : elapsed < TimeSpan.FromMinutes(Minutes);
 
     public RunPlan PlanFor(ulong seed)
     {

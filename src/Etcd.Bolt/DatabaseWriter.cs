@@ -10,7 +10,8 @@ namespace Etcd.Bolt;
 /// <summary>The side of an open database that changes the file: hands out the one write transaction and commits it.</summary>
 /// <remarks>
 /// Order of a commit: merge, split and place pages; make the file long enough; write data pages; sync; write and sync their
-/// checksums; write the meta page; sync. Up to the first sync nothing that the old meta page refers to has been touched, so a failure leaves the old state
+/// checksums; write the meta page; sync. Up to the first sync nothing that the old meta page refers to has been touched, so a failure
+/// leaves the old state
 /// and the database goes on. From then on a failure leaves the disk in a state that only a reopen can tell: the database
 /// refuses further writes.
 /// </remarks>

@@ -12,7 +12,8 @@ public static class MemberChecksums
     /// <exception cref="OfflineException">A page does not match.</exception>
     public static void Verify(IFileSystem files, string database)
     {
-        if (Path.GetFileName(database) != "db" || Path.GetDirectoryName(Path.GetDirectoryName(Path.GetFullPath(database))) is not { } member)
+        if (Path.GetFileName(database) != "db"
+            || Path.GetDirectoryName(Path.GetDirectoryName(Path.GetFullPath(database))) is not { } member)
             return;
         string checksums = Path.Combine(member, "checksums");
         if (!files.FileExists(checksums) || !files.FileExists(database))
@@ -39,7 +40,8 @@ public static class MemberChecksums
         if (first is not null)
         {
             throw new OfflineException(
-                first.Message, $"start the member, which repairs itself if it can. To take the file as it is, damage included: rm {checksums}", first);
+                first.Message,
+                $"start the member, which repairs itself if it can. To take the file as it is, damage included: rm {checksums}", first);
         }
     }
 }

@@ -190,8 +190,10 @@ public sealed class Member : IMember, IAsyncDisposable
         _logins = new Logins(_rooms.Auth, _proposer, tokens, ReadBarrierAsync, options.BcryptCost, log.For("auth"));
         Tokens = tokens.CreateDirectory(() => _rooms.Auth.Current, () => _applied.Index, options.RequestTimeout);
         _damage = new DamageWatch(booted, files, questions, _leadership, options, _end, clock, log.For("server/repair"), stopping);
-        var repairs = new RepairSource(_rooms, applyInbox, _applied, connections, _damage, ReadBarrierAsync, clock, log.For("server/repair"));
-        PeerAnswers = new PeerAnswers(ClusterId, _rooms, _view, _applied, _leaseCalls, _membership, Tokens, repairs, ReadBarrierAsync, clock);
+        var repairs = new RepairSource(_rooms, applyInbox, _applied, connections, _damage, ReadBarrierAsync, clock,
+            log.For("server/repair"));
+        PeerAnswers = new PeerAnswers(ClusterId, _rooms, _view, _applied, _leaseCalls, _membership, Tokens, repairs, ReadBarrierAsync,
+            clock);
 
         // What happens by the clock.
         var leaseWorker = new LeaseWorker(_rooms.Leases, _proposer, uptime, clock, log.For("server/leases"));

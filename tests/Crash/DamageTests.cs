@@ -39,7 +39,8 @@ public sealed class DamageTests(ITestOutputHelper output)
             for (int left = RunLength.Soak > TimeSpan.Zero ? DamagesPerHistory : Enum.GetValues<Kind>().Length; left > 0; left--)
             {
                 await load.ProgressAsync(Progress, s_limit);
-                await DamageAndWaitAsync(cluster, cluster.Members[_random.Next(Members)], (Kind)(damages++ % Enum.GetValues<Kind>().Length));
+                await DamageAndWaitAsync(cluster, cluster.Members[_random.Next(Members)],
+                    (Kind)(damages++ % Enum.GetValues<Kind>().Length));
             }
             await JudgeAsync(cluster, load, damages);
         }

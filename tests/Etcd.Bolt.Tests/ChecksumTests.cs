@@ -41,7 +41,8 @@ public sealed class ChecksumTests
     {
         CrashDisk disk = Filled();
         List<CorruptException> reports = [];
-        using BoltDatabase database = BoltDatabase.Open(disk, Db, new BoltOptions { ChecksumPath = Sums, InitialMapBytes = 0, Damaged = reports.Add });
+        using BoltDatabase database =
+            BoltDatabase.Open(disk, Db, new BoltOptions { ChecksumPath = Sums, InitialMapBytes = 0, Damaged = reports.Add });
         Overwrite(disk, Db, PlaceOf(disk, Records - 1), 0xEE);
         Assert.Throws<CorruptException>(() => Put(database, Records));
         Assert.Throws<CorruptException>(() => database.CompactTo("/copy"));

@@ -51,7 +51,8 @@ internal sealed class MemberReplacer(World world)
     /// never learns of that here.</summary>
     public void ForgetRemoved(Member leader)
     {
-        foreach (SimMember old in world.Members.FindAll(machine => machine.IsBeingRemoved && leader.Cluster.Current.IsRemoved(machine.MemberId)))
+        foreach (SimMember old in world.Members.FindAll(machine =>
+            machine.IsBeingRemoved && leader.Cluster.Current.IsRemoved(machine.MemberId)))
         {
             old.IsWanted = false;
             old.Kill();

@@ -133,7 +133,8 @@ internal sealed class WatchClient
 
     private void Canceled(WatchResponse response)
     {
-        if (response.CancelReason == Protocol.Errors.EtcdError.DatabaseDamaged.Message && _world.Members.Exists(static one => one.HasDamage))
+        if (response.CancelReason == Protocol.Errors.EtcdError.DatabaseDamaged.Message
+            && _world.Members.Exists(static one => one.HasDamage))
         {
             _feed?.Close();
             _feed = null;

@@ -322,7 +322,8 @@ internal sealed class SimMember
 
     /// <summary>While encryption is switched on, a member that has no key yet cannot take the database of one that has.</summary>
     private bool IsExplainedByDamage(Exception failure) => HasDamage
-        && (failure is LostLogException || (failure is BootException { Cure: var cure } && cure.Contains("--encryption-key", StringComparison.Ordinal)));
+        && (failure is LostLogException
+            || (failure is BootException { Cure: var cure } && cure.Contains("--encryption-key", StringComparison.Ordinal)));
 
     /// <summary>After each turn: has the power failed, or has the member stopped itself?</summary>
     private void LookAfter()

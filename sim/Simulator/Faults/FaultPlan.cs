@@ -25,7 +25,8 @@ internal static class FaultPlan
     private static List<PlannedFault> DrawTrouble(ulong seed, int members, TimeSpan load)
     {
         var chance = SimRandom.For(seed, "faults");
-        FaultKind[] kinds = [.. Enum.GetValues<FaultKind>().Where(kind => kind < FaultKind.FlippedBit && Fits(kind, members) && chance.Chance(5000))];
+        FaultKind[] kinds =
+            [.. Enum.GetValues<FaultKind>().Where(kind => kind < FaultKind.FlippedBit && Fits(kind, members) && chance.Chance(5000))];
         if (kinds.Length == 0)
             return [];
         var averageGap = TimeSpan.FromSeconds(chance.Between(1, 8));

@@ -167,7 +167,8 @@ internal sealed class ClusterRun
         if (_plan.PromotesLearners
             && _world.Members.Exists(m => m.IsWanted && leader.Cluster.Current.Find(m.MemberId) is { IsLearner: true }))
             return false;
-        return _world.Members.TrueForAll(m => !m.IsWanted || (!m.HasDamage && m.Running is { } member && member.LeaderId == leader.MemberId && member.AppliedIndex == leader.CommittedIndex));
+        return _world.Members.TrueForAll(m => !m.IsWanted || (!m.HasDamage && m.Running is { } member && member.LeaderId == leader.MemberId
+            && member.AppliedIndex == leader.CommittedIndex));
     }
 
     private static string Describe(SimMember member) => member.Running is { } running

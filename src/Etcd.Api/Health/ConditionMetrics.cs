@@ -18,14 +18,16 @@ internal static class ConditionMetrics
             "etcd_server_differs_from_peers", "Whether this member serves nothing because its data differs from another's: 1 or 0.",
             () => member.DiffersFromPeers ? 1 : 0);
         registry.AddSampledGauge(
-            "etcd_disk_database_damaged", "Whether the database has damage that is not repaired: 1 or 0.", () => member.Damage.IsDamaged ? 1 : 0);
+            "etcd_disk_database_damaged", "Whether the database has damage that is not repaired: 1 or 0.",
+            () => member.Damage.IsDamaged ? 1 : 0);
         registry.AddSampledGauge(
             "etcd_disk_damaged_records", "Damaged records that a lone member does not serve.", () => member.Damage.QuarantinedRecords);
         registry.AddSampledGauge(
             "etcd_disk_recent_repairs", "Repairs of the database since the start, or since member/damaged.db was last deleted.",
             () => member.Damage.RecentRepairs);
         registry.AddSampledGauge(
-            "etcd_disk_scrub_passes", "How often the scrubber has verified the whole database since the start.", () => member.Damage.ScrubPasses);
+            "etcd_disk_scrub_passes", "How often the scrubber has verified the whole database since the start.",
+            () => member.Damage.ScrubPasses);
         registry.AddSampledGauge(
             "etcd_disk_stall_seconds", "For how long the log's disk or the state machine has been busy with one batch.", () => member.Stall.TotalSeconds);
         registry.AddSampledGauge(

@@ -109,7 +109,8 @@ internal sealed unsafe class DatabaseView
     /// <summary>Compares the blocks that hold some bytes with their checksums. Bytes outside the map have none.</summary>
     public void Verify(byte* start, long bytes)
     {
-        if (_sums is not null && IsInMap(start) && _sums.FindMismatch(_base, BlockOf(start), BlockOf(start + bytes - 1)) is >= 0 and var block)
+        if (_sums is not null && IsInMap(start)
+            && _sums.FindMismatch(_base, BlockOf(start), BlockOf(start + bytes - 1)) is >= 0 and var block)
             throw Mismatch(block);
     }
 

@@ -13,7 +13,8 @@ internal static class DamageCheck
     {
         (Severity severity, string? what) =
             member.Metrics.Sum("etcd_disk_damaged_records") is > 0 and var records
-                ? (Severity.Error, $"has {records} damaged records, which it does not serve, and its snapshots fail; its log names the keys")
+                ? (Severity.Error,
+                    $"has {records} damaged records, which it does not serve, and its snapshots fail; its log names the keys")
             : member.Metrics.Sum("etcd_disk_database_damaged") > 0
                 ? (Severity.Error, "has a damaged database and serves only what it can verify; its log says why it is not repaired")
             : member.Metrics.Sum("etcd_disk_recent_repairs") > 0

@@ -155,7 +155,8 @@ internal static class DataDirectory
             draft |= name == RestoreDraft;
             bool isAside = name.StartsWith(RestoreAsidePrefix, StringComparison.Ordinal);
             aside |= isAside;
-            if (!isAside && !name.StartsWith(LostPrefix, StringComparison.Ordinal) && name is not ("member" or "proxy" or "fixtures" or AuditFolder or RecoveryFolder))
+            if (!isAside && !name.StartsWith(LostPrefix, StringComparison.Ordinal)
+                && name is not ("member" or "proxy" or "fixtures" or AuditFolder or RecoveryFolder))
                 log.Warn("found invalid file under data directory", ("filename", name), ("data-dir", dataDirectory));
         }
         // Without its folder the member would begin again, empty.

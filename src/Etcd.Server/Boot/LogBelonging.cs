@@ -25,7 +25,8 @@ internal static class LogBelonging
                 + $"(mkdir -p {options.WalDirectory} && mv {usual}/*.wal {options.WalDirectory})"
             : options.WalDirectory.Length > 0 ? "name the folder that holds this member's *.wal files in --wal-dir"
             : "start it with the --wal-dir (or ETCD_WAL_DIR) of its earlier starts, or of its restore";
-        string message = $"{options.DatabasePath} belongs to a member that has run before, and {options.LogDirectory} has no write-ahead log";
+        string message =
+            $"{options.DatabasePath} belongs to a member that has run before, and {options.LogDirectory} has no write-ahead log";
         throw isInUsualPlace
             ? new BootException(message, cure)
             : new LostLogException(message, $"{cure}; if the log is lost, {Replacement.GeneralCure(options)}");

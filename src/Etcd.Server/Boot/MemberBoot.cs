@@ -157,7 +157,8 @@ internal sealed class MemberBoot(
                 throw damage is MissingDatabaseException missing
                     ? new BootException(missing.Message, $"{missing.Reason}; put the file back, or: {repair.Cure}", exitCode: 2)
                     : new BootException(
-                        damage.Message, $"{(damage as CorruptException)?.File ?? options.DatabasePath} is damaged: {repair.Cure}", cause: damage);
+                        damage.Message, $"{(damage as CorruptException)?.File ?? options.DatabasePath} is damaged: {repair.Cure}",
+                        cause: damage);
             }
         }
     }

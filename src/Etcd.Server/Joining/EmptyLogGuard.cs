@@ -106,7 +106,9 @@ internal sealed class EmptyLogGuard(
             : "it was restored from a snapshot, and other members still run on their old data. To restore the cluster, stop them all, restore each, "
                 + $"and only then start any. To keep their data, {Replacement.CureFor(options, booted.MemberId, members, hasData: true)}";
         // Compat: etcd panics at the first heartbeat that counts on the lost entries.
-        return booted.Start.Index == 0 ? new LostLogException(lost.Message, cure, exitCode: 2) : new BootException(lost.Message, cure, exitCode: 2);
+        return booted.Start.Index == 0
+            ? new LostLogException(lost.Message, cure, exitCode: 2)
+            : new BootException(lost.Message, cure, exitCode: 2);
     }
 
     private void WarnOfSilence(ulong id, IReadOnlyList<string> urls) => log.Warn(

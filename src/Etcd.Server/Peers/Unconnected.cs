@@ -55,7 +55,8 @@ internal sealed class Unconnected : IPeerNetwork, IPeerCalls
     public Task<PeerHash> HashKvAsync(string peerUrl, ulong clusterId, long revision, CancellationToken cancellationToken) =>
         Unreachable<PeerHash>(peerUrl);
 
-    public Task<DatabaseCondition> ConditionAsync(string peerUrl, CancellationToken cancellationToken) => Unreachable<DatabaseCondition>(peerUrl);
+    public Task<DatabaseCondition> ConditionAsync(string peerUrl, CancellationToken cancellationToken) =>
+        Unreachable<DatabaseCondition>(peerUrl);
 
     public Task<Stream> OpenDatabaseAsync(string peerUrl, ulong clusterId, ulong memberId, CancellationToken cancellationToken) =>
         Unreachable<Stream>(peerUrl);

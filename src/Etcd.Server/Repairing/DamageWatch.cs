@@ -11,7 +11,8 @@ using Etcd.Store.Membership;
 namespace Etcd.Server.Repairing;
 
 /// <summary>Looks for damage in a running member's database, and decides what follows from it (ADR 0053).</summary>
-/// <remarks>The member stops for a repair only if the others are a healthy quorum. Until then it votes, and serves what it can verify.</remarks>
+/// <remarks>The member stops for a repair only if the others are a healthy quorum. Until then it votes, and serves what it can
+/// verify.</remarks>
 internal sealed class DamageWatch(
     BootedMember booted, IFileSystem files, PeerQuestions questions, LeadershipCalls leadership, MemberOptions options, MemberEnd end,
     TimeProvider clock, Logger log, CancellationToken stopping) : IDisposable

@@ -22,7 +22,8 @@ internal sealed class DatabaseFetch(
     /// <returns>Null if a database of that size fits beside the member's own, in place of one that an earlier repair has kept.</returns>
     public static string? FindLackOfRoom(IFileSystem files, MemberOptions options, long bytes)
     {
-        using IFile? kept = files.FileExists(options.DamagedDatabasePath) ? files.OpenFile(options.DamagedDatabasePath, FileOpenMode.Read) : null;
+        using IFile? kept =
+            files.FileExists(options.DamagedDatabasePath) ? files.OpenFile(options.DamagedDatabasePath, FileOpenMode.Read) : null;
         return files.FreeBytes(options.SnapDirectory) + (kept?.Length ?? 0) < bytes
             ? $"a second database needs {(bytes / 1_000_000) + 1} MB in {options.SnapDirectory}: make room"
             : null;

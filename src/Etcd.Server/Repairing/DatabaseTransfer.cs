@@ -5,7 +5,8 @@ using Etcd.Protocol.Wire;
 
 namespace Etcd.Server.Repairing;
 
-/// <summary>The stream that carries a member's state to one that is repaired (docs/formats/peer.md#repair). One direction, one use.</summary>
+/// <summary>The stream that carries a member's state to one that is repaired (docs/formats/peer.md#repair). One direction, one
+/// use.</summary>
 /// <remarks><code>
 /// version | revision | 3 lengths | raftpb.Message with the snapshot's metadata | v2 document | database | CRC-32C of all that
 /// </code></remarks>
@@ -44,7 +45,8 @@ internal sealed class DatabaseTransfer(Stream stream, TimeProvider clock, Cancel
         await ReadAsync(message);
         try
         {
-            SnapshotMetadata metadata = MessageCodec.Read(message).Snapshot?.Metadata ?? throw new IOException("the response has no snapshot");
+            SnapshotMetadata metadata =
+                MessageCodec.Read(message).Snapshot?.Metadata ?? throw new IOException("the response has no snapshot");
             return new TransferHead(metadata, Number(1), Number(3), Number(4));
         }
         catch (WireFormatException failure)

@@ -16,8 +16,8 @@ namespace Etcd.Server.Repairing;
 /// <remarks><code>
 /// another member's database ─ else → correct flipped bits ─ else, alone → quarantine ─ else → wait for a quorum, or give up
 /// </code>
-/// Each is tried once for a start. The fetched state is stored as a leader's snapshot is, so the member keeps its id, its vote and its later
-/// entries, and a crash at any point is finished by the next start.</remarks>
+/// Each is tried once for a start. The fetched state is stored as a leader's snapshot is, so the member keeps its id, its vote and its
+/// later entries, and a crash at any point is finished by the next start.</remarks>
 internal sealed class RepairAtStart(
     IFileSystem files, MemberOptions options, SnapshotDirectory snapshots, PeerQuestions questions, Func<OwnLog> readLog,
     Func<WalSnapshot, WriteAheadLog> openLog, Func<BatchingBackend> openBackend, TimeProvider clock, Logger log)
@@ -54,7 +54,8 @@ internal sealed class RepairAtStart(
         {
             RepairPlan plan = isAlone ? new RepairPlan(null, IsFinal: true)
                 : !options.RepairsItself ? new RepairPlan(null, "--auto-repair is off", IsFinal: true)
-                : _hasFetched ? new RepairPlan(null, "the database of another member was damaged here as well; check the disk", IsFinal: true)
+                : _hasFetched
+                    ? new RepairPlan(null, "the database of another member was damaged here as well; check the disk", IsFinal: true)
                 : await TryFetchAsync(own, damage, cancellationToken);
             if (plan.Source is not null)
                 return true;
@@ -78,7 +79,8 @@ internal sealed class RepairAtStart(
 
     private string Describe(OwnLog own, bool isAlone, string obstacle)
     {
-        string replace = _members.Count > 0 ? Replacement.CureFor(options, own.MemberId, _members, hasData: true) : Replacement.GeneralCure(options);
+        string replace =
+            _members.Count > 0 ? Replacement.CureFor(options, own.MemberId, _members, hasData: true) : Replacement.GeneralCure(options);
         string asItIs = options.KeepsChecksums ? ". --checksums=false takes the file as it is, and may serve wrong data" : "";
         return (isAlone ? Replacement.GeneralCure(options) : $"{obstacle}. If that does not change, {replace}") + asItIs;
     }
@@ -111,14 +113,17 @@ internal sealed class RepairAtStart(
     private async Task<RepairPlan> TryFetchAsync(OwnLog own, Exception damage, CancellationToken cancellationToken)
     {
         PeerMembers?[] lists = await Task.WhenAll(own.PeerUrls(options).Select(url => questions.AskAsync(
-            "the member list", 0, [url], options.ElectionTimeout, static (calls, at, token) => calls.MembersAsync(at, token), cancellationToken)));
-        IReadOnlyList<StoredMember>[] known = [.. lists.Where(list => list?.ClusterId == own.ClusterId).Select(static list => list!.Members)];
+            "the member list", 0, [url], options.ElectionTimeout,
+            static (calls, at, token) => calls.MembersAsync(at, token), cancellationToken)));
+        IReadOnlyList<StoredMember>[] known =
+            [.. lists.Where(list => list?.ClusterId == own.ClusterId).Select(static list => list!.Members)];
         if (known.Length == 0)
             return new RepairPlan(null, "no other member responds");
         if (known.FirstOrDefault(members => members.Any(member => member.Id == own.MemberId)) is not { } listed)
             return new RepairPlan(null, "the others have removed this member", IsFinal: known.Length >= RepairPlan.QuorumOf(known[0]));
         _members = listed;
-        RepairPlan plan = await RepairPlan.MakeAsync(own.MemberId, listed, isRunning: false, questions, options.RequestTimeout, cancellationToken);
+        RepairPlan plan =
+            await RepairPlan.MakeAsync(own.MemberId, listed, isRunning: false, questions, options.RequestTimeout, cancellationToken);
         if (plan.Source is not { } source)
             return plan;
         long began = clock.GetTimestamp();
@@ -126,7 +131,8 @@ internal sealed class RepairAtStart(
         Snapshot snapshot;
         try
         {
-            snapshot = await new DatabaseFetch(own, listed, snapshots, files, questions, options, clock).RunAsync(source, cancellationToken);
+            snapshot = await new DatabaseFetch(own, listed, snapshots, files, questions, options, clock)
+                .RunAsync(source, cancellationToken);
         }
         catch (KeyException failure)
         {
@@ -138,8 +144,9 @@ internal sealed class RepairAtStart(
         }
         Install(own, snapshot);
         log.Warn(
-            "repaired the database", ("from", source.Name), ("snapshot-index", snapshot.Metadata.Index), ("took", clock.GetElapsedTime(began)),
-            ("damaged-file", options.DamagedDatabasePath), ("fix", "check this machine's disk and memory, then delete the damaged file"));
+            "repaired the database", ("from", source.Name), ("snapshot-index", snapshot.Metadata.Index),
+            ("took", clock.GetElapsedTime(began)), ("damaged-file", options.DamagedDatabasePath),
+            ("fix", "check this machine's disk and memory, then delete the damaged file"));
         return plan;
     }
 
@@ -152,7 +159,9 @@ internal sealed class RepairAtStart(
         {
             wal.SaveSnapshot(new WalSnapshot(position.Index, position.Term, position.ConfState));
             // In a later term than its own, this member has not voted.
-            wal.Save(position.Term > before.Term ? new HardState(position.Term, 0, position.Index) : before with { Commit = position.Index }, []);
+            wal.Save(position.Term > before.Term
+                ? new HardState(position.Term, 0, position.Index)
+                : before with { Commit = position.Index }, []);
             wal.Sync();
         }
         if (files.FileExists(options.DatabasePath))

@@ -4,7 +4,8 @@ using Etcd.Store.Membership;
 
 namespace Etcd.Server.Repairing;
 
-/// <summary>Whether a member may replace its database, and by whose: only while a quorum of the others is healthy, and one at a time.</summary>
+/// <summary>Whether a member may replace its database, and by whose: only while a quorum of the others is healthy, and one at a
+/// time.</summary>
 /// <param name="Source">Null if it may not.</param>
 /// <param name="Obstacle">Why not.</param>
 /// <param name="IsFinal">Waiting does not help.</param>
@@ -26,7 +27,8 @@ internal sealed record RepairPlan(StoredMember? Source, string Obstacle = "", bo
 
     /// <param name="others">With null for those that do not respond, or have no quorum.</param>
     /// <param name="isRunning">The member still votes, so it lets a damaged member with a lower id go first.</param>
-    public static RepairPlan Decide(ulong ownId, int quorum, IReadOnlyList<(StoredMember Member, PeerHealth? Health)> others, bool isRunning)
+    public static RepairPlan Decide(
+        ulong ownId, int quorum, IReadOnlyList<(StoredMember Member, PeerHealth? Health)> others, bool isRunning)
     {
         (StoredMember Member, PeerHealth? Health)[] voters = [.. others.Where(static other => !other.Member.IsLearner)];
         if (voters.Length < quorum)
@@ -34,11 +36,13 @@ internal sealed record RepairPlan(StoredMember? Source, string Obstacle = "", bo
         if (voters.All(static voter => voter.Health is { Condition: null }))
             return new RepairPlan(null, "no other voter runs a program that can send its database for a repair", IsFinal: true);
         string[] unfit = [.. voters.Where(static voter => voter.Health is null or { Condition: DatabaseCondition.Damaged })
-            .Select(static voter => $"{voter.Member.Name} {(voter.Health is null ? "does not respond or has no leader" : "is damaged, too")}")];
+            .Select(static voter =>
+                $"{voter.Member.Name} {(voter.Health is null ? "does not respond or has no leader" : "is damaged, too")}")];
         if (voters.Length - unfit.Length < quorum)
             return new RepairPlan(null, $"the other members are not a healthy quorum: {string.Join("; ", unfit)}");
         if (others.Any(other => other.Health?.Condition is var condition
-            && (condition == DatabaseCondition.Sending || (isRunning && condition == DatabaseCondition.Damaged && other.Member.Id < ownId))))
+            && (condition == DatabaseCondition.Sending
+                || (isRunning && condition == DatabaseCondition.Damaged && other.Member.Id < ownId))))
             return new RepairPlan(null, "another member is being repaired");
         // Everybody chooses the same source, which serves one at a time.
         StoredMember? source = voters.Where(static voter => voter.Health?.Condition == DatabaseCondition.Sound)

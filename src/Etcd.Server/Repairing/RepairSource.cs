@@ -19,7 +19,9 @@ internal sealed class RepairSource(
     public async ValueTask<DatabaseCondition> ConditionAsync(CancellationToken cancellationToken)
     {
         await readBarrier(cancellationToken);
-        return damage.IsDamaged ? DatabaseCondition.Damaged : Volatile.Read(ref _isSending) == 1 ? DatabaseCondition.Sending : DatabaseCondition.Sound;
+        return damage.IsDamaged ? DatabaseCondition.Damaged
+            : Volatile.Read(ref _isSending) == 1 ? DatabaseCondition.Sending
+            : DatabaseCondition.Sound;
     }
 
     /// <inheritdoc cref="IPeerAnswers.SendDatabaseAsync"/>

@@ -34,7 +34,8 @@ internal sealed class BackendView
 
     public bool IsQuarantined(Revision revision) => _pages.Format.Quarantine?.Contains(revision) == true;
 
-    /// <summary>Called for each record of the pages, after it was found: its block stops counting as damaged only when it is listed.</summary>
+    /// <summary>Called for each record of the pages, after it was found: its block stops counting as damaged only when it is
+    /// listed.</summary>
     /// <exception cref="EtcdException">It is in quarantine.</exception>
     public void Admit(Revision revision)
     {

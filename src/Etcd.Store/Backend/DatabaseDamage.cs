@@ -61,7 +61,8 @@ public sealed class DatabaseDamage(BatchingBackend backend)
         return keys;
     });
 
-    /// <summary>Keeps the damaged records from clients, and makes all others usable again. Reads the whole file, and commits wait.</summary>
+    /// <summary>Keeps the damaged records from clients, and makes all others usable again. Reads the whole file, and commits
+    /// wait.</summary>
     /// <param name="isKnown">Whether the key that a damaged record names exists.</param>
     /// <returns>False if every page matches its checksums.</returns>
     /// <exception cref="CorruptException">More is damaged than the content of records, or a record no longer says whose it is.</exception>

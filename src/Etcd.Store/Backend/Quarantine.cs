@@ -11,13 +11,15 @@ internal sealed class Quarantine
 
     private readonly SortedDictionary<Revision, bool> _isTombstone;
 
-    private Quarantine(SortedDictionary<Revision, bool> isTombstone) => (_isTombstone, LastMain) = (isTombstone, isTombstone.Keys.Max().Main);
+    private Quarantine(SortedDictionary<Revision, bool> isTombstone) =>
+        (_isTombstone, LastMain) = (isTombstone, isTombstone.Keys.Max().Main);
 
     /// <summary>The newest revision with a damaged record.</summary>
     public long LastMain { get; }
 
     /// <summary>Keys in bucket <c>key</c>, oldest first.</summary>
-    public IEnumerable<byte[]> Keys => _isTombstone.Select(static pair => RevisionKey.Write(new byte[ItemBytes], pair.Key, pair.Value).ToArray());
+    public IEnumerable<byte[]> Keys =>
+        _isTombstone.Select(static pair => RevisionKey.Write(new byte[ItemBytes], pair.Key, pair.Value).ToArray());
 
     /// <param name="keys">Of bucket <c>key</c>.</param>
     /// <returns>Null if there are none.</returns>

@@ -34,7 +34,8 @@ internal readonly ref struct QuarantineCheck(IndexView index, BackendView record
         foreach (ReadOnlySpan<byte> encoded in branch)
         {
             RequestOpFields operation = RequestOpFields.Parse(encoded);
-            if (operation.Kind == RequestOpKind.Txn ? TxnNeeds(operation.Request) : operation.Kind == RequestOpKind.Put && PutNeeds(operation.Request))
+            if ((operation.Kind == RequestOpKind.Txn && TxnNeeds(operation.Request))
+                || (operation.Kind == RequestOpKind.Put && PutNeeds(operation.Request)))
                 return true;
         }
         return false;

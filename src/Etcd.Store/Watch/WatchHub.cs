@@ -20,8 +20,8 @@ public sealed class WatchHub : IDisposable
 {
     private const int MaxWatchersPerStep = 512, MaxClosedPerStep = 64;
 
-    /// <summary>Attempts in a row, some seconds, after which watchers are cancelled. A repair usually ends their streams before, and clients
-    /// resume those by themselves.</summary>
+    /// <summary>Attempts in a row, some seconds, after which watchers are cancelled. A repair usually ends their streams before, and
+    /// clients resume those by themselves.</summary>
     private const int MostDamagedReads = 50;
     private const long DefaultFragmentBytes = 2 << 20;
     private readonly WatchBudget _budget;

@@ -224,7 +224,8 @@ internal sealed class RaftMember : IPeerMember, IAsyncDisposable
 
         public PeerHash HashKv(long revision) => member.Answers.HashKv(revision);
 
-        public ValueTask<DatabaseCondition> ConditionAsync(CancellationToken cancellationToken) => member.Answers.ConditionAsync(cancellationToken);
+        public ValueTask<DatabaseCondition> ConditionAsync(CancellationToken cancellationToken) =>
+            member.Answers.ConditionAsync(cancellationToken);
 
         public Task SendDatabaseAsync(ulong memberId, Stream target, CancellationToken cancellationToken) =>
             member.Answers.SendDatabaseAsync(memberId, target, cancellationToken);

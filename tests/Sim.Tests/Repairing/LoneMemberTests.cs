@@ -61,14 +61,16 @@ public sealed class LoneMemberTests
         [
             _cluster.Propose(RequestKind.Put, keepValue).Error,
             _cluster.Propose(RequestKind.Txn, new TxnRequest { Success = { new RequestOp { RequestPut = keepValue } } }).Error,
-            _cluster.Propose(RequestKind.Txn, new TxnRequest { Compare = { byValue }, Failure = { new RequestOp { RequestPut = Put("x") } } }).Error,
+            _cluster.Propose(RequestKind.Txn,
+                new TxnRequest { Compare = { byValue }, Failure = { new RequestOp { RequestPut = Put("x") } } }).Error,
         ];
         Assert.All(errors, static error => Assert.Equal(EtcdError.RecordDamaged, error));
         var add = new MembershipRequest(MembershipAction.AddLearner, 0, ["http://192.0.2.9:2380"]);
         Assert.Throws<EtcdException>(() => _cluster.Cluster.Call(Lone, member => member.ChangeMembershipAsync(add, default).AsTask()));
         Assert.Equal(index, Lone.Running.AppliedIndex); // A replay of the archive would give such entries another outcome.
 
-        var sorted = new RangeRequest { Key = KvCodec.Bytes("a"), RangeEnd = KvCodec.Bytes("z"), SortTarget = RangeRequest.Types.SortTarget.Value };
+        var sorted = new RangeRequest { Key = KvCodec.Bytes("a"), RangeEnd = KvCodec.Bytes("z") };
+        sorted.SortTarget = RangeRequest.Types.SortTarget.Value;
         Assert.Throws<EtcdException>(() => Lone.Running.Kv.Range(sorted.ToByteArray(), out _));
 
         var delete = new DeleteRangeRequest { Key = KvCodec.Bytes("c"), PrevKv = true };
@@ -83,7 +85,8 @@ public sealed class LoneMemberTests
     public void ZeroedPage_TheRestIsServed_AndAStartSaysWhatToDo()
     {
         byte[] content = FileSearch.Read(Lone.Disk, Lone.Options.DatabasePath);
-        foreach (int page in Enumerable.Range(0, content.Length / 4096).Where(page => content.AsSpan(page * 4096, 4096).IndexOf("VALUE-a"u8) >= 0))
+        foreach (int page in Enumerable.Range(0, content.Length / 4096).Where(page =>
+            content.AsSpan(page * 4096, 4096).IndexOf("VALUE-a"u8) >= 0))
             Overwrite(Lone, Lone.Options.DatabasePath, page * 4096, new byte[4096]);
         _cluster.Cluster.Write(5);
         Assert.Matches("^[c-e]+fghij$", Served(Lone));

@@ -53,10 +53,11 @@ internal sealed class FakeMember(ulong id, ulong clusterId) : IPeerMember
     public async Task<long> SaveSnapshotDatabaseAsync(ulong index, Stream database, CancellationToken cancellationToken)
     {
         await DiskGate.WaitAsync(cancellationToken);
-        if (DiskError is { } error)
-            throw error;
         using var copy = new MemoryStream();
         await database.CopyToAsync(copy, cancellationToken);
+        // As a sync fails. A sender that is still writing may see the connection close before it sees the response.
+        if (DiskError is { } error)
+            throw error;
         Databases[index] = copy.ToArray();
         return copy.Length;
     }

@@ -13,6 +13,7 @@ internal sealed class CallConnection(Stream transport, string method, Func<byte[
 {
     private readonly byte[] _input = new byte[64 * 1024];
     private readonly MemoryStream _output = new();
+    private readonly RepeatedHeaders _headers = new(method, token);
     private int _nextStream = 1;
     private long _ended;
 
@@ -82,34 +83,8 @@ internal sealed class CallConnection(Stream transport, string method, Func<byte[
 
     private void StartCall()
     {
-        WriteFrame(_output, Headers, EndHeaders, _nextStream, _nextStream == 1 ? FirstHeaders() : NextHeaders());
+        WriteFrame(_output, Headers, EndHeaders, _nextStream, _headers.Next());
         WriteFrame(_output, Data, EndStream, _nextStream, nextBody());
         _nextStream += 2;
-    }
-
-    /// <summary>HPACK (RFC 7541): two fields of the static table, the others as literals that enter the dynamic table.</summary>
-    private byte[] FirstHeaders()
-    {
-        const byte MethodPost = 0x83, SchemeHttps = 0x87, Path = 0x44, Authority = 0x41, ContentType = 0x5f, NewName = 0x40;
-        var block = new MemoryStream();
-        block.Write([MethodPost, SchemeHttps]);
-        WriteField(block, Path, null, method);
-        WriteField(block, Authority, null, "bench");
-        WriteField(block, ContentType, null, "application/grpc");
-        WriteField(block, NewName, "te", "trailers");
-        if (token is not null)
-            WriteField(block, NewName, "token", token);
-        return block.ToArray();
-    }
-
-    /// <summary>The same by index: in the dynamic table the oldest comes last, and 62 is the newest.</summary>
-    private byte[] NextHeaders() => token is null ? [0x83, 0x87, 0x80 | 65, 0x80 | 64, 0x80 | 63, 0x80 | 62] : [0x83, 0x87, 0x80 | 66, 0x80 | 65, 0x80 | 64, 0x80 | 63, 0x80 | 62];
-
-    private static void WriteField(MemoryStream block, byte kind, string? name, string value)
-    {
-        block.WriteByte(kind);
-        if (name is not null)
-            WriteText(block, name);
-        WriteText(block, value);
     }
 }

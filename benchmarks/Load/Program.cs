@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using Etcd.Benchmarks.Load.Everyday;
 using Etcd.Benchmarks.Load.Flooding;
 using Etcd.Client;
 using Etcd.Protocol.Rpc;
@@ -29,6 +30,7 @@ internal static class Program
                             leader ENDPOINT,…    failover ENDPOINT,… PID    add ENDPOINT PEER-URL    caught-up ENDPOINT OTHER
                             calls URL put|range|login[+token] SECONDS CONNECTIONS CALLS [CERTIFICATES]
                             fill-random ENDPOINT KEYS VALUE-BYTES                                   churn-random ENDPOINT KEYS SECONDS
+                            everyday ENDPOINT,… paced|bursts|watched|put|get|txn|idle SECONDS PID,…
                             floods --help
                 """);
             return 2;
@@ -55,6 +57,7 @@ internal static class Program
             case "connect": await Crowds.ConnectAsync(endpoint, first, second); break;
             case "expire": await Crowds.GrantAsync(endpoint, first, TimeSpan.FromSeconds(second)); break;
             case "mixed": await MixedLoad.PrintAsync(endpoint, first, TimeSpan.FromSeconds(second)); break;
+            case "everyday": return EverydayCommand.Run(endpoint.Split(','), arguments[2], second, arguments[4].Split(','));
             default: return 2;
         }
         return 0;

@@ -1,4 +1,4 @@
-# Sourced by `run`, `cluster`, `secure` and `soak`: what they need to start servers, watch them and print a table.
+# Sourced by `everyday`, `run`, `cluster`, `secure` and `soak`: what they need to start servers, watch them and print a table.
 
 free_port() { /usr/bin/python3 -c 'import socket; s = socket.socket(); s.bind(("127.0.0.1", 0)); print(s.getsockname()[1])'; }
 
@@ -78,7 +78,10 @@ in_turn() {
     times=$rounds
     case $current in million | defrag | expire | watches | cluster-failover | cluster-join) times=${LONG_ROUNDS:-1} ;; esac
     # While the kernel writes what a build or the last round has left, every sync of a server waits.
-    for ((round = 0; round < times; round++)); do sync; measure theirs "$theirs"; sync; measure ours "$ours"; done
+    for ((round = 0; round < times; round++)); do
+      if [ "$theirs" != none ]; then sync; measure theirs "$theirs"; fi
+      sync; measure ours "$ours"
+    done
   done
 }
 
@@ -88,7 +91,9 @@ wants() { [ "$current" = "$1" ]; }
 # versions: which two programs are compared.
 versions() {
   local side
-  for side in ours theirs; do echo "${side^}: ${!side}, $("${!side}" --version | sed -n '/Not provided/d; 1,2s/^[^:]*: //p' | paste -sd' ')."; done
+  for side in ours theirs; do
+    [ "${!side}" = none ] || echo "${side^}: ${!side}, $("${!side}" --version | sed -n '/Not provided/d; 1,2s/^[^:]*: //p' | paste -sd' ')."
+  done
 }
 
 # print_table WHAT: the medians of both columns, and the median of the ratios of each round.
@@ -100,6 +105,7 @@ print_table() {
   echo
   echo '| Measure (↑: more is better) | theirs | ours | ours ÷ theirs | rounds |'
   echo '|---|---:|---:|---:|---:|'
+  touch "$work/theirs"
   awk -F '\t' '
     function median(values, row, count,   i, j, sorted, held) {
       for (i = 1; i <= count; i++) {
@@ -109,7 +115,7 @@ print_table() {
       }
       return sorted[int((count + 1) / 2)]
     }
-    NR == FNR { theirs[$1, ++their_rounds[$1]] = $2; next }
+    FILENAME == ARGV[1] { theirs[$1, ++their_rounds[$1]] = $2; next }
     { if (!($1 in rounds)) rows[++row_count] = $1; ours[$1, ++rounds[$1]] = $2 }
     END {
       for (r = 1; r <= row_count; r++) {

@@ -1,6 +1,7 @@
 using Etcd.Bolt;
 using Etcd.Foundation;
 using Etcd.Foundation.Files;
+using Etcd.Store.AtRest;
 
 namespace Etcd.Offline;
 
@@ -15,7 +16,7 @@ public static class MemberChecksums
         if (Path.GetFileName(database) != "db"
             || Path.GetDirectoryName(Path.GetDirectoryName(Path.GetFullPath(database))) is not { } member)
             return;
-        string checksums = Path.Combine(member, "checksums");
+        string checksums = Path.Combine(member, MemberFileNames.Checksums);
         if (!files.FileExists(checksums) || !files.FileExists(database))
             return;
         CorruptException? first = null;

@@ -5,6 +5,7 @@ using Etcd.Foundation.Threading;
 using Etcd.Server.Archiving;
 using Etcd.Server.Autopilot;
 using Etcd.Server.Boot;
+using Etcd.Store.AtRest;
 using Etcd.Store.Backend;
 using Etcd.Store.Membership;
 using Etcd.Wal;
@@ -187,9 +188,9 @@ public sealed record MemberOptions
     public string DatabasePath => Path.Combine(SnapDirectory, "db");
 
     // These two are not in the folder of the database, where Go's etcd warns of files that it does not know.
-    public string ChecksumPath => Path.Combine(MemberDirectory, "checksums");
+    public string ChecksumPath => Path.Combine(MemberDirectory, MemberFileNames.Checksums);
 
-    public string DamagedDatabasePath => Path.Combine(MemberDirectory, "damaged.db");
+    public string DamagedDatabasePath => Path.Combine(MemberDirectory, MemberFileNames.DamagedDatabase);
 
     public string LogDirectory => WalDirectory.Length > 0 ? WalDirectory : Path.Combine(MemberDirectory, "wal");
 }

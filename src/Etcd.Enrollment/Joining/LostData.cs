@@ -1,28 +1,29 @@
 using Etcd.Foundation.Files;
 using Etcd.Server;
+using Etcd.Store.AtRest;
 
 namespace Etcd.Enrollment.Joining;
 
 /// <summary>What is left of the data of a member that has lost its log. It is moved, never deleted.</summary>
 internal sealed class LostData(MemberOptions options, TimeProvider clock)
 {
-    private const string Prefix = "member.lost-";
-
     /// <summary>Each rejoin keeps a copy of the data, so a disk that damages every log would fill up.</summary>
     private const int MaxPerDay = 10;
 
     /// <summary>There is neither a log nor a database, nor a restore that was interrupted.</summary>
     public bool IsWiped => !Member.HasBegun(RealFileSystem.Instance, options) && !File.Exists(options.DatabasePath)
-        && !Directory.Exists(options.MemberDirectory + ".restoring") && !IsClosed(options.LogDirectory) && !IsClosed(options.SnapDirectory);
+        && !Directory.Exists(Path.Combine(options.DataDirectory, MemberFileNames.RestoreDraft))
+        && !IsClosed(options.LogDirectory) && !IsClosed(options.SnapDirectory);
 
     public bool HasRecurred => Directory.Exists(options.DataDirectory)
-        && Directory.GetDirectories(options.DataDirectory, $"{Prefix}{clock.GetUtcNow():yyyyMMdd}T*").Length >= MaxPerDay;
+        && Directory.GetDirectories(options.DataDirectory, $"{MemberFileNames.LostPrefix}{clock.GetUtcNow():yyyyMMdd}T*").Length
+            >= MaxPerDay;
 
     /// <returns>Where it is afterwards.</returns>
     /// <exception cref="IOException">The disk refused.</exception>
     public string[] SetAside()
     {
-        string name = $"{Prefix}{clock.GetUtcNow():yyyyMMdd'T'HHmmss.fff'Z'}";
+        string name = $"{MemberFileNames.LostPrefix}{clock.GetUtcNow():yyyyMMdd'T'HHmmss.fff'Z'}";
         List<string> kept = [];
         // A folder of its own may be a mount point, so its files move into a folder inside it.
         if (Directory.Exists(options.WalDirectory) && Directory.GetFiles(options.WalDirectory) is [_, ..] segments)

@@ -14,9 +14,6 @@ namespace Etcd.Offline.Recover;
 /// <summary>A stopped member's files, read and checked without changing them.</summary>
 public sealed class SurvivorDirectory
 {
-    // What a member leaves for its next start (docs/formats/checksums.md#files).
-    private const string NeedsRepairMark = "needs-repair", LostEntriesMark = "lost-entries";
-
     private readonly IFileSystem _files;
     private readonly Keyring _keys;
 
@@ -70,7 +67,7 @@ public sealed class SurvivorDirectory
         {
             directory.Damage = damage.Message;
         }
-        if (directory.Survivor is { } survivor && files.FileExists(directory.InMember(LostEntriesMark)))
+        if (directory.Survivor is { } survivor && files.FileExists(directory.InMember(MemberFileNames.LostEntries)))
             directory.Survivor = survivor with { HasLostEntries = true };
         return directory;
     }
@@ -163,12 +160,12 @@ public sealed class SurvivorDirectory
         {
             throw new CorruptException(Path.Combine(Folders.Snap, snapshot), -1, "the snapshot file cannot be read");
         }
-        if (_files.FileExists(InMember(NeedsRepairMark)))
+        if (_files.FileExists(InMember(MemberFileNames.NeedsRepair)))
             throw new CorruptException(Database, -1, "the member has found its database damaged, and has not repaired it yet");
         Database = log.FindDatabase(_files, Folders);
         StoredPosition applied = StoredPosition.Read(_files, Database);
         CheckBelonging(log, applied);
-        var options = new BoltOptions { ReadOnly = true, InitialMapBytes = 0, ChecksumPath = InMember("checksums") };
+        var options = new BoltOptions { ReadOnly = true, InitialMapBytes = 0, ChecksumPath = InMember(MemberFileNames.Checksums) };
         using BoltDatabase database = BoltDatabase.Open(_files, Database, options, cancellationToken);
         if (database.Check(cancellationToken) is [var fault, ..])
             throw new CorruptException(Database, -1, $"{fault}");

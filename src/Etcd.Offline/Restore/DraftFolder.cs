@@ -1,4 +1,5 @@
 using Etcd.Foundation.Files;
+using Etcd.Store.AtRest;
 
 namespace Etcd.Offline.Restore;
 
@@ -7,9 +8,6 @@ namespace Etcd.Offline.Restore;
 /// directory that was made for it disappear.</remarks>
 internal sealed class DraftFolder : IDisposable
 {
-    /// <summary>What an interrupted restore leaves.</summary>
-    public const string Name = "member.restoring";
-
     private readonly IFileSystem _files;
     private readonly string _dataDirectory;
     private readonly List<string> _made = [];
@@ -20,7 +18,7 @@ internal sealed class DraftFolder : IDisposable
     {
         _files = files;
         _dataDirectory = Path.GetFullPath(dataDirectory);
-        Member = Path.Combine(_dataDirectory, Name);
+        Member = Path.Combine(_dataDirectory, MemberFileNames.RestoreDraft);
         try
         {
             MakeDirectory(Folders.Snap);

@@ -16,7 +16,9 @@ namespace Etcd.Offline.Restore;
 /// Every rename stays inside DATA or WAL, because both may be mount points. After a crash at any step, a repeat finishes the job.</remarks>
 public sealed class MemberReplacement : IDisposable
 {
-    private const string AsidePrefix = "before-restore-", MemberAsidePrefix = "member." + AsidePrefix, LockName = "lock";
+    private const string AsidePrefix = MemberFileNames.LogBeforeRestorePrefix;
+    private const string MemberAsidePrefix = MemberFileNames.MemberBeforeRestorePrefix;
+    private const string LockName = "lock";
 
     private readonly IFileSystem _files;
     private readonly string _dataDirectory, _walDirectory;
@@ -152,7 +154,7 @@ public sealed class MemberReplacement : IDisposable
 
     private static string? FindInterruptedStamp(IFileSystem files, string dataDirectory) =>
         files.DirectoryExists(Path.Combine(dataDirectory, "member"))
-        || !files.DirectoryExists(Path.Combine(dataDirectory, DraftFolder.Name))
+        || !files.DirectoryExists(Path.Combine(dataDirectory, MemberFileNames.RestoreDraft))
             ? null
             : files.List(dataDirectory)
                 .LastOrDefault(static name => name.StartsWith(MemberAsidePrefix, StringComparison.Ordinal))?[MemberAsidePrefix.Length..];

@@ -64,7 +64,7 @@ public sealed class SnapshotRestore(IFileSystem files, RestoreRequest request, T
         string[] content = files.DirectoryExists(target) ? [.. files.List(target).Where(static name => name != FileSystemsOwn)] : [];
         if (files.FileExists(target) || content.Length > 0)
         {
-            bool isLeftover = content is [DraftFolder.Name];
+            bool isLeftover = content is [MemberFileNames.RestoreDraft];
             throw new OfflineException(
                 $"data-dir \"{target}\" not empty or could not be read",
                 isLeftover ? "it holds only what an interrupted restore left: unless one is still running, remove it and try again" : "restore into a new directory, or move this one away first; nothing in it was touched");

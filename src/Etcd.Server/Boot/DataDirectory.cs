@@ -1,5 +1,6 @@
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
+using Etcd.Store.AtRest;
 
 namespace Etcd.Server.Boot;
 
@@ -15,12 +16,6 @@ internal static class DataDirectory
 
     /// <summary>Names that a new file system has, and that are nobody's data.</summary>
     private const string RecoveryFolder = "lost+found";
-
-    /// <summary>What <c>etcdutl restore</c> calls the new and the old <c>member</c> (docs/formats/disk.md#restoring-in-place).</summary>
-    private const string RestoreDraft = "member.restoring", RestoreAsidePrefix = "member.before-restore-";
-
-    /// <summary>What a member that has rejoined calls its earlier <c>member</c>.</summary>
-    private const string LostPrefix = "member.lost-";
 
     /// <exception cref="BootException">This user may not use the folders or a file in them, or they hold something else.</exception>
     public static void Check(IFileSystem files, MemberOptions options, Logger log)
@@ -152,10 +147,10 @@ internal static class DataDirectory
         {
             member |= name == "member";
             proxy |= name == "proxy";
-            draft |= name == RestoreDraft;
-            bool isAside = name.StartsWith(RestoreAsidePrefix, StringComparison.Ordinal);
+            draft |= name == MemberFileNames.RestoreDraft;
+            bool isAside = name.StartsWith(MemberFileNames.MemberBeforeRestorePrefix, StringComparison.Ordinal);
             aside |= isAside;
-            if (!isAside && !name.StartsWith(LostPrefix, StringComparison.Ordinal)
+            if (!isAside && !name.StartsWith(MemberFileNames.LostPrefix, StringComparison.Ordinal)
                 && name is not ("member" or "proxy" or "fixtures" or AuditFolder or RecoveryFolder))
                 log.Warn("found invalid file under data directory", ("filename", name), ("data-dir", dataDirectory));
         }

@@ -2,6 +2,7 @@ using Etcd.Foundation;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Protocol.Raft;
+using Etcd.Store.AtRest;
 using Etcd.Store.Backend;
 using Etcd.Wal;
 using Etcd.Wal.Snapshots;
@@ -39,7 +40,8 @@ internal sealed class RestoredLog(IFileSystem files, MemberOptions options, Logg
     /// <param name="then">How the restored log gets into use.</param>
     public static BootException OldLog(MemberOptions options, string then)
     {
-        string folder = Path.TrimEndingDirectorySeparator(options.LogDirectory), aside = Path.Combine(folder, "before-restore");
+        string folder = Path.TrimEndingDirectorySeparator(options.LogDirectory);
+        string aside = Path.Combine(folder, MemberFileNames.BeforeRestore);
         return new BootException(
             $"{options.DatabasePath} was restored from a snapshot, and {folder} holds a write-ahead log from before that; "
             + "it would undo the restore",

@@ -1,6 +1,7 @@
 using Etcd.Encryption;
 using Etcd.Foundation;
 using Etcd.Foundation.Files;
+using Etcd.Store.AtRest;
 using Etcd.Store.Backend;
 using Etcd.Wal;
 using Etcd.Wal.Snapshots;
@@ -86,8 +87,8 @@ internal sealed class OutdatedFiles(IFileSystem files, MemberOptions options, Ba
     private IEnumerable<string> PathsIn(string folder) => files.List(folder).Select(name => Path.Combine(folder, name));
 
     private static bool IsFromRestore(string name) =>
-        name.Contains("before-restore", StringComparison.Ordinal) || name == "member.restoring"
-        || name.Contains(".lost-", StringComparison.Ordinal);
+        name.Contains(MemberFileNames.BeforeRestore, StringComparison.Ordinal) || name == MemberFileNames.RestoreDraft
+        || name.Contains(MemberFileNames.LostPrefix, StringComparison.Ordinal);
 
     private bool MayHoldPlainData(string path)
     {

@@ -1,4 +1,5 @@
 using Etcd.Foundation.Files;
+using Etcd.Store.AtRest;
 
 namespace Etcd.Server.Repairing;
 
@@ -6,12 +7,14 @@ namespace Etcd.Server.Repairing;
 internal sealed class DamageMarks(IFileSystem files, MemberOptions options)
 {
     /// <summary>The database is damaged, perhaps by a page that would end the process that reads it.</summary>
-    public bool NeedsRepair { get => files.FileExists(PathOf("needs-repair")); set => Set(PathOf("needs-repair"), value); }
+    public bool NeedsRepair { get => files.FileExists(NeedsRepairPath); set => Set(NeedsRepairPath, value); }
 
     /// <summary>The log lacks entries that this member has acknowledged.</summary>
     public bool HasLostEntries { get => files.FileExists(LostEntriesPath); set => Set(LostEntriesPath, value); }
 
-    public string LostEntriesPath => PathOf("lost-entries");
+    public string LostEntriesPath => PathOf(MemberFileNames.LostEntries);
+
+    private string NeedsRepairPath => PathOf(MemberFileNames.NeedsRepair);
 
     private string PathOf(string name) => Path.Combine(options.MemberDirectory, name);
 

@@ -17,8 +17,20 @@ public static class MemberChecksums
             || Path.GetDirectoryName(Path.GetDirectoryName(Path.GetFullPath(database))) is not { } member)
             return;
         string checksums = Path.Combine(member, MemberFileNames.Checksums);
+        if (FindMismatch(files, database, checksums, CancellationToken.None) is { } mismatch)
+        {
+            throw new OfflineException(
+                mismatch.Message,
+                $"start the member, which repairs itself if it can. To take the file as it is, damage included: rm {checksums}", mismatch);
+        }
+    }
+
+    /// <returns>The first page that does not match. Null also if there are no checksums, or the database cannot be opened.</returns>
+    internal static CorruptException? FindMismatch(
+        IFileSystem files, string database, string checksums, CancellationToken cancellationToken)
+    {
         if (!files.FileExists(checksums) || !files.FileExists(database))
-            return;
+            return null;
         CorruptException? first = null;
         var options = new BoltOptions
         {
@@ -30,19 +42,14 @@ public static class MemberChecksums
         };
         try
         {
-            using BoltDatabase opened = BoltDatabase.Open(files, database, options);
+            using BoltDatabase opened = BoltDatabase.Open(files, database, options, cancellationToken);
             if (opened.Checksums!.WereFound)
-                opened.Check();
+                opened.Check(cancellationToken);
         }
         catch (Exception unopened) when (unopened is CorruptException or BoltException { Error: BoltError.LockTimeout })
         {
-            return; // The tool finds that, too, and has its own words for it.
+            return null; // The tool finds that, too, and has its own words for it.
         }
-        if (first is not null)
-        {
-            throw new OfflineException(
-                first.Message,
-                $"start the member, which repairs itself if it can. To take the file as it is, damage included: rm {checksums}", first);
-        }
+        return first;
     }
 }

@@ -165,13 +165,15 @@ public sealed class SurvivorDirectory
         Database = log.FindDatabase(_files, Folders);
         StoredPosition applied = StoredPosition.Read(_files, Database);
         CheckBelonging(log, applied);
-        var options = new BoltOptions { ReadOnly = true, InitialMapBytes = 0, ChecksumPath = InMember(MemberFileNames.Checksums) };
+        if (MemberChecksums.FindMismatch(_files, Database, InMember(MemberFileNames.Checksums), cancellationToken) is { } mismatch)
+            throw new CorruptException(Database, -1, mismatch.Message);
+        var options = new BoltOptions { ReadOnly = true, InitialMapBytes = 0 };
         using BoltDatabase database = BoltDatabase.Open(_files, Database, options, cancellationToken);
         if (database.Check(cancellationToken) is [var fault, ..])
             throw new CorruptException(Database, -1, $"{fault}");
         using BoltReadTransaction transaction = database.BeginRead();
         DatabaseFormat format = DatabaseFormat.Read(transaction, _keys, Database);
-        _ = DatabaseSummary.Read(transaction, format); // Reads every record, which verifies its checksum.
+        _ = DatabaseSummary.Read(transaction, format); // Decodes every record.
         StoredContent content = StoredContent.Read(transaction, format);
 
         Survivor survivor = Describe(log, applied.Index);

@@ -1,3 +1,5 @@
+using Etcd.Store.Membership;
+
 namespace Etcd.Offline.Recover;
 
 /// <summary>Picks the survivor from which a cluster is recovered. Every machine that compares the same survivors picks the same.</summary>
@@ -28,5 +30,5 @@ public static class SurvivorChoice
     /// <summary>Whether every quorum of the voters includes one of these members, so that one of their logs has each acknowledged
     /// write.</summary>
     public static bool MeetEveryQuorum(IEnumerable<ulong> memberIds, IReadOnlyCollection<ulong> voters) =>
-        voters.Except(memberIds).Count() < (voters.Count / 2) + 1;
+        voters.Except(memberIds).Count() < ClusterView.QuorumOf(voters.Count);
 }

@@ -44,7 +44,7 @@ internal sealed class StartCheck(
 
     private ClusterView Cluster => booted.Rooms.Cluster.Current;
 
-    private int Quorum => Cluster.Voters.Count() / 2 + 1;
+    private int Quorum => Cluster.Quorum;
 
     private int OwnVote => IsVoter(booted.MemberId) ? 1 : 0;
 

@@ -12,7 +12,7 @@ internal sealed class Connections(ulong memberId, Cluster cluster, IPeerNetwork 
     public int CountVoters(TimeSpan atLeast) => cluster.Current.Voters.Count(voter => IsConnected(voter.Id, atLeast));
 
     /// <summary>Whether a majority of the voters has answered for at least that long.</summary>
-    public bool HasQuorum(TimeSpan atLeast) => CountVoters(atLeast) >= cluster.Current.Voters.Count() / 2 + 1;
+    public bool HasQuorum(TimeSpan atLeast) => CountVoters(atLeast) >= cluster.Current.Quorum;
 
     /// <summary>Other members that answer now.</summary>
     public int CountActivePeers() => cluster.Current.Members.Count(member => member.Id != memberId && network.ConnectedFor(member.Id) is not null);

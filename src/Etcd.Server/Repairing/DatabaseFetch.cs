@@ -85,7 +85,7 @@ internal sealed class DatabaseFetch(
             PeerHash?[] hashes = await Task.WhenAll(voters.Select(voter => questions.AskAsync(
                 "hash kv", voter.Id, voter.PeerUrls, s_hashLimit,
                 (calls, url, token) => calls.HashKvAsync(url, own.ClusterId, asked, token), cancellationToken)));
-            if (hashes[0] is { Refusal: null } wanted && hashes.Count(IsSame(wanted)) >= RepairPlan.QuorumOf(members))
+            if (hashes[0] is { Refusal: null } wanted && hashes.Count(IsSame(wanted)) >= ClusterView.QuorumOf(members))
                 return true;
         }
         return false;

@@ -120,7 +120,7 @@ internal sealed class RepairAtStart(
         if (known.Length == 0)
             return new RepairPlan(null, "no other member responds");
         if (known.FirstOrDefault(members => members.Any(member => member.Id == own.MemberId)) is not { } listed)
-            return new RepairPlan(null, "the others have removed this member", IsFinal: known.Length >= RepairPlan.QuorumOf(known[0]));
+            return new RepairPlan(null, "the others have removed this member", IsFinal: known.Length >= ClusterView.QuorumOf(known[0]));
         _members = listed;
         RepairPlan plan =
             await RepairPlan.MakeAsync(own.MemberId, listed, isRunning: false, questions, options.RequestTimeout, cancellationToken);

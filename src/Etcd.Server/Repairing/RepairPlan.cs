@@ -11,8 +11,6 @@ namespace Etcd.Server.Repairing;
 /// <param name="IsFinal">Waiting does not help.</param>
 internal sealed record RepairPlan(StoredMember? Source, string Obstacle = "", bool IsFinal = false)
 {
-    public static int QuorumOf(IReadOnlyList<StoredMember> members) => (members.Count(static member => !member.IsLearner) / 2) + 1;
-
     /// <summary>Asks the other members how they are.</summary>
     /// <inheritdoc cref="Decide"/>
     public static async Task<RepairPlan> MakeAsync(
@@ -22,7 +20,7 @@ internal sealed record RepairPlan(StoredMember? Source, string Obstacle = "", bo
         StoredMember[] others = [.. members.Where(member => member.Id != ownId)];
         PeerHealth?[] health = await Task.WhenAll(others.Select(member =>
             questions.AskAsync("the condition", member.Id, member.PeerUrls, limit, AskAsync, cancellationToken)));
-        return Decide(ownId, QuorumOf(members), [.. others.Zip(health)], isRunning);
+        return Decide(ownId, ClusterView.QuorumOf(members), [.. others.Zip(health)], isRunning);
     }
 
     /// <param name="others">With null for those that do not respond, or have no quorum.</param>

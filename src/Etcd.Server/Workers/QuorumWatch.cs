@@ -59,7 +59,7 @@ internal sealed class QuorumWatch(ulong memberId, Cluster cluster, RaftView view
                 ("cure", $"check that the cluster has a leader, and that the leader can connect to {string.Join(' ', options.PeerUrls)}"));
             return;
         }
-        int needed = voters / 2 + 1;
+        int needed = ClusterView.QuorumOf(voters);
         bool isNew = cluster.Current.Version is null;
         string what = isNew ? "the new cluster waits for its members" : "the cluster has no leader, so it takes no writes";
         if (voters - missing.Length >= needed)

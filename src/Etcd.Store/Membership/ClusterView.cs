@@ -19,12 +19,19 @@ public sealed record ClusterView(IReadOnlyList<StoredMember> Members, IReadOnlyL
 
     public IEnumerable<StoredMember> Voters => Members.Where(static member => !member.IsLearner);
 
+    public int Quorum => QuorumOf(Members);
+
     /// <summary>The same membership as raft sees it.</summary>
     public ConfState ConfState => new()
     {
         Voters = [.. Voters.Select(static member => member.Id)],
         Learners = [.. Members.Where(static member => member.IsLearner).Select(static member => member.Id)],
     };
+
+    /// <summary>The smallest majority of the voters among these members.</summary>
+    public static int QuorumOf(IEnumerable<StoredMember> members) => QuorumOf(members.Count(static member => !member.IsLearner));
+
+    public static int QuorumOf(int voters) => (voters / 2) + 1;
 
     /// <summary>Allocates nothing: every call asks.</summary>
     public StoredMember? Find(ulong id)

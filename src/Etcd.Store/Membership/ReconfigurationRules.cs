@@ -16,9 +16,9 @@ public static class ReconfigurationRules
         int started = view.Voters.Count(static member => member.IsStarted);
         // Compat: one started voter may get a second: that is how a cluster is rebuilt from one member.
         bool isRebuilding = started == 1 && voters == 1;
-        if (!isLearner && !isRebuilding && started < Quorum(voters + 1))
+        if (!isLearner && !isRebuilding && started < ClusterView.QuorumOf(voters + 1))
             return EtcdError.NotEnoughStartedMembers;
-        return voters == 1 || connectedVoters >= Quorum(voters + 1) ? null : EtcdError.Unhealthy;
+        return voters == 1 || connectedVoters >= ClusterView.QuorumOf(voters + 1) ? null : EtcdError.Unhealthy;
     }
 
     /// <param name="isTargetActive">The target is this member, or this member is connected to it.</param>
@@ -30,11 +30,11 @@ public static class ReconfigurationRules
         int voters = view.Voters.Count();
         int left = view.Voters.Count(member => member.Id != id);
         int started = view.Voters.Count(member => member.Id != id && member.IsStarted);
-        if (started < Quorum(left))
+        if (started < ClusterView.QuorumOf(left))
             return EtcdError.NotEnoughStartedMembers;
         if (!isTargetActive)
             return null; // A member that is down does not count in the quorum that works now.
-        return connectedVoters - 1 >= 1 + (voters - 1) / 2 ? null : EtcdError.Unhealthy;
+        return connectedVoters - 1 >= ClusterView.QuorumOf(voters - 1) ? null : EtcdError.Unhealthy;
     }
 
     /// <summary>Whether a learner's log is close enough to the leader's. Checked on the leader, also without strict checks.</summary>
@@ -46,8 +46,6 @@ public static class ReconfigurationRules
     {
         int voters = view.Voters.Count() + 1;
         int started = view.Voters.Count(static member => member.IsStarted) + 1; // The learner has caught up, so it runs.
-        return started >= Quorum(voters) ? null : EtcdError.NotEnoughStartedMembers;
+        return started >= ClusterView.QuorumOf(voters) ? null : EtcdError.NotEnoughStartedMembers;
     }
-
-    private static int Quorum(int voters) => voters / 2 + 1;
 }

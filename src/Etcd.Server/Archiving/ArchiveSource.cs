@@ -2,6 +2,7 @@ using Etcd.Archive.Format;
 using Etcd.Protocol.Errors;
 using Etcd.Server.Applying;
 using Etcd.Server.Loop;
+using Etcd.Server.Snapshots;
 using Etcd.Store;
 
 namespace Etcd.Server.Archiving;
@@ -44,26 +45,15 @@ internal sealed class ArchiveSource(
 
     /// <summary>Runs <paramref name="capture"/> on the apply thread, with a mark of that moment.</summary>
     /// <returns>Null while the member replays entries that its database has already: index and revision do not belong together.</returns>
-    public async Task<T?> CaptureAsync<T>(Func<Mark, T> capture, CancellationToken cancellationToken)
+    public Task<T?> CaptureAsync<T>(Func<Mark, T> capture, CancellationToken cancellationToken)
         where T : class
     {
-        var captured = new TaskCompletionSource<T?>();
-        apply.Commands.Add(() =>
+        return BetweenEntries.CaptureAsync(apply, CaptureIfSettled, TaskCreationOptions.None, cancellationToken);
+
+        T? CaptureIfSettled()
         {
-            try
-            {
-                DateTimeOffset now = clock.GetUtcNow();
-                bool isSettled = applied.Index > 0 && applied.Index >= rooms.Backend.ConsistentIndex;
-                T? result = isSettled ? capture(new Mark(applied.Index, rooms.Mvcc.AppliedRevision, now, now)) : null;
-                if (!captured.TrySetResult(result))
-                    (result as IDisposable)?.Dispose();
-            }
-            catch (IOException failure)
-            {
-                captured.TrySetException(failure);
-            }
-        });
-        using CancellationTokenRegistration cancellation = cancellationToken.Register(() => captured.TrySetCanceled(cancellationToken));
-        return await captured.Task;
+            DateTimeOffset now = clock.GetUtcNow();
+            return AppliedState.IsSettled(rooms, applied) ? capture(new Mark(applied.Index, rooms.Mvcc.AppliedRevision, now, now)) : null;
+        }
     }
 }

@@ -1,10 +1,8 @@
 using Etcd.Foundation.Logging;
-using Etcd.Protocol.Raft;
 using Etcd.Server.Applying;
 using Etcd.Server.Peers;
+using Etcd.Server.Snapshots;
 using Etcd.Store;
-using Etcd.Store.Backend;
-using Etcd.Store.V2;
 
 namespace Etcd.Server.Repairing;
 
@@ -35,10 +33,10 @@ internal sealed class RepairSource(
         try
         {
             await readBarrier(cancellationToken); // The state then has all that the other member has ever applied.
-            using State state = await CaptureAsync(cancellationToken);
+            using AppliedState state = await CaptureAsync(cancellationToken);
             log.Warn(
                 "sending the database to a member that repairs its own", LogField.Hex("remote-peer-id", memberId),
-                ("snapshot-index", state.Head.Metadata.Index), ("bytes", state.Head.DatabaseBytes));
+                ("snapshot-index", state.Metadata.Index), ("bytes", state.Database.Length));
             await WriteAsync(state, target, cancellationToken);
         }
         finally
@@ -47,10 +45,10 @@ internal sealed class RepairSource(
         }
     }
 
-    private async Task WriteAsync(State state, Stream target, CancellationToken cancellationToken)
+    private async Task WriteAsync(AppliedState state, Stream target, CancellationToken cancellationToken)
     {
         using var transfer = new DatabaseTransfer(target, clock, cancellationToken);
-        await transfer.WriteHeadAsync(state.Head);
+        await transfer.WriteHeadAsync(new TransferHead(state.Metadata, state.Revision, state.Document.Length, state.Database.Length));
         foreach (ReadOnlyMemory<byte> piece in state.Document.Pieces())
             await transfer.WriteAsync(piece);
         byte[] chunk = new byte[DatabaseTransfer.ChunkBytes];
@@ -59,39 +57,19 @@ internal sealed class RepairSource(
         await transfer.WriteEndAsync();
     }
 
-    private async Task<State> CaptureAsync(CancellationToken cancellationToken)
+    private async Task<AppliedState> CaptureAsync(CancellationToken cancellationToken)
     {
-        var captured = new TaskCompletionSource<State>(TaskCreationOptions.RunContinuationsAsynchronously);
-        apply.Commands.Add(() =>
+        try
         {
-            try
-            {
-                State state = Capture();
-                if (!captured.TrySetResult(state))
-                    state.Dispose();
-            }
-            catch (IOException failure)
-            {
-                captured.TrySetException(new PeerCallException(failure.Message, failure));
-            }
-        });
-        using CancellationTokenRegistration cancellation = cancellationToken.Register(() => captured.TrySetCanceled(cancellationToken));
-        return await captured.Task;
+            return await BetweenEntries.CaptureAsync(apply, Capture, TaskCreationOptions.RunContinuationsAsynchronously, cancellationToken);
+        }
+        catch (IOException failure)
+        {
+            throw new PeerCallException(failure.Message, failure);
+        }
     }
 
-    /// <summary>Apply thread: between two entries the database, the members and the v2 store agree.</summary>
-    private State Capture()
-    {
-        if (damage.IsDamaged || applied.Index < rooms.Backend.ConsistentIndex)
-            throw new IOException("this member has no database to give");
-        BackendSnapshot database = rooms.Backend.OpenSnapshot();
-        V2Capture document = rooms.V2.Capture();
-        var metadata = new SnapshotMetadata(rooms.Cluster.Current.ConfState, applied.Index, applied.Term);
-        return new State(new TransferHead(metadata, rooms.Mvcc.AppliedRevision, document.Length, database.Length), document, database);
-    }
-
-    private sealed record State(TransferHead Head, V2Capture Document, BackendSnapshot Database) : IDisposable
-    {
-        public void Dispose() => Database.Dispose();
-    }
+    private AppliedState Capture() => !damage.IsDamaged && AppliedState.IsSettled(rooms, applied)
+        ? AppliedState.Capture(rooms, applied)
+        : throw new IOException("this member has no database to give");
 }

@@ -79,27 +79,26 @@ internal sealed class SnapshotSender(
 
     private bool TrySend(Message wanted)
     {
-        ulong appliedIndex = applied.Index;
-        // While entries that the database has are replayed, the members may be ahead of them.
-        if (appliedIndex < rooms.Backend.ConsistentIndex || appliedIndex == 0)
+        if (!AppliedState.IsSettled(rooms, applied))
             return false;
         if (rooms.Backend.Key is not null && !CanDecrypt(wanted.To))
             return false;
-        BackendSnapshot database;
+        AppliedState state;
         try
         {
-            database = rooms.Backend.OpenSnapshot();
+            state = AppliedState.Capture(rooms, applied);
         }
         catch (IOException exception)
         {
             log.Warn("cannot take a snapshot for another member", LogField.Hex("to", wanted.To), LogField.Error(exception));
             return false;
         }
-        var metadata = new SnapshotMetadata(rooms.Cluster.Current.ConfState, appliedIndex, applied.Term);
-        Message message = wanted with { Snapshot = new Snapshot(metadata, Data: default) };
-        log.Info("sending database snapshot", ("snapshot-index", appliedIndex), LogField.Hex("remote-peer-id", wanted.To), ("bytes", database.Length));
+        Message message = wanted with { Snapshot = new Snapshot(state.Metadata, Data: default) };
+        log.Info(
+            "sending database snapshot", ("snapshot-index", state.Metadata.Index), LogField.Hex("remote-peer-id", wanted.To),
+            ("bytes", state.Database.Length));
         network.SendSnapshot(new OutgoingSnapshot(
-            message, rooms.V2.Capture(), database.Length, (target, token) => CopyAsync(database, target, token), database.Dispose));
+            message, state.Document, state.Database.Length, (target, token) => CopyAsync(state.Database, target, token), state.Dispose));
         return true;
     }
 

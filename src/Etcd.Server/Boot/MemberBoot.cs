@@ -3,10 +3,8 @@ using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Memory;
 using Etcd.Protocol.Raft;
-using Etcd.Protocol.Wire;
 using Etcd.Raft;
 using Etcd.Server.Encrypting;
-using Etcd.Server.Loop;
 using Etcd.Server.Peers;
 using Etcd.Server.Repairing;
 using Etcd.Server.Storage;
@@ -33,18 +31,12 @@ internal sealed class MemberBoot(
     IFileSystem files, MemberOptions options, IPeerCalls calls, IMemberObserver observer, CommitRelay commits, IAuthTokens tokens,
     MemoryAccountant memory, TimeProvider clock, Logger log)
 {
-    /// <summary>As in etcd.</summary>
-    private static readonly TimeSpan s_slowSync = TimeSpan.FromSeconds(1);
-
-    // Syncs and segments are the log's own affair, long after the start.
-    private readonly Logger _walLog = log.For("wal");
     private readonly SnapshotDirectory _snapshots = new(files, options.SnapDirectory, new SnapshotTimes(clock, observer.SnapshotSaved))
     {
         Keys = options.Keys,
     };
     private readonly KeysAtStart _keys = new(files, options, calls, clock, log);
-
-    private readonly DamageReports _damage = new();
+    private readonly StorageOpener _storage = new(files, options, observer, commits, clock, log);
     private readonly DamageMarks _marks = new(files, options);
 
     /// <exception cref="BootException">Settings and disk do not go together, or the disk is damaged.</exception>
@@ -59,7 +51,7 @@ internal sealed class MemberBoot(
         catch (CorruptException exception)
         {
             string cure = $"{exception.File} is damaged: {Replacement.GeneralCure(options)}";
-            throw IsInLog(exception)
+            throw OwnLog.IsHitBy(exception)
                 ? new LostLogException(exception.Message, cure, cause: exception)
                 : new BootException(exception.Message, cure, cause: exception);
         }
@@ -101,7 +93,9 @@ internal sealed class MemberBoot(
     private async Task<BootedMember> RestartOrBeginAgainAsync(CancellationToken cancellationToken)
     {
         CreateFolders();
-        BootedMember restarted = await RestartOrRepairAsync(cancellationToken);
+        var repair = new RepairAtStart(
+            files, options, _snapshots, _storage, new PeerQuestions(calls, clock, log), clock, log.For("server/repair"));
+        BootedMember restarted = await repair.RunAsync(Restart, cancellationToken);
         NewMember? self = null;
         try
         {
@@ -123,66 +117,6 @@ internal sealed class MemberBoot(
         WriteAheadLog.Delete(files, options.LogDirectory);
         files.DeleteFile(options.DatabasePath);
         return StartNew(self);
-    }
-
-    private async Task<BootedMember> RestartOrRepairAsync(CancellationToken cancellationToken)
-    {
-        if (_marks.HasLostEntries && !options.ForceNewCluster)
-        {
-            throw new LostLogException(
-                "the write-ahead log lacks entries that this member has acknowledged",
-                $"{Replacement.GeneralCure(options)}. If you have put its newest files back, delete {_marks.LostEntriesPath}");
-        }
-        _marks.HasLostEntries = false;
-        bool wasMarked = _marks.NeedsRepair;
-        var repair = new RepairAtStart(
-            files, options, _snapshots, new PeerQuestions(calls, clock, log), ReadOwnLog,
-            start => WriteAheadLog.Open(files, options.LogDirectory, start, WalOptions(version: null)).Log, OpenBackend, clock,
-            log.For("server/repair"));
-        while (true)
-        {
-            try
-            {
-                _damage.Clear();
-                BootedMember restarted = Restart(repair.IsPostponed);
-                new LocalRepair(restarted.Rooms.Backend, options, log.For("server/repair")).ReportCorrected(repair.Corrected);
-                return restarted with { HasCorrectedBits = repair.Corrected.Count > 0, OwesRepair = repair.MayWorkLater && !wasMarked };
-            }
-            catch (Exception damage) when (damage is RepairWantedException or MissingDatabaseException or WireFormatException or InvariantException
-                || (damage is CorruptException corrupt && !IsInLog(corrupt)))
-            {
-                if (await repair.TryAsync(damage, cancellationToken))
-                    continue;
-                // Compat: etcd panics without its database.
-                throw damage is MissingDatabaseException missing
-                    ? new BootException(missing.Message, $"{missing.Reason}; put the file back, or: {repair.Cure}", exitCode: 2)
-                    : new BootException(
-                        damage.Message, $"{(damage as CorruptException)?.File ?? options.DatabasePath} is damaged: {repair.Cure}",
-                        cause: damage);
-            }
-        }
-    }
-
-    private static bool IsInLog(CorruptException damage) => Path.GetExtension(damage.File) == ".wal";
-
-    private static bool LacksNewest(Snapshot? snapshot, IReadOnlyList<WalSnapshot> valid) =>
-        valid is [.., { ConfState: not null } newest] && newest.Index > (snapshot?.Metadata.Index ?? 0);
-
-    private OwnLog ReadOwnLog()
-    {
-        IReadOnlyList<WalSnapshot> valid = WalReader.ValidSnapshots(files, options.LogDirectory);
-        Snapshot? snapshot = null;
-        try
-        {
-            snapshot = _snapshots.LoadNewest(valid).Snapshot;
-        }
-        catch (CorruptException)
-        {
-            // The repair brings a newer one.
-        }
-        SnapshotMetadata start = StartOf(LacksNewest(snapshot, valid) ? null : snapshot, valid);
-        WalContents contents = WalReader.Read(files, options.LogDirectory, new WalSnapshot(start.Index, start.Term), options.Keys);
-        return new OwnLog(start, snapshot?.Data ?? default, contents);
     }
 
     private async Task UseCurrentKeyAsync(BootedMember restarted, CancellationToken cancellationToken)
@@ -225,12 +159,11 @@ internal sealed class MemberBoot(
     {
         DataDirectory.CheckForNewMember(files, options);
         CreateFolders();
-        BatchingBackend backend = OpenBackend();
+        BatchingBackend backend = _storage.OpenBackend();
         try
         {
             StoreRooms rooms = OpenRooms(backend, v2Json: null, MembershipSource.Database);
-            byte[] metadata = new MemberMetadata(self.MemberId, self.ClusterId).Encode();
-            WriteAheadLog wal = WriteAheadLog.Create(files, options.LogDirectory, metadata, WalOptions(version: null));
+            WriteAheadLog wal = _storage.CreateLog(new MemberMetadata(self.MemberId, self.ClusterId));
             return new BootedMember
             {
                 MemberId = self.MemberId,
@@ -239,7 +172,7 @@ internal sealed class MemberBoot(
                 Snapshots = _snapshots,
                 Storage = new MemoryStorage(),
                 Rooms = rooms,
-                Damage = _damage,
+                Damage = _storage.Damage,
                 Start = new SnapshotMetadata(ConfState.Empty, 0, 0),
                 HadNoLeader = true,
                 Bootstrap = self.Peers,
@@ -259,9 +192,9 @@ internal sealed class MemberBoot(
         IReadOnlyList<WalSnapshot> valid = WalReader.ValidSnapshots(files, options.LogDirectory);
         using var document = new MappedContent();
         Snapshot? snapshot = LoadSnapshot(valid, document);
-        SnapshotMetadata start = StartOf(snapshot, valid);
+        SnapshotMetadata start = LogStart.Of(snapshot, valid);
         // Without the file, this member would lose the v2 keys that the others have, or need entries that it never had.
-        if (!ignoresMarks && LacksNewest(snapshot, valid))
+        if (!ignoresMarks && LogStart.LacksNewest(snapshot, valid))
             throw new RepairWantedException($"the .snap file of index {valid[^1].Index} is lost or damaged");
         if (!ignoresMarks && _marks.NeedsRepair)
             throw new RepairWantedException("damage was found before this start");
@@ -283,7 +216,7 @@ internal sealed class MemberBoot(
                 start = start with { ConfState = rooms.Cluster.Current.ConfState };
             }
             RestartChecks.CheckVersion(rooms.Cluster.Current.Version);
-            WalRecovery recovery = WriteAheadLog.Open(files, options.LogDirectory, new WalSnapshot(start.Index, start.Term), WalOptions(rooms.Cluster.Current.Version));
+            WalRecovery recovery = _storage.OpenLog(start, rooms.Cluster.Current.Version);
             LogRecovery(recovery);
             LogBelonging.CheckSameHistory(recovery, start, rooms, options);
             RestartChecks.CheckOwner(recovery, rooms.Cluster.Current, options);
@@ -300,7 +233,7 @@ internal sealed class MemberBoot(
                 Snapshots = _snapshots,
                 Storage = storage,
                 Rooms = rooms,
-                Damage = _damage,
+                Damage = _storage.Damage,
                 Start = start,
                 HadNoLeader = FirstStart.HadNoLeader(storage, recovery.Metadata.NodeId),
             };
@@ -331,62 +264,10 @@ internal sealed class MemberBoot(
         return load.Snapshot;
     }
 
-    /// <summary>Without a .snap file (etcd 3.7 does not need one) the newest snapshot record of the log says where to start.</summary>
-    private static SnapshotMetadata StartOf(Snapshot? snapshot, IReadOnlyList<WalSnapshot> valid)
-    {
-        if (snapshot is not null)
-            return snapshot.Metadata;
-        WalSnapshot newest = valid.Count > 0 ? valid[^1] : default;
-        return newest.ConfState is null
-            ? new SnapshotMetadata(ConfState.Empty, 0, 0)
-            : new SnapshotMetadata(newest.ConfState, newest.Index, newest.Term);
-    }
-
-    private WalOptions WalOptions(ClusterVersion? version) => new()
-    {
-        Dialect = ClusterVersion.DialectOf(version),
-        NoFsync = options.UnsafeNoFsync,
-        SegmentBytes = options.WalSegmentBytes,
-        PreparesSegmentsInBackground = options.Executor.HasThreads,
-        Keys = options.Keys,
-        Time = clock,
-        Synced = NoteSync,
-        MakeRoom = commits.OutOfSpace,
-        Written = observer.WalWritten,
-        SegmentCreated = path => _walLog.Info("created a new WAL segment", ("path", path)),
-    };
-
-    private void NoteSync(TimeSpan elapsed)
-    {
-        observer.WalSynced(elapsed);
-        if (_walLog.IsEnabled(LogLevel.Debug))
-            _walLog.Debug("fdatasync of the write-ahead log", ("took", elapsed));
-        if (elapsed > s_slowSync)
-            _walLog.Warn("slow fdatasync", ("took", elapsed), ("expected-duration", s_slowSync));
-    }
-
-    private BatchingBackend OpenBackend()
-    {
-        long started = clock.GetTimestamp();
-        BackendOptions batching = options.Backend with
-        {
-            Observer = commits,
-            Keys = options.Keys,
-            ChecksumPath = options.KeepsChecksums ? options.ChecksumPath : null,
-            Damaged = _damage.Add,
-            MaxPendingBytes = () => LogLimits.PendingBytes(options),
-        };
-        BatchingBackend backend = BatchingBackend.Open(files, options.DatabasePath, batching, clock);
-        log.Info("opened backend db", ("path", options.DatabasePath), ("took", clock.GetElapsedTime(started)));
-        if (options.KeepsChecksums && backend.ConsistentIndex > 0 && !new DatabaseDamage(backend).WereChecksumsFound)
-            log.Info("the database was last written without checksums, as by Go's etcd or a restore; it is taken as it is");
-        return backend;
-    }
-
     /// <summary>A snapshot that the leader sent may have been received but not yet put in place.</summary>
     private BatchingBackend OpenBackendAt(SnapshotMetadata start)
     {
-        BatchingBackend backend = OpenBackend();
+        BatchingBackend backend = _storage.OpenBackend();
         if (start.Index <= backend.ConsistentIndex)
             return backend;
         backend.Abandon();
@@ -396,7 +277,7 @@ internal sealed class MemberBoot(
             throw MissingDatabase($"{options.DatabasePath} is older than the snapshot at index {start.Index} and {received} is missing", start);
         files.Rename(received, options.DatabasePath);
         files.SyncDirectory(options.SnapDirectory);
-        return OpenBackend();
+        return _storage.OpenBackend();
     }
 
     private static MissingDatabaseException MissingDatabase(string reason, SnapshotMetadata start) =>
@@ -470,11 +351,5 @@ internal sealed class MemberBoot(
         storage.SetHardState(recovery.HardState);
         storage.Append([.. recovery.Entries]);
         return storage;
-    }
-
-    private sealed class MissingDatabaseException(string reason)
-        : Exception("failed to recover v3 backend from snapshot: failed to find database snapshot file (snap: snapshot file doesn't exist)")
-    {
-        public string Reason => reason;
     }
 }

@@ -1,8 +1,11 @@
+using Etcd.Foundation;
+using Etcd.Foundation.Files;
 using Etcd.Protocol.Raft;
 using Etcd.Server.Boot;
 using Etcd.Store.Membership;
 using Etcd.Store.V2;
 using Etcd.Wal;
+using Etcd.Wal.Snapshots;
 
 namespace Etcd.Server.Repairing;
 
@@ -16,6 +19,26 @@ internal sealed record OwnLog(SnapshotMetadata Start, ReadOnlyMemory<byte> Docum
     public ulong ClusterId => MemberMetadata.Read(Contents.Metadata.Span).ClusterId;
 
     public bool IsAlone => ForcedCluster.Members(Start.ConfState, Contents.Entries).SetEquals([MemberId]);
+
+    /// <summary>The damage is in the log, which no other member can repair.</summary>
+    public static bool IsHitBy(CorruptException damage) => Path.GetExtension(damage.File) == ".wal";
+
+    public static OwnLog Read(IFileSystem files, MemberOptions options, SnapshotDirectory snapshots)
+    {
+        IReadOnlyList<WalSnapshot> valid = WalReader.ValidSnapshots(files, options.LogDirectory);
+        Snapshot? snapshot = null;
+        try
+        {
+            snapshot = snapshots.LoadNewest(valid).Snapshot;
+        }
+        catch (CorruptException)
+        {
+            // The repair brings a newer one.
+        }
+        SnapshotMetadata start = LogStart.Of(LogStart.LacksNewest(snapshot, valid) ? null : snapshot, valid);
+        WalContents contents = WalReader.Read(files, options.LogDirectory, new WalSnapshot(start.Index, start.Term), options.Keys);
+        return new OwnLog(start, snapshot?.Data ?? default, contents);
+    }
 
     /// <summary>Where other members are or were, newest first.</summary>
     public IReadOnlyList<string> PeerUrls(MemberOptions options)

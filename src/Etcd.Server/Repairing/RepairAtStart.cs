@@ -3,6 +3,7 @@ using Etcd.Foundation;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Protocol.Raft;
+using Etcd.Protocol.Wire;
 using Etcd.Server.Boot;
 using Etcd.Server.Peers;
 using Etcd.Store.Backend;
@@ -19,8 +20,8 @@ namespace Etcd.Server.Repairing;
 /// Each is tried once for a start. The fetched state is stored as a leader's snapshot is, so the member keeps its id, its vote and its
 /// later entries, and a crash at any point is finished by the next start.</remarks>
 internal sealed class RepairAtStart(
-    IFileSystem files, MemberOptions options, SnapshotDirectory snapshots, PeerQuestions questions, Func<OwnLog> readLog,
-    Func<WalSnapshot, WriteAheadLog> openLog, Func<BatchingBackend> openBackend, TimeProvider clock, Logger log)
+    IFileSystem files, MemberOptions options, SnapshotDirectory snapshots, StorageOpener storage, PeerQuestions questions,
+    TimeProvider clock, Logger log)
 {
     /// <summary>The others may need a moment to elect a leader and to miss this member.</summary>
     private const int PatientElections = 3;
@@ -32,22 +33,61 @@ internal sealed class RepairAtStart(
     private bool _hasFetched, _hasCorrected, _hasQuarantined;
 
     /// <summary>No other member can help at present, so the start is to try the files as they are.</summary>
-    public bool IsPostponed { get; private set; }
+    private bool _isPostponed;
 
     /// <summary>The repair was postponed for a reason that may pass.</summary>
-    public bool MayWorkLater { get; private set; }
+    private bool _mayWorkLater;
 
     /// <summary>Offsets of the bits that were corrected. Their keys can be named only when the database is open.</summary>
-    public IReadOnlyList<long> Corrected { get; private set; } = [];
+    private IReadOnlyList<long> _corrected = [];
 
     /// <summary>Why there was no repair, and what the operator can do. After <see cref="TryAsync"/> has failed.</summary>
-    public string Cure { get; private set; } = "";
+    private string _fix = "";
+
+    /// <summary>Restarts the member, and repairs what keeps it from that.</summary>
+    /// <param name="restart">Is told whether the repair is postponed.</param>
+    /// <exception cref="BootException">The damage cannot be repaired.</exception>
+    public async Task<BootedMember> RunAsync(Func<bool, BootedMember> restart, CancellationToken cancellationToken)
+    {
+        if (_marks.HasLostEntries && !options.ForceNewCluster)
+        {
+            throw new LostLogException(
+                "the write-ahead log lacks entries that this member has acknowledged",
+                $"{Replacement.GeneralCure(options)}. If you have put its newest files back, delete {_marks.LostEntriesPath}");
+        }
+        _marks.HasLostEntries = false;
+        bool wasMarked = _marks.NeedsRepair;
+        while (true)
+        {
+            try
+            {
+                storage.Damage.Clear();
+                BootedMember restarted = restart(_isPostponed);
+                new LocalRepair(restarted.Rooms.Backend, options, log).ReportCorrected(_corrected);
+                return restarted with { HasCorrectedBits = _corrected.Count > 0, OwesRepair = _mayWorkLater && !wasMarked };
+            }
+            catch (Exception damage) when (IsRepairable(damage))
+            {
+                if (await TryAsync(damage, cancellationToken))
+                    continue;
+                // Compat: etcd panics without its database.
+                throw damage is MissingDatabaseException missing
+                    ? new BootException(missing.Message, $"{missing.Reason}; put the file back, or: {_fix}", exitCode: 2)
+                    : new BootException(
+                        damage.Message, $"{(damage as CorruptException)?.File ?? options.DatabasePath} is damaged: {_fix}", cause: damage);
+            }
+        }
+    }
+
+    private static bool IsRepairable(Exception damage) =>
+        damage is RepairWantedException or MissingDatabaseException or WireFormatException or InvariantException
+        || (damage is CorruptException corrupt && !OwnLog.IsHitBy(corrupt));
 
     /// <returns>True if the start is worth another attempt.</returns>
     /// <exception cref="IOException">The log cannot be read either.</exception>
-    public async Task<bool> TryAsync(Exception damage, CancellationToken cancellationToken)
+    private async Task<bool> TryAsync(Exception damage, CancellationToken cancellationToken)
     {
-        OwnLog own = readLog();
+        OwnLog own = OwnLog.Read(files, options, snapshots);
         bool isAlone = own.IsAlone || options.ForceNewCluster;
         TimeSpan pause = options.ElectionTimeout / 4;
         for (long began = clock.GetTimestamp(); ; pause = pause < s_longestPause ? pause * 1.5 : pause)
@@ -59,20 +99,20 @@ internal sealed class RepairAtStart(
                 : await TryFetchAsync(own, damage, cancellationToken);
             if (plan.Source is not null)
                 return true;
-            bool hasWaited = plan.IsFinal || IsPostponed
+            bool hasWaited = plan.IsFinal || _isPostponed
                 || clock.GetElapsedTime(began) >= PatientElections * options.ElectionTimeout;
             if (hasWaited && damage is RepairWantedException)
             {
-                (IsPostponed, MayWorkLater, _marks.NeedsRepair) = (true, !plan.IsFinal, false);
+                (_isPostponed, _mayWorkLater, _marks.NeedsRepair) = (true, !plan.IsFinal, false);
                 return true;
             }
             if (hasWaited && TryAlone(isAlone))
                 return true;
-            Cure = Describe(own, isAlone, plan.Obstacle);
+            _fix = Describe(own, isAlone, plan.Obstacle);
             if (plan.IsFinal)
                 return false;
             if (hasWaited)
-                log.Error("the database is damaged; waiting until it can be repaired", LogField.Error(damage), ("cure", Cure));
+                log.Error("the database is damaged; waiting until it can be repaired", LogField.Error(damage), ("cure", _fix));
             await Task.Delay(pause, clock, cancellationToken);
         }
     }
@@ -92,11 +132,11 @@ internal sealed class RepairAtStart(
         try
         {
             if (options.RepairsItself && !Exchange(ref _hasCorrected)
-                && (Corrected = DatabaseDamage.CorrectFlippedBits(files, options.DatabasePath, options.ChecksumPath)).Count > 0)
+                && (_corrected = DatabaseDamage.CorrectFlippedBits(files, options.DatabasePath, options.ChecksumPath)).Count > 0)
                 return true;
             if (!isAlone || Exchange(ref _hasQuarantined))
                 return false;
-            using BatchingBackend backend = openBackend();
+            using BatchingBackend backend = storage.OpenBackend();
             bool isConfined = new LocalRepair(backend, options, log).TryQuarantine(static _ => true);
             backend.Abandon();
             return isConfined;
@@ -155,7 +195,7 @@ internal sealed class RepairAtStart(
         SnapshotMetadata position = snapshot.Metadata;
         HardState before = own.Contents.HardState;
         snapshots.Save(snapshot);
-        using (WriteAheadLog wal = openLog(new WalSnapshot(own.Start.Index, own.Start.Term)))
+        using (WriteAheadLog wal = storage.OpenLog(own.Start, version: null).Log)
         {
             wal.SaveSnapshot(new WalSnapshot(position.Index, position.Term, position.ConfState));
             // In a later term than its own, this member has not voted.
@@ -172,6 +212,6 @@ internal sealed class RepairAtStart(
         files.Rename(snapshots.DatabasePath(position.Index), options.DatabasePath);
         files.SyncDirectory(options.SnapDirectory);
         _marks.NeedsRepair = false;
-        (_hasFetched, MayWorkLater) = (true, false);
+        (_hasFetched, _mayWorkLater) = (true, false);
     }
 }

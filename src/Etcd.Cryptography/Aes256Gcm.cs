@@ -11,16 +11,13 @@ public sealed unsafe partial class Aes256Gcm : IDisposable
 {
     public const int KeyBytes = 32, NonceBytes = 12, TagBytes = 16;
 
-    private const string Crypto = "libcrypto.so.3";
     private const int GetTag = 0x10, SetTag = 0x11; // EVP_CTRL_AEAD_…
-
-    private static readonly bool s_hasOpenSsl3 = OperatingSystem.IsLinux() && NativeLibrary.TryLoad(Crypto, out _);
 
     private readonly ContextHandle? _context;
     private readonly AesGcm? _framework;
 
     public Aes256Gcm(ReadOnlySpan<byte> key)
-        : this(key, s_hasOpenSsl3)
+        : this(key, OpenSslLibrary.HasCrypto3)
     {
     }
 
@@ -120,28 +117,28 @@ public sealed unsafe partial class Aes256Gcm : IDisposable
         }
     }
 
-    [LibraryImport(Crypto)]
+    [LibraryImport(OpenSslLibrary.Crypto3)]
     private static partial ContextHandle EVP_CIPHER_CTX_new();
 
-    [LibraryImport(Crypto)]
+    [LibraryImport(OpenSslLibrary.Crypto3)]
     private static partial void EVP_CIPHER_CTX_free(nint context);
 
-    [LibraryImport(Crypto)]
+    [LibraryImport(OpenSslLibrary.Crypto3)]
     private static partial nint EVP_aes_256_gcm();
 
-    [LibraryImport(Crypto)]
+    [LibraryImport(OpenSslLibrary.Crypto3)]
     private static partial int EVP_CipherInit_ex(nint context, nint cipher, nint engine, byte* key, byte* nonce, int encrypts);
 
-    [LibraryImport(Crypto)]
+    [LibraryImport(OpenSslLibrary.Crypto3)]
     private static partial int EVP_CipherUpdate(nint context, byte* output, out int outputBytes, byte* input, int inputBytes);
 
-    [LibraryImport(Crypto)]
+    [LibraryImport(OpenSslLibrary.Crypto3)]
     private static partial int EVP_CipherFinal_ex(nint context, byte* output, out int outputBytes);
 
-    [LibraryImport(Crypto)]
+    [LibraryImport(OpenSslLibrary.Crypto3)]
     private static partial int EVP_CIPHER_CTX_ctrl(nint context, int command, int bytes, byte* data);
 
-    [LibraryImport(Crypto)]
+    [LibraryImport(OpenSslLibrary.Crypto3)]
     private static partial void ERR_clear_error();
 
     private sealed class ContextHandle() : SafeHandleZeroOrMinusOneIsInvalid(ownsHandle: true)

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 
 namespace Etcd.Cryptography;
@@ -10,6 +11,18 @@ public static class OpenSslLibrary
 
     public const string Cure = "install it with apt-get install openssl, dnf install openssl-libs or apk add openssl; it is needed for TLS and certificates";
 
+    internal const string Crypto3 = "libcrypto.so.3";
+
+    private static readonly Lazy<nint> s_crypto3 =
+        new(static () => OperatingSystem.IsLinux() && NativeLibrary.TryLoad(Crypto3, out nint library) ? library : 0);
+
     /// <summary>This cipher is supported wherever the library is.</summary>
     public static bool IsPresent => !OperatingSystem.IsLinux() || AesCcm.IsSupported;
+
+    /// <summary>Whether the functions of <see cref="Crypto3"/> can be called directly.</summary>
+    internal static bool HasCrypto3 => s_crypto3.Value != 0;
+
+    /// <returns>The address of a function of <see cref="Crypto3"/>; 0 if either is missing.</returns>
+    internal static nint FindFunction(string name) =>
+        HasCrypto3 && NativeLibrary.TryGetExport(s_crypto3.Value, name, out nint address) ? address : 0;
 }

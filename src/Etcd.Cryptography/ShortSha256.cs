@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 
 namespace Etcd.Cryptography;
@@ -11,9 +10,9 @@ public static unsafe class ShortSha256
     /// <summary>SHA256_CTX has 112 bytes.</summary>
     private const int ContextWords = 32;
 
-    private static readonly nint s_library =
-        OperatingSystem.IsLinux() && NativeLibrary.TryLoad("libcrypto.so.3", out nint found) ? found : 0;
-    private static readonly nint s_init = Find("SHA256_Init"), s_update = Find("SHA256_Update"), s_final = Find("SHA256_Final");
+    private static readonly nint s_init = OpenSslLibrary.FindFunction("SHA256_Init");
+    private static readonly nint s_update = OpenSslLibrary.FindFunction("SHA256_Update");
+    private static readonly nint s_final = OpenSslLibrary.FindFunction("SHA256_Final");
 
     public static void Hash(ReadOnlySpan<byte> message, Span<byte> hash)
     {
@@ -32,6 +31,4 @@ public static unsafe class ShortSha256
             ((delegate* unmanaged<byte*, long*, int>)s_final)(output, context);
         }
     }
-
-    private static nint Find(string name) => s_library != 0 && NativeLibrary.TryGetExport(s_library, name, out nint address) ? address : 0;
 }

@@ -12,8 +12,6 @@ internal sealed class DatabaseRewrite(BatchingBackend backend, Defragmenter defr
     private Task? _copy;
     private EncryptionProblem? _problem;
 
-    public string Path => options.DatabasePath;
-
     /// <summary>The next <see cref="Advance"/> tries again what has failed.</summary>
     public void Reset() => _problem = null;
 

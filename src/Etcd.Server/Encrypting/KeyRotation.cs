@@ -10,7 +10,7 @@ namespace Etcd.Server.Encrypting;
 
 /// <summary>Keeps one rule: every file of the member has its current data key (ADR 0047). That switches encryption on, rotates a key, and
 /// takes over a database from the leader. A loop of its own, which may wait for Vault.</summary>
-/// <remarks>The database is copied with the new key. The log and the .snap files are not: a snapshot makes the old ones needless.</remarks>
+/// <remarks>It decides when <see cref="KeyCheck"/> and <see cref="FileRewrite"/> run, and publishes what they find.</remarks>
 internal sealed class KeyRotation : IDisposable
 {
     public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(100);
@@ -21,9 +21,9 @@ internal sealed class KeyRotation : IDisposable
     private readonly Keyring _keys;
     private readonly WriteAheadLog _wal;
     private readonly BatchingBackend _backend;
-    private readonly OutdatedFiles _files;
-    private readonly DatabaseRewrite _database;
-    private readonly FreshSnapshot _snapshot;
+    private readonly string _databasePath;
+    private readonly KeyCheck _check;
+    private readonly FileRewrite _files;
     private readonly IOwnerLoop _loop;
     private readonly bool _hasThreads;
     private readonly TimeProvider _clock;
@@ -33,22 +33,20 @@ internal sealed class KeyRotation : IDisposable
     private volatile EncryptionStatus _status;
 
     // Of the loop alone.
-    private List<OutdatedFile> _outdated;
-    private EncryptionProblem? _keyProblem, _rewriteProblem;
+    private EncryptionProblem? _keyProblem;
     private long _checkedAt, _lookedAt, _changedAt;
 
     public KeyRotation(
         WriteAheadLog wal, BatchingBackend backend, DatabaseRewrite database, FreshSnapshot snapshot, IFileSystem files,
         MemberOptions options, MemberEnd end, TimeProvider clock, Logger log, CancellationToken stopping)
     {
-        (_keys, _wal, _backend, _database, _snapshot) = (options.Keys, wal, backend, database, snapshot);
+        (_keys, _wal, _backend, _databasePath) = (options.Keys, wal, backend, options.DatabasePath);
         (_hasThreads, _clock, _log, _stopping) = (options.Executor.HasThreads, clock, log, stopping);
-        _files = new OutdatedFiles(files, options, backend);
+        _check = new KeyCheck(options, backend);
+        _files = new FileRewrite(new OutdatedFiles(files, options, backend), database, snapshot, options);
         _loop = options.Executor.NewLoop("etcd-encryption", end.Fail);
         _requests = new(_loop.Wake);
         _checkedAt = _lookedAt = _changedAt = clock.GetTimestamp();
-        // Until the loop has looked.
-        _outdated = [new OutdatedFile(options.LogDirectory, FileKind.Segment, IsPlain: true)];
         _status = Describe();
     }
 
@@ -60,7 +58,7 @@ internal sealed class KeyRotation : IDisposable
             // A database from the leader counts from the moment at which it is installed.
             EncryptionStatus status = _status;
             DataKey? key = _backend.Key;
-            string[] database = status.IsDone && key?.Id != status.Key.Id ? [_database.Path] : [];
+            string[] database = status.IsDone && key?.Id != status.Key.Id ? [_databasePath] : [];
             return database is [] ? status : key is null ? status with { PlainFiles = database } : status with { OldKeyFiles = database };
         }
     }
@@ -120,8 +118,7 @@ internal sealed class KeyRotation : IDisposable
             _keys.Use(key);
             _log.Info("rotating the data key", ("data-key", key.Id), ("former-data-key", _status.Key.Id));
             _keyProblem = null;
-            _snapshot.Reset();
-            _database.Reset();
+            _files.BeginAgain();
             Rewrite();
             request.TrySetResult(_status);
         }
@@ -133,62 +130,27 @@ internal sealed class KeyRotation : IDisposable
 
     private void Check()
     {
-        EncryptionProblem? problem = null;
-        try
-        {
-            _keys.Check(_keys.Current!, "this member's data", _stopping);
-            if (_backend.Key is { } former && former != _keys.Current)
-                _keys.Check(former, _database.Path, _stopping);
-            if (!_keys.IsUpToDate(_keys.Current!))
-                problem = new("the operator's key has changed, and the data still needs the former one", "run `etcdctl encryption rotate`");
-        }
-        catch (KeyException failure)
-        {
-            problem = new($"this member serves, and could not start again: {failure.Message}", failure.Fix);
-        }
+        EncryptionProblem? problem = _check.FindProblem(_stopping);
         Report(_keyProblem, problem);
         _keyProblem = problem;
         _checkedAt = _clock.GetTimestamp();
-        _database.Reset();
+        _files.Retry();
     }
 
     private void Rewrite()
     {
         DataKey key = _keys.Current!;
-        (bool wasDone, List<OutdatedFile> before) = (_status.IsDone, _outdated);
-        try
-        {
-            _outdated = _files.Find(key);
-            if (_outdated.Exists(static file => file.Kind is not (FileKind.Database or FileKind.BeforeRestore))
-                && _snapshot.Advance(_stopping) is { } startIndex)
-            {
-                _files.Delete(_outdated, startIndex);
-                _outdated = _files.Find(key);
-            }
-            _rewriteProblem = _outdated is [{ Kind: FileKind.Database }, ..] ? _database.Advance() : BeforeRestoreProblem();
-        }
-        catch (FileNotFoundException gone)
-        {
-            // The purge was faster. Nothing is known to be done until the next look.
-            _outdated = [.. _outdated.DefaultIfEmpty(new(gone.FileName ?? _database.Path, FileKind.Expendable, IsPlain: false))];
-        }
-        catch (Exception failure) when (failure is UnauthorizedAccessException or IOException and not WalFailedException)
-        {
-            _rewriteProblem = new($"cannot replace an old file: {failure.Message}", "check the data directory's disk and permissions");
-        }
+        (bool wasDone, List<OutdatedFile> before) = (_status.IsDone, _files.Outdated);
+        _files.Advance(key, _stopping);
         if (_keyProblem is null)
-            Report(_status.Problem, _rewriteProblem);
+            Report(_status.Problem, _files.Problem);
         _status = Describe();
         Volatile.Write(ref _lookedAt, _clock.GetTimestamp());
-        if (!_outdated.SequenceEqual(before))
+        if (!_files.Outdated.SequenceEqual(before))
             Volatile.Write(ref _changedAt, _lookedAt);
         if (_status.IsDone && !wasDone)
             _log.Info("every file has the current data key", ("data-key", key.Id));
     }
-
-    private EncryptionProblem? BeforeRestoreProblem() => _outdated is [{ Kind: FileKind.BeforeRestore, Path: var path }, ..]
-        ? new($"{path} was kept by a restore or a repair, and may hold plain data", $"when you no longer need it: rm -r {path}")
-        : null;
 
     private void Report(EncryptionProblem? before, EncryptionProblem? problem)
     {
@@ -198,7 +160,7 @@ internal sealed class KeyRotation : IDisposable
 
     private EncryptionStatus Describe() => new(
         _keys.Current!.Envelope, _keys.Location!,
-        [.. _outdated.Where(static file => file.IsPlain).Select(static file => file.Path)],
-        [.. _outdated.Where(static file => !file.IsPlain).Select(static file => file.Path)],
-        ArchiveHasPlainData: false, _keyProblem ?? _rewriteProblem);
+        [.. _files.Outdated.Where(static file => file.IsPlain).Select(static file => file.Path)],
+        [.. _files.Outdated.Where(static file => !file.IsPlain).Select(static file => file.Path)],
+        ArchiveHasPlainData: false, _keyProblem ?? _files.Problem);
 }

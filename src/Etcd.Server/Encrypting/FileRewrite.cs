@@ -1,0 +1,53 @@
+using Etcd.Encryption;
+using Etcd.Wal;
+
+namespace Etcd.Server.Encrypting;
+
+/// <summary>Replaces the files that do not have the current data key, step by step. One thread at a time.</summary>
+/// <remarks>The database is copied with the new key. The log and the .snap files are not: a snapshot makes the old ones needless.</remarks>
+internal sealed class FileRewrite(OutdatedFiles files, DatabaseRewrite database, FreshSnapshot snapshot, MemberOptions options)
+{
+    /// <summary>As of the last step. Before the first, the log counts as plain.</summary>
+    public List<OutdatedFile> Outdated { get; private set; } = [new OutdatedFile(options.LogDirectory, FileKind.Segment, IsPlain: true)];
+
+    /// <summary>What keeps them from being replaced.</summary>
+    public EncryptionProblem? Problem { get; private set; }
+
+    /// <summary>For a new key.</summary>
+    public void BeginAgain()
+    {
+        snapshot.Reset();
+        Retry();
+    }
+
+    /// <summary>The next step tries again what has failed.</summary>
+    public void Retry() => database.Reset();
+
+    public void Advance(DataKey key, CancellationToken stopping)
+    {
+        try
+        {
+            Outdated = files.Find(key);
+            if (Outdated.Exists(static file => file.Kind is not (FileKind.Database or FileKind.BeforeRestore))
+                && snapshot.Advance(stopping) is { } startIndex)
+            {
+                files.Delete(Outdated, startIndex);
+                Outdated = files.Find(key);
+            }
+            Problem = Outdated is [{ Kind: FileKind.Database }, ..] ? database.Advance() : BeforeRestoreProblem();
+        }
+        catch (FileNotFoundException gone)
+        {
+            // The purge was faster. Nothing is known to be done until the next look.
+            Outdated = [.. Outdated.DefaultIfEmpty(new(gone.FileName ?? options.DatabasePath, FileKind.Expendable, IsPlain: false))];
+        }
+        catch (Exception failure) when (failure is UnauthorizedAccessException or IOException and not WalFailedException)
+        {
+            Problem = new($"cannot replace an old file: {failure.Message}", "check the data directory's disk and permissions");
+        }
+    }
+
+    private EncryptionProblem? BeforeRestoreProblem() => Outdated is [{ Kind: FileKind.BeforeRestore, Path: var path }, ..]
+        ? new($"{path} was kept by a restore or a repair, and may hold plain data", $"when you no longer need it: rm -r {path}")
+        : null;
+}

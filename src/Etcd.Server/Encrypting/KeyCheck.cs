@@ -1,0 +1,27 @@
+using Etcd.Encryption;
+using Etcd.Store.Backend;
+
+namespace Etcd.Server.Encrypting;
+
+/// <summary>Finds out whether the operator's key still opens a running member's data, before a restart depends on it.</summary>
+internal sealed class KeyCheck(MemberOptions options, BatchingBackend backend)
+{
+    /// <summary>May wait for Vault.</summary>
+    public EncryptionProblem? FindProblem(CancellationToken stopping)
+    {
+        Keyring keys = options.Keys;
+        try
+        {
+            keys.Check(keys.Current!, "this member's data", stopping);
+            if (backend.Key is { } former && former != keys.Current)
+                keys.Check(former, options.DatabasePath, stopping);
+            return keys.IsUpToDate(keys.Current!)
+                ? null
+                : new("the operator's key has changed, and the data still needs the former one", "run `etcdctl encryption rotate`");
+        }
+        catch (KeyException failure)
+        {
+            return new($"this member serves, and could not start again: {failure.Message}", failure.Fix);
+        }
+    }
+}

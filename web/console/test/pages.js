@@ -1,62 +1,7 @@
 // Goes through the pages with a real browser and prints how each part went, a line of JSON for each. tests/Etcd.Console.Tests starts it.
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
-import { createRequire } from 'node:module';
-import { chromium } from 'playwright-core';
-
-const setup = JSON.parse(process.argv[2]);
-const axe = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
-const [first, second, third] = setup.members;
-const limit = Number(process.env.LIMIT ?? 60_000);
-
-const browser = await chromium.launch({ executablePath: setup.chromium });
-
-async function part(name, options, work) {
-  const context = await browser.newContext({ viewport: { width: 1280, height: 860 }, bypassCSP: false, reducedMotion: 'reduce', ...options });
-  context.setDefaultTimeout(limit);
-  const page = await context.newPage();
-  const complaints = [];
-  page.on('pageerror', (error) => complaints.push(error.message));
-  page.on('dialog', (dialog) => complaints.push(`a script ran: ${dialog.message()}`) && dialog.dismiss());
-  page.on('console', (message) => /Content Security Policy/.test(message.text()) && complaints.push(message.text()));
-  let problem = null;
-  try {
-    await work(page);
-    if (complaints.length) problem = complaints.join('\n');
-  } catch (error) {
-    problem = `${error.message}\n${complaints.join('\n')}\nThe page says:\n${await page.innerText('body').catch(() => '')}`;
-  }
-  console.log(JSON.stringify({ part: name, problem }));
-  await context.close();
-}
-
-const open = (page, path, server = first.Url) => page.goto(`${server}/console/${path}`);
-
-/** The rules for screen readers, colours and keyboards. */
-async function checkAccess(page) {
-  // Run by the browser's own tools, the page's policy does not concern it.
-  const { violations } = await page.evaluate(`${axe}; axe.run(document, { resultTypes: ['violations'] })`);
-  if (violations.length) throw new Error(violations.map((one) => `${one.id}: ${one.help}\n  ${one.nodes.map((node) => node.html.slice(0, 200)).join('\n  ')}`).join('\n'));
-}
-
-function expect(actual, wanted, what) {
-  if (actual !== wanted) throw new Error(`${what}: ${JSON.stringify(actual)} instead of ${JSON.stringify(wanted)}`);
-}
-
-async function call(path, request, server = first.Url, token = '') {
-  const response = await fetch(`${server}/v3/${path}`, { method: 'POST', headers: token ? { Authorization: token } : {}, body: JSON.stringify(request) });
-  if (!response.ok) throw new Error(`${path}: ${await response.text()}`);
-  return response.json();
-}
-const base64 = (text) => Buffer.from(text).toString('base64');
-const put = (key, value, server, token) => call('kv/put', { key: base64(key), value: base64(value) }, server, token);
-
-async function logIn(page, name) {
-  await page.getByLabel('Name').fill(name);
-  await page.getByLabel('Password').fill('pass');
-  await page.getByRole('button', { name: 'Log in' }).click();
-}
-const tokenOf = async (name) => (await call('auth/authenticate', { name, password: 'pass' }, setup.guarded)).token;
+import { base64, browser, call, checkAccess, expect, first, logIn, open, part, put, second, setup, third, tokenOf } from './browser.js';
 
 const eve = '<script>alert(2)</script>';
 const markup = '<script>alert("key")</script>';

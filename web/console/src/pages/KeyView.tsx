@@ -1,12 +1,13 @@
 import { diffLines } from 'diff';
 import { dump } from 'js-yaml';
 import { useEffect, useMemo, useState } from 'preact/hooks';
-import { type Bytes, etcdctl, fromText, hexDump, show, showLines, size, toText } from '../bytes';
+import { type Bytes, etcdctl, hexDump, show, showLines, size, toText } from '../bytes';
 import { type KeyValue, get, put, remove, versionsBefore } from '../keys';
 import { decode, isKubernetes } from '../kubernetes';
 import { useChanges } from '../parts/Changes';
 import { Command } from '../parts/Command';
 import { Link, go } from '../router';
+import { Editor } from './KeyEditor';
 
 const versionsAtOnce = 20;
 /** More than this is cut: nobody reads it, and browsers slow down. */
@@ -214,31 +215,6 @@ function Difference({ from, to }: { from: KeyValue; to: KeyValue }) {
       }) ?? 'The two versions differ too much to compare them here.'}
       {Math.max(from.value.length, to.value.length) > mostShown / 5 && <span class="faint">Of large values, only the beginning is compared.</span>}
     </pre>
-  );
-}
-
-function Editor({ name, current, onSave, onCancel }: { name: Bytes; current: KeyValue | null; onSave: (value: Bytes, seen: KeyValue | null) => void; onCancel: () => void }) {
-  // The version that is edited: one that arrives meanwhile must not be overwritten.
-  const [seen] = useState(current);
-  const [text, setText] = useState(seen ? (toText(seen.value) ?? '') : '');
-  const value = fromText(text);
-  return (
-    <form
-      class="editor"
-      onSubmit={(event) => {
-        event.preventDefault();
-        onSave(value, seen);
-      }}
-    >
-      <textarea value={text} onInput={(event) => setText(event.currentTarget.value)} aria-label="New value" rows={14} spellcheck={false} autofocus />
-      <Command text={etcdctl('put', [name, value], seen?.lease ? '--ignore-lease' : '')} />
-      <div class="actions">
-        <button class="main">Save</button>
-        <button type="button" onClick={onCancel}>
-          Cancel
-        </button>
-      </div>
-    </form>
   );
 }
 

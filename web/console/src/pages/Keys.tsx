@@ -1,25 +1,12 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { type ApiError, session, stream } from '../api';
 import { type Bytes, etcdctl, fromBase64, fromText, prefixEnd, show, toBase64, toText } from '../bytes';
+import { keyIn, keysAt } from '../keyAddress';
 import { type Entry, list, readableRanges } from '../keys';
 import { Command } from '../parts/Command';
 import { Link, go, href } from '../router';
 import { KeyView } from './KeyView';
 import { V2Keys } from './V2Keys';
-
-/** In addresses, keys are text if they are UTF-8. */
-const write = (bytes: Bytes | undefined): string | undefined => (bytes === undefined ? undefined : (toText(bytes)?.replace(/^~/, '~~') ?? '~' + toBase64(bytes)));
-const read = (text: string | null): Bytes | undefined => {
-  if (text === null) return undefined;
-  if (!text.startsWith('~') || text.startsWith('~~')) return fromText(text.replace(/^~~/, '~'));
-  try {
-    return fromBase64(text.slice(1));
-  } catch {
-    return fromText(text);
-  }
-};
-
-export const keysAt = (prefix: Bytes, key?: Bytes): string => href('keys', { prefix: write(prefix), key: write(key) });
 
 export function Keys({ query }: { query: URLSearchParams }) {
   const isV2 = query.get('api') === 'v2';
@@ -36,7 +23,7 @@ export function Keys({ query }: { query: URLSearchParams }) {
           </Link>
         </div>
       </div>
-      {isV2 ? <V2Keys path={query.get('path') ?? '/'} /> : <V3Keys prefix={read(query.get('prefix')) ?? ''} selected={read(query.get('key'))} />}
+      {isV2 ? <V2Keys path={query.get('path') ?? '/'} /> : <V3Keys prefix={keyIn(query.get('prefix')) ?? ''} selected={keyIn(query.get('key'))} />}
     </>
   );
 }

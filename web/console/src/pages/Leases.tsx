@@ -2,6 +2,7 @@ import { useEffect, useState } from 'preact/hooks';
 import { call } from '../api';
 import { show } from '../bytes';
 import type { Cluster } from '../cluster';
+import { keysAt } from '../keyAddress';
 import type { KeyValue } from '../keys';
 import { type Lease, type Queue, mostLeases, readLeases } from '../leases';
 import { useChanges } from '../parts/Changes';
@@ -10,7 +11,6 @@ import { NeedsLeader } from '../parts/NeedsLeader';
 import { Table } from '../parts/Table';
 import { useReading } from '../reading';
 import { Link } from '../router';
-import { keysAt } from './Keys';
 import { Watches } from './Watches';
 
 export function Leases({ cluster }: { cluster: Cluster | null }) {

@@ -83,6 +83,8 @@ public sealed class EtcdApi : IDisposable
     /// <summary>Tells its listeners who did what in each call.</summary>
     public CallRecords Records { get; }
 
+    public ApiOptions Options => _options;
+
     public RateLimiter Limits { get; }
 
     public SecurityFacts Security { get; }

@@ -24,6 +24,7 @@ public sealed class WebConsole : IAsyncDisposable
     private readonly ClusterAsker _asker;
     private readonly Pulse _cluster, _raft;
     private readonly IMember _member;
+    private readonly ApiOptions _options;
     private readonly Right _user, _root;
     private readonly SecurityLook _security;
     private readonly TrafficLook _traffic;
@@ -31,6 +32,7 @@ public sealed class WebConsole : IAsyncDisposable
     public WebConsole(IMember member, EtcdApi api, ClusterAsker asker, TimeProvider clock)
     {
         (_member, _user, _root, _asker) = (member, api.Rights.User, api.Rights.Root, asker);
+        _options = api.Options;
         _security = new SecurityLook(member, api.Security.Read, asker);
         _traffic = new TrafficLook(member, api.Traffic, asker);
         var look = new ClusterLook(asker);
@@ -46,6 +48,7 @@ public sealed class WebConsole : IAsyncDisposable
         Data("/events", Costs.Small, new EventStream(_member, _user, _cluster).HandleAsync),
         Data("/events/raft", Costs.Small, new EventStream(_member, _user, _raft).HandleAsync),
         Data("/data/watches", s_page, new WatchList(_member).HandleAsync),
+        Data("/data/limits", Costs.Small, LimitsAsync),
         Data("/data/security", s_page, _security.HandleAsync, _root),
         Data("/data/top", TrafficCounter.Cost, _traffic.HandleAsync, _root),
         Data("/data/scenes", s_page, static call => LearnEndpoint.ScenesAsync(call.Context)),
@@ -90,6 +93,13 @@ public sealed class WebConsole : IAsyncDisposable
             response.StatusCode = StatusCodes.Status401Unauthorized;
         return Task.CompletedTask;
     }
+
+    /// <summary>An import checks its file against these before it writes.</summary>
+    private Task LimitsAsync(HttpCall call) => JsonAnswer.SendAsync(call.Context, json =>
+    {
+        json.WriteNumber("txnOps", _options.MaxTxnOps);
+        json.WriteNumber("requestBytes", _options.MaxRequestBytes);
+    });
 
     private HttpRoute Data(string path, Cost cost, Func<HttpCall, Task> handler, Right? right = null) => new(
         Root + path, call => OnlyGetAsync(call, handler))

@@ -54,6 +54,7 @@ internal static class Snapshot
         json.WriteString("name", member.Name);
         json.WriteString("url", member.Endpoint);
         json.WriteString("role", !member.HasStarted ? "new" : !member.Answers ? "down" : member.Id == leader ? "leader" : member.IsLearner ? "learner" : "follower");
+        json.WriteBoolean("votes", !member.IsLearner);
         if (member.Problem is { } problem)
             json.WriteString("problem", problem);
         json.WriteString("version", member.Version);

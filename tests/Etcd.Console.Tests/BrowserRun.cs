@@ -34,7 +34,15 @@ public sealed class BrowserRun : IAsyncLifetime
         // A member's name may be anything; it must not become a part of the page.
         Servers.Server[] members = await _servers.StartAsync("ann", "bob", "<script>alert(1)</script>");
         Servers.Server[] guarded = await _servers.StartAsync("guarded");
-        string setup = JsonSerializer.Serialize(new { chromium, members, guarded = guarded[0].Url });
+        string setup = JsonSerializer.Serialize(new
+        {
+            chromium,
+            members,
+            guarded = guarded[0].Url,
+            unusedUrl = $"http://127.0.0.1:{Ports.Next()}",
+            etcdctl = OurProgram.Path("etcdctl"),
+            etcdutl = OurProgram.Path("etcdutl"),
+        });
         using Process browsing = Process.Start(new ProcessStartInfo(node, [Path.Combine(page, "test", "pages.js"), setup]) { UseShellExecute = false, RedirectStandardOutput = true, RedirectStandardError = true })!;
         using var limit = new CancellationTokenSource(s_limit);
         await using CancellationTokenRegistration killing = limit.Token.Register(() => browsing.Kill(entireProcessTree: true));

@@ -1,6 +1,6 @@
 namespace Etcd.Console.Tests;
 
-/// <summary>The pages in a real browser; each test is a part of web/console/test/pages.js.</summary>
+/// <summary>The pages in a real browser; each test is a part in web/console/test.</summary>
 public sealed class PageTests(BrowserRun browser)
 {
     [Theory]
@@ -31,6 +31,18 @@ public sealed class PageTests(BrowserRun browser)
     [InlineData("watches: who sees whose")]
     [InlineData("log-in: the token ends while the page is open")]
     [InlineData("overview: a member that is silent, then lies")]
+    [InlineData("keys: a new key overwrites none")]
+    [InlineData("keys: JSON as it is stored, and a warning for broken JSON")]
+    [InlineData("keys: a value low in a long list is in view")]
+    [InlineData("keys: search by substring")]
+    [InlineData("prefix: export, delete and import")]
+    [InlineData("import: a bad file writes nothing")]
+    [InlineData("import: it asks before it overwrites, and says how far it came")]
+    [InlineData("backup: a snapshot, whole or not at all")]
+    [InlineData("security: editing users and roles")]
+    [InlineData("security: a warning before a user locks itself out, on a phone")]
+    [InlineData("import: its report outlasts the login")]
+    [InlineData("log-in: no quorum")]
     public async Task Browser_EachPart_GoesWell(string part)
     {
         string? problem = await browser.ProblemOfAsync(part);

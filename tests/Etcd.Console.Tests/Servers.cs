@@ -3,7 +3,7 @@ using Etcd.TestKit;
 
 namespace Etcd.Console.Tests;
 
-/// <summary>Our servers as processes: a cluster of three that archives and loses members, and a lone member with users.</summary>
+/// <summary>Our servers as processes: a cluster of three that archives and loses members, and a lone member with users and small limits.</summary>
 public sealed class Servers : IAsyncDisposable
 {
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(60);
@@ -55,8 +55,11 @@ public sealed class Servers : IAsyncDisposable
             // On a busy machine the overview would rightly report a slow disk, and a needless election would fail a write.
             "--unsafe-no-fsync", "--election-timeout=2000",
         ]);
-        if (cluster.Contains(',', StringComparison.Ordinal))
-            start.ArgumentList.Add($"--archive-url=file://{Directory.CreateDirectory(_folder.Combine("archive")).FullName}");
+        string[] ownFlags = cluster.Contains(',', StringComparison.Ordinal)
+            ? [$"--archive-url=file://{Directory.CreateDirectory(_folder.Combine("archive")).FullName}"]
+            : ["--max-txn-ops=8", "--max-request-bytes=65536"];
+        foreach (string flag in ownFlags)
+            start.ArgumentList.Add(flag);
         foreach (string variable in start.Environment.Keys.Where(static key => key.StartsWith("ETCD_", StringComparison.Ordinal)).ToArray())
             start.Environment.Remove(variable);
         _processes.Add(Process.Start(start)!);

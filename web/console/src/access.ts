@@ -27,6 +27,8 @@ export async function readAccess(): Promise<Access> {
   }
   const users = await Promise.all(names.map(async (name) => ({ name, roles: (await call<{ roles?: string[] }>('auth/user/get', { name })).roles ?? [] })));
   const roleNames = isPartial ? users[0].roles : ((await call<{ roles?: string[] }>('auth/role/list', {})).roles ?? []);
-  const roles = await Promise.all(roleNames.map(async (role): Promise<[string, Permission[]]> => [role, (await call<{ perm?: Permission[] }>('auth/role/get', { role })).perm ?? []]));
+  // The role root need not exist, and has no permissions to read.
+  const read = async (role: string) => (role === 'root' ? [] : ((await call<{ perm?: Permission[] }>('auth/role/get', { role })).perm ?? []));
+  const roles = await Promise.all(roleNames.map(async (role) => [role, await read(role)] as const));
   return { isOn: enabled, users, roles: new Map(roles), isPartial };
 }

@@ -4,8 +4,15 @@ export class ApiError extends Error {
   constructor(
     readonly status: number,
     message: string,
+    /** Seconds until a rate limit allows the request; 0 if none has rejected it. */
+    readonly retryAfter = 0,
   ) {
     super(message);
+  }
+
+  /** The request had no effect. After other errors, a timeout for one, a change may still have been made. */
+  get isRejection(): boolean {
+    return this.status < 500 && this.status !== 408 && this.status !== 499;
   }
 
   get isDenied(): boolean {
@@ -16,6 +23,15 @@ export class ApiError extends Error {
   get needsLogin(): boolean {
     return this.status === 401 || /user name is empty|invalid auth token|revision of auth store is old/.test(this.message);
   }
+}
+
+/** A response has more bytes than its caller wants to hold. */
+export class TooLarge extends Error {}
+
+/** Why a change failed, and whether it may have been made all the same. */
+export function failureOf(error: unknown): string {
+  const { message } = error as Error;
+  return error instanceof ApiError && error.isRejection ? message : `${message}. The change may or may not have been made.`;
 }
 
 const tokenKey = 'etcd-token';
@@ -59,7 +75,8 @@ async function refusal(response: Response): Promise<ApiError> {
   }
   try {
     const json = JSON.parse(text);
-    return new ApiError(response.status, json.message ?? json.error?.message ?? json.error ?? text);
+    const retryAfter = response.status === 429 ? Number(response.headers.get('Retry-After')) || 0 : 0;
+    return new ApiError(response.status, json.message ?? json.error?.message ?? json.error ?? text, retryAfter);
   } catch {
     return new ApiError(response.status, text.trim() || `${response.status} ${response.statusText}`);
   }
@@ -68,7 +85,9 @@ async function refusal(response: Response): Promise<ApiError> {
 /** A request with the token. If that has ended, it is dropped, and the page asks for the password. */
 async function send(url: string, init: RequestInit): Promise<Response> {
   const headers = session.headers;
-  const response = await fetch(url, { ...init, headers });
+  const response = await fetch(url, { ...init, headers }).catch((error) => {
+    throw init.signal?.aborted ? error : new Error('the member does not answer');
+  });
   if (response.ok) return response;
   const error = await refusal(response);
   if (error.needsLogin && headers.Authorization === session.headers.Authorization) {
@@ -81,6 +100,32 @@ async function send(url: string, init: RequestInit): Promise<Response> {
 /** One call of the v3 API; `path` is what follows /v3/. */
 export async function call<T>(path: string, request: object, signal?: AbortSignal): Promise<T> {
   return (await send('/v3/' + path, { method: 'POST', body: JSON.stringify(request), signal })).json();
+}
+
+/** One of many calls in a row: it waits when a rate limit says so, and gives up a response of more than `mostBytes`. */
+export async function callPatiently<T>(path: string, request: object, signal: AbortSignal, mostBytes = Infinity): Promise<T> {
+  for (;;) {
+    try {
+      return await readJson(await send('/v3/' + path, { method: 'POST', body: JSON.stringify(request), signal }), mostBytes);
+    } catch (error) {
+      if (!(error instanceof ApiError && error.retryAfter > 0)) throw error;
+      await new Promise((resume) => setTimeout(resume, error.retryAfter * 1000));
+      if (signal.aborted) throw error;
+    }
+  }
+}
+
+async function readJson<T>(response: Response, mostBytes: number): Promise<T> {
+  const reader = response.body!.pipeThrough(new TextDecoderStream()).getReader();
+  let text = '';
+  for (let part = await reader.read(); !part.done; part = await reader.read()) {
+    text += part.value;
+    if (text.length > mostBytes) {
+      await reader.cancel();
+      throw new TooLarge();
+    }
+  }
+  return JSON.parse(text);
 }
 
 /** What the console serves because the API does not have it. */

@@ -7,7 +7,11 @@ export const toBase64 = (bytes: Bytes): string => btoa(bytes);
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 const encoder = new TextEncoder();
 
-const array = (bytes: Bytes): Uint8Array => Uint8Array.from(bytes, (character) => character.charCodeAt(0));
+export function toArray(bytes: Bytes): Uint8Array<ArrayBuffer> {
+  const array = new Uint8Array(bytes.length);
+  for (let at = 0; at < bytes.length; at++) array[at] = bytes.charCodeAt(at);
+  return array;
+}
 
 export function fromText(text: string): Bytes {
   let bytes = '';
@@ -18,7 +22,7 @@ export function fromText(text: string): Bytes {
 /** The text, or null if the bytes are not UTF-8. */
 export function toText(bytes: Bytes): string | null {
   try {
-    return decoder.decode(array(bytes));
+    return decoder.decode(toArray(bytes));
   } catch {
     return null;
   }

@@ -16,6 +16,8 @@ export interface Member {
   name: string;
   url: string;
   role: 'leader' | 'follower' | 'learner' | 'down' | 'new';
+  /** False for a learner. */
+  votes: boolean;
   problem?: string;
   version: string;
   term: number;

@@ -5,7 +5,7 @@ import { chunks, session } from './api';
 export interface Events<T> {
   /** The latest event. */
   data: T | null;
-  state: 'connecting' | 'live' | 'lost' | 'login' | 'full';
+  state: 'connecting' | 'live' | 'lost' | 'starting' | 'login' | 'full';
 }
 
 const silence = 5000;
@@ -41,7 +41,7 @@ export function useEvents<T>(path: string): Events<T> {
         const response = await fetch('/console/' + path, { headers: session.headers, signal: ending.signal });
         if (response.status === 401) return lose('login');
         // With Retry-After, the member has not joined its cluster yet.
-        if (response.status === 503) return response.headers.has('Retry-After') ? lose() : lose('full');
+        if (response.status === 503) return response.headers.has('Retry-After') ? lose('starting') : lose('full');
         for await (const event of chunks(response, '\n\n')) {
           listen();
           setEvents({ data: JSON.parse(event.slice('data: '.length)), state: 'live' });

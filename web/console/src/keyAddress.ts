@@ -14,4 +14,12 @@ export const keyIn = (text: string | null): Bytes | undefined => {
   }
 };
 
-export const keysAt = (prefix: Bytes, key?: Bytes): string => href('keys', { prefix: write(prefix), key: write(key) });
+export interface Filter {
+  text: string;
+  inValues: boolean;
+}
+
+export const filterIn = (query: URLSearchParams): Filter => ({ text: query.get('find') ?? '', inValues: query.get('in') === 'values' });
+
+export const keysAt = (prefix: Bytes, key?: Bytes, filter?: Filter): string =>
+  href('keys', { prefix: write(prefix), key: write(key), find: filter?.text, in: filter?.inValues ? 'values' : undefined });

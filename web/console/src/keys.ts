@@ -11,7 +11,7 @@ export interface KeyValue {
   lease: string;
 }
 
-interface RawKeyValue {
+export interface RawKeyValue {
   key: string;
   value?: string;
   version?: string;
@@ -50,11 +50,11 @@ function folderOf(key: Bytes, prefix: Bytes): Bytes | null {
 }
 
 /** What stands directly below a prefix. Folders are jumped over, so a million keys in one cost no more than one key. */
-export async function list(prefix: Bytes, from: Bytes | null, signal: AbortSignal): Promise<Listing> {
+export async function list(prefix: Bytes, from: Bytes | null, signal: AbortSignal, atLeast = 0): Promise<Listing> {
   const entries: Entry[] = [];
   const end = prefixEnd(prefix);
   let cursor = from ?? (prefix || '\0');
-  while (entries.length < pageSize) {
+  while (entries.length < Math.max(pageSize, atLeast)) {
     const { kvs = [], more } = await call<{ kvs?: RawKeyValue[]; more?: boolean }>(
       'kv/range',
       { key: toBase64(cursor), range_end: toBase64(end), limit: pageSize, keys_only: true, serializable: true },
@@ -113,5 +113,7 @@ export const remove = (seen: KeyValue): Promise<void> => unlessChanged(seen.key,
 async function unlessChanged(key: Bytes, seen: KeyValue | null, operation: object): Promise<void> {
   const compare = [{ key: toBase64(key), target: 'MOD', result: 'EQUAL', mod_revision: String(seen?.modified ?? 0) }];
   const { succeeded } = await call<{ succeeded?: boolean }>('kv/txn', { compare, success: [operation] });
-  if (!succeeded) throw new Error('Somebody else has changed this key meanwhile. Look at the new value, then try again.');
+  if (succeeded) return;
+  if (!seen) throw new Error('This key exists already, and was not overwritten. Open it to edit its value.');
+  throw new Error('Somebody else has changed this key meanwhile. Look at the new value, then try again.');
 }

@@ -2,8 +2,10 @@ import { type ComponentChildren, render } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { session } from './api';
 import { type Live, useCluster } from './cluster';
+import { conditionOf } from './condition';
 import { ChangesSwitch } from './parts/Changes';
 import { LogIn } from './parts/LogIn';
+import { Trouble } from './parts/Trouble';
 import { Backup } from './pages/Backup';
 import { Keys } from './pages/Keys';
 import { Learn } from './pages/Learn';
@@ -47,6 +49,7 @@ function App() {
   useEffect(() => session.onChange(() => setUser(session.user)), []);
   const page = pages.find((one) => one.name === address.page);
   const problem = live.data && !live.data.diagnosis.healthy;
+  const hasVerdict = page?.name === '' && live.state !== 'login' && live.state !== 'starting';
   useEffect(() => {
     document.title = `${problem ? '● ' : ''}${page?.title ?? 'Not found'} · etcd`;
   }, [page, problem]);
@@ -82,7 +85,8 @@ function App() {
           )}
         </div>
       </header>
-      <main id="main" tabIndex={-1}>
+      {!hasVerdict && <Trouble live={live} />}
+      <main id="main" tabIndex={-1} class={live.data && conditionOf(live.data).stillServes ? 'serving' : undefined}>
         {live.state === 'login' ? <LogIn /> : (page?.show(live, address.query) ?? <NotFound />)}
       </main>
     </>

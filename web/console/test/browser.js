@@ -56,3 +56,20 @@ export async function logIn(page, name) {
   await page.getByRole('button', { name: 'Log in' }).click();
 }
 export const tokenOf = async (name) => (await call('auth/authenticate', { name, password: 'pass' }, setup.guarded)).token;
+
+export const phone = { viewport: { width: 390, height: 844 } };
+
+export const press = (scope, name) => scope.getByRole('button', { name, exact: true }).click();
+
+/** Presses a button, and returns the path of the file that the browser saves. */
+export async function download(page, button) {
+  const [file] = await Promise.all([page.waitForEvent('download'), press(page, button)]);
+  return file.path();
+}
+
+export async function putAll(pairs, server) {
+  const puts = pairs.map(([key, value]) => ({ request_put: { key: base64(key), value: base64(value) } }));
+  while (puts.length > 0) await call('kv/txn', { success: puts.splice(0, 8) }, server);
+}
+
+export const valueOf = async (key, server) => Buffer.from((await call('kv/range', { key: base64(key) }, server)).kvs[0].value, 'base64').toString();

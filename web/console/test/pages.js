@@ -1,15 +1,18 @@
 // Goes through the pages with a real browser and prints how each part went, a line of JSON for each. tests/Etcd.Console.Tests starts it.
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
-import { base64, browser, call, checkAccess, expect, first, logIn, open, part, put, second, setup, third, tokenOf } from './browser.js';
+import { base64, browser, call, checkAccess, expect, first, logIn, open, part, put, putAll, second, setup, third, tokenOf } from './browser.js';
 
 const eve = '<script>alert(2)</script>';
 const markup = '<script>alert("key")</script>';
 for (const color of ['red', 'green', 'blue']) await put('/app/web/config', JSON.stringify({ color, size: 3, tags: ['a', 'b'] }));
 await put('/app/web/replicas', '3');
 await put(markup, '<img src=x onerror=alert("value")>');
-await Promise.all(Array.from({ length: 250 }, (_, at) => put(`/many/key-${String(at).padStart(4, '0')}`, String(at))));
+await putAll(Array.from({ length: 250 }, (_, at) => [`/many/key-${String(at).padStart(4, '0')}`, String(at)]));
 await fetch(`${first.Url}/v2/keys/services/web`, { method: 'PUT', body: new URLSearchParams({ value: '10.0.0.1:80' }) });
+
+// Parts that need only the member `guarded` run beside those that mostly wait for the cluster.
+const transfers = import('./transfer.js');
 
 await part('overview: a healthy cluster', {}, async (page) => {
   await open(page, '');
@@ -69,7 +72,7 @@ await part('keys: versions and their difference', {}, async (page) => {
   await page.locator('del', { hasText: 'color: green' }).waitFor();
   await page.locator('ins', { hasText: 'color: blue' }).waitFor();
   await checkAccess(page);
-  await page.getByRole('combobox', { name: 'Version', exact: true }).selectOption({ label: '1' });
+  await page.getByRole('combobox', { name: 'Version', exact: true }).selectOption({ index: 2 });
   await page.locator('pre', { hasText: '"red"' }).waitFor();
 });
 
@@ -118,9 +121,9 @@ await part('keys: any two of many versions', {}, async (page) => {
   for (let version = 1; version <= 25; version++) await put('/often', `value ${version}.`);
   await open(page, 'keys?prefix=/often&key=/often');
   await page.getByRole('button', { name: 'Load older ones' }).click();
-  await page.getByRole('combobox', { name: 'Version' }).selectOption({ label: '20' });
+  await page.getByRole('combobox', { name: 'Version' }).selectOption({ index: 5 });
   await page.getByRole('button', { name: 'Difference' }).click();
-  await page.getByRole('combobox', { name: 'Compared with' }).selectOption({ label: '1' });
+  await page.getByRole('combobox', { name: 'Compared with' }).selectOption({ index: 23 });
   await page.locator('del', { hasText: 'value 1.' }).waitFor();
   await page.locator('ins', { hasText: 'value 20.' }).waitFor();
 });
@@ -130,6 +133,8 @@ await part('keys: a Kubernetes object', {}, async (page) => {
   await open(page, 'keys?prefix=/registry/&key=/registry/web');
   await page.locator('pre', { hasText: /kind: Deployment.*replicas: 3.*image: nginx.*containerPort: 80/s }).waitFor();
 });
+
+await import('./editing.js');
 
 await part('learn: a scene, by keyboard', {}, async (page) => {
   await open(page, 'learn');
@@ -199,6 +204,8 @@ await part('leases: who holds a lock, who waits', {}, async (page) => {
   await page.getByRole('button', { name: 'Delete the lease and its keys' }).click();
   await row.getByRole('cell', { name: 'nobody' }).waitFor();
 });
+
+await transfers;
 
 await part('log-in: a user with few rights', {}, async (page) => {
   const server = setup.guarded;
@@ -273,7 +280,7 @@ await part('traffic: the busiest of all members', { viewport: { width: 390, heig
 
 await part('watches: who sees whose', {}, async (page) => {
   const server = setup.guarded;
-  for (const path of ['events', 'events/raft', 'data/watches', 'data/scenes', 'data/frames?from=0']) expect((await fetch(`${server}/console/${path}`)).status, 401, `${path} without a token`);
+  for (const path of ['events', 'events/raft', 'data/watches', 'data/limits', 'data/scenes', 'data/frames?from=0']) expect((await fetch(`${server}/console/${path}`)).status, 401, `${path} without a token`);
   const root = await tokenOf('root');
   const watches = [];
   for (const [token, key] of [[root, '/private'], [await tokenOf(eve), '/team/plan']]) {
@@ -331,16 +338,20 @@ await part('backup: a gap and a problem, on a phone', { viewport: { width: 390, 
   await checkAccess(page);
 });
 
+const users = import('./users.js');
+
 await part('overview: one member killed', {}, async (page) => {
   await open(page, '');
   await page.locator('.members').waitFor();
   process.kill(second.ProcessId, 'SIGKILL');
   await page.getByRole('heading', { name: /^Member bob does not answer at .*: connection refused$/ }).waitFor();
   await page.locator('tr.down', { hasText: 'bob' }).waitFor();
+  await page.locator('.verdict.warning', { hasText: 'still serves reads and writes, with 2 of 3 voting members' }).waitFor();
   await page.getByText('systemctl start etcd || journalctl --unit=etcd --lines=50', { exact: true }).first().waitFor();
   await checkAccess(page);
   await open(page, 'raft');
   await page.locator('.node.down', { hasText: 'bob' }).waitFor();
+  await page.locator('.trouble.warning', { hasText: /Member bob does not answer.*still serves/ }).waitFor();
   await page.getByText(/leads in term \d+/).first().waitFor();
 });
 
@@ -372,14 +383,21 @@ await part('overview: a member that is silent, then lies', {}, async (page) => {
 await part('overview: no quorum', {}, async (page) => {
   process.kill(third.ProcessId, 'SIGKILL');
   await open(page, '');
-  await page.getByRole('heading', { name: /^No quorum: 1 of 3 members answer/ }).waitFor();
+  await page.locator('.verdict.outage').getByRole('heading', { name: /^No quorum: 1 of 3 members answer/ }).waitFor();
   await checkAccess(page);
   await open(page, 'keys?prefix=/app/web/&key=/app/web/replicas');
   await page.locator('pre', { hasText: /^3$/ }).waitFor();
-  await open(page, 'security');
+  await page.locator('.trouble.outage', { hasText: 'No quorum: 1 of 3' }).waitFor();
+  expect(await page.getByText('still serves').count(), 0, 'promises of service');
+  await page.getByRole('link', { name: 'Backup' }).click();
+  await page.getByText('its snapshot may lack the latest writes').waitFor();
+  await page.getByRole('link', { name: 'Security' }).click();
   await page.getByText('Users and roles cannot be read while the cluster has no leader.').waitFor();
+  process.kill(first.ProcessId, 'SIGKILL');
+  await page.locator('.trouble.error', { hasText: 'This member does not answer.' }).waitFor();
 });
 
+await users;
 await browser.close();
 // A part that has failed may have left a watch open.
 process.exit();

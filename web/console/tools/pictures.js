@@ -19,10 +19,33 @@ const pages = {
   leases: ['leases', '#leases, .notice'],
   traffic: ['traffic', 'main > p:not(.empty)'],
   security: ['security?user=reader&key=/app/config', '#roles, .notice'],
+  backup: ['backup', '#snapshot, .problem'],
+  search: ['keys?find=config&in=values', '.matches [role=status], .refused'],
+};
+
+const press = (page, name) => page.getByRole('button', { name, exact: true }).click();
+const keyFile = JSON.stringify({ kvs: ['config', 'limits', 'owner', 'quota'].map((name) => ({ key: btoa(`/app/${name}`), value: btoa(markup) })) });
+
+/** The address of each dialog, and the steps that fill it. */
+const dialogs = {
+  'new-key': ['keys?prefix=/app/', async (page) => {
+    await press(page, 'New key…');
+    await page.getByRole('textbox', { name: 'Key', exact: true }).fill('/app/limits');
+    await page.getByLabel('New value').fill('{"cpu": 1.10,}');
+    await press(page, 'Save');
+  }],
+  delete: ['keys?prefix=/app/', (page) => press(page, 'Delete all…')],
+  export: ['keys?prefix=/app/', (page) => press(page, 'Export')],
+  import: ['keys?prefix=/app/', async (page) => {
+    await press(page, 'Import…');
+    await page.locator('[type=file]').setInputFiles({ name: 'app.json', mimeType: 'application/json', buffer: Buffer.from(keyFile) });
+  }],
+  user: ['security', (page) => press(page, 'Edit the user reader')],
+  role: ['security', (page) => press(page, 'Edit the role app')],
 };
 
 const browser = await openBrowser();
-const newPage = (options) => browser.newPage({ viewport: { width: 1100, height: 520 }, reducedMotion: 'reduce', ...options });
+const newPage = (options) => browser.newPage({ viewport: { width: 1100, height: 700 }, reducedMotion: 'reduce', ...options });
 
 async function takeAll(state, page, url) {
   for (const [name, [address, loaded]] of Object.entries(pages)) {
@@ -33,6 +56,16 @@ async function takeAll(state, page, url) {
     const path = join(folder, `${state}-${name}.png`);
     await page.screenshot({ path, fullPage: true });
     console.log(path);
+  }
+}
+
+async function takeDialogs(state, page, url) {
+  for (const [name, [address, fill]] of Object.entries(dialogs)) {
+    await page.goto(`${url}/console/${address}`);
+    await page.getByLabel('allow changes').check();
+    await fill(page);
+    await sleep(700);
+    await page.screenshot({ path: join(folder, `${state}-${name}.png`) });
   }
 }
 
@@ -62,9 +95,12 @@ async function ours(page) {
   furnish([`--endpoints=${url}`]);
   const writing = setInterval(() => call(url, 'kv/put', { key: btoa('/load') }).catch(() => {}), 40);
   await awaitText(page, `${url}/console/`, 'Healthy');
-  await takeAll('phone-dark', await newPage({ viewport: { width: 390, height: 844 }, colorScheme: 'dark' }), url);
+  const phone = await newPage({ viewport: { width: 390, height: 844 }, colorScheme: 'dark' });
+  await takeAll('phone-dark', phone, url);
+  await takeDialogs('phone-dark', phone, url);
+  await takeDialogs('healthy', page, url);
   // Until the charts are full.
-  await sleep(30_000);
+  await sleep(20_000);
   await takeAll('healthy', page, url);
   await kill(members[2].process);
   await awaitText(page, `${url}/console/`, 'connection refused');
@@ -88,7 +124,7 @@ async function withGoMembers(page) {
 async function withFewRights() {
   const [port, peerPort] = await freePorts(2);
   run(etcdctl, ['pki', 'up', '--members=m1=127.0.0.1,m2=127.0.0.2,m3=127.0.0.3', `--out=${work}/secure`, '--in-place', `--client-port=${port}`, `--peer-port=${peerPort}`]);
-  for (const name of ['m1', 'm2', 'm3']) start(etcd, [`--config-file=${work}/secure/${name}/etcd.yaml`]);
+  const members = ['m1', 'm2', 'm3'].map((name) => start(etcd, [`--config-file=${work}/secure/${name}/etcd.yaml`]));
   const [origin, certPath, keyPath] = [`https://127.0.0.1:${port}`, `${work}/secure/client/client.pem`, `${work}/secure/client/client-key.pem`];
   const flags = [`--endpoints=${origin}`, `--cacert=${work}/secure/client/ca.pem`, `--cert=${certPath}`, `--key=${keyPath}`];
   await until(async () => run(etcdctl, [...flags, 'put', 'ready', 'yes']));
@@ -107,6 +143,11 @@ async function withFewRights() {
   // Members list their callers once a minute.
   await awaitText(page, `${origin}/console/security`, 'caller');
   await takeAll('few-rights', page, origin);
+  await Promise.all(members.slice(1).map(kill));
+  await awaitText(page, `${origin}/console/`, /^No quorum/);
+  await page.getByRole('button', { name: /log out/ }).click();
+  await page.locator('.trouble.outage').waitFor();
+  await page.screenshot({ path: join(folder, 'no-quorum-login.png'), fullPage: true });
 }
 
 await Promise.all([withFewRights(), newPage().then(async (page) => (await ours(page), await withGoMembers(page)))]);

@@ -5,6 +5,8 @@ import { type Cluster, pageOf } from '../cluster';
 import { Command } from '../parts/Command';
 import { Table } from '../parts/Table';
 import { useReading } from '../reading';
+import { capital } from '../words';
+import { Snapshot } from './Snapshot';
 
 /** archivepb.ArchiveStatusResponse as the JSON gateway writes it: numbers are strings, and what is zero or empty is left out. */
 interface Status {
@@ -32,15 +34,15 @@ interface Span {
 /** In the reader's zone. */
 const time = (milliseconds: string) => new Date(Number(milliseconds)).toLocaleString('sv');
 
-const capital = (text: string) => text[0].toUpperCase() + text.slice(1);
-
 export function Backup({ cluster }: { cluster: Cluster | null }) {
   const { found, problem } = useReading((signal) => call<Status>('archive/status', {}, signal), 1000);
+  const isDenied = /permission denied/.test(problem);
   return (
     <>
       <h1 class="hidden">Backup</h1>
-      {problem && <p class="problem">{/permission denied/.test(problem) ? 'Only a user with the role root may see the backup.' : problem}</p>}
+      {problem && <p class="problem">{isDenied ? 'Only a user with the role root may see the backup.' : problem}</p>}
       {found && <div class={problem ? 'stale' : ''}>{found.url ? <Archive status={found} url={found.url} cluster={cluster} /> : <NoArchive />}</div>}
+      {(found || problem) && !isDenied && <Snapshot cluster={cluster} />}
     </>
   );
 }
@@ -52,8 +54,6 @@ function NoArchive() {
       <p>With one flag on every member, the cluster can be restored to any second of the last week. Give a folder or a bucket that exists:</p>
       <Command text="--archive-url=file:///var/backups/etcd" />
       <Command text="--archive-url=s3://bucket/prefix" />
-      <p>Until then, a snapshot keeps one moment:</p>
-      <Command text="etcdctl snapshot save backup.db" />
     </section>
   );
 }

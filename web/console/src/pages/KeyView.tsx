@@ -2,6 +2,7 @@ import { diffLines } from 'diff';
 import { dump } from 'js-yaml';
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import { type Bytes, etcdctl, hexDump, show, showLines, size, toText } from '../bytes';
+import { indentJson, isJson, jsonAsYaml } from '../json';
 import { type KeyValue, get, put, remove, versionsBefore } from '../keys';
 import { decode, isKubernetes } from '../kubernetes';
 import { useChanges } from '../parts/Changes';
@@ -26,18 +27,15 @@ function viewsOf(value: Bytes): Partial<Record<View, string>> {
   }
   const text = toText(value);
   if (text === null) return { hex };
-  try {
-    const object = JSON.parse(text);
-    // Numbers that JavaScript would round stay as they are.
-    if (object !== null && typeof object === 'object' && !/\d{16}/.test(text)) return { json: JSON.stringify(object, null, 2), yaml: dump(object), text, hex };
-  } catch {
-    // It is not JSON.
-  }
-  return { text, hex };
+  if (!isJson(text)) return { text, hex };
+  const yaml = text.length > mostShown ? undefined : jsonAsYaml(text);
+  return { json: indentJson(text, mostShown), ...(yaml && { yaml }), text, hex };
 }
 
 /** A text box would change other bytes, a carriage return for one. */
 const isEditable = (value: Bytes): boolean => !/[\0\r]/.test(value) && toText(value) !== null;
+
+const titleOf = ({ version, modified }: KeyValue): string => `${version}, revision ${modified}`;
 
 interface Props {
   name: Bytes;
@@ -129,7 +127,7 @@ export function KeyView({ name, back, onChange, changes }: Props) {
                 <select value={chosen} onChange={(event) => setChosen(Number(event.currentTarget.value))} aria-label="Version">
                   {versions.map((version, at) => (
                     <option key={version.modified} value={at && version.modified}>
-                      {version.version}
+                      {titleOf(version)}
                       {at === 0 && ' (current)'}
                     </option>
                   ))}
@@ -147,13 +145,13 @@ export function KeyView({ name, back, onChange, changes }: Props) {
               <Fact name="Compared with">
                 <select value={before.modified} onChange={(event) => setCompared(Number(event.currentTarget.value))} aria-label="Compared with">
                   {others.map((version) => (
-                    <option key={version.modified} value={version.modified}>{version.version}</option>
+                    <option key={version.modified} value={version.modified}>{titleOf(version)}</option>
                   ))}
                 </select>
               </Fact>
             )}
-            <Fact name="Revision">{shown.modified}</Fact>
-            <Fact name="Created at">{shown.created}</Fact>
+            <Fact name="Modified in revision">{shown.modified}</Fact>
+            <Fact name="Created in revision">{shown.created}</Fact>
             <Fact name="Size">{size(shown.value.length)}</Fact>
             {shown.lease && <Fact name="Lease">{shown.lease}</Fact>}
           </dl>
@@ -200,11 +198,11 @@ function Text({ text }: { text: string }) {
 
 function Difference({ from, to }: { from: KeyValue; to: KeyValue }) {
   const parts = useMemo(() => {
-    const [left, right] = [from, to].map((version) => {
-      const views = viewsOf(version.value);
-      return showLines((views.yaml ?? views.text ?? views.hex ?? '').slice(0, mostShown));
-    });
-    return diffLines(left, right, { timeout: 500 });
+    const [left, right] = [viewsOf(from.value), viewsOf(to.value)];
+    // YAML does not show a change of white space or of an escape.
+    const view = (['yaml', 'json', 'text'] as const).find((one) => one in left && one in right && left[one] !== right[one]);
+    const [before, after] = [left, right].map((views) => showLines((views[view ?? 'text'] ?? views.hex!).slice(0, mostShown)));
+    return diffLines(before, after, { timeout: 500 });
   }, [from, to]);
   return (
     <pre tabIndex={0} class="difference" aria-label={`Difference between versions ${from.version} and ${to.version}`}>

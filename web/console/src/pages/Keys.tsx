@@ -1,11 +1,14 @@
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { type ApiError, session, stream } from '../api';
-import { type Bytes, etcdctl, fromBase64, fromText, prefixEnd, show, toBase64, toText } from '../bytes';
-import { keyIn, keysAt } from '../keyAddress';
+import { type Bytes, etcdctl, fromBase64, fromText, show, toText } from '../bytes';
+import { type Filter, filterIn, keyIn, keysAt } from '../keyAddress';
 import { type Entry, list, readableRanges } from '../keys';
 import { Command } from '../parts/Command';
+import { rangeOf } from '../prefix';
 import { Link, go, href } from '../router';
 import { KeyView } from './KeyView';
+import { Matches } from './keys/Matches';
+import { PrefixTools } from './keys/PrefixTools';
 import { V2Keys } from './V2Keys';
 
 export function Keys({ query }: { query: URLSearchParams }) {
@@ -23,25 +26,43 @@ export function Keys({ query }: { query: URLSearchParams }) {
           </Link>
         </div>
       </div>
-      {isV2 ? <V2Keys path={query.get('path') ?? '/'} /> : <V3Keys prefix={keyIn(query.get('prefix')) ?? ''} selected={keyIn(query.get('key'))} />}
+      {isV2 ? <V2Keys path={query.get('path') ?? '/'} /> : <V3Keys prefix={keyIn(query.get('prefix')) ?? ''} selected={keyIn(query.get('key'))} filter={filterIn(query)} />}
     </>
   );
 }
 
-function V3Keys({ prefix, selected }: { prefix: Bytes; selected?: Bytes }) {
+interface Place {
+  prefix: Bytes;
+  selected?: Bytes;
+  filter: Filter;
+}
+
+function V3Keys({ prefix, selected, filter }: Place) {
   const [entries, setEntries] = useState<Entry[] | null>(null);
   const [next, setNext] = useState<Bytes | null>(null);
   const [error, setError] = useState<ApiError | null>(null);
   const [loads, setLoads] = useState(0);
   const [isWatching, setWatching] = useState(false);
   const reload = () => setLoads((n) => n + 1);
+  const listed = useRef<Bytes | null>(null);
+  const tree = useRef<HTMLElement>(null);
+  const opened = useRef<Element | null>(null);
+
+  // On a phone the value takes the place of the list, and has to begin at the top. The list returns at the key that was open.
+  useLayoutEffect(() => {
+    if (tree.current!.offsetParent === null) scrollTo(0, 0);
+    else if (selected === undefined) opened.current?.scrollIntoView({ block: 'nearest' });
+    opened.current = tree.current!.querySelector('[aria-current]');
+  }, [selected]);
 
   useEffect(() => {
     const ending = new AbortController();
     // Each letter of a search would otherwise be a request.
     const timer = setTimeout(async () => {
       try {
-        const page = await list(prefix, null, ending.signal);
+        // After a change, the list stays as long as it was.
+        const page = await list(prefix, null, ending.signal, listed.current === prefix ? entries?.length : 0);
+        listed.current = prefix;
         setEntries(page.entries);
         setNext(page.next);
         setError(null);
@@ -63,18 +84,27 @@ function V3Keys({ prefix, selected }: { prefix: Bytes; selected?: Bytes }) {
 
   return (
     <div class={selected === undefined ? 'keys' : 'keys open'}>
-      <section class="tree" aria-label="Keys">
-        <Search prefix={prefix} />
+      <section class="tree" aria-label="Keys" ref={tree}>
+        <Search prefix={prefix} filter={filter} />
+        {filter.text === '' && <PrefixTools prefix={prefix} onChange={reload} />}
         {error ? (
           <Refused error={error} prefix={prefix} />
+        ) : filter.text !== '' ? (
+          <Matches
+            key={keysAt(prefix, undefined, filter)}
+            prefix={prefix}
+            text={fromText(filter.text)}
+            inValues={filter.inValues}
+            list={(keys) => <Entries entries={keys.map((key) => ({ key, isFolder: false }))} prefix={prefix} selected={selected} filter={filter} />}
+          />
         ) : entries === null ? (
           <p class="empty">Reading…</p>
         ) : entries.length === 0 ? (
           <p class="empty">{prefix ? `No key begins with ${show(prefix)}` : 'There are no keys yet.'}</p>
         ) : (
-          <Entries entries={entries} prefix={prefix} selected={selected} />
+          <Entries entries={entries} prefix={prefix} selected={selected} filter={filter} />
         )}
-        {next !== null && !error && (
+        {next !== null && !error && filter.text === '' && (
           <button type="button" class="more" onClick={() => more().catch(setError)}>
             Show more
           </button>
@@ -92,13 +122,13 @@ function V3Keys({ prefix, selected }: { prefix: Bytes; selected?: Bytes }) {
           <p>Choose a key to see its value and its older versions.</p>
         </section>
       ) : (
-        <KeyView key={selected} name={selected} back={keysAt(prefix)} onChange={reload} changes={loads} />
+        <KeyView key={selected} name={selected} back={keysAt(prefix, undefined, filter)} onChange={reload} changes={loads} />
       )}
     </div>
   );
 }
 
-function Search({ prefix }: { prefix: Bytes }) {
+function Search({ prefix, filter }: Place) {
   const box = useRef<HTMLInputElement>(null);
   useEffect(() => {
     const onKey = (event: KeyboardEvent) => {
@@ -109,11 +139,12 @@ function Search({ prefix }: { prefix: Bytes }) {
     addEventListener('keydown', onKey);
     return () => removeEventListener('keydown', onKey);
   }, []);
+  const find = (change: Partial<Filter>) => go(keysAt(prefix, undefined, { ...filter, ...change }), true);
   const parent = prefix.slice(0, prefix.replace(/\/$/, '').lastIndexOf('/') + 1);
   return (
     <div class="search">
       {prefix !== '' && (
-        <Link to={keysAt(parent)} class="up" aria-label={`Up to ${show(parent) || 'all keys'}`}>
+        <Link to={keysAt(parent, undefined, filter)} class="up" aria-label={`Up to ${show(parent) || 'all keys'}`}>
           ↑
         </Link>
       )}
@@ -121,18 +152,32 @@ function Search({ prefix }: { prefix: Bytes }) {
         ref={box}
         type="search"
         value={toText(prefix) ?? show(prefix)}
-        onInput={(event) => go(keysAt(fromText(event.currentTarget.value)), true)}
+        onInput={(event) => go(keysAt(fromText(event.currentTarget.value), undefined, filter), true)}
         placeholder="Keys that begin with…"
         aria-label="Keys that begin with"
         aria-keyshortcuts="/"
         spellcheck={false}
         autocapitalize="off"
       />
+      <div class="contains">
+        <input
+          type="search"
+          value={filter.text}
+          onInput={(event) => find({ text: event.currentTarget.value })}
+          placeholder="and contain…"
+          aria-label="Keys that contain"
+          spellcheck={false}
+          autocapitalize="off"
+        />
+        <label class="switch">
+          <input type="checkbox" checked={filter.inValues} onChange={(event) => find({ inValues: event.currentTarget.checked })} /> also in values
+        </label>
+      </div>
     </div>
   );
 }
 
-function Entries({ entries, prefix, selected }: { entries: Entry[]; prefix: Bytes; selected?: Bytes }) {
+function Entries({ entries, prefix, selected, filter }: Place & { entries: Entry[] }) {
   // Below a folder, only what comes after it is of interest.
   const folder = prefix.slice(0, prefix.lastIndexOf('/') + 1);
   return (
@@ -140,7 +185,7 @@ function Entries({ entries, prefix, selected }: { entries: Entry[]; prefix: Byte
       {entries.map((entry) => (
         <li key={entry.key}>
           <Link
-            to={entry.isFolder ? keysAt(entry.key) : keysAt(prefix, entry.key)}
+            to={entry.isFolder ? keysAt(entry.key, undefined, filter) : keysAt(prefix, entry.key, filter)}
             class={entry.isFolder ? 'folder' : 'key'}
             title={show(entry.key)}
             aria-current={entry.key === selected ? 'true' : undefined}
@@ -176,7 +221,7 @@ function Changes({ prefix, onChange }: { prefix: Bytes; onChange: () => void }) 
     let pause = 0;
     let second = { began: 0, changes: 0 };
     (async () => {
-      const create_request = { key: toBase64(prefix || '\0'), range_end: toBase64(prefixEnd(prefix)) };
+      const create_request = rangeOf(prefix);
       try {
         for await (const { events = [], cancel_reason } of stream<{ cancel_reason?: string; events?: { type?: string; kv: { key: string } }[] }>('watch', { create_request }, ending.signal)) {
           if (cancel_reason) throw new Error(cancel_reason);

@@ -1,14 +1,17 @@
 import { useMemo } from 'preact/hooks';
 import { size } from '../bytes';
 import { type Cluster, type Finding, type Live, type Member, pageOf } from '../cluster';
+import { conditionOf } from '../condition';
 import { Chart } from '../parts/Chart';
 import { Command } from '../parts/Command';
 import { Memory } from '../parts/Memory';
+import { capital, counted } from '../words';
 
 const roles: Record<Member['role'], string> = { leader: 'leader', follower: 'follower', learner: 'learner', down: 'down', new: 'never started' };
 
 export function Overview({ live }: { live: Live }) {
   const { data: cluster, state } = live;
+  if (state === 'starting') return <h1 class="hidden">Overview</h1>;
   if (!cluster) {
     return (
       <p class="empty" role="status">
@@ -30,8 +33,8 @@ export function Overview({ live }: { live: Live }) {
 }
 
 function Verdict({ cluster }: { cluster: Cluster }) {
-  const { healthy, findings } = cluster.diagnosis;
-  if (healthy) {
+  const { level, findings, stillServes } = conditionOf(cluster);
+  if (level === 'good') {
     const leader = cluster.members.find((member) => member.role === 'leader');
     return (
       <section class="verdict good" role="status">
@@ -42,8 +45,8 @@ function Verdict({ cluster }: { cluster: Cluster }) {
   }
   const [first, ...others] = findings;
   return (
-    <section class={`verdict ${first.severity}`} role="status">
-      <Problem finding={first} now={cluster.at} isFirst />
+    <section class={`verdict ${level}`} role="status">
+      <Problem finding={first} now={cluster.at} note={stillServes} isFirst />
       {others.length > 0 && (
         <ul>
           {others.map((finding) => (
@@ -57,11 +60,12 @@ function Verdict({ cluster }: { cluster: Cluster }) {
   );
 }
 
-function Problem({ finding, now, isFirst }: { finding: Finding; now: number; isFirst?: boolean }) {
-  const text = finding.what[0].toUpperCase() + finding.what.slice(1);
+function Problem({ finding, now, note, isFirst }: { finding: Finding; now: number; note?: string; isFirst?: boolean }) {
+  const text = capital(finding.what);
   return (
     <>
       {isFirst ? <h2>{text}</h2> : <p class={`finding ${finding.severity}`}>{text}</p>}
+      {note && <p>{note}</p>}
       <div class="cure">
         {finding.since && <span class="since">{since(finding.since, now)}</span>}
         <Command text={finding.cure} where={finding.machine} />
@@ -151,7 +155,7 @@ function Row({ member, isHere }: { member: Member; isHere: boolean }) {
       {name}
       {role}
       <td class="number" data-title="Term">{member.term || '–'}</td>
-      <td class="number" data-title="Behind">{member.lag}</td>
+      <td class="number" data-title="Behind">{counted(member.lag, 'entry', 'entries')}</td>
       <td class="number" data-title="Disk sync p99">{member.sync === null ? '–' : `${member.sync < 10 ? member.sync.toFixed(1) : Math.round(member.sync)} ms`}</td>
       <td class="number" data-title="Requests">{Math.round(member.requests).toLocaleString('en')} /s</td>
       <td data-title="Database">

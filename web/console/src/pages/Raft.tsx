@@ -44,7 +44,7 @@ export function Raft() {
       <div class="heading">
         <h1>Raft</h1>
         <p role="status">
-          {state === 'lost' ? 'This member no longer answers.' : leader ? <><b>{leader.name}</b> leads in term {data.term}</> : <b class="none">No leader, term {data.term}</b>}
+          {state !== 'live' ? 'This member no longer answers.' : leader ? <><b>{leader.name}</b> leads in term {data.term}</> : <b class="none">No leader, term {data.term}</b>}
         </p>
       </div>
       <div class="raft">
@@ -107,8 +107,8 @@ function Log({ members, leader }: { members: Member[]; leader?: Member }) {
             <tr>
               <th scope="col">Member</th>
               <td colSpan={columns}>
-                <span>{first.toLocaleString('en')}</span>
-                <span>{head.toLocaleString('en')}</span>
+                <span>entry {first.toLocaleString('en')}</span>
+                <span>entry {head.toLocaleString('en')}</span>
               </td>
               <th scope="col" class="number">Committed</th>
               <th scope="col" class="number">Applied</th>

@@ -1,66 +1,85 @@
+import { useState } from 'preact/hooks';
 import { type Access, type Permission, readAccess } from '../access';
 import { type Bytes, fromBase64, fromText } from '../bytes';
-import { KeyRange } from '../parts/KeyRange';
+import { useChanges } from '../parts/Changes';
+import { PermissionText } from '../parts/PermissionText';
+import { Problem } from '../parts/Problem';
 import { Table } from '../parts/Table';
 import { useReading } from '../reading';
 import { go, href } from '../router';
+import { AccessEditor, type Subject } from './access/AccessEditor';
+
+interface TableProps {
+  access: Access;
+  /** Not set if nothing may be changed. */
+  onEdit?: (subject: Subject) => void;
+}
 
 export function UsersAndRoles({ query }: { query: URLSearchParams }) {
-  const { found: access, problem } = useReading(readAccess);
+  const { found: access, problem, again } = useReading(readAccess);
+  const [subject, setSubject] = useState<Subject | null>(null);
+  const mayChange = useChanges();
+  if (!access) return problem ? <Problem text={problem} /> : <p class="empty">Reading…</p>;
+  const onEdit = mayChange && !access.isPartial ? setSubject : undefined;
   return (
     <>
-      {!access && !problem && <p class="empty">Reading…</p>}
-      {problem && <p class="problem">{problem}</p>}
-      {access && access.users.length > 0 && (
-        <>
-          <Question access={access} user={query.get('user') ?? access.users[0].name} path={query.get('key') ?? ''} />
-          <section aria-labelledby="users">
-            <h2 id="users">{access.isPartial ? 'You' : 'Users'}</h2>
-            <Table columns={['User', 'Roles', 'May']}>
-              {access.users.map((user) => (
-                <tr key={user.name}>
-                  <th scope="row">{user.name}</th>
-                  <td>{user.roles.join(', ') || <span class="faint">none</span>}</td>
-                  <td>
-                    <ul>
-                      {user.roles.includes('root') ? (
-                        <li>do everything</li>
-                      ) : (
-                        user.roles.flatMap((role) => (access.roles.get(role) ?? []).map((permission, at) => <li key={role + at}>{inWords(permission)}</li>))
-                      )}
-                    </ul>
-                  </td>
-                </tr>
-              ))}
-            </Table>
-          </section>
-        </>
-      )}
-      {access && access.roles.size > 0 && <Roles access={access} />}
+      <Problem text={problem} />
+      {access.users.length > 0 && <Question access={access} user={query.get('user') ?? access.users[0].name} path={query.get('key') ?? ''} />}
+      {(access.users.length > 0 || onEdit) && <Users access={access} onEdit={onEdit} />}
+      {(access.roles.size > 0 || onEdit) && <Roles access={access} onEdit={onEdit} />}
+      {subject && onEdit && <AccessEditor access={access} subject={subject} onSubject={setSubject} onChange={again} />}
     </>
   );
 }
 
-function Roles({ access }: { access: Access }) {
+function Users({ access, onEdit }: TableProps) {
   return (
-    <section aria-labelledby="roles">
-      <h2 id="roles">{access.isPartial ? 'Your roles' : 'Roles'}</h2>
-      <Table columns={['Role', 'Users', 'May']}>
-        {[...access.roles].map(([role, permissions]) => (
-          <tr key={role}>
-            <th scope="row">{role}</th>
-            <td>{access.users.filter((user) => user.roles.includes(role)).map((user) => user.name).join(', ') || <span class="faint">none</span>}</td>
-            <td>{role === 'root' ? 'do everything' : <ul>{permissions.map((permission, at) => <li key={at}>{inWords(permission)}</li>)}</ul>}</td>
+    <section aria-labelledby="users">
+      <h2 id="users">{access.isPartial ? 'You' : 'Users'}</h2>
+      <Table columns={['User', 'Roles', 'May', ...(onEdit ? ['Change'] : [])]}>
+        {access.users.map(({ name, roles }) => (
+          <tr key={name}>
+            <th scope="row">{name}</th>
+            <td>{roles.join(', ') || <span class="faint">none</span>}</td>
+            <td><Rights access={access} roles={roles} /></td>
+            {onEdit && <td><EditButton subject={{ kind: 'user', name }} onEdit={onEdit} /></td>}
           </tr>
         ))}
       </Table>
+      {onEdit && <button type="button" class="add" onClick={() => onEdit({ kind: 'user' })}>New user…</button>}
     </section>
   );
 }
 
-const verbs = (permission: Permission): string => (permission.permType === 'READWRITE' ? 'read and write' : permission.permType === 'WRITE' ? 'write' : 'read');
+function Roles({ access, onEdit }: TableProps) {
+  const holdersOf = (role: string) => access.users.filter((user) => user.roles.includes(role)).map((user) => user.name);
+  return (
+    <section aria-labelledby="roles">
+      <h2 id="roles">{access.isPartial ? 'Your roles' : 'Roles'}</h2>
+      <Table columns={['Role', 'Users', 'May', ...(onEdit ? ['Change'] : [])]}>
+        {[...access.roles.keys()].map((name) => (
+          <tr key={name}>
+            <th scope="row">{name}</th>
+            <td>{holdersOf(name).join(', ') || <span class="faint">none</span>}</td>
+            <td><Rights access={access} roles={[name]} /></td>
+            {onEdit && <td>{name === 'root' ? <span class="faint">built in</span> : <EditButton subject={{ kind: 'role', name }} onEdit={onEdit} />}</td>}
+          </tr>
+        ))}
+      </Table>
+      {onEdit && <button type="button" class="add" onClick={() => onEdit({ kind: 'role' })}>New role…</button>}
+    </section>
+  );
+}
 
-const inWords = (permission: Permission) => <>{verbs(permission)} <KeyRange from={permission.key} end={permission.range_end} /></>;
+function EditButton({ subject, onEdit }: { subject: Subject; onEdit: (subject: Subject) => void }) {
+  return <button type="button" aria-label={`Edit the ${subject.kind} ${subject.name}`} onClick={() => onEdit(subject)}>Edit…</button>;
+}
+
+function Rights({ access, roles }: { access: Access; roles: string[] }) {
+  if (roles.includes('root')) return <>do everything</>;
+  const permissions = roles.flatMap((role) => access.roles.get(role) ?? []);
+  return <ul>{permissions.map((permission, at) => <li key={at}><PermissionText of={permission} /></li>)}</ul>;
+}
 
 function contains(permission: Permission, key: Bytes): boolean {
   const [from, end] = [fromBase64(permission.key), fromBase64(permission.range_end)];

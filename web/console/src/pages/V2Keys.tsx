@@ -54,11 +54,11 @@ export function V2Keys({ path }: { path: string }) {
         <>
           <dl class="facts">
             <div>
-              <dt>Modified at</dt>
+              <dt>Modified at index</dt>
               <dd>{node.modifiedIndex}</dd>
             </div>
             <div>
-              <dt>Created at</dt>
+              <dt>Created at index</dt>
               <dd>{node.createdIndex}</dd>
             </div>
             {node.ttl !== undefined && (

@@ -11,6 +11,7 @@ interface Props {
 
 const height = 110;
 const color = (element: Element, name: string) => getComputedStyle(element).getPropertyValue(name);
+const ago = (seconds: number) => (seconds === 0 ? 'now' : `${seconds} s ago`);
 
 /** A minute of one number. */
 export function Chart({ title, unit, times, values }: Props) {
@@ -23,13 +24,13 @@ export function Chart({ title, unit, times, values }: Props) {
       {
         width: element.clientWidth || 300,
         height,
-        padding: [6, 26, 0, 0],
+        padding: [8, 16, 0, 0],
         cursor: { show: false },
         legend: { show: false },
         scales: { x: { range: (_, __, max) => [max - 60, max] }, y: { range: (_, __, max) => [0, max > 0 ? max * 1.15 : 1] } },
         axes: [
-          { ...axis, size: 22, space: 70, grid: { show: false }, values: (_, ticks) => ticks.map((tick) => new Date(tick * 1000).toLocaleTimeString([], { hour12: false })) },
-          { ...axis, size: 42, space: 30, values: (_, ticks) => ticks.map((tick) => tick.toLocaleString('en', { notation: 'compact' })) },
+          { ...axis, size: 26, gap: 10, grid: { show: false }, splits: (_, __, ___, max) => [max - 60, max - 40, max - 20, max], values: (_, ticks) => ticks.map((tick) => ago(ticks.at(-1)! - tick)) },
+          { ...axis, size: 58, space: 30, values: (_, ticks) => ticks.map((tick) => `${tick.toLocaleString('en', { notation: 'compact' })} ${unit}`) },
         ],
         series: [{}, { stroke: () => color(element, '--accent'), fill: () => color(element, '--accent-faint'), width: 1.75, points: { show: false } }],
       },

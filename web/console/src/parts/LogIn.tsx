@@ -12,7 +12,8 @@ export function LogIn() {
       await session.logIn(String(form.get('name')), String(form.get('password')));
     } catch (error) {
       const text = (error as Error).message;
-      setProblem(/authentication failed/.test(text) ? 'The name or the password is wrong.' : text);
+      if (/authentication failed/.test(text)) setProblem('The name or the password is wrong.');
+      else setProblem(/no leader|timed out/.test(text) ? `A login needs a quorum of the members (${text}).` : text);
     }
     setBusy(false);
   };

@@ -1,0 +1,72 @@
+/** Reads an export, or the output of `etcdctl get --prefix -w json`. One mistake rejects the whole file. */
+import { type Bytes, show, size } from '../bytes';
+
+export interface FileKey {
+  key: Bytes;
+  value: Bytes;
+  hadLease: boolean;
+}
+
+/** Browsers have no longer strings. */
+const mostFileBytes = 500 << 20;
+const fields = ['key', 'value', 'lease', 'version', 'create_revision', 'mod_revision'];
+const howTo = 'Export the keys here, or with: etcdctl get PREFIX --prefix -w json';
+
+const isObject = (value: unknown): value is Record<string, unknown> => typeof value === 'object' && value !== null && !Array.isArray(value);
+
+/** In the order of the keys. */
+export async function readKeyFile(file: Blob): Promise<FileKey[]> {
+  if (file.size > mostFileBytes) {
+    throw new Error(`The file has ${size(file.size)}, and a browser can read ${size(mostFileBytes)}. Export longer prefixes, one by one.`);
+  }
+  const json = parse(decode(new Uint8Array(await file.arrayBuffer())));
+  if (!isObject(json) || !(Array.isArray(json.kvs) || (json.kvs === undefined && 'header' in json))) {
+    throw new Error(`The file has no list "kvs". ${howTo}`);
+  }
+  if (json.more) throw new Error('The file has only the first of its keys ("more": true). Export them again without --limit.');
+  const keys = ((json.kvs ?? []) as unknown[]).map(readKey).sort((left, right) => (left.key < right.key ? -1 : 1));
+  if (keys.length === 0) throw new Error('The file has no keys.');
+  const twice = keys.find((one, at) => one.key === keys[at + 1]?.key);
+  if (twice) throw new Error(`The key ${show(twice.key)} is in the file twice. Remove one of the two.`);
+  return keys;
+}
+
+/** Windows PowerShell redirects output as UTF-16. The decoder drops a byte order mark. */
+function decode(bytes: Uint8Array): string {
+  const encoding = bytes[0] === 0xff || bytes[1] === 0 ? 'utf-16le' : bytes[0] === 0xfe || bytes[0] === 0 ? 'utf-16be' : 'utf-8';
+  return new TextDecoder(encoding).decode(bytes);
+}
+
+function parse(text: string): unknown {
+  if (text.trim() === '') throw new Error(`The file is empty. ${howTo}`);
+  try {
+    return JSON.parse(text);
+  } catch (error) {
+    throw new Error(`The file is not JSON, or it is cut off (${(error as Error).message}). ${howTo}`);
+  }
+}
+
+function readKey(entry: unknown, at: number): FileKey {
+  const where = `Entry ${at + 1} of "kvs"`;
+  if (!isObject(entry) || !entry.key) throw new Error(`${where} has no "key".`);
+  // A misspelled "value" would empty the key.
+  const unknown = Object.keys(entry).find((name) => !fields.includes(name));
+  if (unknown !== undefined) throw new Error(`${where} has the field "${unknown.slice(0, 40)}". Known are: ${fields.join(', ')}.`);
+  const bytesOf = (name: string): Bytes => {
+    const text = entry[name] ?? '';
+    const bytes = typeof text === 'string' ? strictBase64(text) : null;
+    if (bytes === null) throw new Error(`${where}: the ${name} ${JSON.stringify(text).slice(0, 40)} is not base64. Encode it with: base64 -w0`);
+    return bytes;
+  };
+  return { key: bytesOf('key'), value: bytesOf('value'), hadLease: Boolean(entry.lease) && entry.lease !== '0' };
+}
+
+/** `atob` alone takes most plain words for base64. */
+function strictBase64(text: string): Bytes | null {
+  try {
+    const bytes = atob(text);
+    return btoa(bytes) === text ? bytes : null;
+  } catch {
+    return null;
+  }
+}

@@ -1,0 +1,27 @@
+/** The file that `etcdctl snapshot save` writes: the database, then its SHA-256. */
+import { stream } from '../api';
+import { fromBase64, toArray } from '../bytes';
+import { Download } from './download';
+
+const checksumBytes = 32;
+
+export async function downloadSnapshot(onProgress: (done: number, total: number) => void, signal: AbortSignal) {
+  const file = new Download();
+  const cutOff = 'the download was cut off';
+  let [received, database] = [0, 0];
+  try {
+    for await (const part of stream<{ blob?: string; remaining_bytes?: string }>('maintenance/snapshot', {}, signal)) {
+      const bytes = toArray(fromBase64(part.blob));
+      file.add(bytes);
+      received += bytes.length;
+      database ||= received + Number(part.remaining_bytes ?? 0);
+      onProgress(received, database + checksumBytes);
+    }
+  } catch (error) {
+    // Half a message, or a broken connection.
+    throw error instanceof SyntaxError || (error instanceof TypeError && received > 0) ? new Error(cutOff) : error;
+  }
+  if (database === 0 || received !== database + checksumBytes) throw new Error(cutOff);
+  const name = `etcd-snapshot-${new Date().toISOString().replace(/[-:]|\.\d+/g, '')}.db`;
+  return { name, bytes: await file.save(name) };
+}

@@ -3,7 +3,7 @@ using Etcd.Grpc;
 using Etcd.Grpc.Client;
 using Etcd.Protocol.Errors;
 
-namespace Etcd.Client.Extensions;
+namespace Etcd.Client;
 
 /// <summary>Ends work that the cluster does not respond to. The client takes a cancellation token for the caller's time limit, but
 /// callers of .NET's interfaces pass tokens that may never be cancelled, such as that of a web request.</summary>

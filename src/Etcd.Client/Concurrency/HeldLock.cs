@@ -1,10 +1,9 @@
 using Etcd.Protocol.Rpc;
-using Medallion.Threading;
 
-namespace Etcd.Client.Extensions;
+namespace Etcd.Client;
 
 /// <summary>A lock that is held. It is lost when its session ends or its key is deleted; not by a release.</summary>
-internal sealed class EtcdLockHandle : IDistributedSynchronizationHandle
+internal sealed class HeldLock : IAsyncDisposable
 {
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(500);
 
@@ -13,16 +12,14 @@ internal sealed class EtcdLockHandle : IDistributedSynchronizationHandle
     private readonly CancellationTokenSource _lost = new(), _released = new();
     private int _isDisposed;
 
-    public EtcdLockHandle(Session session, QueueKey place)
+    public HeldLock(Session session, QueueKey place)
     {
         (_session, _place) = (session, place);
-        HandleLostToken = _lost.Token;
+        Lost = _lost.Token;
         _ = Task.Run(WatchAsync);
     }
 
-    public CancellationToken HandleLostToken { get; }
-
-    public void Dispose() => Blocking.Wait(() => DisposeAsync().AsTask());
+    public CancellationToken Lost { get; }
 
     public async ValueTask DisposeAsync()
     {

@@ -29,9 +29,9 @@ internal sealed class EtcdDistributedLock(EtcdClient client, string name, string
 
     public async ValueTask<IDistributedSynchronizationHandle?> TryAcquireAsync(
         TimeSpan timeout = default, CancellationToken cancellationToken = default) =>
-        await new LockQueue(client, key).TryAcquireAsync(timeout, cancellationToken) is { } held ? new Handle(held) : null;
+        await client.TryLockAsync(key, timeout, options: null, cancellationToken) is { } held ? new Handle(held) : null;
 
-    private sealed class Handle(HeldLock held) : IDistributedSynchronizationHandle
+    private sealed class Handle(IEtcdLock held) : IDistributedSynchronizationHandle
     {
         public CancellationToken HandleLostToken => held.Lost;
 

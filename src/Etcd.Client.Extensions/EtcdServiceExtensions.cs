@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Etcd.Client;
 using Etcd.Client.Extensions;
 using Medallion.Threading;
@@ -7,6 +8,7 @@ using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 
 namespace Microsoft.Extensions.DependencyInjection;
@@ -16,7 +18,9 @@ public static class EtcdServiceExtensions
 {
     /// <summary>Adds a client for the connection string of a name: <c>"ConnectionStrings": { "store": "etcd://m1:2379,m2:2379" }</c>, or the variable
     /// <c>ConnectionStrings__store</c>. See <see cref="EtcdClientOptions.Parse"/> for what it may say.</summary>
-    /// <param name="services">Gets one <see cref="EtcdClient"/> for the whole program. The first one is the plain service; each is the keyed service of its name.</param>
+    /// <param name="services">Gets one <see cref="EtcdClient"/> for the whole program. The first one is the plain service; each is the
+    /// keyed service of its name. The same holds for <see cref="IEtcdClient"/>, <see cref="IKvClient"/> and
+    /// <see cref="ILeaseClient"/>.</param>
     /// <param name="name">Name of the connection string.</param>
     /// <param name="configure">Changes the options: <c>options => options with { … }</c>.</param>
     public static IServiceCollection AddEtcdClient(this IServiceCollection services, string name, Func<EtcdClientOptions, EtcdClientOptions>? configure = null)
@@ -30,7 +34,29 @@ public static class EtcdServiceExtensions
             return new EtcdClient(configure?.Invoke(options) ?? options);
         });
         services.TryAddSingleton(provider => provider.GetRequiredKeyedService<EtcdClient>(name));
+        services.TryAddKeyedSingleton<IEtcdClient>(name, (provider, _) => provider.GetRequiredKeyedService<EtcdClient>(name));
+        services.TryAddKeyedSingleton(name, (provider, _) => provider.GetRequiredKeyedService<IEtcdClient>(name).Kv);
+        services.TryAddKeyedSingleton(name, (provider, _) => provider.GetRequiredKeyedService<IEtcdClient>(name).Lease);
+        // Each stands on the one before, so that a test has to replace only IEtcdClient.
+        services.TryAddSingleton<IEtcdClient>(static provider => provider.GetRequiredService<EtcdClient>());
+        services.TryAddSingleton(static provider => provider.GetRequiredService<IEtcdClient>().Kv);
+        services.TryAddSingleton(static provider => provider.GetRequiredService<IEtcdClient>().Lease);
         return services;
+    }
+
+    /// <summary>Adds a hosted service that runs <typeparamref name="TWork"/> while this instance of the program is the leader.</summary>
+    /// <param name="services">Has a client from <see cref="AddEtcdClient"/>; the first one is used.</param>
+    /// <param name="name">Of the election.</param>
+    /// <param name="options">Null: the defaults.</param>
+    public static IServiceCollection AddEtcdLeaderService<
+        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] TWork>(
+        this IServiceCollection services, string name, LeaderOptions? options = null)
+        where TWork : class, ILeaderWork
+    {
+        ArgumentException.ThrowIfNullOrEmpty(name);
+        services.TryAddScoped<TWork>();
+        // AddHostedService would drop a second election with the same work.
+        return services.AddSingleton<IHostedService>(provider => new LeaderService<TWork>(provider, name, options ?? new()));
     }
 
     /// <summary>Adds a check that a quorum of the cluster answers.</summary>

@@ -7,7 +7,7 @@ namespace Etcd.Client;
 /// <summary>A client of an etcd cluster (v3 API).</summary>
 /// <remarks>Thread-safe; create one per cluster and keep it. It connects when it is first used. Calls wait while no member can be reached,
 /// until their time limit or cancellation. Every failed call is an <see cref="EtcdClientException"/>.</remarks>
-public sealed class EtcdClient : IDisposable
+public sealed class EtcdClient : IEtcdClient, IDisposable
 {
     private readonly IConnection _connection;
 
@@ -33,9 +33,9 @@ public sealed class EtcdClient : IDisposable
     private EtcdClient(IConnection connection)
     {
         _connection = connection;
-        Kv = new KvClient(connection);
-        Watch = new WatchClient(connection);
         Lease = new LeaseClient(connection);
+        Kv = new KvClient(connection, Lease);
+        Watch = new WatchClient(connection);
         Auth = new AuthClient(connection);
         Cluster = new ClusterClient(connection);
         Maintenance = new MaintenanceClient(connection);
@@ -60,6 +60,10 @@ public sealed class EtcdClient : IDisposable
     /// <summary>The members this client talks to.</summary>
     public IReadOnlyList<string> Endpoints => _connection.Endpoints;
 
+    IKvClient IEtcdClient.Kv => Kv;
+
+    ILeaseClient IEtcdClient.Lease => Lease;
+
     internal bool HasCredentials => _connection.HasCredentials;
 
     /// <inheritdoc cref="WatchClient.WatchKeyAsync"/>
@@ -68,6 +72,32 @@ public sealed class EtcdClient : IDisposable
     /// <inheritdoc cref="WatchClient.WatchPrefixAsync"/>
     public IAsyncEnumerable<KeyChange> WatchPrefixAsync(string prefix, CancellationToken cancellationToken = default) =>
         Watch.WatchPrefixAsync(prefix, cancellationToken);
+
+    /// <inheritdoc/>
+    public IAsyncEnumerable<KeyChange> WatchFromAsync(KeyRange range, long startRevision, CancellationToken cancellationToken = default)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegativeOrZero(startRevision);
+        return Watch.ChangesAsync(range, new WatchOptions { StartRevision = startRevision }, cancellationToken);
+    }
+
+    /// <inheritdoc/>
+    public async Task<IEtcdLock> LockAsync(string name, LockOptions? options = null, CancellationToken cancellationToken = default) =>
+        await new LockQueue(this, name, options ?? new()).AcquireAsync(cancellationToken);
+
+    /// <inheritdoc/>
+    public async Task<IEtcdLock?> TryLockAsync(
+        string name, TimeSpan timeout = default, LockOptions? options = null, CancellationToken cancellationToken = default) =>
+        await new LockQueue(this, name, options ?? new()).TryAcquireAsync(timeout, cancellationToken);
+
+    /// <inheritdoc/>
+    public Task RunAsLeaderAsync(
+        string name, Func<IEtcdOwnership, CancellationToken, Task> work, LeaderOptions? options = null,
+        CancellationToken cancellationToken = default) =>
+        Leadership.RunAsync(this, name, work, options ?? new(), cancellationToken);
+
+    /// <inheritdoc/>
+    public Task<string?> GetLeaderAsync(string name, CancellationToken cancellationToken = default) =>
+        Leadership.FindAsync(this, name, cancellationToken);
 
     /// <summary>Fetches the auth token now instead of with the first call, to see early whether the credentials are good.</summary>
     public Task AuthenticateAsync(CancellationToken cancellationToken = default) =>

@@ -3,7 +3,7 @@ using Etcd.Protocol.Rpc;
 namespace Etcd.Client;
 
 /// <summary>A lock that is held. It is lost when its session ends or its key is deleted; not by a release.</summary>
-internal sealed class HeldLock : IAsyncDisposable
+internal sealed class HeldLock : IEtcdLock
 {
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(500);
 
@@ -12,45 +12,49 @@ internal sealed class HeldLock : IAsyncDisposable
     private readonly CancellationTokenSource _lost = new(), _released = new();
     private int _isDisposed;
 
-    public HeldLock(Session session, QueueKey place)
+    /// <param name="revision">A revision at which the key existed.</param>
+    public HeldLock(Session session, QueueKey place, long revision)
     {
         (_session, _place) = (session, place);
         Lost = _lost.Token;
-        _ = Task.Run(WatchAsync);
+        session.Lost.Register(Lose);
+        _ = Task.Run(() => WatchAsync(revision), CancellationToken.None);
     }
 
+    public long FencingToken => _place.Revision;
+
     public CancellationToken Lost { get; }
+
+    public Compare IsOwner() => _place.IsThere();
 
     public async ValueTask DisposeAsync()
     {
         if (Interlocked.Exchange(ref _isDisposed, 1) != 0)
             return;
         await _released.CancelAsync();
-        try
-        {
-            await QueueKey.DeleteAsync(_session, _place.Key, _place.Revision).WaitAsync(_session.Lost);
-        }
-        catch (Exception problem) when (problem is EtcdClientException or OperationCanceledException or ObjectDisposedException)
-        {
-            // The lock ends with the session's lease.
-        }
-        await _session.DisposeAsync();
+        await _session.EndAsync();
     }
 
-    private async Task WatchAsync()
+    private void Lose()
+    {
+        // The holder's callbacks run elsewhere, so that they can wait for the release.
+        if (Volatile.Read(ref _isDisposed) == 0)
+            _ = _lost.CancelAsync();
+    }
+
+    private async Task WatchAsync(long revision)
     {
         try
         {
             using var end = CancellationTokenSource.CreateLinkedTokenSource(_released.Token, _session.Lost);
-            for (long revision = _place.Revision; !await WaitForDeleteAsync(revision, end.Token);)
+            while (!await WaitForDeleteAsync(revision, end.Token))
                 revision = await FindRevisionAsync(end.Token) ?? throw new SessionExpiredException();
         }
         catch (Exception problem) when (problem is OperationCanceledException or SessionExpiredException or ObjectDisposedException)
         {
             // Released, or lost.
         }
-        if (Volatile.Read(ref _isDisposed) == 0)
-            await _lost.CancelAsync();
+        Lose();
     }
 
     /// <returns>False if the watch has failed, as after a compaction.</returns>

@@ -143,9 +143,9 @@ internal sealed record QueueKey(ByteString Key, long Revision, ByteString? OldVa
     }
 
     // A member that restarts forgets even a token that the client has just fetched.
-    private static bool MayPass(EtcdClientException problem, EtcdClient client) =>
+    public static bool MayPass(EtcdClientException problem, EtcdClient client) =>
         RetryPolicy.IsTemporary(problem.Code) || problem.Is(EtcdError.Compacted) || problem.Is(EtcdError.TooManyRequests)
         || (client.HasCredentials && TokenSource.IsAboutToken(problem.Description));
 
-    private Compare IsThere() => Condition.CreateRevision(Key, Compare.Types.CompareResult.Equal, Revision);
+    public Compare IsThere() => Condition.CreateRevision(Key, Compare.Types.CompareResult.Equal, Revision);
 }

@@ -10,6 +10,8 @@ public sealed class Session : IAsyncDisposable
     /// <summary>Lifetime of a session's lease in seconds, as etcd's own recipes use it.</summary>
     public const long DefaultTtlSeconds = 60;
 
+    private static readonly TimeSpan s_closingLimit = TimeSpan.FromSeconds(5);
+
     private readonly CancellationTokenSource _closing = new();
     private readonly CancellationTokenSource _lost = new();
     private readonly CancellationTokenSource _expired = new();
@@ -43,9 +45,13 @@ public sealed class Session : IAsyncDisposable
     internal LeasedKeys Keys { get; }
 
     /// <summary>Requests a lease and keeps it alive.</summary>
-    public static async Task<Session> StartAsync(EtcdClient client, long ttlSeconds, CancellationToken cancellationToken = default)
+    public static Task<Session> StartAsync(EtcdClient client, long ttlSeconds, CancellationToken cancellationToken = default) =>
+        StartAsync(client, ttlSeconds, margin: 0, cancellationToken);
+
+    /// <param name="margin">See <see cref="LeaseTerm.Margin"/>.</param>
+    internal static async Task<Session> StartAsync(EtcdClient client, long ttlSeconds, double margin, CancellationToken cancellationToken)
     {
-        LeaseTerm asked = LeaseTerm.Begin();
+        LeaseTerm asked = LeaseTerm.Begin() with { Margin = margin };
         LeaseGrantResponse granted = await client.Lease.GrantAsync(ttlSeconds, leaseId: 0, cancellationToken);
         return new Session(client, granted.ID, asked with { Length = TimeSpan.FromSeconds(granted.TTL) });
     }
@@ -86,17 +92,33 @@ public sealed class Session : IAsyncDisposable
     {
         try
         {
-            using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(5));
+            using var limit = new CancellationTokenSource(s_closingLimit);
             // A lost lease has ended; whoever waits to hear of it must not wait for a server that does not answer.
             await (Lost.IsCancellationRequested ? OrphanAsync() : CloseAsync(limit.Token));
         }
-        catch (Exception problem) when (problem is EtcdClientException or OperationCanceledException)
+        catch (Exception problem) when (problem is EtcdClientException or OperationCanceledException or ObjectDisposedException)
         {
             // The session is closed either way, and the lease expires by itself.
         }
         _closing.Dispose();
         _lost.Dispose();
         _expired.Dispose();
+    }
+
+    /// <summary>As <see cref="DisposeAsync"/>, but goes on in the background if the cluster does not respond, and revokes a lost lease too:
+    /// a new leader gives every lease its full time again, and its keys would hold up the queue for that long.</summary>
+    internal async Task EndAsync()
+    {
+        TimeSpan patience = Lost.IsCancellationRequested ? TimeSpan.Zero : s_closingLimit;
+        await RevokeAndDisposeAsync().WaitAsync(patience, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+        async Task RevokeAndDisposeAsync()
+        {
+            await OrphanAsync();
+            await LeaseCleanup.RunAsync(limit => Client.Lease.RevokeAsync(LeaseId, limit));
+            await _expired.CancelAsync();
+            await DisposeAsync();
+        }
     }
 
     /// <summary>Runs work that only makes sense while the lease is alive.</summary>
@@ -131,9 +153,9 @@ public sealed class Session : IAsyncDisposable
                 // An answer means that the lease was renewed. Nothing else is needed of it.
             }
         }
-        catch (EtcdClientException)
+        catch (Exception problem) when (problem is EtcdClientException or ObjectDisposedException)
         {
-            // The server refuses to renew the lease, so it will end.
+            // The server refuses to renew the lease, or the client has been disposed, so the lease will end.
         }
         catch (OperationCanceledException)
         {

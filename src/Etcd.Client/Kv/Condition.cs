@@ -24,6 +24,24 @@ public static class Condition
     public static Compare Lease(ByteString key, CompareResult result, long leaseId) =>
         new() { Key = key, Result = result, Target = CompareTarget.Lease, Lease = leaseId };
 
+    public static Compare Version(string key, CompareResult result, long version) =>
+        Version(ByteString.CopyFromUtf8(key), result, version);
+
+    public static Compare CreateRevision(string key, CompareResult result, long revision) =>
+        CreateRevision(ByteString.CopyFromUtf8(key), result, revision);
+
+    public static Compare ModRevision(string key, CompareResult result, long revision) =>
+        ModRevision(ByteString.CopyFromUtf8(key), result, revision);
+
+    public static Compare Value(string key, CompareResult result, string value) =>
+        Value(ByteString.CopyFromUtf8(key), result, ByteString.CopyFromUtf8(value));
+
+    public static Compare Lease(string key, CompareResult result, long leaseId) =>
+        Lease(ByteString.CopyFromUtf8(key), result, leaseId);
+
+    /// <summary>The key exists.</summary>
+    public static Compare Exists(string key) => CreateRevision(key, CompareResult.Greater, 0);
+
     /// <summary>The key has this value.</summary>
     public static Compare ValueIs(string key, string value) => Value(ByteString.CopyFromUtf8(key), CompareResult.Equal, ByteString.CopyFromUtf8(value));
 

@@ -10,13 +10,14 @@ namespace Etcd.Client;
 
 /// <summary>Reading and writing keys.</summary>
 /// <remarks>Where a parameter is a <see cref="KeyRange"/>, a text is a single key: <c>DeleteAsync("a")</c>.</remarks>
-public sealed class KvClient
+public sealed class KvClient : IKvClient
 {
     private const int KeysPerPage = 1000;
 
     private readonly IConnection _connection;
+    private readonly LeaseClient _leases;
 
-    internal KvClient(IConnection connection) => _connection = connection;
+    internal KvClient(IConnection connection, LeaseClient leases) => (_connection, _leases) = (connection, leases);
 
     /// <summary>The key with its value and revisions, or null if it does not exist.</summary>
     public async Task<KeyValue?> GetAsync(string key, CancellationToken cancellationToken = default)
@@ -88,7 +89,18 @@ public sealed class KvClient
     }
 
     public Task<PutResponse> PutAsync(string key, string value, CancellationToken cancellationToken = default) =>
-        PutAsync(new PutRequest { Key = ByteString.CopyFromUtf8(key), Value = ByteString.CopyFromUtf8(value) }, cancellationToken);
+        PutAsync(TextPut(key, value), cancellationToken);
+
+    /// <inheritdoc/>
+    public Task<PutResponse> PutAsync(string key, string value, TimeSpan timeToLive, CancellationToken cancellationToken = default)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(timeToLive, TimeSpan.Zero);
+        return new ExpiringPut(this, _leases, TextPut(key, value), LeaseClient.Seconds(timeToLive)).RunAsync(cancellationToken);
+    }
+
+    /// <inheritdoc/>
+    public Task<PutResponse> PutWithLeaseAsync(string key, string value, long leaseId, CancellationToken cancellationToken = default) =>
+        PutAsync(TextPut(key, value, leaseId), cancellationToken);
 
     /// <summary>Writes a value as JSON.</summary>
     /// <inheritdoc cref="GetJsonAsync{T}"/>
@@ -117,6 +129,8 @@ public sealed class KvClient
     /// <param name="isPhysical">Wait until the server has removed the data from its database.</param>
     public Task<CompactionResponse> CompactAsync(long revision, bool isPhysical, CancellationToken cancellationToken = default) =>
         _connection.SendAsync(KvMethods.Compact, new CompactionRequest { Revision = revision, Physical = isPhysical }, Calls.Once, cancellationToken);
+
+    private static PutRequest TextPut(string key, string value, long leaseId = 0) => Operation.PutWithLease(key, value, leaseId).RequestPut;
 
     /// <summary>The smallest key after this one.</summary>
     private static ByteString After(ByteString key) => UnsafeByteOperations.UnsafeWrap((byte[])[.. key.Span, 0]);

@@ -16,6 +16,9 @@ public static class Operation
 
     public static RequestOp Put(string key, string value) => Put(ByteString.CopyFromUtf8(key), ByteString.CopyFromUtf8(value));
 
+    public static RequestOp PutWithLease(string key, string value, long leaseId) =>
+        Put(ByteString.CopyFromUtf8(key), ByteString.CopyFromUtf8(value), leaseId);
+
     public static RequestOp Delete(DeleteRangeRequest request) => new() { RequestDeleteRange = request };
 
     public static RequestOp Delete(KeyRange range) => Delete(new DeleteRangeRequest { Key = range.Key, RangeEnd = range.End });

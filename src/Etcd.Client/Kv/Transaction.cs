@@ -6,10 +6,10 @@ namespace Etcd.Client;
 /// once.</summary>
 public sealed class Transaction
 {
-    private readonly KvClient _kv;
+    private readonly IKvClient _kv;
     private readonly TxnRequest _request = new();
 
-    internal Transaction(KvClient kv) => _kv = kv;
+    internal Transaction(IKvClient kv) => _kv = kv;
 
     /// <summary>Adds conditions; see <see cref="Condition"/>.</summary>
     public Transaction If(params ReadOnlySpan<Compare> conditions)
@@ -34,6 +34,16 @@ public sealed class Transaction
             _request.Failure.Add(operation);
         return this;
     }
+
+    // C# 12, the language of .NET 8, expands only arrays for params.
+    /// <inheritdoc cref="If(ReadOnlySpan{Compare})"/>
+    public Transaction If(params Compare[] conditions) => If(new ReadOnlySpan<Compare>(conditions));
+
+    /// <inheritdoc cref="Then(ReadOnlySpan{RequestOp})"/>
+    public Transaction Then(params RequestOp[] operations) => Then(new ReadOnlySpan<RequestOp>(operations));
+
+    /// <inheritdoc cref="Else(ReadOnlySpan{RequestOp})"/>
+    public Transaction Else(params RequestOp[] operations) => Else(new ReadOnlySpan<RequestOp>(operations));
 
     public Task<TxnResponse> CommitAsync(CancellationToken cancellationToken = default) => _kv.TxnAsync(_request, cancellationToken);
 }

@@ -8,7 +8,7 @@ using Etcd.Protocol.Rpc;
 namespace Etcd.Client;
 
 /// <summary>Leases. The keys of a lease are deleted when it ends because no client keeps it alive.</summary>
-public sealed class LeaseClient
+public sealed class LeaseClient : ILeaseClient
 {
     private static readonly TimeSpan s_shortestPause = TimeSpan.FromMilliseconds(500);
 
@@ -28,7 +28,7 @@ public sealed class LeaseClient
     /// <summary>Requests a lease with an id of the server's choice.</summary>
     /// <param name="timeToLive">Rounded up to whole seconds.</param>
     public Task<LeaseGrantResponse> GrantAsync(TimeSpan timeToLive, CancellationToken cancellationToken = default) =>
-        GrantAsync((long)Math.Ceiling(timeToLive.TotalSeconds), leaseId: 0, cancellationToken);
+        GrantAsync(Seconds(timeToLive), leaseId: 0, cancellationToken);
 
     /// <summary>Ends a lease and deletes its keys.</summary>
     public Task<LeaseRevokeResponse> RevokeAsync(long leaseId, CancellationToken cancellationToken = default) =>
@@ -78,7 +78,7 @@ public sealed class LeaseClient
         bool needsToken = false, hasBegun = known is not null;
         while (term.Left > TimeSpan.Zero)
         {
-            LeaseTerm renewed = LeaseTerm.Begin();
+            LeaseTerm renewed = LeaseTerm.Begin() with { Margin = term.Margin };
             LeaseKeepAliveResponse? response = null;
             using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
             limit.CancelAfter(term.AttemptLimit);
@@ -119,6 +119,8 @@ public sealed class LeaseClient
                 await pauseAsync(CallLimit.ForTimer(pause < left ? pause : left), cancellationToken);
         }
     }
+
+    internal static long Seconds(TimeSpan timeToLive) => (long)Math.Ceiling(timeToLive.TotalSeconds);
 
     // Errors such as a missing permission do not go away with another attempt.
     private static bool MayPass(StatusCode code) => RetryPolicy.IsTemporary(code) || code is StatusCode.ResourceExhausted or StatusCode.Aborted;

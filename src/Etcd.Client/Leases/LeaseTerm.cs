@@ -12,8 +12,11 @@ internal readonly record struct LeaseTerm(long Since, TimeSpan Length)
     /// <summary>A term that begins at the moment of this call.</summary>
     public static LeaseTerm Begin(TimeSpan length = default) => new(TimeProvider.System.GetTimestamp(), length);
 
-    /// <summary>Zero or less: the servers may have ended the lease.</summary>
-    public TimeSpan Left => Length - TimeProvider.System.GetElapsedTime(Since);
+    /// <summary>The last part of <see cref="Length"/>, from 0 to 1, that the client does not rely on.</summary>
+    public double Margin { get; init; }
+
+    /// <summary>Zero or less: the servers may have ended the lease, or may do so within the margin.</summary>
+    public TimeSpan Left => (Length * (1 - Margin)) - TimeProvider.System.GetElapsedTime(Since);
 
     /// <summary>Pause between renewals that succeed.</summary>
     public TimeSpan RenewalInterval => Length / 3;

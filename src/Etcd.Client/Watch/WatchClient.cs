@@ -33,12 +33,13 @@ public sealed class WatchClient
 
     /// <summary>Reports each change of a key as text, from now on until cancelled.</summary>
     /// <inheritdoc cref="WatchAsync" path="/exception"/>
-    public IAsyncEnumerable<KeyChange> WatchKeyAsync(string key, CancellationToken cancellationToken = default) => ChangesAsync(key, cancellationToken);
+    public IAsyncEnumerable<KeyChange> WatchKeyAsync(string key, CancellationToken cancellationToken = default) =>
+        ChangesAsync(key, WatchOptions.Default, cancellationToken);
 
     /// <summary>Reports each change of the keys that begin with a text, from now on until cancelled.</summary>
     /// <inheritdoc cref="WatchAsync" path="/exception"/>
     public IAsyncEnumerable<KeyChange> WatchPrefixAsync(string prefix, CancellationToken cancellationToken = default) =>
-        ChangesAsync(KeyRange.Prefix(prefix), cancellationToken);
+        ChangesAsync(KeyRange.Prefix(prefix), WatchOptions.Default, cancellationToken);
 
     /// <summary>As <see cref="Open"/>, for callers that never ask for progress.</summary>
     internal Watcher OpenShared(KeyRange range, WatchOptions options) => new(_connection, range, options, sharing: this);
@@ -59,9 +60,10 @@ public sealed class WatchClient
         }
     }
 
-    private async IAsyncEnumerable<KeyChange> ChangesAsync(KeyRange range, [EnumeratorCancellation] CancellationToken cancellationToken)
+    internal async IAsyncEnumerable<KeyChange> ChangesAsync(
+        KeyRange range, WatchOptions options, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        await foreach (WatchResponse response in WatchAsync(range, WatchOptions.Default, cancellationToken))
+        await foreach (WatchResponse response in WatchAsync(range, options, cancellationToken))
         {
             foreach (Event change in response.Events)
                 yield return new KeyChange(change);

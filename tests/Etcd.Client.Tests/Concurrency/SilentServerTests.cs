@@ -49,6 +49,23 @@ public class SilentServerTests
     }
 
     [Fact]
+    public async Task KeepAlive_WithAMargin_DoesNotRelyOnItAfterARenewal()
+    {
+        var pause = new TaskCompletionSource<TimeSpan>();
+        LeaseTerm term = LeaseTerm.Begin(TimeSpan.FromHours(100)) with { Margin = 0.9 };
+        Task<int> renewals = _client.Lease.KeepAliveAsync(7, term, (time, _) => Task.FromResult(pause.TrySetResult(time)), Cancelled)
+            .TakeWhile(_ => !pause.Task.IsCompleted).CountAsync(Cancelled).AsTask();
+
+        while (await Task.WhenAny(_server.NextStreamAsync<LeaseKeepAliveRequest, LeaseKeepAliveResponse>(), renewals)
+            is Task<ScriptedStream<LeaseKeepAliveRequest, LeaseKeepAliveResponse>> opened)
+        {
+            (await opened).Answer(new LeaseKeepAliveResponse { ID = 7, TTL = 100 * 3600 });
+        }
+
+        Assert.InRange(await pause.Task, TimeSpan.FromHours(9), TimeSpan.FromHours(10));
+    }
+
+    [Fact]
     public async Task Session_NoAnswer_IsLost()
     {
         Session session = await Session.StartAsync(_client, Ttl, Cancelled);

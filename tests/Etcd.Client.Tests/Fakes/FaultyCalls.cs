@@ -14,6 +14,23 @@ internal sealed class FaultyCalls : Interceptor
     /// <param name="fault">Gets a function that sends the request. It calls that, or throws, or both.</param>
     public void OnNext(Func<Func<Task>, Task> fault) => _next.Enqueue(fault);
 
+    /// <summary>Lets some calls pass, and breaks the next one before or after the server has carried it out.</summary>
+    /// <param name="caller">Is cancelled at that moment.</param>
+    public void BreakCall(int callsBefore, bool isSent, CancellationTokenSource? caller)
+    {
+        for (int i = 0; i < callsBefore; i++)
+            OnNext(static send => send());
+        OnNext(async send =>
+        {
+            if (isSent)
+                await send();
+            if (caller is null)
+                throw Broken;
+            await caller.CancelAsync();
+            throw new RpcException(Status.DefaultCancelled);
+        });
+    }
+
     public override AsyncUnaryCall<TResponse> AsyncUnaryCall<TRequest, TResponse>(
         TRequest request, ClientInterceptorContext<TRequest, TResponse> context, AsyncUnaryCallContinuation<TRequest, TResponse> continuation)
     {

@@ -1,0 +1,35 @@
+using Etcd.Client.Connections;
+
+namespace Etcd.Client;
+
+/// <summary>Removes leases that are no longer needed. It never fails, because a lease that stays expires by itself.</summary>
+internal static class LeaseCleanup
+{
+    private static readonly TimeSpan s_limit = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(500);
+
+    /// <param name="cleanup">Repeated after temporary errors, for up to a minute.</param>
+    public static async Task RunAsync(Func<CancellationToken, Task> cleanup)
+    {
+        using var limit = new CancellationTokenSource(s_limit);
+        try
+        {
+            while (true)
+            {
+                try
+                {
+                    await cleanup(limit.Token);
+                    return;
+                }
+                catch (EtcdClientException problem) when (RetryPolicy.IsTemporary(problem.Code) && !problem.IsLasting)
+                {
+                    await Task.Delay(s_pause, limit.Token);
+                }
+            }
+        }
+        catch (Exception problem) when (problem is EtcdClientException or OperationCanceledException or ObjectDisposedException)
+        {
+            // The lease is gone already, or cannot be reached.
+        }
+    }
+}

@@ -1,16 +1,11 @@
-// Start it twice: the second one waits until the first has finished, or 10 s after it has crashed.
+// Start it twice: the second one waits until the first has finished, or 15 s after it has crashed.
 using Etcd.Client;
 
-using var client = new EtcdClient(EtcdClientOptions.Parse(args is [var address] ? address : "etcd://127.0.0.1:2379"));
-await using Session session = await Session.StartAsync(client, ttlSeconds: 10);
-var mutex = new EtcdMutex(session, "jobs/nightly");
-
+using var client = new EtcdClient(args is [var address] ? address : "etcd://127.0.0.1:2379");
 Console.WriteLine("waiting for the lock");
-await mutex.LockAsync();
+await using IEtcdLock held = await client.LockAsync("jobs/nightly");
 
-// The token grows with each holder. A database that remembers the greatest one can refuse a holder that has lost the lock without noticing.
-Console.WriteLine($"working, with token {mutex.FencingToken}");
-await Task.Delay(TimeSpan.FromSeconds(1), session.Lost);
-
-await mutex.UnlockAsync();
+// The token grows with each holder. A database that remembers the greatest one can reject a holder that has lost the lock.
+Console.WriteLine($"working, with token {held.FencingToken}");
+await Task.Delay(TimeSpan.FromSeconds(1), held.Lost);
 Console.WriteLine("done");

@@ -2,7 +2,7 @@ using Etcd.TestKit;
 
 namespace DotnetSamples;
 
-/// <summary>A copy of samples/ outside the repository, built against packages that were just packed.</summary>
+/// <summary>The samples and the fragments of the guide, built outside the repository against packages that were just packed.</summary>
 public sealed class BuiltSamples : IAsyncLifetime
 {
     // No cache has packages of this version, and the samples unpack theirs into the temporary folder.
@@ -16,7 +16,7 @@ public sealed class BuiltSamples : IAsyncLifetime
     {
         await RunAsync($"PackageVersion={Version}", Path.Combine(s_repository, "packaging/nuget.sh"), _folder.Combine("out/packages"));
         await RunAsync("cp", "-R", Path.Combine(s_repository, "samples"), _folder.Path);
-        AddFirstProgramOfTheReadme();
+        AddTheGuide();
         string cache = (await RunAsync("dotnet", "nuget", "locals", "global-packages", "--list")).Split(':', 2)[1].Trim();
         await RunAsync(
             "dotnet", "build", _folder.Combine("samples/samples.slnx"), "-maxcpucount:1", "-v", "quiet", "-p:RunAnalyzers=false", "-p:NuGetAudit=false",
@@ -32,14 +32,12 @@ public sealed class BuiltSamples : IAsyncLifetime
     internal RunningProgram Start(string sample, params string[] arguments) =>
         new("dotnet", [_folder.Combine($"samples/{sample}/bin/Debug/net10.0/{sample}.dll"), .. arguments]);
 
-    private void AddFirstProgramOfTheReadme()
+    private void AddTheGuide()
     {
-        string folder = Directory.CreateDirectory(_folder.Combine("samples/readme")).FullName, solution = _folder.Combine("samples/samples.slnx");
-        File.WriteAllText(Path.Combine(folder, "Program.cs"), File.ReadAllText(Path.Combine(s_repository, "docs/dotnet.md")).Split("```csharp")[1].Split("```")[0]);
-        File.WriteAllText(Path.Combine(folder, "readme.csproj"), $"""
-            <Project Sdk="Microsoft.NET.Sdk"><ItemGroup><PackageReference Include="Etcd.Testing" Version="{Version}" /></ItemGroup></Project>
-            """);
-        File.WriteAllText(solution, File.ReadAllText(solution).Replace("</Solution>", """<Project Path="readme/readme.csproj" /></Solution>""", StringComparison.Ordinal));
+        string guide = File.ReadAllText(Path.Combine(s_repository, "docs/dotnet.md")), solution = _folder.Combine("samples/samples.slnx");
+        string projects = string.Concat(
+            GuideProjects.Write(guide, _folder.Combine("samples"), Version).Select(static path => $"""<Project Path="{path}" />"""));
+        File.WriteAllText(solution, File.ReadAllText(solution).Replace("</Solution>", projects + "</Solution>", StringComparison.Ordinal));
     }
 
     private static async Task<string> RunAsync(params string[] command)

@@ -10,7 +10,7 @@ public sealed class SampleTests(BuiltSamples samples) : IClassFixture<BuiltSampl
     [Fact]
     public async Task Readme_FirstProgram_RunsAsPrinted()
     {
-        using RunningProgram program = samples.Start("readme");
+        using RunningProgram program = samples.Start(GuideProjects.FirstProgram);
 
         Assert.Equal("b\n", await program.FinishAsync());
     }

@@ -353,6 +353,10 @@ await part('overview: one member killed', {}, async (page) => {
   await page.locator('.node.down', { hasText: 'bob' }).waitFor();
   await page.locator('.trouble.warning', { hasText: /Member bob does not answer.*still serves/ }).waitFor();
   await page.getByText(/leads in term \d+/).first().waitFor();
+  const alarm = (action) => call('maintenance/alarm', { action, memberID: '1', alarm: 'NOSPACE' });
+  await alarm('ACTIVATE');
+  await page.locator('.trouble.error', { hasText: 'Alarm NOSPACE', hasNotText: 'still serves' }).waitFor();
+  await alarm('DEACTIVATE');
 });
 
 await part('overview: a member that is silent, then lies', {}, async (page) => {

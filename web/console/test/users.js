@@ -82,12 +82,15 @@ await part('import: its report outlasts the login', {}, async (page) => {
 });
 
 await part('log-in: no quorum', {}, async (page) => {
-  // A second member that never starts.
-  await call('cluster/member/add', { peerURLs: [setup.unusedUrl] }, server, await tokenOf('root'));
+  const root = await tokenOf('root');
+  await call('maintenance/alarm', { action: 'ACTIVATE', memberID: '1', alarm: 'NOSPACE' }, server, root);
   const answered = new Set();
   page.on('response', (response) => response.ok() && answered.add(new URL(response.url()).pathname));
   await open(page, '', server);
   await page.getByRole('heading', { name: 'Log in' }).waitFor();
+  await page.locator('.trouble.error', { hasText: 'The cluster has the alarm NOSPACE.' }).waitFor();
+  // A second member that never starts.
+  await call('cluster/member/add', { peerURLs: [setup.unusedUrl] }, server, root);
   await page.locator('.trouble.outage', { hasText: 'This member has no leader: the quorum is lost' }).waitFor();
   expect([...answered].filter((path) => !/^\/(health|console\/(assets\/.*)?)$/.test(path)).join(), '', 'data without a login');
   await checkAccess(page);

@@ -47,8 +47,9 @@ const dialogs = {
 const browser = await openBrowser();
 const newPage = (options) => browser.newPage({ viewport: { width: 1100, height: 700 }, reducedMotion: 'reduce', ...options });
 
-async function takeAll(state, page, url) {
-  for (const [name, [address, loaded]] of Object.entries(pages)) {
+async function takeAll(state, page, url, names = Object.keys(pages)) {
+  for (const name of names) {
+    const [address, loaded] = pages[name];
     await page.goto(`${url}/console/${address}`);
     await page.locator(loaded).first().waitFor();
     if (name === 'keys') await page.getByRole('button', { name: 'Difference' }).click();
@@ -106,10 +107,12 @@ async function ours(page) {
   await awaitText(page, `${url}/console/`, 'connection refused');
   await sleep(10_000);
   await takeAll('one-killed', page, url);
+  await takeAll('phone-one-killed', phone, url, ['overview', 'keys']);
   clearInterval(writing);
   await kill(members[1].process);
   await awaitText(page, `${url}/console/`, /^No quorum/);
   await takeAll('no-quorum', page, url);
+  await takeAll('phone-no-quorum', phone, url, ['overview', 'keys']);
   await stop();
 }
 

@@ -32,17 +32,24 @@ function Banner({ level, title, children }: { level: Condition['level']; title: 
   );
 }
 
+const noLeader = 'RAFT NO LEADER';
+
 /** Why `/health` fails; empty if it does not. */
 async function readHealth(signal: AbortSignal): Promise<string> {
-  const response = await fetch('/health', { signal: AbortSignal.any([signal, AbortSignal.timeout(10_000)]) });
-  return response.ok ? '' : (await response.json()).reason;
+  const ask = async (query: string): Promise<string> => {
+    const response = await fetch('/health' + query, { signal: AbortSignal.any([signal, AbortSignal.timeout(10_000)]) });
+    return response.ok ? '' : (await response.json()).reason;
+  };
+  const reason = await ask('');
+  // It names only one reason, and an alarm would hide a lost quorum.
+  return reason.startsWith('ALARM ') && (await ask('?exclude=NOSPACE&exclude=CORRUPT')) === noLeader ? noLeader : reason;
 }
 
 /** Before a login, the page knows only what `/health` tells everybody. */
 function PublicHealth({ isStarting }: { isStarting: boolean }) {
   const { found: reason, problem } = useReading(readHealth, 2000);
   if (problem) return <Banner level="error" title={silent}>Open the console of another member.</Banner>;
-  if (reason === 'RAFT NO LEADER') {
+  if (reason === noLeader) {
     return (
       <Banner level="outage" title="This member has no leader: the quorum is lost, or the member is cut off.">
         Writes and logins fail here until most members run and reach each other. <code>etcdctl doctor</code> says more.

@@ -3,7 +3,7 @@ using Etcd.TestKit;
 
 namespace Etcd.Console.Tests;
 
-/// <summary>Our servers as processes: a cluster of three that archives and loses members, and a lone member with users and small limits.</summary>
+/// <summary>Our servers as processes: three that archive and lose members, and a lone one with users and small limits.</summary>
 public sealed class Servers : IAsyncDisposable
 {
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(60);

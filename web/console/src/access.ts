@@ -25,10 +25,13 @@ export async function readAccess(): Promise<Access> {
     if (!session.user) throw error;
     [names, isPartial] = [[session.user], true];
   }
-  const users = await Promise.all(names.map(async (name) => ({ name, roles: (await call<{ roles?: string[] }>('auth/user/get', { name })).roles ?? [] })));
+  const users = await Promise.all(
+    names.map(async (name) => ({ name, roles: (await call<{ roles?: string[] }>('auth/user/get', { name })).roles ?? [] }))
+  );
   const roleNames = isPartial ? users[0].roles : ((await call<{ roles?: string[] }>('auth/role/list', {})).roles ?? []);
   // The role root need not exist, and has no permissions to read.
-  const read = async (role: string) => (role === 'root' ? [] : ((await call<{ perm?: Permission[] }>('auth/role/get', { role })).perm ?? []));
+  const read = async (role: string) =>
+    (role === 'root' ? [] : ((await call<{ perm?: Permission[] }>('auth/role/get', { role })).perm ?? []));
   const roles = await Promise.all(roleNames.map(async (role) => [role, await read(role)] as const));
   return { isOn: enabled, users, roles: new Map(roles), isPartial };
 }

@@ -3,7 +3,8 @@ import { type Bytes, fromBase64, fromText, toBase64, toText } from './bytes';
 import { href } from './router';
 
 /** In addresses, keys are text if they are UTF-8. */
-const write = (bytes: Bytes | undefined): string | undefined => (bytes === undefined ? undefined : (toText(bytes)?.replace(/^~/, '~~') ?? '~' + toBase64(bytes)));
+const write = (bytes: Bytes | undefined): string | undefined =>
+  (bytes === undefined ? undefined : (toText(bytes)?.replace(/^~/, '~~') ?? '~' + toBase64(bytes)));
 export const keyIn = (text: string | null): Bytes | undefined => {
   if (text === null) return undefined;
   if (!text.startsWith('~') || text.startsWith('~~')) return fromText(text.replace(/^~~/, '~'));

@@ -1,4 +1,5 @@
 /** "1 key", "1,200 keys". */
-export const counted = (count: number, one: string, many = one + 's'): string => `${count.toLocaleString('en')} ${count === 1 ? one : many}`;
+export const counted = (count: number, one: string, many = one + 's'): string =>
+  `${count.toLocaleString('en')} ${count === 1 ? one : many}`;
 
 export const capital = (text: string): string => text[0].toUpperCase() + text.slice(1);

@@ -72,4 +72,5 @@ export async function putAll(pairs, server) {
   while (puts.length > 0) await call('kv/txn', { success: puts.splice(0, 8) }, server);
 }
 
-export const valueOf = async (key, server) => Buffer.from((await call('kv/range', { key: base64(key) }, server)).kvs[0].value, 'base64').toString();
+export const valueOf = async (key, server) =>
+  Buffer.from((await call('kv/range', { key: base64(key) }, server)).kvs[0].value, 'base64').toString();

@@ -28,7 +28,8 @@ await part('keys: JSON as it is stored, and a warning for broken JSON', {}, asyn
   json.push('  "z": "\\u00e9\\/ \\"{,",', '  "1": {', '    "a": null,', '    "b": "1.10"', '  }', '}');
   expect(await page.locator('pre').textContent(), json.join('\n'), 'the JSON view');
   await press(page, 'YAML');
-  const yaml = ['z: 1.10', "'2':", '  - 12345678901234567890', '  - 1E3', '  - {}', '  - []', 'z: é/ "{,', "'1':", '  a: null', "  b: '1.10'", ''];
+  const yaml = ['z: 1.10', "'2':", '  - 12345678901234567890', '  - 1E3', '  - {}', '  - []'];
+  yaml.push('z: é/ "{,', "'1':", '  a: null', "  b: '1.10'", '');
   expect(await page.locator('pre', { hasText: /^z/ }).textContent(), yaml.join('\n'), 'the YAML view');
 
   await page.getByLabel('allow changes').check();

@@ -1,7 +1,9 @@
 // Goes through the pages with a real browser and prints how each part went, a line of JSON for each. tests/Etcd.Console.Tests starts it.
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
-import { base64, browser, call, checkAccess, expect, first, logIn, open, part, put, putAll, second, setup, third, tokenOf } from './browser.js';
+import {
+  base64, browser, call, checkAccess, expect, first, logIn, open, part, put, putAll, second, setup, third, tokenOf
+} from './browser.js';
 
 const eve = '<script>alert(2)</script>';
 const markup = '<script>alert("key")</script>';

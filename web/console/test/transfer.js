@@ -8,7 +8,8 @@ const run = (program, ...words) => execFileSync(program, words, { encoding: 'utf
 const stored = async (prefix) => (await call('kv/range', { key: base64(`${prefix}/`), range_end: base64(`${prefix}0`) }, server)).kvs ?? [];
 const contents = (kvs) => JSON.stringify(kvs.map(({ key, value }) => [key, value]));
 const fileOf = (pairs) => JSON.stringify({ kvs: pairs.map(([key, value, lease]) => ({ key: base64(key), value: base64(value), lease })) });
-const choose = (page, content) => page.locator('[type=file]').setInputFiles({ name: 'keys.json', mimeType: '', buffer: Buffer.from(content) });
+const choose = (page, content) =>
+  page.locator('[type=file]').setInputFiles({ name: 'keys.json', mimeType: '', buffer: Buffer.from(content) });
 
 async function openWithChanges(page, prefix) {
   await open(page, `keys?prefix=${prefix}`, server);
@@ -65,7 +66,7 @@ await part('import: a bad file writes nothing', {}, async (page) => {
     [after(null), 'Entry 2 of "kvs" has no "key".'],
     [after({ key: 'YQ==', value: 'hello world' }), 'the value "hello world" is not base64'],
     [after({ key: 'YQ==', Value: 'YQ==' }), 'has the field "Value"'],
-    [after({ key: base64('/bad/large'), value: base64('x'.repeat(70_000)) }), '/bad/large needs 68 KiB, and this member accepts requests of 64 KiB'],
+    [after({ key: base64('/bad/large'), value: base64('x'.repeat(70_000)) }), /large needs 68 KiB, and .* 64 KiB/],
   ]) {
     await choose(page, content);
     await page.getByRole('alert').getByText(message).waitFor();
@@ -131,5 +132,6 @@ await part('backup: a snapshot, whole or not at all', {}, async (page) => {
   const path = await download(page, 'Download a snapshot');
   expect(downloads, 1, 'files');
   const { header } = await call('kv/range', { key: base64('x') }, server);
-  expect(JSON.parse(run(setup.etcdutl, 'snapshot', 'status', path, '-w', 'json')).revision, Number(header.revision), 'the revision of the file');
+  const status = JSON.parse(run(setup.etcdutl, 'snapshot', 'status', path, '-w', 'json'));
+  expect(status.revision, Number(header.revision), 'the revision of the file');
 });

@@ -24,7 +24,9 @@ const pages = {
 };
 
 const press = (page, name) => page.getByRole('button', { name, exact: true }).click();
-const keyFile = JSON.stringify({ kvs: ['config', 'limits', 'owner', 'quota'].map((name) => ({ key: btoa(`/app/${name}`), value: btoa(markup) })) });
+const keyFile = JSON.stringify({
+  kvs: ['config', 'limits', 'owner', 'quota'].map((name) => ({ key: btoa(`/app/${name}`), value: btoa(markup) }))
+});
 
 /** The address of each dialog, and the steps that fill it. */
 const dialogs = {

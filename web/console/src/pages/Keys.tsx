@@ -26,7 +26,11 @@ export function Keys({ query }: { query: URLSearchParams }) {
           </Link>
         </div>
       </div>
-      {isV2 ? <V2Keys path={query.get('path') ?? '/'} /> : <V3Keys prefix={keyIn(query.get('prefix')) ?? ''} selected={keyIn(query.get('key'))} filter={filterIn(query)} />}
+      {isV2 ? (
+        <V2Keys path={query.get('path') ?? '/'} />
+      ) : (
+        <V3Keys prefix={keyIn(query.get('prefix')) ?? ''} selected={keyIn(query.get('key'))} filter={filterIn(query)} />
+      )}
     </>
   );
 }
@@ -95,7 +99,9 @@ function V3Keys({ prefix, selected, filter }: Place) {
             prefix={prefix}
             text={fromText(filter.text)}
             inValues={filter.inValues}
-            list={(keys) => <Entries entries={keys.map((key) => ({ key, isFolder: false }))} prefix={prefix} selected={selected} filter={filter} />}
+            list={(keys) => (
+              <Entries entries={keys.map((key) => ({ key, isFolder: false }))} prefix={prefix} selected={selected} filter={filter} />
+            )}
           />
         ) : entries === null ? (
           <p class="empty">Reading…</p>
@@ -170,7 +176,8 @@ function Search({ prefix, filter }: Place) {
           autocapitalize="off"
         />
         <label class="switch">
-          <input type="checkbox" checked={filter.inValues} onChange={(event) => find({ inValues: event.currentTarget.checked })} /> also in values
+          <input type="checkbox" checked={filter.inValues} onChange={(event) => find({ inValues: event.currentTarget.checked })} />
+          also in values
         </label>
       </div>
     </div>

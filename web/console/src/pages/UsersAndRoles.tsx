@@ -24,7 +24,9 @@ export function UsersAndRoles({ query }: { query: URLSearchParams }) {
   return (
     <>
       <Problem text={problem} />
-      {access.users.length > 0 && <Question access={access} user={query.get('user') ?? access.users[0].name} path={query.get('key') ?? ''} />}
+      {access.users.length > 0 && (
+        <Question access={access} user={query.get('user') ?? access.users[0].name} path={query.get('key') ?? ''} />
+      )}
       {(access.users.length > 0 || onEdit) && <Users access={access} onEdit={onEdit} />}
       {(access.roles.size > 0 || onEdit) && <Roles access={access} onEdit={onEdit} />}
       {subject && onEdit && <AccessEditor access={access} subject={subject} onSubject={setSubject} onChange={again} />}
@@ -62,7 +64,7 @@ function Roles({ access, onEdit }: TableProps) {
             <th scope="row">{name}</th>
             <td>{holdersOf(name).join(', ') || <span class="faint">none</span>}</td>
             <td><Rights access={access} roles={[name]} /></td>
-            {onEdit && <td>{name === 'root' ? <span class="faint">built in</span> : <EditButton subject={{ kind: 'role', name }} onEdit={onEdit} />}</td>}
+            {onEdit && <td>{name === 'root' ? 'built in' : <EditButton subject={{ kind: 'role', name }} onEdit={onEdit} />}</td>}
           </tr>
         ))}
       </Table>
@@ -90,9 +92,12 @@ function contains(permission: Permission, key: Bytes): boolean {
 function Question({ access, user, path }: { access: Access; user: string; path: string }) {
   const roles = access.users.find((one) => one.name === user)?.roles ?? [];
   const key = fromText(path);
-  const reasons = roles.flatMap((role) => (access.roles.get(role) ?? []).filter((permission) => contains(permission, key)).map((permission) => ({ role, permission })));
+  const reasons = roles.flatMap((role) =>
+    (access.roles.get(role) ?? []).filter((permission) => contains(permission, key)).map((permission) => ({ role, permission }))
+  );
   const isRoot = roles.includes('root');
-  const may = (kind: 'READ' | 'WRITE') => isRoot || reasons.some(({ permission }) => (permission.permType ?? 'READ') === kind || permission.permType === 'READWRITE');
+  const may = (kind: 'READ' | 'WRITE') =>
+    isRoot || reasons.some(({ permission }) => (permission.permType ?? 'READ') === kind || permission.permType === 'READWRITE');
   const ask = (change: { user?: string; key?: string }) => go(href('security', { user, key: path, ...change }), true);
   return (
     <form class="card question" onSubmit={(event) => event.preventDefault()}>
@@ -103,12 +108,22 @@ function Question({ access, user, path }: { access: Access; user: string; path: 
         ))}
       </select>
       do with
-      <input value={path} onInput={(event) => ask({ key: event.currentTarget.value })} aria-label="Key" placeholder="/a/key" spellcheck={false} autocapitalize="off" />?
+      <input
+        value={path}
+        onInput={(event) => ask({ key: event.currentTarget.value })}
+        aria-label="Key"
+        placeholder="/a/key"
+        spellcheck={false}
+        autocapitalize="off"
+      />?
       {path && (
         <output>
           <Answer isYes={may('READ')} what="read it" /> · <Answer isYes={may('WRITE')} what="write it" />{' '}
           <span class="faint">
-            {isRoot ? 'with the role root' : reasons.length ? `with the role ${[...new Set(reasons.map((reason) => reason.role))].join(', ')}` : 'no role mentions this key'}
+            {isRoot
+              ? 'with the role root'
+              : reasons.length ? `with the role ${[...new Set(reasons.map((reason) => reason.role))].join(', ')}`
+              : 'no role mentions this key'}
             {!access.isOn && ', once authentication is on'}
           </span>
         </output>
@@ -117,4 +132,5 @@ function Question({ access, user, path }: { access: Access; user: string; path: 
   );
 }
 
-const Answer = ({ isYes, what }: { isYes: boolean; what: string }) => <span class={isYes ? 'yes' : 'no'}>{isYes ? `✓ ${what}` : `✗ not ${what}`}</span>;
+const Answer = ({ isYes, what }: { isYes: boolean; what: string }) =>
+  <span class={isYes ? 'yes' : 'no'}>{isYes ? `✓ ${what}` : `✗ not ${what}`}</span>;

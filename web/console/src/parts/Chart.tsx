@@ -29,8 +29,20 @@ export function Chart({ title, unit, times, values }: Props) {
         legend: { show: false },
         scales: { x: { range: (_, __, max) => [max - 60, max] }, y: { range: (_, __, max) => [0, max > 0 ? max * 1.15 : 1] } },
         axes: [
-          { ...axis, size: 26, gap: 10, grid: { show: false }, splits: (_, __, ___, max) => [max - 60, max - 40, max - 20, max], values: (_, ticks) => ticks.map((tick) => ago(ticks.at(-1)! - tick)) },
-          { ...axis, size: 58, space: 30, values: (_, ticks) => ticks.map((tick) => `${tick.toLocaleString('en', { notation: 'compact' })} ${unit}`) },
+          {
+            ...axis,
+            size: 26,
+            gap: 10,
+            grid: { show: false },
+            splits: (_, __, ___, max) => [max - 60, max - 40, max - 20, max],
+            values: (_, ticks) => ticks.map((tick) => ago(ticks.at(-1)! - tick))
+          },
+          {
+            ...axis,
+            size: 58,
+            space: 30,
+            values: (_, ticks) => ticks.map((tick) => `${tick.toLocaleString('en', { notation: 'compact' })} ${unit}`)
+          },
         ],
         series: [{}, { stroke: () => color(element, '--accent'), fill: () => color(element, '--accent-faint'), width: 1.75, points: { show: false } }],
       },

@@ -11,7 +11,7 @@ const silent = 'This member does not answer.';
 export function Trouble({ live: { data: cluster, state } }: { live: Live }) {
   if (state === 'login' || state === 'starting') return <PublicHealth isStarting={state === 'starting'} />;
   if (state === 'lost') return <Banner level="error" title={silent}>What this page shows may be old.</Banner>;
-  if (state === 'full') return <Banner level="warning" title="The cluster's state is unknown.">Too many pages are open on this member.</Banner>;
+  if (state === 'full') return <Banner level="warning" title="No live state.">Too many pages are open on this member.</Banner>;
   if (!cluster) return null;
   const { level, findings, stillServes } = conditionOf(cluster);
   if (level === 'good') return null;

@@ -59,7 +59,8 @@ export async function planImport(keys: FileKey[], onProgress: (done: number, tot
   const large = keys.find((one) => bytesOf(one) > roomOf(limits));
   if (large) {
     const limit = `this member accepts requests of ${size(limits.requestBytes)}`;
-    throw new Error(`${show(large.key)} needs ${size(bytesOf(large))}, and ${limit}. Raise --max-request-bytes, or remove it from the file.`);
+    const fix = 'Raise --max-request-bytes, or remove it from the file.';
+    throw new Error(`${show(large.key)} needs ${size(bytesOf(large))}, and ${limit}. ${fix}`);
   }
   const steps: Step[] = [];
   for (const batch of batchesOf(keys, limits)) {

@@ -55,8 +55,8 @@ function readKey(entry: unknown, at: number): FileKey {
   const bytesOf = (name: string): Bytes => {
     const text = entry[name] ?? '';
     const bytes = typeof text === 'string' ? strictBase64(text) : null;
-    if (bytes === null) throw new Error(`${where}: the ${name} ${JSON.stringify(text).slice(0, 40)} is not base64. Encode it with: base64 -w0`);
-    return bytes;
+    if (bytes !== null) return bytes;
+    throw new Error(`${where}: the ${name} ${JSON.stringify(text).slice(0, 40)} is not base64. Encode it with: base64 -w0`);
   };
   return { key: bytesOf('key'), value: bytesOf('value'), hadLease: Boolean(entry.lease) && entry.lease !== '0' };
 }

@@ -53,7 +53,15 @@ export function RoleForms({ access, name, propose, onDeleted }: { access: Access
           </select>
         </div>
         {scope !== 'all' && (
-          <input name="key" class="mono" aria-label="Key or prefix" placeholder="such as /app/" required autocapitalize="off" spellcheck={false} />
+          <input
+            name="key"
+            class="mono"
+            aria-label="Key or prefix"
+            placeholder="such as /app/"
+            required
+            autocapitalize="off"
+            spellcheck={false}
+          />
         )}
         <div class="actions">
           <button>Grant…</button>

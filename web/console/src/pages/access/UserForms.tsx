@@ -56,7 +56,9 @@ export function UserForms({ access, name, propose, onDeleted }: { access: Access
         <NewPassword />
         <div class="actions">
           <button>Change the password…</button>
-          {!isKept && <button type="button" class="apart" onClick={() => propose(deleteUser(access, name), onDeleted)}>Delete the user…</button>}
+          {!isKept && (
+            <button type="button" class="apart" onClick={() => propose(deleteUser(access, name), onDeleted)}>Delete the user…</button>
+          )}
         </div>
       </form>
     </>

@@ -25,7 +25,14 @@ export function NewKey({ prefix, onChange, onClose }: { prefix: Bytes; onChange:
     <Dialog title="New key" onClose={onClose}>
       <label>
         Key
-        <input class="mono" value={text} onInput={(event) => setText(event.currentTarget.value)} spellcheck={false} autocapitalize="off" autofocus />
+        <input
+          class="mono"
+          value={text}
+          onInput={(event) => setText(event.currentTarget.value)}
+          spellcheck={false}
+          autocapitalize="off"
+          autofocus
+        />
       </label>
       {text !== text.trim() && <p class="notice">The key begins or ends with white space.</p>}
       <Problem text={problem} />

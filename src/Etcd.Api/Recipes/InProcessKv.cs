@@ -1,7 +1,7 @@
 using System.Buffers;
 using Etcd.Api.Pipeline;
 using Etcd.Api.Services;
-using Etcd.Api.Watching;
+using Etcd.Foundation.Threading;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
 using Etcd.Protocol.Errors;

@@ -1,5 +1,5 @@
 using Etcd.Api.Pipeline;
-using Etcd.Api.Watching;
+using Etcd.Foundation.Threading;
 using Etcd.Grpc.Server;
 using Etcd.Http;
 using Etcd.Protocol.Rpc;

@@ -9,20 +9,17 @@ public sealed class BatchQueue<T>(Action wakeOwner)
     private List<T> _taken = [];
     private bool _closed;
 
-    /// <summary>Adds one item and wakes the owner if it may be asleep.</summary>
+    /// <summary>Adds one item and wakes the owner.</summary>
     /// <returns>False if the queue was closed; the item was not taken.</returns>
     public bool Add(T item)
     {
-        bool wasEmpty;
         lock (_lock)
         {
             if (_closed)
                 return false;
-            wasEmpty = _waiting.Count == 0;
             _waiting.Add(item);
         }
-        if (wasEmpty)
-            wakeOwner();
+        wakeOwner(); // Also if others wait: the thread that added them may have put its wake-up off.
         return true;
     }
 

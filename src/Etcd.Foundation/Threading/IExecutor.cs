@@ -14,6 +14,9 @@ public interface IExecutor
     /// <summary>Runs something short soon, in no particular order.</summary>
     void Post(IThreadPoolWorkItem work);
 
+    /// <summary>As <see cref="Post"/>, or on this thread once its present work has returned; see <see cref="Carrier"/>.</summary>
+    void PostOrCarry(IThreadPoolWorkItem work) => Post(work);
+
     /// <summary>Begins something long in the background. What it throws is its own to handle.</summary>
     IBackgroundJob Start(Action work);
 }
@@ -26,6 +29,11 @@ public interface IOwnerLoop : IDisposable
 
     /// <summary>Asks for (another) step. Callable from anywhere; cheap if it is awake.</summary>
     void Wake();
+
+    /// <summary>As <see cref="Wake"/>, but this thread may run the step once its present work has returned; see <see cref="Carrier"/>.
+    /// The caller must not wait for that step.</summary>
+    /// <param name="isBrief">The step never waits for a disk.</param>
+    void WakeOrCarry(bool isBrief) => Wake();
 
     /// <summary>Runs a last step for what still waits, and returns when the loop has ended.</summary>
     void Stop();

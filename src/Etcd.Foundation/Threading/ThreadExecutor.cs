@@ -11,6 +11,8 @@ public sealed class ThreadExecutor : IExecutor
 
     public void Post(IThreadPoolWorkItem work) => ThreadPool.UnsafeQueueUserWorkItem(work, preferLocal: false);
 
+    public void PostOrCarry(IThreadPoolWorkItem work) => Carrier.PostOrCarry(work);
+
     // A job waits for the disk, and the pool has as few threads as the machine has cores.
     public IBackgroundJob Start(Action work) => new Job(Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default));
 

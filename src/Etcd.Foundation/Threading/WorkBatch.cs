@@ -45,6 +45,7 @@ public static class WorkBatch
     {
         if (t_state is { PutOff.Count: > 0 } state)
             Finish(state);
+        Carrier.HandOver();
     }
 
     private static void Finish(State state)

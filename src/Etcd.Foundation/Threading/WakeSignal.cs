@@ -1,20 +1,27 @@
 using System.Threading.Tasks.Sources;
 
-namespace Etcd.Api.Watching;
+namespace Etcd.Foundation.Threading;
 
 /// <summary>Wakes one waiter. Any number of calls of <see cref="Set"/> before a wait count as one. Allocates nothing per wait.</summary>
-internal sealed class WakeSignal : IValueTaskSource
+public sealed class WakeSignal : IValueTaskSource, IThreadPoolWorkItem, IBatchEnd
 {
     private const int Idle = 0, Signaled = 1, Waiting = 2;
 
-    private ManualResetValueTaskSourceCore<bool> _core = new() { RunContinuationsAsynchronously = true };
+    private ManualResetValueTaskSourceCore<bool> _core;
     private int _state;
 
     /// <summary>Thread-safe; never runs the waiter's code itself.</summary>
     public void Set()
     {
         if (Interlocked.Exchange(ref _state, Signaled) == Waiting)
-            _core.SetResult(true);
+            Carrier.PostOrCarry(this);
+    }
+
+    /// <summary>As <see cref="Set"/>, for a waiter that never blocks: it continues on this thread when its <see cref="WorkBatch"/> ends.</summary>
+    public void SetAtBatchEnd()
+    {
+        if (Interlocked.Exchange(ref _state, Signaled) == Waiting && !WorkBatch.TryPutOff(this))
+            ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
     }
 
     /// <summary>Completes at the next <see cref="Set"/>, or at once if one came since the last wait. One waiter at a time.</summary>
@@ -29,6 +36,10 @@ internal sealed class WakeSignal : IValueTaskSource
         Interlocked.Exchange(ref _state, Idle);
         return ValueTask.CompletedTask;
     }
+
+    void IThreadPoolWorkItem.Execute() => _core.SetResult(true);
+
+    void IBatchEnd.OnBatchEnd() => _core.SetResult(true);
 
     ValueTaskSourceStatus IValueTaskSource.GetStatus(short token) => _core.GetStatus(token);
 

@@ -179,7 +179,7 @@ public sealed class EtcdServer : IRunningServer
         await _member.DisposeAsync();
         await (_checkpoints?.DisposeAsync() ?? default);
         _archive?.Dispose();
-        await _peers.DisposeAsync();
+        await _peers.DisposeAsync().AsTask().ConfigureAwait(ConfigureAwaitOptions.ForceYielding); // As in WaitUntilReadyAsync.
         _policies.Dispose();
         _traces?.Dispose();
         _log.Info("closed etcd server");
@@ -207,7 +207,8 @@ public sealed class EtcdServer : IRunningServer
                 ? new BootException(broke.Message, Replacement.CureFor(setup, member.MemberId, member.Cluster.Current.Members, hasData: true), ProcessEnd.BrokenStatus, broke)
                 : new BootException("the member has been permanently removed from the cluster", Replacement.CureForRemoved(setup, member.MemberId, member.Cluster.Current.Members), exitCode: 0);
         }
-        await member.Ready.WaitAsync(cancellationToken);
+        // Not on the socket thread that has made it ready: a host may block the thread on which its start returns.
+        await member.Ready.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
     }
 
     private static EtcdApi NewApi(

@@ -1,10 +1,10 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using System.Net.Security;
-using System.Net.Sockets;
 using Etcd.Foundation.Logging;
 using Etcd.Http.Blocks;
 using Etcd.Http.Http2;
+using Etcd.Networking.Polling;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http.Features;
@@ -52,7 +52,7 @@ internal sealed class ConnectionMux(ConnectionDelegate next, HttpRole role, IPro
         connection.Features.Set(client);
         connection.Features.Set(role);
         // Sending on the socket itself saves a copy.
-        Socket? socket = isSecure ? null : connection.Features.Get<IConnectionSocketFeature>()?.Socket;
+        ConnectedSocket? socket = isSecure ? null : connection.Features.Get<ConnectedSocket>();
         CancellationToken closing = connection.Features.Get<IConnectionLifetimeNotificationFeature>()?.ConnectionClosedRequested ?? CancellationToken.None;
         if (!isHttp2)
         {

@@ -1,13 +1,13 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using System.IO.Pipelines;
-using System.Net.Sockets;
 using Etcd.Foundation.Threading;
 using Etcd.Http.Blocks;
 using Etcd.Http.Http2.Frames;
 using Etcd.Http.Http2.Headers;
 using Etcd.Http.Http2.Output;
 using Etcd.Http.Http2.Streams;
+using Etcd.Networking.Polling;
 
 namespace Etcd.Http.Http2;
 
@@ -46,7 +46,7 @@ internal sealed class Http2Connection
 
     /// <param name="socket">Where the transport's output goes, if it only passes it on; null if it does more, such as TLS.</param>
     /// <param name="abort">Cuts the transport off at once, also where it waits for the client. Callable from any thread.</param>
-    public Http2Connection(IDuplexPipe transport, Socket? socket, ConnectionMemory memory, Action abort, IRequestRouter router, HttpLimits limits, TimeProvider clock, ConnectionLog log)
+    public Http2Connection(IDuplexPipe transport, ConnectedSocket? socket, ConnectionMemory memory, Action abort, IRequestRouter router, HttpLimits limits, TimeProvider clock, ConnectionLog log)
     {
         (_abort, _log) = (abort, log);
         _input = transport.Input;

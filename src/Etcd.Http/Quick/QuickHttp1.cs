@@ -1,13 +1,14 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using System.Net.Sockets;
+using Etcd.Networking.Polling;
 
 namespace Etcd.Http;
 
 /// <summary>Serves an HTTP/1.1 connection as long as all its requests are quick ones.</summary>
 /// <param name="socket">Where the transport's output goes, if it only passes it on; null if it does more, such as TLS.</param>
 /// <param name="patience">Longest wait for the rest of a request.</param>
-internal sealed class QuickHttp1(IDuplexPipe transport, Socket? socket, ClientConnection client, IQuickHandler handler, TimeSpan patience, ConnectionLog log)
+internal sealed class QuickHttp1(IDuplexPipe transport, ConnectedSocket? socket, ClientConnection client, IQuickHandler handler, TimeSpan patience, ConnectionLog log)
 {
     private readonly Http1Reply _reply = new(client);
     private Timer? _timer;
@@ -117,11 +118,8 @@ internal sealed class QuickHttp1(IDuplexPipe transport, Socket? socket, ClientCo
     private async ValueTask SendAsync(ReadOnlyMemory<byte> bytes)
     {
         if (socket is null)
-        {
             await transport.Output.WriteAsync(bytes);
-            return;
-        }
-        for (ReadOnlyMemory<byte> rest = bytes; !rest.IsEmpty;)
-            rest = rest[await socket.SendAsync(rest, SocketFlags.None)..];
+        else
+            await socket.SendAsync(bytes);
     }
 }

@@ -6,6 +6,7 @@ using System.Net.Sockets;
 using Etcd.Foundation.Memory;
 using Etcd.Foundation.Threading;
 using Etcd.Http.Blocks;
+using Etcd.Networking.Polling;
 using Etcd.Networking.Sockets;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
@@ -16,7 +17,7 @@ namespace Etcd.Http.Sockets;
 /// <summary>An accepted socket as two pipes (docs/adr/0028).</summary>
 /// <remarks>Bytes are processed by the thread that receives them, and sent by the thread that flushes them. So a block is in use for one
 /// short turn, however many connections have something to say at once.</remarks>
-internal sealed class SocketConnection : ConnectionContext, IDuplexPipe, IConnectionSocketFeature, IMemoryPoolFeature
+internal sealed class SocketConnection : ConnectionContext, IDuplexPipe, IMemoryPoolFeature
 {
     /// <summary>Read from a connection before anybody asks for it: what an HTTP/1.1 request costs while it waits for its turn.</summary>
     private const int ReadAheadBytes = 32 * 1024;
@@ -34,6 +35,7 @@ internal sealed class SocketConnection : ConnectionContext, IDuplexPipe, IConnec
 
     private static long s_count;
 
+    private readonly ConnectedSocket _socket;
     private readonly ConnectionMemory _memory;
     private readonly Pipe _input;
     private readonly CancellationTokenSource _closed = new();
@@ -45,28 +47,27 @@ internal sealed class SocketConnection : ConnectionContext, IDuplexPipe, IConnec
     /// <param name="accountant">Null for no limit.</param>
     public SocketConnection(Socket socket, SlowLane openings, SlowLane ends, MemoryAccountant? accountant)
     {
-        (Socket, LocalEndPoint, RemoteEndPoint) =
-            (socket, HostAddresses.Plain(socket.LocalEndPoint), HostAddresses.Plain(socket.RemoteEndPoint));
-        socket.Blocking = false;
+        (LocalEndPoint, RemoteEndPoint) = (HostAddresses.Plain(socket.LocalEndPoint), HostAddresses.Plain(socket.RemoteEndPoint));
         if (LocalEndPoint is IPEndPoint)
             socket.NoDelay = true;
+        _socket = ConnectedSocket.Open(socket);
         _memory = new ConnectionMemory(accountant, () => Abort(new ConnectionAbortedException("the connection holds too much memory")));
         _input = new Pipe(new PipeOptions(_memory, s_readers, PipeScheduler.ThreadPool, ReadAheadBytes, ReadAheadBytes / 2, useSynchronizationContext: false));
         Transport = this;
         ConnectionClosed = _closed.Token;
-        Features.Set<IConnectionSocketFeature>(this);
+        Features.Set(_socket);
         Features.Set<IMemoryPoolFeature>(this);
         _receiving = ReceiveAsync(openings, ends);
     }
 
-    public Socket Socket { get; }
+    private Socket Socket => _socket.Socket;
 
     public MemoryPool<byte> MemoryPool => _memory;
 
     public PipeReader Input => _input.Reader;
 
     /// <summary>Made at its first use: HTTP/2 in clear text sends on the socket itself.</summary>
-    public PipeWriter Output => (_output ??= new SocketOutput(Socket, _memory, Close)).Writer;
+    public PipeWriter Output => (_output ??= new SocketOutput(_socket, _memory, Close)).Writer;
 
     public override IDuplexPipe Transport { get; set; }
 
@@ -100,12 +101,11 @@ internal sealed class SocketConnection : ConnectionContext, IDuplexPipe, IConnec
 
     private async Task ReceiveAsync(SlowLane openings, SlowLane ends)
     {
-        using var arrival = new Arrival();
         Exception? problem = null;
         try
         {
             SocketError error;
-            for (long reads = 0; (error = await arrival.WaitAsync(Socket)) == SocketError.Success; reads++)
+            for (long reads = 0; (error = await _socket.WaitForBytesAsync()) == SocketError.Success; reads++)
             {
                 if (reads < OpeningReads)
                 {
@@ -161,7 +161,7 @@ internal sealed class SocketConnection : ConnectionContext, IDuplexPipe, IConnec
         {
             // The client or another thread was faster.
         }
-        Socket.Dispose();
+        _socket.Dispose();
         _input.Writer.CancelPendingFlush();
     }
 }

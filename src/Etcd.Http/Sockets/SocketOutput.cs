@@ -2,6 +2,7 @@ using System.Buffers;
 using System.IO.Pipelines;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
+using Etcd.Networking.Polling;
 
 namespace Etcd.Http.Sockets;
 
@@ -18,7 +19,7 @@ internal sealed class SocketOutput
     private readonly Task _sending;
 
     /// <param name="ended">Called when everything is sent, or nothing more can be.</param>
-    public SocketOutput(Socket socket, MemoryPool<byte> memory, Action ended)
+    public SocketOutput(ConnectedSocket socket, MemoryPool<byte> memory, Action ended)
     {
         _pipe = new Pipe(new PipeOptions(memory, PipeScheduler.Inline, PipeScheduler.ThreadPool, MaxUnsentBytes, MaxUnsentBytes / 2, useSynchronizationContext: false));
         _sending = SendAsync(socket, ended);
@@ -33,7 +34,7 @@ internal sealed class SocketOutput
         return _sending;
     }
 
-    private async Task SendAsync(Socket socket, Action ended)
+    private async Task SendAsync(ConnectedSocket socket, Action ended)
     {
         try
         {
@@ -42,8 +43,7 @@ internal sealed class SocketOutput
             do
             {
                 read = await _pipe.Reader.ReadAsync();
-                for (ReadOnlySequence<byte> rest = read.Buffer; !rest.IsEmpty;)
-                    rest = rest.Slice(rest.IsSingleSegment ? await socket.SendAsync(rest.First) : await socket.SendAsync(PiecesOf(rest)));
+                await (read.Buffer.IsSingleSegment ? socket.SendAsync(read.Buffer.First) : socket.SendAsync(PiecesOf(read.Buffer)));
                 if ((bytesInTurn += read.Buffer.Length) > TurnBytes)
                 {
                     bytesInTurn = 0;

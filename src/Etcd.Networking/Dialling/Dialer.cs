@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Etcd.Networking.Polling;
 using Etcd.Networking.Sockets;
 
 namespace Etcd.Networking.Dialling;
@@ -28,6 +29,9 @@ public sealed class Dialer
 
     /// <summary>Chooses an HTTP proxy to tunnel through, for a <see cref="DnsEndPoint"/>; null: none.</summary>
     public IWebProxy? Proxy { get; init; }
+
+    /// <summary>The caller makes a <see cref="ConnectedSocket"/> of each socket.</summary>
+    public bool IsForPolling { get; init; }
 
     /// <summary>The system's resolver, which knows the machine's hosts file and search list.</summary>
     internal Func<string, CancellationToken, Task<IPAddress[]>> Resolve { get; init; } = System.Net.Dns.GetHostAddressesAsync;
@@ -171,7 +175,10 @@ public sealed class Dialer
                 KeepAlive(socket);
             if (isTcp && LocalAddress is { } local)
                 socket.Bind(new IPEndPoint(local, 0));
-            await socket.ConnectAsync(remote, cancellationToken);
+            if (IsForPolling && SocketThreads.AreAvailable && remote is IPEndPoint address)
+                await PolledSocket.ConnectAsync(socket, address, cancellationToken);
+            else
+                await socket.ConnectAsync(remote, cancellationToken);
             return socket;
         }
         catch

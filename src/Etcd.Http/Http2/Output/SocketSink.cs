@@ -1,10 +1,11 @@
 using System.Net.Sockets;
 using Etcd.Http.Blocks;
+using Etcd.Networking.Polling;
 
 namespace Etcd.Http.Http2.Output;
 
 /// <summary>Sends the blocks themselves, without a copy into a pipe and without another thread.</summary>
-internal sealed class SocketSink(Socket socket) : IByteSink
+internal sealed class SocketSink(ConnectedSocket socket) : IByteSink
 {
     private readonly List<ArraySegment<byte>> _pieces = [];
 
@@ -13,7 +14,7 @@ internal sealed class SocketSink(Socket socket) : IByteSink
         try
         {
             if (blocks.First!.Next is null)
-                await SendAllAsync(blocks.First.Content);
+                await socket.SendAsync(blocks.First.Content);
             else
                 await SendPiecesAsync(blocks.First);
             return true;
@@ -28,24 +29,13 @@ internal sealed class SocketSink(Socket socket) : IByteSink
         }
     }
 
-    private async ValueTask SendAllAsync(ReadOnlyMemory<byte> bytes)
-    {
-        while (!bytes.IsEmpty)
-            bytes = bytes[await socket.SendAsync(bytes)..];
-    }
-
     private async ValueTask SendPiecesAsync(Block first)
     {
-        int bytes = 0;
         for (Block? block = first; block is not null; block = block.Next)
-        {
             _pieces.Add(new ArraySegment<byte>(block.Bytes, block.Start, block.Length));
-            bytes += block.Length;
-        }
         try
         {
-            if (await socket.SendAsync(_pieces) != bytes)
-                throw new SocketException((int)SocketError.ConnectionReset);
+            await socket.SendAsync(_pieces);
         }
         finally
         {

@@ -1,8 +1,9 @@
 using System.Buffers;
+using System.Collections.Concurrent;
 using System.IO.Pipelines;
-using System.Threading.Channels;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Metrics;
+using Etcd.Foundation.Threading;
 using Etcd.Peer.Wire;
 using Etcd.Protocol.Raft;
 using Etcd.Server.Peers;
@@ -23,7 +24,8 @@ internal enum QueueOutcome
 
 /// <summary>One of the two streams to a member: a bounded queue, and the connection that empties it.</summary>
 /// <remarks>The member dials, we answer with a response that never ends (docs/formats/peer.md#opening-a-stream). A newer connection takes
-/// the place of an older one. <see cref="TrySend"/> is for any thread and never waits; each connection is written by one loop.</remarks>
+/// the place of an older one. <see cref="TrySend"/> is for any thread and never waits; each connection is written by one loop.
+/// That loop writes a small batch on the thread that has queued it, and everything more in the pool.</remarks>
 internal sealed class OutgoingStream : IDisposable
 {
     private const int QueueMessages = 4096;
@@ -32,7 +34,8 @@ internal sealed class OutgoingStream : IDisposable
     // One message may be much larger than the rest; its memory is not kept.
     private const int KeptBufferBytes = 2 * 1024 * 1024;
 
-    private readonly Channel<Message> _queue = Channel.CreateUnbounded<Message>();
+    private readonly ConcurrentQueue<Message> _queue = new();
+    private readonly WakeSignal _queued = new();
     private readonly MessageAllowance _allowance;
     private readonly CancellationTokenSource _stopping = new();
     private readonly StreamKind _kind;
@@ -60,7 +63,11 @@ internal sealed class OutgoingStream : IDisposable
     {
         if (!IsConnected)
             return QueueOutcome.Closed;
-        return _allowance.TryTake(message) && _queue.Writer.TryWrite(message) ? QueueOutcome.Queued : QueueOutcome.Full;
+        if (!_allowance.TryTake(message))
+            return QueueOutcome.Full;
+        _queue.Enqueue(message);
+        _queued.SetAtBatchEnd();
+        return QueueOutcome.Queued;
     }
 
     /// <summary>Writes messages to a connection that the member opened, until it breaks, a newer one comes or this one is disposed.</summary>
@@ -135,24 +142,23 @@ internal sealed class OutgoingStream : IDisposable
     private async Task WriteAllAsync(Connection connection, IStreamEncoder encoder)
     {
         CancellationToken ended = connection.Cancel.Token;
-        ChannelReader<Message> queue = _queue.Reader;
+        await using CancellationTokenRegistration ending = ended.UnsafeRegister(static queued => ((WakeSignal)queued!).Set(), _queued);
         // Kestrel makes a chunk of each of its blocks of 4 KB, but a single one of what it is given whole; the other end reads by chunks.
         var batch = new ArrayBufferWriter<byte>(FlushBytes);
-        while (await queue.WaitToReadAsync(ended))
+        while (true)
         {
-            int messages = 0;
-            while (queue.TryRead(out Message? message))
+            bool isIdle = _queue.IsEmpty;
+            if (isIdle)
+                await _queued.WaitAsync();
+            if (!isIdle || _allowance.Bytes > FlushBytes)
+                await Task.Yield();
+            ended.ThrowIfCancellationRequested();
+            for (int count = 0; count < FlushMessages && batch.WrittenCount < FlushBytes && _queue.TryDequeue(out Message? message); count++)
             {
                 _allowance.Release(message);
                 encoder.Encode(message, batch);
-                if (++messages > FlushMessages || batch.WrittenCount >= FlushBytes)
-                {
-                    await WriteAsync(connection, batch.WrittenMemory);
-                    batch.ResetWrittenCount();
-                    messages = 0;
-                }
             }
-            if (messages > 0)
+            if (batch.WrittenCount > 0)
                 await WriteAsync(connection, batch.WrittenMemory);
             batch.ResetWrittenCount();
             if (batch.Capacity > KeptBufferBytes)
@@ -178,7 +184,7 @@ internal sealed class OutgoingStream : IDisposable
         _status.Deactivate("write", Name, failure ?? "EOF");
         _context.Log.Warn("lost TCP streaming connection with remote peer", Fields());
         _context.Metrics.SentFailures.With(_peer).Increment();
-        for (int waiting = _queue.Reader.Count; waiting > 0 && _queue.Reader.TryRead(out Message? message); waiting--)
+        for (int waiting = _queue.Count; waiting > 0 && _queue.TryDequeue(out Message? message); waiting--)
             _allowance.Release(message);
         _context.Member.ReportUnreachable(_peerId);
     }

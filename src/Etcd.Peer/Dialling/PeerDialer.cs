@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Etcd.Networking.Dialling;
+using Etcd.Networking.Polling;
 
 namespace Etcd.Peer.Dialling;
 
@@ -14,14 +15,12 @@ internal sealed class PeerDialer : IDisposable
     private static readonly HttpRequestOptionsKey<bool> s_wasDialled = new("etcd.was-dialled");
 
     private readonly PeerOptions _options;
-    private readonly Dialer _dialer;
 
     public PeerDialer(PeerOptions options)
     {
         _options = options;
-        _dialer = new Dialer { LocalAddress = options.LocalAddress };
-        Streams = Client();
-        Requests = Client();
+        Streams = Client(new Dialer { LocalAddress = options.LocalAddress, IsForPolling = true });
+        Requests = Client(new Dialer { LocalAddress = options.LocalAddress });
     }
 
     public HttpMessageInvoker Streams { get; }
@@ -42,12 +41,12 @@ internal sealed class PeerDialer : IDisposable
         Requests.Dispose();
     }
 
-    private HttpMessageInvoker Client()
+    private HttpMessageInvoker Client(Dialer dialer)
     {
         var handler = new SocketsHttpHandler
         {
             ConnectTimeout = _options.DialTimeout,
-            ConnectCallback = ConnectAsync,
+            ConnectCallback = (context, cancellationToken) => ConnectAsync(dialer, context, cancellationToken),
             PooledConnectionIdleTimeout = s_idleLimit,
             AllowAutoRedirect = false,
             UseCookies = false,
@@ -64,7 +63,7 @@ internal sealed class PeerDialer : IDisposable
         return new HttpMessageInvoker(handler);
     }
 
-    private async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancellationToken)
+    private async ValueTask<Stream> ConnectAsync(Dialer dialer, SocketsHttpConnectionContext context, CancellationToken cancellationToken)
     {
         // If a connection is closed before it answers, the HTTP client tries up to three more, at once. Our own pauses are to count instead.
         HttpRequestOptions request = context.InitialRequestMessage.Options;
@@ -73,10 +72,20 @@ internal sealed class PeerDialer : IDisposable
         request.Set(s_wasDialled, true);
         DnsEndPoint target = context.DnsEndPoint;
         string? file = PeerUri.SocketFile(target.Host, target.Port);
-        Socket socket = await _dialer.ConnectAsync(file is null ? target : new UnixDomainSocketEndPoint(file), cancellationToken);
-        var stream = new NetworkStream(socket, ownsSocket: true);
-        // No ALPN: Go's members offer only HTTP/2 there, and speak HTTP/1.1 to clients without it.
-        return _options.Tls is { } tls && IsSecure(context) ? await tls.DialAsync(stream, NameOf(target.Host), [], cancellationToken) : stream;
+        Socket socket = await dialer.ConnectAsync(file is null ? target : new UnixDomainSocketEndPoint(file), cancellationToken);
+        Stream stream = dialer.IsForPolling ? new ConnectedStream(ConnectedSocket.Open(socket)) : new NetworkStream(socket, ownsSocket: true);
+        try
+        {
+            // No ALPN: Go's members offer only HTTP/2 there, and speak HTTP/1.1 to clients without it.
+            return _options.Tls is { } tls && IsSecure(context)
+                ? await tls.DialAsync(stream, NameOf(target.Host), [], cancellationToken)
+                : stream;
+        }
+        catch
+        {
+            await stream.DisposeAsync();
+            throw;
+        }
     }
 
     /// <summary>Whether TLS begins on this very connection; one to a proxy is a tunnel first.</summary>

@@ -22,6 +22,10 @@ public sealed record WalOptions
     /// prepares its own.</summary>
     public bool PreparesSegmentsInBackground { get; init; } = true;
 
+    /// <summary>Write zeros after small batches, so that the next syncs find blocks that were written before. Not on file systems
+    /// that copy on write.</summary>
+    public bool ZeroesAhead { get; init; }
+
     /// <summary>Opens encrypted segments. A new log gets the current key; one that exists keeps its own until
     /// <see cref="WriteAheadLog.ChangeKey"/>.</summary>
     public Keyring Keys { get; init; } = Keyring.None;

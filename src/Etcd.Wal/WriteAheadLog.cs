@@ -17,7 +17,12 @@ public sealed class WriteAheadLog : IDisposable
     // Larger batches go to the file in pieces, so that the buffer stays small.
     private const int WriteBytes = 1024 * 1024;
 
+    // Writes up to this size gain more from blocks that were written before than writing them twice costs.
+    private const int SmallWriteBytes = 16 * 1024;
+
     private const string DraftFolder = "first" + SegmentPipeline.Suffix;
+
+    private static readonly byte[] s_zeros = new byte[256 * 1024];
 
     private readonly Lock _gate = new();
     private readonly IFileSystem _files;
@@ -27,12 +32,14 @@ public sealed class WriteAheadLog : IDisposable
     private readonly SegmentSet _segments;
     private readonly SegmentPipeline _pipeline;
     private readonly RecordWriter _records;
+    private readonly bool _zeroesAhead;
 
     // What was appended last, written or not. An entry may replace earlier ones, so the index can go back.
     private ulong _lastIndex;
     private HardState _state;
     // End of what was written to the tail; _records.Pending comes next.
     private long _tailOffset;
+    private long _zeroedTo;
     private ulong _snapshotIndex;
     private WalFailedException? _failure;
     private bool _isDisposed;
@@ -48,6 +55,7 @@ public sealed class WriteAheadLog : IDisposable
         _tailOffset = tailOffset;
         _records = new RecordWriter(crc);
         _pipeline = new SegmentPipeline(files, directory, options.SegmentBytes, options.PreparesSegmentsInBackground);
+        _zeroesAhead = options.ZeroesAhead && !options.NoFsync && files.OverwritesInPlace(directory);
         Dialect = options.Dialect;
     }
 
@@ -393,7 +401,7 @@ public sealed class WriteAheadLog : IDisposable
         string path = Path.Combine(_directory, name.ToString());
         IFile file = takeFile();
         _segments.Add(new Segment(file, name, path));
-        (_tailOffset, Key) = (0, key);
+        (_tailOffset, _zeroedTo, Key) = (0, 0, key);
         AppendHeader();
         WritePending();
         SyncTail(); // A segment has its final name only when its header is durable.
@@ -405,8 +413,25 @@ public sealed class WriteAheadLog : IDisposable
 
     private void WriteAndSync()
     {
+        bool isSmall = _records.Pending.Length <= SmallWriteBytes;
         WritePending();
+        if (isSmall && _tailOffset > _zeroedTo && _zeroesAhead)
+            ZeroAhead();
         SyncTail();
+    }
+
+    // The first write to a preallocated block changes the file's metadata, which doubles the time of its sync.
+    private void ZeroAhead()
+    {
+        _zeroedTo = Math.Clamp(_options.SegmentBytes, _tailOffset, _tailOffset + s_zeros.Length);
+        try
+        {
+            _segments.Tail.File.Write(_tailOffset, s_zeros.AsSpan(0, (int)(_zeroedTo - _tailOffset)));
+        }
+        catch (IOException full) when (DiskErrors.IsNoSpace(full))
+        {
+            // Only speed is lost. The next records say for themselves whether they have room.
+        }
     }
 
     private void WritePending()

@@ -6,7 +6,8 @@ namespace Etcd.Wal.Tests;
 /// <summary>Saves what a raft member might save, and tells a twin.</summary>
 internal sealed class RandomWork(int seed, LogTwin twin)
 {
-    public static WalOptions Options { get; } = new() { SegmentBytes = 6000, PreparesSegmentsInBackground = false, Dialect = WireDialect.V37 };
+    public static WalOptions Options { get; } =
+        new() { SegmentBytes = 6000, PreparesSegmentsInBackground = false, Dialect = WireDialect.V37, ZeroesAhead = true };
 
     private readonly Random _random = new(seed);
     private ulong _term = 1;

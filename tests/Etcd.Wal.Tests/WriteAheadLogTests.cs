@@ -10,6 +10,32 @@ public sealed class WriteAheadLogTests
 {
     private readonly CrashDisk _disk = SmallLog.EmptyDisk();
 
+    [Theory]
+    [InlineData(2000, DiskFault.None, 3)]
+    [InlineData(2000, DiskFault.NoSpace, 3)]
+    [InlineData(20_000, DiskFault.None, 0)]
+    public void Save_ZeroesAhead_OnlyNowAndThenAfterSmallBatches_AndLeavesTheSameBytes(int dataBytes, DiskFault ofZeros, int expected)
+    {
+        WalOptions options = SmallLog.Options with { SegmentBytes = 8 << 20 };
+        CrashDisk plain = SmallLog.EmptyDisk();
+        int zeroWrites = 0;
+        _disk.Fault = operation =>
+        {
+            if (operation is not { Kind: DiskOperationKind.Write, Bytes: > 100_000 })
+                return DiskFault.None;
+            zeroWrites++;
+            return ofZeros;
+        };
+        foreach (CrashDisk disk in new[] { plain, _disk })
+        {
+            using WriteAheadLog log = SmallLog.Create(disk, options with { ZeroesAhead = disk == _disk });
+            for (ulong index = 1; index <= 300; index++)
+                log.Save(default, [SmallLog.Entry(index, dataBytes: dataBytes)]);
+        }
+        Assert.Equal(expected, zeroWrites);
+        Assert.True(plain.ReadAllBytes(SmallLog.FirstSegment).AsSpan().SequenceEqual(_disk.ReadAllBytes(SmallLog.FirstSegment)));
+    }
+
     [Fact]
     public void Create_NewDirectory_LooksAsEtcdsOwn()
     {

@@ -11,6 +11,8 @@ public readonly unsafe partial record struct FreeSpace(long Type, long BlockByte
     /// <summary>The <see cref="Type"/> of ext2, ext3 and ext4.</summary>
     public const long Ext = 0xEF53;
 
+    private const long Xfs = 0x58465342;
+
     private static readonly Lazy<bool> s_isRoot = new(IsRootOfTheMachine);
 
     /// <summary>Bytes that this process can still write where a directory is; null if the system does not say.</summary>
@@ -21,6 +23,13 @@ public readonly unsafe partial record struct FreeSpace(long Type, long BlockByte
         if (statfs(directory, status) != 0 || status[2] == 0) // Without blocks, as ramfs and some FUSE drivers, there is no limit to tell.
             return null;
         return new FreeSpace(status[0], status[9] > 0 ? status[9] : status[1], status[2], status[3], status[4]).BytesFor(s_isRoot.Value);
+    }
+
+    /// <summary>Whether a directory is on ext4 or XFS. File systems that copy on write need room for each write.</summary>
+    public static bool OverwritesInPlace(string directory)
+    {
+        long* status = stackalloc long[16];
+        return statfs(directory, status) == 0 && status[0] is Ext or Xfs;
     }
 
     /// <summary>Root may use the reserved blocks of ext4, except those that the file system keeps for itself. Elsewhere the blocks that

@@ -28,6 +28,9 @@ public interface IFileSystem
     /// <summary>Bytes that this process can still write where an existing directory is; null if that is unknown.</summary>
     long? FreeBytes(string directory) => null;
 
+    /// <summary>Whether files in an existing directory are known to keep their blocks when they are written again.</summary>
+    bool OverwritesInPlace(string directory) => true;
+
     /// <summary>The absolute path without symbolic links, so that two names of one place compare equal. It need not exist.</summary>
     string ResolvePath(string path) => Path.TrimEndingDirectorySeparator(Path.GetFullPath(path));
 

@@ -29,6 +29,9 @@ public sealed class RealFileSystem : IFileSystem
 
     public int? FindLockHolder(string path) => LockHolder.Find(path);
 
+    public bool OverwritesInPlace(string directory) =>
+        OperatingSystem.IsLinux() && Environment.Is64BitProcess && FreeSpace.OverwritesInPlace(directory);
+
     public long? FreeBytes(string directory)
     {
         if (OperatingSystem.IsLinux() && Environment.Is64BitProcess)

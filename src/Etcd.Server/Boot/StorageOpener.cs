@@ -53,6 +53,7 @@ internal sealed class StorageOpener(
         NoFsync = options.UnsafeNoFsync,
         SegmentBytes = options.WalSegmentBytes,
         PreparesSegmentsInBackground = options.Executor.HasThreads,
+        ZeroesAhead = true,
         Keys = options.Keys,
         Time = clock,
         Synced = NoteSync,

@@ -118,10 +118,10 @@ public sealed class Member : IMember, IAsyncDisposable
         _logThread = options.Executor.NewLoop("etcd-wal", _end.Fail);
         _applyThread = options.Executor.NewLoop("etcd-apply", _end.Fail);
         var limits = new LogLimits(options, cluster);
-        _inbox = new LoopInbox(_raftThread.Wake, () => limits.ReceivedBytes);
+        _inbox = new LoopInbox(() => _raftThread.WakeOrCarry(isBrief: true), () => limits.ReceivedBytes);
         Feed = new AppliedFeed(_applied, _raftThread.Wake, options.Executor);
-        var logInbox = new LogInbox(_logThread.Wake);
-        var applyInbox = new ApplyInbox(_applyThread.Wake);
+        var logInbox = new LogInbox(_logThread);
+        var applyInbox = new ApplyInbox(_applyThread);
 
         // Clients that wait, and what they may see of the loops.
         _view = new RaftView(clock);

@@ -18,7 +18,7 @@ internal sealed class ProfileEndpoints(IMember member, Callers callers, IReadOnl
     private const int MostSeconds = 300;
 
     private const string Index = """
-        profile?seconds=N   CPU time of every thread within N seconds (5 without N): etcd-raft, etcd-wal and etcd-apply do the member's work
+        profile?seconds=N   CPU time of every thread within N seconds (5 without N): those named etcd-* do the member's work
         goroutine           all threads, their CPU time since the start, and what each waits for
         heap                what the memory of the process is used for; heap?gc=1 collects garbage first
         cmdline             how the process was started, without secrets

@@ -3,7 +3,7 @@ using Etcd.Server.Proposals;
 
 namespace Etcd.Server.Applying;
 
-/// <summary>Requests whose answers are known, resumed on the thread pool in chunks: one hand-over wakes many.</summary>
+/// <summary>Requests whose answers are known, resumed outside the loop in chunks: one hand-over wakes many.</summary>
 internal sealed class Answers(IExecutor executor)
 {
     /// <summary>Few enough that both cores share a large batch, many enough that the hand-over costs little.</summary>
@@ -26,7 +26,7 @@ internal sealed class Answers(IExecutor executor)
         if (_filling.Count > 0)
             HandOver();
         foreach (Chunk chunk in _full)
-            executor.Post(chunk);
+            executor.PostOrCarry(chunk);
         _full.Clear();
     }
 

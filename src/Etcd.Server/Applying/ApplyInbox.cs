@@ -4,11 +4,11 @@ using Etcd.Protocol.Raft;
 namespace Etcd.Server.Applying;
 
 /// <summary>What waits for <see cref="ApplyLoop"/>.</summary>
-internal sealed class ApplyInbox(Action wake)
+internal sealed class ApplyInbox(IOwnerLoop loop)
 {
     /// <summary>StorageApply messages of raft, and StorageAppend messages with a saved snapshot, which is to be installed.</summary>
-    public BatchQueue<Message> Committed { get; } = new(wake);
+    public BatchQueue<Message> Committed { get; } = new(() => loop.WakeOrCarry(isBrief: false));
 
     /// <summary>Work that must not overlap with applying, such as taking a snapshot.</summary>
-    public BatchQueue<Action> Commands { get; } = new(wake);
+    public BatchQueue<Action> Commands { get; } = new(loop.Wake);
 }

@@ -48,8 +48,11 @@ internal sealed class ApplyLoop(
         {
             ulong last = applied.Index;
             times.BatchBegins();
-            foreach (Message batch in batches)
-                last = batch.Snapshot is { IsEmpty: false } snapshot ? Install(snapshot, last) : ApplyAll(batch.Entries, last);
+            using (Carrier.Suspend()) // A watcher that one entry wakes must not wait for the next.
+            {
+                foreach (Message batch in batches)
+                    last = batch.Snapshot is { IsEmpty: false } snapshot ? Install(snapshot, last) : ApplyAll(batch.Entries, last);
+            }
             if (rooms.Mvcc.HasIndexWork)
                 times.MeasureIndexCompaction(rooms.Mvcc.Publish);
             else
@@ -68,7 +71,10 @@ internal sealed class ApplyLoop(
             _confAnswers.Clear();
         }
         foreach (Action command in inbox.Commands.TakeAll())
-            command();
+        {
+            using (Carrier.Suspend())
+                command();
+        }
         stalls.ApplyEnds();
         effects.StepEnded(applied);
     }

@@ -9,7 +9,8 @@ namespace Etcd.Server.Loop;
 internal sealed class LogBacklog(Func<long> maxBytes)
 {
     private readonly Queue<(ulong LastIndex, long Bytes)> _appends = new();
-    private int _openBatches;
+    private int _openAppends, _openBatches;
+    private (ulong Term, ulong Vote) _promise;
 
     /// <summary>Too high by entries that another leader replaced, until their indexes or all entries are applied.</summary>
     public long Bytes { get; private set; }
@@ -21,11 +22,19 @@ internal sealed class LogBacklog(Func<long> maxBytes)
     public ulong LastIndex { get; private set; }
 
     /// <summary>More entries must wait. Never while log and state machine are idle: only the next append can commit what is there.</summary>
-    public bool IsFull => _openBatches > 0 && Bytes > maxBytes();
+    public bool IsFull => _openAppends + _openBatches > 0 && Bytes > maxBytes();
+
+    /// <summary>Whether all that the append promises is on disk already: it has at most a new commit index, and acknowledgements.</summary>
+    public bool IsDurable(Message append) =>
+        _openAppends == 0 && append.Entries.Count == 0 && append.Snapshot is null
+        && (append.Term == 0 || (append.Term, append.Vote) == _promise)
+        && append.Responses.All(static response => response.Type == MessageType.AppResp && response.To != response.From);
 
     public void Saving(Message append)
     {
-        _openBatches++;
+        _openAppends++;
+        if (append.Term != 0)
+            _promise = (append.Term, append.Vote);
         if (append.Snapshot is { IsEmpty: false } snapshot)
         {
             LastIndex = snapshot.Metadata.Index;
@@ -40,9 +49,9 @@ internal sealed class LogBacklog(Func<long> maxBytes)
 
     public void Saved(Message append)
     {
-        _openBatches--;
+        _openAppends--;
         UnsavedBytes -= append.PayloadBytes();
-        Invariant.Holds(_openBatches >= 0 && UnsavedBytes >= 0, "the log writer saved more than it was given");
+        Invariant.Holds(_openAppends >= 0 && UnsavedBytes >= 0, "the log writer saved more than it was given");
     }
 
     public void Applying() => _openBatches++;

@@ -2,6 +2,7 @@ using System.Runtime.InteropServices;
 using Etcd.Foundation;
 using Etcd.Foundation.FailPoints;
 using Etcd.Foundation.Logging;
+using Etcd.Foundation.Threading;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Raft;
 using Etcd.Raft;
@@ -23,8 +24,8 @@ namespace Etcd.Server.Loop;
 ///      └─────────────────────────────────────────────────────────────────────┘
 /// </code>
 /// Writes are asynchronous (raft's AsyncStorageWrites): while one batch is on its way to the disk the next one gathers.
-/// The log in memory belongs to this loop too, so raft's storage needs no lock. Runs on its own thread, or step by step
-/// under a simulator.</remarks>
+/// The log in memory belongs to this loop too, so raft's storage needs no lock. Runs on one thread at a time, or step by
+/// step under a simulator.</remarks>
 internal sealed class MemberLoop
 {
     /// <summary>Proposals in one raft message: bounds how long heartbeats wait for a batch.</summary>
@@ -113,6 +114,19 @@ internal sealed class MemberLoop
 
     /// <summary>Does all the work that waits.</summary>
     public void Step()
+    {
+        WorkBatch.Begin(); // One send to each peer.
+        try
+        {
+            StepRaft();
+        }
+        finally
+        {
+            WorkBatch.End();
+        }
+    }
+
+    private void StepRaft()
     {
         foreach (LoopEvent occurred in _inbox.Events.TakeAll())
             Handle(occurred);
@@ -242,6 +256,8 @@ internal sealed class MemberLoop
         _trace.Received(message);
         if (message.Type == MessageType.Heartbeat && message.Commit > _storage.LastIndex)
             RequireAcknowledged(message);
+        if (message.Type == MessageType.Heartbeat)
+            _peers.AllowRepeat();
         if (message.Type == MessageType.TimeoutNow)
             _slowDisk.Ordered(message);
         if (message.Type == MessageType.HeartbeatResp)
@@ -353,7 +369,14 @@ internal sealed class MemberLoop
 
     private void Send(Message message)
     {
-        if (message.To == RaftIds.AppendThread)
+        if (message.To == RaftIds.AppendThread && _backlog.IsDurable(message))
+        {
+            if (message.Term != 0)
+                _logInbox.Commits.Add(message);
+            Remember(message);
+            Deliver(message.Responses);
+        }
+        else if (message.To == RaftIds.AppendThread)
         {
             _backlog.Saving(message);
             _logInbox.Appends.Add(message);

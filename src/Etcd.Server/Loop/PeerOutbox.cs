@@ -6,9 +6,14 @@ namespace Etcd.Server.Loop;
 
 /// <summary>Messages of one step of the loop to other members. Of several acknowledgements to the same member only the last one goes
 /// out, since it covers the others.</summary>
+/// <remarks>A leader sends each new commit index in an append without entries, and learns nothing from the response. So an acknowledgement is
+/// repeated only after a heartbeat, which is when a leader asks again for one that was lost.</remarks>
 internal sealed class PeerOutbox(PeerSender peers)
 {
     private readonly List<Message> _acknowledgements = [];
+    private (ulong To, ulong Term, ulong Index) _acknowledged;
+
+    public void AllowRepeat() => _acknowledged = default;
 
     public void Add(Message message)
     {
@@ -30,7 +35,12 @@ internal sealed class PeerOutbox(PeerSender peers)
         if (_acknowledgements.Count > 0)
             FailPoint.Reach("raftBeforeFollowerSend");
         foreach (Message message in _acknowledgements)
-            peers.Send(message);
+        {
+            (ulong, ulong, ulong) accepted = message.Reject ? default : (message.To, message.Term, message.Index);
+            if (message.Reject || accepted != _acknowledged)
+                peers.Send(message);
+            _acknowledged = accepted;
+        }
         _acknowledgements.Clear();
     }
 }

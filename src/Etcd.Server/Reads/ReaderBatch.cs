@@ -35,12 +35,12 @@ internal sealed class ReaderBatch(ulong id, IExecutor executor) : IThreadPoolWor
         }
     }
 
-    /// <summary>Resumes all readers on the thread pool.</summary>
+    /// <summary>Resumes all readers, outside the loop that calls this.</summary>
     /// <param name="refusal">Why they may not read; null if they may.</param>
     public void Resume(EtcdError? refusal)
     {
         _refusal = refusal;
-        executor.Post(this);
+        executor.PostOrCarry(this);
     }
 
     void IThreadPoolWorkItem.Execute()

@@ -1,6 +1,7 @@
 using Etcd.Foundation;
 using Etcd.Foundation.FailPoints;
 using Etcd.Foundation.Logging;
+using Etcd.Foundation.Threading;
 using Etcd.Protocol.Raft;
 using Etcd.Server.Loop;
 using Etcd.Server.Workers;
@@ -31,13 +32,15 @@ internal sealed class LogWriter(WriteAheadLog log, SnapshotDirectory directory, 
     public void Step()
     {
         stalls.LogBegins();
-        SaveAppends(inbox.Appends.TakeAll());
+        List<Message> appends = inbox.Appends.TakeAll(); // First: no commit is added while an append is under way.
+        SaveAppends(inbox.Commits.TakeAll(), appends);
         foreach (SnapshotRecord record in inbox.Snapshots.TakeAll())
         {
             // Records ascend: one of our own that a received snapshot overtook would lead a restart into the gap which that one left.
             if (record.Position.Index <= _snapshotIndex)
                 continue;
-            SaveRecord(record.Position);
+            using (Carrier.Suspend()) // Raft need not wait for this sync.
+                SaveRecord(record.Position);
             log.ReleaseLockTo(record.Position.Index);
             FailPoint.Reach("raftAfterWALRelease");
             record.Saved();
@@ -45,12 +48,17 @@ internal sealed class LogWriter(WriteAheadLog log, SnapshotDirectory directory, 
         stalls.LogEnds();
     }
 
-    private void SaveAppends(List<Message> appends)
+    private void SaveAppends(List<Message> commits, List<Message> appends)
     {
-        if (appends.Count == 0)
+        if (commits.Count == 0 && appends.Count == 0)
             return;
         _entries.Clear();
         HardState state = default;
+        foreach (Message commit in commits)
+        {
+            Check(commit);
+            state = new HardState(commit.Term, commit.Vote, commit.Commit);
+        }
         ulong received = 0;
         foreach (Message append in appends)
         {

@@ -27,9 +27,11 @@ public sealed class MemberLoopTests : IDisposable
 {
     private const ulong Self = 1;
 
+    private static readonly ByHand s_byHand = new();
+
     private readonly LoopInbox _inbox = new(static () => { }, static () => long.MaxValue);
-    private readonly LogInbox _log = new(static () => { });
-    private readonly ApplyInbox _apply = new(static () => { });
+    private readonly LogInbox _log = new(s_byHand);
+    private readonly ApplyInbox _apply = new(s_byHand);
     private readonly SentMessages _sent = new();
     private readonly List<byte> _applied = [];
     private readonly RaftView _view = new(TimeProvider.System);
@@ -175,6 +177,42 @@ public sealed class MemberLoopTests : IDisposable
     }
 
     [Fact]
+    public void Append_WithOnlyACommitIndex_WaitsForTheNextWrite_AndIsAcknowledgedOnlyAfterAHeartbeat()
+    {
+        Message append = FollowUpToOneEntry();
+        DoAllStorageWork();
+        Assert.Equal([append.Index + 1], Acknowledged());
+        _log.Commits.TakeAll();
+        Message commit = append with { Index = append.Index + 1, LogTerm = append.Term, Commit = append.Index + 1, Entries = [] };
+        Receive(commit);
+        Assert.Equal((0, commit.Commit), (_log.Appends.Count, Assert.Single(_log.Commits.TakeAll()).Commit));
+        Assert.Single(Acknowledged());
+        Receive(new Message { Type = MessageType.Heartbeat, From = 2, To = Self, Term = append.Term });
+        Receive(commit);
+        Assert.Equal([commit.Index, commit.Index], Acknowledged());
+    }
+
+    [Fact]
+    public void Append_WithoutEntries_WhileEarlierOnesAreBeingSaved_IsNotAcknowledgedBeforeThem()
+    {
+        Message append = FollowUpToOneEntry();
+        Receive(append with { Index = append.Index + 1, LogTerm = append.Term, Entries = [] });
+        Assert.Empty(Acknowledged());
+        DoAllStorageWork();
+        Assert.Equal([append.Index + 1], Acknowledged());
+    }
+
+    [Fact]
+    public void Append_WithoutEntries_InANewTerm_IsNotAcknowledgedBeforeTheTermIsSaved()
+    {
+        Lead();
+        Receive(new Message { Type = MessageType.App, From = 2, To = Self, Term = _view.Term + 1, Index = _position.Index, LogTerm = _view.Term });
+        Assert.Empty(Acknowledged());
+        DoAllStorageWork();
+        Assert.Equal([_position.Index], Acknowledged());
+    }
+
+    [Fact]
     public void Log_WithoutAnySnapshot_StaysWithinABudgetThatShrinks()
     {
         Lead();
@@ -244,6 +282,24 @@ public sealed class MemberLoopTests : IDisposable
         DoAllStorageWork();
     }
 
+    private Message FollowUpToOneEntry()
+    {
+        Lead();
+        (ulong term, ulong last) = (_view.Term + 1, _position.Index);
+        var append = new Message { Type = MessageType.App, From = 2, To = Self, Term = term, Index = last, LogTerm = term - 1 };
+        Receive(append with { Entries = [new Entry(term, last + 1, EntryType.Normal, Data(1, bytes: 1))] });
+        return append;
+    }
+
+    private void Receive(Message message)
+    {
+        _inbox.Receive(message);
+        _loop.Step();
+    }
+
+    private ulong[] Acknowledged() =>
+        [.. _sent.All.Where(static message => message is { Type: MessageType.AppResp, Reject: false }).Select(static ack => ack.Index)];
+
     private void Write(int first, int count)
     {
         foreach (byte value in Values(first, count))
@@ -307,5 +363,18 @@ public sealed class MemberLoopTests : IDisposable
         }
         _position.Publish(apply.Entries[^1].Index);
         _inbox.Tell(new LoopEvent.Applied(apply));
+    }
+
+    private sealed class ByHand : IOwnerLoop
+    {
+        public void Start(Action step) => throw new NotSupportedException();
+
+        public void Wake()
+        {
+        }
+
+        public void Stop() => throw new NotSupportedException();
+
+        public void Dispose() => Stop();
     }
 }

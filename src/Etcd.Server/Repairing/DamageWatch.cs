@@ -38,7 +38,7 @@ internal sealed class DamageWatch(
     public bool HasQuarantine => _database.QuarantinedCount > 0;
 
     public DamageStatus Status => new(
-        IsDamaged, _database.QuarantinedCount, Volatile.Read(ref _scrubPasses),
+        IsDamaged || booted.OwesRepair, _database.QuarantinedCount, Volatile.Read(ref _scrubPasses),
         Volatile.Read(ref _localRepairs) + (files.FileExists(options.DamagedDatabasePath) ? 1 : 0));
 
     private IReadOnlyList<StoredMember> Members => booted.Rooms.Cluster.Current.Members;
@@ -176,7 +176,7 @@ internal sealed class DamageWatch(
     }
 }
 
-/// <param name="IsDamaged">The database has damage that is not repaired.</param>
+/// <param name="IsDamaged">The database or the newest .snap file has damage that is not repaired.</param>
 /// <param name="QuarantinedRecords">Records that a lone member does not serve.</param>
 /// <param name="ScrubPasses">How often the whole file was verified since the start.</param>
 /// <param name="RecentRepairs">Those in place since the start, and one more while a damaged file is kept.</param>

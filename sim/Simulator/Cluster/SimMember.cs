@@ -320,10 +320,13 @@ internal sealed class SimMember
         EndOfBrokenDisk();
     }
 
-    /// <summary>While encryption is switched on, a member that has no key yet cannot take the database of one that has.</summary>
+    /// <summary>While encryption is switched on, a member that has no key yet cannot take the database of one that has.
+    /// One that was removed gets none.</summary>
     private bool IsExplainedByDamage(Exception failure) => HasDamage
         && (failure is LostLogException
-            || (failure is BootException { Cure: var cure } && cure.Contains("--encryption-key", StringComparison.Ordinal)));
+            || (failure is BootException { Cure: var cure }
+                && (cure.Contains("--encryption-key", StringComparison.Ordinal)
+                    || (IsBeingRemoved && cure.Contains("to let it return as a new member", StringComparison.Ordinal)))));
 
     /// <summary>After each turn: has the power failed, or has the member stopped itself?</summary>
     private void LookAfter()

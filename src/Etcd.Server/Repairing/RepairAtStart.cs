@@ -119,6 +119,8 @@ internal sealed class RepairAtStart(
 
     private string Describe(OwnLog own, bool isAlone, string obstacle)
     {
+        if (_members.Count > 0 && _members.All(member => member.Id != own.MemberId))
+            return $"{obstacle}; {Replacement.CureForRemoved(options, own.MemberId, _members)}";
         string replace =
             _members.Count > 0 ? Replacement.CureFor(options, own.MemberId, _members, hasData: true) : Replacement.GeneralCure(options);
         string asItIs = options.KeepsChecksums ? ". --checksums=false takes the file as it is, and may serve wrong data" : "";
@@ -160,7 +162,10 @@ internal sealed class RepairAtStart(
         if (known.Length == 0)
             return new RepairPlan(null, "no other member responds");
         if (known.FirstOrDefault(members => members.Any(member => member.Id == own.MemberId)) is not { } listed)
+        {
+            _members = known[0];
             return new RepairPlan(null, "the others have removed this member", IsFinal: known.Length >= ClusterView.QuorumOf(known[0]));
+        }
         _members = listed;
         RepairPlan plan =
             await RepairPlan.MakeAsync(own.MemberId, listed, isRunning: false, questions, options.RequestTimeout, cancellationToken);

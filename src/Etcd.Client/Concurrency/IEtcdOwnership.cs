@@ -16,6 +16,7 @@ public interface IEtcdOwnership
     CancellationToken Lost { get; }
 
     /// <summary>Condition for transactions: it has been neither lost nor released.</summary>
+    /// <remarks>The transaction needs an operation. Without one, a member that is cut off compares with its own, older state.</remarks>
     Compare IsOwner();
 }
 

@@ -78,15 +78,17 @@ internal sealed class ExpiringPut(KvClient kv, LeaseClient leases, PutRequest pu
         // A read would overtake a put that is in the log and not yet committed. A grant goes through the log after it.
         await GrantAsync(cancellationToken);
         Compare isWritten = Condition.Lease(put.Key, Compare.Types.CompareResult.Equal, put.Lease);
-        if (!(await kv.Txn().If(isWritten).CommitAsync(cancellationToken)).Succeeded)
+        // Without a read, a member that lags would compare with its own state.
+        RequestOp read = Operation.Range(new RangeRequest { Key = put.Key, CountOnly = true });
+        if (!(await kv.Txn().If(isWritten).Then(read).CommitAsync(cancellationToken)).Succeeded)
             await leases.RevokeAsync(put.Lease, cancellationToken);
     }
 
-    // A program may have read the lease from the key and attached other keys to it. The key itself can be listed by a member that lags.
+    // A program may have read the lease from the key and attached keys to it, this one too.
     private async Task RevokeIfEmptyAsync(long lease, CancellationToken cancellationToken)
     {
         LeaseTimeToLiveResponse found = await leases.TimeToLiveAsync(lease, withKeys: true, cancellationToken);
-        if (found.Keys.All(key => key == put.Key))
+        if (found.Keys.Count == 0)
             await leases.RevokeAsync(lease, cancellationToken);
     }
 }

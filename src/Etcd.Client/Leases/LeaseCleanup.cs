@@ -1,4 +1,5 @@
 using Etcd.Client.Connections;
+using Etcd.Protocol.Errors;
 
 namespace Etcd.Client;
 
@@ -21,7 +22,7 @@ internal static class LeaseCleanup
                     await cleanup(limit.Token);
                     return;
                 }
-                catch (EtcdClientException problem) when (RetryPolicy.IsTemporary(problem.Code) && !problem.IsLasting)
+                catch (EtcdClientException problem) when (MayPass(problem))
                 {
                     await Task.Delay(s_pause, limit.Token);
                 }
@@ -32,4 +33,8 @@ internal static class LeaseCleanup
             // The lease is gone already, or cannot be reached.
         }
     }
+
+    private static bool MayPass(EtcdClientException problem) =>
+        (RetryPolicy.IsTemporary(problem.Code) && !problem.IsLasting) || problem.Is(EtcdError.TooManyRequests)
+        || TokenSource.IsAboutToken(problem.Description);
 }

@@ -96,7 +96,7 @@ public sealed class CutOffTests
     {
         await using EtcdTestServer etcd = await EtcdTestServer.StartAsync(new EtcdTestServerOptions { Members = 3 }, Cancellation);
         using EtcdClient holder = new(etcd.Endpoints[0]), other = new(etcd.Endpoints[1]);
-        await using IEtcdLock held = await holder.LockAsync("job", new() { TimeToLive = TimeSpan.FromSeconds(4) }, Cancellation);
+        await using IEtcdLock held = await holder.LockAsync("job", new() { TimeToLive = TimeSpan.FromSeconds(10) }, Cancellation);
         Task<IEtcdLock> waiting = other.LockAsync("job", cancellationToken: Cancellation);
         await other.QueuedAsync("job", 2);
 

@@ -108,6 +108,35 @@ public abstract partial class KeyContract : IAsyncDisposable
         Assert.Equal(isWritten ? "new" : "old", await _client.Kv.GetStringAsync("k", Cancellation));
     }
 
+    // A transaction without operations is serializable, and a member that lags would deny a put that has happened.
+    [Fact]
+    public async Task Put_OutcomeUnknown_IsLookedUpWithALinearizableRead()
+    {
+        _faults.BreakCall(callsBefore: 1, isSent: false, caller: null);
+
+        await Assert.ThrowsAsync<EtcdClientException>(() => _client.Kv.PutAsync("k", "v", s_hour, Cancellation));
+
+        await LeasesAsync(0);
+        Assert.Contains(_faults.Requests.OfType<TxnRequest>().Last().Success, static read => read.RequestRange is { Serializable: false });
+    }
+
+    [Fact]
+    public async Task Put_KeyGetsItsFormerLeaseBackInTheMeantime_StaysWritten()
+    {
+        await _client.Kv.PutAsync("k", "1", s_hour, Cancellation);
+        long former = (await _client.Kv.GetAsync("k", Cancellation))!.Lease;
+        _faults.OnNext(static send => send());
+        _faults.OnNext(async send =>
+        {
+            await send();
+            await _client.Kv.PutWithLeaseAsync("k", "3", former, Cancellation);
+        });
+
+        await _client.Kv.PutAsync("k", "2", s_hour, Cancellation);
+
+        Assert.Equal("3", await _client.Kv.GetStringAsync("k", Cancellation));
+    }
+
     /// <summary>These calls have to compile, and to mean what they did before there were other overloads.</summary>
     [Fact]
     public async Task Calls_WithoutTypes_AreNotAmbiguous()

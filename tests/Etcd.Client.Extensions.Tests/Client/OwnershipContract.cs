@@ -85,13 +85,15 @@ public abstract class OwnershipContract(ClassServer server) : IDisposable
         await _client.QueuedAsync(_name, 1);
     }
 
-    [Fact]
-    public async Task Lock_ReleaseFailsOnce_IsReleased()
+    [Theory]
+    [InlineData(global::Grpc.Core.StatusCode.Unknown, "proposal dropped")]
+    [InlineData(global::Grpc.Core.StatusCode.ResourceExhausted, "etcdserver: too many requests")]
+    public async Task Lock_ReleaseFailsOnce_IsReleased(global::Grpc.Core.StatusCode code, string message)
     {
         var faults = new FaultyCalls();
         using EtcdClient other = server.Connect(faults);
         IEtcdLock held = await other.LockAsync(_name, s_lock, Cancellation);
-        faults.OnNext(static _ => throw new global::Grpc.Core.RpcException(new(global::Grpc.Core.StatusCode.Unknown, "proposal dropped")));
+        faults.OnNext(_ => throw new global::Grpc.Core.RpcException(new(code, message)));
 
         await held.DisposeAsync();
 

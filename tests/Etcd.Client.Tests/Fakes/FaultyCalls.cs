@@ -11,6 +11,8 @@ internal sealed class FaultyCalls : Interceptor
 
     public static RpcException Broken => new(new Status(StatusCode.Unavailable, "the connection broke"));
 
+    public ConcurrentQueue<object> Requests { get; } = new();
+
     /// <param name="fault">Gets a function that sends the request. It calls that, or throws, or both.</param>
     public void OnNext(Func<Func<Task>, Task> fault) => _next.Enqueue(fault);
 
@@ -34,6 +36,7 @@ internal sealed class FaultyCalls : Interceptor
     public override AsyncUnaryCall<TResponse> AsyncUnaryCall<TRequest, TResponse>(
         TRequest request, ClientInterceptorContext<TRequest, TResponse> context, AsyncUnaryCallContinuation<TRequest, TResponse> continuation)
     {
+        Requests.Enqueue(request);
         if (!_next.TryDequeue(out Func<Func<Task>, Task>? fault))
             return continuation(request, context);
         return new(RunAsync(), Task.FromResult(Metadata.Empty), static () => Status.DefaultSuccess, static () => Metadata.Empty, static () => { });

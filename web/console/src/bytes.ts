@@ -78,6 +78,8 @@ export function shellWord(bytes: Bytes): string {
 
 /** An etcdctl command with keys or values, which may look like flags. */
 export function etcdctl(command: string, words: Bytes[], flags = ''): string {
+  // A shell cuts the word there, and a shorter prefix covers other keys.
+  if (words.some((word) => word.includes('\0'))) return '# no command: a shell cannot pass a NUL byte';
   const quoted = words.map(shellWord);
   return ['etcdctl', command, ...(words.some((word) => word.startsWith('-')) ? [flags, '--', ...quoted] : [...quoted, flags])].filter(Boolean).join(' ');
 }

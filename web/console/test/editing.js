@@ -18,6 +18,15 @@ await part('keys: a new key overwrites none', {}, async (page) => {
   await page.locator('pre', { hasText: 'yours' }).waitFor();
   expect(await valueOf('/new/grüße'), 'yours', 'the new value');
   await page.getByText('Created in revision').waitFor();
+
+  // As a command, this prefix would be the empty one.
+  await put('\0/binary', '');
+  await open(page, 'keys?prefix=%00/');
+  await page.getByLabel('allow changes').check();
+  await press(page, 'Delete all…');
+  await page.getByRole('dialog').getByText('a shell cannot pass a NUL byte').waitFor();
+  await press(page, 'Delete 1 key');
+  await page.getByText('Deleted 1 key.').waitFor();
 });
 
 await part('keys: JSON as it is stored, and a warning for broken JSON', {}, async (page) => {
@@ -40,6 +49,10 @@ await part('keys: JSON as it is stored, and a warning for broken JSON', {}, asyn
   expect(await valueOf('/json'), stored, 'the value after the warning');
   await press(page, 'Save it anyway');
   await page.locator('pre', { hasText: '{"z":1,}' }).waitFor();
+  await press(page, 'Edit');
+  await page.getByLabel('New value').fill('{"z":1,,}');
+  await press(page, 'Save');
+  await page.getByText('This is not valid JSON.').waitFor();
 });
 
 await part('keys: a value low in a long list is in view', {}, async (page) => {

@@ -27,7 +27,7 @@ export function Editor({ name, current, onSave, onCancel }: Props) {
   const submit = (event: Event) => {
     event.preventDefault();
     // An INI file begins with a bracket, too.
-    const isMeantAsJson = isJson(stored) || (beginsLikeJson(text) && !beginsLikeJson(stored));
+    const isMeantAsJson = isJson(stored) || /^\s*\{/.test(text) || (beginsLikeJson(text) && !beginsLikeJson(stored));
     const problem = isMeantAsJson ? jsonProblem(text) : null;
     setWarning(problem);
     if (problem === null && name !== '') void save();

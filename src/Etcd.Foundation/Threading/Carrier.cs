@@ -1,6 +1,6 @@
 namespace Etcd.Foundation.Threading;
 
-/// <summary>Lets a thread that is about to sleep run the work that it has caused, which saves waking another thread (docs/adr/0058).</summary>
+/// <summary>Lets a thread that is about to sleep run the work that it has caused, and so saves a wake-up (docs/adr/0058).</summary>
 /// <remarks>A thread keeps at most one brief piece of work and one that may block. It runs them after its own work has returned, so
 /// under no lock, and the brief one first. Everything else is handed over at once: nothing waits behind work that may block.</remarks>
 public static class Carrier

@@ -17,7 +17,8 @@ public sealed class WakeSignal : IValueTaskSource, IThreadPoolWorkItem, IBatchEn
             Carrier.PostOrCarry(this);
     }
 
-    /// <summary>As <see cref="Set"/>, for a waiter that never blocks: it continues on this thread when its <see cref="WorkBatch"/> ends.</summary>
+    /// <summary>As <see cref="Set"/>, for a waiter that never blocks: it continues when this thread's
+    /// <see cref="WorkBatch"/> ends.</summary>
     public void SetAtBatchEnd()
     {
         if (Interlocked.Exchange(ref _state, Signaled) == Waiting && !WorkBatch.TryPutOff(this))

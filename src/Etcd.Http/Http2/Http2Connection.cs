@@ -46,7 +46,9 @@ internal sealed class Http2Connection
 
     /// <param name="socket">Where the transport's output goes, if it only passes it on; null if it does more, such as TLS.</param>
     /// <param name="abort">Cuts the transport off at once, also where it waits for the client. Callable from any thread.</param>
-    public Http2Connection(IDuplexPipe transport, ConnectedSocket? socket, ConnectionMemory memory, Action abort, IRequestRouter router, HttpLimits limits, TimeProvider clock, ConnectionLog log)
+    public Http2Connection(
+        IDuplexPipe transport, ConnectedSocket? socket, ConnectionMemory memory, Action abort, IRequestRouter router, HttpLimits limits,
+        TimeProvider clock, ConnectionLog log)
     {
         (_abort, _log) = (abort, log);
         _input = transport.Input;

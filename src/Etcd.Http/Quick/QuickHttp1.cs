@@ -8,7 +8,8 @@ namespace Etcd.Http;
 /// <summary>Serves an HTTP/1.1 connection as long as all its requests are quick ones.</summary>
 /// <param name="socket">Where the transport's output goes, if it only passes it on; null if it does more, such as TLS.</param>
 /// <param name="patience">Longest wait for the rest of a request.</param>
-internal sealed class QuickHttp1(IDuplexPipe transport, ConnectedSocket? socket, ClientConnection client, IQuickHandler handler, TimeSpan patience, ConnectionLog log)
+internal sealed class QuickHttp1(
+    IDuplexPipe transport, ConnectedSocket? socket, ClientConnection client, IQuickHandler handler, TimeSpan patience, ConnectionLog log)
 {
     private readonly Http1Reply _reply = new(client);
     private Timer? _timer;

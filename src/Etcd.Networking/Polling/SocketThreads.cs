@@ -4,8 +4,8 @@ using Etcd.Foundation.Threading;
 namespace Etcd.Networking.Polling;
 
 /// <summary>The threads that wait for all <see cref="PolledSocket"/>s of the process (docs/adr/0058).</summary>
-/// <remarks>The thread that the kernel wakes continues the socket's reader, as a <see cref="Carrier"/>. The last thread that waits never does:
-/// it gives readers to the pool. So no reader, however long it blocks, keeps another socket from being read.</remarks>
+/// <remarks>The thread that the kernel wakes continues the socket's reader, as a <see cref="Carrier"/>. The last one that waits
+/// gives readers to the pool instead. So no reader, however long it blocks, keeps another socket from being read.</remarks>
 internal static class SocketThreads
 {
     /// <summary>One in the log's sync, one in the state machine, one for the next message, and the last.</summary>

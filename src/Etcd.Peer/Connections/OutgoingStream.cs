@@ -153,7 +153,7 @@ internal sealed class OutgoingStream : IDisposable
             if (!isIdle || _allowance.Bytes > FlushBytes)
                 await Task.Yield();
             ended.ThrowIfCancellationRequested();
-            for (int count = 0; count < FlushMessages && batch.WrittenCount < FlushBytes && _queue.TryDequeue(out Message? message); count++)
+            for (int i = 0; i < FlushMessages && batch.WrittenCount < FlushBytes && _queue.TryDequeue(out Message? message); i++)
             {
                 _allowance.Release(message);
                 encoder.Encode(message, batch);

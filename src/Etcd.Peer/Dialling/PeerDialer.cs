@@ -73,7 +73,9 @@ internal sealed class PeerDialer : IDisposable
         DnsEndPoint target = context.DnsEndPoint;
         string? file = PeerUri.SocketFile(target.Host, target.Port);
         Socket socket = await dialer.ConnectAsync(file is null ? target : new UnixDomainSocketEndPoint(file), cancellationToken);
-        Stream stream = dialer.IsForPolling ? new ConnectedStream(ConnectedSocket.Open(socket)) : new NetworkStream(socket, ownsSocket: true);
+        Stream stream = dialer.IsForPolling
+            ? new ConnectedStream(ConnectedSocket.Open(socket))
+            : new NetworkStream(socket, ownsSocket: true);
         try
         {
             // No ALPN: Go's members offer only HTTP/2 there, and speak HTTP/1.1 to clients without it.

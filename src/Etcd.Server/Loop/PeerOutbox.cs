@@ -6,8 +6,8 @@ namespace Etcd.Server.Loop;
 
 /// <summary>Messages of one step of the loop to other members. Of several acknowledgements to the same member only the last one goes
 /// out, since it covers the others.</summary>
-/// <remarks>A leader sends each new commit index in an append without entries, and learns nothing from the response. So an acknowledgement is
-/// repeated only after a heartbeat, which is when a leader asks again for one that was lost.</remarks>
+/// <remarks>A leader sends each new commit index in an append without entries, and learns nothing from the response. So an
+/// acknowledgement is repeated only after a heartbeat, which is when a leader asks again for one that was lost.</remarks>
 internal sealed class PeerOutbox(PeerSender peers)
 {
     private readonly List<Message> _acknowledgements = [];

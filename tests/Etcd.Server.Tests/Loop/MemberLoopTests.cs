@@ -206,7 +206,8 @@ public sealed class MemberLoopTests : IDisposable
     public void Append_WithoutEntries_InANewTerm_IsNotAcknowledgedBeforeTheTermIsSaved()
     {
         Lead();
-        Receive(new Message { Type = MessageType.App, From = 2, To = Self, Term = _view.Term + 1, Index = _position.Index, LogTerm = _view.Term });
+        ulong term = _view.Term;
+        Receive(new Message { Type = MessageType.App, From = 2, To = Self, Term = term + 1, Index = _position.Index, LogTerm = term });
         Assert.Empty(Acknowledged());
         DoAllStorageWork();
         Assert.Equal([_position.Index], Acknowledged());

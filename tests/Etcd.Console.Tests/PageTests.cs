@@ -40,6 +40,8 @@ public sealed class PageTests(BrowserRun browser)
     [InlineData("import: it asks before it overwrites, and says how far it came")]
     [InlineData("backup: a snapshot, whole or not at all")]
     [InlineData("security: editing users and roles")]
+    [InlineData("security: the switch counts from the moment a page appears")]
+    [InlineData("security: a failed list of users is no lack of rights")]
     [InlineData("security: a warning before a user locks itself out, on a phone")]
     [InlineData("import: its report outlasts the login")]
     [InlineData("log-in: no quorum")]

@@ -1,5 +1,5 @@
 /** Users, roles and their permissions. */
-import { call, session } from './api';
+import { ApiError, call, session } from './api';
 
 export interface Permission {
   permType?: 'WRITE' | 'READWRITE';
@@ -22,7 +22,7 @@ export async function readAccess(): Promise<Access> {
   try {
     names = (await call<{ users?: string[] }>('auth/user/list', {})).users ?? [];
   } catch (error) {
-    if (!session.user) throw error;
+    if (!session.user || !(error instanceof ApiError && error.isDenied)) throw error;
     [names, isPartial] = [[session.user], true];
   }
   const users = await Promise.all(

@@ -1,4 +1,5 @@
 /** Calls of the API with the user's token: the v3 API as JSON, and the v2 API. */
+import { notifier } from './shared';
 
 export class ApiError extends Error {
   constructor(
@@ -36,7 +37,7 @@ export function failureOf(error: unknown): string {
 
 const tokenKey = 'etcd-token';
 const userKey = 'etcd-user';
-const listeners = new Set<() => void>();
+const changed = notifier();
 
 /** Who is logged in, in this tab and until it is closed. */
 export const session = {
@@ -47,21 +48,18 @@ export const session = {
     const token = sessionStorage.getItem(tokenKey);
     return token ? { Authorization: token } : {};
   },
-  onChange(listener: () => void): () => void {
-    listeners.add(listener);
-    return () => listeners.delete(listener);
-  },
+  onChange: changed.subscribe,
   async logIn(name: string, password: string): Promise<void> {
     sessionStorage.removeItem(tokenKey);
     const { token } = await call<{ token: string }>('auth/authenticate', { name, password });
     sessionStorage.setItem(tokenKey, token);
     sessionStorage.setItem(userKey, name);
-    listeners.forEach((listener) => listener());
+    changed.notify();
   },
   logOut(): void {
     sessionStorage.removeItem(tokenKey);
     sessionStorage.removeItem(userKey);
-    listeners.forEach((listener) => listener());
+    changed.notify();
   },
 };
 
@@ -92,7 +90,7 @@ async function send(url: string, init: RequestInit): Promise<Response> {
   const error = await refusal(response);
   if (error.needsLogin && headers.Authorization === session.headers.Authorization) {
     sessionStorage.removeItem(tokenKey);
-    listeners.forEach((listener) => listener());
+    changed.notify();
   }
   throw error;
 }

@@ -1,5 +1,5 @@
 import { type ComponentChildren, render } from 'preact';
-import { useEffect, useState } from 'preact/hooks';
+import { useEffect } from 'preact/hooks';
 import { session } from './api';
 import { type Live, useCluster } from './cluster';
 import { conditionOf } from './condition';
@@ -15,6 +15,7 @@ import { Raft } from './pages/Raft';
 import { Security } from './pages/Security';
 import { Traffic } from './pages/Traffic';
 import { Link, href, useAddress } from './router';
+import { useShared } from './shared';
 import './style.css';
 
 interface Page {
@@ -45,8 +46,7 @@ function NotFound() {
 function App() {
   const address = useAddress();
   const live = useCluster();
-  const [user, setUser] = useState(session.user);
-  useEffect(() => session.onChange(() => setUser(session.user)), []);
+  const user = useShared(() => session.user, session.onChange);
   const page = pages.find((one) => one.name === address.page);
   const problem = live.data && !live.data.diagnosis.healthy;
   const hasVerdict = page?.name === '' && live.state !== 'login' && live.state !== 'starting';

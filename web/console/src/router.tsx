@@ -1,6 +1,6 @@
 /** Addresses of pages: each can be sent to a colleague. */
 import type { ComponentChildren } from 'preact';
-import { useEffect, useState } from 'preact/hooks';
+import { useShared } from './shared';
 
 const root = '/console/';
 
@@ -11,15 +11,12 @@ export interface Address {
 
 const read = (): Address => ({ page: location.pathname.slice(root.length).replace(/\/$/, ''), query: new URLSearchParams(location.search) });
 
-export function useAddress(): Address {
-  const [address, setAddress] = useState(read);
-  useEffect(() => {
-    const onChange = () => setAddress(read());
-    addEventListener('popstate', onChange);
-    return () => removeEventListener('popstate', onChange);
-  }, []);
-  return address;
+function onNavigation(listener: () => void): () => void {
+  addEventListener('popstate', listener);
+  return () => removeEventListener('popstate', listener);
 }
+
+export const useAddress = (): Address => useShared(read, onNavigation);
 
 export function href(page: string, query: Record<string, string | undefined> = {}): string {
   const set = Object.entries(query).filter((entry): entry is [string, string] => entry[1] !== undefined && entry[1] !== '');

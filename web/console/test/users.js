@@ -45,6 +45,28 @@ await part('security: editing users and roles', {}, async (page) => {
   await checkAccess(page);
 });
 
+await part('security: the switch counts from the moment a page appears', {}, async (page) => {
+  await open(page, 'security', server);
+  await page.getByRole('heading', { name: 'Log in' }).waitFor();
+  await page.evaluate(() => {
+    const observer = new MutationObserver(() => {
+      if (document.querySelector('h1').textContent !== 'Security') return;
+      observer.disconnect();
+      document.querySelector('.switch input').click();
+    });
+    observer.observe(document.body, { childList: true, subtree: true });
+  });
+  await logIn(page, 'root');
+  await page.getByRole('button', { name: 'New user…' }).waitFor();
+});
+
+await part('security: a failed list of users is no lack of rights', {}, async (page) => {
+  await page.route('**/v3/auth/user/list', (route) => route.fulfill({ status: 503, json: { message: 'etcdserver: request timed out' } }));
+  await open(page, 'security', server);
+  await logIn(page, 'root');
+  await page.getByText('etcdserver: request timed out').waitFor();
+});
+
 await part('security: a warning before a user locks itself out, on a phone', phone, async (page) => {
   await open(page, 'security', server);
   await logIn(page, 'admin');

@@ -1,18 +1,10 @@
-import { useEffect, useState } from 'preact/hooks';
+import { notifier, useShared } from '../shared';
 
 let allowed = false;
-const listeners = new Set<() => void>();
+const switched = notifier();
 
 /** Whether the page may change anything: off until its user says so, and after each reload. */
-export function useChanges(): boolean {
-  const [value, setValue] = useState(allowed);
-  useEffect(() => {
-    const listener = () => setValue(allowed);
-    listeners.add(listener);
-    return () => void listeners.delete(listener);
-  }, []);
-  return value;
-}
+export const useChanges = (): boolean => useShared(() => allowed, switched.subscribe);
 
 export function ChangesSwitch() {
   const value = useChanges();
@@ -23,7 +15,7 @@ export function ChangesSwitch() {
         checked={value}
         onChange={(event) => {
           allowed = event.currentTarget.checked;
-          listeners.forEach((listener) => listener());
+          switched.notify();
         }}
       />
       allow changes

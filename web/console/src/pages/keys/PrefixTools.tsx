@@ -2,6 +2,7 @@ import { useEffect, useState } from 'preact/hooks';
 import { session } from '../../api';
 import type { Bytes } from '../../bytes';
 import { useChanges } from '../../parts/Changes';
+import { notifier, useShared } from '../../shared';
 import { DeletePrefix } from './DeletePrefix';
 import { ExportPrefix } from './ExportPrefix';
 import { ImportKeys } from './ImportKeys';
@@ -11,24 +12,18 @@ type Tool = 'new' | 'export' | 'import' | 'delete';
 
 /** Outlives the page: an import may end because the login did, and its user must still learn how far it came. */
 let latest: { user: string; text: string; isFailure: boolean } | null = null;
-const reported = new EventTarget();
+const reported = notifier();
 
 function report(next: typeof latest): void {
   latest = next;
-  reported.dispatchEvent(new Event('report'));
+  reported.notify();
 }
 
 /** What can be done with all keys of a prefix, and the report of the last change. */
 export function PrefixTools({ prefix, onChange }: { prefix: Bytes; onChange: () => void }) {
   const mayChange = useChanges();
   const [tool, setTool] = useState<Tool | null>(null);
-  const [shown, setShown] = useState(latest);
-  useEffect(() => {
-    const onReport = () => setShown(latest);
-    reported.addEventListener('report', onReport);
-    onReport();
-    return () => reported.removeEventListener('report', onReport);
-  }, []);
+  const shown = useShared(() => latest, reported.subscribe);
   // The browser's Back button works behind a dialog, and must not change what that is about.
   useEffect(() => setTool(null), [prefix]);
 

@@ -33,6 +33,15 @@ public readonly struct BoltBucket
         return isFound;
     }
 
+    /// <summary>As <see cref="TryGet"/>, for a caller who reads only a part of the value and passes that to
+    /// <see cref="BoltReadTransaction.Verify"/>. After <see cref="AsWriteOnce"/>, its cost does not grow with the value.</summary>
+    public bool TryGetUnverified(scoped ReadOnlySpan<byte> key, out ReadOnlySpan<byte> value)
+    {
+        bool isFound = TryFind(_transaction.View, key, out Element element, verifiesValue: false) && !element.IsBucket;
+        value = isFound ? element.Value : default;
+        return isFound;
+    }
+
     /// <summary>As <see cref="TryGet"/>, but says where the value lies.</summary>
     public bool TryGetPlace(ReadOnlySpan<byte> key, out BoltPlace place)
     {
@@ -61,11 +70,11 @@ public readonly struct BoltBucket
     /// record that it finds and not the pages on the way: wherever a damaged page leads, that key has the right value there.</summary>
     public BoltBucket AsWriteOnce() => new(_transaction, _value, isWriteOnce: !_value.IsInline);
 
-    private bool TryFind(DatabaseView view, ReadOnlySpan<byte> key, out Element element) =>
-        (_isWriteOnce && view.HasChecksums && TryFind(view, key, verifiesPages: false, out element))
-        || TryFind(view, key, verifiesPages: true, out element);
+    private bool TryFind(DatabaseView view, ReadOnlySpan<byte> key, out Element element, bool verifiesValue = true) =>
+        (_isWriteOnce && view.HasChecksums && TryFind(view, key, verifiesPages: false, verifiesValue, out element))
+        || TryFind(view, key, verifiesPages: true, verifiesValue, out element);
 
-    private bool TryFind(DatabaseView view, ReadOnlySpan<byte> key, bool verifiesPages, out Element element)
+    private bool TryFind(DatabaseView view, ReadOnlySpan<byte> key, bool verifiesPages, bool verifiesValue, out Element element)
     {
         var search = new SearchKey(key);
         TreePage page = verifiesPages ? _value.RootPage(view) : view.UnverifiedPage(_value.Root);
@@ -79,7 +88,7 @@ public readonly struct BoltBucket
             page = verifiesPages ? view.Page(page[child].Child) : view.UnverifiedPage(page[child].Child);
         }
         int index = page.Find(search, bounds, out bool isFound);
-        element = !isFound ? default : verifiesPages ? page[index] : page.Verified(index);
+        element = !isFound ? default : verifiesPages ? page[index] : page.Verified(index, verifiesValue);
         return isFound;
     }
 }

@@ -1,4 +1,5 @@
 using Etcd.Bolt.Pages;
+using Etcd.Foundation;
 
 namespace Etcd.Bolt;
 
@@ -34,6 +35,14 @@ public sealed class BoltReadTransaction : IDisposable
 
     /// <summary>The value at a place that <see cref="BoltCursor.Place"/> gave in this transaction.</summary>
     public ReadOnlySpan<byte> ValueAt(BoltPlace place) => View.Bytes(place.Offset, place.Bytes);
+
+    /// <summary>Compares a part of a value from <see cref="BoltBucket.TryGetUnverified"/> with its checksums.</summary>
+    /// <exception cref="CorruptException">It does not match.</exception>
+    public unsafe void Verify(ReadOnlySpan<byte> part)
+    {
+        fixed (byte* start = part)
+            View.Verify(start, part.Length);
+    }
 
     /// <summary>Reads part of the database copy that is a snapshot of this state, as if it were a file of
     /// <see cref="SizeBytes"/> bytes. Lets a sender stream at its receiver's pace.</summary>

@@ -126,10 +126,10 @@ internal readonly unsafe struct TreePage
     }
 
     /// <summary>Reads a leaf element, and verifies only the blocks that it lies in.</summary>
-    public Element Verified(int index)
+    public Element Verified(int index, bool withValue)
     {
         Element element = this[index];
-        _view.VerifyRecord(ElementAt(index), element);
+        _view.VerifyRecord(ElementAt(index), element.Data, (long)element.KeyBytes + (withValue ? element.ValueBytes : 0));
         return element;
     }
 

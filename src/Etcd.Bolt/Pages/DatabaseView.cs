@@ -115,11 +115,11 @@ internal sealed unsafe class DatabaseView
     }
 
     /// <summary>As <see cref="Verify"/>, for one key with its value, and for the element that says where they are.</summary>
-    public void VerifyRecord(byte* element, in Element record)
+    public void VerifyRecord(byte* element, byte* record, long bytes)
     {
         if (_sums is null)
             return;
-        long first = BlockOf(record.Data), last = BlockOf(record.Data + record.KeyBytes + record.ValueBytes - 1);
+        long first = BlockOf(record), last = BlockOf(record + bytes - 1);
         long block = _sums.FindMismatch(_base, BlockOf(element), first, Math.Min(first + 1, last));
         if (block >= 0 || (block = _sums.FindMismatch(_base, first + 2, last)) >= 0)
             throw Mismatch(block);

@@ -71,6 +71,22 @@ internal sealed class BackendView
         return isFound;
     }
 
+    /// <summary>The record of a put or a deletion, for a reader that takes only a part of it.</summary>
+    /// <returns>False if there is none: it was compacted away.</returns>
+    public bool TryGetInParts(Revision revision, bool isTombstone, out RecordInParts record)
+    {
+        if (TryFindBatch(revision, out int batch))
+        {
+            bool found = Batches[batch].Records.TryFind(revision, out int index);
+            record = found ? Batches[batch].Records[index].Value.Span : default;
+            return found;
+        }
+        bool isFound = _pages.TryGetInParts(revision, isTombstone, out record);
+        if (isFound)
+            Admit(revision);
+        return isFound;
+    }
+
     /// <summary>The record at a place that was found in this view.</summary>
     /// <param name="buffer">Null at first. The result is valid until it is used again.</param>
     public ReadOnlySpan<byte> RecordAt(in RecordPlace place, scoped ref byte[]? buffer) => place.Batch == RecordPlace.InPages
@@ -146,6 +162,15 @@ internal sealed class CommittedPages(BoltReadTransaction transaction, DatabaseFo
         ReadOnlySpan<byte> key = RevisionKey.Write(stackalloc byte[RevisionKey.TombstoneBytes], revision);
         bool isFound = Records.TryGet(key, out ReadOnlySpan<byte> stored);
         value = format.ReadRecord(key, stored);
+        return isFound;
+    }
+
+    public bool TryGetInParts(Revision revision, bool isTombstone, out RecordInParts record)
+    {
+        ReadOnlySpan<byte> key = RevisionKey.Write(stackalloc byte[RevisionKey.TombstoneBytes], revision, isTombstone);
+        bool isFound = Records.TryGetUnverified(key, out ReadOnlySpan<byte> stored);
+        // Decrypting authenticates the whole record.
+        record = format.Key is null ? new RecordInParts(stored, transaction) : format.ReadRecord(key, stored);
         return isFound;
     }
 

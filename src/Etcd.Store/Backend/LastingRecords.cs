@@ -29,11 +29,11 @@ internal sealed class LastingRecords(RecordLog pending)
     }
 
     /// <summary>The record of a put, valid until the caller's <see cref="Release"/>.</summary>
-    public ReadOnlySpan<byte> Get(Revision revision)
+    public RecordInParts Get(Revision revision)
     {
         if (_pending is { } records)
             return records[records.LowerBound(revision)].Value.Span;
-        bool isFound = _pages!.TryGetRecord(revision, out ReadOnlySpan<byte> record);
+        bool isFound = _pages!.TryGetInParts(revision, isTombstone: false, out RecordInParts record);
         Invariant.Holds(isFound, $"revision {revision} is not in the commit that wrote it");
         return record;
     }

@@ -37,7 +37,7 @@ internal sealed class RangeRecords(BackendView view, bool keysOnly, int field) :
         get
         {
             byte[]? buffer = null;
-            return _count == 0 ? [] : KeyValueFields.Parse(RecordAt(_places[_count - 1], ref buffer)).Key;
+            return _count == 0 ? [] : KeyValueFields.Parse(RecordAt(_places[_count - 1], ref buffer).Whole).Key;
         }
     }
 
@@ -84,9 +84,9 @@ internal sealed class RangeRecords(BackendView view, bool keysOnly, int field) :
         byte[]? buffer = null;
         while (_next < _count && writer.BytesWritten < wantedBytes)
         {
-            ReadOnlySpan<byte> record = RecordAt(_places[_next], ref buffer);
+            RecordInParts record = RecordAt(_places[_next], ref buffer);
             if (keysOnly)
-                RangeQuery.WriteWithoutValue(record, field, ref writer);
+                RangeQuery.WriteWithoutValue(record.Whole, field, ref writer);
             else if (!WritePart(record, wantedBytes, ref writer))
                 break;
             _next++;
@@ -116,7 +116,7 @@ internal sealed class RangeRecords(BackendView view, bool keysOnly, int field) :
                 continue;
             if (!finder.TryFind(RevisionAt(place), out RecordPlace found))
             {
-                (_kept ??= []).Add(RecordAt(place, ref buffer).ToArray());
+                (_kept ??= []).Add(RecordAt(place, ref buffer).Whole.ToArray());
                 found = new RecordPlace(IsKept, _kept.Count - 1, place.Bytes);
             }
             place = found;
@@ -143,7 +143,7 @@ internal sealed class RangeRecords(BackendView view, bool keysOnly, int field) :
     }
 
     /// <returns>True if that was the end of the record.</returns>
-    private bool WritePart(ReadOnlySpan<byte> record, long maxBytes, ref BlockWriter writer)
+    private bool WritePart(RecordInParts record, long maxBytes, ref BlockWriter writer)
     {
         if (_writtenBytes == 0)
             RangeQuery.WriteRecordHead(record.Length, field, ref writer);
@@ -178,9 +178,9 @@ internal sealed class RangeRecords(BackendView view, bool keysOnly, int field) :
         return bytes;
     }
 
-    private ReadOnlySpan<byte> RecordAt(in RecordPlace place, scoped ref byte[]? buffer) => place.Batch switch
+    private RecordInParts RecordAt(in RecordPlace place, scoped ref byte[]? buffer) => place.Batch switch
     {
-        IsKept => _kept![place.Index],
+        IsKept => (ReadOnlySpan<byte>)_kept![place.Index],
         IsUncommitted => _batches[_uncommitted![place.Index].Batch].Get(RevisionAt(place)),
         _ => _view.RecordAt(place, ref buffer),
     };

@@ -1,4 +1,5 @@
 using Etcd.Protocol.Wire;
+using Etcd.Store.Backend;
 
 namespace Etcd.Store.Watch;
 
@@ -15,7 +16,7 @@ internal readonly ref struct EventParts
     /// <summary>Three tags with their numbers.</summary>
     private const int MaxHeadBytes = 3 * (1 + 10);
 
-    private readonly ReadOnlySpan<byte> _record, _previous;
+    private readonly RecordInParts _record, _previous;
     private readonly long _deletedAt;
     private readonly int _type, _pairBytes, _eventBytes;
 
@@ -23,7 +24,7 @@ internal readonly ref struct EventParts
     /// <param name="record">The stored record: of a put the whole pair, of a deletion the key alone.</param>
     /// <param name="modRevision">Main revision; a deletion's record lacks it.</param>
     /// <param name="previous">The pair that was there before; empty if there was none or nobody asked.</param>
-    public EventParts(bool isDelete, ReadOnlySpan<byte> record, long modRevision, ReadOnlySpan<byte> previous)
+    public EventParts(bool isDelete, RecordInParts record, long modRevision, RecordInParts previous)
     {
         _record = record;
         _previous = previous;
@@ -51,19 +52,19 @@ internal readonly ref struct EventParts
         writer.WriteLength(EventsField, _eventBytes);
         writer.WriteOptional(TypeField, _type);
         writer.WriteLength(KeyValueField, _pairBytes);
-        target = Append(target, head[..writer.BytesWritten], ref skippedBytes);
+        target = Append(target, (ReadOnlySpan<byte>)head[..writer.BytesWritten], ref skippedBytes);
         target = Append(target, _record, ref skippedBytes);
         // Fields ascend in a KeyValue and the key comes first, so the revision can simply be written after it.
         writer = new WireWriter(head);
         writer.WriteOptional(ModRevisionField, _deletedAt);
-        if (!_previous.IsEmpty)
+        if (_previous.Length > 0)
             writer.WriteLength(PreviousField, _previous.Length);
-        target = Append(target, head[..writer.BytesWritten], ref skippedBytes);
+        target = Append(target, (ReadOnlySpan<byte>)head[..writer.BytesWritten], ref skippedBytes);
         Append(target, _previous, ref skippedBytes);
     }
 
     /// <returns>What is left of the target.</returns>
-    private static Span<byte> Append(Span<byte> target, scoped ReadOnlySpan<byte> part, scoped ref int skippedBytes)
+    private static Span<byte> Append(Span<byte> target, scoped RecordInParts part, scoped ref int skippedBytes)
     {
         int skipped = Math.Min(skippedBytes, part.Length), copied = Math.Min(part.Length - skipped, target.Length);
         skippedBytes -= skipped;

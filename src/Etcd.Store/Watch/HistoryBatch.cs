@@ -81,9 +81,12 @@ internal sealed class HistoryBatch
     }
 
     /// <summary>The pair that a change replaced; empty if there was none, it is damaged, or a compaction has removed it.</summary>
-    public static ReadOnlySpan<byte> Previous(ReadOnlySpan<byte> key, Revision revision, IndexSnapshot index, BackendView records)
+    /// <param name="previous">Its revision, if there is one.</param>
+    public static ReadOnlySpan<byte> Previous(
+        ReadOnlySpan<byte> key, Revision revision, IndexSnapshot index, BackendView records, out Revision previous)
     {
-        if (!index.View.TryFind(key, out KeyEntry entry) || !index.View.TryResolve(entry, revision.Main - 1, out Revision previous))
+        previous = default;
+        if (!index.View.TryFind(key, out KeyEntry entry) || !index.View.TryResolve(entry, revision.Main - 1, out previous))
             return default;
         return !records.IsQuarantined(previous) && records.TryGetRecord(previous, out ReadOnlySpan<byte> record) ? record : default;
     }
@@ -131,7 +134,7 @@ internal sealed class HistoryBatch
             if (cursor.Revision.Main < watcher.NextRevision || watcher.Filters(cursor.IsTombstone))
                 continue;
             byte[]? encoded = _listedBytes > _maxCopiedBytes ? null
-                : watcher.WantsPrevious ? withPrevious ??= Encode(cursor, Previous(key, cursor.Revision, index, records))
+                : watcher.WantsPrevious ? withPrevious ??= Encode(cursor, Previous(key, cursor.Revision, index, records, out _))
                 : plain ??= Encode(cursor, previous: default);
             if (!_events.TryGetValue(watcher, out var events))
                 _events[watcher] = events = [];

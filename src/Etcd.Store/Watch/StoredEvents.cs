@@ -15,7 +15,9 @@ public sealed class StoredEvents
     private Revision _nextResponse, _nextEvent;
     private int _laterEvents;
     // Of the event that is being written.
-    private int _eventBytes, _writtenBytes;
+    private int _writtenBytes;
+    private bool _isDelete;
+    private Revision? _previous;
 
     internal StoredEvents(MvccStore store, Watcher watcher, Revision first, int count) => (_store, _watcher, _nextResponse, _laterEvents) = (store, watcher, first, count);
 
@@ -27,23 +29,18 @@ public sealed class StoredEvents
     public int WriteNext(IBufferWriter<byte> output, int maxBytes)
     {
         int wanted = (int)Math.Min(maxBytes, BytesLeft);
-        using var cursor = new Cursor(_store, _watcher, _nextEvent);
-        for (int left = wanted; left > 0;)
+        using var cursor = new Cursor(_store, _watcher, _writtenBytes > 0 ? After(_nextEvent) : _nextEvent);
+        int left = wanted;
+        if (_writtenBytes > 0)
+            left -= Write(cursor.TakeAgain(_nextEvent, _isDelete, _previous), output, left);
+        while (left > 0)
         {
             EventParts next = cursor.TakeNext();
-            bool hasChanged = _writtenBytes > 0 && (cursor.Revision != _nextEvent || next.Length != _eventBytes);
             // A response that a compaction has made shorter must not be filled up with events of the next one.
-            if (hasChanged || cursor.Revision.Sub >= _nextResponse.Sub)
+            if (cursor.Revision.Sub >= _nextResponse.Sub)
                 throw new EtcdException(EtcdError.EventsCompacted);
-            _eventBytes = next.Length;
-            for (int bytes; (bytes = Math.Min(left, _eventBytes - _writtenBytes)) > 0; left -= bytes, _writtenBytes += bytes)
-            {
-                Span<byte> room = output.GetSpan();
-                bytes = Math.Min(bytes, room.Length);
-                next.CopyTo(room[..bytes], _writtenBytes);
-                output.Advance(bytes);
-            }
-            (_nextEvent, _writtenBytes) = _writtenBytes < _eventBytes ? (cursor.Revision, _writtenBytes) : (cursor.Behind, 0);
+            (_nextEvent, _isDelete, _previous) = (cursor.Revision, cursor.IsDelete, cursor.Previous);
+            left -= Write(next, output, left);
         }
         BytesLeft -= wanted;
         return wanted;
@@ -77,6 +74,25 @@ public sealed class StoredEvents
         return new WatchPiece(this, count) { WatchId = _watcher.Id, Fragment = _laterEvents > 0 };
     }
 
+    private static Revision After(Revision change) => new(change.Main, change.Sub + 1);
+
+    /// <summary>Writes the next part of the event at <see cref="_nextEvent"/>.</summary>
+    /// <returns>Its length.</returns>
+    private int Write(scoped in EventParts change, IBufferWriter<byte> output, int maxBytes)
+    {
+        int wanted = Math.Min(maxBytes, change.Length - _writtenBytes);
+        for (int left = wanted, bytes; left > 0; left -= bytes, _writtenBytes += bytes)
+        {
+            Span<byte> room = output.GetSpan();
+            bytes = Math.Min(left, room.Length);
+            change.CopyTo(room[..bytes], _writtenBytes);
+            output.Advance(bytes);
+        }
+        if (_writtenBytes == change.Length)
+            (_nextEvent, _writtenBytes) = (After(_nextEvent), 0);
+        return wanted;
+    }
+
     /// <summary>The watcher's events from a record to the end of its main revision.</summary>
     private ref struct Cursor
     {
@@ -94,7 +110,10 @@ public sealed class StoredEvents
 
         public readonly Revision Revision => _record.Revision;
 
-        public readonly Revision Behind => new(_main, Revision.Sub + 1);
+        public readonly Revision Behind => After(Revision);
+
+        /// <summary>Of the pair that the last event has replaced; null if the event does not carry one.</summary>
+        public Revision? Previous { get; private set; }
 
         public readonly bool IsDelete => _record.IsTombstone;
 
@@ -104,10 +123,25 @@ public sealed class StoredEvents
         {
             while (_record.MoveNext() && Revision.Main == _main)
             {
-                if (_watcher.Covers(Key) && !_watcher.Filters(IsDelete))
-                    return new EventParts(IsDelete, _record.Value, _main, _watcher.WantsPrevious ? HistoryBatch.Previous(Key, Revision, _index, _records) : default);
+                if (!_watcher.Covers(Key) || _watcher.Filters(IsDelete))
+                    continue;
+                Revision replaced = default;
+                ReadOnlySpan<byte> previous =
+                    _watcher.WantsPrevious ? HistoryBatch.Previous(Key, Revision, _index, _records, out replaced) : default;
+                Previous = previous.IsEmpty ? null : replaced;
+                return new EventParts(IsDelete, _record.Value, _main, previous);
             }
             throw new EtcdException(EtcdError.EventsCompacted);
+        }
+
+        /// <summary>An event that was begun in an earlier call. The cursor stays where it is: a move verifies whole pages.</summary>
+        public readonly EventParts TakeAgain(Revision change, bool isDelete, Revision? replaced)
+        {
+            RecordInParts previous = default;
+            return _records.TryGetInParts(change, isDelete, out RecordInParts record)
+                && (replaced is null || _records.TryGetInParts(replaced.Value, isTombstone: false, out previous))
+                ? new EventParts(isDelete, record, _main, previous)
+                : throw new EtcdException(EtcdError.EventsCompacted);
         }
 
         public readonly void Dispose()

@@ -15,12 +15,15 @@ namespace Etcd.Store.Tests.Mvcc;
 internal sealed class StoreFixture : IDisposable
 {
     private readonly MvccOptions _options;
-    private readonly BackendOptions? _backendOptions;
+    private readonly BackendOptions _backendOptions;
     private ulong _index;
 
-    public StoreFixture(CrashDisk? disk = null, MvccOptions? options = null, FakeLeases? leases = null, bool encrypts = false)
+    public StoreFixture(
+        CrashDisk? disk = null, MvccOptions? options = null, FakeLeases? leases = null, bool encrypts = false, bool hasChecksums = false)
     {
-        _backendOptions = encrypts ? BackendFixture.Options with { Keys = MemoryKeySource.NewKeyring() } : null;
+        _backendOptions = BackendFixture.Options with { ChecksumPath = hasChecksums ? "/data/checksums" : null };
+        if (encrypts)
+            _backendOptions = _backendOptions with { Keys = MemoryKeySource.NewKeyring() };
         Disk = disk ?? BackendFixture.NewDisk();
         Leases = leases ?? new FakeLeases();
         _options = options ?? new MvccOptions();

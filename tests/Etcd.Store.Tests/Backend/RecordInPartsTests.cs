@@ -1,0 +1,110 @@
+using System.Buffers;
+using Etcd.Foundation;
+using Etcd.Foundation.Files;
+using Etcd.Protocol.Rpc;
+using Etcd.Store.Mvcc;
+using Etcd.Store.Tests.Mvcc;
+using Etcd.Store.Watch;
+using Etcd.TestKit;
+using Google.Protobuf;
+
+namespace Etcd.Store.Tests.Backend;
+
+/// <summary>A large value on its way to a slow client. Damage to bytes that were sent shows whether they are verified again.</summary>
+public sealed class RecordInPartsTests
+{
+    private const int ValueBytes = 200_000, PartBytes = 900, SentBytes = 50_000;
+
+    private static readonly byte[] s_value = RandomValue();
+
+    private readonly ArrayBufferWriter<byte> _sent = new();
+
+    public enum Reader
+    {
+        Put,
+        PreviousOfADeletion,
+        RangeBeforeTheCommit,
+    }
+
+    public static TheoryData<Reader> Readers => new(Enum.GetValues<Reader>());
+
+    [Theory]
+    [MemberData(nameof(Readers))]
+    public void Part_VerifiesNothingThatWasSent(Reader reader)
+    {
+        Send(reader, damagedAt: 10_000);
+
+        Assert.True(_sent.WrittenSpan.IndexOf(s_value) > 0);
+    }
+
+    [Theory]
+    [MemberData(nameof(Readers))]
+    public void Part_ThatIsDamaged_IsNotSent(Reader reader)
+    {
+        const int DamagedAt = 150_000;
+
+        Assert.Throws<CorruptException>(() => Send(reader, DamagedAt));
+
+        Assert.InRange(_sent.WrittenCount, SentBytes, DamagedAt);
+    }
+
+    [Theory]
+    [MemberData(nameof(Readers))]
+    public void Parts_Encrypted_MakeTheValue(Reader reader)
+    {
+        Send(reader, damagedAt: null, encrypts: true);
+
+        Assert.True(_sent.WrittenSpan.IndexOf(s_value) > 0);
+    }
+
+    /// <summary>Sends the start of the value, commits, damages one byte of it in the file, and sends the rest.</summary>
+    private void Send(Reader reader, int? damagedAt, bool encrypts = false)
+    {
+        var littleMemory = new MvccOptions { Memory = new(Heaps.WithEvents(100_000)) };
+        using var fixture = new StoreFixture(options: littleMemory, encrypts: encrypts, hasChecksums: true);
+        ByteString key = ByteString.CopyFromUtf8("k");
+        long revision = fixture.Put(new PutRequest { Key = key, Value = ByteString.CopyFrom(s_value) }).Revision;
+        if (reader == Reader.RangeBeforeTheCommit)
+        {
+            Assert.Null(fixture.Store.Range(new RangeRequest { Key = key }.ToByteArray(), out RangeReply? opened));
+            using RangeReply reply = opened!;
+            SendAll(() => reply.WriteNext(_sent, PartBytes));
+            return;
+        }
+        if (reader == Reader.PreviousOfADeletion)
+            revision = fixture.Delete("k").Revision;
+        using WatchStream stream = fixture.Store.Watches.OpenStream(static () => { });
+        stream.Create(new WatchCreate(key.ToByteArray(), default, revision, WatchId: 0, WatchFlags.PreviousKeyValue));
+        stream.TryRead(out _);
+        fixture.Store.Watches.CatchUpStep();
+        Assert.True(stream.TryRead(out WatchPiece piece));
+        SendAll(() => piece.Stored!.WriteNext(_sent, PartBytes) > 0);
+
+        void SendAll(Func<bool> sendPart)
+        {
+            while (_sent.WrittenCount < SentBytes)
+                Assert.True(sendPart());
+            fixture.Backend.CommitNow();
+            if (damagedAt is { } offset)
+                Damage(fixture, offset);
+            while (sendPart())
+            {
+            }
+        }
+    }
+
+    private static void Damage(StoreFixture fixture, int offset)
+    {
+        int start = fixture.Disk.ReadAllBytes(BackendFixture.DatabasePath).AsSpan().IndexOf(s_value);
+        Assert.True(start > 0);
+        using IFile file = fixture.Disk.OpenFile(BackendFixture.DatabasePath, FileOpenMode.ReadWrite);
+        file.Write(start + offset, [(byte)~s_value[offset]]);
+    }
+
+    private static byte[] RandomValue()
+    {
+        byte[] value = new byte[ValueBytes];
+        new Random(1).NextBytes(value);
+        return value;
+    }
+}

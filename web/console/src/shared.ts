@@ -18,6 +18,6 @@ export function notifier(): { subscribe: Subscribe; notify: () => void } {
 export function useShared<T>(read: () => T, subscribe: Subscribe): T {
   const [value, setValue] = useState(read);
   // A plain effect runs a frame after the component appears, and would miss a change in between.
-  useLayoutEffect(() => subscribe(() => setValue(read)), []);
+  useLayoutEffect(() => subscribe(() => setValue(read)), [read, subscribe]);
   return value;
 }

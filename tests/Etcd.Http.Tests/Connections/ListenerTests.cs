@@ -33,9 +33,17 @@ public sealed class ListenerTests
         await client.SendAsync("GET / HTTP/1.1\r\nHost: x\r\n\r\n"u8.ToArray());
         await client.ReceiveAsync(new byte[1]);
         string ends = $"{server.EndPoint.Port:X4} 0100007F:{((IPEndPoint)client.LocalEndPoint!).Port:X4}";
-        string line = (await File.ReadAllLinesAsync("/proc/net/tcp")).Single(line => line.Contains(ends, StringComparison.Ordinal));
-        // … state, queues, "timer:time left in 1/100 s"; timer 2 is keep-alive.
-        string[] timer = line.Split(' ', StringSplitOptions.RemoveEmptyEntries)[5].Split(':');
+        // The table is no snapshot: while other connections come and go, a line may be missing or appear twice. And until the response
+        // is acknowledged, it shows the timer of retransmissions.
+        string[] timer = [""];
+        for (int look = 0; look < 500 && timer[0] != "02"; look++)
+        {
+            await Task.Delay(10);
+            string[] table = await File.ReadAllLinesAsync("/proc/net/tcp");
+            // … state, queues, "timer:time left in 1/100 s"; timer 2 is keep-alive.
+            if (table.FirstOrDefault(line => line.Contains(ends, StringComparison.Ordinal)) is { } line)
+                timer = line.Split(' ', StringSplitOptions.RemoveEmptyEntries)[5].Split(':');
+        }
         Assert.Equal("02", timer[0]);
         Assert.InRange(int.Parse(timer[1], NumberStyles.HexNumber, CultureInfo.InvariantCulture), 1, 3100);
     }

@@ -50,6 +50,8 @@ internal sealed class SocketConnection : ConnectionContext, IDuplexPipe, IMemory
         (LocalEndPoint, RemoteEndPoint) = (HostAddresses.Plain(socket.LocalEndPoint), HostAddresses.Plain(socket.RemoteEndPoint));
         if (LocalEndPoint is IPEndPoint)
             socket.NoDelay = true;
+        if (LocalEndPoint is IPEndPoint && accountant is not null)
+            UnsentBytes.Limit(socket);
         _socket = ConnectedSocket.Open(socket);
         _memory = new ConnectionMemory(accountant, () => Abort(new ConnectionAbortedException("the connection holds too much memory")));
         _input = new Pipe(new PipeOptions(_memory, s_readers, PipeScheduler.ThreadPool, ReadAheadBytes, ReadAheadBytes / 2, useSynchronizationContext: false));

@@ -1,0 +1,28 @@
+using System.Net.Sockets;
+
+namespace Etcd.Http.Sockets;
+
+/// <summary>Limits what the kernel holds for a client that does not read.</summary>
+/// <remarks>Linux buffers up to 4 MB for each connection, out of a budget that all TCP connections share (net.ipv4.tcp_mem). A few hundred
+/// stalled clients use it up, and then the messages between members starve. Bytes that are on their way do not count towards the limit, so
+/// a distant client is as fast as without it.</remarks>
+internal static class UnsentBytes
+{
+    private const int NotSentLowWaterMark = 25; // TCP_NOTSENT_LOWAT
+
+    private static readonly byte[] s_limit = BitConverter.GetBytes(128 * 1024);
+
+    public static void Limit(Socket socket)
+    {
+        if (!OperatingSystem.IsLinux())
+            return;
+        try
+        {
+            socket.SetRawSocketOption((int)SocketOptionLevel.Tcp, NotSentLowWaterMark, s_limit);
+        }
+        catch (SocketException)
+        {
+            // A sandbox that imitates Linux may lack the option. The connection works without it.
+        }
+    }
+}

@@ -10,9 +10,6 @@ namespace Etcd.Api.Admission;
 /// <summary>The memory that key-value requests need, from the number of keys in their ranges.</summary>
 internal static class KeyCosts
 {
-    /// <summary>Finding fewer keys takes well under a millisecond.</summary>
-    private const int ManyKeys = 2000;
-
     /// <exception cref="EtcdException">The request cannot fit even alone.</exception>
     public static Need Measure(IMember member, Call call, RequestOpKind kind)
     {
@@ -20,7 +17,7 @@ internal static class KeyCosts
         var size = new Size(member, kind == RequestOpKind.Txn, memory);
         RequestRanges.Walk(kind, call.Message.Span, ref size);
         if (size.Bytes <= CallMemory.TinyBytes || size.Bytes <= memory.MostWorkBytes)
-            return new Need(size.Bytes, size.Keys >= ManyKeys ? NeedKind.Scan : NeedKind.Keys);
+            return new Need(size.Bytes, size.Keys >= ScanThreads.ManyKeys ? NeedKind.Scan : NeedKind.Keys);
         memory.CountRejection(MemoryUse.Work);
         throw new EtcdException(
             size.KeptValueBytes > size.Bytes / 2 ? EtcdError.KeptValuesTooLarge
@@ -54,7 +51,7 @@ internal static class KeyCosts
             ListedBytes += range.IsShown && isTxn ? OperationBytes : 0;
             if (range.RangeEnd.IsEmpty)
                 return;
-            long keys = member.Kv.CountKeys(range.Key, range.RangeEnd, withDeleted: range.IsPast && range.MaxKeys >= ManyKeys);
+            long keys = member.Kv.CountKeys(range.Key, range.RangeEnd, withDeleted: range.IsPast && range.MaxKeys >= ScanThreads.ManyKeys);
             Keys += keys;
             DeletedBytes += range.IsDeleted ? member.Kv.DeletionBytes(range.Key, range.RangeEnd, memory.MostWorkBytes - Bytes) : 0;
             ListedBytes += Math.Min(keys, range.MaxKeys) * range.BytesPerKey;

@@ -6,14 +6,20 @@ namespace Etcd.Api.Pipeline;
 /// <summary>Threads for reads that go through many keys, one for each core. In the thread pool, which has as many, a few such reads would
 /// keep leases, health checks and the messages of other members waiting.</summary>
 /// <remarks>Started when first needed, and shared by all members of a process, as the pool is.</remarks>
-internal readonly struct ScanThreads(CancellationToken cancellationToken) : INotifyCompletion
+internal readonly struct ScanThreads(bool isShort, CancellationToken cancellationToken) : INotifyCompletion
 {
+    /// <summary>Finding fewer keys takes well under a millisecond.</summary>
+    public const int ManyKeys = 2000;
+
     private static readonly Lazy<BlockingCollection<Action>> s_waiting = new(Start);
 
-    public bool IsCompleted => false;
+    public bool IsCompleted => isShort;
 
     /// <summary>Await it to continue on one of these threads.</summary>
-    public static ScanThreads Enter(CancellationToken cancellationToken) => new(cancellationToken);
+    public static ScanThreads Enter(CancellationToken cancellationToken) => new(isShort: false, cancellationToken);
+
+    /// <summary>As <see cref="Enter"/>, but stays on this thread for few keys.</summary>
+    public static ScanThreads EnterFor(int keys, CancellationToken cancellationToken) => new(keys < ManyKeys, cancellationToken);
 
     public ScanThreads GetAwaiter() => this;
 

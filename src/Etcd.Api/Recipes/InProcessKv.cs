@@ -81,6 +81,11 @@ internal sealed class InProcessKv(IMember member, KvRequests requests, Callers c
                     throw new RpcException(new GrpcStatus(StatusCode.ResourceExhausted, EtcdError.TooManyWatches));
                 if (piece.Canceled)
                     throw new EtcdException(EtcdError.Compacted);
+                if (piece.Stored is not null)
+                {
+                    await ScanThreads.EnterFor(piece.EventCount, call.CancellationToken);
+                    piece = stream.Measure(piece);
+                }
                 // As in WatchGuard: looked at after the piece was taken.
                 if (!ReferenceEquals(rights, member.Auth.Current))
                     rights = await RequireReadAsync(call, key, rangeEnd);

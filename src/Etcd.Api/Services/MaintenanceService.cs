@@ -112,7 +112,8 @@ internal sealed class MaintenanceService(
     private async ValueTask<GrpcStatus> HashAsync(ServerCall call)
     {
         long began = clock.GetTimestamp();
-        uint hash = await Task.Run(member.Backend.Hash);
+        await ScanThreads.Enter(call.CancellationToken);
+        uint hash = member.Backend.Hash();
         metrics.Hash.Observe(clock.GetElapsedTime(began));
         call.WriteMessage(new HashResponse { Header = headers.Create(), Hash = hash });
         return GrpcStatus.Ok;
@@ -121,9 +122,9 @@ internal sealed class MaintenanceService(
     private async ValueTask<GrpcStatus> HashKvAsync(ServerCall call)
     {
         HashKVRequest request = call.Parse(HashKVRequest.Parser);
-        KeyValueHash hash = default;
         long began = clock.GetTimestamp();
-        EtcdError? refusal = await Task.Run(() => member.Kv.HashKv(request.Revision, out hash));
+        await ScanThreads.Enter(call.CancellationToken);
+        EtcdError? refusal = member.Kv.HashKv(request.Revision, out KeyValueHash hash);
         metrics.HashByRevision.Observe(clock.GetElapsedTime(began));
         if (refusal is not null)
             return refusal;

@@ -115,6 +115,11 @@ internal sealed class WatchSession : IAsyncDisposable
         {
             if (piece.EventCount == 0)
                 _drained.Set();
+            if (piece.Stored is not null)
+            {
+                await ScanThreads.EnterFor(piece.EventCount, _call.CancellationToken);
+                piece = _stream.Measure(piece);
+            }
             if (!_guard.IsCurrent)
                 await _guard.RecheckAsync();
             if (!_guard.Lets(piece))

@@ -6,8 +6,8 @@ public sealed class WatchStream : IDisposable
 {
     private readonly WatchHub _hub;
     private readonly long _fragmentBytes;
-    // More fragments of these follow, with the same header. Reader only.
-    private (StoredEvents Events, long HeaderRevision)? _unfinished;
+    // What is left of a stored response after a fragment. Reader only.
+    private WatchPiece? _unfinished;
 
     internal WatchStream(WatchHub hub, WatchQueue queue, long fragmentBytes)
     {
@@ -60,14 +60,13 @@ public sealed class WatchStream : IDisposable
             _hub.NotifyProgress(this);
     }
 
-    /// <summary>Takes the next response to send.</summary>
+    /// <summary>Takes the next response to send. One that is <see cref="WatchPiece.Stored"/> must go through <see cref="Measure"/>.</summary>
     /// <returns>False if none waits; the callback given to <see cref="WatchHub.OpenStream"/> tells when one does.</returns>
-    /// <exception cref="Protocol.Errors.EtcdException">A compaction has removed events that were too large to be queued: the stream must end.</exception>
     public bool TryRead(out WatchPiece piece)
     {
         if (_unfinished is { } rest)
         {
-            piece = TakeStored(rest.Events, rest.HeaderRevision);
+            piece = rest;
             return true;
         }
         bool found = Queue.TryTake(out piece, out bool madeRoom);
@@ -76,8 +75,24 @@ public sealed class WatchStream : IDisposable
         if (piece.EventCount > 0)
             _hub.CountTaken(piece.EventCount);
         if (piece.Queued is { IsStored: true } stored)
-            piece = TakeStored(new StoredEvents(_hub.Store, stored.Watcher!, stored.First, stored.EventCount), piece.HeaderRevision);
+        {
+            var events = new StoredEvents(_hub.Store, stored.Watcher!, stored.First, stored.EventCount);
+            piece = new WatchPiece(events, stored.EventCount) { HeaderRevision = piece.HeaderRevision };
+        }
         return found;
+    }
+
+    /// <summary>Finds the size of a stored response, and cuts off its first fragment if the watcher takes fragments.</summary>
+    /// <remarks>It reads every event, which can take seconds, so the caller chooses the thread.</remarks>
+    /// <exception cref="Protocol.Errors.EtcdException">A compaction has removed the events: the stream must end.</exception>
+    public WatchPiece Measure(in WatchPiece stored)
+    {
+        StoredEvents events = stored.Stored!;
+        WatchPiece piece = events.BeginResponse(_fragmentBytes) with { HeaderRevision = stored.HeaderRevision };
+        _unfinished = piece.Fragment
+            ? new WatchPiece(events, stored.EventCount - piece.EventCount) { HeaderRevision = stored.HeaderRevision }
+            : null;
+        return piece;
     }
 
     public WatchedRange[] Ranges() => _hub.RangesOf(this);
@@ -92,13 +107,6 @@ public sealed class WatchStream : IDisposable
         while (CloseStep())
         {
         }
-    }
-
-    private WatchPiece TakeStored(StoredEvents events, long headerRevision)
-    {
-        WatchPiece piece = events.BeginResponse(_fragmentBytes) with { HeaderRevision = headerRevision };
-        _unfinished = piece.Fragment ? (events, headerRevision) : null;
-        return piece;
     }
 }
 

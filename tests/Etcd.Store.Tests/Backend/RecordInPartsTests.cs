@@ -78,6 +78,7 @@ public sealed class RecordInPartsTests
         stream.TryRead(out _);
         fixture.Store.Watches.CatchUpStep();
         Assert.True(stream.TryRead(out WatchPiece piece));
+        piece = stream.Measure(piece);
         SendAll(() => piece.Stored!.WriteNext(_sent, PartBytes) > 0);
 
         void SendAll(Func<bool> sendPart)

@@ -71,6 +71,7 @@ public sealed class StoredEventsTests
         stream.TryRead(out _);
         long deletedAt = fixture.Delete("k", "l").Revision;
         Assert.True(stream.TryRead(out WatchPiece piece));
+        piece = stream.Measure(piece);
         var output = new ArrayBufferWriter<byte>();
         long promisedBytes = piece.EventBytes;
         piece.Stored!.WriteNext(output, writtenBytes);
@@ -93,7 +94,7 @@ public sealed class StoredEventsTests
         fixture.Compact(fixture.Put("k", "later").Revision);
         fixture.FinishCompactions();
 
-        Assert.Throws<EtcdException>(() => reader.Stream.TryRead(out _));
+        Assert.Throws<EtcdException>(reader.ReadAll);
     }
 
     [Fact]

@@ -25,7 +25,7 @@ internal sealed class WatchReader : IDisposable
         while (Stream.TryRead(out WatchPiece piece))
         {
             StoredPieces += piece.Stored is null ? 0 : 1;
-            responses.Add(ToMessage(piece));
+            responses.Add(ToMessage(piece.Stored is null ? piece : Stream.Measure(piece)));
         }
         return responses;
     }

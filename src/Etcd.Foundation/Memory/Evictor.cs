@@ -109,7 +109,8 @@ internal sealed class Evictor(MemoryAccountant accountant, Logger log) : IThread
             var large = candidates.Where(static each => each.Bytes >= LargePartBytes)
                 .OrderBy(static each => each.SecondsStill < 2).ThenByDescending(static each => each.Bytes);
             var small = candidates.Where(static each => each.Bytes < LargePartBytes).OrderByDescending(static each => each.Number);
-            foreach ((MemoryHolder holder, long bytes, long secondsStill, _) in large.Concat(small))
+            var inOrder = large.Concat(small).OrderBy(static each => each.Holder.IsForMonitoring && each.SecondsStill < 2);
+            foreach ((MemoryHolder holder, long bytes, long secondsStill, _) in inOrder)
             {
                 bool isInTheWay = holder.KeepsOthersWaiting?.Invoke() ?? (bytes >= LargePartBytes && kept > limit / 2);
                 if (!(isInTheWay && secondsStill > PatienceSeconds) && !(bytes > 0 && kept > wanted))

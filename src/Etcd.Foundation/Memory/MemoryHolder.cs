@@ -28,6 +28,9 @@ public sealed class MemoryHolder : IDisposable
     /// <summary>Whether the backlog of all holders is over its limit. Evictions are then under way.</summary>
     public bool IsBacklogFull => _accountant.IsOverLimit(MemoryUse.Backlog);
 
+    /// <summary>It is evicted after all others, unless it pauses. A failed health check can get a member restarted that is only busy.</summary>
+    public bool IsForMonitoring { get; set; }
+
     internal Action Evict { get; }
 
     /// <summary>When its memory last grew or shrank, as <see cref="Evictor.Now"/>.</summary>

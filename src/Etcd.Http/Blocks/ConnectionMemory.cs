@@ -21,6 +21,9 @@ internal sealed class ConnectionMemory(MemoryAccountant? accountant = null, Acti
     /// <summary>Before several blocks are read or made: thousands of them would be there before the first eviction.</summary>
     public ValueTask WaitForRoomAsync() => _holder?.WaitForRoomAsync() ?? default;
 
+    /// <inheritdoc cref="MemoryHolder.IsForMonitoring"/>
+    public void MarkAsMonitoring() => _holder?.IsForMonitoring = true;
+
     public override Block RentBlock() => Count(Block.Rent());
 
     /// <summary>Counts a block until its release.</summary>

@@ -1,6 +1,9 @@
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Memory;
+using Etcd.Http.Blocks;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
+using Microsoft.AspNetCore.Http.Features;
 
 namespace Etcd.Http;
 
@@ -29,6 +32,9 @@ public sealed class ConnectionLimit(DescriptorBudget budget, long? configured, i
     /// <summary>Connections count among its sessions; null if memory does not limit them.</summary>
     public MemoryAccountant? Memory { get; init; }
 
+    /// <inheritdoc cref="HttpRole.IsForMonitoring"/>
+    internal bool IsForMonitoring { get; init; }
+
     /// <summary>The first connection middleware of a listener.</summary>
     public ConnectionDelegate Guard(ConnectionDelegate next, bool isSecure = false) =>
         connection => ServeAsync(connection, next, ClientConnection.Bytes + (isSecure ? ClientConnection.TlsBytes : 0));
@@ -39,6 +45,8 @@ public sealed class ConnectionLimit(DescriptorBudget budget, long? configured, i
         bool isCharged = false;
         try
         {
+            if (IsForMonitoring)
+                ((ConnectionMemory)connection.Features.GetRequiredFeature<IMemoryPoolFeature>().MemoryPool).MarkAsMonitoring();
             if (inProcess > _mostInProcess)
                 Refuse(connection, _mostInProcess, "allow more open files: LimitNOFILE= in the systemd unit, or ulimit -Hn in the shell");
             else if (open > _most)

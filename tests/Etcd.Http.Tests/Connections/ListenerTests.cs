@@ -64,6 +64,30 @@ public sealed class ListenerTests
     }
 
     [Fact]
+    public async Task Monitoring_WhileClientsAreEvicted_IsAnswered()
+    {
+        var memory = new MemoryAccountant(Heaps.WithBacklog(1 << 20));
+        TaskCompletionSource begun = new(), evicted = new();
+        MemoryHolder[] earlier = [.. Enumerable.Range(0, 100).Select(_ => new MemoryHolder(memory, () => evicted.TrySetResult()))];
+        await using var server = new TestHost(new HttpHost(new HttpLimits { Memory = memory }, sockets: null, Logger.None));
+        var role = new HttpRole(_ => begun.TrySetResult() ? evicted.Task : Task.CompletedTask) { IsForMonitoring = true };
+        server.Host.Listen(new IPEndPoint(IPAddress.Loopback, 0), role);
+        await server.Host.StartAsync(CancellationToken.None);
+        using Socket probe = await ConnectAsync(server.EndPoint);
+        // Its handler leaves the body unread, so the connection holds memory.
+        await probe.SendAsync("POST / HTTP/1.1\r\nHost: x\r\nConnection: close\r\nContent-Length: 1\r\n\r\nx"u8.ToArray());
+        await begun.Task.WaitAsync(TimeSpan.FromMinutes(1));
+
+        foreach (MemoryHolder client in earlier)
+            client.Add(20_000);
+        await evicted.Task.WaitAsync(TimeSpan.FromMinutes(1));
+        foreach (MemoryHolder client in earlier)
+            client.Dispose();
+
+        Assert.StartsWith("HTTP/1.1 200", await ReadToEndAsync(probe).WaitAsync(TimeSpan.FromMinutes(1)));
+    }
+
+    [Fact]
     public async Task Http2Requests_WithoutMemory_AreServedOneAtATime()
     {
         TaskCompletionSource begun = new(), goOn = new();

@@ -9,7 +9,7 @@ public record HttpRole(RequestDelegate? Http)
     /// <summary>Gets small requests before <see cref="Http"/>; null if there is none.</summary>
     public IQuickHandler? Quick { get; init; }
 
-    /// <summary>Its connections have a limit of their own and are evicted last, so a server full of clients answers health checks.</summary>
+    /// <summary>Its connections have a limit of their own and are evicted last, so that a full server answers health checks.</summary>
     public bool IsForMonitoring { get; init; }
 
     /// <summary>Whether the common name in a client's certificate is the user of its calls (<c>--client-cert-auth</c>).</summary>

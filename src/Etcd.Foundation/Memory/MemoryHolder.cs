@@ -28,7 +28,7 @@ public sealed class MemoryHolder : IDisposable
     /// <summary>Whether the backlog of all holders is over its limit. Evictions are then under way.</summary>
     public bool IsBacklogFull => _accountant.IsOverLimit(MemoryUse.Backlog);
 
-    /// <summary>It is evicted after all others, unless it pauses. A failed health check can get a member restarted that is only busy.</summary>
+    /// <summary>It is evicted last, unless it pauses: a failed health check can get a busy member restarted.</summary>
     public bool IsForMonitoring { get; set; }
 
     internal Action Evict { get; }

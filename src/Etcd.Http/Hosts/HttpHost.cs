@@ -22,7 +22,10 @@ public sealed class HttpHost : IAsyncDisposable
         DescriptorBudget descriptors = DescriptorBudget.OfProcess;
         _clients = new ConnectionLimit(descriptors, configured: null, ConnectionLimit.ReservedFromClients, logger) { Memory = limits.Memory };
         long mostMonitors = Math.Max(limits.Memory.HeapBytes / HeapBytesPerMonitor, LeastMonitors);
-        _monitors = new ConnectionLimit(descriptors, mostMonitors, ConnectionLimit.ReservedFromMonitoring, logger) { IsForMonitoring = true };
+        _monitors = new ConnectionLimit(descriptors, mostMonitors, ConnectionLimit.ReservedFromMonitoring, logger)
+        {
+            IsForMonitoring = true,
+        };
         _kestrel = new KestrelHost(logger, sockets) { Memory = limits.Memory };
     }
 

@@ -60,7 +60,7 @@ public sealed class WatchStream : IDisposable
             _hub.NotifyProgress(this);
     }
 
-    /// <summary>Takes the next response to send. One that is <see cref="WatchPiece.Stored"/> must go through <see cref="Measure"/>.</summary>
+    /// <summary>Takes the next response. One that is <see cref="WatchPiece.Stored"/> must go through <see cref="Measure"/>.</summary>
     /// <returns>False if none waits; the callback given to <see cref="WatchHub.OpenStream"/> tells when one does.</returns>
     public bool TryRead(out WatchPiece piece)
     {

@@ -85,6 +85,8 @@ public sealed class MemoryAccountant
             long held = other <= MemoryUse.Sessions || other < use ? BytesOf(other) : 0;
             if (other == MemoryUse.State && use == MemoryUse.Sessions)
                 held += FloorOf(other); // Clients are rejected before writes are.
+            if (other == MemoryUse.Work && use == MemoryUse.Sessions && BytesOf(other) > (SharedWorkParts * _partBytes) + SmallWorkBytes)
+                held = BytesOf(other); // One request has taken what the sessions left, so they cannot have it too.
             left -= other == use ? 0 : Math.Max(held, FloorOf(other));
         }
         return Math.Clamp(left, FloorOf(use), _accounts[(int)use].CeilingParts * _partBytes);

@@ -53,6 +53,20 @@ public sealed class MemoryAccountantTests
     }
 
     [Fact]
+    public async Task Sessions_LeaveALoneRequestItsMemory_ButNotSharedWork()
+    {
+        _memory.Charge(MemoryUse.State, 4 * Part);
+        WorkReservation shared = await ReserveAsync(4 * Part);
+        Assert.Equal(8 * Part, _memory.LimitOf(MemoryUse.Sessions));
+        shared.Release();
+
+        await ReserveAsync(6 * Part);
+
+        // Of 21 parts: 4 of state and 1 for its growth, 4 of the log, 6 of work and the backlog's floor of 2.
+        Assert.Equal(4 * Part, _memory.LimitOf(MemoryUse.Sessions));
+    }
+
+    [Fact]
     public async Task LargeQueue_KeepsItsOrder_AndSmallReservationsPassIt()
     {
         WorkReservation holder = await ReserveAsync(3 * Part);

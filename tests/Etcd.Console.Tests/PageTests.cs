@@ -41,7 +41,7 @@ public sealed class PageTests(BrowserRun browser)
     [InlineData("backup: a snapshot, whole or not at all")]
     [InlineData("security: editing users and roles")]
     [InlineData("security: the switch counts from the moment a page appears")]
-    [InlineData("security: a failed list of users is no lack of rights")]
+    [InlineData("security: a failed list of users is not a lack of rights")]
     [InlineData("security: a warning before a user locks itself out, on a phone")]
     [InlineData("import: its report outlasts the login")]
     [InlineData("log-in: no quorum")]

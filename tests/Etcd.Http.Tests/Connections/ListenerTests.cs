@@ -33,8 +33,8 @@ public sealed class ListenerTests
         await client.SendAsync("GET / HTTP/1.1\r\nHost: x\r\n\r\n"u8.ToArray());
         await client.ReceiveAsync(new byte[1]);
         string ends = $"{server.EndPoint.Port:X4} 0100007F:{((IPEndPoint)client.LocalEndPoint!).Port:X4}";
-        // The table is no snapshot: while other connections come and go, a line may be missing or appear twice. And until the response
-        // is acknowledged, it shows the timer of retransmissions.
+        // While other connections come and go, a line of the table may be missing or appear twice. And until the response is
+        // acknowledged, it shows the timer of retransmissions.
         string[] timer = [""];
         for (int look = 0; look < 500 && timer[0] != "02"; look++)
         {

@@ -60,7 +60,7 @@ await part('security: the switch counts from the moment a page appears', {}, asy
   await page.getByRole('button', { name: 'New user…' }).waitFor();
 });
 
-await part('security: a failed list of users is no lack of rights', {}, async (page) => {
+await part('security: a failed list of users is not a lack of rights', {}, async (page) => {
   await page.route('**/v3/auth/user/list', (route) => route.fulfill({ status: 503, json: { message: 'etcdserver: request timed out' } }));
   await open(page, 'security', server);
   await logIn(page, 'root');

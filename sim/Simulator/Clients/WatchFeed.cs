@@ -58,7 +58,7 @@ internal sealed class WatchFeed
     {
         _drainIsPlanned = false;
         while (!_isClosed && _stream.TryRead(out WatchPiece piece))
-            _deliver(Decode(piece));
+            _deliver(Decode(piece.Stored is null ? piece : _stream.Measure(piece)));
     }
 
     private static WatchResponse Decode(in WatchPiece piece)

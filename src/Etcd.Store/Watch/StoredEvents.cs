@@ -1,4 +1,5 @@
 using System.Buffers;
+using Etcd.Foundation;
 using Etcd.Protocol.Errors;
 using Etcd.Store.Backend;
 using Etcd.Store.Mvcc;
@@ -22,7 +23,15 @@ public sealed class StoredEvents
     internal StoredEvents(MvccStore store, Watcher watcher, Revision first, int count) => (_store, _watcher, _nextResponse, _laterEvents) = (store, watcher, first, count);
 
     /// <summary>Of the present response.</summary>
-    public long BytesLeft { get; private set; }
+    public long BytesLeft
+    {
+        get
+        {
+            Invariant.Holds(field >= 0, "a stored response is measured before it is read");
+            return field;
+        }
+        private set;
+    } = -1;
 
     /// <summary>Writes the next part of the present response's events.</summary>
     /// <returns>Its length.</returns>

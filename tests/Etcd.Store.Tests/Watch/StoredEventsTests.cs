@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text;
+using Etcd.Foundation;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
 using Etcd.Store.Mvcc;
@@ -71,6 +72,7 @@ public sealed class StoredEventsTests
         stream.TryRead(out _);
         long deletedAt = fixture.Delete("k", "l").Revision;
         Assert.True(stream.TryRead(out WatchPiece piece));
+        Assert.Throws<InvariantException>(() => piece.EventBytes); // Unmeasured, it must not pass for an empty response.
         piece = stream.Measure(piece);
         var output = new ArrayBufferWriter<byte>();
         long promisedBytes = piece.EventBytes;

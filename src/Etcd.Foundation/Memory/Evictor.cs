@@ -18,7 +18,8 @@ internal sealed class Evictor(MemoryAccountant accountant, Logger log) : IThread
     // Numbered in the order in which they came.
     private readonly Dictionary<MemoryHolder, long> _holders = [];
     private TaskCompletionSource? _change;
-    private bool _isAwake;
+    // Calls of Wake that no finished run has served.
+    private int _wakes;
     private long _nextWarningAt, _added;
 
     /// <summary>Seconds since the start.</summary>
@@ -57,14 +58,16 @@ internal sealed class Evictor(MemoryAccountant accountant, Logger log) : IThread
     /// <summary>Evicts soon: not here, because the caller may hold its connection's lock, but before the work in the pool takes more.</summary>
     public void Wake()
     {
-        if (!Interlocked.Exchange(ref _isAwake, true))
+        if (Interlocked.Increment(ref _wakes) == 1)
             ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: true);
     }
 
     void IThreadPoolWorkItem.Execute()
     {
+        int served = Volatile.Read(ref _wakes);
         Evict();
-        Volatile.Write(ref _isAwake, false);
+        if (Interlocked.Add(ref _wakes, -served) > 0)
+            ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
     }
 
     private void ReportChange() => Interlocked.Exchange(ref _change, null)?.SetResult();

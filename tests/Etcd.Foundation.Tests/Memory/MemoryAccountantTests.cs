@@ -190,6 +190,19 @@ public sealed class MemoryAccountantTests
         await waiting.WaitAsync(TimeSpan.FromMinutes(1));
     }
 
+    [Fact]
+    public async Task Backlog_ThatFillsWhileTheEvictorRuns_IsEvictedWithoutATick()
+    {
+        var evicted = new TaskCompletionSource();
+        using var second = new MemoryHolder(_memory, evicted.SetResult);
+        using var first = new MemoryHolder(_memory, () => second.Add(7 * Part));
+
+        first.Add(7 * Part);
+
+        await evicted.Task.WaitAsync(TimeSpan.FromSeconds(20));
+        Assert.Equal(2, _memory.RejectionsOf(MemoryUse.Backlog));
+    }
+
     private void Tick(int seconds)
     {
         for (int i = 0; i < seconds; i++)

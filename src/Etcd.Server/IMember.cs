@@ -1,6 +1,7 @@
 using Etcd.Archive;
 using Etcd.Audit.Writing;
 using Etcd.Encryption;
+using Etcd.Foundation.Health;
 using Etcd.Foundation.Memory;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Requests;
@@ -34,6 +35,9 @@ public interface IMember
     bool DiffersFromPeers => false;
 
     DamageStatus Damage => default;
+
+    /// <summary>Where features declare what can go wrong with them.</summary>
+    HealthChecks Health { get; }
 
     /// <summary>For how long the log's disk or the state machine has been busy with one batch; zero if both are idle.</summary>
     TimeSpan Stall => TimeSpan.Zero;

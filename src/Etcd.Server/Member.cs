@@ -2,6 +2,7 @@ using Etcd.Archive;
 using Etcd.Audit.Writing;
 using Etcd.Encryption;
 using Etcd.Foundation.Files;
+using Etcd.Foundation.Health;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Memory;
 using Etcd.Foundation.Threading;
@@ -350,6 +351,8 @@ public sealed class Member : IMember, IAsyncDisposable
     public AuditLog? Audit { get; private set; }
 
     public DamageStatus Damage => _damage.Status;
+
+    public HealthChecks Health { get; } = new();
 
     public ArchiveStatus? Archive => _archiver?.Status;
 

@@ -1,6 +1,7 @@
 using System.Text;
 using Etcd.Archive;
 using Etcd.Encryption;
+using Etcd.Foundation.Health;
 using Etcd.Foundation.Memory;
 using Etcd.Protocol.Raft;
 using Etcd.Protocol.Requests;
@@ -26,6 +27,8 @@ internal sealed class ScriptedMember(bool isLearner = false, bool hasVersion = t
     public ulong ClusterId => 1;
 
     public ulong MemberId => 2;
+
+    public HealthChecks Health { get; } = new();
 
     public Task<RaftStatus> RaftStatusAsync(CancellationToken cancellationToken) => throw new NotSupportedException();
 

@@ -1,0 +1,56 @@
+namespace Etcd.Foundation.Health;
+
+/// <summary>How a check came out. The numbers are the values of the metric <c>etcd_health_check</c>.</summary>
+public enum HealthLevel
+{
+    Ok = 0,
+
+    /// <summary>It could not be checked. That never counts as healthy.</summary>
+    Unknown = 1,
+
+    /// <summary>It works, and will fail if nobody acts.</summary>
+    Warning = 2,
+
+    /// <summary>It does not work.</summary>
+    Error = 3,
+}
+
+/// <summary>What is at risk when a check fails.</summary>
+public enum HealthRisk
+{
+    /// <summary>The member serves its clients.</summary>
+    Service,
+
+    /// <summary>The member could start again. <c>ok-to-stop</c> rejects a member that fails such a check with an error.</summary>
+    Restart,
+
+    /// <summary>The cluster could be restored.</summary>
+    Restore,
+
+    /// <summary>No client is about to be cut off.</summary>
+    Clients,
+
+    /// <summary>Data stays secret, and what happens is recorded.</summary>
+    Security,
+}
+
+/// <summary>One thing that a check has found, or could not look at.</summary>
+/// <param name="Summary">Continues "member a …", without a full stop: "cannot write its audit log". Everybody who reaches the member can
+/// read it, so it has no path, URL, address, key or user name. It stays the same while the problem does.</param>
+public sealed record HealthProblem(HealthLevel Level, string Summary)
+{
+    /// <summary>The details, for root and for the log.</summary>
+    public string Cause { get; init; } = "";
+
+    /// <summary>What to do, for root and for the log. It advises to destroy something only on evidence.</summary>
+    public required string Fix { get; init; }
+
+    /// <summary>Arguments of the <c>etcdctl</c> command that fixes it or shows more, if there is one. Public, like the summary.</summary>
+    public IReadOnlyList<string> Etcdctl { get; init; } = [];
+}
+
+/// <summary>What one check has found; no problems mean that it has looked and passed.</summary>
+public sealed record HealthResult(string Check, HealthRisk Risk, IReadOnlyList<HealthProblem> Problems)
+{
+    public HealthLevel Level => Problems.Count == 0 ? HealthLevel.Ok : Problems.Max(static problem => problem.Level);
+}

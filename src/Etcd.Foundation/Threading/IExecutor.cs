@@ -19,6 +19,11 @@ public interface IExecutor
 
     /// <summary>Begins something long in the background. What it throws is its own to handle.</summary>
     IBackgroundJob Start(Action work);
+
+    /// <summary>Calls <paramref name="tick"/> at every interval until the result is disposed. No other work can delay it.</summary>
+    /// <param name="tick">Brief, and does not throw.</param>
+    IDisposable StartTicker(string name, TimeSpan interval, TimeProvider clock, Action tick) =>
+        clock.CreateTimer(_ => tick(), state: null, interval, interval);
 }
 
 /// <summary>Runs its step whenever it is woken, until it is stopped.</summary>

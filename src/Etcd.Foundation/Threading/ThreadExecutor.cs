@@ -16,6 +16,10 @@ public sealed class ThreadExecutor : IExecutor
     // A job waits for the disk, and the pool has as few threads as the machine has cores.
     public IBackgroundJob Start(Action work) => new Job(Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default));
 
+    // Only a clock's own timers follow a clock that a test moves.
+    public IDisposable StartTicker(string name, TimeSpan interval, TimeProvider clock, Action tick) =>
+        clock == TimeProvider.System ? new Ticker(name, interval, tick) : clock.CreateTimer(_ => tick(), state: null, interval, interval);
+
     private sealed class Job(Task task) : IBackgroundJob
     {
         public bool IsFinished => task.IsCompleted;

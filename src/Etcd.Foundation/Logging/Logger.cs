@@ -10,6 +10,8 @@ public sealed class Logger(ILogSink sink, LogLevel minimum, TimeProvider clock, 
     /// <summary>The same sink and level under another <c>caller</c> (the room and type that speaks).</summary>
     public Logger For(string otherCaller) => new(sink, minimum, clock, otherCaller);
 
+    public LogLoss Loss => sink.Loss;
+
     public bool IsEnabled(LogLevel level) => level >= minimum;
 
     public void Debug(string message, params ReadOnlySpan<LogField> fields) => Write(LogLevel.Debug, message, fields);
@@ -43,5 +45,16 @@ public sealed class Logger(ILogSink sink, LogLevel minimum, TimeProvider clock, 
 /// <summary>Where log lines go and in which shape.</summary>
 public interface ILogSink
 {
+    LogLoss Loss => LogLoss.None;
+
+    /// <summary>Does not throw: a member logs in the middle of work that must go on.</summary>
     void Write(LogLevel level, DateTimeOffset time, string caller, string message, ReadOnlySpan<LogField> fields);
+}
+
+/// <summary>Lines that did not reach an output.</summary>
+/// <param name="Lines">Since the start.</param>
+/// <param name="Failure">Why the latest line was lost; null if it was written.</param>
+public sealed record LogLoss(long Lines, string? Failure)
+{
+    public static LogLoss None { get; } = new(0, null);
 }

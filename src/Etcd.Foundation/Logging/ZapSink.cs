@@ -7,13 +7,59 @@ using System.Text.Json;
 namespace Etcd.Foundation.Logging;
 
 /// <summary>zap's encodings of etcd: <c>--log-format json</c> (one object per line) and <c>console</c> (tab separated).</summary>
+/// <remarks>Writing never throws: a line that an output rejects is counted, and the output gets the count once it takes lines again.</remarks>
 public sealed class ZapSink(IReadOnlyList<Stream> outputs, bool console) : ILogSink
 {
     private static readonly JsonWriterOptions s_json = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
     private readonly Lock _lock = new();
+    private readonly long[] _unreportedLosses = new long[outputs.Count];
+    private volatile LogLoss _loss = LogLoss.None;
+
+    public LogLoss Loss => _loss;
 
     public void Write(LogLevel level, DateTimeOffset time, string caller, string message, ReadOnlySpan<LogField> fields)
+    {
+        ReadOnlySpan<byte> line = Format(level, time, caller, message, fields);
+        lock (_lock)
+        {
+            string? failure = null;
+            for (int i = 0; i < outputs.Count; i++)
+            {
+                try
+                {
+                    ReportLosses(i, time);
+                    Append(outputs[i], line);
+                }
+                catch (Exception rejected) when (rejected is IOException or UnauthorizedAccessException or ArgumentOutOfRangeException)
+                {
+                    // The last kind is how the framework reports a file that has reached its size limit.
+                    _unreportedLosses[i]++;
+                    failure = rejected.Message;
+                }
+            }
+            if (failure is not null || _loss.Failure is not null)
+                _loss = new LogLoss(_loss.Lines + (failure is null ? 0 : 1), failure);
+        }
+    }
+
+    private void ReportLosses(int output, DateTimeOffset time)
+    {
+        if (_unreportedLosses[output] == 0)
+            return;
+        // The line break ends a line of which the output has taken only a part.
+        LogField[] count = [("lost-lines", _unreportedLosses[output])];
+        Append(outputs[output], [(byte)'\n', .. Format(LogLevel.Warn, time, "logging", "log lines could not be written", count)]);
+        _unreportedLosses[output] = 0;
+    }
+
+    private static void Append(Stream output, ReadOnlySpan<byte> line)
+    {
+        output.Write(line);
+        output.Flush();
+    }
+
+    private ReadOnlySpan<byte> Format(LogLevel level, DateTimeOffset time, string caller, string message, ReadOnlySpan<LogField> fields)
     {
         var line = new ArrayBufferWriter<byte>(256);
         if (console)
@@ -21,14 +67,7 @@ public sealed class ZapSink(IReadOnlyList<Stream> outputs, bool console) : ILogS
         else
             WriteJson(line, level, time, caller, message, fields);
         line.Write("\n"u8);
-        lock (_lock)
-        {
-            foreach (Stream output in outputs)
-            {
-                output.Write(line.WrittenSpan);
-                output.Flush();
-            }
-        }
+        return line.WrittenSpan;
     }
 
     private static void WriteJson(

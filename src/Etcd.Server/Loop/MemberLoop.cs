@@ -212,6 +212,7 @@ internal sealed class MemberLoop
                 break;
             case LoopEvent.Applied applied:
                 _backlog.Applied(applied.Message);
+                _view.NotePublished(applied.Message.Entries[^1].Term);
                 Deliver(applied.Message.Responses);
                 break;
             case LoopEvent.ConfChanged changed:

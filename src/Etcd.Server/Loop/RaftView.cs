@@ -19,6 +19,9 @@ internal sealed class RaftView(TimeProvider clock)
     private volatile bool _soleVoter;
     private volatile bool _readsNeedNoQuorum;
 
+    // Of the member loop alone. The second: the cluster has had no other member, not even a learner, since this term began.
+    private bool _isAlone, _isAloneInTerm;
+
     /// <summary>Raised on the member loop when the leader or this member's role changed: old leader, new leader.</summary>
     public event Action<ulong, ulong>? LeaderChanged;
 
@@ -62,8 +65,10 @@ internal sealed class RaftView(TimeProvider clock)
     /// <summary>This member alone decides.</summary>
     public bool IsSoleVoter => _soleVoter;
 
-    /// <summary>This member alone decides, leads, and has applied an entry of its term: whatever anybody was ever told is
-    /// applied here already, so a local read is linearizable without asking raft.</summary>
+    /// <summary>This member leads, has been the only member for its whole term, and has applied an entry of that term. Whatever any client
+    /// was ever told is applied here already, so a local read is linearizable without asking raft.</summary>
+    /// <remarks>Any other member that gets this term's entries may apply them first, and acknowledge a write: a learner right after its
+    /// promotion, or a member right after its removal.</remarks>
     public bool ReadsNeedNoQuorum
     {
         get
@@ -78,8 +83,9 @@ internal sealed class RaftView(TimeProvider clock)
     public void SetVoters(ulong memberId, ConfState config)
     {
         _soleVoter = config.Voters.Count == 1 && config.Voters[0] == memberId && config.VotersOutgoing.Count == 0;
-        if (!_soleVoter)
-            _readsNeedNoQuorum = false;
+        _isAlone = _soleVoter && config.Learners.Count == 0;
+        if (!_isAlone)
+            _readsNeedNoQuorum = _isAloneInTerm = false;
     }
 
     public void Update(in BasicStatus status)
@@ -95,6 +101,8 @@ internal sealed class RaftView(TimeProvider clock)
         _isLeader = status.SoftState.Role == RaftRole.Leader;
         if (!_isLeader || status.HardState.Term != _term)
             _readsNeedNoQuorum = false;
+        if (status.HardState.Term != _term)
+            _isAloneInTerm = _isAlone;
         Volatile.Write(ref _term, status.HardState.Term);
         Volatile.Write(ref _committedIndex, status.HardState.Commit);
         Volatile.Write(ref _leaderId, status.SoftState.LeaderId);
@@ -106,13 +114,14 @@ internal sealed class RaftView(TimeProvider clock)
     /// <summary>The empty entry of this term's leader is applied here, so everything acknowledged before is, too.</summary>
     public void LeaderEntryApplied(ulong term)
     {
-        bool leads = _isLeader && term == _term;
-        _readsNeedNoQuorum = _soleVoter && leads;
-        if (leads)
+        if (_isLeader && term == _term)
             TookOver?.Invoke(term);
     }
 
-    /// <summary>The same, said by the apply loop itself, before the member loop hears of it.</summary>
+    /// <summary>Readers see everything up to an entry of this term.</summary>
+    public void NotePublished(ulong term) => _readsNeedNoQuorum = _isAloneInTerm && _isLeader && term == _term;
+
+    /// <summary>As <see cref="LeaderEntryApplied"/>, said by the apply loop itself, before the member loop hears of it.</summary>
     public void NoteAppliedTerm(ulong term) => Volatile.Write(ref _appliedLeaderTerm, term);
 
     /// <summary>When the present leader was first heard of (<see cref="TimeProvider.GetTimestamp"/>); the smallest number before the first.</summary>

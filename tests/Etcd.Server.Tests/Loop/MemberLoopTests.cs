@@ -76,6 +76,58 @@ public sealed class MemberLoopTests : IDisposable
         Assert.Equal(2UL, _view.Term); // One election, not one per step.
     }
 
+    // The learner applies its promotion and a write of its own client, and acknowledges that, while the leader has applied neither.
+    [Fact]
+    public void Reads_OfASoleVoterWithALearner_AskRaft()
+    {
+        Lead();
+        Assert.True(_view.ReadsNeedNoQuorum);
+        ChangeMembers(ConfChangeType.AddLearnerNode, 2);
+        Assert.True(_view.IsSoleVoter);
+        Assert.False(_view.ReadsNeedNoQuorum);
+    }
+
+    // The former member may still acknowledge entries that it got before the leader applied its removal.
+    [Fact]
+    public void Reads_AfterTheLastOtherMemberHasLeft_StillAskRaft()
+    {
+        Lead();
+        ChangeMembers(ConfChangeType.AddLearnerNode, 2);
+        ChangeMembers(ConfChangeType.RemoveNode, 2);
+        _inbox.Tell(new LoopEvent.LeaderEntryApplied(_view.Term)); // A rejected membership change is an empty entry, too.
+        Write(first: 1, count: 1);
+        Assert.False(_view.ReadsNeedNoQuorum);
+    }
+
+    // The apply loop reports the leader's entry in the middle of a batch, and publishes the batch at its end.
+    [Fact]
+    public void Reads_BeforeTheBatchWithTheLeadersEntryIsPublished_AskRaft()
+    {
+        _inbox.Tell(new LoopEvent.Campaign());
+        _loop.Step();
+        Message? first = null;
+        while (first is null)
+        {
+            foreach (Message append in _log.Appends.TakeAll())
+                _inbox.Tell(new LoopEvent.Appended(append));
+            _loop.Step();
+            foreach (Message apply in _apply.Committed.TakeAll())
+            {
+                if (_view.IsLeader && apply.Entries[^1].Term == _view.Term)
+                    first = apply;
+                else
+                    Apply(apply);
+            }
+            _loop.Step();
+        }
+        _inbox.Tell(new LoopEvent.LeaderEntryApplied(_view.Term));
+        _loop.Step();
+        Assert.False(_view.ReadsNeedNoQuorum);
+        Apply(first);
+        _loop.Step();
+        Assert.True(_view.ReadsNeedNoQuorum);
+    }
+
     // A leader that was paused finds the messages of its successor in its inbox and, after them, what its own clock has made it
     // propose meanwhile. Raft would forward that to the successor, whose leases run on.
     [Theory]
@@ -283,6 +335,15 @@ public sealed class MemberLoopTests : IDisposable
         DoAllStorageWork();
     }
 
+    private void ChangeMembers(ConfChangeType type, ulong member)
+    {
+        ulong requestId = 100 + (ulong)type;
+        _ = _clients.Wait(requestId, kind: null, 0, CancellationToken.None).AsTask();
+        _inbox.Tell(new LoopEvent.ProposeConfChange(new ConfChange(requestId, type, member, default), _view.Term));
+        _loop.Step();
+        DoAllStorageWork();
+    }
+
     private Message FollowUpToOneEntry()
     {
         Lead();
@@ -359,6 +420,8 @@ public sealed class MemberLoopTests : IDisposable
         {
             if (entry is { Type: EntryType.Normal, Data.IsEmpty: false })
                 _applied.Add(entry.Data.Span[0]);
+            if (entry is { Type: EntryType.Normal, Data.IsEmpty: true })
+                _inbox.Tell(new LoopEvent.LeaderEntryApplied(entry.Term));
             if (entry.Type == EntryType.ConfChange)
                 _inbox.Tell(new LoopEvent.ConfChanged(ConfChangeCodec.Read(entry.Data)));
         }

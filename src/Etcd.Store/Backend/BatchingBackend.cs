@@ -4,6 +4,7 @@ using Etcd.Foundation;
 using Etcd.Foundation.FailPoints;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Threading;
+using Etcd.Protocol.Errors;
 using Etcd.Protocol.Raft;
 
 namespace Etcd.Store.Backend;
@@ -37,6 +38,7 @@ public sealed class BatchingBackend : IBackend, IDisposable
     private BackendView _view;
     private CommitLoop? _commits;
     private bool _mayWait;
+    private bool _isClosed;
     private LogPosition _position;
     private LogPosition _entry;
     private ConfState? _confState;
@@ -167,7 +169,7 @@ public sealed class BatchingBackend : IBackend, IDisposable
     {
         Invariant.Holds(_commits is null, "the commit loop runs already");
         _mayWait = executor.HasThreads;
-        _commits = new CommitLoop(() => CommitIfPending(), HasPending, executor, _options.BatchInterval, _time);
+        _commits = new CommitLoop(() => CommitIfPending(), HasPending, FailOnce, executor, _options.BatchInterval, _time);
     }
 
     /// <summary>Apply thread: the writes until <see cref="EndApply"/> belong to this raft entry.</summary>
@@ -329,6 +331,7 @@ public sealed class BatchingBackend : IBackend, IDisposable
             {
                 // The owner has been told. Its log has these writes, and its next start needs the file closed.
             }
+            _isClosed = true;
             _view.Unpin();
             _database.Dispose();
         }
@@ -347,6 +350,7 @@ public sealed class BatchingBackend : IBackend, IDisposable
         _active.AppendRecord(new Record(revision, tombstone, value));
 
     /// <summary>Pins the current view. Any thread; the caller unpins it.</summary>
+    /// <exception cref="EtcdException">The database is closed.</exception>
     internal BackendView Pin()
     {
         while (true)
@@ -354,6 +358,9 @@ public sealed class BatchingBackend : IBackend, IDisposable
             BackendView view = Volatile.Read(ref _view);
             if (view.TryPin())
                 return view;
+            // A view is given up only after its successor is in place, except the last one.
+            if (ReferenceEquals(view, Volatile.Read(ref _view)))
+                throw new EtcdException(EtcdError.Stopped);
         }
     }
 
@@ -456,6 +463,8 @@ public sealed class BatchingBackend : IBackend, IDisposable
     /// <param name="lastDeletedMain">It deletes no record of a later revision.</param>
     private bool CommitLocked(bool force, Func<BoltWriteTransaction, int>? also = null, long lastDeletedMain = 0)
     {
+        if (_isClosed)
+            throw new EtcdException(EtcdError.Stopped);
         if (_health == BackendHealth.Failed)
             throw new IOException("the database refuses commits after one failed");
         _isEmptyCommitWanted = false;
@@ -562,6 +571,13 @@ public sealed class BatchingBackend : IBackend, IDisposable
         _pages = pages;
         Volatile.Write(ref _view, new BackendView(pages, [.. _sealed, _active]));
         old.Unpin();
+    }
+
+    /// <summary>Without commits the log would grow for ever, so whatever ends the commit loop ends the member.</summary>
+    private void FailOnce(Exception failure)
+    {
+        if (_health != BackendHealth.Failed && !_isAbandoned)
+            Fail(failure);
     }
 
     private void Fail(Exception failure)

@@ -13,13 +13,14 @@ internal sealed class CommitLoop : IDisposable
 
     /// <param name="commit">Commits what is pending.</param>
     /// <param name="isNeeded">Whether something is pending.</param>
+    /// <param name="failed">Told what a commit has thrown; none runs after that.</param>
     /// <param name="executor">Runs the commits.</param>
     /// <param name="interval">Longest time that a write stays uncommitted.</param>
     /// <param name="time">Counts the interval.</param>
-    public CommitLoop(Action commit, Func<bool> isNeeded, IExecutor executor, TimeSpan interval, TimeProvider time)
+    public CommitLoop(
+        Action commit, Func<bool> isNeeded, Action<Exception> failed, IExecutor executor, TimeSpan interval, TimeProvider time)
     {
-        // The backend has told its observer of a failure and refuses everything from then on; the member is about to stop.
-        _loop = executor.NewLoop("backend-commit", static _ => { });
+        _loop = executor.NewLoop("backend-commit", failed);
         _interval = interval;
         _timer = time.CreateTimer(_ => WakeIf(isNeeded), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         _loop.Start(() => Commit(commit, isNeeded));

@@ -26,6 +26,9 @@ public static class LogSetup
             throw new IOException($"open {name}: no such file or directory");
         return options.EnableLogRotation && LogRotation.Parse(options.LogRotationConfigJson, out _) is { } rotation
             ? new RotatingFile(name, rotation, TimeProvider.System)
-            : new FileStream(name, FileMode.Append, FileAccess.Write, FileShare.ReadWrite);
+            : OpenFile(name);
     }
+
+    /// <summary>Without a buffer, which would keep a rejected line and write it again before every later one.</summary>
+    internal static FileStream OpenFile(string path) => new(path, FileMode.Append, FileAccess.Write, FileShare.ReadWrite, bufferSize: 0);
 }

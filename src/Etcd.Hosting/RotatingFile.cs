@@ -21,7 +21,7 @@ internal sealed class RotatingFile : SequentialStream
     public RotatingFile(string path, LogRotation rotation, TimeProvider clock)
     {
         (_path, _rotation, _clock) = (Path.GetFullPath(path), rotation, clock);
-        _file = Open();
+        _file = LogSetup.OpenFile(_path);
     }
 
     public override bool CanWrite => true;
@@ -48,11 +48,8 @@ internal sealed class RotatingFile : SequentialStream
         base.Dispose(disposing);
     }
 
-    private FileStream Open() => new(_path, FileMode.Append, FileAccess.Write, FileShare.ReadWrite);
-
     private void Rotate()
     {
-        _file.Dispose();
         DateTimeOffset now = _rotation.LocalTime ? _clock.GetLocalNow() : _clock.GetUtcNow();
         string aside = $"{Stem}-{now.ToString(TimeFormat, CultureInfo.InvariantCulture)}{Path.GetExtension(_path)}";
         try
@@ -66,7 +63,9 @@ internal sealed class RotatingFile : SequentialStream
         {
             // The log continues in the same file, which grows. If that fails too, opening it reports the error.
         }
-        _file = Open();
+        FileStream next = LogSetup.OpenFile(_path); // First: if it fails, the next line tries again.
+        _file.Dispose();
+        _file = next;
     }
 
     private string Stem => Path.Combine(Path.GetDirectoryName(_path)!, Path.GetFileNameWithoutExtension(_path));

@@ -10,6 +10,8 @@ namespace Etcd.Hosting.Services;
 /// <summary>Passes a member's log lines to the log of the program around it.</summary>
 internal sealed class HostLogSink(ILogger log) : ILogSink
 {
+    public LogLoss Loss { get; private set; } = LogLoss.None;
+
     public void Write(LogLevel level, DateTimeOffset time, string caller, string message, ReadOnlySpan<LogField> fields)
     {
         HostLevel wanted = level switch
@@ -25,6 +27,15 @@ internal sealed class HostLogSink(ILogger log) : ILogSink
         var line = new StringBuilder(message);
         foreach (LogField field in fields)
             line.Append(CultureInfo.InvariantCulture, $", {field.Name}: {(field.Value is IEnumerable<string> list ? string.Join(' ', list) : field.Value)}");
-        log.Log(wanted, default, line, exception: null, static (text, _) => text.ToString());
+        try
+        {
+            log.Log(wanted, default, line, exception: null, static (text, _) => text.ToString());
+            Loss = Loss.Failure is null ? Loss : Loss with { Failure = null };
+        }
+        catch (AggregateException failure)
+        {
+            // This is how the host's logger reports that one of its providers has thrown.
+            Loss = new LogLoss(Loss.Lines + 1, failure.Message);
+        }
     }
 }

@@ -102,6 +102,7 @@ public sealed class Member : IMember, IAsyncDisposable
     private readonly Archiver? _archiver;
     private readonly KeyRotation? _rotation;
     private readonly DamageWatch _damage;
+    private IDisposable? _ticker;
 
     private Member(BootedMember booted, IFileSystem files, DiskReserve reserve, MemberOptions options, PeerLinks peers, TokenProvider tokens, MemoryAccountant memory, IMemberObserver observer, TimeProvider clock, Logger log)
     {
@@ -207,7 +208,7 @@ public sealed class Member : IMember, IAsyncDisposable
         _firstElection = new FirstElection(options, connections, _inbox, clock);
         _upkeep = new Upkeep(_rooms, files, reserve, _noSpace, applyInbox, options, observer, _end, clock, log, stopping);
         var quorum = new QuorumWatch(MemberId, cluster, _view, connections, options, clock, log.For("server/quorum"));
-        _upkeep.ScheduleCluster(_inbox, _stalls, quorum, capabilities);
+        _upkeep.ScheduleCluster(_stalls, quorum, capabilities);
         _upkeep.ScheduleMemory(memory);
         _upkeep.ScheduleRepair(_damage);
         _upkeep.ScheduleTimeouts(_proposer, _barrier, tokens);
@@ -257,7 +258,7 @@ public sealed class Member : IMember, IAsyncDisposable
         commits.OnFailure(member._end.Fail);
         await member.CheckCorruptionAsync(cancellationToken);
         member.StartAudit(files, clock, log.For("server/audit"));
-        member.Start();
+        member.Start(clock);
         return member;
     }
 
@@ -435,6 +436,7 @@ public sealed class Member : IMember, IAsyncDisposable
         _stopping.Cancel(); // Whoever waits for it continues on this thread: CancelAsync would take one of the pool's.
         RefuseRequests();
         _rotation?.Dispose();
+        _ticker?.Dispose();
         _upkeep.Dispose();
         _damage.Dispose();
         await _network.StopAsync();
@@ -508,7 +510,7 @@ public sealed class Member : IMember, IAsyncDisposable
         }
     }
 
-    private void Start()
+    private void Start(TimeProvider clock)
     {
         _applied.Publish(_booted.Start.Index);
         _applied.Term = _booted.Start.Term;
@@ -519,6 +521,7 @@ public sealed class Member : IMember, IAsyncDisposable
         _applyThread.Start(_applyLoop.Step);
         _logThread.Start(_logWriter.Step);
         _raftThread.Start(_memberLoop.Step);
+        _ticker = _options.Executor.StartTicker("etcd-tick", _options.HeartbeatInterval, clock, () => _inbox.Tell(LoopEvent.Tick.Instance));
         _upkeep.Start();
         _archiver?.Start();
         _rotation?.Start();

@@ -140,7 +140,9 @@ internal sealed class MaintenanceService(
 
     private async ValueTask<GrpcStatus> SnapshotAsync(ServerCall call)
     {
-        using BackendSnapshot snapshot = await Task.Run(member.Backend.OpenSnapshot);
+        await ScanThreads.Enter(call.CancellationToken); // Opening waits for a commit.
+        using BackendSnapshot snapshot = member.Backend.OpenSnapshot();
+        await Task.Yield();
         List<string> warnings = FindSnapshotWarnings();
         Digest sha = Digest.StartSha256();
         byte[] chunk = new byte[SnapshotChunkBytes];

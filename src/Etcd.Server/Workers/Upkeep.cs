@@ -60,9 +60,8 @@ internal sealed class Upkeep : IDisposable
 
     public Defragmenter Defragmenter => _defragmenter;
 
-    public void ScheduleCluster(LoopInbox inbox, StallWatch stalls, QuorumWatch quorum, ClusterCapabilities capabilities)
+    public void ScheduleCluster(StallWatch stalls, QuorumWatch quorum, ClusterCapabilities capabilities)
     {
-        _timers.Every(_options.HeartbeatInterval, "raft tick", () => inbox.Tell(LoopEvent.Tick.Instance));
         _timers.Every(_options.HeartbeatInterval, "disk stalls", stalls.Look);
         _timers.Every(_options.ElectionTimeout, "quorum", quorum.Look);
         _timers.Every(ClusterCapabilities.Interval, "capabilities", () => capabilities.RefreshAsync(_stopping));

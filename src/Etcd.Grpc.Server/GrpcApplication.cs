@@ -135,6 +135,8 @@ internal sealed class GrpcApplication(ServerMethodTable methods, ICallGate gate,
         if (problem is IOException)
             return CallStatus.Canceled; // The request's bytes stopped coming: the client is gone or too slow, so nobody reads this status.
         logger.Error("a call failed unexpectedly", ("method", call.Method.Path), ("error", problem.ToString()));
+        if (problem is Foundation.InvariantException broken)
+            options.InvariantFailed?.Invoke(broken);
         return CallStatus.Broken;
     }
 

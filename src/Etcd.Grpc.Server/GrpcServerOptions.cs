@@ -42,6 +42,9 @@ public sealed record GrpcServerOptions
     /// <summary>Is told of every call. The host adds its metrics and its log to the listeners.</summary>
     public CallRecorder Recorder { get; init; } = new();
 
+    /// <summary>Is told of an invariant that has failed in a handler, after the call has been logged.</summary>
+    public Action<Foundation.InvariantException>? InvariantFailed { get; init; }
+
     /// <summary>Unary calls that take longer are logged; zero is never.</summary>
     public TimeSpan SlowCall { get; set; }
 

@@ -9,7 +9,6 @@ using Etcd.Enrollment.Renewing;
 using Etcd.Foundation;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
-using Etcd.Foundation.Memory;
 using Etcd.Foundation.Metrics;
 using Etcd.Grpc.Server;
 using Etcd.Hosting.Auditing;
@@ -117,7 +116,7 @@ public sealed class EtcdServer : IRunningServer
             CallerMetrics.Register([policies.Client, policies.Peer], api.Http.AdminMetrics);
             WebConsole? console = options.Console.IsEnabled ? NewConsole(member, api, registry, policies.Client) : null;
             api.Http.Add(console?.Routes ?? []);
-            GrpcHost host = NewHost(api, member.Memory, options, sockets, policies.Client, traces, registry, log);
+            GrpcHost host = NewHost(api, member, options, sockets, policies.Client, traces, registry, log);
             server = new EtcdServer(member, api, console, host, peers, policies, traces, expiry, limits, log) { _archive = archive };
             server._certificates = certificates;
             if (archive is not null && member.Audit is { } audit)
@@ -231,9 +230,15 @@ public sealed class EtcdServer : IRunningServer
     private static WebConsole NewConsole(Member member, EtcdApi api, MetricRegistry registry, TlsPolicy tls) =>
         new(member, api, new ClusterAsker(member, registry, tls.Settings.HasCertificate ? tls.ClientOptions : () => null, TimeProvider.System), TimeProvider.System);
 
-    private static GrpcHost NewHost(EtcdApi api, MemoryAccountant memory, ServerOptions options, ListenSockets sockets, TlsPolicy tls, CallTraces? traces, MetricRegistry registry, Logger log)
+    private static GrpcHost NewHost(EtcdApi api, Member member, ServerOptions options, ListenSockets sockets, TlsPolicy tls, CallTraces? traces, MetricRegistry registry, Logger log)
     {
-        GrpcServerOptions grpc = options.Grpc with { Sockets = sockets, Memory = memory, Recorder = api.Recorder };
+        GrpcServerOptions grpc = options.Grpc with
+        {
+            Sockets = sockets,
+            Memory = member.Memory,
+            Recorder = api.Recorder,
+            InvariantFailed = member.Stop,
+        };
         if (traces is not null)
             api.Recorder.Add(traces);
         var metrics = new GrpcServerMetrics(registry, api.Methods, options.Metrics == "extensive");

@@ -1,6 +1,7 @@
 using Etcd.Archive;
 using Etcd.Audit.Writing;
 using Etcd.Encryption;
+using Etcd.Foundation;
 using Etcd.Foundation.Health;
 using Etcd.Foundation.Memory;
 using Etcd.Protocol.Errors;
@@ -38,6 +39,9 @@ public interface IMember
 
     /// <summary>Where features declare what can go wrong with them.</summary>
     HealthChecks Health { get; }
+
+    /// <summary>An invariant has failed while a request was served. The member stops, as it does for one in its loops.</summary>
+    void Stop(InvariantException broken);
 
     /// <summary>For how long the log's disk or the state machine has been busy with one batch; zero if both are idle.</summary>
     TimeSpan Stall => TimeSpan.Zero;

@@ -1,6 +1,7 @@
 using Etcd.Archive;
 using Etcd.Audit.Writing;
 using Etcd.Encryption;
+using Etcd.Foundation;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Health;
 using Etcd.Foundation.Logging;
@@ -198,7 +199,7 @@ public sealed class Member : IMember, IAsyncDisposable
             clock);
 
         // What happens by the clock.
-        var leaseWorker = new LeaseWorker(_rooms.Leases, _proposer, uptime, clock, log.For("server/leases"));
+        var leaseWorker = new LeaseWorker(_rooms.Leases, _proposer, uptime, _end, clock, log.For("server/leases"));
         var autoCompactor = new AutoCompactor(
             options.AutoCompactionPeriod,
             options.AutoCompactionRevisions,
@@ -221,7 +222,7 @@ public sealed class Member : IMember, IAsyncDisposable
         {
             var unarchived = new UnarchivedEntries(Feed, booted.Storage);
             var source = new ArchiveSource(MemberId, ClusterId, _rooms, applyInbox, _applied, _view, _memory, ReadBarrierAsync, clock);
-            _archiver = new Archiver(store, source, unarchived, memory, files, options, clock, log.For("server/archive"));
+            _archiver = new Archiver(store, source, unarchived, memory, files, options, _end, clock, log.For("server/archive"));
             _snapshots.DelayWhile(unarchived.AreNeededUpTo);
         }
 
@@ -425,6 +426,8 @@ public sealed class Member : IMember, IAsyncDisposable
 
     public void RaiseNoSpace() => _noSpace.Raise();
 
+    public void Stop(InvariantException broken) => _end.Fail(broken);
+
     /// <summary>Stops in order: no new requests, everything waiting is answered, log and database are closed.</summary>
     public async ValueTask DisposeAsync()
     {
@@ -529,7 +532,7 @@ public sealed class Member : IMember, IAsyncDisposable
         if (!_options.InitialElectionTickAdvance)
             return;
         _inbox.Tell(new LoopEvent.Campaign());
-        _firstElection.WaitForPeersAsync(_stopping.Token).LogFailure("first election", _log);
+        _firstElection.WaitForPeersAsync(_stopping.Token).ReportFailure("first election", _end, _log);
     }
 
     // Once the cluster knows this member, everything that was decided before its start is applied.

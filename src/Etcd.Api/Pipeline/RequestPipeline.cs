@@ -53,6 +53,11 @@ internal sealed class RequestPipeline(IMember member, RateLimiter limits, CallRe
             status = CallStatus.Canceled;
             throw;
         }
+        catch (Foundation.InvariantException broken)
+        {
+            member.Stop(broken);
+            throw;
+        }
         finally
         {
             call.ReleaseMemory();

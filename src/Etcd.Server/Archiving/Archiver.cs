@@ -25,6 +25,7 @@ internal sealed class Archiver
     private readonly IObjectStore _store;
     private readonly UnarchivedEntries _entries;
     private readonly MemberOptions _options;
+    private readonly MemberEnd _end;
     private readonly TimeProvider _clock;
     private readonly Logger _log;
     private readonly CancellationTokenSource _stopping = new();
@@ -41,9 +42,9 @@ internal sealed class Archiver
 
     public Archiver(
         IObjectStore store, ArchiveSource source, UnarchivedEntries entries, MemoryAccountant memory, IFileSystem files,
-        MemberOptions options, TimeProvider clock, Logger log)
+        MemberOptions options, MemberEnd end, TimeProvider clock, Logger log)
     {
-        (_store, _entries, _options, _clock, _log) = (store, entries, options, clock, log);
+        (_store, _entries, _options, _end, _clock, _log) = (store, entries, options, end, clock, log);
         _position = new Position(null, null, clock.GetTimestamp());
         _marks = new PendingMarks(source, clock);
         _claim = new TimelineClaim(source, entries, files, options, log);
@@ -120,9 +121,9 @@ internal sealed class Archiver
 
     private Task Run(string name, Func<Task> job)
     {
-        var thread = new JobThread(_options.Executor, name, failure => Task.FromException(failure).LogFailure(name, _log));
+        var thread = new JobThread(_options.Executor, name, failure => Task.FromException(failure).ReportFailure(name, _end, _log));
         Task running = thread.RunAsync(job);
-        running.LogFailure(name, _log);
+        running.ReportFailure(name, _end, _log);
         return running;
     }
 

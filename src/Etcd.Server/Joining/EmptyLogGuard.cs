@@ -70,7 +70,7 @@ internal sealed class EmptyLogGuard(
             if (isBeingAsked)
                 return false;
         }
-        AskAsync(message.From, peer).LogFailure("check for a lost data directory", log);
+        AskAsync(message.From, peer).ReportFailure("check for a lost data directory", end, log);
         return false;
     }
 

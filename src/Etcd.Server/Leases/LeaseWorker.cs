@@ -1,3 +1,4 @@
+using Etcd.Foundation;
 using Etcd.Foundation.Logging;
 using Etcd.Protocol.Rpc;
 using Etcd.Server.Applying;
@@ -13,7 +14,7 @@ namespace Etcd.Server.Leases;
 
 /// <summary>What the leader does for leases: turns expired ones into LeaseRevoke proposals and long ones into
 /// checkpoints, so that a lease never lives longer because the leader changed.</summary>
-internal sealed class LeaseWorker(Lessor leases, Proposer proposer, Uptime uptime, TimeProvider clock, Logger log)
+internal sealed class LeaseWorker(Lessor leases, Proposer proposer, Uptime uptime, MemberEnd end, TimeProvider clock, Logger log)
 {
     /// <summary>etcd's scan interval.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
@@ -31,14 +32,14 @@ internal sealed class LeaseWorker(Lessor leases, Proposer proposer, Uptime uptim
     /// <summary>Called every <see cref="Interval"/> of a term. It does not wait for what it begins.</summary>
     public void Scan(LeaderTerm term)
     {
-        RevokeExpiredAsync(Interlocked.Increment(ref _scans), term).LogFailure("lease expiry", log);
+        RevokeExpiredAsync(Interlocked.Increment(ref _scans), term).ReportFailure("lease expiry", end, log);
         List<Store.Lease.LeaseCheckpoint> due = leases.DueCheckpoints(uptime.Now);
         if (due.Count == 0)
             return;
         var request = new LeaseCheckpointRequest();
         request.Checkpoints.AddRange(due.Select(static c => new LeaseCheckpoint { ID = c.LeaseId, RemainingTTL = c.RemainingSeconds }));
         ProposeAsync(RequestKind.LeaseCheckpoint, request, term, "failed to checkpoint leases", ("leases", due.Count))
-            .LogFailure("lease checkpoints", log);
+            .ReportFailure("lease checkpoints", end, log);
     }
 
     private async Task RevokeExpiredAsync(int scan, LeaderTerm term)
@@ -67,7 +68,7 @@ internal sealed class LeaseWorker(Lessor leases, Proposer proposer, Uptime uptim
         {
             await proposer.CarryOutAsLeaderAsync(kind, request, term);
         }
-        catch (Exception problem) when (problem is not OperationCanceledException)
+        catch (Exception problem) when (problem is not (OperationCanceledException or InvariantException))
         {
             log.Warn(failure, about, ("error", problem.Message));
         }

@@ -79,8 +79,9 @@ internal sealed class RepairAtStart(
         }
     }
 
+    /// <summary>Only bad bytes are damage. A failed invariant is a bug of this program, and must not cost a healthy database.</summary>
     private static bool IsRepairable(Exception damage) =>
-        damage is RepairWantedException or MissingDatabaseException or WireFormatException or InvariantException
+        damage is RepairWantedException or MissingDatabaseException or WireFormatException
         || (damage is CorruptException corrupt && !OwnLog.IsHitBy(corrupt));
 
     /// <returns>True if the start is worth another attempt.</returns>

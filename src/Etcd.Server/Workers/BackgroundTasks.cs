@@ -1,3 +1,4 @@
+using Etcd.Foundation;
 using Etcd.Foundation.Logging;
 using Etcd.Protocol.Errors;
 
@@ -6,15 +7,16 @@ namespace Etcd.Server.Workers;
 /// <summary>For tasks that nobody awaits.</summary>
 internal static class BackgroundTasks
 {
-    /// <summary>Logs the task's failure, if it fails for another reason than the end of the member or of its term.</summary>
+    /// <summary>Stops the member if an invariant fails in the task. Logs any other failure, except the end of the member or of its
+    /// term.</summary>
     /// <param name="name">Of the job.</param>
-    public static void LogFailure(this Task task, string name, Logger log)
+    public static void ReportFailure(this Task task, string name, MemberEnd end, Logger log)
     {
         if (!task.IsCompletedSuccessfully)
-            _ = LogFailureAsync(task, name, log);
+            _ = ReportFailureAsync(task, name, end, log);
     }
 
-    private static async Task LogFailureAsync(Task task, string name, Logger log)
+    private static async Task ReportFailureAsync(Task task, string name, MemberEnd end, Logger log)
     {
         try
         {
@@ -23,6 +25,10 @@ internal static class BackgroundTasks
         catch (Exception exception) when (exception is OperationCanceledException || (exception as EtcdException)?.Error == EtcdError.Stopped)
         {
             // It is no longer wanted.
+        }
+        catch (InvariantException broken)
+        {
+            end.Fail(broken);
         }
         catch (Exception exception)
         {

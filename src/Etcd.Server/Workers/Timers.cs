@@ -3,10 +3,10 @@ using Etcd.Foundation.Logging;
 namespace Etcd.Server.Workers;
 
 /// <summary>What the member does regularly. A job never overlaps with itself; one that fails is logged and runs again at the next
-/// interval.</summary>
+/// interval, unless an invariant has failed.</summary>
 /// <remarks>Everything with the same interval shares a timer: each timer that fires wakes a thread, which is most of what a member without
 /// clients costs. A job that hangs is skipped until it returns, and the other jobs of its timer go on.</remarks>
-internal sealed class Timers(TimeProvider clock, Logger log) : IDisposable
+internal sealed class Timers(MemberEnd end, TimeProvider clock, Logger log) : IDisposable
 {
     private readonly List<Job> _jobs = [];
     private readonly List<ITimer> _timers = [];
@@ -24,7 +24,7 @@ internal sealed class Timers(TimeProvider clock, Logger log) : IDisposable
     /// <returns>Runs the job at once, unless it is running.</returns>
     public Action Every(TimeSpan interval, string name, Func<Task> work)
     {
-        var job = new Job(interval, name, work, log);
+        var job = new Job(interval, name, work, end, log);
         _jobs.Add(job);
         return job.Run;
     }
@@ -47,7 +47,7 @@ internal sealed class Timers(TimeProvider clock, Logger log) : IDisposable
             job.Run();
     }
 
-    private sealed class Job(TimeSpan interval, string name, Func<Task> work, Logger log)
+    private sealed class Job(TimeSpan interval, string name, Func<Task> work, MemberEnd end, Logger log)
     {
         private int _isRunning;
 
@@ -56,7 +56,7 @@ internal sealed class Timers(TimeProvider clock, Logger log) : IDisposable
         public void Run()
         {
             if (Interlocked.Exchange(ref _isRunning, 1) == 0)
-                RunAsync().LogFailure(name, log);
+                RunAsync().ReportFailure(name, end, log);
         }
 
         private async Task RunAsync()

@@ -43,7 +43,7 @@ internal sealed class Upkeep : IDisposable
     {
         (_options, _stopping) = (options, stopping);
         var meter = new WorkMeter(observer, clock);
-        _timers = new Timers(clock, log.For("server/timers"));
+        _timers = new Timers(end, clock, log.For("server/timers"));
         _defragmenter = new Defragmenter(
             rooms.Backend, reserve, options, observer, end, clock, log.For("server/defragmentation"), stopping);
         _compaction = new CompactionWorker(rooms, apply, options, observer, meter, end, clock, log.For("server/compaction"), stopping);

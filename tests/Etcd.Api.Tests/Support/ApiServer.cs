@@ -77,7 +77,14 @@ public sealed class ApiServer : IAsyncDisposable
         var api = new EtcdApi(through?.Invoke(member) ?? member, options ?? new ApiOptions(), registry, TimeProvider.System);
         var host = new GrpcHost(
             api.Methods, api.Gate, new GrpcServerMetrics(registry, api.Methods, withHandlingTime: false),
-            new GrpcServerOptions { KeepAliveMinTime = TimeSpan.Zero, Memory = clients ?? member.Memory, Recorder = api.Recorder }, Logger.None);
+            new GrpcServerOptions
+            {
+                KeepAliveMinTime = TimeSpan.Zero,
+                Memory = clients ?? member.Memory,
+                Recorder = api.Recorder,
+                InvariantFailed = member.Stop,
+            },
+            Logger.None);
         host.Listen(new IPEndPoint(IPAddress.Loopback, 0), api.Http.ForClients(servesGrpc: true));
         host.Listen(new IPEndPoint(IPAddress.Loopback, 0), new ListenerRole(ServesGrpc: false, api.Http.HandleMetricsAsync));
         await host.StartAsync(CancellationToken.None);

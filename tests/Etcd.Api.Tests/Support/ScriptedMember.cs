@@ -1,6 +1,7 @@
 using System.Text;
 using Etcd.Archive;
 using Etcd.Encryption;
+using Etcd.Foundation;
 using Etcd.Foundation.Health;
 using Etcd.Foundation.Memory;
 using Etcd.Protocol.Raft;
@@ -29,6 +30,8 @@ internal sealed class ScriptedMember(bool isLearner = false, bool hasVersion = t
     public ulong MemberId => 2;
 
     public HealthChecks Health { get; } = new();
+
+    public void Stop(InvariantException broken) => throw NotScripted();
 
     public Task<RaftStatus> RaftStatusAsync(CancellationToken cancellationToken) => throw new NotSupportedException();
 

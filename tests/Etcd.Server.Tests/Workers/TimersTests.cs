@@ -1,3 +1,5 @@
+using Etcd.Foundation;
+using Etcd.Foundation.Logging;
 using Etcd.Server.Workers;
 
 namespace Etcd.Server.Tests.Workers;
@@ -8,9 +10,10 @@ public sealed class TimersTests : IDisposable
 
     private readonly HandTimer _clock = new();
     private readonly LogLines _lines = new();
+    private readonly MemberEnd _end = new(Logger.None);
     private readonly Timers _timers;
 
-    public TimersTests() => _timers = new Timers(_clock, _lines.Log);
+    public TimersTests() => _timers = new Timers(_end, _clock, _lines.Log);
 
     public void Dispose() => _timers.Dispose();
 
@@ -25,6 +28,16 @@ public sealed class TimersTests : IDisposable
         Assert.Equal(2, _lines.All.Count(static line =>
             line.Contains("job=sweep error=at once", StringComparison.Ordinal) && line.Contains("TimersTests.Throw", StringComparison.Ordinal)));
         Assert.Equal(2, _lines.All.Count(static line => line.Contains("job=survey error=in a task", StringComparison.Ordinal)));
+        Assert.False(_end.Task.IsCompleted);
+    }
+
+    [Fact]
+    public async Task Job_WhoseInvariantFails_StopsTheMember()
+    {
+        _timers.Every(s_interval, "sweep", static () => Invariant.Holds(false, "it cannot be"));
+        _timers.Start();
+        _clock.Fire();
+        Assert.Equal("it cannot be", Assert.IsType<InvariantException>(await _end.Task.WaitAsync(TimeSpan.FromSeconds(30))).Message);
     }
 
     [Fact]

@@ -157,6 +157,26 @@ public sealed class EtcdctlTests : IDisposable
         Assert.Equal(HashKv(server, 0), HashKv(debian, 0));
     }
 
+    // etcdctl 3.4 leaves the former members in the database, and names the new ones only in the .snap file.
+    [Fact]
+    public void Snapshot_RestoredByEtcdctl34ForOtherMembers_StartsWithThose()
+    {
+        using EtcdProcess server = EtcdProcess.StartNew(_folder);
+        server.Ctl.Run("put", "k", "v");
+        string file = _folder.Combine("backup.db"), restored = _folder.Combine("restored");
+        server.Ctl.Run("snapshot", "save", file);
+        server.Ctl.Run("snapshot", "restore", file, "--data-dir", restored, "--initial-cluster-token", "another");
+        using var again = new EtcdProcess(EtcdProgram.Ours, restored);
+        for (int start = 0; start < 2; start++)
+        {
+            again.Start();
+            Assert.Equal("k\nv\n", again.Ctl.Run("get", "k"));
+            JsonNode list = again.Ctl.Json("member", "list");
+            Assert.Equal((ulong)list["header"]!["member_id"]!, (ulong)Assert.Single(list["members"]!.AsArray())!["ID"]!);
+            again.Stop();
+        }
+    }
+
     [Fact]
     public void Defrag_AfterDeletes_ShrinksTheDatabaseAndKeepsTheKeys()
     {

@@ -53,7 +53,7 @@ internal static class LogBelonging
         bool isOtherHistory = term < backend.ConsistentTerm;
         SortedSet<ulong> members = ForcedCluster.Members(start.ConfState, recovery.Entries.Where(entry => entry.Index <= index));
         // Both places in the database count: etcdutl 3.5 writes a restored member to the first and leaves its predecessor in the second.
-        bool isOtherCluster = members.Count > 0 && backend.ConfState is { } stored
+        bool isOtherCluster = members.Count > 0 && !IsAsRestored(start, backend) && backend.ConfState is { } stored
             && !members.Overlaps([.. backend.Scan(Bucket.Members).Select(static pair => MemberId(pair.Key)), .. stored.Voters, .. stored.Learners]);
         if (!isOtherHistory && !isOtherCluster)
             return;
@@ -64,6 +64,11 @@ internal static class LogBelonging
                 ? "give this member its own folder in --wal-dir"
                 : $"put the log that belongs to the database into {options.LogDirectory}, or name its folder in --wal-dir");
     }
+
+    /// <summary>Nothing has been applied since a restore. The database may then still list the members of the cluster that it came from:
+    /// etcdctl 3.4 writes the new ones only into the .snap file.</summary>
+    public static bool IsAsRestored(SnapshotMetadata start, BatchingBackend backend) =>
+        start is { Term: FirstStart.BootstrapTerm, Index: > 0 } && backend.ConsistentIndex == start.Index;
 
     private static bool IsRequest(Entry entry) => entry is { Type: EntryType.Normal, Data.IsEmpty: false };
 

@@ -209,6 +209,11 @@ internal sealed class MemberBoot(
             // Without the document only the database knows the members that joined before the start; etcd 3.5 keeps both.
             MembershipSource source = fromV2 || start.Index == 0 ? Cluster.ChooseSource(backend) : MembershipSource.Database;
             StoreRooms rooms = OpenRooms(backend, fromV2 ? snapshot!.Data : (ReadOnlyMemory<byte>?)null, source);
+            if (fromV2 && LogBelonging.IsAsRestored(start, backend)
+                && !rooms.Cluster.Current.Members.Select(static member => member.Id).Order().SequenceEqual(start.ConfState.Voters.Order()))
+            {
+                rooms.Cluster.Load(MembershipSource.V2Store);
+            }
             if (!fromV2 && start.Index > 0)
             {
                 // The database's members are the truth then, and the changes that led to them come back without effect.

@@ -45,6 +45,20 @@ public sealed class MistypedSettingTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
+    [Theory]
+    [InlineData("ETCD_CONFIG", "/opt/app/etcd.conf")]
+    [InlineData("ETCD_SNAPSHOT", "/backup/last.db")]
+    [InlineData("ETCD_DEBUG", "verbose")]
+    [InlineData("ETCD_PORT", "tcp://10.0.0.1:2379")]
+    [InlineData("ETCD_SERVICE_HOST", "10.0.0.1")]
+    [InlineData("ETCD_PORT_2379_TCP_ADDR", "10.0.0.1")]
+    public void Variable_OfAnotherProgram_DoesNotStopTheStartOrGetASuggestion(string variable, string value)
+    {
+        ParsedCommandLine parsed = Parse(variable, value);
+        Assert.Null(parsed.Failure);
+        Assert.DoesNotContain("did you mean", Assert.Single(Warnings(parsed), text => text.Contains(variable, StringComparison.Ordinal)), StringComparison.Ordinal);
+    }
+
     private static IEnumerable<string> Warnings(ParsedCommandLine parsed) =>
         parsed.Notices.Where(static notice => notice.Level == LogLevel.Warn).Select(static notice => notice.Text);
 

@@ -22,7 +22,10 @@ internal static class EnvironmentSettings
             if (FlagTable.FindVariable(variable) is not { } setting)
             {
                 // Without its value, which may be a password that is meant for another program.
-                notices.Add(Notice.Warn($"unrecognized environment variable {variable}{NameSuggestion.For(variable, FlagTable.All.Select(static setting => setting.Variable), "")}"));
+                string hint = IsServiceLink(variable, given)
+                    ? "; Kubernetes sets it for a Service, and it has no effect"
+                    : NameSuggestion.For(variable, FlagTable.All.Select(static setting => setting.Variable), "");
+                notices.Add(Notice.Warn($"unrecognized environment variable {variable}{hint}"));
                 continue;
             }
             if (byFlag.Contains(setting.Name))
@@ -32,13 +35,27 @@ internal static class EnvironmentSettings
             }
             string value = VariableValue.Clean(variable, given, setting.IsSecret, warning => notices.Add(Notice.Warn(warning)));
             if (setting.Set(options, value) is { } reason)
-                return $"invalid value \"{setting.Show(value)}\" for {variable}: {reason}";
+            {
+                if (!MayBeAnotherPrograms(setting))
+                    return $"invalid value \"{setting.Show(value)}\" for {variable}: {reason}";
+                notices.Add(Notice.Warn($"ignored environment variable {variable}: its value is not valid for --{setting.Name}"));
+                continue;
+            }
             options.Explicit.Add(setting.Name);
             notices.Add(Notice.Info($"recognized and used environment variable {variable}={setting.Show(value)}"));
             CommandLine.Remark(notices, setting, variable, value);
         }
         return null;
     }
+
+    /// <summary>Scripts and other programs export names such as <c>ETCD_CONFIG</c> and <c>ETCD_DEBUG</c>. Go's etcd has dropped those flags, and
+    /// starts.</summary>
+    private static bool MayBeAnotherPrograms(Setting setting) => setting.Section == FlagSections.Old || setting.NoEffect is not null;
+
+    /// <summary>The kubelet describes each Service whose name begins with "etcd" by variables such as <c>ETCD_PORT=tcp://10.0.0.1:2379</c>.</summary>
+    private static bool IsServiceLink(string variable, string value) =>
+        value.StartsWith("tcp://", StringComparison.Ordinal) || variable.EndsWith("_SERVICE_HOST", StringComparison.Ordinal)
+        || variable.Contains("_SERVICE_PORT", StringComparison.Ordinal) || variable.Contains("_TCP_", StringComparison.Ordinal);
 
     public static bool IsSetting(string variable) =>
         variable.StartsWith(Prefix, StringComparison.Ordinal) && !s_quiet.Contains(variable);

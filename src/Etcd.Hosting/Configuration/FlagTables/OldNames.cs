@@ -70,9 +70,16 @@ internal static class OldNames
             .. s_own,
             .. s_renamed.Select(row => Renamed(byName[row.Present], row.Name, row.Since, row.Until)),
             .. s_gates.Select(static row => Gate(row.Name, row.Gate, row.Since)),
-            .. s_ancient.Select(static name => Bool(name, Old, false, "Of etcd 0.4.", Nowhere) with { Until = "3.4", NoEffect = "no longer supported - ignoring" }),
+            .. s_ancient.Select(Ancient),
         ];
     }
+
+    /// <summary>Compat: it takes any value, and none.</summary>
+    private static Setting Ancient(string name) => new(name, Old, SettingKind.Bool, "false", "Of etcd 0.4.", static (_, _) => null)
+    {
+        Until = "3.4",
+        NoEffect = "no longer supported - ignoring",
+    };
 
     private static Setting Renamed(Setting present, string name, string since, string until) =>
         new(name, Old, present.Kind, present.Default, "", present.Set)

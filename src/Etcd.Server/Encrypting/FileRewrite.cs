@@ -28,7 +28,9 @@ internal sealed class FileRewrite(OutdatedFiles files, DatabaseRewrite database,
         try
         {
             Outdated = files.Find(key);
-            if (Outdated.Exists(static file => file.Kind is not (FileKind.Database or FileKind.BeforeRestore))
+            // Plain segments outlast a plain database, so a repair can tell by the log whether a database without a header was encrypted.
+            if (Outdated is not [{ Kind: FileKind.Database, IsPlain: true }, ..]
+                && Outdated.Exists(static file => file.Kind is not (FileKind.Database or FileKind.BeforeRestore))
                 && snapshot.Advance(stopping) is { } startIndex)
             {
                 files.Delete(Outdated, startIndex);

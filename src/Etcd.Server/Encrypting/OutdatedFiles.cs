@@ -1,6 +1,7 @@
 using Etcd.Encryption;
 using Etcd.Foundation;
 using Etcd.Foundation.Files;
+using Etcd.Server.Repairing;
 using Etcd.Store.AtRest;
 using Etcd.Store.Backend;
 using Etcd.Wal;
@@ -54,7 +55,8 @@ internal sealed class OutdatedFiles(IFileSystem files, MemberOptions options, Ba
         }
         found.AddRange(PathsIn(options.DataDirectory).Concat(PathsIn(options.LogDirectory)).Distinct()
             .Where(static path => IsFromRestore(Path.GetFileName(path)))
-            .Concat(PathsIn(options.MemberDirectory).Where(path => path == options.DamagedDatabasePath))
+            .Concat(PathsIn(options.MemberDirectory)
+                .Where(path => path == options.DamagedDatabasePath && !new DamageMarks(files, options).IsDamagedCopyEncrypted))
             .Where(MayHoldPlainData)
             .Select(static path => new OutdatedFile(path, FileKind.BeforeRestore, IsPlain: true)));
         return found;

@@ -12,9 +12,14 @@ internal sealed class DamageMarks(IFileSystem files, MemberOptions options)
     /// <summary>The log lacks entries that this member has acknowledged.</summary>
     public bool HasLostEntries { get => files.FileExists(LostEntriesPath); set => Set(LostEntriesPath, value); }
 
+    /// <summary>The damaged database that a repair has kept was encrypted. Its own header may be among what is damaged.</summary>
+    public bool IsDamagedCopyEncrypted { get => files.FileExists(EncryptedCopyPath); set => Set(EncryptedCopyPath, value); }
+
     public string LostEntriesPath => PathOf(MemberFileNames.LostEntries);
 
     private string NeedsRepairPath => PathOf(MemberFileNames.NeedsRepair);
+
+    private string EncryptedCopyPath => options.DamagedDatabasePath + ".encrypted";
 
     private string PathOf(string name) => Path.Combine(options.MemberDirectory, name);
 

@@ -196,6 +196,20 @@ internal sealed class RepairAtStart(
         return plan;
     }
 
+    private bool IsDatabaseEncrypted()
+    {
+        try
+        {
+            return !options.Keys.IsEmpty && DatabasePeek.ReadKeyHeader(files, options.DatabasePath) is not null;
+        }
+        catch (CorruptException)
+        {
+            return options.Keys.Current is not null && WalReader.Segments(files, options.LogDirectory).All(IsSegmentEncrypted);
+        }
+
+        bool IsSegmentEncrypted(string path) => WalReader.ReadKeyHeader(files, path) is not null;
+    }
+
     private void Install(OwnLog own, Snapshot snapshot)
     {
         SnapshotMetadata position = snapshot.Metadata;
@@ -212,8 +226,11 @@ internal sealed class RepairAtStart(
         }
         if (files.FileExists(options.DatabasePath))
         {
+            bool isEncrypted = IsDatabaseEncrypted();
+            _marks.IsDamagedCopyEncrypted = false; // It is about an earlier copy.
             files.Rename(options.DatabasePath, options.DamagedDatabasePath);
             files.SyncDirectory(options.MemberDirectory);
+            _marks.IsDamagedCopyEncrypted = isEncrypted;
         }
         files.Rename(snapshots.DatabasePath(position.Index), options.DatabasePath);
         files.SyncDirectory(options.SnapDirectory);

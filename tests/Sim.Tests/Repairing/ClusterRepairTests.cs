@@ -27,6 +27,25 @@ public sealed class ClusterRepairTests
         Assert.Equal([hit.Options.DamagedDatabasePath], FileSearch.Find(hit.Disk, "/data", "^ALUE-c"u8.ToArray()));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void DamagedFileWithoutAHeader_CountsAsPlainOnlyIfItWas(bool wasEncrypted)
+    {
+        var secrets = new SecretCluster();
+        SimMember hit = secrets.Members[1];
+        secrets.WriteSecrets();
+        if (wasEncrypted)
+            secrets.SwitchOn();
+        hit.Kill();
+        hit.HasDamage = true;
+        Overwrite(hit, hit.Options.DatabasePath, at: 0, [.. Enumerable.Repeat(ManyBits, 2 * Environment.SystemPageSize)]);
+        secrets.Restart(hit, secrets.Source);
+        secrets.Cluster.Idle(10);
+        Assert.True(WasRepaired(hit));
+        Assert.Equal(wasEncrypted ? [] : [hit.Options.DamagedDatabasePath], hit.Running!.Encryption!.PlainFiles);
+    }
+
     [Fact]
     public void EntryThatReadsTheDamage_IsNotAppliedWithIt()
     {

@@ -165,7 +165,6 @@ internal static class Program
 
         using PosixSignalRegistration interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, OnSignal);
         using PosixSignalRegistration terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, OnSignal);
-        systemd.Starting("starting; a member of a new cluster waits until a majority of its members is up");
         for (var restarts = new RestartLimit(TimeProvider.System); ;)
         {
             try
@@ -186,14 +185,15 @@ internal static class Program
             }
         }
 
-        // systemd goes on watching a service that has been ready, and a repair may take longer than its patience.
+        // Whatever a start waits for, a key or a quorum, it says so in a warning.
         async Task<IRunningServer> StartServerAsync(bool isAgain)
         {
-            if (!isAgain)
-                return await startAsync(stopping.Token);
-            systemd.Starting("repairing the member; see its log");
             using var started = new CancellationTokenSource();
-            _ = systemd.WatchAsync(static () => Environment.TickCount64, started.Token);
+            (string doing, string? earlier) = (isAgain ? "repairing the member" : "starting", log.LastWarning);
+            Task status = systemd.FollowAsync(
+                () => log.LastWarning is { } warning && warning != earlier ? $"{doing}; its last warning: {warning}" : doing, started.Token);
+            // systemd goes on watching a service that has been ready, and a repair may take longer than its patience.
+            Task watchdog = isAgain ? systemd.WatchAsync(static () => Environment.TickCount64, started.Token) : Task.CompletedTask;
             try
             {
                 return await startAsync(stopping.Token);
@@ -201,6 +201,7 @@ internal static class Program
             finally
             {
                 await started.CancelAsync();
+                await Task.WhenAll(status, watchdog).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
 
@@ -220,10 +221,14 @@ internal static class Program
         IRunningServer server, ServiceNotifier systemd, Task<PosixSignal> signalled, Logger log)
     {
         using var stopped = new CancellationTokenSource();
+        using var serving = new CancellationTokenSource();
         systemd.Ready();
+        Task status = systemd.FollowAsync(() => server.Status, serving.Token);
         Task watchdog = systemd.WatchAsync(() => server.Pulse, stopped.Token);
         Task memory = IdleMemory.ReturnAsync(stopped.Token);
         await Task.WhenAny(signalled, server.Stopped);
+        await serving.CancelAsync();
+        await status.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         Exception? broke = server.Stopped.IsCompleted ? await server.Stopped : null;
         if (broke is not DamageException)
             systemd.Stopping();

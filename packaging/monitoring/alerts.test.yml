@@ -230,3 +230,25 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: etcd}
             exp_annotations: {summary: 'the CAs of etcd expire within a year; run `etcdctl pki rotate`'}
+
+  - name: the members' own health checks find problems
+    interval: 1m
+    input_series:
+      - series: 'etcd_health_problem_info{job="etcd", instance="a", check="encryption-key", level="error", summary="could not start again"}'
+        values: 1x20
+      - series: 'etcd_health_problem_info{job="etcd", instance="b", check="encryption-key", level="unknown", summary="cannot tell"}'
+        values: 1x20
+      - series: 'etcd_health_problem_info{job="etcd", instance="c", check="quorum", level="error", summary="has no leader"}'
+        values: 1x20
+    alert_rule_test:
+      - alertname: EtcdUnhealthy
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: etcd, instance: a, check: encryption-key, level: error, summary: could not start again}
+            exp_annotations: {summary: etcd member a could not start again}
+      - {alertname: EtcdAtRisk, eval_time: 6m}
+      - alertname: EtcdAtRisk
+        eval_time: 16m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: etcd, instance: b, check: encryption-key, level: unknown, summary: cannot tell}
+            exp_annotations: {summary: etcd member b cannot tell}

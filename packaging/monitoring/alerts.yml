@@ -198,6 +198,21 @@ groups:
           summary: 'etcd member {{ $labels.instance }} cannot write its audit log, or has lost lines'
 
       # Needs node_exporter on the members' machines.
+      # Whatever a member's own checks find, except what the rules above cover for Go's members too.
+      - alert: EtcdUnhealthy
+        expr: etcd_health_problem_info{level="error", check!~"quorum|alarms|disk|memory"}
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: 'etcd member {{ $labels.instance }} {{ $labels.summary }}'
+
+      - alert: EtcdAtRisk
+        expr: etcd_health_problem_info{level!="error", check!~"quorum|alarms|disk|memory"}
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: 'etcd member {{ $labels.instance }} {{ $labels.summary }}'
+
       - alert: EtcdDiskFull
         expr: node_filesystem_avail_bytes{mountpoint=~"/|/var.*|.*etcd.*"} / node_filesystem_size_bytes < 0.1
         for: 10m

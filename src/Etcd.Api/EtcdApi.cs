@@ -70,6 +70,10 @@ public sealed class EtcdApi : IDisposable
         _gateway = options.EnableGateway ? new JsonGateway(member, Gate, Recorder, Methods, options) : null;
         Http = new HttpEndpoints(member, pipeline, callers, registry, metrics, access, _v2, options);
         Http.Add(_gateway?.Routes ?? []);
+        MemberChecks.Declare(member, options.Log);
+        _openKeys?.Declare(member.Health);
+        HealthMetrics.Register(member.Health, registry, Http.AdminMetrics);
+        registry.AddSampledCounter("etcd_server_log_lines_lost_total", "Log lines that an output rejected.", () => options.Log.Loss.Lines);
     }
 
     public ICallGate Gate { get; }

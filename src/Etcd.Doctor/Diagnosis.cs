@@ -10,12 +10,15 @@ public sealed record Diagnosis(string Praise, IReadOnlyList<Finding> Findings)
 {
     private static readonly Func<ClusterFacts, Cures, IEnumerable<Finding>>[] s_checks =
     [
-        QuorumCheck.Of, DataCheck.Of, static (facts, _) => DamageCheck.Of(facts), AlarmCheck.Of,
+        QuorumCheck.Of, DataCheck.Of, AlarmCheck.Of,
         MemberCheck.Of, DiskCheck.Of, SpaceCheck.Of, MemoryCheck.Of, CertificateCheck.Of,
         RenewalCheck.Of,
-        ClockCheck.Of, LeaseCheck.Of, WatcherCheck.Of, VersionCheck.Of, OpenKeysCheck.Of, RejectedCallerCheck.Of, ArchiveCheck.Of,
-        RefusalOf,
+        ClockCheck.Of, LeaseCheck.Of, WatcherCheck.Of, VersionCheck.Of, RejectedCallerCheck.Of, ArchiveCheck.Of,
+        ReportedCheck.Of, RefusalOf,
     ];
+
+    /// <summary>What doctor cannot see in this cluster, so that "healthy" does not claim it.</summary>
+    public IReadOnlyList<string> NotChecked { get; init; } = [];
 
     public bool IsHealthy => Findings.Count == 0;
 
@@ -39,7 +42,7 @@ public sealed record Diagnosis(string Praise, IReadOnlyList<Finding> Findings)
         Finding[] findings = [.. s_checks.SelectMany(check => check(facts, cures)).OrderByDescending(static finding => finding.Severity)];
         if (findings.FirstOrDefault(static finding => finding.Check == QuorumCheck.Name) is { } quorum)
             findings = [.. findings.Select(finding => finding.NeedsQuorum ? AfterQuorum(finding, quorum) : finding)];
-        return new Diagnosis(Healthy(facts), findings);
+        return new Diagnosis(Healthy(facts), findings) { NotChecked = [.. ReportedCheck.NotChecked(facts)] };
     }
 
     /// <summary>For programs and for the console: <c>healthy</c>, <c>headline</c> and <c>findings</c>.</summary>
@@ -68,9 +71,15 @@ public sealed record Diagnosis(string Praise, IReadOnlyList<Finding> Findings)
                 json.WriteString("since", since.UtcDateTime);
             if (finding.Machine.Length > 0)
                 json.WriteString("machine", finding.Machine);
+            if (finding.Fix.Length > 0)
+                json.WriteString("fix", finding.Fix);
             json.WriteString("cure", finding.Cure);
             json.WriteEndObject();
         }
+        json.WriteEndArray();
+        json.WriteStartArray("notChecked");
+        foreach (string gap in NotChecked)
+            json.WriteStringValue(gap);
         json.WriteEndArray();
     }
 

@@ -27,6 +27,9 @@ public sealed record Finding(string Check, Severity Severity, string What)
     /// <summary>A command for a POSIX shell that mends it, or that names the cause where no single command can mend it.</summary>
     public required string Cure { get; init; }
 
+    /// <summary>What to do, in the member's own words; empty if the command says it all.</summary>
+    public string Fix { get; init; } = "";
+
     /// <summary>The command goes through the log. Without a leader it would time out, so the fix for that takes its place.</summary>
     internal bool NeedsQuorum { get; init; }
 

@@ -17,4 +17,10 @@ public sealed record EncryptionStatus(
     public bool HasRecoveryKey => Key.Keys.Count > 1;
 }
 
-public sealed record EncryptionProblem(string Message, string Fix);
+public sealed record EncryptionProblem(string Message, string Fix)
+{
+    /// <summary>Why the member could not start again; null if it could.</summary>
+    public string? Cause { get; init; }
+
+    public bool PreventsStart => Cause is not null;
+}

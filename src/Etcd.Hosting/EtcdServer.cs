@@ -15,6 +15,7 @@ using Etcd.Hosting.Auditing;
 using Etcd.Hosting.Certificates;
 using Etcd.Hosting.Configuration;
 using Etcd.Hosting.Discovery;
+using Etcd.Hosting.Health;
 using Etcd.Hosting.Joining;
 using Etcd.Hosting.Listening;
 using Etcd.Hosting.Security;
@@ -39,6 +40,7 @@ public sealed class EtcdServer : IRunningServer
     private readonly PeerSide _peers;
     private readonly TransportPolicies _policies;
     private readonly CallTraces? _traces;
+    private readonly HealthMonitor _health;
     private readonly Logger _log;
     private readonly CancellationTokenSource _stopping = new();
     private readonly Task _leaderWatch;
@@ -46,6 +48,7 @@ public sealed class EtcdServer : IRunningServer
     private readonly Task _limitsWatch;
     private Task _heapWatch = Task.CompletedTask;
     private Task _recordWatch = Task.CompletedTask;
+    private Task _healthWatch = Task.CompletedTask;
     private IObjectStore? _archive;
     private ManagedCertificates? _certificates;
     private CheckpointCopier? _checkpoints;
@@ -53,6 +56,7 @@ public sealed class EtcdServer : IRunningServer
     private EtcdServer(Member member, EtcdApi api, WebConsole? console, GrpcHost host, PeerSide peers, TransportPolicies policies, CallTraces? traces, CertificateExpiry expiry, LimitsFile? limits, Logger log)
     {
         (_member, _api, _console, _host, _peers, _policies, _traces, _log) = (member, api, console, host, peers, policies, traces, log.For("hosting"));
+        _health = new HealthMonitor(member.Health, TimeProvider.System, log.For("health"));
         _leaderWatch = api.WatchLeaderAsync(host, _stopping.Token);
         _expiryWatch = expiry.RunAsync(_stopping.Token);
         _limitsWatch = limits?.FollowAsync(api.Limits, _stopping.Token) ?? Task.CompletedTask;
@@ -63,6 +67,9 @@ public sealed class EtcdServer : IRunningServer
 
     /// <inheritdoc/>
     public long Pulse => _member.Ticks;
+
+    /// <inheritdoc/>
+    public string Status => _health.Status;
 
     /// <summary>Completes when the member stopped by itself: null, or what broke.</summary>
     public Task<Exception?> Stopped => _member.Stopped;
@@ -133,6 +140,9 @@ public sealed class EtcdServer : IRunningServer
             if (options.OwnsProcess)
                 HeapLimit.Check(server._log);
             server._heapWatch = HeapLimit.FollowAsync(options, member.Memory, server._log, server._stopping.Token);
+            var startFiles = new StartFiles(options);
+            startFiles.Declare(member.Health);
+            server._healthWatch = Task.WhenAll(startFiles.RunAsync(server._stopping.Token), server._health.RunAsync(server._stopping.Token));
             api.Health.Set(isServing: true);
             server._log.Info("ready to serve client requests");
             foreach (Uri url in options.ListenClientUrls)
@@ -164,7 +174,7 @@ public sealed class EtcdServer : IRunningServer
     {
         _api.Health.Set(isServing: false); // Load balancers that ask go elsewhere from now on.
         await _stopping.CancelAsync();
-        await Task.WhenAll(_leaderWatch, _expiryWatch, _limitsWatch, _heapWatch, _recordWatch)
+        await Task.WhenAll(_leaderWatch, _expiryWatch, _limitsWatch, _heapWatch, _recordWatch, _healthWatch)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await _member.ResignAsync(); // First, while clients are still served.
         await _api.EndHttpWatchesAsync();

@@ -3,6 +3,11 @@ namespace Etcd.Hosting;
 /// <summary>What the process has become: a member (<see cref="EtcdServer"/>) or a v2 proxy. Disposing stops it in order.</summary>
 public interface IRunningServer : IAsyncDisposable
 {
+    const string Serving = "serving clients";
+
+    /// <summary>One line for <c>systemctl status</c>: <see cref="Serving"/>, or the worst problem.</summary>
+    string Status => Serving;
+
     /// <summary>Completes when the server stopped by itself: null, or what broke.</summary>
     Task<Exception?> Stopped { get; }
 

@@ -233,6 +233,7 @@ public sealed class Member : IMember, IAsyncDisposable
             var snapshot = new FreshSnapshot(booted.Log, _snapshots, applyInbox, _applied, _proposer, lines);
             _rotation = new KeyRotation(booted.Log, _rooms.Backend, database, snapshot, files, options, _end, clock, lines, stopping);
             _upkeep.ScheduleEncryption(_rotation);
+            EncryptionChecks.Declare(Health, _rotation, () => Encryption!);
         }
 
         _end.Failing += RefuseRequests;

@@ -71,10 +71,6 @@ public sealed class AdviceTests
     [InlineData(SlowSyncs + "\netcd_server_cpu_pressure_ratio 0.9", "cpu")]
     [InlineData(SlowSyncs + "\netcd_server_cpu_pressure_ratio 0.1", "disk")]
     [InlineData("etcd_disk_stall_seconds 30", "disk")]
-    [InlineData("etcd_disk_database_damaged 1", "damage")]
-    [InlineData("etcd_disk_database_damaged 1\netcd_disk_damaged_records 3", "damage")]
-    [InlineData("etcd_disk_recent_repairs 1", "damage")]
-    [InlineData("etcd_server_v2_keys_open 1", "access")]
     [InlineData("etcd_server_readiness 0", "members")]
     public void Metrics_OfOneCause_NameThatCause(string metrics, string check) => Assert.Equal(check, Clusters.WithMetrics(metrics).OnlyFinding().Check);
 

@@ -70,7 +70,7 @@ public sealed class FindingTests
     public void Quorum_TheMemberListNeedsALogin_DoesNotTakeTheOneMemberForAll()
     {
         ClusterFacts facts = Clusters.Healthy with { Members = [Clusters.Member(1) with { LeaderId = 0 }], Refusal = "timeout" };
-        Assert.Equal(StartOrRecover, Diagnosis.Of(facts, ["etcdctl"]).Findings[0].Cure);
+        Assert.Equal(Start, Diagnosis.Of(facts, ["etcdctl"]).Findings[0].Cure);
     }
 
     [Fact]

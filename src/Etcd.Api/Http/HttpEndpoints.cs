@@ -12,6 +12,9 @@ namespace Etcd.Api.Http;
 /// <summary>The HTTP side of the client and metrics listeners (docs/formats/api.md#http-endpoints).</summary>
 public sealed class HttpEndpoints
 {
+    /// <summary>Well within the five seconds for which etcdctl waits.</summary>
+    private static readonly TimeSpan s_refreshPatience = TimeSpan.FromSeconds(2);
+
     private readonly RequestPipeline _pipeline;
     private readonly MetricRegistry _metrics;
     private readonly ApiMetrics _api;
@@ -39,7 +42,11 @@ public sealed class HttpEndpoints
         [
             .. health,
             Open("/metrics", Verbs.Metrics, async context =>
-                await WriteMetricsAsync(context, await callers.MaySeeAllAsync(HttpCall.Of(context)))),
+            {
+                if (context.Request.Query.ContainsKey("refresh"))
+                    await member.Health.RefreshAsync(s_refreshPatience, TimeProvider.System);
+                await WriteMetricsAsync(context, await callers.MaySeeAllAsync(HttpCall.Of(context)));
+            }),
             Open("/version", Verbs.Status, new VersionEndpoint(member).HandleAsync),
             Open("/debug/vars", Verbs.Debug, new DebugVars(member, callers, options.CommandLine).HandleAsync),
         ];

@@ -1,3 +1,4 @@
+using Etcd.Foundation.Health;
 using Etcd.Foundation.Logging;
 using Etcd.Server;
 using Etcd.Store.V2;
@@ -19,6 +20,16 @@ internal sealed class OpenKeysWarning : IDisposable
     }
 
     public bool IsOpen => _member.Auth.Current.Enabled && _member.V2.ValueOf(V2Path.AuthEnabled) != "true";
+
+    public void Declare(HealthChecks checks) => checks.Add("access-v2", HealthRisk.Security, () => !IsOpen ? [] :
+    [
+        new HealthProblem(
+            HealthLevel.Warning,
+            "lets anybody read and write v2 keys although authentication is on; remove --enable-v2 from its settings and restart it")
+        {
+            Fix = "find the setting with `systemctl cat etcd | grep -i enable.v2; grep -ris enable.v2 /etc/etcd /etc/default/etcd`",
+        },
+    ]);
 
     public void Dispose() => _member.Auth.Changed -= Check;
 

@@ -13,6 +13,12 @@ internal static class QuorumCheck
     private static Finding WithoutLeader(ClusterFacts facts, Cures cures)
     {
         int voters = facts.Voters.Count(), answering = facts.Voters.Count(static member => member.Answers);
+        // Members that this machine cannot reach, or does not know of, may well be a quorum.
+        if (!facts.Answering.Any())
+        {
+            const string Blind = "cannot see the cluster: no endpoint responds. Other members may be serving; add them to --endpoints";
+            return new Finding(Name, Severity.Error, Blind) { Cure = Cures.StartService };
+        }
         if (answering > 0 && facts.Answering.All(static member => member.HasNoData))
         {
             const string Waits = "no leader: no member that responds has had its cluster's data yet; its log names those that it waits for";
@@ -23,10 +29,10 @@ internal static class QuorumCheck
             };
         }
         // With authentication on, the list takes a login, and a login takes a quorum.
-        if (facts.Refusal is not null && facts.Members.All(static member => member.PeerUrls.Count == 0) && answering == 1)
+        if (facts.Refusal is not null && facts.Members.All(static member => member.PeerUrls.Count == 0))
         {
             const string Unlisted = "no leader: writes are refused, and the members cannot be listed; start those that are down";
-            return new Finding(Name, Severity.Error, Unlisted) { Cure = Cures.StartServiceOrRecover };
+            return new Finding(Name, Severity.Error, Unlisted) { Cure = Cures.StartService };
         }
         if (answering >= facts.Majority)
         {

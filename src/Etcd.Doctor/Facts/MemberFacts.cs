@@ -93,6 +93,12 @@ public sealed record MemberFacts
     /// <summary>Whether it runs this etcd and not Go's, which lacks that metric.</summary>
     public bool IsOurs => Metrics.All("etcd_disk_backend_near_quota").Count > 0;
 
+    /// <summary>It runs health checks of its own, as Go's etcd does not.</summary>
+    public bool ReportsHealth => Metrics.All("etcd_health_check").Count > 0;
+
+    /// <summary>What those have found.</summary>
+    public IEnumerable<ReportedProblem> Problems => ReportedProblem.In(Metrics);
+
     public bool HasStarted => Endpoint.Length > 0;
 
     public bool Answers => HasStarted && Problem is null;

@@ -1,9 +1,10 @@
 using Etcd.Doctor.Facts;
+using Etcd.Foundation.Health;
 using Etcd.Protocol.Rpc;
 
 namespace Etcd.Doctor.Stopping;
 
-/// <summary>Whether a cluster keeps a healthy quorum without some of its members.</summary>
+/// <summary>Whether a cluster keeps a healthy quorum without some of its members, and whether those could start again.</summary>
 /// <param name="Reason">One line, for either answer.</param>
 public sealed record StopVerdict(bool IsOk, string Reason)
 {
@@ -13,6 +14,29 @@ public sealed record StopVerdict(bool IsOk, string Reason)
     /// <param name="stopping">Ids of the members that would stop. They need not respond.</param>
     /// <param name="index">An entry that was committed a moment ago. A member that has applied it counts as caught up.</param>
     public static StopVerdict Of(ClusterFacts facts, IReadOnlyCollection<ulong> stopping, ulong index)
+    {
+        StopVerdict quorum = OfQuorum(facts, stopping, index);
+        if (!quorum.IsOk)
+            return quorum;
+        MemberFacts[] running = [.. facts.Answering.Where(member => stopping.Contains(member.Id))];
+        string[] obstacles = [.. running.SelectMany(static member => RestartProblems(member, isFatal: true))];
+        if (obstacles.Length > 0)
+            return new(false, string.Join("; ", obstacles));
+        string[] remarks =
+        [
+            .. running.SelectMany(static member => RestartProblems(member, isFatal: false)),
+            .. facts.Answering.Except(running).SelectMany(static member => RestartProblems(member, isFatal: true)),
+            .. running.Where(static member => !member.ReportsHealth)
+                .Select(static member => $"whether {member.Title} could start again was not checked"),
+        ];
+        return new(true, string.Join("; ", [quorum.Reason, .. remarks]));
+    }
+
+    private static IEnumerable<string> RestartProblems(MemberFacts member, bool isFatal) => member.Problems
+        .Where(reported => reported.Risk == HealthRisk.Restart && isFatal == (reported.Problem.Level != HealthLevel.Warning))
+        .Select(reported => $"{member.Title} {reported.Problem.Summary}");
+
+    private static StopVerdict OfQuorum(ClusterFacts facts, IReadOnlyCollection<ulong> stopping, ulong index)
     {
         MemberFacts[] voters = [.. facts.Voters.Where(static voter => voter.Id != 0)];
         MemberFacts[] left = [.. voters.Where(voter => !stopping.Contains(voter.Id))];
@@ -47,7 +71,9 @@ public sealed record StopVerdict(bool IsOk, string Reason)
         { LeaderId: 0 } => "has no leader",
         _ when voter.LeaderId != facts.Leader?.Id => "follows another leader",
         _ when voter.AppliedIndex < index => $"is behind: it has applied entry {voter.AppliedIndex} of {index}",
-        _ => null,
+        // An alarm holds for the whole cluster, whichever members run.
+        _ => voter.Problems.FirstOrDefault(static reported =>
+            reported is { Risk: HealthRisk.Service, Problem.Level: HealthLevel.Error, Check: not "alarms" })?.Problem.Summary,
     };
 
     /// <summary>A member that does not serve its metrics at its client URL gets the benefit of the doubt.</summary>

@@ -5,17 +5,21 @@ namespace Etcd.Foundation.Health;
 /// <remarks>Thread-safe.</remarks>
 public sealed class HealthChecks
 {
+    /// <summary>A result that is younger than this need not be refreshed. It bounds the work that callers without credentials can cause.</summary>
+    public static readonly TimeSpan RefreshPause = TimeSpan.FromSeconds(1);
+
     private readonly Lock _lock = new();
     private Check[] _checks = [];
 
     /// <param name="name">Lower-case words with hyphens, the feature first: <c>archive-proof</c>.</param>
     /// <param name="findProblems">Called on any thread, at every scrape. It reads what the feature knows already and never waits.</param>
-    public void Add(string name, HealthRisk risk, Func<IEnumerable<HealthProblem>> findProblems)
+    /// <param name="refresh">For a check that looks only from time to time: looks at once, and completes when it knows.</param>
+    public void Add(string name, HealthRisk risk, Func<IEnumerable<HealthProblem>> findProblems, Func<Task>? refresh = null)
     {
         lock (_lock)
         {
             Invariant.Holds(_checks.All(check => check.Name != name), $"two health checks are called {name}");
-            _checks = [.. _checks, new Check(name, risk, findProblems)];
+            _checks = [.. _checks, new Check(name, risk, findProblems, refresh)];
         }
     }
 
@@ -23,11 +27,28 @@ public sealed class HealthChecks
     public IReadOnlyList<HealthResult> Run() =>
         [.. Volatile.Read(ref _checks).Select(static check => new HealthResult(check.Name, check.Risk, ProblemsOf(check)))];
 
+    /// <summary>Has every check look again, for a reader who is about to act on the results. One that takes longer than
+    /// <paramref name="patience"/> counts as not checked until it ends.</summary>
+    public Task RefreshAsync(TimeSpan patience, TimeProvider clock) =>
+        Task.WhenAll(Volatile.Read(ref _checks).Where(static check => check.Refresh is not null).Select(async check =>
+        {
+            Task refresh = check.Refresh!();
+            await refresh.WaitAsync(patience, clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            check.LateRefresh = refresh;
+        }));
+
     private static HealthProblem[] ProblemsOf(Check check)
     {
         try
         {
-            return [.. check.FindProblems()];
+            HealthProblem[] problems = [.. check.FindProblems()];
+            return problems.Length > 0 || check.LateRefresh.IsCompleted ? problems :
+            [
+                new HealthProblem(HealthLevel.Unknown, $"has not finished the check {check.Name}")
+                {
+                    Fix = "ask again; if this stays, the disk or service that the check uses does not respond",
+                },
+            ];
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
@@ -43,5 +64,8 @@ public sealed class HealthChecks
         }
     }
 
-    private sealed record Check(string Name, HealthRisk Risk, Func<IEnumerable<HealthProblem>> FindProblems);
+    private sealed record Check(string Name, HealthRisk Risk, Func<IEnumerable<HealthProblem>> FindProblems, Func<Task>? Refresh)
+    {
+        public Task LateRefresh { get; set; } = Task.CompletedTask;
+    }
 }

@@ -21,7 +21,7 @@ public enum HealthRisk
     /// <summary>The member serves its clients.</summary>
     Service,
 
-    /// <summary>The member could start again. <c>ok-to-stop</c> rejects a member that fails such a check with an error.</summary>
+    /// <summary>The member could start again. <c>ok-to-stop</c> rejects a member for which that is false or unknown.</summary>
     Restart,
 
     /// <summary>The cluster could be restored.</summary>

@@ -12,6 +12,9 @@ public sealed class Logger(ILogSink sink, LogLevel minimum, TimeProvider clock, 
 
     public LogLoss Loss => sink.Loss;
 
+    /// <inheritdoc cref="ILogSink.LastWarning"/>
+    public string? LastWarning => sink.LastWarning;
+
     public bool IsEnabled(LogLevel level) => level >= minimum;
 
     public void Debug(string message, params ReadOnlySpan<LogField> fields) => Write(LogLevel.Debug, message, fields);
@@ -46,6 +49,9 @@ public sealed class Logger(ILogSink sink, LogLevel minimum, TimeProvider clock, 
 public interface ILogSink
 {
     LogLoss Loss => LogLoss.None;
+
+    /// <summary>The message of the latest warning or error, with its <c>error</c> field; null if there is none or it is not kept.</summary>
+    string? LastWarning => null;
 
     /// <summary>Does not throw: a member logs in the middle of work that must go on.</summary>
     void Write(LogLevel level, DateTimeOffset time, string caller, string message, ReadOnlySpan<LogField> fields);

@@ -18,9 +18,13 @@ public sealed class ZapSink(IReadOnlyList<Stream> outputs, bool console) : ILogS
 
     public LogLoss Loss => _loss;
 
+    public string? LastWarning { get; private set; }
+
     public void Write(LogLevel level, DateTimeOffset time, string caller, string message, ReadOnlySpan<LogField> fields)
     {
         ReadOnlySpan<byte> line = Format(level, time, caller, message, fields);
+        if (level >= LogLevel.Warn)
+            LastWarning = WithError(message, fields);
         lock (_lock)
         {
             string? failure = null;
@@ -41,6 +45,16 @@ public sealed class ZapSink(IReadOnlyList<Stream> outputs, bool console) : ILogS
             if (failure is not null || _loss.Failure is not null)
                 _loss = new LogLoss(_loss.Lines + (failure is null ? 0 : 1), failure);
         }
+    }
+
+    private static string WithError(string message, ReadOnlySpan<LogField> fields)
+    {
+        foreach (LogField field in fields)
+        {
+            if (field is { Name: "error", Value: string error })
+                return $"{message}: {error}";
+        }
+        return message;
     }
 
     private void ReportLosses(int output, DateTimeOffset time)

@@ -55,6 +55,18 @@ internal sealed class TransportPolicies : IDisposable
         string PairFolder(string side) => Path.Combine(options.DataDir, "fixtures", side);
     }
 
+    /// <summary>The files that <see cref="Load"/> reads, but does not make; empty for a flag that is not given.</summary>
+    public static IEnumerable<string> FilesOf(ServerOptions options) => SidesWithFiles(options).SelectMany(static tls =>
+        new[] { tls.CertFile, tls.KeyFile, tls.ClientCertFile, tls.ClientKeyFile, tls.TrustedCaFile, tls.CrlFile });
+
+    /// <summary>Reads those files as a start would, and changes nothing.</summary>
+    /// <exception cref="BootException">They cannot work; it has the cure.</exception>
+    public static void Verify(ServerOptions options)
+    {
+        foreach (TlsSettings side in SidesWithFiles(options))
+            LoadOne(side, Logger.None).Dispose();
+    }
+
     /// <summary>Makes a single policy, for a server that has no peers.</summary>
     /// <exception cref="BootException">The settings or the files cannot work; it has the cure.</exception>
     public static TlsPolicy LoadOne(TlsSettings settings, Logger log)
@@ -80,6 +92,17 @@ internal sealed class TransportPolicies : IDisposable
     /// <summary>Compat: members that were found by DNS prove the domain, not their host, unless they have a CA of their own.</summary>
     private static TlsSettings PeerSettings(ServerOptions options) =>
         options.PeerTls.Settings with { ServerName = options.PeerTls.TrustedCaFile.Length == 0 ? options.Discovery.SrvDomain : "" };
+
+    private static IEnumerable<TlsSettings> SidesWithFiles(ServerOptions options)
+    {
+        if (PeerSettings(options) is { HasCertificate: true } peer)
+            yield return peer;
+        if (options.ClientTls.Settings is { HasCertificate: true } client
+            && options.ListenClientUrls.Concat(options.ListenClientHttpUrls).Concat(options.ListenMetricsUrls).Any(IsSecure))
+        {
+            yield return client;
+        }
+    }
 
     private static bool MakesPair(TransportSecurity flags, TlsSettings settings) => flags.AutoTls && !settings.HasCertificate;
 

@@ -31,7 +31,7 @@ internal static class MemberFiles
         ];
     }
 
-    private static IEnumerable<string> PathsIn(string list, string prefix) => list.Split(',', StringSplitOptions.TrimEntries)
+    public static IEnumerable<string> PathsIn(string list, string prefix) => list.Split(',', StringSplitOptions.TrimEntries)
         .Where(part => part.StartsWith(prefix, StringComparison.Ordinal)).Select(part => part[prefix.Length..]);
 
     private static IEnumerable<string> FilesIn(string directory) =>

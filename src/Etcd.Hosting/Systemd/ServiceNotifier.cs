@@ -31,8 +31,23 @@ public sealed class ServiceNotifier
 
     public void Starting(string status) => Send($"STATUS={status}");
 
+    /// <summary>Sends the status at once, and whenever it has changed, until canceled.</summary>
+    public async Task FollowAsync(Func<string> status, CancellationToken cancellationToken)
+    {
+        if (_socket is null)
+            return;
+        using var timer = new PeriodicTimer(TimeSpan.FromSeconds(1), _clock);
+        string? sent = null;
+        do
+        {
+            if (status().ReplaceLineEndings(" ") is var present && present != sent)
+                Send($"STATUS={sent = present}");
+        }
+        while (await timer.WaitForNextTickAsync(cancellationToken));
+    }
+
     /// <summary>Serves clients; systemd starts what waits for this service.</summary>
-    public void Ready() => Send("READY=1\nSTATUS=serving clients");
+    public void Ready() => Send($"READY=1\nSTATUS={IRunningServer.Serving}");
 
     public void Stopping() => Send("STOPPING=1\nSTATUS=stopping");
 

@@ -21,7 +21,7 @@ internal sealed class KeyCheck(MemberOptions options, BatchingBackend backend)
         }
         catch (KeyException failure)
         {
-            return new($"this member serves, and could not start again: {failure.Message}", failure.Fix);
+            return new($"this member serves, and could not start again: {failure.Message}", failure.Fix) { Cause = failure.Message };
         }
     }
 }

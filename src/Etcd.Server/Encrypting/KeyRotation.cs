@@ -1,5 +1,6 @@
 using Etcd.Encryption;
 using Etcd.Foundation.Files;
+using Etcd.Foundation.Health;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Threading;
 using Etcd.Protocol.Errors;
@@ -31,10 +32,11 @@ internal sealed class KeyRotation : IDisposable
     private readonly CancellationToken _stopping;
     private readonly BatchQueue<TaskCompletionSource<EncryptionStatus>> _requests;
     private volatile EncryptionStatus _status;
+    private volatile EncryptionProblem? _keyProblem;
+    private TaskCompletionSource? _wantedCheck;
 
-    // Of the loop alone.
-    private EncryptionProblem? _keyProblem;
-    private long _checkedAt, _lookedAt, _changedAt;
+    // Only the loop writes these.
+    private long _checkedAt, _retriedAt, _lookedAt, _changedAt;
 
     public KeyRotation(
         WriteAheadLog wal, BatchingBackend backend, DatabaseRewrite database, FreshSnapshot snapshot, IFileSystem files,
@@ -46,7 +48,7 @@ internal sealed class KeyRotation : IDisposable
         _files = new FileRewrite(new OutdatedFiles(files, options, backend), database, snapshot, options);
         _loop = options.Executor.NewLoop("etcd-encryption", end.Fail);
         _requests = new(_loop.Wake);
-        _checkedAt = _lookedAt = _changedAt = clock.GetTimestamp();
+        _checkedAt = _retriedAt = _lookedAt = _changedAt = clock.GetTimestamp();
         _status = Describe();
     }
 
@@ -63,6 +65,26 @@ internal sealed class KeyRotation : IDisposable
         }
     }
 
+    /// <summary>Of the last check of the operator's key. Any thread.</summary>
+    public EncryptionProblem? KeyProblem => _keyProblem;
+
+    /// <summary>The key's source, or the disk, has kept the loop from checking the key. Any thread.</summary>
+    public bool IsCheckOverdue => _clock.GetElapsedTime(Volatile.Read(ref _checkedAt)) > 3 * s_checkInterval;
+
+    /// <inheritdoc cref="FileRewrite.Problem"/>
+    public EncryptionProblem? RewriteProblem => _files.Problem;
+
+    /// <summary>Checks the operator's key without waiting for the interval. Any thread.</summary>
+    public Task CheckKeyAsync()
+    {
+        if (_clock.GetElapsedTime(Volatile.Read(ref _checkedAt)) < HealthChecks.RefreshPause)
+            return Task.CompletedTask;
+        var mine = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        TaskCompletionSource check = Interlocked.CompareExchange(ref _wantedCheck, mine, null) ?? mine;
+        _loop.Wake();
+        return check.Task;
+    }
+
     public void Start()
     {
         _log.Info("encrypting the member's files", ("key", _keys.Location!), ("data-key", _status.Key.Id));
@@ -75,7 +97,8 @@ internal sealed class KeyRotation : IDisposable
     {
         // What waits for the operator or for a quorum may wait for days.
         TimeSpan pause = Status.IsDone ? s_checkInterval : _clock.GetElapsedTime(Volatile.Read(ref _changedAt)) / 10;
-        if (_clock.GetElapsedTime(Volatile.Read(ref _lookedAt)) >= (pause < s_checkInterval ? pause : s_checkInterval))
+        if (_clock.GetElapsedTime(Volatile.Read(ref _lookedAt)) >= pause
+            || _clock.GetElapsedTime(Volatile.Read(ref _checkedAt)) >= s_checkInterval)
             _loop.Wake();
     }
 
@@ -98,8 +121,13 @@ internal sealed class KeyRotation : IDisposable
             _stopping.ThrowIfCancellationRequested();
             foreach (TaskCompletionSource<EncryptionStatus> request in _requests.TakeAll().ToArray())
                 Rotate(request);
-            if (_clock.GetElapsedTime(_checkedAt) >= s_checkInterval)
+            if (_clock.GetElapsedTime(_checkedAt) >= s_checkInterval || Volatile.Read(ref _wantedCheck) is not null)
                 Check();
+            if (_clock.GetElapsedTime(_retriedAt) >= s_checkInterval)
+            {
+                _retriedAt = _clock.GetTimestamp();
+                _files.Retry();
+            }
             Rewrite();
         }
         catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
@@ -133,8 +161,9 @@ internal sealed class KeyRotation : IDisposable
         EncryptionProblem? problem = _check.FindProblem(_stopping);
         Report(_keyProblem, problem);
         _keyProblem = problem;
-        _checkedAt = _clock.GetTimestamp();
-        _files.Retry();
+        Volatile.Write(ref _checkedAt, _clock.GetTimestamp());
+        _status = Describe();
+        Interlocked.Exchange(ref _wantedCheck, null)?.SetResult();
     }
 
     private void Rewrite()

@@ -19,4 +19,30 @@ public sealed class ZapSinkTests
 
         Assert.Equal(expected, Encoding.UTF8.GetString(output.ToArray()));
     }
+
+    [Fact]
+    public void Write_AnOutputIsFull_CountsTheLinesAndReportsThemLater()
+    {
+        using var full = new FullDisk();
+        using var other = new MemoryStream();
+        var sink = new ZapSink([full, other], console: true);
+
+        sink.Write(LogLevel.Info, s_time, "room", "one", []);
+        sink.Write(LogLevel.Warn, s_time, "room", "two", [("error", "why")]);
+        Assert.Equal((new LogLoss(2, "no space left on device"), "two: why"), (sink.Loss, sink.LastWarning));
+        Assert.Equal(2, other.ToArray().Count(static letter => letter == '\n'));
+
+        full.HasRoom = true;
+        sink.Write(LogLevel.Info, s_time, "room", "three", []);
+        Assert.Equal(new LogLoss(2, null), sink.Loss);
+        Assert.Matches("^\n.*log lines could not be written\t{\"lost-lines\": 2}\n.*three\n$", Encoding.UTF8.GetString(full.ToArray()));
+    }
+
+    private sealed class FullDisk : MemoryStream
+    {
+        public bool HasRoom { get; set; }
+
+        public override void Write(ReadOnlySpan<byte> buffer) =>
+            base.Write(HasRoom ? buffer : throw new IOException("no space left on device"));
+    }
 }

@@ -11,7 +11,7 @@ public sealed class DoctorTests(RealEtcdFixture fixture)
     {
         ToolResult result = await Tool.RunAsync("doctor", "--endpoints", (await fixture.ServerAsync()).Endpoint);
         Assert.Equal((0, "healthy: the only member answers\n"), (result.Code, result.Output));
-        Assert.Matches("^open to all: anybody who reaches http://127.0.0.1:[^\n]*doctor --security\n$", result.Error);
+        Assert.Matches("^open to all: anybody who reaches http://127.0.0.1:[^\n]*doctor --security\nnot checked: [^\n]*\n$", result.Error);
     }
 
     [Theory]

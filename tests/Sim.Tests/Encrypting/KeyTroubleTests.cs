@@ -1,5 +1,6 @@
 using Etcd.Encryption;
 using Etcd.Foundation.Files;
+using Etcd.Foundation.Health;
 using Etcd.Server.Boot;
 using Etcd.Simulation.Cluster;
 using Etcd.TestKit.Keys;
@@ -47,6 +48,7 @@ public sealed class KeyTroubleTests
         secrets.Cluster.Idle(61);
         secrets.WriteSecrets();
         Assert.Equal("unseal it", member.Running!.Encryption!.Problem?.Fix);
+        Assert.Equal(HealthLevel.Error, member.Running.Health.Run().Single(static result => result.Risk == HealthRisk.Restart).Level);
         Assert.Equal(KeyError.Unavailable, Assert.Throws<KeyException>(() => secrets.Rotate(member)).Error);
         Assert.True(member.Running.Encryption.IsDone);
 

@@ -31,7 +31,7 @@ internal sealed class ClusterView : IDisposable
         Limit = Settings.CommandTimeout ?? TimeSpan.FromSeconds(5);
         Tls = Settings.Tls.Load();
         Client = (Settings with { CommandTimeout = Limit + wait }).Create(invocation.Terminal);
-        Reader = new MemberReader(Tls, Limit, TimeProvider.System, ClientSettings.ProxyOf(invocation.Terminal));
+        Reader = new MemberReader(Tls, Limit, TimeProvider.System, ClientSettings.ProxyOf(invocation.Terminal)) { RefreshesChecks = true };
         _survey = new ClusterSurvey(Client, Reader, Limit, TimeProvider.System);
     }
 

@@ -22,8 +22,9 @@ internal static class DoctorCommand
         Short = "Says what is wrong with the cluster, and which command fixes it",
         Long = """
             Asks every member of the cluster and reports what is wrong: members, quorum, versions, clocks, disks,
-            quota, fragmentation, memory, alarms, certificates, leases, watchers and the archive. Each finding comes
-            with a command that can be pasted into a shell. It changes nothing.
+            quota, fragmentation, memory, alarms, certificates, leases, watchers, the archive, encryption, the audit
+            log, and whether each member could start again. Each finding comes with a command that can be pasted into
+            a shell. What it could not check goes to standard error. It changes nothing.
 
             Exit code 0: healthy; 1: warnings; 2: something does not work. --write-out=json is for programs.
 
@@ -67,6 +68,8 @@ internal static class DoctorCommand
         // Scripts read standard output and the exit code, and an open cluster can be healthy.
         if (open is not null && !cluster.WritesJson)
             invocation.Terminal.Error.WriteLine(Printable($"open to all: {open}; see etcdctl doctor --security"));
+        foreach (string gap in cluster.WritesJson ? [] : diagnosis.NotChecked)
+            invocation.Terminal.Error.WriteLine(Printable($"not checked: {gap}"));
         if (!diagnosis.IsHealthy)
             invocation.ExitCode = diagnosis.Findings[0].Severity == Severity.Error ? ErrorCode : WarningCode;
     }
@@ -110,9 +113,12 @@ internal static class DoctorCommand
         var text = new StringBuilder();
         foreach (Finding finding in diagnosis.Findings)
         {
-            string since = finding.Since is { } began ? $", since {began.ToLocalTime().ToString("yyyy-MM-dd HH:mm", CultureInfo.InvariantCulture)}" : "";
+            string since = finding.Since is { } began ? $", since {began.ToLocalTime().ToString("yyyy-MM-dd HH:mm zzz", CultureInfo.InvariantCulture)}" : "";
             string where = finding.Machine.Length > 0 ? $"on {finding.Machine}: " : "";
-            text.Append(CultureInfo.InvariantCulture, $"{(finding.Severity == Severity.Error ? "error" : "warning"),-9}{Printable(finding.What)}{since}\n{"",-9}{Printable(where)}{Printable(finding.Cure)}\n");
+            text.Append(CultureInfo.InvariantCulture, $"{(finding.Severity == Severity.Error ? "error" : "warning"),-9}{Printable(finding.What)}{since}\n");
+            if (finding.Fix.Length > 0)
+                text.Append(CultureInfo.InvariantCulture, $"{"",-9}fix: {Printable(finding.Fix)}\n");
+            text.Append(CultureInfo.InvariantCulture, $"{"",-9}{Printable(where)}{Printable(finding.Cure)}\n");
         }
         return text.ToString();
     }

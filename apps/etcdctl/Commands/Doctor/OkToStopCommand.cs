@@ -14,7 +14,8 @@ internal static class OkToStopCommand
         Use = "ok-to-stop <memberName|memberID>...",
         Short = "Says whether the cluster keeps a healthy quorum without these members",
         Long = """
-            Asks every member, and says whether the other voters are a quorum that is healthy and has caught up.
+            Asks every member, and says whether the other voters are a quorum that is healthy and has caught up,
+            and whether these members could start again: their encryption key, certificates and config file still work.
             It changes nothing and reserves nothing: run it right before stopping a member, one machine at a time.
 
             Exit code 0: the members may stop; 1: they must not, or the cluster does not tell; 128: there is no such member.

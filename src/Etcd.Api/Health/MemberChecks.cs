@@ -1,0 +1,85 @@
+using Etcd.Foundation.Health;
+using Etcd.Foundation.Logging;
+using Etcd.Protocol.Rpc;
+using Etcd.Server;
+
+namespace Etcd.Api.Health;
+
+/// <summary>Declares the health checks of what every member has: a leader, a disk, memory, a database and a log.</summary>
+internal static class MemberChecks
+{
+    private const string AskDoctor = "run `etcdctl doctor`";
+
+    private static readonly TimeSpan s_hung = TimeSpan.FromSeconds(5);
+
+    public static void Declare(IMember member, Logger log)
+    {
+        member.Health.Add("quorum", HealthRisk.Service, () => OfQuorum(member));
+        member.Health.Add("alarms", HealthRisk.Service, () => OfAlarms(member));
+        member.Health.Add("disk", HealthRisk.Service, () => OfDisk(member));
+        member.Health.Add("memory", HealthRisk.Service, () => OfMemory(member));
+        member.Health.Add("damage", HealthRisk.Service, () => OfDamage(member.Damage));
+        member.Health.Add("log", HealthRisk.Security, () => OfLog(log.Loss));
+    }
+
+    private static IEnumerable<HealthProblem> OfQuorum(IMember member)
+    {
+        if (!member.IsReady)
+            yield return new(HealthLevel.Error, "does not serve all calls") { Cause = ReadinessText.Of(member), Fix = AskDoctor };
+        else if (!member.HasLeader)
+            yield return new(HealthLevel.Error, "has no leader") { Fix = $"start the members that are down, or {AskDoctor}" };
+    }
+
+    private static IEnumerable<HealthProblem> OfAlarms(IMember member) =>
+        member.Alarms.Get(AlarmType.None).Select(static alarm => alarm.Alarm).Distinct().Select(static alarm =>
+            new HealthProblem(HealthLevel.Error, $"rejects writes because of the alarm {AlarmNames.Of(alarm)}") { Fix = AskDoctor });
+
+    private static IEnumerable<HealthProblem> OfDisk(IMember member)
+    {
+        if (member.IsDiskFull)
+            yield return new(HealthLevel.Error, "has a full disk") { Fix = "free some space on the disk of its data directory" };
+        if (member.Stall > s_hung)
+            yield return new(HealthLevel.Error, "has a disk that does not respond") { Fix = "check the disk of its data directory" };
+        if (member.Backend.IsNearQuota)
+            yield return new(HealthLevel.Warning, "has a database near its quota") { Fix = AskDoctor };
+    }
+
+    private static IEnumerable<HealthProblem> OfMemory(IMember member) =>
+        member.IsMemoryFull ? [new(HealthLevel.Error, "rejects writes because its memory is full") { Fix = AskDoctor }] : [];
+
+    private static IEnumerable<HealthProblem> OfDamage(Server.Repairing.DamageStatus damage)
+    {
+        const string ReadRepairs = "read `journalctl --unit=etcd --grep=server/repair --lines=10`";
+        if (damage.QuarantinedRecords > 0)
+        {
+            yield return new(HealthLevel.Error, "has damaged records, which it does not serve, and its snapshots fail; its log names the keys")
+            {
+                Cause = $"{damage.QuarantinedRecords} records",
+                Fix = ReadRepairs,
+            };
+        }
+        else if (damage.IsDamaged)
+        {
+            yield return new(HealthLevel.Error, "has a damaged database and serves only what it can verify; its log says why it is not repaired")
+            {
+                Fix = ReadRepairs,
+            };
+        }
+        else if (damage.RecentRepairs > 0)
+        {
+            yield return new(HealthLevel.Warning, "has repaired its database; check its disk and memory, then delete member/damaged.db if it has one")
+            {
+                Fix = ReadRepairs,
+            };
+        }
+    }
+
+    private static IEnumerable<HealthProblem> OfLog(LogLoss loss) => loss.Failure is not { } failure ? [] :
+    [
+        new(HealthLevel.Warning, "cannot write its log; check the disk that it logs to")
+        {
+            Cause = failure,
+            Fix = "free some space on the disk of --log-outputs, or of the file to which standard error is redirected",
+        },
+    ];
+}

@@ -1,0 +1,43 @@
+using Etcd.Doctor.Facts;
+using Etcd.Foundation.Health;
+
+namespace Etcd.Doctor.Checks;
+
+/// <summary>Passes on what the members' own health checks have found, so that no feature knows of a problem that doctor does not.</summary>
+internal static class ReportedCheck
+{
+    private const string ReadLog = "journalctl --unit=etcd --grep='health check failed' --lines=10";
+
+    /// <summary>Doctor judges these itself, also for Go's members, and its advice needs the facts of all members.</summary>
+    private static readonly string[] s_judgedHere = [QuorumCheck.Name, "alarms", "disk", "memory"];
+
+    public static IEnumerable<Finding> Of(ClusterFacts facts, Cures cures) => facts.Answering
+        .SelectMany(static member => member.Problems.Select(reported => (Member: member, reported.Check, reported.Problem)))
+        .Where(static row => !s_judgedHere.Contains(row.Check))
+        .GroupBy(static row => (row.Check, row.Problem.Level, row.Problem.Summary, row.Problem.Cause, string.Join(' ', row.Problem.Etcdctl)))
+        .Select(same => Describe(same.Key.Check, same.First().Problem, [.. same.Select(static row => row.Member).Distinct()], cures));
+
+    /// <summary>What "healthy" does not cover in this cluster.</summary>
+    public static IEnumerable<string> NotChecked(ClusterFacts facts)
+    {
+        if (facts.Answering.Where(static member => !member.ReportsHealth).ToArray() is [_, ..] silent)
+            yield return $"certificates, backups and the next start: {Subject(silent)} runs Go's etcd or an older version, or hides its metrics";
+        else if (facts.Answering.Any() && facts.Answering.All(static member => member.Metrics.All("etcd_archive_info").Count == 0))
+            yield return "whether the cluster could be restored: no member has --archive-url, and doctor cannot see your snapshots";
+    }
+
+    private static Finding Describe(string check, HealthProblem problem, MemberFacts[] members, Cures cures) => new(
+        check.Split('-')[0],
+        problem.Level == HealthLevel.Error ? Severity.Error : Severity.Warning,
+        $"{Subject(members)} {problem.Summary}{(problem.Cause.Length > 0 ? $": {problem.Cause}" : "")}")
+    {
+        Member = members is [var only] ? only.Title : "",
+        Fix = problem.Fix,
+        Cure = problem.Etcdctl.Count > 0 ? cures.At(members[0], [.. problem.Etcdctl]) : ReadLog,
+        Machine = problem.Etcdctl.Count > 0 ? "" : string.Join(" and ", members.Select(static member => member.Machine).Distinct(StringComparer.Ordinal)),
+    };
+
+    private static string Subject(MemberFacts[] members) => members is [var only]
+        ? $"member {only.Title}"
+        : $"each of the members {string.Join(", ", members.Select(static member => member.Title).Order(StringComparer.Ordinal))}";
+}

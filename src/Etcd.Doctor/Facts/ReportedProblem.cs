@@ -1,0 +1,27 @@
+using Etcd.Foundation.Health;
+
+namespace Etcd.Doctor.Facts;
+
+/// <summary>What one of a member's own health checks has found (docs/development/health.md).</summary>
+/// <param name="Problem">Its cause and fix are empty unless the member took the reader for root.</param>
+public sealed record ReportedProblem(string Check, HealthRisk Risk, HealthProblem Problem)
+{
+    internal static IEnumerable<ReportedProblem> In(MetricSamples metrics) => metrics.All("etcd_health_problem_info").Select(sample =>
+    {
+        (string check, string summary) = (sample.Label("check"), sample.Label("summary"));
+        MetricSample[] details =
+            [.. metrics.All("etcd_health_problem_detail_info").Where(row => row.Label("check") == check && row.Label("summary") == summary)];
+        // What a later version reports in words that this one does not know still counts.
+        HealthLevel level = Enum.TryParse(sample.Label("level"), ignoreCase: true, out HealthLevel known) ? known : HealthLevel.Unknown;
+        HealthRisk risk = Enum.TryParse(sample.Label("risk"), ignoreCase: true, out HealthRisk named) ? named : HealthRisk.Security;
+        return new ReportedProblem(check, risk, new HealthProblem(level, summary)
+        {
+            Cause = Join(details, "cause"),
+            Fix = Join(details, "fix"),
+            Etcdctl = sample.Label("etcdctl").Split('\n', StringSplitOptions.RemoveEmptyEntries),
+        });
+    });
+
+    private static string Join(MetricSample[] details, string label) =>
+        string.Join("; ", details.Select(row => row.Label(label)).Where(static text => text.Length > 0).Distinct(StringComparer.Ordinal));
+}

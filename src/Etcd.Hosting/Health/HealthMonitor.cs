@@ -1,0 +1,45 @@
+using Etcd.Foundation.Health;
+using Etcd.Foundation.Logging;
+
+namespace Etcd.Hosting.Health;
+
+/// <summary>Runs a member's health checks regularly, for the log and for systemd's status.</summary>
+internal sealed class HealthMonitor(HealthChecks checks, TimeProvider clock, Logger log)
+{
+    private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(5);
+
+    private HashSet<(string Check, string Summary)> _logged = [];
+
+    /// <summary>One line for <c>systemctl status</c>. Any thread.</summary>
+    public string Status { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); } = IRunningServer.Serving;
+
+    public async Task RunAsync(CancellationToken cancellationToken)
+    {
+        using var timer = new PeriodicTimer(s_interval, clock);
+        do
+            Look();
+        while (await timer.WaitForNextTickAsync(cancellationToken));
+    }
+
+    /// <summary>Logs each problem when it appears and when it has gone.</summary>
+    public void Look()
+    {
+        (string Check, HealthProblem Problem)[] found =
+        [
+            .. checks.Run().SelectMany(static result => result.Problems.Select(problem => (result.Check, Problem: problem)))
+                .OrderByDescending(static each => each.Problem.Level),
+        ];
+        HashSet<(string Check, string Summary)> present = [.. found.Select(static each => (each.Check, each.Problem.Summary))];
+        foreach ((string check, HealthProblem problem) in found.Where(each => !_logged.Contains((each.Check, each.Problem.Summary))))
+            log.Warn($"health check failed: this member {problem.Summary}", ("check", check), ("cause", problem.Cause), ("fix", problem.Fix));
+        foreach ((string check, string summary) in _logged.Except(present))
+            log.Info("a problem that a health check had found is gone", ("check", check), ("problem", summary));
+        _logged = present;
+        Status = found switch
+        {
+            [] => IRunningServer.Serving,
+            [var only] => $"running, but this member {only.Problem.Summary}; see etcdctl doctor",
+            [var worst, ..] => $"running, but this member {worst.Problem.Summary} (and {found.Length - 1} more); see etcdctl doctor",
+        };
+    }
+}

@@ -1,0 +1,53 @@
+using Etcd.Encryption;
+using Etcd.Foundation.Health;
+
+namespace Etcd.Server.Encrypting;
+
+/// <summary>Declares the health checks of a member that encrypts.</summary>
+internal static class EncryptionChecks
+{
+    private static readonly string[] s_status = ["encryption", "status"];
+
+    public static void Declare(HealthChecks checks, KeyRotation rotation, Func<EncryptionStatus> status)
+    {
+        checks.Add("encryption-key", HealthRisk.Restart, () => OfKey(rotation), rotation.CheckKeyAsync);
+        checks.Add("encryption-files", HealthRisk.Security, () => OfFiles(status(), rotation.RewriteProblem));
+    }
+
+    private static IEnumerable<HealthProblem> OfKey(KeyRotation rotation)
+    {
+        if (rotation.KeyProblem is { } problem)
+        {
+            yield return problem.PreventsStart
+                ? Describe(HealthLevel.Error, "could not start again: its encryption key is missing, wrong or out of reach", problem)
+                : Describe(HealthLevel.Warning, "still needs a former encryption key", problem);
+        }
+        else if (rotation.IsCheckOverdue)
+        {
+            yield return new(HealthLevel.Unknown, "has not been able to check its encryption key, so it may not start again")
+            {
+                Fix = "check that the source of --encryption-key responds",
+                Etcdctl = s_status,
+            };
+        }
+    }
+
+    private static IEnumerable<HealthProblem> OfFiles(EncryptionStatus status, EncryptionProblem? problem)
+    {
+        if (problem is not null)
+            yield return Describe(HealthLevel.Warning, "has files that lack its current encryption key, and cannot replace them", problem);
+        else if (status.PlainFiles.Count > 0)
+            yield return new(HealthLevel.Warning, "has not encrypted all its files yet") { Fix = "wait", Etcdctl = s_status };
+        if (status.ArchiveHasPlainData)
+        {
+            yield return new(HealthLevel.Warning, "encrypts, and its archive still has readable data")
+            {
+                Fix = "wait until retention has deleted the objects from before the switch",
+                Etcdctl = s_status,
+            };
+        }
+    }
+
+    private static HealthProblem Describe(HealthLevel level, string summary, EncryptionProblem problem) =>
+        new(level, summary) { Cause = problem.Cause ?? problem.Message, Fix = problem.Fix, Etcdctl = s_status };
+}

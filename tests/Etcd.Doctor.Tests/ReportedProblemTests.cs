@@ -1,0 +1,73 @@
+using Etcd.Doctor.Facts;
+using Etcd.Doctor.Stopping;
+
+namespace Etcd.Doctor.Tests;
+
+/// <summary>Doctor and <c>ok-to-stop</c> pass on any check that a member declares, also one that they have never heard of.</summary>
+public sealed class ReportedProblemTests
+{
+    private const string Passed = "etcd_health_check{check=\"toy\"} 0\n";
+
+    [Theory]
+    [InlineData("error", Severity.Error)]
+    [InlineData("warning", Severity.Warning)]
+    [InlineData("unknown", Severity.Warning)]
+    [InlineData("a-level-of-a-later-version", Severity.Warning)]
+    public void Problem_OfAnyLevel_IsNotHealthy(string level, Severity severity)
+    {
+        Finding finding = Clusters.WithMetrics(Problem("toy-part", "restore", level)).OnlyFinding();
+        Assert.Equal(("toy", severity, "member m2 is broken", "10.0.0.2"), (finding.Check, finding.Severity, finding.What, finding.Machine));
+    }
+
+    [Fact]
+    public void Problem_OfAllMembers_IsOneFindingWithCauseFixAndCommand()
+    {
+        Finding finding = AllWith(Problem("toy", "restore", "error", etcdctl: "toy\\nstatus")
+            + "etcd_health_problem_detail_info{check=\"toy\",summary=\"is broken\",cause=\"it fell\",fix=\"glue it\"} 1\n").OnlyFinding();
+        Assert.Equal(
+            ("each of the members m1, m2, m3 is broken: it fell", "glue it", "etcdctl --endpoints=http://10.0.0.1:2379 toy status"),
+            (finding.What, finding.Fix, finding.Cure));
+    }
+
+    [Fact]
+    public void Healthy_SaysWhatItHasNotSeen()
+    {
+        Assert.Contains("each of the members m1, m3 runs Go's etcd", NotChecked(Clusters.WithMetrics(Passed)), StringComparison.Ordinal);
+        Assert.Contains("no member has --archive-url", NotChecked(AllWith(Passed)), StringComparison.Ordinal);
+        Assert.Empty(NotChecked(AllWith(Passed + "etcd_archive_info{url_hash=\"1\"} 1")));
+
+        static string NotChecked(ClusterFacts facts) => string.Concat(Diagnosis.Of(facts, []).NotChecked);
+    }
+
+    [Theory]
+    [InlineData("restart", "error", 2UL, false)]
+    [InlineData("restart", "unknown", 2UL, false)]
+    [InlineData("restart", "warning", 2UL, true)]
+    [InlineData("restart", "error", 3UL, true)]
+    [InlineData("service", "error", 3UL, false)]
+    public void OkToStop_NamesTheProblemOfAMember(string risk, string level, ulong stopping, bool isOk)
+    {
+        var verdict = StopVerdict.Of(Clusters.WithMetrics(Problem("toy", risk, level)), [stopping], index: 9000);
+        Assert.Equal(isOk, verdict.IsOk);
+        Assert.Contains("m2 is broken", verdict.Reason, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void OkToStop_AMemberWithoutChecks_SaysSo() => Assert.EndsWith(
+        "whether m3 could start again was not checked", StopVerdict.Of(Clusters.Healthy, [3], index: 9000).Reason, StringComparison.Ordinal);
+
+    [Fact]
+    public void NoEndpointResponds_ClaimsNothingAboutTheQuorum()
+    {
+        var only = new MemberFacts { Endpoint = "https://10.0.0.1:2379", Problem = "connection refused" };
+        var diagnosis = Diagnosis.Of(Clusters.Healthy with { Members = [only] }, ["etcdctl"]);
+        Assert.StartsWith("cannot see the cluster", diagnosis.Headline, StringComparison.Ordinal);
+        Assert.DoesNotContain(diagnosis.Findings, static finding => finding.Cure.Contains("recover", StringComparison.Ordinal));
+    }
+
+    private static string Problem(string check, string risk, string level, string etcdctl = "") =>
+        $"{Passed}etcd_health_problem_info{{check=\"{check}\",risk=\"{risk}\",level=\"{level}\",summary=\"is broken\",etcdctl=\"{etcdctl}\"}} 1\n";
+
+    private static ClusterFacts AllWith(string metrics) =>
+        Clusters.Healthy with { Members = [.. Clusters.Healthy.Members.Select(member => member with { Metrics = MetricSamples.Parse(metrics) })] };
+}

@@ -1,0 +1,93 @@
+using Etcd.Doctor;
+using Etcd.Doctor.Facts;
+using Etcd.Doctor.Reading;
+using Etcd.Foundation.Health;
+using Etcd.Foundation.Logging;
+using Etcd.Hosting.Configuration;
+using Etcd.Hosting.Health;
+using Etcd.TestKit;
+
+namespace Etcd.Hosting.Tests;
+
+/// <summary>What a running member's own checks find, as doctor reads it.</summary>
+public sealed class HealthTests : IDisposable
+{
+    private readonly TempDirectory _folder = new();
+
+    public void Dispose() => _folder.Dispose();
+
+    [Theory]
+    [InlineData("key", null, "encryption", "could not start again: its encryption key is missing, wrong or out of reach")]
+    [InlineData("key", "ffeeddccbbaa99887766554433221100ffeeddccbbaa99887766554433221100", "encryption", "wrong encryption key")]
+    [InlineData("etcd.yaml", null, "start", "could not start again: a file that its settings name is missing or invalid")]
+    [InlineData("etcd.yaml", "election-timeout: soon", "start", "election-timeout")]
+    [InlineData("limits", "nonsense", "start", "--limits-file")]
+    [InlineData("data/member/snap/db", null, "start", "the files are gone from its data directory")]
+    public async Task FileThatAStartNeeds_IsGoneOrWrong_DoctorSaysSoAtOnce(string name, string? content, string check, string expected)
+    {
+        Write("key", "00112233445566778899aabbccddeeff00112233445566778899aabbccddeeff");
+        Write("limits", "# none");
+        Write("etcd.yaml", $"""
+            data-dir: {_folder.Combine("data")}
+            listen-client-urls: http://127.0.0.1:0
+            advertise-client-urls: http://127.0.0.1:1
+            listen-peer-urls: http://127.0.0.1:0
+            encryption-key: file:{_folder.Combine("key")}
+            limits-file: {_folder.Combine("limits")}
+            unsafe-no-fsync: true
+            """);
+        ParsedCommandLine parsed =
+            CommandLine.Parse([$"--config-file={_folder.Combine("etcd.yaml")}"], new Dictionary<string, string>(StringComparer.Ordinal));
+        Assert.Null(parsed.Failure);
+        await using EtcdServer server = await EtcdServer.StartAsync(parsed.Options, Logger.None, TestContext.Current.CancellationToken);
+        Assert.DoesNotContain((await ReadAsync(server)).Problems, static found => found is { Risk: HealthRisk.Restart, Problem.Level: HealthLevel.Error });
+
+        File.Move(_folder.Combine(name), _folder.Combine("aside"));
+        if (content is not null)
+            Write(name, content);
+        await Task.Delay(HealthChecks.RefreshPause * 1.1, TestContext.Current.CancellationToken);
+
+        var facts = new ClusterFacts { AskedAt = DateTimeOffset.UtcNow, Members = [await ReadAsync(server)] };
+        Finding finding = Assert.Single(Diagnosis.Of(facts, ["etcdctl"]).Findings, static finding => finding.Severity == Severity.Error);
+        Assert.Equal(check, finding.Check);
+        Assert.Contains(expected, finding.What, StringComparison.Ordinal);
+        Assert.NotEmpty(finding.Fix);
+    }
+
+    [Fact]
+    public void Monitor_LogsEachProblemOnce_AndPutsTheWorstIntoTheStatus()
+    {
+        List<HealthProblem> problems = [];
+        var checks = new HealthChecks();
+        checks.Add("toy", HealthRisk.Service, () => problems);
+        using var lines = new MemoryStream();
+        var monitor = new HealthMonitor(checks, TimeProvider.System, new Logger(new ZapSink([lines], console: true), LogLevel.Info, TimeProvider.System));
+        problems.AddRange([new(HealthLevel.Unknown, "cannot tell") { Fix = "look" }, new(HealthLevel.Error, "is broken") { Fix = "repair it" }]);
+        monitor.Look();
+        monitor.Look();
+        Assert.Equal("running, but this member is broken (and 1 more); see etcdctl doctor", monitor.Status);
+        problems.Clear();
+        monitor.Look();
+        Assert.Equal("serving clients", monitor.Status);
+        string[] logged = System.Text.Encoding.UTF8.GetString(lines.ToArray()).Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        Assert.Equal(4, logged.Length);
+        Assert.Contains("health check failed: this member is broken", logged[0], StringComparison.Ordinal);
+    }
+
+    private static async Task<MemberFacts> ReadAsync(EtcdServer server)
+    {
+        using var reader = new MemberReader(tls: null, TimeSpan.FromSeconds(30), TimeProvider.System) { RefreshesChecks = true };
+        MemberFacts facts;
+        do
+            facts = await reader.ReadAsync(new MemberFacts { Endpoint = $"http://{server.ClientEndPoints[0]}" }, TestContext.Current.CancellationToken);
+        while (facts.Problems.Any(static found => found.Problem.Summary.StartsWith("has not finished", StringComparison.Ordinal)));
+        return facts;
+    }
+
+    private void Write(string name, string content)
+    {
+        File.WriteAllText(_folder.Combine(name), content);
+        if (!OperatingSystem.IsWindows())
+            File.SetUnixFileMode(_folder.Combine(name), UnixFileMode.UserRead | UnixFileMode.UserWrite);
+    }
+}

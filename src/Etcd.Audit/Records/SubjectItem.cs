@@ -41,6 +41,9 @@ public enum Detail : byte
     Version,
     Path,
     Name,
+
+    /// <summary>How many rejected requests the line stands for.</summary>
+    Count,
 }
 
 /// <summary>A key, a range or a detail of a <see cref="Subject"/>.</summary>

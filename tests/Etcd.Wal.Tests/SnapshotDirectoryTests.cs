@@ -1,4 +1,5 @@
 using Etcd.Foundation;
+using Etcd.Foundation.Files;
 using Etcd.Protocol.Raft;
 using Etcd.TestKit.Disks;
 using Etcd.Wal.Snapshots;
@@ -121,6 +122,19 @@ public sealed class SnapshotDirectoryTests
             abandoned.Write("half"u8);
         Assert.Equal(["000000000000002a.snap.db"], _disk.List(Folder));
         Assert.Equal("first"u8, _disk.ReadAllBytes(_snapshots.DatabasePath(42)));
+    }
+
+    [Fact]
+    public void ReceiveDatabase_AfterAnAttemptThatEndedBeforeTheFolderWasSynced_IsDurable()
+    {
+        using (IFile first = _disk.OpenFile(_snapshots.DatabasePath(42), FileOpenMode.Truncate))
+        {
+            first.Write(0, "first"u8);
+            first.Sync();
+        }
+        Assert.Empty(_disk.AfterPowerCut(seed: 3, UnsyncedFates.Dropped).List(Folder));
+        Receive("second"u8, index: 42);
+        Assert.Equal("first"u8, _disk.AfterPowerCut(seed: 3, UnsyncedFates.Dropped).ReadAllBytes(_snapshots.DatabasePath(42)));
     }
 
     [Fact]

@@ -49,9 +49,10 @@ public sealed class IncomingDatabase : IDisposable
         if (!_files.FileExists(path))
         {
             _files.Rename(_path, path);
-            _directory.SyncDirectory();
             _isComplete = true;
         }
+        // Also for a file that is there: the attempt that renamed it may have ended before this sync.
+        _directory.SyncDirectory();
         _times.End(SnapshotWork.DatabaseSave, _began);
         return path;
     }

@@ -14,7 +14,7 @@ internal sealed class MemberFiles
     public const string OwnUnitName = "etcd.service";
 
     private const string OwnUnitDataDirectory = "/var/lib/etcd";
-    private const string PeerTrust = "peer-trusted-ca-file";
+    private const string PeerTrust = "peer-trusted-ca-file", Everywhere = "0.0.0.0";
 
     private readonly ClusterPlan _plan;
     private readonly ClusterMember _member;
@@ -127,7 +127,7 @@ internal sealed class MemberFiles
             ("data-dir", _dataDirectory),
             ("listen-peer-urls", Url(ListenHost, _plan.PeerPort)),
             // Programs on the same machine reach their member at 127.0.0.1, over TLS like everyone.
-            ("listen-client-urls", _member.IsLoopback ? clientUrl : $"{Url(ListenHost, _plan.ClientPort)},{Url("127.0.0.1", _plan.ClientPort)}"),
+            ("listen-client-urls", string.Join(',', ClientListenHosts.Select(host => Url(host, _plan.ClientPort)))),
             ("initial-advertise-peer-urls", peerUrl),
             ("advertise-client-urls", clientUrl),
             ("initial-cluster", cluster),
@@ -146,7 +146,10 @@ internal sealed class MemberFiles
     }
 
     // etcd listens on addresses only; a member known by name listens on all of them.
-    private string ListenHost => Uri.CheckHostName(_member.Address) == UriHostNameType.Dns ? "0.0.0.0" : _member.UrlHost;
+    private string ListenHost =>
+        !_member.IsLoopback && Uri.CheckHostName(_member.Address) == UriHostNameType.Dns ? Everywhere : _member.UrlHost;
+
+    private string[] ClientListenHosts => _member.IsLoopback || ListenHost == Everywhere ? [ListenHost] : [ListenHost, "127.0.0.1"];
 
     private void AppendSecurity(StringBuilder text, string section, string prefix)
     {

@@ -174,6 +174,7 @@ public sealed class ClusterSetupTests : IDisposable
         }
         string conf = File.ReadAllText(_folder.Combine("b/etcd.conf"));
         Assert.Contains("ETCD_LISTEN_PEER_URLS=\"https://[fd00::2]:2380\"", conf, StringComparison.Ordinal);
+        Assert.Contains("ETCD_LISTEN_CLIENT_URLS=\"https://0.0.0.0:2379\"", File.ReadAllLines(_folder.Combine("c/etcd.conf")));
         Assert.Contains("ETCD_LISTEN_PEER_URLS=\"https://0.0.0.0:2380\"", File.ReadAllText(_folder.Combine("c/etcd.conf")), StringComparison.Ordinal);
         Assert.Contains("ETCD_INITIAL_CLUSTER=\"a=https://10.0.0.1:2380,b=https://[fd00::2]:2380,c=https://c.example:2380\"", conf, StringComparison.Ordinal);
     }

@@ -50,6 +50,9 @@ public enum DatabaseCondition
     /// <summary>It is giving it to another member.</summary>
     Sending,
     Damaged,
+
+    /// <summary>It is sound, and does not give it to this caller, whose certificate it has not verified.</summary>
+    Withheld,
 }
 
 /// <param name="ClusterId">0 if the answer did not say.</param>

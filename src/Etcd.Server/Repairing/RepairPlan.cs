@@ -45,6 +45,14 @@ internal sealed record RepairPlan(StoredMember? Source, string Obstacle = "", bo
         // Everybody chooses the same source, which serves one at a time.
         StoredMember? source = voters.Where(static voter => voter.Health?.Condition == DatabaseCondition.Sound)
             .Select(static voter => voter.Member).MinBy(static member => member.Id);
+        if (source is null && voters.Any(static voter => voter.Health?.Condition == DatabaseCondition.Withheld))
+        {
+            return new RepairPlan(
+                null,
+                "the other members do not send their database to a peer that they cannot verify; "
+                    + "a repair needs https peer URLs and --peer-trusted-ca-file on every member",
+                IsFinal: true);
+        }
         return new RepairPlan(source, source is null ? "no healthy voter runs a program that can send its database for a repair" : "");
     }
 

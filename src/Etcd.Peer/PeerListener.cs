@@ -16,6 +16,7 @@ public sealed class PeerListener : IAsyncDisposable
 
     private readonly PeerNetwork _network;
     private readonly IPeerAnswers _answers;
+    private readonly bool _verifiesCallers;
     private readonly Logger _log;
     private readonly KestrelHost _kestrel;
     private readonly CancellationTokenSource _stopping = new();
@@ -25,6 +26,8 @@ public sealed class PeerListener : IAsyncDisposable
     public PeerListener(PeerNetwork network, IPeerAnswers answers, PeerOptions options, Logger log)
     {
         (_network, _answers, _log) = (network, answers, log.For("rafthttp"));
+        _verifiesCallers = options.Tls is { Settings.DemandsClientCertificate: true };
+        Audit = new PeerAudit(audit: null, network.Clock, _log);
         _kestrel = new KestrelHost(
             _log, options.Sockets, new ConnectionLimit(DescriptorBudget.OfProcess, options.MaxConnections, ConnectionLimit.ReservedFromPeers, _log));
     }
@@ -34,6 +37,12 @@ public sealed class PeerListener : IAsyncDisposable
 
     /// <summary>Null without <c>--ca-dir</c>.</summary>
     public IManagedPeers? Managed { get; init; }
+
+    public PeerAudit Audit { get; init; }
+
+    /// <summary>Whether the client port gives all data to a caller without credentials. Gets the address that was called and the caller's;
+    /// both are null on a unix socket. By default it does not.</summary>
+    public Func<IPAddress?, IPAddress?, bool> IsDataOpenTo { get; init; } = static (_, _) => false;
 
     /// <summary>Adds a listener; before the start.</summary>
     /// <param name="endPoint">An <see cref="IPEndPoint"/> (port 0: the kernel chooses) or a unix socket.</param>
@@ -45,10 +54,14 @@ public sealed class PeerListener : IAsyncDisposable
     {
         _questions = new QuestionEndpoints(_answers, _network.Clock);
         var gate = new Gatekeeper(_network, _network.Clock);
-        var application = new PeerApplication(
-            _network, new RaftEndpoints(_network, gate, _network.Clock), new SnapshotEndpoint(_network, gate), _questions,
-            new LeaseEndpoints(_answers), new RepairEndpoints(_answers), _log, _stopping.Token)
+        var rights = new PeerRights(_verifiesCallers, IsDataOpenTo, _answers, Audit);
+        var application = new PeerApplication(_network, rights, _log, _stopping.Token)
         {
+            Raft = new RaftEndpoints(_network, gate, _network.Clock),
+            Snapshots = new SnapshotEndpoint(_network, gate),
+            Questions = _questions,
+            Leases = new LeaseEndpoints(_answers),
+            Repairs = new RepairEndpoints(_answers, rights, Audit),
             Managed = Managed is null ? null : new ManagedEndpoints(Managed),
         };
         return _kestrel.StartAsync(application, Limit, cancellationToken);
@@ -60,6 +73,7 @@ public sealed class PeerListener : IAsyncDisposable
     {
         await _stopping.CancelAsync();
         await _kestrel.StopAsync(cancellationToken);
+        Audit.Flush();
     }
 
     public async ValueTask DisposeAsync()

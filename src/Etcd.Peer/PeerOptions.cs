@@ -47,6 +47,9 @@ public sealed record PeerOptions
     /// <summary>Where connections to other members come from; null: the system chooses.</summary>
     public IPAddress? LocalAddress { get; init; }
 
+    /// <summary>Without <see cref="LocalAddress"/>: the host name from whose address connections come, if that reaches the other.</summary>
+    public string? LocalName { get; init; }
+
     /// <summary>How members with <c>https</c> and <c>unixs</c> URLs are dialled; null: without a client certificate.
     /// Not disposed here.</summary>
     public TlsPolicy? Tls { get; init; }

@@ -28,9 +28,9 @@ public sealed class DamageTests(ITestOutputHelper output)
     [Fact]
     public async Task Damage_UnderLoad_IsRepaired_AndNothingIsLost()
     {
+        // Without authentication: these members have no certificates, and would get no database from each other.
         using TestCluster cluster = await TestCluster.StartAsync(
-            Members, Programs.Ours, "--snapshot-count", "50", "--scrub-interval", "50ms", "--bcrypt-cost", "4");
-        await cluster.EnableAuthenticationAsync();
+            Members, Programs.Ours, "--snapshot-count", "50", "--scrub-interval", "50ms");
         long started = Stopwatch.GetTimestamp();
         int damages = 0;
         do

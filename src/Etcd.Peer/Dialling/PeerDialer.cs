@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Etcd.Networking.Dialling;
 using Etcd.Networking.Polling;
+using Etcd.Server.Peers;
 
 namespace Etcd.Peer.Dialling;
 
@@ -15,12 +16,13 @@ internal sealed class PeerDialer : IDisposable
     private static readonly HttpRequestOptionsKey<bool> s_wasDialled = new("etcd.was-dialled");
 
     private readonly PeerOptions _options;
+    private readonly PeerSource _source;
 
     public PeerDialer(PeerOptions options)
     {
-        _options = options;
-        Streams = Client(new Dialer { LocalAddress = options.LocalAddress, IsForPolling = true });
-        Requests = Client(new Dialer { LocalAddress = options.LocalAddress });
+        (_options, _source) = (options, new PeerSource(options.LocalAddress, options.LocalName));
+        Streams = Client(isForPolling: true);
+        Requests = Client(isForPolling: false);
     }
 
     public HttpMessageInvoker Streams { get; }
@@ -41,12 +43,12 @@ internal sealed class PeerDialer : IDisposable
         Requests.Dispose();
     }
 
-    private HttpMessageInvoker Client(Dialer dialer)
+    private HttpMessageInvoker Client(bool isForPolling)
     {
         var handler = new SocketsHttpHandler
         {
             ConnectTimeout = _options.DialTimeout,
-            ConnectCallback = (context, cancellationToken) => ConnectAsync(dialer, context, cancellationToken),
+            ConnectCallback = (context, cancellationToken) => ConnectAsync(isForPolling, context, cancellationToken),
             PooledConnectionIdleTimeout = s_idleLimit,
             AllowAutoRedirect = false,
             UseCookies = false,
@@ -63,7 +65,8 @@ internal sealed class PeerDialer : IDisposable
         return new HttpMessageInvoker(handler);
     }
 
-    private async ValueTask<Stream> ConnectAsync(Dialer dialer, SocketsHttpConnectionContext context, CancellationToken cancellationToken)
+    private async ValueTask<Stream> ConnectAsync(
+        bool isForPolling, SocketsHttpConnectionContext context, CancellationToken cancellationToken)
     {
         // If a connection is closed before it answers, the HTTP client tries up to three more, at once. Our own pauses are to count instead.
         HttpRequestOptions request = context.InitialRequestMessage.Options;
@@ -72,8 +75,9 @@ internal sealed class PeerDialer : IDisposable
         request.Set(s_wasDialled, true);
         DnsEndPoint target = context.DnsEndPoint;
         string? file = PeerUri.SocketFile(target.Host, target.Port);
-        Socket socket = await dialer.ConnectAsync(file is null ? target : new UnixDomainSocketEndPoint(file), cancellationToken);
-        Stream stream = dialer.IsForPolling
+        Socket socket = await _source.ConnectAsync(
+            file is null ? target : new UnixDomainSocketEndPoint(file), isForPolling, cancellationToken);
+        Stream stream = isForPolling
             ? new ConnectedStream(ConnectedSocket.Open(socket))
             : new NetworkStream(socket, ownsSocket: true);
         try

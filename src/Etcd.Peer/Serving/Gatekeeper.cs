@@ -67,7 +67,8 @@ internal sealed class Gatekeeper(PeerNetwork network, TimeProvider clock)
             network.AddRemote(id, urls.Split(','));
     }
 
-    private static bool TryReadSender(HttpContext http, out ulong id) => TryReadId(http.Request.Headers[PeerHeaders.From].ToString(), out id);
+    public static bool TryReadSender(HttpContext http, out ulong id) =>
+        TryReadId(http.Request.Headers[PeerHeaders.From].ToString(), out id);
 
     /// <summary>Reads an id in hex.</summary>
     public static bool TryReadId(ReadOnlySpan<char> text, out ulong id) =>

@@ -2,19 +2,25 @@ using Etcd.Foundation;
 using Etcd.Foundation.Logging;
 using Etcd.Http;
 using Etcd.Peer.Connections;
-using Etcd.Peer.Wire;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 
 namespace Etcd.Peer.Serving;
 
-/// <summary>Takes requests straight from Kestrel and hands them to their endpoints (docs/formats/peer.md#endpoints).</summary>
-internal sealed class PeerApplication(
-    PeerNetwork network, RaftEndpoints raft, SnapshotEndpoint snapshots, QuestionEndpoints questions, LeaseEndpoints leases,
-    RepairEndpoints repairs, Logger log, CancellationToken stopping) : IHttpApplication<HttpContext>
+/// <summary>Takes requests straight from Kestrel, checks the right of their <see cref="PeerRoute"/>, and hands them to it.</summary>
+internal sealed class PeerApplication(PeerNetwork network, PeerRights rights, Logger log, CancellationToken stopping)
+    : IHttpApplication<HttpContext>
 {
-    private const string PromotePrefix = "/members/promote/";
+    public required RaftEndpoints Raft { get; init; }
+
+    public required SnapshotEndpoint Snapshots { get; init; }
+
+    public required QuestionEndpoints Questions { get; init; }
+
+    public required LeaseEndpoints Leases { get; init; }
+
+    public required RepairEndpoints Repairs { get; init; }
 
     /// <summary>Null without <c>--ca-dir</c>.</summary>
     public ManagedEndpoints? Managed { get; init; }
@@ -50,36 +56,22 @@ internal sealed class PeerApplication(
         }
     }
 
-    private Task RouteAsync(HttpContext context)
-    {
-        string path = context.Request.Path.Value ?? "";
-        return path switch
-        {
-            Pipeline.Path => WithRaftAsync(context, raft.PostAsync),
-            SnapshotPost.Path => WithRaftAsync(context, snapshots.HandleAsync),
-            Prober.Path => questions.ProbeAsync(context),
-            "/members" => questions.MembersAsync(context),
-            "/members/hashkv" => questions.HashKvAsync(context),
-            RepairEndpoints.ConditionPath => repairs.ConditionAsync(context),
-            RepairEndpoints.DatabasePath => repairs.DatabaseAsync(context),
-            "/version" => questions.VersionAsync(context),
-            "/leases" => leases.RenewAsync(context),
-            "/leases/internal" => leases.TimeToLiveAsync(context),
-            "/downgrade/enabled" => questions.DowngradeEnabledAsync(context),
-            ManagedEndpoints.AuthorityPath when Managed is not null => Managed.AuthorityAsync(context),
-            _ when path.StartsWith(StreamKinds.PathPrefix, StringComparison.Ordinal) =>
-                WithRaftAsync(context, (http, started) => raft.StreamAsync(http, started, stopping)),
-            _ when path.StartsWith(PromotePrefix, StringComparison.Ordinal) => questions.PromoteAsync(context, path[PromotePrefix.Length..]),
-            _ => PlainReply.NotFoundAsync(context),
-        };
-    }
+    public Task StreamAsync(HttpContext http, NetworkContext started) => Raft.StreamAsync(http, started, stopping);
 
-    private async Task WithRaftAsync(HttpContext http, Func<HttpContext, NetworkContext, Task> handle)
+    public async Task WithRaftAsync(HttpContext http, Func<HttpContext, NetworkContext, Task> handle)
     {
         ProcessEnd.MarkEssential();
         if (network.Context is { } started)
             await handle(http, started);
         else
             await PlainReply.ErrorAsync(http, StatusCodes.Status503ServiceUnavailable, "the member is starting");
+    }
+
+    private async Task RouteAsync(HttpContext http)
+    {
+        if (PeerRoute.Find(http.Request.Path.Value ?? "") is not { } route || (route.IsManaged && Managed is null))
+            await PlainReply.NotFoundAsync(http);
+        else if (await rights.AdmitAsync(http, route.Right))
+            await route.HandleAsync(this, http);
     }
 }

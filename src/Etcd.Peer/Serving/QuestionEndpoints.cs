@@ -101,7 +101,9 @@ internal sealed class QuestionEndpoints(IPeerAnswers answers, TimeProvider clock
         await _hashes.WaitAsync(http.RequestAborted);
         try
         {
-            hash = answers.HashKv(revision);
+            // It may take minutes, so not on a thread of the pool.
+            hash = await Task.Factory.StartNew(
+                () => answers.HashKv(revision), http.RequestAborted, TaskCreationOptions.LongRunning, TaskScheduler.Default);
         }
         finally
         {

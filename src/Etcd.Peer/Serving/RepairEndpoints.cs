@@ -8,7 +8,7 @@ using Microsoft.AspNetCore.Http;
 namespace Etcd.Peer.Serving;
 
 /// <summary>What a member with a damaged database asks (docs/formats/peer.md#repair).</summary>
-internal sealed class RepairEndpoints(IPeerAnswers answers)
+internal sealed class RepairEndpoints(IPeerAnswers answers, PeerRights rights, PeerAudit audit)
 {
     public const string ConditionPath = "/members/condition", DatabasePath = "/members/database";
 
@@ -16,12 +16,13 @@ internal sealed class RepairEndpoints(IPeerAnswers answers)
     {
         DatabaseCondition.Sound => "sound",
         DatabaseCondition.Sending => "sending",
+        DatabaseCondition.Withheld => "withheld",
         _ => "damaged",
     };
 
     public Task ConditionAsync(HttpContext http) => !HttpMethods.IsGet(http.Request.Method)
         ? PlainReply.MethodNotAllowedAsync(http, HttpMethods.Get)
-        : RespondAsync(http, async () => await PlainReply.TextAsync(http, TextOf(await answers.ConditionAsync(http.RequestAborted))));
+        : RespondAsync(http, async () => await PlainReply.TextAsync(http, TextOf(await ConditionForAsync(http))));
 
     public Task DatabaseAsync(HttpContext http)
     {
@@ -29,8 +30,35 @@ internal sealed class RepairEndpoints(IPeerAnswers answers)
             return PlainReply.MethodNotAllowedAsync(http, HttpMethods.Post);
         if (http.Request.Headers[PeerHeaders.ClusterId] != answers.ClusterId.ToString("x", CultureInfo.InvariantCulture))
             return PlainReply.ErrorAsync(http, StatusCodes.Status412PreconditionFailed, "cluster ID mismatch");
-        _ = Gatekeeper.TryReadId(http.Request.Headers[PeerHeaders.From].ToString(), out ulong sender);
-        return RespondAsync(http, () => answers.SendDatabaseAsync(sender, http.Response.Body, http.RequestAborted));
+        return RespondAsync(http, () => SendAsync(http, rights.DatabaseRequestOf(http)));
+    }
+
+    /// <summary>A damaged member stops serving for a repair, so it has to know beforehand that it would get no database.</summary>
+    private async Task<DatabaseCondition> ConditionForAsync(HttpContext http)
+    {
+        DatabaseCondition condition = await answers.ConditionAsync(http.RequestAborted);
+        return condition == DatabaseCondition.Sound && !rights.MayReadDatabase(http) ? DatabaseCondition.Withheld : condition;
+    }
+
+    private async Task SendAsync(HttpContext http, PeerRequest request)
+    {
+        if (!await audit.AnnounceAsync(request))
+            throw new PeerCallException("the member cannot write its audit log");
+        try
+        {
+            await answers.SendDatabaseAsync(request.MemberId, http.Response.Body, http.RequestAborted);
+            audit.Record(request, StatusCode.Ok);
+        }
+        catch (Exception) when (http.Response.HasStarted)
+        {
+            audit.Record(request, StatusCode.Aborted); // A part of it has left.
+            throw;
+        }
+        catch (Exception rejection) when (rejection is PeerCallException or EtcdException)
+        {
+            audit.Reject(request, "rejected a request for the database", rejection.Message, "a member that repairs itself asks again");
+            throw;
+        }
     }
 
     private static async Task RespondAsync(HttpContext http, Func<Task> respond)

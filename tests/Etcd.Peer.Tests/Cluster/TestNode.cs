@@ -23,8 +23,10 @@ internal sealed class TestNode : IAsyncDisposable
         Member = new FakeMember(id, clusterId);
         Answers = new FakeAnswers(clusterId);
         Network = new PeerNetwork(options, Metrics, TimeProvider.System, Log.Logger);
-        _listener = new PeerListener(Network, Answers, options, Log.Logger);
+        _listener = new PeerListener(Network, Answers, options, Log.Logger) { IsDataOpenTo = (_, _) => IsDataOpen };
     }
+
+    public bool IsDataOpen { get; set; } = true;
 
     public FakeMember Member { get; }
 

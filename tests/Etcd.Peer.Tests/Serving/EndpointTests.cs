@@ -1,5 +1,7 @@
 using System.Buffers.Binary;
+using System.Collections.Concurrent;
 using System.Net;
+using System.Net.Sockets;
 using System.Text;
 using System.Text.Json;
 using Etcd.Peer.Dialling;
@@ -322,6 +324,54 @@ public sealed class EndpointTests : IAsyncLifetime
         Assert.Equal((200, "for 2"), await TextAsync(await SendAsync(HttpMethod.Post, "/members/database", [], Signed())));
         _node.Answers.Database = static (_, _) => throw new PeerCallException("busy");
         Assert.Equal((503, "busy\n"), await TextAsync(await SendAsync(HttpMethod.Post, "/members/database", [], Signed())));
+    }
+
+    [Fact]
+    public async Task Database_WhenTheBarrierShowsThatAuthenticationIsOn_IsNotSent()
+    {
+        _node.Answers.Condition = () =>
+        {
+            _node.IsDataOpen = false;
+            return DatabaseCondition.Sound;
+        };
+
+        Assert.Equal(403, (await TextAsync(await SendAsync(HttpMethod.Post, "/members/database", [], Signed()))).Item1);
+
+        using var calls = new PeerCalls(_node.Options);
+        Assert.Equal(DatabaseCondition.Withheld, await calls.ConditionAsync(_node.Url, CancellationToken.None));
+    }
+
+    [Fact]
+    public async Task HashKv_ABodyWithoutEnd_IsRejectedAfterAFewKilobytes()
+    {
+        using var caller = new TcpClient();
+        await caller.ConnectAsync(IPAddress.Loopback, _node.Port);
+        string request =
+            $"GET /members/hashkv HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n7ffffff0\r\n{new string(' ', 8192)}";
+
+        await caller.GetStream().WriteAsync(Encoding.ASCII.GetBytes(request));
+
+        using var response = new StreamReader(caller.GetStream());
+        Assert.Equal("HTTP/1.1 400 Bad Request", await response.ReadLineAsync().WaitAsync(TimeSpan.FromSeconds(20)));
+    }
+
+    [Fact]
+    public async Task HashKv_ManyAtOnce_RunTwoAtATimeAndOffThePool()
+    {
+        int running = 0;
+        var seen = new ConcurrentBag<(int Running, bool IsPool)>();
+        _node.Answers.Hash = _ =>
+        {
+            seen.Add((Interlocked.Increment(ref running), Thread.CurrentThread.IsThreadPoolThread));
+            Thread.Sleep(30);
+            Interlocked.Decrement(ref running);
+            return new PeerHash(1, 1, -1, 1);
+        };
+
+        await Task.WhenAll(Enumerable.Range(0, 10).Select(_ => HashAsync("{}")));
+
+        Assert.Equal(10, seen.Count);
+        Assert.All(seen, static hash => Assert.True(hash is { Running: <= 2, IsPool: false }, $"{hash}"));
     }
 
     private static (string, string)[] Signed() =>

@@ -1,0 +1,54 @@
+using Etcd.Peer.Connections;
+using Etcd.Peer.Wire;
+using Microsoft.AspNetCore.Http;
+
+namespace Etcd.Peer.Serving;
+
+/// <summary>Who may call a route of the peer port (docs/security.md#the-peer-port).</summary>
+internal enum PeerRight
+{
+    /// <summary>Whoever the listener admits. Only for what Go's etcd serves too, or what reveals nothing that a client needs a right
+    /// for.</summary>
+    Peer,
+
+    /// <summary>A caller whose certificate was verified.</summary>
+    VerifiedPeer,
+
+    /// <summary>The same, or a caller to whom the client port gives all data anyway.</summary>
+    DatabaseReader,
+}
+
+/// <summary>An HTTP route of the peer port (docs/formats/peer.md#endpoints). The routes of a join are in Etcd.Enrollment.</summary>
+/// <param name="Path">With a slash at its end, every path that begins with it.</param>
+internal sealed record PeerRoute(string Path, PeerRight Right, Func<PeerApplication, HttpContext, Task> HandleAsync)
+{
+    private const string PromotePrefix = "/members/promote/";
+
+    public static IReadOnlyList<PeerRoute> All { get; } =
+    [
+        new(Pipeline.Path, PeerRight.Peer, static (port, http) => port.WithRaftAsync(http, port.Raft.PostAsync)),
+        new(StreamKinds.PathPrefix, PeerRight.Peer, static (port, http) => port.WithRaftAsync(http, port.StreamAsync)),
+        new(SnapshotPost.Path, PeerRight.Peer, static (port, http) => port.WithRaftAsync(http, port.Snapshots.HandleAsync)),
+        new(Prober.Path, PeerRight.Peer, static (port, http) => port.Questions.ProbeAsync(http)),
+        new("/version", PeerRight.Peer, static (port, http) => port.Questions.VersionAsync(http)),
+        new("/members", PeerRight.Peer, static (port, http) => port.Questions.MembersAsync(http)),
+        new("/members/hashkv", PeerRight.Peer, static (port, http) => port.Questions.HashKvAsync(http)),
+        new(PromotePrefix, PeerRight.Peer,
+            static (port, http) => port.Questions.PromoteAsync(http, http.Request.Path.Value![PromotePrefix.Length..])),
+        new("/downgrade/enabled", PeerRight.Peer, static (port, http) => port.Questions.DowngradeEnabledAsync(http)),
+        new("/leases", PeerRight.Peer, static (port, http) => port.Leases.RenewAsync(http)),
+        new("/leases/internal", PeerRight.Peer, static (port, http) => port.Leases.TimeToLiveAsync(http)),
+        new(RepairEndpoints.ConditionPath, PeerRight.Peer, static (port, http) => port.Repairs.ConditionAsync(http)),
+        new(RepairEndpoints.DatabasePath, PeerRight.DatabaseReader, static (port, http) => port.Repairs.DatabaseAsync(http)),
+        new(ManagedEndpoints.AuthorityPath, PeerRight.VerifiedPeer, static (port, http) => port.Managed!.AuthorityAsync(http))
+        {
+            IsManaged = true,
+        },
+    ];
+
+    /// <summary>It exists only with <c>--ca-dir</c>.</summary>
+    public bool IsManaged { get; private init; }
+
+    public static PeerRoute? Find(string path) =>
+        All.FirstOrDefault(route => route.Path.EndsWith('/') ? path.StartsWith(route.Path, StringComparison.Ordinal) : path == route.Path);
+}

@@ -2,16 +2,16 @@ using System.Net;
 using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Etcd.Audit.Format;
 using Etcd.Audit.Records;
-using Etcd.Audit.Writing;
 using Etcd.Enrollment.Authority;
 using Etcd.Foundation;
 using Etcd.Foundation.Logging;
+using Etcd.Pki.Checking;
+using Etcd.Pki.Names;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Joining;
-using Etcd.Protocol.Requests;
 using Etcd.Server;
+using Etcd.Server.Peers;
 using Etcd.Store.Membership;
 using Outcome = Etcd.Protocol.Joining.JoinResponse.Types.Outcome;
 
@@ -26,7 +26,7 @@ public sealed record AdmissionOptions(
 /// <remarks>A decision does not end with its connection, so a caller that is killed finds it complete when it asks again.</remarks>
 public sealed class Admission(IMember member, AdmissionOptions options, TimeProvider clock, Logger log)
 {
-    private const int AuditBytes = 2048;
+    private const int MaxLoggedCharacters = 500;
 
     private static readonly TimeSpan s_clockTolerance = TimeSpan.FromMinutes(10);
 
@@ -39,28 +39,46 @@ public sealed class Admission(IMember member, AdmissionOptions options, TimeProv
     /// <summary>Completes when the request that came last is decided.</summary>
     private Task _last = Task.CompletedTask;
 
+    public PeerAudit Audit { get; init; } = new(member.Audit, clock, log);
+
+    /// <summary>The checks of the peer listeners, for a certificate and its caller's address: null, or why they reject it. Without them
+    /// no member rejoins.</summary>
+    public Func<X509Certificate2, IPAddress, Task<(string Error, string Fix)?>> CheckPeerAsync { get; init; } =
+        static (_, _) => Task.FromResult<(string, string)?>(("this member cannot check certificates", "ask another member"));
+
     /// <param name="shown">The caller's certificate, not verified yet.</param>
     internal async Task<JoinResponse> DecideAsync(JoinRequest request, X509Certificate2? shown, IPEndPoint caller)
     {
-        JoinResponse response;
+        // A rejected caller chooses its texts itself.
+        var call = new PeerRequest(Verbs.MemberJoin, caller) { Name = MemberPlan.IsName(request.Name) ? request.Name : "" };
+        bool hasRights = false;
         try
         {
-            response = request.Token.Length == 0 ? await InviteBackAsync(request, shown) : await JoinAsync(request, shown, caller);
+            Invitation? invitation = request.Token.Length > 0 ? Invitation.Parse(request.Token) : null;
+            var route = JoinRoute.Of(invitation);
+            call = call with { Verb = route.Verb };
+            if (route.Rights.HasFlag(JoinRights.Token))
+                CheckToken(invitation!, request);
+            if (route.Rights.HasFlag(JoinRights.OwnCertificate))
+                call = call with { Certificate = await CheckCertificateAsync(shown, caller.Address, request, invitation) };
+            hasRights = true;
+            if (!PeerUrls.TryNormalize(request.PeerUrls, out IReadOnlyList<string>? urls, out string? problem))
+                throw new JoinException($"the peer URL is not valid: {problem}", "correct --address and --peer-port");
+            return invitation is null
+                ? await InviteBackAsync(call with { PeerUrls = urls })
+                : await JoinAsync(invitation, request, call with { PeerUrls = urls, MemberId = invitation.MemberId });
         }
         catch (JoinException rejection)
         {
-            response = rejection.ToResponse();
-            if (rejection.IsTemporary)
-                return response;
+            if (!hasRights || !rejection.IsTemporary)
+                Audit.Reject(call, "rejected a join request", Shortened(rejection.Message), rejection.Cure);
+            return rejection.ToResponse();
         }
-        if (response.Token.Length == 0)
-            Report(request, response, caller);
-        return response;
     }
 
-    private async Task<JoinResponse> InviteBackAsync(JoinRequest request, X509Certificate2? shown)
+    private async Task<JoinResponse> InviteBackAsync(PeerRequest call)
     {
-        Holder holder = Identify(shown, request);
+        var holder = Holder.Of(call.Certificate!);
         ClusterView cluster = await _vacancy.ReadAsync(CancellationToken.None);
         if (cluster.Find(holder.MemberId) is not { } old)
         {
@@ -68,15 +86,21 @@ public sealed class Admission(IMember member, AdmissionOptions options, TimeProv
                 $"{holder.Name} ({holder.MemberId:x}) is no longer a member: it was removed, or the cluster was restored without it",
                 InviteAgain(holder.Name));
         }
+        CheckIsSame(old, call);
         CheckRoom(cluster, old, holder.Name, isRejoin: true);
-        return new JoinResponse { Outcome = Outcome.Accepted, Token = _inviter.InviteBack(holder.Name, old.Id, cluster) };
+        call = call with { MemberId = old.Id };
+        await AnnounceAsync(call);
+        string token = _inviter.InviteBack(holder.Name, old.Id, cluster);
+        log.Info(
+            "gave a member a token to replace itself", ("name", call.Name), LogField.Hex("member-id", old.Id),
+            ("remote-addr", call.Caller?.ToString()));
+        Audit.Record(call, StatusCode.Ok);
+        return new JoinResponse { Outcome = Outcome.Accepted, Token = token };
     }
 
-    private async Task<JoinResponse> JoinAsync(JoinRequest request, X509Certificate2? shown, IPEndPoint caller)
+    private async Task<JoinResponse> JoinAsync(Invitation invitation, JoinRequest request, PeerRequest call)
     {
-        Invitation invitation = Verify(request, shown);
-        if (!PeerUrls.TryNormalize(request.PeerUrls, out IReadOnlyList<string>? urls, out string? problem))
-            throw new JoinException($"the peer URL is not valid: {problem}", "correct --address and --peer-port");
+        IReadOnlyList<string> urls = call.PeerUrls;
         var decided = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         await Interlocked.Exchange(ref _last, decided.Task);
         try
@@ -85,10 +109,17 @@ public sealed class Admission(IMember member, AdmissionOptions options, TimeProv
             if (!IsRepeated(invitation, request, urls, cluster))
             {
                 CheckUnused(invitation, request, urls, cluster);
-                await AnnounceAsync(request, caller);
+                CheckUrls(invitation, call, cluster);
+                CheckRoom(cluster, cluster.Find(invitation.ReplacedId), invitation.Name, invitation.IsRejoin);
+                await AnnounceAsync(call);
                 await AddAsync(invitation, request, urls, cluster);
             }
-            return Welcome(invitation);
+            JoinResponse welcome = Welcome(invitation);
+            log.Info(
+                "admitted a new member as a learner", ("name", call.Name), LogField.Hex("added-peer-id", call.MemberId),
+                ("remote-addr", call.Caller?.ToString()));
+            Audit.Record(call, StatusCode.Ok);
+            return welcome;
         }
         finally
         {
@@ -96,27 +127,32 @@ public sealed class Admission(IMember member, AdmissionOptions options, TimeProv
         }
     }
 
-    private Invitation Verify(JoinRequest request, X509Certificate2? shown)
+    private void CheckToken(Invitation invitation, JoinRequest request)
     {
-        var invitation = Invitation.Parse(request.Token);
         bool isSigned = AuthorityFolder.Read(options.CaDirectory).Trusted
             .Any(set => Invitation.IsSigned(request.Token, set.Peer.DeriveKey(Invitation.KeyPurpose)));
         if (!isSigned || invitation.ClusterId != member.ClusterId)
             throw new JoinException("the token is not from this cluster", InviteAgain(request.Name), Outcome.Expired);
         MemberPlan.CheckInvited(request.Name, invitation);
-        if (invitation.IsRejoin && Identify(shown, request).MemberId != invitation.ReplacedId)
-            throw new JoinException("the token belongs to another member", InviteAgain(request.Name));
-        return invitation;
     }
 
-    private Holder Identify(X509Certificate2? shown, JoinRequest request)
+    private async Task<X509Certificate2> CheckCertificateAsync(
+        X509Certificate2? shown, IPAddress caller, JoinRequest request, Invitation? invitation)
     {
         if (shown is null || !AuthorityFolder.Read(options.CaDirectory).Trusted.Any(set => set.Peer.HasIssued(shown)))
             throw new JoinException("the caller has neither a token nor a peer certificate of this cluster", InviteAgain(request.Name));
         DateTimeOffset now = clock.GetUtcNow();
-        return now >= new DateTimeOffset(shown.NotBefore) && now <= new DateTimeOffset(shown.NotAfter)
-            ? Holder.Of(shown)
-            : throw new JoinException($"the caller's peer certificate is not valid at {now:u}", ClockFix, Outcome.Unavailable);
+        if (now < new DateTimeOffset(shown.NotBefore) || now > new DateTimeOffset(shown.NotAfter))
+            throw new JoinException($"the caller's peer certificate is not valid at {now:u}", ClockFix, Outcome.Unavailable);
+        // Not final: the name server may be down, or this member's files out of date.
+        if (await CheckPeerAsync(shown, caller) is var (error, fix))
+            throw new JoinException($"the peer certificate is not accepted from {caller}: {error}", fix, Outcome.Unavailable);
+        var holder = Holder.Of(shown);
+        if (invitation is not null && holder.MemberId != invitation.ReplacedId)
+            throw new JoinException("the token belongs to another member", InviteAgain(request.Name));
+        return holder.Name == request.Name
+            ? shown
+            : throw new JoinException($"the caller's certificate is that of {holder.Name}", InviteAgain(request.Name));
     }
 
     private bool IsRepeated(Invitation invitation, JoinRequest request, IReadOnlyList<string> urls, ClusterView cluster) =>
@@ -149,7 +185,35 @@ public sealed class Admission(IMember member, AdmissionOptions options, TimeProv
                 $"{urls[0]} is {kind} address, and the members could not connect to it from theirs, such as {known[0]}",
                 "give --address one of the same kind as theirs");
         }
-        CheckRoom(cluster, cluster.Find(invitation.ReplacedId), name, invitation.IsRejoin);
+    }
+
+    private static void CheckUrls(Invitation invitation, PeerRequest call, ClusterView cluster)
+    {
+        if (invitation.IsRejoin && cluster.Find(invitation.ReplacedId) is { } old)
+        {
+            CheckIsSame(old, call);
+            return;
+        }
+        foreach (string url in call.PeerUrls)
+        {
+            if (!Uri.TryCreate(url, UriKind.Absolute, out Uri? parsed) || parsed.Scheme != Uri.UriSchemeHttps)
+                throw new JoinException($"the peer URL {url} is not an https URL", InviteAgain(call.Name));
+            // An earlier attempt has removed its former self, so only the certificate says where that was.
+            if (invitation.IsRejoin && !HostMatch.Covers(AlternativeNames.Of(call.Certificate!), parsed.IdnHost))
+                throw new JoinException($"the caller's certificate is not for its peer URL {url}", InviteAgain(call.Name));
+        }
+    }
+
+    /// <summary>A copy of a member's machine has its id and the CAs' keys. Only the name and the URLs tell it from the original.</summary>
+    private static void CheckIsSame(StoredMember old, PeerRequest call)
+    {
+        bool hasName = old.IsStarted ? old.Name == call.Name : Invitation.IsIdOf(call.Name, old.Id);
+        if (hasName && old.PeerUrls.ToHashSet(StringComparer.Ordinal).SetEquals(call.PeerUrls))
+            return;
+        throw new JoinException(
+            $"member {old.Id:x} is {Vacancy.Names([old])} at {string.Join(", ", old.PeerUrls)}, and a member rejoins only under its own "
+                + $"name and peer URL, not as {call.Name} at {string.Join(", ", call.PeerUrls)}",
+            $"if this machine is that member, correct its settings; if it is a copy or has moved, {InviteAgain(call.Name)}");
     }
 
     private void CheckTime(Invitation invitation, JoinRequest request)
@@ -229,55 +293,14 @@ public sealed class Admission(IMember member, AdmissionOptions options, TimeProv
         return response;
     }
 
-    /// <summary>In the blocking modes of the audit log, the intent is on disk before anything changes.</summary>
-    private async Task AnnounceAsync(JoinRequest request, IPEndPoint caller)
+    private async Task AnnounceAsync(PeerRequest call)
     {
-        if (member.Audit is not { Mode: not AuditMode.Batch } audit)
-            return;
-        AuditEvent intent = EventOf(caller) with { Stage = Stage.Received };
-        if (!await audit.AddDurablyAsync(ref intent, SubjectOf(request, 0)) && audit.Mode == AuditMode.BlockingStrict)
+        if (!await Audit.AnnounceAsync(call))
             throw new JoinException("the member cannot write its audit log", "its log names the fix", Outcome.Unavailable);
     }
 
-    private void Report(JoinRequest request, JoinResponse response, IPEndPoint caller)
-    {
-        bool isAccepted = response.Outcome == Outcome.Accepted;
-        if (isAccepted)
-        {
-            log.Info(
-                "admitted a new member as a learner", ("name", request.Name), LogField.Hex("added-peer-id", response.MemberId),
-                ("remote-addr", caller.ToString()));
-        }
-        else
-        {
-            log.Warn("rejected a join request", ("remote-addr", caller.ToString()), ("error", response.Error));
-        }
-        AuditEvent happened = EventOf(caller) with { IsRejected = !isAccepted };
-        happened.End(isAccepted ? StatusCode.Ok : StatusCode.PermissionDenied, isAccepted ? null : response.Error);
-        member.Audit?.Add(ref happened, SubjectOf(request, response.MemberId));
-    }
-
-    private AuditEvent EventOf(IPEndPoint caller) => new()
-    {
-        UtcTicks = clock.GetUtcNow().UtcTicks,
-        Verb = Verbs.MemberJoin,
-        Requester = new Requester { Address = caller.ToString(), Via = "peer" },
-    };
-
-    private static Subject SubjectOf(JoinRequest request, ulong memberId)
-    {
-        var subject = new Subject();
-        subject.Begin(AuditBytes);
-        // A rejected caller chooses these texts itself.
-        if (MemberPlan.IsName(request.Name))
-            subject.Add(Detail.Name, request.Name);
-        if (memberId != 0)
-        {
-            RequestReader.AddId(Detail.Member, memberId, subject);
-            subject.Add(Detail.PeerUrls, string.Join(',', request.PeerUrls));
-        }
-        return subject;
-    }
+    /// <summary>An error may quote the request.</summary>
+    private static string Shortened(string error) => error.Length > MaxLoggedCharacters ? $"{error[..MaxLoggedCharacters]}..." : error;
 
     /// <returns>Null for a host name.</returns>
     private static string? KindOf(string url) =>

@@ -15,10 +15,10 @@ namespace Etcd.Enrollment.Joining;
 internal sealed record Invitation(
     string Name, DateTimeOffset Expires, ulong ClusterId, byte[] Secret, byte[] Pin, IReadOnlyList<string> Addresses)
 {
-    public const string KeyPurpose = "etcd join token 1";
+    public const string KeyPurpose = "etcd join token 1", Prefix = "etcd1-";
     public const int SecretBytes = 16;
 
-    private const string Family = "etcd", Prefix = "etcd1-";
+    private const string Family = "etcd";
     private const int MacBytes = 16, ChecksumBytes = 4;
     private const byte JoinKind = 1, RejoinKind = 2;
 

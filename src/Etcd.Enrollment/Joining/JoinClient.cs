@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
@@ -6,6 +7,7 @@ using System.Security.Cryptography.X509Certificates;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Inspection;
 using Etcd.Protocol.Joining;
+using Etcd.Server.Peers;
 using Outcome = Etcd.Protocol.Joining.JoinResponse.Types.Outcome;
 
 namespace Etcd.Enrollment.Joining;
@@ -16,7 +18,12 @@ namespace Etcd.Enrollment.Joining;
 internal sealed class JoinClient(
     IReadOnlyList<string> addresses, IReadOnlyList<byte[]> pins, SslStreamCertificateContext? identity, TimeProvider clock)
 {
+    private const string NoProof = "did not prove that it has a certificate of the pinned CA";
+
     private static readonly TimeSpan s_connectLimit = TimeSpan.FromSeconds(5), s_responseLimit = TimeSpan.FromSeconds(30);
+
+    /// <summary>A certificate is accepted only from its member's address.</summary>
+    public PeerSource Source { get; init; } = new();
 
     /// <summary>Asks one member after the other until one decides.</summary>
     /// <exception cref="JoinException">None has accepted; it is the reason that says most.</exception>
@@ -34,7 +41,7 @@ internal sealed class JoinClient(
             catch (Exception failure) when (failure is IOException or SocketException or OperationCanceledException)
             {
                 cancellationToken.ThrowIfCancellationRequested();
-                silent.Add($"{address}: {(failure is OperationCanceledException ? "timed out" : failure.Message.TrimEnd('.'))}");
+                silent.Add($"{address}: {CauseOf(failure)}");
                 continue;
             }
             if (response is null)
@@ -49,16 +56,27 @@ internal sealed class JoinClient(
                 throw rejection;
             undecided = undecided is null || response.Outcome == Outcome.Used ? rejection : undecided;
         }
-        throw undecided ?? (foreign.Count > 0 ? NotPinned(foreign, request.Name) : Unreachable(silent));
+        throw undecided ?? (silent.Count == 0 ? NotPinned(foreign, request.Name) : Unreachable(silent, foreign));
     }
 
-    private static JoinException Unreachable(List<string> silent) => new(
-        $"no member responds ({string.Join("; ", silent)})",
+    private static string CauseOf(Exception failure) => failure switch
+    {
+        OperationCanceledException => "no response in time",
+        EndOfStreamException => "the connection was closed without a response",
+        _ => failure.Message.TrimEnd('.'),
+    };
+
+    /// <summary>A connection that stalls or breaks says nothing about whose server that is. A TLS alert, as Go's etcd sends, does.</summary>
+    private static bool IsSilence(Exception failure) =>
+        failure is OperationCanceledException or EndOfStreamException || failure.GetBaseException() is SocketException;
+
+    private static JoinException Unreachable(List<string> silent, List<string> foreign) => new(
+        $"no member responds ({string.Join("; ", silent.Concat(foreign.Select(static one => $"{one}: {NoProof}")))})",
         "start the members, and check that this machine can connect to their peer ports",
         Outcome.Unavailable);
 
     private JoinException NotPinned(List<string> foreign, string name) => new(
-        $"the server at {string.Join(", ", foreign)} did not prove that it has a certificate of the pinned CA, so nothing was sent to it",
+        $"the server at {string.Join(", ", foreign)} {NoProof}, so nothing was sent to it",
         "it belongs to another cluster, is Go's etcd, runs without --ca-dir, or the CAs have been rotated; "
             + $"check the address, and get a new token with: etcdctl member invite {name}",
         identity is null ? Outcome.Rejected : Outcome.Unavailable);
@@ -70,22 +88,19 @@ internal sealed class JoinClient(
             throw new IOException("not an address");
         using var limit = new CancellationTokenSource(s_connectLimit, clock);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellationToken);
-        using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-        await socket.ConnectAsync(url.IdnHost, url.Port, either.Token);
+        using Socket socket = await Source.ConnectAsync(new DnsEndPoint(url.IdnHost, url.Port), isForPolling: false, either.Token);
         await using var tls = new SslStream(new NetworkStream(socket, ownsSocket: true));
         try
         {
             await tls.AuthenticateAsClientAsync(TlsOptions(), either.Token);
         }
-        catch (AuthenticationException)
+        catch (AuthenticationException failure)
         {
-            return null;
+            return IsSilence(failure) ? throw new IOException(failure.GetBaseException().Message, failure) : null;
         }
+        limit.CancelAfter(s_connectLimit);
         if (!await IsPinnedAsync(tls, either.Token))
-        {
-            cancellationToken.ThrowIfCancellationRequested();
             return null;
-        }
         limit.CancelAfter(s_responseLimit);
         request.Time = clock.GetUtcNow().ToUnixTimeMilliseconds();
         await JoinChannel.SendAsync(tls, request, either.Token);
@@ -111,7 +126,7 @@ internal sealed class JoinClient(
                 && CertificateReader.ReadAll(greeting.Authorities).Any(ca => IsPinned(ca) && CertificateSignature.IsSignedBy(shown, ca));
         }
         catch (Exception failure) when (
-            failure is IOException or OperationCanceledException or AuthenticationException or PkiException or CryptographicException)
+            failure is IOException or AuthenticationException or PkiException or CryptographicException && !IsSilence(failure))
         {
             return false;
         }

@@ -5,11 +5,13 @@ using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using Etcd.Audit.Records;
 using Etcd.Enrollment.Authority;
 using Etcd.Enrollment.Renewing;
 using Etcd.Foundation.Logging;
 using Etcd.Pki.Errors;
 using Etcd.Protocol.Joining;
+using Etcd.Server.Peers;
 
 namespace Etcd.Enrollment.Joining;
 
@@ -48,7 +50,8 @@ public sealed class JoinServer(Admission admission, string caDirectory, ManagedP
         }
         catch (PkiException failure)
         {
-            log.Warn("cannot serve a join request", LogField.Error(failure), ("cure", failure.Cure));
+            admission.Audit.Reject(
+                new PeerRequest(Verbs.MemberJoin, caller), "cannot serve a join request", failure.Message, failure.Cure ?? "");
         }
         catch (Exception failure) when (
             failure is IOException or AuthenticationException or OperationCanceledException or CryptographicException)

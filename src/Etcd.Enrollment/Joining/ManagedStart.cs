@@ -7,6 +7,7 @@ using Etcd.Pki.Errors;
 using Etcd.Protocol.Joining;
 using Etcd.Server;
 using Etcd.Server.Boot;
+using Etcd.Server.Peers;
 using Outcome = Etcd.Protocol.Joining.JoinResponse.Types.Outcome;
 
 namespace Etcd.Enrollment.Joining;
@@ -24,6 +25,9 @@ public sealed class ManagedStart(
 
     private readonly string _recordFile = MemberRecord.PathBeside(certificates.Peer.CertificateFile);
     private readonly LostData _data = new(options, clock);
+
+    /// <summary>Where the connections of a rejoin come from.</summary>
+    public PeerSource Source { get; init; } = new();
 
     private string ReplaceByHand =>
         $"run `etcdctl member replace {options.Name}` on another member, move {options.MemberDirectory} away if "
@@ -159,7 +163,10 @@ public sealed class ManagedStart(
         while (true)
         {
             byte[][] pins = [.. Certify(record.Id).Trusted.Select(static set => set.Peer.Pin)];
-            var client = new JoinClient([.. Inviter.AddressesOf(record.Peers)], pins, JoinChannel.IdentityOf(certificates.Peer), clock);
+            var client = new JoinClient([.. Inviter.AddressesOf(record.Peers)], pins, JoinChannel.IdentityOf(certificates.Peer), clock)
+            {
+                Source = Source,
+            };
             try
             {
                 return await client.AskAsync(request, cancellationToken);

@@ -45,7 +45,7 @@ internal sealed class MemberFolder
 
     public string EnvironmentFile => Path.Combine(Root, "etcd.conf");
 
-    public string ClientFile => Path.Combine(Root, "etcdctl.env");
+    public string ClientFile => Endpoints.SettingsFile;
 
     public string RecordFile => MemberRecord.PathBeside(Layout.Peer(Here).Certificate);
 
@@ -57,6 +57,8 @@ internal sealed class MemberFolder
     public string Address => _member.Address;
 
     public string PeerUrl => $"https://{_member.UrlHost}:{_plan.PeerPort}";
+
+    private OperatorEndpoints Endpoints => new(Layout.ClientFolder);
 
     private string LogFolder => IsPackaged ? PackagedService.LogFolder : Path.Combine(Root, "log");
 
@@ -82,7 +84,9 @@ internal sealed class MemberFolder
         if (!IsPackaged)
             ClusterSetup.CreateFolder(LogFolder, isPrivate: true);
         WriteSettings(settings);
-        WriteText(ClientFile, ClientSettings(otherEndpoints), AtomicFile.PublicMode);
+        string[] endpoints = [$"https://{_member.UrlHost}:{_plan.ClientPort}", .. otherEndpoints];
+        Endpoints.WriteList(endpoints);
+        WriteText(ClientFile, ClientSettings(endpoints) + (IsPackaged ? $"{Endpoints.ReadingLine}\n" : ""), AtomicFile.PublicMode);
     }
 
     private void WriteSettings(Dictionary<string, string> given)
@@ -117,9 +121,9 @@ internal sealed class MemberFolder
         WriteText(ConfigFile, files.Yaml(), mode);
     }
 
-    private string ClientSettings(IEnumerable<string> otherEndpoints) => $"""
+    private string ClientSettings(string[] endpoints) => $"""
         # Makes etcdctl act as root: . {Quote(ClientFile)}
-        export ETCDCTL_ENDPOINTS={Quote(string.Join(',', otherEndpoints.Prepend($"https://{_member.UrlHost}:{_plan.ClientPort}")))}
+        {OperatorEndpoints.LineOf(endpoints)}
         export ETCDCTL_CACERT={Quote(Layout.ClientTrustFile)}
         export ETCDCTL_CERT={Quote(Layout.Client.Certificate)}
         export ETCDCTL_KEY={Quote(Layout.Client.Key)}

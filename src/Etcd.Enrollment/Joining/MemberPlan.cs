@@ -1,3 +1,5 @@
+using System.Net;
+using System.Text;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Errors;
 
@@ -78,6 +80,22 @@ public sealed class MemberPlan
                     "give --address the IP address or host name that the other members use, without a scheme or a port");
             }
         }
+        if (IPAddress.TryParse(hosts[0], out IPAddress? address) && !IsOfOneMachine(address))
+        {
+            throw new JoinException(
+                $"{hosts[0]} is a link-local, multicast or broadcast address, which cannot be a member's",
+                "give --address one with global scope that `ip address` lists, or a host name");
+        }
+        if (hosts.FirstOrDefault(static host => !Ascii.IsValid(host)) is { } international)
+        {
+            throw new JoinException(
+                $"{international} has letters that a certificate cannot hold", "give the name in its ASCII form, which has xn-- in it");
+        }
         return new ClusterMember(Name, hosts[0], hosts[1..]);
     }
+
+    /// <summary>A link-local IPv6 address needs the name of an interface, which differs between machines.</summary>
+    private static bool IsOfOneMachine(IPAddress address) =>
+        !address.IsIPv6LinkLocal && !address.IsIPv6Multicast && !address.Equals(IPAddress.Broadcast)
+        && address.GetAddressBytes() is not [>= 224 and < 240, _, _, _];
 }

@@ -6,6 +6,7 @@ using Etcd.Pki.Cluster;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Files;
 using Etcd.Protocol.Joining;
+using Etcd.Server.Peers;
 using Etcd.Store.Membership;
 using Google.Protobuf;
 using static Etcd.Pki.Text.ShellWord;
@@ -21,6 +22,9 @@ public sealed class MemberSetup(MemberPlan plan, TextWriter output, TextWriter n
 {
     /// <summary>The four members that make a cluster of five can join before any of them is promoted.</summary>
     private const string MaxLearners = "4";
+
+    /// <summary>One attempt can take all the time that an outage may last, if the members are slow.</summary>
+    private const int MinAttempts = 3;
 
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(500), s_longestWait = TimeSpan.FromMinutes(1);
 
@@ -40,6 +44,7 @@ public sealed class MemberSetup(MemberPlan plan, TextWriter output, TextWriter n
         CheckNoData();
         if (!IsLocal(_folder.Address))
             notes.WriteLine($"warning: {_folder.Address} is not an address of this machine, so the member cannot start here yet");
+        WarnOfHostName();
         Begin(s_preparing);
         string token = "etcd-" + Convert.ToHexStringLower(SecureRandom.GetBytes(8));
         var settings = new Dictionary<string, string>(plan.Settings) { ["initial-cluster-token"] = token, ["max-learners"] = MaxLearners };
@@ -60,6 +65,7 @@ public sealed class MemberSetup(MemberPlan plan, TextWriter output, TextWriter n
         MemberPlan.CheckInvited(plan.Name, invitation);
         if (!IsLocal(_folder.Address))
             throw new JoinException($"{_folder.Address} is not an address of this machine", "give --address one that `ip address` lists");
+        WarnOfHostName();
         using FileStream held = Lock();
         MemberRecord? record = ReadRecordOfJoiner(invitation);
         CheckNoData();
@@ -116,7 +122,8 @@ public sealed class MemberSetup(MemberPlan plan, TextWriter output, TextWriter n
         // The disk of the member that is replaced may have been lost to somebody, so its keys are not certified again.
         foreach (string key in Directory.GetFiles(_folder.SslFolder, "*.pem").Append(_folder.Layout.Client.Key).Where(File.Exists))
             File.Delete(key);
-        IEnumerable<string> endpoints = welcome.Members.SelectMany(static other => other.ClientURLs);
+        IEnumerable<string> endpoints =
+            welcome.Members.Where(static other => !other.IsLearner).SelectMany(static other => other.ClientURLs);
         _folder.Write(ClusterAuthority.Parse(welcome.Authority), welcome.MemberId, settings, endpoints, clock);
         Finish(new MemberRecord(MemberStage.Joining, welcome.MemberId, [.. welcome.Members.SelectMany(static other => other.PeerURLs)]));
         foreach (string warning in welcome.Warnings)
@@ -129,7 +136,7 @@ public sealed class MemberSetup(MemberPlan plan, TextWriter output, TextWriter n
     {
         long started = clock.GetTimestamp();
         string? said = null;
-        while (true)
+        for (int attempt = 1; ; attempt++)
         {
             try
             {
@@ -137,7 +144,8 @@ public sealed class MemberSetup(MemberPlan plan, TextWriter output, TextWriter n
             }
             catch (JoinException delay) when (delay.IsTemporary)
             {
-                if (clock.GetElapsedTime(started) > (delay.Outcome == Outcome.Wait ? s_longestWait : s_longestOutage))
+                TimeSpan patience = delay.Outcome == Outcome.Wait ? s_longestWait : s_longestOutage;
+                if (attempt >= MinAttempts && clock.GetElapsedTime(started) > patience)
                     throw new JoinException(delay.Message, $"{delay.Cure}; then repeat this command", delay.Outcome);
                 if (said != delay.Message)
                     notes.WriteLine($"waiting: {said = delay.Message}");
@@ -239,19 +247,24 @@ public sealed class MemberSetup(MemberPlan plan, TextWriter output, TextWriter n
     }
 
     /// <summary>A member that is known by a host name listens on every address.</summary>
-    private static bool IsLocal(string host)
+    private static bool IsLocal(string host) =>
+        !IPAddress.TryParse(host, out IPAddress? address) || PeerSource.IsLocal(address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address);
+
+    /// <summary>Only a warning: the name may be published later, or lead to this machine through address translation.</summary>
+    private void WarnOfHostName()
     {
-        if (!IPAddress.TryParse(host, out IPAddress? address))
-            return true;
+        string host = _folder.Address;
+        if (IPAddress.TryParse(host, out _))
+            return;
+        const string Effect = "members and etcdctl reach this one only when the name leads here; correct it in DNS or /etc/hosts";
         try
         {
-            using var probe = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
-            probe.Bind(new IPEndPoint(address, 0));
-            return true;
+            if (Dns.GetHostAddresses(host) is var found && !found.Any(PeerSource.IsLocal))
+                notes.WriteLine($"warning: {host} is {found.FirstOrDefault()}, which is not an address of this machine: {Effect}");
         }
         catch (SocketException)
         {
-            return false;
+            notes.WriteLine($"warning: {host} does not resolve on this machine: {Effect}");
         }
     }
 }

@@ -1,20 +1,26 @@
+using Etcd.Foundation.Health;
 using Etcd.Foundation.Logging;
 using Etcd.Pki.Errors;
 using Etcd.Server;
 using Etcd.Server.Boot;
 using Etcd.Store.Membership;
+using static Etcd.Pki.Text.ShellWord;
 
 namespace Etcd.Enrollment.Joining;
 
-/// <summary>Keeps the <see cref="MemberRecord"/> of a running member up to date. A member without one is left alone.</summary>
+/// <summary>Keeps the <see cref="MemberRecord"/> and the <see cref="OperatorEndpoints"/> of a running member up to date.
+/// A member without a record is left alone.</summary>
 public sealed class RecordKeeper(IMember member, string peerCertificateFile, TimeProvider clock, Logger log)
 {
     private static readonly TimeSpan s_interval = TimeSpan.FromMilliseconds(250);
 
     private readonly string _path = MemberRecord.PathBeside(peerCertificateFile);
     private string _written = "";
-    private ClusterView? _seen;
-    private bool _isFailing;
+    private ClusterView? _seen, _listed;
+    private volatile string? _failure;
+
+    /// <summary>Has root's certificate; null if this machine has none.</summary>
+    public string? OperatorFolder { get; init; }
 
     /// <summary>The first member of a cluster, before it has served: <see cref="FoundAsync"/> must come first.</summary>
     public bool IsFounding => ReadStage() == MemberStage.Founding;
@@ -34,6 +40,7 @@ public sealed class RecordKeeper(IMember member, string peerCertificateFile, Tim
     {
         if (!File.Exists(_path))
             return;
+        member.Health.Add("rejoin-record", HealthRisk.Restore, FindProblems);
         for (TryUpdate(); !stopping.IsCancellationRequested; TryUpdate())
             await Task.Delay(s_interval, clock, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
@@ -52,22 +59,49 @@ public sealed class RecordKeeper(IMember member, string peerCertificateFile, Tim
         }
     }
 
+    private IEnumerable<HealthProblem> FindProblems() => _failure is not { } cause ? [] :
+    [
+        new HealthProblem(HealthLevel.Warning, "cannot record its peers, which it needs to rejoin if it loses its data")
+        {
+            Cause = cause,
+            Fix = $"let the server's user write to {Path.GetDirectoryName(_path)}",
+        },
+    ];
+
     private void TryUpdate()
     {
         try
         {
             Update();
-            _isFailing = false;
+            _failure = null;
         }
         catch (PkiException failure)
         {
-            if (!_isFailing)
-            {
-                log.Warn(
-                    "cannot record this member's peers, which it needs to rejoin if it loses its data", LogField.Error(failure),
-                    ("cure", $"let the server's user write to {Path.GetDirectoryName(_path)}"));
-            }
-            _isFailing = true;
+            _failure = failure.Message;
+        }
+        ListEndpoints();
+    }
+
+    /// <summary>Learners are left out, because they reject most requests.</summary>
+    private void ListEndpoints()
+    {
+        ClusterView cluster = member.Cluster.Current;
+        if (OperatorFolder is null || ReferenceEquals(cluster, _listed) || cluster.Find(member.MemberId) is not { IsStarted: true } own)
+            return;
+        _listed = cluster;
+        var endpoints = new OperatorEndpoints(OperatorFolder);
+        IEnumerable<StoredMember> others = cluster.Voters.Where(other => other.Id != own.Id);
+        try
+        {
+            endpoints.Update([.. others.Prepend(own).SelectMany(static each => each.ClientUrls)
+                .Where(static url => url.StartsWith("https://", StringComparison.Ordinal))]);
+        }
+        catch (PkiException failure)
+        {
+            log.Warn(
+                "cannot keep the endpoints in etcdctl.env current", LogField.Error(failure),
+                ("fix", $"let the server's user write to {OperatorFolder}, and run as root: "
+                    + $"echo {Quote(endpoints.ReadingLine)} >> {Quote(endpoints.SettingsFile)}"));
         }
     }
 

@@ -7,8 +7,13 @@ using Etcd.Foundation;
 using Etcd.Foundation.Logging;
 using Etcd.Hosting.Certificates;
 using Etcd.Hosting.Configuration;
+using Etcd.Hosting.Listening;
+using Etcd.Networking.Sockets;
 using Etcd.Server;
+using Etcd.Server.Peers;
+using Etcd.Tls;
 using Etcd.Tls.Framework;
+using Etcd.Tls.Verification;
 using Microsoft.AspNetCore.Connections;
 
 namespace Etcd.Hosting.Joining;
@@ -20,15 +25,18 @@ internal sealed class JoinSide
     /// <summary>As for a handshake.</summary>
     private static readonly TimeSpan s_firstBytesLimit = TimeSpan.FromSeconds(10);
 
-    private readonly JoinServer _server;
+    private readonly ServerOptions _options;
+    private readonly IMember _member;
+    private readonly Logger _log;
 
     public JoinSide(ServerOptions options, IMember member, Logger log)
     {
-        (TimeProvider clock, log) = (TimeProvider.System, log.For("enrollment"));
-        var setup = new AdmissionOptions(options.CaDir, options.CertificateLifetime, options.MaxLearners, SharedSettings(options));
-        _server = new JoinServer(new Admission(member, setup, clock, log), options.CaDir, FilesOf(options).Peer, clock, log);
-        Inviter = new Inviter(member, options.CaDir, clock);
-        Record = new RecordKeeper(member, options.PeerTls.CertFile, clock, log);
+        (_options, _member, _log) = (options, member, log.For("enrollment"));
+        Inviter = new Inviter(member, options.CaDir, TimeProvider.System);
+        Record = new RecordKeeper(member, options.PeerTls.CertFile, TimeProvider.System, _log)
+        {
+            OperatorFolder = FilesOf(options).OperatorFolder,
+        };
     }
 
     public Inviter Inviter { get; }
@@ -41,13 +49,30 @@ internal sealed class JoinSide
     {
         return options.CaDir.Length == 0 ? StartAsync() : new ManagedStart(
             options.Member, options.CaDir, options.CertificateLifetime, FilesOf(options), TimeProvider.System, log.For("enrollment"))
-            .RunAsync(StartAsync, cancellationToken);
+        {
+            Source = PeerSide.SourceOf(options),
+        }.RunAsync(StartAsync, cancellationToken);
 
         Task<EtcdServer> StartAsync() => EtcdServer.StartAsync(options, log, cancellationToken);
     }
 
-    /// <summary>A layer under a peer listener's TLS. A join connection ends here, and never reaches the layers above.</summary>
-    public ConnectionDelegate Divert(ConnectionDelegate next) => async connection =>
+    /// <summary>Makes the layer that goes under the TLS of the peer listeners. A join connection ends there.</summary>
+    /// <param name="tls">Of those listeners. A certificate counts in a join only if they would accept it.</param>
+    public Func<ConnectionDelegate, ConnectionDelegate> Open(TlsSettings tls, PeerAudit audit)
+    {
+        TimeProvider clock = TimeProvider.System;
+        var check = new PeerCheck(tls, clock);
+        var setup = new AdmissionOptions(_options.CaDir, _options.CertificateLifetime, _options.MaxLearners, SharedSettings(_options));
+        var admission = new Admission(_member, setup, clock, _log)
+        {
+            Audit = audit,
+            CheckPeerAsync = async (shown, caller) => await check.CheckAsync(shown, caller) is { } no ? (no.Error, no.Cure) : null,
+        };
+        var server = new JoinServer(admission, _options.CaDir, FilesOf(_options).Peer, clock, _log);
+        return next => Divert(server, next);
+    }
+
+    private static ConnectionDelegate Divert(JoinServer server, ConnectionDelegate next) => async connection =>
     {
         bool isJoin;
         try
@@ -61,8 +86,8 @@ internal sealed class JoinSide
         {
             return;
         }
-        await (isJoin && connection.RemoteEndPoint is IPEndPoint caller
-            ? _server.ServeAsync(new DuplexStream(connection.Transport), caller)
+        await (isJoin && HostAddresses.Plain(connection.RemoteEndPoint) is IPEndPoint caller
+            ? server.ServeAsync(new DuplexStream(connection.Transport), caller)
             : next(connection));
     };
 

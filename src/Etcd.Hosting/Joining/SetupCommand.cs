@@ -73,7 +73,8 @@ internal static class SetupCommand
             throw new BootException(problem.Message, seeHelp);
         }
         // The words are not shown: one may be a token.
-        if (given.Arguments.Count != (isInit ? 0 : 1))
+        string? token = PastedToken.From(given.Arguments);
+        if (isInit ? given.Arguments.Count > 0 : token is null)
         {
             throw isInit
                 ? new BootException("etcd init takes only flags", $"to use a token, run etcd join; {seeHelp}")
@@ -84,7 +85,7 @@ internal static class SetupCommand
         if (isInit)
             setup.Init();
         else
-            await setup.JoinAsync(given.Arguments[0].Trim(), cancellationToken);
+            await setup.JoinAsync(token!, cancellationToken);
     }
 
     private static OptionFlag<MemberPlan> Passed(string flag, string usage) => Text(flag, "", usage, (o, v) => o.Settings[flag] = v);

@@ -9,6 +9,7 @@ using Etcd.Peer;
 using Etcd.Server;
 using Etcd.Server.Peers;
 using Etcd.Tls;
+using Microsoft.AspNetCore.Connections;
 
 namespace Etcd.Hosting.Listening;
 
@@ -17,6 +18,7 @@ internal sealed class PeerSide : IAsyncDisposable
 {
     private static readonly TimeSpan s_stopPatience = TimeSpan.FromSeconds(1);
 
+    private readonly ServerOptions _server;
     private readonly PeerOptions _options;
     private readonly PeerNetwork _network;
     private readonly PeerCalls _calls;
@@ -27,8 +29,9 @@ internal sealed class PeerSide : IAsyncDisposable
     /// <param name="sockets">Has the addresses of the peer URLs; null if this process does not listen on them.</param>
     public PeerSide(ServerOptions options, TlsPolicy tls, ListenSockets? sockets, MetricRegistry registry, Logger log)
     {
-        (_tls, _log) = (tls, log);
-        _options = options.Peer with { Sockets = sockets, LocalAddress = options.DialsFromAdvertisedAddress ? AdvertisedAddress(options) : null, Tls = tls };
+        (_server, _tls, _log) = (options, tls, log);
+        PeerSource source = SourceOf(options);
+        _options = options.Peer with { Sockets = sockets, LocalAddress = source.Address, LocalName = source.Name, Tls = tls };
         _network = new PeerNetwork(_options, registry, TimeProvider.System, log);
         _calls = new PeerCalls(_options);
     }
@@ -45,15 +48,22 @@ internal sealed class PeerSide : IAsyncDisposable
     /// <exception cref="IOException">An address is in use or not ours.</exception>
     public async Task ListenAsync(Member member, IReadOnlyList<Uri> urls, JoinSide? joins, CancellationToken cancellationToken)
     {
-        _listener = new PeerListener(_network, member.PeerAnswers, _options, _log) { Managed = Managed };
+        var audit = new PeerAudit(member.Audit, TimeProvider.System, _log.For("rafthttp"));
+        _listener = new PeerListener(_network, member.PeerAnswers, _options, _log)
+        {
+            Managed = Managed,
+            Audit = audit,
+            IsDataOpenTo = new OpenData(_server, member).IsOpenTo,
+        };
+        Func<ConnectionDelegate, ConnectionDelegate>? joinLayer = joins?.Open(_tls.Settings, audit);
         foreach (IGrouping<EndPoint, Uri> address in urls.GroupBy(ListenAddress.Of))
         {
             bool isSecure = address.Any(TransportPolicies.IsSecure);
             bool isMixed = isSecure && !address.All(TransportPolicies.IsSecure);
             _listener.Listen(address.Key, !isSecure ? null : listener =>
             {
-                if (joins is not null)
-                    listener.Use(joins.Divert);
+                if (joinLayer is not null)
+                    listener.Use(joinLayer);
                 _tls.Secure(listener, ListenerKind.Peer, acceptsClearText: isMixed);
             });
         }
@@ -62,11 +72,23 @@ internal sealed class PeerSide : IAsyncDisposable
             _log.For("hosting").Info("serving peer traffic", ("address", ListenAddress.Print(url)));
     }
 
-    /// <summary>Other machines know this one by it; a loopback address would not reach them.</summary>
-    private static IPAddress? AdvertisedAddress(ServerOptions options) =>
-        options.InitialAdvertisePeerUrls
-            .Select(static url => HostAddresses.TryParse(url.IdnHost, out IPAddress? address) ? address : null)
+    /// <summary>Where this member's connections to the others come from.</summary>
+    public static PeerSource SourceOf(ServerOptions options)
+    {
+        if (!options.DialsFromAdvertisedAddress)
+            return new PeerSource();
+        string[] hosts =
+            [.. options.InitialAdvertisePeerUrls.Where(static url => !ListenAddress.IsUnix(url)).Select(static url => url.IdnHost)];
+        // Other machines know this one by it; a loopback address would not reach them.
+        IPAddress? advertised = hosts.Select(static host => HostAddresses.TryParse(host, out IPAddress? address) ? address : null)
             .FirstOrDefault(static address => address is not null && !IPAddress.IsLoopback(address));
+        // Compat: Go's etcd ignores host names here, so they count only with --ca-dir.
+        string? name = options.CaDir.Length > 0 ? hosts.FirstOrDefault(static host => !HostAddresses.TryParse(host, out _)) : null;
+        return new PeerSource(advertised, name);
+    }
+
+    /// <summary>Writes the counts of rejected requests, while the member's audit log is still open.</summary>
+    public void FlushRejections() => _listener?.Audit.Flush();
 
     /// <summary>To be called after the member has stopped.</summary>
     public async ValueTask DisposeAsync()

@@ -64,12 +64,46 @@ public sealed class InitTests
     }
 
     [Theory]
+    [InlineData("node-a.invalid", "0.0.0.0", "0.0.0.0")]
+    [InlineData("localhost", "localhost", "localhost")]
+    [InlineData("127.0.1.1", "127.0.1.1", "127.0.1.1")]
+    [InlineData("[::1]", "[::1]", "[::1]")]
+    [InlineData("2001:db8::1", "[2001:db8::1]", "127.0.0.1 [2001:db8::1]")]
+    public async Task Address_GivesListenersThatDoNotOverlap(string address, string forPeers, string forClients)
+    {
+        await using var cluster = new ManagedCluster();
+
+        string said = await cluster.InitAsync("a", $"--address={address}");
+
+        ServerOptions options = cluster.OptionsOf("a");
+        Assert.Equal(forPeers, Assert.Single(options.ListenPeerUrls).Host);
+        Assert.Equal(forClients, string.Join(' ', options.ListenClientUrls.Select(static url => url.Host).Order(StringComparer.Ordinal)));
+        Assert.Equal(address == "node-a.invalid", said.Contains("does not resolve", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Record_ThatCannotBeWritten_IsReported()
+    {
+        await using ManagedCluster cluster = await ManagedCluster.StartNewAsync();
+        File.Delete(cluster.PathOf("a", "ssl/member.state"));
+        Directory.CreateDirectory(cluster.PathOf("a", "ssl/member.state"));
+
+        await cluster.JoinAsync("b", await cluster.InviteAsync("b"));
+        await cluster.StartAsync("b");
+
+        await cluster.UntilLoggedAsync("cannot record its peers");
+    }
+
+    [Theory]
     [InlineData("--name=", "has no name")]
     [InlineData("--name=a b", "not a member's name")]
     [InlineData("--name=root", "cannot be called root")]
     [InlineData("--address=", "has no address")]
     [InlineData("--address=0.0.0.0", "not an address at which others can reach")]
     [InlineData("--address=https://10.0.0.1:2379", "not an address at which others can reach")]
+    [InlineData("--address=fe80::1", "link-local")]
+    [InlineData("--address=224.0.0.1", "multicast")]
+    [InlineData("--address=b\u00fccher.example", "a certificate cannot hold")]
     [InlineData("--peer-port=70000", "two different ports")]
     [InlineData("--certificate-lifetime=10s", "between 1m and")]
     [InlineData("--archive-url=ftp://host/folder", "invalid --archive-url")]

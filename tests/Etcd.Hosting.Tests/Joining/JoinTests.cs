@@ -56,6 +56,7 @@ public sealed class JoinTests
         await RejectedAsync(AskAsync(token, static request => request.Token = ""), "neither a token nor a peer certificate");
         await RejectedAsync(AskAsync(token, static request => request.PeerUrls[0] = "nowhere"), "the peer URL is not valid");
         await RejectedAsync(AskAsync(token, static request => request.PeerUrls[0] = "https://[::1]:1"), "is an IPv6 loopback address");
+        await RejectedAsync(AskAsync(token, static request => request.PeerUrls[0] = "http://127.0.0.1:1"), "is not an https URL");
         string taken = $"https://127.0.0.1:{cluster.PortsOf("a").Peer}";
         await RejectedAsync(AskAsync(token, request => request.PeerUrls[0] = taken), "is the peer URL of the member a");
         await RejectedAsync(AskAsync(token, clock: new ShiftedClock(TimeSpan.FromHours(2))), "ahead of the member's");
@@ -64,6 +65,95 @@ public sealed class JoinTests
         Assert.Single(await cluster.MembersAsync());
         Assert.Empty(Directory.GetFileSystemEntries(cluster.PathOf("b")));
         await cluster.JoinAsync("b", token);
+    }
+
+    [Fact]
+    public async Task Rejections_OfOneCaller_GetOneLineAndACount()
+    {
+        await using ManagedCluster cluster = await ManagedCluster.StartNewAsync();
+        string token = await cluster.InviteAsync("b");
+
+        for (int i = 0; i < 6; i++)
+            await RejectedAsync(AskAsync(token, static request => request.Token = "x"), "that is not a token");
+        await cluster.StopAsync("a");
+
+        Assert.Single(cluster.Log.Split('\n'), static line => line.StartsWith("rejected a join request", StringComparison.Ordinal));
+        Assert.Contains("rejected further requests at the peer port member.join 127.0.0.1", cluster.Log, StringComparison.Ordinal);
+        string[] audit = [.. File.ReadLines(cluster.PathOf("a", "log/audit.log")).Where(static line => line.Contains("member.join"))];
+        Assert.Equal(2, audit.Length);
+        Assert.Contains("\"count\":\"5\"", audit[1], StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Member_ThatStallsOrDisconnectsAfterTheHandshake_IsNoResponse(bool stalls)
+    {
+        await using var cluster = new ManagedCluster();
+        await cluster.InitAsync("a");
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        var client = new JoinClient([listener.LocalEndpoint.ToString()!], [new byte[32]], null, TimeProvider.System);
+        Task asking = client.AskAsync(new JoinRequest(), Cancellation);
+
+        using TcpClient caller = await listener.AcceptTcpClientAsync(Cancellation);
+        await using var tls = new SslStream(caller.GetStream());
+        var pair = new ManagedPair(EtcdRole.Peer, cluster.PathOf("a", "ssl/peer.pem"), cluster.PathOf("a", "ssl/peer-key.pem"), "", []);
+        await tls.AuthenticateAsServerAsync(new() { ServerCertificateContext = JoinChannel.IdentityOf(pair) }, Cancellation);
+        if (!stalls)
+            caller.Close();
+
+        Assert.True(Assert.IsType<JoinException>(await RejectedAsync(asking, "no member responds")).IsTemporary);
+    }
+
+    [Theory]
+    [InlineData("etcd1-ab_c-d", "\"etcd1-ab_c-d\"")]
+    [InlineData("etcd1-ab_c-d", " 'etcd1-ab\r\n  _c-d'\n")]
+    [InlineData("etcd1-ab_c-d", "\u201cetcd1-ab\u200b_c\u00a0-d\u201d")]
+    [InlineData("etcd1-ab_c-d", "`etcd1-ab\\", "_c-d`", "")]
+    [InlineData(null, "etcd1-ab", "etcd1-cd")]
+    [InlineData(null, "b", "etcd1-ab")]
+    [InlineData(null, "''")]
+    public void Token_AsItIsPasted_IsFound(string? token, params string[] words) => Assert.Equal(token, PastedToken.From(words));
+
+    [Fact]
+    public async Task EtcdctlEnv_OfTheFirstMember_FollowsTheVoters()
+    {
+        await using var cluster = new ManagedCluster { Adjust = static options => options.Member.Autopilot.StableAfter = TimeSpan.Zero };
+        await cluster.InitAsync("a");
+        await cluster.StartAsync("a");
+        string a = $"https://127.0.0.1:{cluster.PortsOf("a").Client}", b = $"https://127.0.0.1:{cluster.PortsOf("b").Client}";
+
+        await cluster.JoinAsync("b", $"\"{(await cluster.InviteAsync("b")).Insert(70, "\n ")}\"");
+        await cluster.StartAsync("b");
+        await UntilEndpointsAsync($"{a},{b}");
+        using EtcdClient root = cluster.RootOf("a");
+        ulong id = (await cluster.MembersAsync())[1].ID;
+        await ManagedCluster.UntilSuccessAsync(() => root.Cluster.RemoveAsync(id, Cancellation));
+        await UntilEndpointsAsync(a);
+
+        Task UntilEndpointsAsync(string urls) => ManagedCluster.UntilAsync(
+            () => Task.FromResult(File.ReadLines(cluster.PathOf("a", "etcdctl.env")).Contains(OperatorEndpoints.LineOf(urls.Split(',')))));
+    }
+
+    [Theory]
+    [InlineData("https://[::1]:1", false, "https://[::1]:1,https://b:1")]
+    [InlineData("https://[::1]:1", true, "https://[::1]:1,https://b:1")]
+    [InlineData("https://balancer:1", false, "https://balancer:1")]
+    public void EtcdctlEnv_AfterAnUpdate_GivesTheShellTheMembersUnlessItWasEdited(string before, bool isPackaged, string after)
+    {
+        using var folder = new TempDirectory();
+        var endpoints = new OperatorEndpoints(folder.Combine("it's here/client"));
+        Directory.CreateDirectory(folder.Combine("it's here"));
+        string text = $"{OperatorEndpoints.LineOf([before])}\n{(isPackaged ? endpoints.ReadingLine : "")}\n";
+        File.WriteAllText(endpoints.SettingsFile, text);
+
+        endpoints.Update(["https://[::1]:1", "https://b:1"]);
+
+        string[] arguments = ["-c", ". \"$0\"; printenv ETCDCTL_ENDPOINTS", endpoints.SettingsFile];
+        using Process shell = Process.Start(new ProcessStartInfo("/bin/sh", arguments) { RedirectStandardOutput = true })!;
+        Assert.Equal(after, shell.StandardOutput.ReadToEnd().TrimEnd());
+        Assert.True(!isPackaged || File.ReadAllText(endpoints.SettingsFile) == text);
     }
 
     [Fact]

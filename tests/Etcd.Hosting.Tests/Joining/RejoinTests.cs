@@ -1,10 +1,13 @@
+using System.Net;
 using Etcd.Client;
 using Etcd.Enrollment.Authority;
 using Etcd.Enrollment.Joining;
 using Etcd.Enrollment.Renewing;
 using Etcd.Pki.Cluster;
+using Etcd.Protocol.Joining;
 using Etcd.Protocol.Rpc;
 using Etcd.Server.Boot;
+using Etcd.Server.Peers;
 
 namespace Etcd.Hosting.Tests.Joining;
 
@@ -82,20 +85,60 @@ public sealed class RejoinTests
         await cluster.WipeAsync("b");
         string file = cluster.PathOf("b", "ssl/member.state");
         MemberRecord record = MemberRecord.Read(file)!;
-        var peer = new ManagedPair(EtcdRole.Peer, cluster.PathOf("b", "ssl/peer.pem"), cluster.PathOf("b", "ssl/peer-key.pem"), "b", []);
-        byte[] pin = AuthorityFolder.Read(cluster.PathOf("b", "ca")).Current.Peer.Pin;
-        var client = new JoinClient([.. Inviter.AddressesOf(record.Peers)], [pin], JoinChannel.IdentityOf(peer), TimeProvider.System);
         string token = "";
-        await ManagedCluster.UntilSuccessAsync(async () => token = (await client.AskAsync(new() { Name = "b" }, Cancellation)).Token);
+        await ManagedCluster.UntilSuccessAsync(async () => token = (await AskAsAsync(cluster, "b")).Token);
         (record with { Stage = MemberStage.Rejoining, Secret = token }).Write(file);
         using EtcdClient root = cluster.RootOf("a");
         await root.Cluster.RemoveAsync(record.Id, Cancellation);
 
         JoinException stolen = await Assert.ThrowsAsync<JoinException>(() => cluster.JoinAsync("b", token, folder: "thief"));
+        JoinException moved = await Assert.ThrowsAsync<JoinException>(() => AskAsAsync(cluster, "b", token, "https://127.0.0.9:1"));
         await cluster.StartAsync("b");
 
+        Assert.Contains("is not for its peer URL", moved.Message, StringComparison.Ordinal);
         Assert.Contains("neither a token nor a peer certificate", stolen.Message, StringComparison.Ordinal);
         Assert.Equal(Invitation.Parse(token).MemberId, Assert.Single(await cluster.MembersAsync(), static member => member.IsLearner).ID);
+    }
+
+    [Fact]
+    public async Task Rejoin_FromAnotherAddressOrAsAnotherMember_IsRejectedAndRemovesNobody()
+    {
+        await using ManagedCluster cluster = await ManagedCluster.StartNewAsync();
+        await cluster.AddAsync("b");
+        ulong id = (await cluster.MembersAsync())[1].ID;
+        await cluster.StopAsync("b");
+        string token = "";
+        await ManagedCluster.UntilSuccessAsync(async () => token = (await AskAsAsync(cluster, "b")).Token);
+
+        foreach (string shown in (string[])["", token])
+        {
+            await RejectedAsync(AskAsAsync(cluster, "b", shown, from: "127.0.0.99"), "is not accepted from 127.0.0.99");
+            await RejectedAsync(AskAsAsync(cluster, "b", shown, $"http://127.0.0.1:{cluster.PortsOf("b").Peer}"), "only under its own");
+            await RejectedAsync(AskAsAsync(cluster, "b", shown, "https://127.0.0.1:1"), "only under its own");
+        }
+        // As a copy of the machine does, it issues itself a certificate with the other name and the same id.
+        Directory.Delete(cluster.PathOf("b", "data"), recursive: true);
+        string settings = cluster.PathOf("b", "etcd.yaml");
+        File.WriteAllText(settings, File.ReadAllText(settings).Replace("name: 'b'", "name: 'd'", StringComparison.Ordinal));
+        await RejectedAsync(cluster.StartAsync("b"), "not as d at");
+
+        Assert.Equal(id, (await cluster.MembersAsync())[1].ID);
+        await cluster.StopAsync("a");
+        Assert.Matches(
+            $"\"verb\":\"member.invite\".*\"certificate\":\"b\".*\"via\":\"peer\".*\"result\":\"OK\".*\"member\":\"{id:x}\"",
+            File.ReadAllText(cluster.PathOf("a", "log/audit.log")));
+    }
+
+    [Fact]
+    public async Task Rejoin_WithACertificateThatThePeerListenerRejects_IsRejected()
+    {
+        await using ManagedCluster cluster = await ManagedCluster.StartNewAsync();
+        await cluster.AddAsync("b");
+        await Task.WhenAll(cluster.StopAsync("a"), cluster.StopAsync("b"));
+        cluster.Adjust = static options => options.PeerTls.Settings.AllowedCommonNames = ["a"];
+        await cluster.StartAsync("a");
+
+        await RejectedAsync(AskAsAsync(cluster, "b"), "client certificate authentication failed");
     }
 
     [Fact]
@@ -142,5 +185,22 @@ public sealed class RejoinTests
         await ManagedCluster.UntilSuccessAsync(() => root.Kv.GetAsync("k", Cancellation));
         Assert.NotNull(await root.Kv.GetAsync("k", Cancellation));
         Assert.DoesNotContain(former, (await cluster.MembersAsync()).Select(static member => member.ID));
+    }
+
+    private static async Task RejectedAsync(Task attempt, string error) =>
+        Assert.Contains(error, (await Assert.ThrowsAsync<JoinException>(() => attempt)).Message, StringComparison.Ordinal);
+
+    /// <summary>One request to a, with that member's certificate.</summary>
+    private static Task<JoinResponse> AskAsAsync(
+        ManagedCluster cluster, string name, string token = "", string? url = null, string from = "127.0.0.1")
+    {
+        var peer = new ManagedPair(EtcdRole.Peer, cluster.PathOf(name, "ssl/peer.pem"), cluster.PathOf(name, "ssl/peer-key.pem"), name, []);
+        byte[] pin = AuthorityFolder.Read(cluster.PathOf(name, "ca")).Current.Peer.Pin;
+        var client = new JoinClient([$"127.0.0.1:{cluster.PortsOf("a").Peer}"], [pin], JoinChannel.IdentityOf(peer), TimeProvider.System)
+        {
+            Source = new PeerSource(IPAddress.Parse(from)),
+        };
+        url ??= $"https://127.0.0.1:{cluster.PortsOf(name).Peer}";
+        return client.AskAsync(new JoinRequest { Token = token, Name = name, PeerUrls = { url } }, Cancellation);
     }
 }

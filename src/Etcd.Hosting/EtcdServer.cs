@@ -185,6 +185,7 @@ public sealed class EtcdServer : IRunningServer
         await _host.DisposeAsync();
         _api.Dispose();
         await (_certificates?.DisposeAsync() ?? default);
+        _peers.FlushRejections();
         await _member.DisposeAsync();
         await (_checkpoints?.DisposeAsync() ?? default);
         _archive?.Dispose();

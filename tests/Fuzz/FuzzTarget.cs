@@ -14,6 +14,7 @@ internal abstract class FuzzTarget : IDisposable
         ["http"] = static () => new HttpTarget(),
         ["http1"] = static () => new Http1Target(),
         ["http2"] = static () => new Http2Target(),
+        ["join"] = static () => new JoinTarget(),
         ["peer-frames"] = static () => new PeerFramesTarget(),
         ["tls-certificate"] = static () => new CertificateTarget(),
         ["tls-crl"] = static () => new RevocationListTarget(),

@@ -66,7 +66,7 @@ internal sealed class JoinClient(
         _ => failure.Message.TrimEnd('.'),
     };
 
-    /// <summary>A connection that stalls or breaks says nothing about whose server that is. A TLS alert, as Go's etcd sends, does.</summary>
+    /// <summary>A connection that stalls or breaks does not show that the server is foreign. A TLS alert from Go's etcd does.</summary>
     private static bool IsSilence(Exception failure) =>
         failure is OperationCanceledException or EndOfStreamException || failure.GetBaseException() is SocketException;
 

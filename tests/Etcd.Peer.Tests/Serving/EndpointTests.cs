@@ -318,6 +318,7 @@ public sealed class EndpointTests : IAsyncLifetime
         _node.Answers.Condition = static () => throw new EtcdException(EtcdError.Timeout);
         Assert.Equal(503, (await TextAsync(await SendAsync(HttpMethod.Get, "/members/condition"))).Item1);
 
+        _node.Answers.Condition = static () => DatabaseCondition.Sound;
         _node.Answers.Database = static (id, target) => target.WriteAsync(Encoding.ASCII.GetBytes($"for {id}")).AsTask();
         Assert.Equal(405, (await TextAsync(await SendAsync(HttpMethod.Get, "/members/database"))).Item1);
         Assert.Equal(412, (await TextAsync(await SendAsync(HttpMethod.Post, "/members/database"))).Item1);

@@ -65,6 +65,9 @@ internal static class SnapshotCommands
             throw Invocation.BadArguments("snapshot save expects one argument");
         string path = invocation.Arguments[0];
         ClientSettings settings = ClientSettings.From(invocation);
+        // A member adds the others to its etcdctl.env, after itself. A backup job that sources it has to go on working.
+        if (settings.Endpoints.Count > 1 && InviteCommands.IsManaged(invocation))
+            settings = settings with { Endpoints = [settings.Endpoints[0]] };
         if (settings.Endpoints.Count != 1)
         {
             throw new ExitException(ExitCode.Interrupted,

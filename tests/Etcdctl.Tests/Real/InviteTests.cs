@@ -51,6 +51,11 @@ public sealed class InviteTests(RealEtcdFixture go) : IDisposable
         await UntilAsync(static result => result.Output.Contains(", started, b,", StringComparison.Ordinal), "member", "list");
         await UntilAsync(static result => result.Code == 0, "endpoint", "status", "--cluster");
 
+        string settings = _members.Folder.Combine("a/etcdctl.env"), snapshot = _members.Folder.Combine("a.db");
+        File.WriteAllText(settings, Regex.Replace(File.ReadAllText(settings), "ENDPOINTS=.*", $"$0,https://127.0.0.1:{Ports.Next()}"));
+        Assert.Equal(0, (await AsRootAsync("snapshot", "save", snapshot)).Code);
+        File.WriteAllText(settings, Regex.Replace(File.ReadAllText(settings), ",https.*", ""));
+
         ToolResult running = await AsRootAsync("member", "replace", "b");
         Assert.Equal((1, "Error: nothing was changed: b is running; stop it first, or add --force\n"), (running.Code, running.Complaint));
         b.Kill();

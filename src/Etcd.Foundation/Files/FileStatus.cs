@@ -33,12 +33,16 @@ public readonly unsafe partial record struct FileStatus(uint UserId, int Mode)
     public static string CurrentUser => OperatingSystem.IsWindows() ? Environment.UserName : UserName(geteuid());
 
     /// <returns>Null if the file is not there, or the system does not say.</returns>
-    public static FileStatus? Read(string path)
+    public static FileStatus? Read(string path) => Read(CurrentDirectory, path, 0);
+
+    internal static FileStatus? Read(SafeHandle file) => Read((int)file.DangerousGetHandle(), "", OfDescriptor);
+
+    private static FileStatus? Read(int folder, string path, int flags)
     {
         if (!OperatingSystem.IsLinux())
             return null;
         byte* status = stackalloc byte[StatusBytes];
-        return statx(CurrentDirectory, path, 0, BasicFields, status) == 0
+        return statx(folder, path, flags, BasicFields, status) == 0
             ? new FileStatus(*(uint*)(status + UserOffset), *(ushort*)(status + ModeOffset)) { GroupId = *(uint*)(status + GroupOffset) }
             : null;
     }

@@ -96,6 +96,12 @@ public interface IFile : IDisposable
     /// <param name="length">Bytes of address space; may be larger than the file, but bytes after its end must not be touched.</param>
     IFileMapping Map(long length);
 
+    /// <summary>Gives it the owner, group, mode and ACL of another file, where files have such rights.</summary>
+    /// <exception cref="IOException">Some of them could not be given; the others were.</exception>
+    void CopyRightsOf(IFile other)
+    {
+    }
+
     /// <summary>For a large file that was deleted: frees its blocks piece by piece, with pauses. While a file system discards blocks, syncs of
     /// all its files may wait. Does nothing if somebody else has the file open, or has another name for it.</summary>
     /// <param name="hurry">Leaves the rest to be freed at once when the file is closed.</param>
@@ -137,6 +143,9 @@ public enum FileOpenMode
 
     /// <summary>Read and write; created if missing, emptied if not.</summary>
     Truncate,
+
+    /// <summary>Must exist; read, and write at the end only. Linux opens an append-only file in no other way.</summary>
+    Append,
 }
 
 public enum FileLockKind

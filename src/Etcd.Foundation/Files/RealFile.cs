@@ -77,6 +77,12 @@ internal sealed class RealFile(string path, SafeFileHandle handle) : IFile
 
     public IFileMapping Map(long length) => new RealFileMapping(_handle, length, Path);
 
+    public void CopyRightsOf(IFile other)
+    {
+        if (OperatingSystem.IsLinux() && other is RealFile real)
+            FileRights.Copy(real._handle, _handle);
+    }
+
     public void FreeSlowly(CancellationToken hurry)
     {
         const int PieceBytes = 2 << 20, PauseMilliseconds = 2;

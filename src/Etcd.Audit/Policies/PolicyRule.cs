@@ -2,7 +2,7 @@ using Etcd.Audit.Records;
 
 namespace Etcd.Audit.Policies;
 
-/// <summary>One rule of a policy (docs/audit.md#policy). It matches a request that meets all its conditions; a null one is
+/// <summary>One rule of a policy (docs/audit.md#policy). It matches an operation that meets all its conditions; a null one is
 /// always met.</summary>
 /// <param name="Records">Level <c>Metadata</c>; false for <c>None</c>.</param>
 public sealed record PolicyRule(bool Records)
@@ -15,27 +15,30 @@ public sealed record PolicyRule(bool Records)
 
     public bool? IsRejected { get; init; }
 
-    internal bool MatchesCall(Verb verb, string? user, bool isRejected) =>
-        Verbs?.Contains(verb) != false && Users?.Contains(user ?? "") != false && (IsRejected ?? isRejected) == isRejected;
+    internal bool MatchesCaller(string? user, bool isRejected) =>
+        Users?.Contains(user ?? "") != false && (IsRejected ?? isRejected) == isRejected;
 
-    /// <summary>One key under a prefix is enough to be recorded. To be left out, all must be: otherwise a client could hide any write by
-    /// adding such a key to its transaction.</summary>
-    internal bool MatchesKeys(Subject subject)
+    /// <summary>To be recorded, it is enough that an operation may touch a prefix. To be left out, it must lie under one.</summary>
+    internal bool MatchesKey(in Operation operation)
     {
         if (Prefixes is null)
             return true;
-        if (subject.Omitted > 0)
-            return Records;
-        bool hasKeys = false;
-        foreach (SubjectItem item in subject.Items)
+        if (operation.Reach != Reach.Item)
+            return Records && operation.Reach == Reach.AnyKey;
+        // A right to keys is not a use of them.
+        if (!Records && operation.Item.Use == KeyUse.Permission)
+            return false;
+        return IsUnderPrefix(operation.Item) || (Records && operation.Request.HasFolders && IsFolderOfPrefix(operation.Item.Key));
+    }
+
+    private bool IsFolderOfPrefix(ReadOnlySpan<byte> key)
+    {
+        for (int i = 0; i < Prefixes!.Count; i++)
         {
-            if (item.Use == KeyUse.None)
-                continue;
-            hasKeys = true;
-            if (IsUnderPrefix(item) == Records)
-                return Records;
+            if (KeyRanges.IsFolderOf(key, Prefixes[i]))
+                return true;
         }
-        return hasKeys && !Records;
+        return false;
     }
 
     private bool IsUnderPrefix(SubjectItem item)

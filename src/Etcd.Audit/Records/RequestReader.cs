@@ -105,12 +105,16 @@ public static class RequestReader
                 case RequestOpKind.Put:
                     var put = PutRequestFields.Parse(request);
                     subject.Add(KeyUse.Put, put.Key, default, isSkipped);
+                    if (put.PreviousKeyValue)
+                        subject.Add(KeyUse.Get, put.Key, default, isSkipped);
                     if (depth == 0 && put.Lease != 0)
                         AddId(Detail.Lease, (ulong)put.Lease, subject);
                     break;
                 case RequestOpKind.DeleteRange:
                     var delete = DeleteRangeRequestFields.Parse(request);
                     subject.Add(KeyUse.Delete, delete.Key, delete.RangeEnd, isSkipped);
+                    if (delete.PreviousKeyValues)
+                        subject.Add(KeyUse.Get, delete.Key, delete.RangeEnd, isSkipped);
                     break;
                 case RequestOpKind.Txn when depth <= MaxDepth:
                     ReadTxn(TxnRequestFields.Parse(request), isSkipped, depth + 1);

@@ -28,6 +28,12 @@ public sealed class Verb
     /// <summary>Which key-value request its message is; <c>None</c> for other messages.</summary>
     internal Protocol.Wire.RequestOpKind Operation { get; init; }
 
+    /// <summary>The verbs of what it may do to keys.</summary>
+    internal Verb[] Operations { get; set; } = [];
+
+    /// <summary>Its key may be a v2 directory, which stands for all keys in it.</summary>
+    internal bool HasFolders { get; set; }
+
     /// <summary>The only fields of its request that are ever recorded.</summary>
     internal ReadOnlySpan<RequestField> Fields => _fields;
 

@@ -12,14 +12,14 @@ public static class Verbs
 
     public static Verb Get { get; } = OnKeys("get", VerbKind.Read, RequestOpKind.Range);
 
-    public static Verb Put { get; } = OnKeys("put", VerbKind.Change, RequestOpKind.Put);
+    public static Verb Put { get; } = OnKeys("put", VerbKind.Change, RequestOpKind.Put).Doing(Get);
 
-    public static Verb Delete { get; } = OnKeys("delete", VerbKind.Change, RequestOpKind.DeleteRange);
+    public static Verb Delete { get; } = OnKeys("delete", VerbKind.Change, RequestOpKind.DeleteRange).Doing(Get);
 
-    public static Verb Txn { get; } = OnKeys("txn", VerbKind.Change, RequestOpKind.Txn);
+    public static Verb Txn { get; } = OnKeys("txn", VerbKind.Change, RequestOpKind.Txn).Doing(Get, Put, Delete);
 
     /// <summary>A transaction whose branches hold only ranges.</summary>
-    public static Verb ReadOnlyTxn { get; } = OnKeys("txn.read", VerbKind.Read, RequestOpKind.Txn);
+    public static Verb ReadOnlyTxn { get; } = OnKeys("txn.read", VerbKind.Read, RequestOpKind.Txn).Doing(Get);
 
     /// <summary>One create request of a watch stream.</summary>
     public static Verb Watch { get; } = Read("watch", new RequestField(1, FieldKind.Range) { Inside = 1, Use = KeyUse.Watch });
@@ -31,9 +31,9 @@ public static class Verbs
 
     public static Verb LeaseGrant { get; } = Change("lease.grant", Lease(2), new(1, FieldKind.Number, Detail.Ttl));
 
-    public static Verb LeaseRevoke { get; } = Change("lease.revoke", Lease(1));
+    public static Verb LeaseRevoke { get; } = Change("lease.revoke", Lease(1)).Doing(Delete);
 
-    public static Verb LeaseExpire { get; } = Change("lease.expire", Lease(1));
+    public static Verb LeaseExpire { get; } = Change("lease.expire", Lease(1)).Doing(Delete);
 
     public static Verb LeaseKeepAlive { get; } = Probe("lease.keep-alive", Lease(1));
 
@@ -78,7 +78,7 @@ public static class Verbs
     public static Verb Hash { get; } = Read("hash");
 
     /// <summary>It changes nothing, but hands out everything, so it is recorded like a change.</summary>
-    public static Verb Snapshot { get; } = Change("snapshot");
+    public static Verb Snapshot { get; } = Change("snapshot").Doing(Get);
 
     public static Verb MoveLeader { get; } = Change("move-leader", Member(1));
 
@@ -134,15 +134,15 @@ public static class Verbs
 
     public static Verb ElectionGet { get; } = Read("election.get", Name(1));
 
-    public static Verb V2Get { get; } = Read("v2.get");
+    public static Verb V2Get { get; } = Read("v2.get").Doing(Get).OnFolders();
 
-    public static Verb V2Watch { get; } = Read("v2.watch");
+    public static Verb V2Watch { get; } = Read("v2.watch").Doing(Watch).OnFolders();
 
-    public static Verb V2Set { get; } = Change("v2.set");
+    public static Verb V2Set { get; } = Change("v2.set").Doing(Put, Delete);
 
-    public static Verb V2Delete { get; } = Change("v2.delete");
+    public static Verb V2Delete { get; } = Change("v2.delete").Doing(Delete).OnFolders();
 
-    public static Verb V2Expire { get; } = Change("v2.expire");
+    public static Verb V2Expire { get; } = Change("v2.expire").Doing(Delete);
 
     public static Verb V2AuthGet { get; } = Read("v2.auth.get");
 
@@ -172,6 +172,18 @@ public static class Verbs
     private static Verb Add(Verb verb)
     {
         s_all.Add(verb);
+        return verb;
+    }
+
+    private static Verb Doing(this Verb verb, params Verb[] operations)
+    {
+        verb.Operations = operations;
+        return verb;
+    }
+
+    private static Verb OnFolders(this Verb verb)
+    {
+        verb.HasFolders = true;
         return verb;
     }
 

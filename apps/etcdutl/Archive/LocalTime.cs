@@ -16,6 +16,10 @@ internal sealed class LocalTime(Terminal terminal)
     public static Mark RoundUp(Mark mark) =>
         mark with { Time = DateTimeOffset.FromUnixTimeMilliseconds(mark.Time.AddTicks(9999).ToUnixTimeMilliseconds()) };
 
+    /// <inheritdoc cref="TypedTime.Parse"/>
+    public DateTimeOffset Parse(string typed) =>
+        new TypedTime(TimeProvider.System.GetUtcNow(), Zone, note => terminal.Error.WriteLine($"note: {note}")).Parse(typed);
+
     public string Print(DateTimeOffset time) =>
         TimeZoneInfo.ConvertTime(time, Zone).ToString("yyyy-MM-dd HH:mm:ss.fff zzz", CultureInfo.InvariantCulture);
 

@@ -49,7 +49,7 @@ internal static class MomentFlags
     {
         try
         {
-            return new TypedTime(TimeProvider.System.GetUtcNow(), new LocalTime(terminal).Zone).Parse(text);
+            return new LocalTime(terminal).Parse(text);
         }
         catch (FormatException problem)
         {

@@ -6,7 +6,8 @@ namespace Etcdutl.Archive;
 /// <summary>Reads a time as people type it, and as <c>date</c>, logs and this program print it. It guesses at nothing that has two
 /// meanings.</summary>
 /// <param name="zone">Of a time without a zone.</param>
-internal sealed partial class TypedTime(DateTimeOffset now, TimeZoneInfo zone)
+/// <param name="tell">Is told how it has read what others may read differently.</param>
+internal sealed partial class TypedTime(DateTimeOffset now, TimeZoneInfo zone, Action<string> tell)
 {
     private const string Examples = "write \"2026-12-26 14:05\", 2026-12-26T14:05:00+01:00, \"yesterday 14:05\" or \"10m ago\"";
     private const int MatchMilliseconds = 10_000;
@@ -18,12 +19,16 @@ internal sealed partial class TypedTime(DateTimeOffset now, TimeZoneInfo zone)
         string text = string.Join(' ', typed.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries)).Trim('"', '\'', '“', '”');
         try
         {
+            if (text.Equals("now", StringComparison.OrdinalIgnoreCase))
+                return now;
             if (Ago().Match(text) is { Success: true } ago)
                 return now - Sum(ago);
             if (UnixSeconds().Match(text) is { Success: true } unix)
                 return DateTimeOffset.FromUnixTimeSeconds(Number(unix, "seconds")) + Fraction(unix);
-            if (text.Length > 0 && Calendar().Match(text) is { Success: true } calendar)
-                return InZone(WallClock(calendar), calendar);
+            // The other zone may be a day ahead.
+            string numeric = WrittenDates.Normalize(text, now.UtcDateTime.AddDays(1), out DayOfWeek? weekday);
+            if (numeric.Length > 0 && Calendar().Match(numeric) is { Success: true } calendar)
+                return Read(calendar, weekday);
         }
         catch (Exception problem) when (problem is ArgumentException or OverflowException)
         {
@@ -59,6 +64,24 @@ internal sealed partial class TypedTime(DateTimeOffset now, TimeZoneInfo zone)
         return sum;
     }
 
+    private DateTimeOffset Read(Match calendar, DayOfWeek? weekday)
+    {
+        DateTime wall = WallClock(calendar);
+        if (weekday is not null && !calendar.Groups["year"].Success)
+            throw new FormatException($"a weekday does not name one day; {Examples}");
+        if (weekday is not null && weekday != wall.DayOfWeek)
+            throw new FormatException($"that day of {wall.Year} is a {wall.DayOfWeek}, not a {weekday}");
+        DateTimeOffset time = InZone(wall, calendar);
+        // For journalctl "yesterday" is the start of that day, and for date it is 24 hours ago.
+        if (!calendar.Groups["hour"].Success && !calendar.Groups["year"].Success)
+            tell($"\"{calendar.Value}\" is {Print(time)}");
+        else if (AbbreviationOf(calendar) is { } name && ZoneAbbreviations.OffsetsOf(name).Length > 1)
+            tell($"{name} is taken for this machine's zone: {Print(time)}");
+        return time;
+    }
+
+    private static string Print(DateTimeOffset time) => time.ToString("yyyy-MM-dd HH:mm:ss zzz", CultureInfo.InvariantCulture);
+
     private DateTime WallClock(Match match)
     {
         DateTime day = match.Groups["year"].Success
@@ -76,8 +99,28 @@ internal sealed partial class TypedTime(DateTimeOffset now, TimeZoneInfo zone)
     private DateTime Today(Match match) =>
         (OffsetOf(match) is { } offset ? now.ToOffset(offset) : TimeZoneInfo.ConvertTime(now, ZoneOf(match))).Date;
 
-    private static TimeSpan? OffsetOf(Match match)
+    private static string? AbbreviationOf(Match match) =>
+        match.Groups["zone"] is { Success: true, Value: var name } && !name.Contains('/', StringComparison.Ordinal) ? name : null;
+
+    /// <summary>CST and IST each name three zones. Such a name counts only if it is that of this machine's zone.</summary>
+    private TimeSpan OffsetOf(string abbreviation)
     {
+        TimeSpan[] offsets = ZoneAbbreviations.OffsetsOf(abbreviation);
+        if (offsets is [var only])
+            return only;
+        if (((string[])[zone.StandardName, zone.DaylightName]).Contains(abbreviation, StringComparer.OrdinalIgnoreCase)
+            && offsets.Intersect([zone.GetUtcOffset(now), zone.GetUtcOffset(now.AddMonths(-4)), zone.GetUtcOffset(now.AddMonths(-8))])
+                .ToArray() is [var own])
+            return own;
+        string choices = offsets.Length == 0 ? "+01:00"
+            : string.Join(" or ", offsets.Select(each => now.ToOffset(each).ToString("zzz", CultureInfo.InvariantCulture)));
+        throw new FormatException($"\"{abbreviation}\" does not name one zone; write an offset such as {choices}, UTC, or Europe/Berlin");
+    }
+
+    private TimeSpan? OffsetOf(Match match)
+    {
+        if (AbbreviationOf(match) is { } abbreviation)
+            return OffsetOf(abbreviation);
         if (!match.Groups["sign"].Success)
             return match.Groups["utc"].Success ? TimeSpan.Zero : null;
         TimeSpan offset = new TimeOnly((int)Number(match, "offsetHours"), (int)Number(match, "offsetMinutes")).ToTimeSpan();
@@ -88,9 +131,6 @@ internal sealed partial class TypedTime(DateTimeOffset now, TimeZoneInfo zone)
     {
         if (match.Groups["zone"] is not { Success: true, Value: var name })
             return zone;
-        // CST and IST each name three zones.
-        if (!name.Contains('/', StringComparison.Ordinal))
-            throw new FormatException($"\"{name}\" does not name one zone; write an offset such as +01:00, UTC, or Europe/Berlin");
         return TimeZoneInfo.TryFindSystemTimeZoneById(name, out TimeZoneInfo? named)
             ? named
             : throw new FormatException($"this machine does not know the zone {name}; write an offset such as +01:00");
@@ -111,8 +151,7 @@ internal sealed partial class TypedTime(DateTimeOffset now, TimeZoneInfo zone)
         DateTimeOffset[] real = Array.FindAll(readings, reading => meant.GetUtcOffset(reading) == reading.Offset);
         if (real is [var only])
             return only;
-        IEnumerable<string> choices = readings.Select(
-            static each => $"\"{each.ToString("yyyy-MM-dd HH:mm:ss zzz", CultureInfo.InvariantCulture)}\"");
+        IEnumerable<string> choices = readings.Select(static each => $"\"{Print(each)}\"");
         string problem = real.Length == 0 ? "skipped that time" : "showed that time twice";
         throw new FormatException($"the clocks of {meant.Id} {problem}; write {string.Join(" or ", choices)}");
     }
@@ -126,15 +165,15 @@ internal sealed partial class TypedTime(DateTimeOffset now, TimeZoneInfo zone)
         """, Options, MatchMilliseconds)]
     private static partial Regex Ago();
 
-    [GeneratedRegex(@"^@(?<seconds>[0-9]{1,18})([.,](?<fraction>[0-9]+))?$", Options, MatchMilliseconds)]
+    [GeneratedRegex(@"^(@|(?=[0-9]{10}\.))(?<seconds>[0-9]{1,18})([.,](?<fraction>[0-9]+))?$", Options, MatchMilliseconds)]
     private static partial Regex UnixSeconds();
 
     [GeneratedRegex(
         """
-        ^((?<year>[0-9]{4})[-/.](?<month>[0-9]{1,2})[-/.](?<day>[0-9]{1,2})($|[t_\ ]|,\ )|(today|(?<yesterday>yesterday)),?\ )?(at\ )?
+        ^((?<year>[0-9]{4})[-/.](?<month>[0-9]{1,2})[-/.](?<day>[0-9]{1,2})($|[t_\ ]|,\ )|(today|(?<yesterday>yesterday))($|,?\ ))?(at\ )?
         ((?<hour>[0-9]{1,2}):(?<minute>[0-9]{2})(:(?<second>[0-9]{2})([.,](?<fraction>[0-9]+))?)?(\ ?(?<half>[ap])m)?
          \ ?((?<utc>z|utc|gmt)
-            |(utc|gmt)?(?<sign>[-+−])(?<offsetHours>[0-9]{1,2}?)(:?(?<offsetMinutes>[0-9]{2}))?(\ [a-z]{3,5})?
+            |(utc|gmt)?(?<sign>[-+−])(?<offsetHours>[0-9]{1,2}?)(:?(?<offsetMinutes>[0-9]{2}))?(\ ([a-z]{3,5}|[-+][0-9]{2,4}))?
             |(?<zone>[a-z][a-z0-9_/+-]+))?)?$
         """, Options, MatchMilliseconds)]
     private static partial Regex Calendar();

@@ -80,7 +80,7 @@ internal static class SearchCommand
         string text = invocation.Flags.Text("since");
         try
         {
-            return new TypedTime(TimeProvider.System.GetUtcNow(), new LocalTime(invocation.Terminal).Zone).Parse(text);
+            return new LocalTime(invocation.Terminal).Parse(text);
         }
         catch (FormatException problem)
         {
@@ -103,7 +103,7 @@ internal static class SearchCommand
         ];
         string[] cells =
         [
-            line.Time.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss.fff", CultureInfo.InvariantCulture),
+            line.Time.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture),
             line.Text("member"),
             line.Verb,
             line.Text("user") is { Length: > 0 } user ? user

@@ -6,6 +6,7 @@ internal sealed record Checkpoint(string Verb)
     public const int Version = 1;
 
     public const string Start = "audit.start", Open = "audit.open", Periodic = "audit.checkpoint", Lost = "audit.lost", Stop = "audit.stop";
+    public const string Gap = "audit.gap";
 
     /// <summary>The member's last run did not end with <see cref="Stop"/>.</summary>
     public bool IsUnclean { get; init; }
@@ -13,7 +14,12 @@ internal sealed record Checkpoint(string Verb)
     /// <summary>The lines or bytes between this line and the one that it is chained to are abandoned.</summary>
     public bool IsTorn { get; init; }
 
+    /// <summary>Its file had lines before it, so a copy that begins with it was cut.</summary>
+    public bool IsAppended { get; init; }
+
     public Loss Loss { get; init; }
+
+    public Gap? Skipped { get; init; }
 }
 
 /// <summary>Lines that will never be written.</summary>

@@ -4,7 +4,7 @@ namespace Etcd.Audit.Format;
 /// <param name="read">Fills a part of the buffer, and returns 0 at the end.</param>
 internal sealed class LineReader(Func<Memory<byte>, int> read)
 {
-    /// <summary>No line of ours has half of this. A longer one is returned in pieces, none of which is valid.</summary>
+    /// <summary>No line of ours has half of this. A longer one is returned in pieces.</summary>
     private const int MaxLineBytes = 128 << 10;
 
     private readonly byte[] _buffer = new byte[MaxLineBytes];

@@ -12,7 +12,7 @@ internal sealed class LineWriter(ChainOwner owner, SigningKey key)
     /// <summary>Of the lists in one line; the rest follows in further parts. Container runtimes split lines at 16 KB.</summary>
     private const int ListBytes = 12 << 10;
 
-    private static readonly byte[][] s_uses = Names<KeyUse>(), s_stages = Names<Stage>();
+    private static readonly byte[][] s_uses = Names<KeyUse>(), s_stages = Names<Stage>(), s_causes = Names<GapCause>();
     private static readonly byte[][] s_details = [.. Names<Detail>().Select(static name => (byte[])[(byte)'"', .. name, .. "\":"u8])];
     private static readonly byte[][] s_results =
         [.. Enum.GetValues<StatusCode>().Select(static code => Encoding.ASCII.GetBytes(code == StatusCode.Ok ? "OK" : code.ToString()))];
@@ -59,6 +59,13 @@ internal sealed class LineWriter(ChainOwner owner, SigningKey key)
         _json.Text(",\"memberId\":"u8, owner.MemberId.ToString("x", CultureInfo.InvariantCulture));
         _json.Raw(checkpoint.IsUnclean ? ",\"unclean\":true"u8 : default);
         _json.Raw(checkpoint.IsTorn ? ",\"torn\":true"u8 : default);
+        _json.Raw(checkpoint.IsAppended ? ",\"appended\":true"u8 : default);
+        if (checkpoint.Skipped is { } gap)
+        {
+            _json.Text(",\"cause\":"u8, s_causes[(int)gap.Cause]);
+            Optional(",\"firstIndex\":"u8, (long)gap.FirstIndex);
+            Optional(",\"lastIndex\":"u8, (long)gap.LastIndex);
+        }
         Optional(",\"lost\":"u8, checkpoint.Loss.Count);
         Optional(",\"lostAtMost\":"u8, checkpoint.Loss.AtMost);
         _json.Number(",\"index\":"u8, (long)Position.Index);

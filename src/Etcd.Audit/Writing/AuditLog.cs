@@ -11,7 +11,7 @@ namespace Etcd.Audit.Writing;
 /// Thread-safe.</summary>
 public sealed class AuditLog : IDisposable
 {
-    private const int MostSubjectBytes = 4 << 20, PagesPerWake = 8;
+    private const int MostSubjectBytes = 4 << 20, PagesPerWake = 8, RecentLossTicks = 3600;
 
     /// <summary>Events gather for so long: waking a thread for each would cost more than its line.</summary>
     private static readonly TimeSpan s_batchTime = TimeSpan.FromMilliseconds(20);
@@ -20,6 +20,7 @@ public sealed class AuditLog : IDisposable
     private readonly AuditOptions _options;
     private readonly EventQueue _queue;
     private readonly ChainWriter _writer;
+    private readonly FileTarget? _file;
     private readonly IDisposable[] _owned;
     private readonly IExecutor _executor;
     private readonly IOwnerLoop _thread;
@@ -28,18 +29,21 @@ public sealed class AuditLog : IDisposable
     private readonly TaskCompletionSource _finished = new();
     private volatile string? _problem;
     private volatile bool _isStopping, _isComplete;
-    private long _steps, _progressAtTick, _stuckTicks, _reportedLoss, _ticks;
+    private long _steps, _progressAtTick, _stuckTicks, _reportedLoss, _ticks, _lossAtTick;
+    private long _oldLoss, _ticksWithoutLoss;
     private volatile bool _isWriting;
 
     private AuditLog(
         AuditOptions options, AuditedMember member, SigningKey key, StateDirectory state, ILogTarget target, ChainStart start,
         IExecutor executor, TimeProvider clock, Logger log)
     {
-        (_options, _executor, _log) = (options, executor, log);
+        (_options, _executor, _log, _file) = (options, executor, log, target as FileTarget);
         (StartIndex, FollowsCrash) = (start.Lines.Position.Index, start.First.IsUnclean);
         PublicKey = key.PublicKey;
         MaxSubjectBytes = (int)Math.Clamp(member.QueueBytes / 16, EventPage.UsualSubjectBytes / 2, MostSubjectBytes);
         _queue = new EventQueue(member.QueueBytes, StartIndex);
+        if (member.IsRestored)
+            _queue.Skip(new Gap(GapCause.Restore));
         _writer = new ChainWriter(_queue, start.Lines, target, state, start.First, clock, log);
         _owned = [target, key];
         _thread = executor.NewLoop("etcd-audit", Fail);
@@ -77,6 +81,10 @@ public sealed class AuditLog : IDisposable
         WrittenLines = _writer.WrittenLines,
         LostLines = _queue.LostLines,
         Problem = _problem,
+        HasLostRecently = _queue.LostLines > Volatile.Read(ref _oldLoss),
+        RotationProblem = _file?.RotationProblem,
+        RightsProblem = _file?.RightsProblem,
+        CheckpointProblem = _writer.SaveProblem,
     };
 
     /// <exception cref="AuditException">The file or the signing key cannot be used.</exception>
@@ -120,7 +128,10 @@ public sealed class AuditLog : IDisposable
     /// <returns>False if it is not, at once or within a few seconds.</returns>
     public Task<bool> AddDurablyAsync(ref AuditEvent happened, Subject subject)
     {
-        if (!Policy.Records(happened.Verb, happened.Requester.User, happened.IsRejected, subject))
+        // Which keys a lease has is not known before it is revoked.
+        if (!(happened.Verb == Verbs.LeaseRevoke
+            ? Policy.MayRecord(happened.Verb, happened.Requester.User, happened.IsRejected)
+            : Policy.Records(happened.Verb, happened.Requester.User, happened.IsRejected, subject)))
             return Task.FromResult(true);
         if (_problem is not null || _isStopping || !Enqueue(ref happened, subject))
             return Task.FromResult(false);
@@ -134,6 +145,13 @@ public sealed class AuditLog : IDisposable
 
     /// <summary>So many entries, which may have needed lines, can no longer be read.</summary>
     public void LoseAtMost(long lines) => _queue.Lose(new Loss(0, lines));
+
+    /// <summary>The member's state has changed by entries that it did not apply. Call it before <see cref="Advance"/>.</summary>
+    public void Skip(Gap gap)
+    {
+        _queue.Skip(gap);
+        Wake();
+    }
 
     /// <summary>Everything that earlier runs acknowledged has been added or counted.</summary>
     public void MarkRecovered() => _isComplete = true;
@@ -224,6 +242,9 @@ public sealed class AuditLog : IDisposable
         (_stuckTicks, _progressAtTick) = (_isWriting && progress == _progressAtTick ? _stuckTicks + 1 : 0, progress);
         if (_stuckTicks * s_tick >= s_patience)
             Report($"a write has not returned for {s_patience.TotalSeconds} seconds");
+        (_ticksWithoutLoss, _lossAtTick) = (_queue.LostLines == _lossAtTick ? _ticksWithoutLoss + 1 : 0, _queue.LostLines);
+        if (_ticksWithoutLoss == RecentLossTicks)
+            Volatile.Write(ref _oldLoss, _lossAtTick);
         // Once a minute at most, or a flood of requests would become a flood of warnings.
         if (_ticks++ % 60 == 0 && _queue.LostLines is var lost && lost > _reportedLoss)
         {

@@ -48,7 +48,11 @@ public sealed record AuditOptions
 /// <param name="CommittedIndex">At the start. A first audit log begins after this entry.</param>
 /// <param name="QueueBytes">Memory for lines that wait to be written.</param>
 public sealed record AuditedMember(string Name, ulong MemberId, ulong ClusterId, string StateDirectory,
-    ulong CommittedIndex, long QueueBytes);
+    ulong CommittedIndex, long QueueBytes)
+{
+    /// <summary>This is its first start on data from a backup.</summary>
+    public bool IsRestored { get; init; }
+}
 
 /// <summary>How an audit log is set up, and how it is doing.</summary>
 public sealed record AuditStatus(string Path, string Mode, bool HasPolicy, long MaxBytes, int MaxBackups, int MaxAgeDays)
@@ -61,4 +65,16 @@ public sealed record AuditStatus(string Path, string Mode, bool HasPolicy, long 
 
     /// <summary>Why it cannot be written at present; null if it can.</summary>
     public string? Problem { get; init; }
+
+    /// <summary>In the last hour.</summary>
+    public bool HasLostRecently { get; init; }
+
+    /// <summary>Why the full file cannot be renamed, or old ones cannot be deleted.</summary>
+    public string? RotationProblem { get; init; }
+
+    /// <summary>Why the file lacks the owner or group of the one before.</summary>
+    public string? RightsProblem { get; init; }
+
+    /// <summary>Why the last checkpoint is not in the data directory.</summary>
+    public string? CheckpointProblem { get; init; }
 }

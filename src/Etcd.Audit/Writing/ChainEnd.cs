@@ -8,6 +8,9 @@ namespace Etcd.Audit.Writing;
 /// <param name="IsTorn">Lines or bytes may follow that the chain does not continue from.</param>
 internal readonly record struct ChainEnd(ChainPosition Position, bool IsClean, bool IsTorn)
 {
+    /// <summary>The file has that line.</summary>
+    public bool IsInFile { get; private init; }
+
     /// <summary>Its first checkpoint is on the disk for sure, because one is synced after every few megabytes.</summary>
     private const long SearchedBytes = 4 * ChainWriter.CheckpointBytes;
 
@@ -36,7 +39,7 @@ internal readonly record struct ChainEnd(ChainPosition Position, bool IsClean, b
             else if (end is not null)
                 end = end.Value with { IsTorn = true };
         }
-        return end ?? After(saved, 0) with { IsTorn = saved.Verb != Checkpoint.Stop };
+        return end is { } found ? found with { IsInFile = true } : After(saved, 0) with { IsTorn = saved.Verb != Checkpoint.Stop };
     }
 
     private static bool IsOurs(AuditLine line, AuditLine saved) =>

@@ -20,8 +20,8 @@ internal sealed record ChainStart(LineWriter Lines, Checkpoint First)
         // After a crash even the first bytes may be garbled.
         if (file is not null && end.IsClean && !IsAuditLog(file) && end.Position.Sequence == (saved?.Sequence ?? 0))
             throw new AuditException($"{file.Path} exists and is not an audit log", "give --audit-log-path a file of its own");
-        // After a clean stop only a restore can have set the index back.
-        if (end.IsClean && end.Position.Index > member.CommittedIndex)
+        // After a clean stop only older data can have set the index back.
+        if (member.IsRestored || (end.IsClean && end.Position.Index > member.CommittedIndex))
             end = end with { Position = end.Position with { Index = member.CommittedIndex } };
         bool isSameMember = saved?.Text("memberId") == member.MemberId.ToString("x", CultureInfo.InvariantCulture);
         bool continues = isSameMember && saved!.PublicKey == key.PublicKey;
@@ -34,6 +34,7 @@ internal sealed record ChainStart(LineWriter Lines, Checkpoint First)
         {
             IsUnclean = isSameMember && !end.IsClean,
             IsTorn = end.IsTorn || (file is not null && !EndsWithLine(file)),
+            IsAppended = continues ? end.IsInFile : file is not null && BeginsWithCheckpoint(file),
         };
         if (!continues)
             SaveFirst(lines, state, first, clock);
@@ -44,7 +45,7 @@ internal sealed record ChainStart(LineWriter Lines, Checkpoint First)
     private static void SaveFirst(LineWriter lines, StateDirectory state, Checkpoint first, TimeProvider clock)
     {
         lines.Position = lines.Position with { Sequence = -1 };
-        lines.Write(first with { IsTorn = false }, clock.GetUtcNow());
+        lines.Write(first with { IsTorn = false, IsAppended = false }, clock.GetUtcNow());
         state.SaveCheckpoint(lines.Written);
     }
 
@@ -53,6 +54,13 @@ internal sealed record ChainStart(LineWriter Lines, Checkpoint First)
         Span<byte> head = stackalloc byte[4096];
         int bytes = file.Read(0, head);
         return bytes == 0 || head[..bytes].IndexOf(AuditLine.Opening) >= 0;
+    }
+
+    private static bool BeginsWithCheckpoint(IFile file)
+    {
+        byte[] head = new byte[4096];
+        ReadOnlySpan<byte> bytes = head.AsSpan(0, file.Read(0, head)).TrimStart((byte)'\n');
+        return bytes.IndexOf((byte)'\n') is > 0 and var end && AuditLine.Parse(bytes[..end]) is { } line && line.HasValidSignature();
     }
 
     private static bool EndsWithLine(IFile file)

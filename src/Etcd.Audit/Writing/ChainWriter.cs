@@ -20,10 +20,15 @@ internal sealed class ChainWriter(
     private Loss _loss;
     private ChainPosition _synced = lines.Position;
     private long _savedAt = clock.GetTimestamp(), _savedSequence, _unsignedBytes, _writtenLines;
+    private bool _fileHasSyncedLines = first.IsAppended;
     private volatile AuditLine? _saved;
+    private volatile string? _saveProblem;
 
     /// <summary>The last checkpoint that is on the disk. Any thread.</summary>
     public AuditLine? Saved => _saved;
+
+    /// <summary>Why the last checkpoint is not in the data directory; null if it is. Any thread.</summary>
+    public string? SaveProblem => _saveProblem;
 
     /// <summary>Any thread.</summary>
     public long WrittenLines => Volatile.Read(ref _writtenLines);
@@ -71,9 +76,12 @@ internal sealed class ChainWriter(
     {
         EventBatch batch = _batch!;
         Open();
+        // Each is synced before it is forgotten: a failed sync must not take the record of a loss with it.
         if (_loss != default)
-            Append(new Checkpoint(Checkpoint.Lost) { Loss = _loss });
+            Sign(new Checkpoint(Checkpoint.Lost) { Loss = _loss });
         _loss = default;
+        for (; batch.Gaps.TryPeek(out Gap? gap); batch.Gaps.Dequeue())
+            Sign(new Checkpoint(Checkpoint.Gap) { Skipped = gap });
         while (batch.Pages.TryPeek(out EventPage? page))
         {
             Append(page, static (page, lines) => page.WriteTo(lines));
@@ -93,7 +101,15 @@ internal sealed class ChainWriter(
     private void Open()
     {
         if (target.Reopen())
-            _opening = (_opening ?? new Checkpoint(Checkpoint.Open)) with { IsTorn = target.IsTorn || _opening?.IsTorn == true };
+        {
+            // Without a failed sync before it, this is another file.
+            _fileHasSyncedLines &= _opening is not null && target.IsTorn;
+            _opening = (_opening ?? new Checkpoint(Checkpoint.Open)) with
+            {
+                IsTorn = target.IsTorn || _opening?.IsTorn == true,
+                IsAppended = _fileHasSyncedLines && target is FileTarget,
+            };
+        }
         if (_opening is null)
             return;
         byte[] line = Sign(_opening);
@@ -124,18 +140,20 @@ internal sealed class ChainWriter(
         try
         {
             state.SaveCheckpoint(checkpoint);
+            _saveProblem = null;
         }
         catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
         {
             // The log itself may be on another disk, and the next start finds its later checkpoints there.
             log.Warn("failed to save the audit checkpoint in the data directory", ("error", problem.Message));
+            _saveProblem = problem.Message;
         }
     }
 
     private void Sync()
     {
         target.Sync();
-        _synced = lines.Position;
+        (_synced, _fileHasSyncedLines) = (lines.Position, true);
     }
 
     private void Append(Checkpoint checkpoint) =>

@@ -43,9 +43,10 @@ internal sealed class EventPage(int subjectBytes)
 
 /// <summary>What the writer takes at once.</summary>
 /// <param name="Loss">Is written first, so that no line claims an index whose losses a crash could leave uncounted.</param>
+/// <param name="Gaps">Likewise.</param>
 /// <param name="Index">As in <see cref="ChainPosition"/>, once the batch is written.</param>
 /// <param name="Synced">For requests that wait until it is on the disk; null if none does.</param>
-internal sealed record EventBatch(Queue<EventPage> Pages, Loss Loss, ulong Index, TaskCompletionSource<bool>? Synced);
+internal sealed record EventBatch(Queue<EventPage> Pages, Loss Loss, Queue<Gap> Gaps, ulong Index, TaskCompletionSource<bool>? Synced);
 
 /// <summary>Events on their way to the writer, in bounded memory. What does not fit is counted. Thread-safe, and never waits for the
 /// writer.</summary>
@@ -55,6 +56,7 @@ internal sealed class EventQueue(long maxBytes, ulong startIndex)
 
     private readonly Lock _lock = new();
     private readonly Stack<EventPage> _free = new();
+    private readonly Dictionary<GapCause, Gap> _gaps = [];
     private Queue<EventPage> _pages = new();
     private EventPage? _last;
     private TaskCompletionSource<bool>? _synced;
@@ -109,6 +111,13 @@ internal sealed class EventQueue(long maxBytes, ulong startIndex)
             (_loss, _lostLines) = (_loss + loss, _lostLines + loss.Count + loss.AtMost);
     }
 
+    /// <summary>Gaps of one cause that wait together become one.</summary>
+    public void Skip(Gap gap)
+    {
+        lock (_lock)
+            _gaps[gap.Cause] = _gaps.TryGetValue(gap.Cause, out Gap? earlier) ? earlier with { LastIndex = gap.LastIndex } : gap;
+    }
+
     /// <summary>All events of the entries up to this one have been added.</summary>
     public void Advance(ulong index) => Volatile.Write(ref _index, index);
 
@@ -117,7 +126,8 @@ internal sealed class EventQueue(long maxBytes, ulong startIndex)
         ulong index = Volatile.Read(ref _index); // Before the pages, which then hold all that it covers.
         lock (_lock)
         {
-            var batch = new EventBatch(_pages, _loss, index, _synced);
+            var batch = new EventBatch(_pages, _loss, new(_gaps.Values), index, _synced);
+            _gaps.Clear();
             (_pages, _last, _loss, _synced) = (new(), null, default, null);
             return batch;
         }

@@ -17,5 +17,6 @@ internal interface ILogTarget : IDisposable
 
     void Sync();
 
+    /// <summary>If the file cannot be renamed, it stays in use.</summary>
     void Rotate();
 }

@@ -11,6 +11,15 @@ internal sealed class RotatedFiles(IFileSystem files, AuditOptions options, Time
 
     private readonly string _folder = Path.GetDirectoryName(Path.GetFullPath(options.Path))!;
     private readonly string _prefix = Path.GetFileNameWithoutExtension(options.Path) + "-", _extension = Path.GetExtension(options.Path);
+    private volatile string? _problem;
+
+    /// <summary>Why old files could not be deleted at the last attempt. Any thread.</summary>
+    public string? Problem => _problem;
+
+    /// <returns>Null if there is none.</returns>
+    public IFile? OpenNewest() => List().OrderBy(static file => file.Time).LastOrDefault().Name is { } name
+        ? files.OpenFile(Path.Combine(_folder, name), FileOpenMode.Read)
+        : null;
 
     /// <summary>Renames the audit log.</summary>
     public void Add()
@@ -31,10 +40,12 @@ internal sealed class RotatedFiles(IFileSystem files, AuditOptions options, Time
                 if (isTooOld || (options.MaxBackups > 0 && newer >= options.MaxBackups))
                     files.DeleteFile(Path.Combine(_folder, name));
             }
+            _problem = null;
         }
         catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
         {
             log.Warn("failed to delete old audit logs", ("folder", _folder), ("error", problem.Message));
+            _problem = $"cannot delete old files: {problem.Message}";
         }
     }
 

@@ -26,8 +26,8 @@ internal static class DataRules
             { Problem.Length: > 0 } audit => Failed(
                 $"it cannot write {audit.Path}: {audit.Problem}", Fixes.Local("the member's log names the fix", [Cures.ReadLog])),
             { LostLines: > 0 } audit => Failed(
-                $"{audit.LostLines} lines were lost since its start",
-                new Fix("give the log a disk that keeps up and restart the member; --audit-log-mode=blocking-strict loses no line")),
+                $"up to {audit.LostLines} lines were lost since its start",
+                new Fix("unless the member had crashed, give the log a disk that keeps up; a restart resets the count")),
             var audit =>
                 Passed($"it writes to {audit.Path} in mode {audit.Mode}, by {(audit.HasPolicy ? "its own" : "the default")} policy"),
         },

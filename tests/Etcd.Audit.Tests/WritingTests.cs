@@ -189,6 +189,18 @@ public sealed class WritingTests : IDisposable
     }
 
     [Fact]
+    public void Restore_EvenAfterACrash_IsAGap_AndSetsTheIndexBack()
+    {
+        _bench.Disk.SyncDirectory("/");
+        _bench.Start();
+        PutAndStep(5);
+        _bench.Disk = _bench.Disk.AfterPowerCut(1, UnsyncedFates.Kept);
+        (_bench.Member, _bench.Index) = (_bench.Member with { IsRestored = true }, 1);
+        Assert.Equal(1UL, _bench.Start().Log.StartIndex);
+        Assert.Equal("restore", Assert.Single(_bench.Verify().Gaps).Text("cause"));
+    }
+
+    [Fact]
     public void NewSigningKey_BeginsANewChain_InTheSameFile()
     {
         _bench.Start().Log.Dispose();

@@ -1,5 +1,7 @@
+using System.Globalization;
 using System.IO.Compression;
 using Etcd.Audit;
+using Etcd.Audit.Format;
 using Etcd.Audit.Reading;
 using Etcd.Cli;
 
@@ -22,6 +24,15 @@ internal static class AuditCommands
         string[] paths = [.. invocation.Arguments.SelectMany(PathsOf).DistinctBy(Path.GetFullPath)];
         return [.. paths.Select(path => new AuditFile(path, () => Open(path, invocation.Interrupted)))];
     }
+
+    public static string DescribeGap(AuditLine gap) => gap.Text("cause") == "restore"
+        ? $"{gap.Text("member")} started from a backup at {gap.Text("time")}; no line shows which keys that changed or deleted"
+        : $"{gap.Text("member")} has no lines for raft entries {gap.Number("firstIndex")} to {gap.Number("lastIndex")}, "
+            + $"which a {gap.Text("cause")} replaced at {gap.Text("time")}; the other members' logs have their deletions";
+
+    /// <summary>The server escapes control characters, but the file may have been edited.</summary>
+    public static string Printable(string text) => string.Concat(text.Select(static letter =>
+        char.IsControl(letter) || char.GetUnicodeCategory(letter) == UnicodeCategory.Format ? '?' : letter));
 
     private static string[] PathsOf(string argument) =>
         Directory.Exists(argument) && Directory.GetFiles(argument) is { Length: > 0 } inside ? [.. inside.Order(StringComparer.Ordinal)]

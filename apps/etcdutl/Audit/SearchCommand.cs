@@ -3,6 +3,7 @@ using Etcd.Audit.Format;
 using Etcd.Audit.Reading;
 using Etcd.Cli;
 using Etcd.Cli.Text;
+using Etcd.Cryptography;
 using Etcdutl.Archive;
 
 namespace Etcdutl.Audit;
@@ -10,25 +11,21 @@ namespace Etcdutl.Audit;
 /// <summary><c>audit search</c>.</summary>
 internal static class SearchCommand
 {
-    private const int ShownKeys = 3;
+    private const int ShownKeys = 3, ShownPlaces = 10;
 
     public static Command Create() => new Command
     {
         Use = "search <file>...",
         Short = "Shows who did what to a key, a prefix or as a user, from the audit logs of any members",
-        Run = invocation =>
-        {
-            Run(invocation);
-            return Task.CompletedTask;
-        },
+        Run = RunAsync,
     }.With(
         Flag.Text("key", "", @"Requests for this key, and ranges and leases that deleted it (\xNN is any byte)"),
         Flag.Text("prefix", "", "The same for all keys with this prefix"),
         Flag.Text("user", "", "Requests by or about this user, failed logins included"),
         Flag.Text("since", "", "Only from this time on: \"2026-12-26 14:05\", \"10m ago\""),
-        Flag.Unsigned("limit", 10_000, "Show only so many of the newest lines", largest: int.MaxValue));
+        Flag.Unsigned("limit", 10_000, "Show only so many of the newest lines", largest: int.MaxValue)).With(Evidence.Flags());
 
-    private static void Run(Invocation invocation)
+    private static async Task RunAsync(Invocation invocation)
     {
         AuditFile[] files = AuditCommands.FilesOf(invocation, "etcdutl audit search FILE... [--key K] [--prefix P] [--user U] [--since T]");
         string format = invocation.Flags.Text("write-out");
@@ -41,7 +38,10 @@ internal static class SearchCommand
             User = BytesOf(invocation, "user"),
             Since = SinceOf(invocation),
         };
-        SearchResult found = search.Run(files, invocation.Flags.Unsigned("limit") is > 0 and var limit ? (int)limit : int.MaxValue);
+        using Evidence evidence = await Evidence.OpenAsync(invocation);
+        int limit = invocation.Flags.Unsigned("limit") is > 0 and var most ? (int)most : int.MaxValue;
+        ChainVerifier verifier = search.Read(files, limit, out Func<Verification, SearchResult> finish);
+        SearchResult found = finish(await evidence.ConcludeAsync(verifier, invocation.Interrupted));
         if (format == "json")
         {
             foreach (SearchMatch match in found.Matches)
@@ -53,8 +53,8 @@ internal static class SearchCommand
             invocation.Terminal.Out.Write(TextTable.Render(header, [.. found.Matches.Select(RowOf)]));
         }
         invocation.Terminal.Out.Flush();
-        foreach (string remark in RemarksOn(found))
-            invocation.Terminal.Error.WriteLine(remark);
+        foreach (string remark in RemarksOn(found).Concat(DoubtsAbout(found, search.Since, evidence)))
+            invocation.Terminal.Error.WriteLine(AuditCommands.Printable(remark));
     }
 
     private static IEnumerable<string> RemarksOn(SearchResult found)
@@ -67,6 +67,33 @@ internal static class SearchCommand
             yield return $"warning: the members lost up to {Plural.Of(found.Lost, "line")} in this time";
         if (found.Unreadable > 0)
             yield return $"warning: skipped {Plural.Of(found.Unreadable, "unreadable line")}; `etcdutl audit verify` shows where";
+    }
+
+    private static IEnumerable<string> DoubtsAbout(SearchResult found, DateTimeOffset? since, Evidence evidence)
+    {
+        Verification verified = found.Verification;
+        foreach (AuditLine gap in verified.Gaps.Where(gap => !(gap.Time < since)))
+            yield return $"warning: {AuditCommands.DescribeGap(gap)}";
+        foreach (ChainReport chain in verified.Chains.Where(chain => chain.FirstSequence > 1 && !(chain.First.Time <= since)))
+            yield return $"note: the files of {chain.First.Text("member")} begin at {chain.First.Text("time")}; it wrote lines before that";
+        if (!OpenSslLibrary.IsPresent)
+        {
+            yield return $"warning: no line is verified: {OpenSslLibrary.Problem}";
+            yield break;
+        }
+        if (verified.Problems.Count > 0)
+        {
+            yield return "warning: the audit log is not intact, so lines may be missing or false; "
+                + $"`etcdutl audit verify` shows {Plural.Of(verified.Problems.Count, "problem")}";
+        }
+        Place[] places = [.. found.Matches.Where(static match => !match.IsVerified).Select(static match => match.Place)];
+        if (places.Length > 0)
+        {
+            yield return $"warning: no signature vouches for {Plural.Of(places.Length, "line")} of these: "
+                + string.Join(", ", places.Take(ShownPlaces)) + (places.Length > ShownPlaces ? " and more" : "");
+        }
+        if (evidence.IsEmpty && found.Matches.Count > places.Length)
+            yield return $"note: whose keys signed these lines was not checked; give {Evidence.FlagNames}";
     }
 
     private static byte[]? BytesOf(Invocation invocation, string flag) => !invocation.Flags.IsChanged(flag) ? null
@@ -112,10 +139,9 @@ internal static class SearchCommand
             line.Text("address"),
             line.Text("result") is { Length: > 0 } result ? result : $"({line.Text("stage")})",
             line.Number("revision") is > 0 and var revision ? revision.ToString(CultureInfo.InvariantCulture) : "",
-            string.Join(", ", what),
+            (match.IsVerified ? "" : "(not verified) ") + string.Join(", ", what),
         ];
-        // The server escapes control characters, but the file may have been edited.
-        return [.. cells.Select(static cell => string.Concat(cell.Select(static letter => char.IsControl(letter) ? '?' : letter)))];
+        return [.. cells.Select(AuditCommands.Printable)];
     }
 
     private static string Describe(LineKey key) => key switch

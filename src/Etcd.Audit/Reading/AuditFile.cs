@@ -7,22 +7,25 @@ namespace Etcd.Audit.Reading;
 /// <param name="Open">May be called several times.</param>
 public sealed record AuditFile(string Name, Func<Stream> Open)
 {
+    /// <summary>No line of ours is this long.</summary>
+    private const int LineBytes = 64 << 10;
+
     /// <summary>Its lines, with their numbers from 1. Null for one that is not of an audit log.</summary>
-    /// <remarks>Half a line at the end is left out: the member may be writing it.</remarks>
-    public IEnumerable<(long Number, AuditLine? Line)> Read()
+    /// <param name="unfinished">Gets the number of half a line at the end, which is left out: the member may be writing it.</param>
+    public IEnumerable<(long Number, AuditLine? Line)> Read(Action<long>? unfinished = null)
     {
         using Stream stream = Open();
         var reader = new LineReader(buffer => Read(stream, buffer.Span));
-        long unfinished = 0;
         while (reader.TryRead(out ReadOnlySpan<byte> bytes))
         {
             AuditLine? line = AuditLine.Parse(bytes);
-            bool mayBeGrowing = line is null && !reader.IsWhole && unfinished == 0
-                && (bytes.StartsWith(AuditLine.Opening) || AuditLine.Opening.StartsWith(bytes));
-            if (mayBeGrowing)
-                unfinished = reader.Number;
-            else
-                yield return (reader.Number, line);
+            if (line is null && !reader.IsWhole && bytes.Length < LineBytes
+                && (bytes.StartsWith(AuditLine.Opening) || AuditLine.Opening.StartsWith(bytes)))
+            {
+                unfinished?.Invoke(reader.Number);
+                yield break;
+            }
+            yield return (reader.Number, line);
         }
     }
 

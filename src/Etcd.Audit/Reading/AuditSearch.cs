@@ -4,17 +4,24 @@ using Etcd.Audit.Records;
 namespace Etcd.Audit.Reading;
 
 /// <summary>A line that was found, and those of its keys that were asked for.</summary>
-public sealed record SearchMatch(AuditLine Line, IReadOnlyList<LineKey> Keys);
+public sealed record SearchMatch(AuditLine Line, Place Place, IReadOnlyList<LineKey> Keys)
+{
+    /// <inheritdoc cref="Verification.IsVerified"/>
+    public bool IsVerified { get; init; }
+}
 
 /// <param name="Matches">Oldest first.</param>
 /// <param name="Older">Matches that were left out for the limit.</param>
 /// <param name="Unreadable">Lines that are not of an audit log.</param>
 /// <param name="Lost">Lines that the members counted as lost in that time, with the upper bounds.</param>
-public sealed record SearchResult(IReadOnlyList<SearchMatch> Matches, long Older, long Unreadable, long Lost);
+/// <param name="Verification">Of all lines, whatever their time.</param>
+public sealed record SearchResult(IReadOnlyList<SearchMatch> Matches, long Older, long Unreadable, long Lost, Verification Verification);
 
 /// <summary>Finds the lines that meet all conditions; a null one is always met.</summary>
 public sealed record AuditSearch
 {
+    private static readonly string[] s_folderVerbs = [.. Verbs.All.Where(static verb => verb.HasFolders).Select(static verb => verb.Name)];
+
     public byte[]? Key { get; init; }
 
     public byte[]? Prefix { get; init; }
@@ -24,50 +31,67 @@ public sealed record AuditSearch
 
     public DateTimeOffset? Since { get; init; }
 
-    /// <param name="limit">Of the newest matches that are kept.</param>
+    /// <summary>Searches without evidence from elsewhere.</summary>
     public SearchResult Run(IEnumerable<AuditFile> files, int limit)
+    {
+        ChainVerifier verifier = Read(files, limit, out Func<Verification, SearchResult> finish);
+        return finish(verifier.Conclude([], []));
+    }
+
+    /// <param name="limit">Of the newest matches that are kept.</param>
+    /// <param name="finish">Gives the result, once the verifier has concluded.</param>
+    public ChainVerifier Read(IEnumerable<AuditFile> files, int limit, out Func<Verification, SearchResult> finish)
     {
         var newest = new PriorityQueue<SearchMatch, (DateTimeOffset Time, long Sequence)>();
         long older = 0, unreadable = 0, lost = 0;
-        foreach ((_, AuditLine? line) in files.SelectMany(static file => file.Read()))
+        finish = verification => new SearchResult(
+            WithoutCopies(
+            [
+                .. newest.UnorderedItems.OrderBy(static item => item.Priority)
+                    .Select(item => item.Element with { IsVerified = verification.IsVerified(item.Element.Place) }),
+            ]),
+            older, unreadable, lost, verification);
+        return ChainVerifier.Read(files, (line, place) =>
         {
             unreadable += line is null ? 1 : 0;
             if (line is null || line.Time < Since)
-                continue;
+                return;
             if (line.IsCheckpoint)
-                lost += line.Number("lost") + line.Number("lostAtMost");
-            else if (Match(line) is { } match)
+                lost += CountOf(line, "lost") + CountOf(line, "lostAtMost");
+            else if (Match(line, place) is { } match)
                 newest.Enqueue(match, (line.Time, line.Sequence));
             if (newest.Count > limit && newest.TryDequeue(out _, out _))
                 older++;
-        }
-        SearchMatch[] matches = [.. newest.UnorderedItems.OrderBy(static item => item.Priority).Select(static item => item.Element)];
-        return new SearchResult(WithoutCopies(matches), older, unreadable, lost);
+        });
     }
 
-    /// <summary>Every member records some entries. Of one entry, the lines of the member that took the call are kept, or the
-    /// first's.</summary>
+    /// <summary>A forged count must not cancel a real one.</summary>
+    private static long CountOf(AuditLine line, string name) => Math.Clamp(line.Number(name), 0, uint.MaxValue);
+
+    /// <summary>Every member records some entries. Of one entry, the lines of the member that took the call are kept, or the first's.
+    /// An unverified line never displaces a verified one.</summary>
     private static SearchMatch[] WithoutCopies(SearchMatch[] matches)
     {
-        var members = matches.Select(static match => match.Line).Where(static line => line.Index != 0).GroupBy(EntryOf).ToDictionary(
-            static lines => lines.Key, static lines => lines.OrderBy(static line => line.Text("stage") != "").First().Text("member"));
-        return [.. matches.Where(match => match.Line.Text("stage") != "applied"
-            || members[EntryOf(match.Line)] == match.Line.Text("member"))];
+        var members = matches.GroupBy(EntryOf).ToDictionary(
+            static copies => copies.Key,
+            static copies => copies.MinBy(static match => (!match.IsVerified, match.Line.Text("stage") != ""))!.Line.Text("member"));
+        return [.. matches.Where(match => match.Line.Text("stage") != "applied" || members[EntryOf(match)] == match.Line.Text("member"))];
 
-        static (ulong, long, string) EntryOf(AuditLine line) => (line.Index, line.Number("revision"), line.Verb);
+        static (ulong, long, string) EntryOf(SearchMatch match) => (match.Line.Index, match.Line.Number("revision"), match.Line.Verb);
     }
 
-    private SearchMatch? Match(AuditLine line)
+    private SearchMatch? Match(AuditLine line, Place place)
     {
         if (User is not null && !NamesOf(line).Any(name => KeyText.ToBytes(name).AsSpan().SequenceEqual(Cut(User))))
             return null;
         LineKey[] keys = [.. line.Keys.Where(static key => !key.IsSkipped)];
         if (Key is null && Prefix is null)
-            return new SearchMatch(line, keys);
+            return new SearchMatch(line, place, keys);
         // A range that was applied lists what it deleted. It did nothing to the other keys in it.
         bool listsDeleted = line.Index != 0 && line.Text("result") == "OK";
-        keys = [.. keys.Where(key => !(listsDeleted && key is { Operation: "delete", End.Length: > 0 }) && IsWanted(key))];
-        return keys.Length > 0 ? new SearchMatch(line, keys) : null;
+        bool hasFolders = !listsDeleted && s_folderVerbs.Contains(line.Verb);
+        keys = [.. keys.Where(key => !(listsDeleted && key is { Operation: "delete", End.Length: > 0 }) && IsWanted(key, hasFolders))];
+        return keys.Length > 0 ? new SearchMatch(line, place, keys) : null;
     }
 
     private static IEnumerable<string> NamesOf(AuditLine line) =>
@@ -76,11 +100,12 @@ public sealed record AuditSearch
 
     private static ReadOnlySpan<byte> Cut(byte[] wanted) => wanted.AsSpan(0, Math.Min(wanted.Length, Subject.MaxKeyBytes));
 
-    private bool IsWanted(LineKey found)
+    private bool IsWanted(LineKey found, bool mayBeFolder)
     {
         byte[] key = KeyText.ToBytes(found.Key), end = KeyText.ToBytes(found.End);
         if (found.Operation == LineKey.DeletedBetween)
             end = [.. end, 0];
-        return (Key is null || KeyRanges.Contains(key, end, Cut(Key))) && (Prefix is null || KeyRanges.Overlaps(key, end, Cut(Prefix)));
+        return (Key is null || KeyRanges.Contains(key, end, Cut(Key)) || (mayBeFolder && KeyRanges.IsFolderOf(key, Key)))
+            && (Prefix is null || KeyRanges.Overlaps(key, end, Cut(Prefix)) || (mayBeFolder && KeyRanges.IsFolderOf(key, Prefix)));
     }
 }

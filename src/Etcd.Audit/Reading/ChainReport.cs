@@ -25,8 +25,3 @@ public sealed record ChainReport(AuditLine First)
     /// <summary>The newest checkpoint that was kept elsewhere; null without one.</summary>
     public AuditLine? Kept { get; internal set; }
 }
-
-/// <summary>The result of a verification.</summary>
-/// <param name="Problems">Signs of tampering or damage, each with its place.</param>
-/// <param name="Notes">What the members recorded of their own crashes.</param>
-public sealed record Verification(IReadOnlyList<ChainReport> Chains, IReadOnlyList<string> Problems, IReadOnlyList<string> Notes);

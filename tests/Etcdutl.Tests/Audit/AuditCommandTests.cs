@@ -1,3 +1,6 @@
+using System.Text;
+using Etcd.Audit.Format;
+using Etcd.Audit.Reading;
 using Etcd.TestKit;
 using Etcdutl.Tests.Archive;
 
@@ -19,6 +22,7 @@ public sealed class AuditCommandTests
         for (int i = 0; i < 3000 && !found.Contains("deleted app/config", StringComparison.Ordinal); i++, await Task.Delay(10))
             found = (await Tool.RunAsync("audit", "search", path, "--key", "app/config", "--since", "1h ago")).Succeeded().Output;
         Assert.Matches(@"delete .*127\.0\.0\.1:\d+ .* OK .* deleted app/config", found);
+        Assert.Matches(@"\d\d:\d\d:\d\d\.\d{3}Z ", found);
         string[] verify = ["audit", "verify", logs.Path, "--archive-url", member.Url];
         for (int i = 0; i < 3000 && (await Tool.RunAsync(verify)).ExitCode != 0; i++)
             await Task.Delay(10);
@@ -29,9 +33,42 @@ public sealed class AuditCommandTests
         string[] lines = await File.ReadAllLinesAsync(path);
         await File.WriteAllLinesAsync(path, lines.Select(static line => line.Replace("\"delete\"", "\"get\"", StringComparison.Ordinal)));
         Assert.Contains("was edited", (await Tool.RunAsync(verify)).Output, StringComparison.Ordinal);
+        ToolResult edited = await Tool.RunAsync("audit", "search", path, "--key", "app/config");
+        Assert.Contains("(not verified) put app/config", edited.Output, StringComparison.Ordinal);
+        Assert.Contains("warning: the audit log is not intact", edited.Error, StringComparison.Ordinal);
         await File.WriteAllLinesAsync(path, lines[..1]);
         ToolResult cut = await Tool.RunAsync([.. verify[..3], "--checkpoint", member.Folder.Combine("data/audit/checkpoint")]);
         Assert.Equal((1, true), (cut.ExitCode, cut.Output.Contains("its end was cut off", StringComparison.Ordinal)));
+    }
+
+    [Fact]
+    public async Task OlderCheckpointInTheArchive_ThatTheLogLacks_IsAProblem()
+    {
+        using var archive = new TempDirectory();
+        string[] lines = await File.ReadAllLinesAsync(GoldenLog("gaps.log"));
+        string[] verify = ["audit", "verify", GoldenLog("gaps.log"), "--archive-url", "file://" + archive.Path];
+        Keep(lines[^1]);
+        Assert.Matches(@"not verified: \S+gaps.log:\d+: left out", (await Tool.RunAsync(verify)).Succeeded().Output);
+        Keep((await File.ReadAllLinesAsync(GoldenLog("set-back.checkpoint")))[0]);
+        ToolResult found = await Tool.RunAsync(verify);
+        Assert.Equal((1, true), (found.ExitCode, found.Output.Contains("the log was set back or rewritten", StringComparison.Ordinal)));
+
+        void Keep(string line)
+        {
+            string path = archive.Combine(ArchivedCheckpoints.NameOf(AuditLine.Parse(Encoding.UTF8.GetBytes(line))!));
+            Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+            File.WriteAllText(path, line);
+        }
+    }
+
+    [Fact]
+    public async Task Search_WarnsOfGapsInItsTime()
+    {
+        string[] search = ["audit", "search", GoldenLog("gaps.log"), "--key", "k"];
+        string warnings = (await Tool.RunAsync(search)).Succeeded().Error;
+        Assert.Matches("warning: c has no lines for raft entries .* which a snapshot replaced", warnings);
+        Assert.Contains("warning: c started from a backup", warnings, StringComparison.Ordinal);
+        Assert.DoesNotContain("warning: c", (await Tool.RunAsync([.. search, "--since", "2030-01-01"])).Error, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -39,4 +76,6 @@ public sealed class AuditCommandTests
     [InlineData("use: etcdutl audit search FILE", "search", "--key", "k")]
     public async Task BadArguments_AreExplained(string message, params string[] arguments) =>
         Assert.Contains(message, (await Tool.RunAsync(["audit", .. arguments])).Error, StringComparison.Ordinal);
+
+    private static string GoldenLog(string name) => Path.Combine(Golden.Root, "../Etcd.Audit.Tests/Golden/v1", name);
 }

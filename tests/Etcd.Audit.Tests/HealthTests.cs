@@ -1,0 +1,97 @@
+using Etcd.Audit.Format;
+using Etcd.Audit.Writing;
+using Etcd.Foundation.Health;
+using Etcd.TestKit.Disks;
+
+namespace Etcd.Audit.Tests;
+
+public sealed class HealthTests : IDisposable
+{
+    private readonly Bench _bench = new();
+
+    private string Failing
+    {
+        get
+        {
+            var checks = new HealthChecks();
+            AuditHealth.Declare(checks, _bench.Log);
+            return string.Join(' ', checks.Run().Where(static each => each.Level != HealthLevel.Ok).Select(static each => each.Check));
+        }
+    }
+
+    public void Dispose() => _bench.Dispose();
+
+    [Theory]
+    [InlineData(DiskOperationKind.Write, Bench.LogPath, "audit-log")]
+    [InlineData(DiskOperationKind.Rename, Bench.LogPath, "audit-rotation")]
+    [InlineData(DiskOperationKind.Delete, "/log/", "audit-rotation")]
+    [InlineData(DiskOperationKind.Write, "/data/", "audit-checkpoint")]
+    public void DiskFault_FailsItsCheck_UntilItPasses(DiskOperationKind kind, string path, string check)
+    {
+        (_bench.Options.MaxBytes, _bench.Options.MaxBackups) = (1, 1);
+        _bench.Start();
+        Assert.Equal("", Failing);
+        Fail(kind, path);
+        Write(afterSeconds: 0);
+        Write(afterSeconds: 0);
+        Assert.Equal(check, Failing);
+        _bench.Disk.Fault = null;
+        Write(afterSeconds: 60);
+        Assert.Equal("", Failing);
+        Assert.Empty(_bench.Verify().Problems);
+    }
+
+    [Fact]
+    public async Task FileThatCannotBeRenamed_StillTakesIntents()
+    {
+        _bench.Options.MaxBytes = 1;
+        _bench.Start();
+        Fail(DiskOperationKind.Rename, Bench.LogPath);
+        for (int i = 0; i < 3; i++)
+        {
+            Task<bool> written = _bench.AnnounceAsync();
+            _bench.Step(afterSeconds: 40);
+            Assert.True(await written);
+        }
+    }
+
+    [Fact]
+    public void LostLines_WarnForAnHour_AndAGapDoesNot()
+    {
+        _bench.Start().Log.Skip(new Gap(GapCause.Repair, 1, 6));
+        Assert.Equal("", Failing);
+        _bench.Log.LoseAtMost(3);
+        Tick(3600);
+        Assert.Equal("audit-lost-lines", Failing);
+        Tick(1);
+        Assert.Equal("", Failing);
+    }
+
+    [Fact]
+    public void LossAndGap_WhoseSyncFails_AreWrittenAgain()
+    {
+        _bench.Start().Log.LoseAtMost(1000);
+        _bench.Log.Skip(new Gap(GapCause.Snapshot, 1, 6));
+        Fail(DiskOperationKind.Sync, Bench.LogPath);
+        _bench.Step(afterSeconds: 10);
+        _bench.Disk.Fault = null;
+        _bench.Step();
+        Assert.InRange(_bench.Verify().Chains[0].LostAtMost, 1000, 1010);
+        Assert.Equal(6, Assert.Single(_bench.Verify().Gaps).Number("lastIndex"));
+    }
+
+    private void Fail(DiskOperationKind kind, string path) => _bench.Disk.Fault = operation =>
+        operation.Kind == kind && operation.Path.StartsWith(path, StringComparison.Ordinal) ? DiskFault.Error : DiskFault.None;
+
+    private void Write(int afterSeconds)
+    {
+        _bench.Put("k");
+        _bench.Step(afterSeconds);
+    }
+
+    private void Tick(int seconds)
+    {
+        for (int i = 0; i < seconds; i++)
+            _bench.Tick();
+    }
+}

@@ -1,5 +1,6 @@
 using Etcd.Protocol.Raft;
 using Etcd.Raft;
+using Etcd.Server.Auditing;
 using Etcd.Server.Repairing;
 using Etcd.Store;
 using Etcd.Store.Membership;
@@ -27,6 +28,9 @@ internal sealed record BootedMember
     public required DamageReports Damage { get; init; }
 
     public bool HasCorrectedBits { get; init; }
+
+    /// <summary>Of the log that a repair at this start has skipped; null without one.</summary>
+    public OwnChanges? BeforeRepair { get; init; }
 
     /// <summary>It lacks its .snap file, and no other member could help at its start.</summary>
     public bool OwesRepair { get; init; }

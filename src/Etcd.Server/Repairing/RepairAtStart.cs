@@ -4,6 +4,7 @@ using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Protocol.Raft;
 using Etcd.Protocol.Wire;
+using Etcd.Server.Auditing;
 using Etcd.Server.Boot;
 using Etcd.Server.Peers;
 using Etcd.Store.Backend;
@@ -30,6 +31,7 @@ internal sealed class RepairAtStart(
 
     private readonly DamageMarks _marks = new(files, options);
     private IReadOnlyList<StoredMember> _members = [];
+    private OwnChanges? _beforeRepair;
     private bool _hasFetched, _hasCorrected, _hasQuarantined;
 
     /// <summary>No other member can help at present, so the start is to try the files as they are.</summary>
@@ -62,7 +64,7 @@ internal sealed class RepairAtStart(
             try
             {
                 storage.Damage.Clear();
-                BootedMember restarted = restart(_isPostponed);
+                BootedMember restarted = restart(_isPostponed) with { BeforeRepair = _beforeRepair };
                 new LocalRepair(restarted.Rooms.Backend, options, log).ReportCorrected(_corrected);
                 return restarted with { HasCorrectedBits = _corrected.Count > 0, OwesRepair = _mayWorkLater && !wasMarked };
             }
@@ -189,6 +191,7 @@ internal sealed class RepairAtStart(
             return new RepairPlan(null, failure.Message);
         }
         Install(own, snapshot);
+        _beforeRepair = OwnChanges.Find(own.MemberId, own.Start.Index, own.Contents.Entries);
         log.Warn(
             "repaired the database", ("from", source.Name), ("snapshot-index", snapshot.Metadata.Index),
             ("took", clock.GetElapsedTime(began)), ("damaged-file", options.DamagedDatabasePath),

@@ -11,6 +11,7 @@ using Etcd.Protocol.Raft;
 using Etcd.Protocol.Requests;
 using Etcd.Protocol.Rpc;
 using Etcd.Protocol.Wire;
+using Etcd.Raft;
 using Etcd.Server.Boot;
 using Etcd.Server.Proposals;
 using Etcd.Store.Apply;
@@ -31,6 +32,9 @@ internal sealed class EntryAudit : IDeletionListener
     private readonly Subject _subject = new();
     private readonly UserNames _userNames = new();
 
+    /// <summary>What the run before a crash may have acknowledged without a line; null after an orderly stop.</summary>
+    private readonly OwnChanges? _beforeCrash;
+
     /// <summary>Entries up to this one are recorded or counted.</summary>
     private ulong _recorded;
 
@@ -42,7 +46,12 @@ internal sealed class EntryAudit : IDeletionListener
         (_log, _memberId, _recorded) = (log, booted.MemberId, log.StartIndex);
         (booted.Rooms.Mvcc.Deletions, booted.Rooms.V2.Deletions) = (this, this);
         _subject.Begin(log.MaxSubjectBytes);
-        Skip(booted.Start.Index, isLoss: true);
+        _beforeCrash = log.FollowsCrash ? OwnChanges.Find(_memberId, booted.Start.Index, EntriesAfter(_recorded, booted.Storage)) : null;
+        // Of entries before the log nothing is known. A repair has skipped a part of the log that it found.
+        OwnChanges? repaired = booted.BeforeRepair;
+        ulong unknown = Math.Max(repaired?.StartIndex ?? booted.Start.Index, _recorded) - _recorded;
+        long own = log.FollowsCrash ? repaired?.CountBetween(_recorded, booted.Start.Index) ?? 0 : 0;
+        Skip(booted.Start.Index, repaired is null ? GapCause.Snapshot : GapCause.Repair, (long)unknown + own);
     }
 
     /// <returns>Null without <c>--audit-log-path</c>.</returns>
@@ -55,7 +64,12 @@ internal sealed class EntryAudit : IDeletionListener
         ulong committed = Math.Max(booted.Storage.InitialState().HardState.Commit, booted.Rooms.Backend.ConsistentIndex);
         var member = new AuditedMember(
             options.Name, booted.MemberId, booted.ClusterId, Path.Combine(options.DataDirectory, DataDirectory.AuditFolder), committed,
-            Math.Min(MostQueueBytes, memory.FloorOf(MemoryUse.Backlog) / 2));
+            Math.Min(MostQueueBytes, memory.FloorOf(MemoryUse.Backlog) / 2))
+        {
+            // As a restore leaves the log: a snapshot in term 1, and nothing after it.
+            IsRestored = booted.Start is { Term: 1, Index: > 0 } && booted.Storage.LastIndex == booted.Start.Index
+                && booted.Storage.InitialState().HardState.Term == 1,
+        };
         try
         {
             var audit = AuditLog.Open(files, options.Audit, member, options.Executor, clock, log);
@@ -77,7 +91,7 @@ internal sealed class EntryAudit : IDeletionListener
     }
 
     /// <summary>Entries that a snapshot has replaced were never applied here, so none was acknowledged, unless before a crash.</summary>
-    public void StateReplaced(ulong index) => Skip(index, isLoss: _isReplaying && _log.FollowsCrash);
+    public void StateReplaced(ulong index) => Skip(index, GapCause.Snapshot, _beforeCrash?.CountBetween(_recorded, index) ?? 0);
 
     /// <param name="waiting">The request of this run that gets the result; it has not been resumed yet.</param>
     /// <param name="inDatabase">It is replayed, and a v3 request has no result then.</param>
@@ -102,6 +116,12 @@ internal sealed class EntryAudit : IDeletionListener
         }
         _subject.Begin(_log.MaxSubjectBytes);
     }
+
+    private static Entry[] EntriesAfter(ulong index, MemoryStorage log) =>
+        Math.Max(index + 1, log.FirstIndex) is var first && first <= log.LastIndex
+        && log.Entries(first, log.LastIndex + 1, ulong.MaxValue, out ReadOnlyMemory<Entry> entries) is null
+            ? entries.ToArray()
+            : [];
 
     private static byte[] KeyOf(string path) =>
         path.Length > V2Path.KeysRoot.Length ? Encoding.UTF8.GetBytes(path, V2Path.KeysRoot.Length, path.Length - V2Path.KeysRoot.Length)
@@ -191,12 +211,12 @@ internal sealed class EntryAudit : IDeletionListener
         return request.ID;
     }
 
-    private void Skip(ulong index, bool isLoss)
+    private void Skip(ulong index, GapCause cause, long lostAtMost)
     {
         if (index <= _recorded)
             return;
-        if (isLoss)
-            _log.LoseAtMost((long)(index - _recorded));
+        _log.LoseAtMost(lostAtMost);
+        _log.Skip(new Gap(cause, _recorded + 1, index));
         _log.Advance(_recorded = index);
     }
 }

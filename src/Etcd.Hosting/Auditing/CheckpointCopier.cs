@@ -1,6 +1,7 @@
 using Etcd.Archive;
 using Etcd.Audit.Format;
 using Etcd.Audit.Reading;
+using Etcd.Foundation.Health;
 using Etcd.Foundation.Logging;
 
 namespace Etcd.Hosting.Auditing;
@@ -16,7 +17,10 @@ internal sealed class CheckpointCopier(Func<AuditLine?> newest, IObjectStore sto
     private readonly CancellationTokenSource _stopping = new();
     private Task _running = Task.CompletedTask;
     private AuditLine? _copied;
-    private bool _keepsCopied, _isFailing;
+    private bool _keepsCopied;
+    private volatile string? _failure, _conflict;
+
+    public void Declare(HealthChecks checks) => checks.Add("audit-archive", HealthRisk.Security, FindProblems);
 
     public CheckpointCopier Start()
     {
@@ -39,25 +43,50 @@ internal sealed class CheckpointCopier(Func<AuditLine?> newest, IObjectStore sto
     {
         if (newest() is not { } checkpoint || checkpoint == _copied)
             return;
+        string name = ArchivedCheckpoints.NameOf(checkpoint);
+        byte[] line = [.. checkpoint.Bytes.Span, (byte)'\n'];
         try
         {
-            await store.CreateAsync(ArchivedCheckpoints.NameOf(checkpoint),
-                (byte[])[.. checkpoint.Bytes.Span, (byte)'\n'], cancellationToken);
-            AuditLine? replaced = _keepsCopied ? null : _copied;
-            (_keepsCopied, _copied) = (_copied?.Time.UtcDateTime.Date != checkpoint.Time.UtcDateTime.Date, checkpoint);
+            // An attempt that seemed to fail may have created it. Any other content is evidence, and must stay.
+            bool isOurs = await store.CreateAsync(name, line, cancellationToken)
+                || (await store.ReadAsync(name, ArchivedCheckpoints.MaxBytes, cancellationToken))?.SequenceEqual(line) == true;
+            if (!isOurs)
+                _conflict = $"{store.Url}/{name} is not the checkpoint that the member has signed with that number";
+            AuditLine? replaced = _keepsCopied || !isOurs ? null : _copied;
+            (_keepsCopied, _copied) = (!isOurs || _copied?.Time.UtcDateTime.Date != checkpoint.Time.UtcDateTime.Date, checkpoint);
+            _failure = null;
             if (replaced is not null)
                 await store.DeleteAsync([ArchivedCheckpoints.NameOf(replaced)], cancellationToken);
-            _isFailing = false;
         }
         catch (ArchiveException problem) when (_copied != checkpoint)
         {
-            if (!_isFailing)
+            if (_failure is null)
                 log.Warn("failed to copy the audit checkpoint to the archive; trying again", ("error", problem.Message));
-            _isFailing = true;
+            _failure = problem.Message;
         }
         catch (ArchiveException)
         {
-            _isFailing = false; // A bucket may forbid deletions, and then keeps every checkpoint.
+            // A bucket may forbid deletions, and then keeps every checkpoint.
+        }
+    }
+
+    public IEnumerable<HealthProblem> FindProblems()
+    {
+        if (_failure is { } failure)
+        {
+            yield return new HealthProblem(HealthLevel.Warning, "cannot copy its audit checkpoints to the archive")
+            {
+                Cause = failure,
+                Fix = $"make the archive reachable, and let the member create objects under {ArchivedCheckpoints.Root}/ in it",
+            };
+        }
+        if (_conflict is { } conflict)
+        {
+            yield return new HealthProblem(HealthLevel.Warning, "has an audit log that contradicts the archive")
+            {
+                Cause = conflict,
+                Fix = "its files were set back or copied; etcdutl audit verify with --archive-url shows which lines are affected",
+            };
         }
     }
 
@@ -65,7 +94,7 @@ internal sealed class CheckpointCopier(Func<AuditLine?> newest, IObjectStore sto
     {
         while (true)
         {
-            await Task.Delay(_isFailing ? s_retry : s_interval, _stopping.Token);
+            await Task.Delay(_failure is not null ? s_retry : s_interval, _stopping.Token);
             await CopyAsync(_stopping.Token);
         }
     }

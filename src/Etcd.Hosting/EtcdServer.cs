@@ -128,6 +128,7 @@ public sealed class EtcdServer : IRunningServer
             server._certificates = certificates;
             if (archive is not null && member.Audit is { } audit)
                 server._checkpoints = new CheckpointCopier(() => audit.LastCheckpoint, archive, log.For("server/audit")).Start();
+            server._checkpoints?.Declare(member.Health);
             api.Health.Set(isServing: false);
             if (joins is { Record.IsFounding: true })
             {

@@ -506,6 +506,8 @@ public sealed class Member : IMember, IAsyncDisposable
         {
             Audit = EntryAudit.Open(_booted, files, _options, Memory, clock, log);
             _applyLoop.Audit = Audit is null ? null : new EntryAudit(Audit, _booted);
+            if (Audit is not null)
+                AuditHealth.Declare(Health, Audit);
         }
         catch (BootException)
         {

@@ -19,10 +19,13 @@ namespace Etcd.Server.Joining;
 /// its mistake only when a member that it has never heard of calls. That caller is asked in the same way.</para> Thread-safe.</remarks>
 internal sealed class EmptyLogGuard(
     BootedMember booted, AppliedPosition applied, RaftView view, IPeerNetwork network, PeerQuestions questions, LoopInbox inbox,
-    MemberOptions options, MemberEnd end, Logger log, CancellationToken stopping)
+    MemberOptions options, MemberEnd end, TimeProvider clock, Logger log, CancellationToken stopping)
 {
-    /// <summary>Failed questions after which a leader is heard all the same. Behind a firewall, a new member may be unable to dial it.</summary>
+    /// <summary>Failed questions after which the operator is told.</summary>
     private const int MaxFailures = 10;
+
+    /// <summary>A leader that has lost its quorum steps down within two election timeouts.</summary>
+    private const int TimeoutsToProveAQuorum = 3;
 
     /// <summary>A caller chooses its id itself.</summary>
     private const int MaxPeers = 256;
@@ -62,8 +65,7 @@ internal sealed class EmptyLogGuard(
                 _peers[message.From] = peer = new Peer();
             }
             peer.IsTrusted |= ComesFromAnEmptyLog(message);
-            // A leader that cannot be asked is followed, not trusted: it may lose its leadership and ask for a vote.
-            if (peer.IsTrusted || (peer.Failures >= MaxFailures && IsFromLeader(message)))
+            if (peer.IsTrusted || (IsFromLeader(message) && LeadsWithoutThisMember(peer, message.Term) && peer.Failures >= MaxFailures))
                 return true;
             bool isBeingAsked = peer.Held is not null;
             peer.Held = message; // Raft repeats what is lost, so the newest is enough.
@@ -72,6 +74,15 @@ internal sealed class EmptyLogGuard(
         }
         AskAsync(message.From, peer).ReportFailure("check for a lost data directory", end, log);
         return false;
+    }
+
+    /// <summary>Behind a firewall, a new member may be unable to ask anybody. It then follows a leader that keeps its term without this
+    /// member's responses: that one has a quorum of others, so it is not a deposed leader whose successor this member has forgotten.</summary>
+    private bool LeadsWithoutThisMember(Peer peer, ulong term)
+    {
+        if (peer.Leading.Term != term)
+            peer.Leading = (term, clock.GetTimestamp());
+        return clock.GetElapsedTime(peer.Leading.Since) >= TimeoutsToProveAQuorum * options.ElectionTimeout;
     }
 
     private async Task AskAsync(ulong id, Peer peer)
@@ -112,7 +123,8 @@ internal sealed class EmptyLogGuard(
     }
 
     private void WarnOfSilence(ulong id, IReadOnlyList<string> urls) => log.Warn(
-        "this member has no data yet and cannot ask a peer whether it has run before; it follows that peer as a leader, but does not vote for it",
+        "this member has no data yet and cannot ask a peer whether it has run before; it follows that peer if it leads without this member, "
+        + "and does not vote for it",
         LogField.Hex("remote-peer-id", id), ("remote-peer-urls", urls), ("cure", "check that this machine can connect to those URLs"));
 
     /// <summary>A heartbeat commits only what its receiver has acknowledged.</summary>
@@ -133,5 +145,8 @@ internal sealed class EmptyLogGuard(
         public Message? Held { get; set; }
 
         public int Failures { get; set; }
+
+        /// <summary>The term of its latest message as a leader, and when the first of that term came.</summary>
+        public (ulong Term, long Since) Leading { get; set; }
     }
 }

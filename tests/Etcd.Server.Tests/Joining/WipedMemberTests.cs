@@ -101,6 +101,18 @@ public sealed class WipedMemberTests
         await cluster.AssertSameStateAsync();
     }
 
+    // The member may have been wiped, and the leader may be one that the member itself has helped to depose.
+    [Fact]
+    public async Task Member_ThatCannotAskTheLeader_RespondsOnlyWhenADeposedOneWouldHaveSteppedDown()
+    {
+        await using TestCluster cluster = await StartTwoOfThreeAsync();
+        cluster.Network.BlocksQuestions = static url => url != TestCluster.PeerUrl("c");
+        long began = TimeProvider.System.GetTimestamp();
+        Member empty = await cluster.StartOneAsync("c", Backups.Three, settings: static options => options with { ElectionTimeout = TimeSpan.FromSeconds(1) });
+        await TestCluster.WaitUntilAsync(() => empty.LeaderId != 0, "it does not follow");
+        Assert.True(TimeProvider.System.GetElapsedTime(began) > TimeSpan.FromSeconds(2));
+    }
+
     [Fact]
     public async Task Member_ThatFollowedALeaderWhichItCannotAsk_DoesNotVoteForItWhileEmpty()
     {

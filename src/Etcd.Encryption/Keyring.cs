@@ -46,7 +46,7 @@ public sealed class Keyring(IReadOnlyList<IKeySource> sources, IKeySource? recov
         WrappedKey[] wrapped = [.. Wrapping.Select(source => source.Wrap(secret, cancellationToken))];
         var key = new DataKey(secret, new Envelope(Envelope.OwnVersion, DataKey.IdOf(secret), now, wrapped), _random);
         // A policy may allow encrypting and not decrypting, which would show only at the next start.
-        Check(key, "a new data key", cancellationToken);
+        Check(key.Envelope, "a new data key", cancellationToken);
         return _opened[key.Id] = key;
     }
 
@@ -66,7 +66,7 @@ public sealed class Keyring(IReadOnlyList<IKeySource> sources, IKeySource? recov
     /// <summary>Asks the sources whether they still open a key, as the next start will.</summary>
     /// <param name="what">For messages.</param>
     /// <exception cref="KeyException">They do not.</exception>
-    public void Check(DataKey key, string what, CancellationToken cancellationToken) => Unwrap(key.Envelope, what, cancellationToken);
+    public void Check(Envelope envelope, string what, CancellationToken cancellationToken) => Unwrap(envelope, what, cancellationToken);
 
     /// <summary>Whether a key is wrapped for exactly the keys that a new one would be wrapped for.</summary>
     /// <exception cref="KeyException">A source cannot be used.</exception>

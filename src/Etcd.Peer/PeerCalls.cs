@@ -117,6 +117,9 @@ public sealed class PeerCalls : IPeerCalls, IDisposable
             .Cast<DatabaseCondition?>().FirstOrDefault() ?? throw answer.Unexpected();
     }
 
+    public async Task<byte[]> WrappedKeyAsync(string peerUrl, CancellationToken cancellationToken) =>
+        (await AskAsync(HttpMethod.Get, peerUrl, QuestionEndpoints.KeyPath, content: null, cancellationToken)).RequireOk().Body;
+
     public Task<Stream> OpenDatabaseAsync(string peerUrl, ulong clusterId, ulong memberId, CancellationToken cancellationToken) =>
         CallAsync(HttpMethod.Post, peerUrl, RepairEndpoints.DatabasePath, async request =>
         {

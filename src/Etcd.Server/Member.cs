@@ -197,7 +197,7 @@ public sealed class Member : IMember, IAsyncDisposable
         var repairs = new RepairSource(_rooms, applyInbox, _applied, connections, _damage, ReadBarrierAsync, clock,
             log.For("server/repair"));
         PeerAnswers = new PeerAnswers(ClusterId, _rooms, _view, _applied, _leaseCalls, _membership, Tokens, repairs, ReadBarrierAsync,
-            clock);
+            options.Keys, clock);
 
         // What happens by the clock.
         var leaseWorker = new LeaseWorker(_rooms.Leases, _proposer, uptime, _end, clock, log.For("server/leases"));
@@ -232,9 +232,11 @@ public sealed class Member : IMember, IAsyncDisposable
             Logger lines = log.For("server/encryption");
             var database = new DatabaseRewrite(_rooms.Backend, _upkeep.Defragmenter, reserve, options);
             var snapshot = new FreshSnapshot(booted.Log, _snapshots, applyInbox, _applied, _proposer, lines);
-            _rotation = new KeyRotation(booted.Log, _rooms.Backend, database, snapshot, files, options, _end, clock, lines, stopping);
-            _upkeep.ScheduleEncryption(_rotation);
-            EncryptionChecks.Declare(Health, _rotation, () => Encryption!);
+            var peerKeys = new PeerKeys(options.Keys, questions);
+            _rotation = new KeyRotation(
+                booted.Log, _rooms.Backend, database, snapshot, peerKeys, files, options, _end, clock, lines, stopping);
+            _upkeep.ScheduleEncryption(_rotation, peerKeys, () => cluster.Current.Members.Where(other => other.Id != MemberId));
+            EncryptionChecks.Declare(Health, _rotation, peerKeys, () => Encryption!);
         }
 
         _end.Failing += RefuseRequests;

@@ -40,6 +40,12 @@ internal sealed class MemoryCalls(MemoryNetwork network) : IPeerCalls
     public async Task<DatabaseCondition> ConditionAsync(string peerUrl, CancellationToken cancellationToken) =>
         await network.Ask(peerUrl).ConditionAsync(cancellationToken);
 
+    public async Task<byte[]> WrappedKeyAsync(string peerUrl, CancellationToken cancellationToken)
+    {
+        await Task.CompletedTask;
+        return network.Ask(peerUrl).WrappedKey.ToArray();
+    }
+
     public async Task<Stream> OpenDatabaseAsync(string peerUrl, ulong clusterId, ulong memberId, CancellationToken cancellationToken)
     {
         var database = new MemoryStream();

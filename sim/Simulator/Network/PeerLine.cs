@@ -34,6 +34,9 @@ internal sealed class PeerLine(VirtualNetwork network, SimMember self, SimProces
     public Task<DatabaseCondition> ConditionAsync(string peerUrl, CancellationToken cancellationToken) =>
         AskAsync(peerUrl, static answers => answers.ConditionAsync(CancellationToken.None).AsTask(), cancellationToken);
 
+    public Task<byte[]> WrappedKeyAsync(string peerUrl, CancellationToken cancellationToken) =>
+        AskAsync(peerUrl, static answers => Task.FromResult(answers.WrappedKey.ToArray()), cancellationToken);
+
     public Task<Stream> OpenDatabaseAsync(string peerUrl, ulong clusterId, ulong memberId, CancellationToken cancellationToken) =>
         AskAsync<Stream>(peerUrl, async answers =>
         {

@@ -33,6 +33,7 @@ internal sealed record PeerRoute(string Path, PeerRight Right, Func<PeerApplicat
         new("/version", PeerRight.Peer, static (port, http) => port.Questions.VersionAsync(http)),
         new("/members", PeerRight.Peer, static (port, http) => port.Questions.MembersAsync(http)),
         new("/members/hashkv", PeerRight.Peer, static (port, http) => port.Questions.HashKvAsync(http)),
+        new(QuestionEndpoints.KeyPath, PeerRight.Peer, static (port, http) => port.Questions.WrappedKeyAsync(http)),
         new(PromotePrefix, PeerRight.Peer,
             static (port, http) => port.Questions.PromoteAsync(http, http.Request.Path.Value![PromotePrefix.Length..])),
         new("/downgrade/enabled", PeerRight.Peer, static (port, http) => port.Questions.DowngradeEnabledAsync(http)),

@@ -15,6 +15,8 @@ namespace Etcd.Peer.Serving;
 /// <summary>What other members ask about the cluster, the versions and the data (docs/formats/peer.md#questions).</summary>
 internal sealed class QuestionEndpoints(IPeerAnswers answers, TimeProvider clock) : IDisposable
 {
+    public const string KeyPath = "/members/key";
+
     private const int MaxQuestionBytes = 4096;
 
     /// <summary>Each reads the whole key space.</summary>
@@ -49,6 +51,10 @@ internal sealed class QuestionEndpoints(IPeerAnswers answers, TimeProvider clock
         string json = $$"""{"etcdserver":"{{versions.Server}}","etcdcluster":"{{versions.Cluster}}","storage":"{{storage}}"{{ours}}}""";
         return PlainReply.TextAsync(http, json, PlainReply.Json);
     }
+
+    public Task WrappedKeyAsync(HttpContext http) => HttpMethods.IsGet(http.Request.Method)
+        ? PlainReply.BodyAsync(http, "application/octet-stream", answers.WrappedKey)
+        : PlainReply.MethodNotAllowedAsync(http, HttpMethods.Get);
 
     /// <param name="idText">The rest of the path.</param>
     public async Task PromoteAsync(HttpContext http, string idText)

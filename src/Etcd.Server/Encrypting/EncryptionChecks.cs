@@ -8,9 +8,10 @@ internal static class EncryptionChecks
 {
     private static readonly string[] s_status = ["encryption", "status"];
 
-    public static void Declare(HealthChecks checks, KeyRotation rotation, Func<EncryptionStatus> status)
+    public static void Declare(HealthChecks checks, KeyRotation rotation, PeerKeys peers, Func<EncryptionStatus> status)
     {
-        checks.Add("encryption-key", HealthRisk.Restart, () => OfKey(rotation), rotation.CheckKeyAsync);
+        checks.Add("encryption-key", HealthRisk.Restart, () => OfKey(rotation), rotation.RefreshKeyAsync);
+        checks.Add("encryption-peers", HealthRisk.Restore, () => peers.Mismatches.Select(OfPeer));
         checks.Add("encryption-files", HealthRisk.Security, () => OfFiles(status(), rotation.RewriteProblem));
     }
 
@@ -31,6 +32,17 @@ internal static class EncryptionChecks
             };
         }
     }
+
+    private static HealthProblem OfPeer(KeyMismatch mismatch) => mismatch.Failure is { } failure
+        ? new(HealthLevel.Warning, $"has no key for the snapshots and backups of member {mismatch.Member}")
+        {
+            Cause = failure.Message,
+            Fix = "give all members the same --encryption-key, followed by a comma and each key that one of them has used so far",
+        }
+        : new(HealthLevel.Warning, $"encrypts, and member {mismatch.Member} does not")
+        {
+            Fix = $"start {mismatch.Member} with the same --encryption-key",
+        };
 
     private static IEnumerable<HealthProblem> OfFiles(EncryptionStatus status, EncryptionProblem? problem)
     {

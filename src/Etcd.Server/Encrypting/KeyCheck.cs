@@ -3,8 +3,9 @@ using Etcd.Store.Backend;
 
 namespace Etcd.Server.Encrypting;
 
-/// <summary>Finds out whether the operator's key still opens a running member's data, before a restart depends on it.</summary>
-internal sealed class KeyCheck(MemberOptions options, BatchingBackend backend)
+/// <summary>Finds out whether the operator's key still opens a running member's data, before a restart depends on it, and
+/// that of the other members.</summary>
+internal sealed class KeyCheck(MemberOptions options, BatchingBackend backend, PeerKeys peers)
 {
     /// <summary>May wait for Vault.</summary>
     public EncryptionProblem? FindProblem(CancellationToken stopping)
@@ -12,9 +13,10 @@ internal sealed class KeyCheck(MemberOptions options, BatchingBackend backend)
         Keyring keys = options.Keys;
         try
         {
-            keys.Check(keys.Current!, "this member's data", stopping);
+            keys.Check(keys.Current!.Envelope, "this member's data", stopping);
             if (backend.Key is { } former && former != keys.Current)
-                keys.Check(former, options.DatabasePath, stopping);
+                keys.Check(former.Envelope, options.DatabasePath, stopping);
+            peers.Judge(stopping);
             return keys.IsUpToDate(keys.Current!)
                 ? null
                 : new("the operator's key has changed, and the data still needs the former one", "run `etcdctl encryption rotate`");

@@ -39,12 +39,12 @@ internal sealed class KeyRotation : IDisposable
     private long _checkedAt, _retriedAt, _lookedAt, _changedAt;
 
     public KeyRotation(
-        WriteAheadLog wal, BatchingBackend backend, DatabaseRewrite database, FreshSnapshot snapshot, IFileSystem files,
+        WriteAheadLog wal, BatchingBackend backend, DatabaseRewrite database, FreshSnapshot snapshot, PeerKeys peers, IFileSystem files,
         MemberOptions options, MemberEnd end, TimeProvider clock, Logger log, CancellationToken stopping)
     {
         (_keys, _wal, _backend, _databasePath) = (options.Keys, wal, backend, options.DatabasePath);
         (_hasThreads, _clock, _log, _stopping) = (options.Executor.HasThreads, clock, log, stopping);
-        _check = new KeyCheck(options, backend);
+        _check = new KeyCheck(options, backend, peers);
         _files = new FileRewrite(new OutdatedFiles(files, options, backend), database, snapshot, options);
         _loop = options.Executor.NewLoop("etcd-encryption", end.Fail);
         _requests = new(_loop.Wake);
@@ -74,12 +74,14 @@ internal sealed class KeyRotation : IDisposable
     /// <inheritdoc cref="FileRewrite.Problem"/>
     public EncryptionProblem? RewriteProblem => _files.Problem;
 
+    /// <summary>As <see cref="CheckKeyAsync"/>, unless the key was checked a moment ago.</summary>
+    public Task RefreshKeyAsync() =>
+        _clock.GetElapsedTime(Volatile.Read(ref _checkedAt)) < HealthChecks.RefreshPause ? Task.CompletedTask : CheckKeyAsync();
+
     /// <summary>Checks the operator's key without waiting for the interval. Any thread.</summary>
     public Task CheckKeyAsync()
     {
-        if (_clock.GetElapsedTime(Volatile.Read(ref _checkedAt)) < HealthChecks.RefreshPause)
-            return Task.CompletedTask;
-        var mine = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var mine = new TaskCompletionSource(_hasThreads ? TaskCreationOptions.RunContinuationsAsynchronously : TaskCreationOptions.None);
         TaskCompletionSource check = Interlocked.CompareExchange(ref _wantedCheck, mine, null) ?? mine;
         _loop.Wake();
         return check.Task;

@@ -62,14 +62,29 @@ internal sealed class KeysAtStart(IFileSystem files, MemberOptions options, IPee
 
     /// <summary>Makes a data key if there is none yet, or if the operator's keys have changed.</summary>
     /// <param name="others">The other members, as far as they are known.</param>
-    /// <exception cref="BootException">This would switch encryption on, and another member cannot read encrypted snapshots.</exception>
+    /// <exception cref="BootException">This would switch encryption on, and another member cannot read encrypted snapshots, or
+    /// the others have another key.</exception>
     public async Task ChooseAsync(IEnumerable<StoredMember> others, CancellationToken cancellationToken)
     {
         if (_keys.IsEmpty || (_keys.Current is { } present && _keys.IsUpToDate(present)))
             return;
         if (_keys.Current is null)
+        {
             await RejectIfAnyCannotDecryptAsync([.. others], cancellationToken);
+            await RejectIfTheKeyIsAnotherAsync(others, cancellationToken);
+        }
         _keys.Use(_keys.Create(clock.GetUtcNow(), cancellationToken));
+    }
+
+    // One member with a wrong key must not keep out those with the right one.
+    private async Task RejectIfTheKeyIsAnotherAsync(IEnumerable<StoredMember> others, CancellationToken cancellationToken)
+    {
+        var peers = new PeerKeys(_keys, new PeerQuestions(calls, clock, log));
+        await peers.AskAsync(others, cancellationToken);
+        peers.Judge(cancellationToken);
+        KeyException[] failures = [.. peers.Mismatches.Select(static mismatch => mismatch.Failure).OfType<KeyException>()];
+        if (failures.Length > 0 && failures.Length == peers.Encrypting)
+            throw new BootException(failures[0].Message, "all members need the same key: copy theirs to this machine, and start again");
     }
 
     // A member that does not respond is skipped, or a cluster that was stopped as a whole could never switch.

@@ -14,6 +14,9 @@ public interface IPeerAnswers
 
     PeerVersions Versions { get; }
 
+    /// <summary>The envelope of the data key that this member writes with; empty if it does not encrypt.</summary>
+    ReadOnlyMemory<byte> WrappedKey => default;
+
     /// <summary>Whether a downgrade is enabled, read linearizably.</summary>
     /// <exception cref="EtcdException">There is no quorum.</exception>
     ValueTask<bool> IsDowngradeEnabledAsync(CancellationToken cancellationToken);

@@ -37,6 +37,9 @@ public interface IPeerCalls
     /// <summary><c>GET /members/condition</c>: fails unless that member has a leader and has caught up.</summary>
     Task<DatabaseCondition> ConditionAsync(string peerUrl, CancellationToken cancellationToken);
 
+    /// <summary><c>GET /members/key</c>: see <see cref="IPeerAnswers.WrappedKey"/>.</summary>
+    Task<byte[]> WrappedKeyAsync(string peerUrl, CancellationToken cancellationToken);
+
     /// <summary><c>POST /members/database</c>: that member's state, for a repair. The token ends only the wait for its beginning.</summary>
     /// <param name="memberId">Of the caller.</param>
     Task<Stream> OpenDatabaseAsync(string peerUrl, ulong clusterId, ulong memberId, CancellationToken cancellationToken);

@@ -1,3 +1,4 @@
+using Etcd.Encryption;
 using Etcd.Protocol.Errors;
 using Etcd.Server.Applying;
 using Etcd.Server.Capabilities;
@@ -14,7 +15,7 @@ namespace Etcd.Server.Peers;
 /// <inheritdoc/>
 internal sealed class PeerAnswers(
     ulong clusterId, StoreRooms rooms, RaftView view, AppliedPosition applied, LeaseCalls leases, MembershipCalls membership, ITokenDirectory tokens,
-    RepairSource repairs, Func<CancellationToken, ValueTask> readBarrier, TimeProvider clock) : IPeerAnswers
+    RepairSource repairs, Func<CancellationToken, ValueTask> readBarrier, Keyring keys, TimeProvider clock) : IPeerAnswers
 {
     /// <summary>How long a question waits until what was committed before it is applied here.</summary>
     private static readonly TimeSpan s_applyPatience = TimeSpan.FromSeconds(1);
@@ -31,6 +32,8 @@ internal sealed class PeerAnswers(
     {
         Features = [.. Feature.Own.Select(static feature => feature.Name)],
     };
+
+    public ReadOnlyMemory<byte> WrappedKey => keys.Current?.Header ?? default;
 
     public async ValueTask<bool> IsDowngradeEnabledAsync(CancellationToken cancellationToken)
     {

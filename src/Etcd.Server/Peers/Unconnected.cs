@@ -58,6 +58,8 @@ internal sealed class Unconnected : IPeerNetwork, IPeerCalls
     public Task<DatabaseCondition> ConditionAsync(string peerUrl, CancellationToken cancellationToken) =>
         Unreachable<DatabaseCondition>(peerUrl);
 
+    public Task<byte[]> WrappedKeyAsync(string peerUrl, CancellationToken cancellationToken) => Unreachable<byte[]>(peerUrl);
+
     public Task<Stream> OpenDatabaseAsync(string peerUrl, ulong clusterId, ulong memberId, CancellationToken cancellationToken) =>
         Unreachable<Stream>(peerUrl);
 

@@ -18,6 +18,7 @@ using Etcd.Server.Tokens;
 using Etcd.Server.V2;
 using Etcd.Server.Versions;
 using Etcd.Store;
+using Etcd.Store.Membership;
 
 namespace Etcd.Server.Workers;
 
@@ -67,7 +68,15 @@ internal sealed class Upkeep : IDisposable
         _timers.Every(ClusterCapabilities.Interval, "capabilities", () => capabilities.RefreshAsync(_stopping));
     }
 
-    public void ScheduleEncryption(KeyRotation rotation) => _timers.Every(KeyRotation.Interval, "encryption", rotation.Look);
+    public void ScheduleEncryption(KeyRotation rotation, PeerKeys peers, Func<IEnumerable<StoredMember>> others)
+    {
+        _timers.Every(KeyRotation.Interval, "encryption", rotation.Look);
+        _timers.Every(ClusterCapabilities.Interval, "keys of other members", async () =>
+        {
+            if (await peers.AskAsync(others(), _stopping))
+                _ = rotation.CheckKeyAsync();
+        });
+    }
 
     public void ScheduleRepair(DamageWatch damage)
     {

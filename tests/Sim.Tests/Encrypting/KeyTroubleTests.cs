@@ -68,15 +68,17 @@ public sealed class KeyTroubleTests
         var secrets = new SecretCluster();
         SimMember late = secrets.Members[2];
         IKeySource[] own = key is null ? [] : [new MemoryKeySource(key)];
+        secrets.Restart(late, own);
+        late.Kill();
         secrets.Restart(secrets.Members[0], secrets.Source);
         secrets.Restart(secrets.Members[1], secrets.Source);
-        late.Kill();
         secrets.Cluster.Idle(5);
         secrets.WriteSecrets();
         secrets.Cluster.Write(40);
         secrets.Restart(late, own);
         secrets.Cluster.Idle(10);
         Assert.Equal(1, late.Running!.Kv.CurrentRevision);
+        Assert.StartsWith(key is null ? "encrypts, and member" : "has no key for", Assert.Single(KeyMismatches(secrets.Members[0])).Summary);
 
         secrets.Restart(late, [secrets.Source, .. own]);
         secrets.WaitUntilDone();
@@ -84,6 +86,24 @@ public sealed class KeyTroubleTests
         Assert.Empty(SecretCluster.FilesWithSecrets(late));
         Assert.NotEqual(secrets.Members[0].Running!.Encryption!.Key.Id, late.Running.Encryption!.Key.Id);
     }
+
+    [Fact]
+    public void FirstKey_ThatIsNotTheOthers_IsRejectedAtTheStart()
+    {
+        var secrets = new SecretCluster();
+        SimMember odd = secrets.Members[2];
+        secrets.Restart(secrets.Members[0], secrets.Source);
+        odd.HasWrongData = true;
+        secrets.Restart(odd, new MemoryKeySource("other"));
+        Assert.StartsWith("wrong encryption key: the data of member", Assert.IsType<BootException>(odd.BootFailure).Message);
+
+        secrets.SwitchOn();
+        secrets.Cluster.Idle(5);
+        Assert.Empty(secrets.Members.SelectMany(KeyMismatches));
+    }
+
+    private static IEnumerable<HealthProblem> KeyMismatches(SimMember member) =>
+        member.Running!.Health.Run().Single(static result => result.Check == "encryption-peers").Problems;
 
     private static void Damage(IFileSystem disk, string? what)
     {

@@ -35,6 +35,9 @@ public sealed class PeerNetwork : IPeerNetwork
 
     internal TimeProvider Clock => _clock;
 
+    /// <summary>The member is about to close its database.</summary>
+    internal bool IsStopped => Volatile.Read(ref _isStopped);
+
     /// <summary>Null before <see cref="Start"/>.</summary>
     internal NetworkContext? Context => Volatile.Read(ref _context);
 

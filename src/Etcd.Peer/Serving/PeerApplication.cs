@@ -2,6 +2,7 @@ using Etcd.Foundation;
 using Etcd.Foundation.Logging;
 using Etcd.Http;
 using Etcd.Peer.Connections;
+using Etcd.Protocol.Errors;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -49,6 +50,10 @@ internal sealed class PeerApplication(PeerNetwork network, PeerRights rights, Lo
         {
             context.Abort();
         }
+        catch (EtcdException stopped) when (stopped.Error == EtcdError.Stopped)
+        {
+            context.Abort();
+        }
         catch (Exception e)
         {
             log.Error("a request of a peer failed", ("path", context.Request.Path.Value), ("error", e.ToString()));
@@ -69,7 +74,9 @@ internal sealed class PeerApplication(PeerNetwork network, PeerRights rights, Lo
 
     private async Task RouteAsync(HttpContext http)
     {
-        if (PeerRoute.Find(http.Request.Path.Value ?? "") is not { } route || (route.IsManaged && Managed is null))
+        if (network.IsStopped)
+            http.Abort(); // As the listener will in a moment. Peers take that for the end of the member.
+        else if (PeerRoute.Find(http.Request.Path.Value ?? "") is not { } route || (route.IsManaged && Managed is null))
             await PlainReply.NotFoundAsync(http);
         else if (await rights.AdmitAsync(http, route.Right))
             await route.HandleAsync(this, http);

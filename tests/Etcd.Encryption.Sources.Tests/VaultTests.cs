@@ -30,6 +30,12 @@ public sealed class VaultTests : SourceTests
         AssertFails(KeyError.Wrong, Key, () => AssertOpens("vault:transit/other", first));
         AssertOpens($"vault:transit/other,{Key}", first);
 
+        await vault.PostAsync("transit/keys/rsa", new() { ["type"] = "rsa-2048" });
+        AssertOpens("vault:transit/rsa", Create("vault:transit/rsa"));
+        AssertFails(KeyError.Wrong, Key, () => AssertOpens("vault:transit/rsa", first));
+        await vault.PostAsync("transit/keys/signing", new() { ["type"] = "ed25519" });
+        AssertFails(KeyError.Invalid, "that the key can encrypt", () => Create("vault:transit/signing"));
+
         const string Policy = "path \"transit/encrypt/etcd\" { capabilities = [\"update\"] } "
             + "path \"transit/decrypt/etcd\" { capabilities = [\"update\"] }";
         string agent = $"{Key}?token-file={Folder.Combine("token")}";

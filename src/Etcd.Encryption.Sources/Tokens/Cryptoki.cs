@@ -11,12 +11,12 @@ internal sealed unsafe class Cryptoki
     public const int NonceBytes = 12, TagBytes = 16;
 
     private const nuint Class = 0, Label = 3, CheckValue = 0x90, Id = 0x102; // CKA_…
-    private const nuint SecretKey = 4, AesGcm = 0x1087, SerialSession = 4, OsLocking = 2, User = 1;
+    private const nuint SecretKey = 4, AesGcm = 0x1087, ReadWriteSession = 2, SerialSession = 4, OsLocking = 2, User = 1;
     private const int MostSlots = 1024, TokenInfoBytes = 256, LabelBytes = 32, SerialOffset = 80, SerialBytes = 16;
 
     private readonly nint* _functions;
 
-    private Cryptoki(nint* functions) => _functions = functions;
+    internal Cryptoki(nint* functions) => _functions = functions;
 
     /// <summary>Positions in CK_FUNCTION_LIST, whose first word is the version.</summary>
     private enum Function
@@ -73,7 +73,13 @@ internal sealed unsafe class Cryptoki
     public nuint OpenSession(nuint slot)
     {
         nuint session = 0;
-        Check(Call(Function.OpenSession, slot, SerialSession, 0, 0, (nuint)(&session)));
+        // A write-protected token opens only read-only sessions, and AWS CloudHSM only the others.
+        TokenResult readOnly = Call(Function.OpenSession, slot, SerialSession, 0, 0, (nuint)(&session));
+        if (readOnly != TokenResult.Ok
+            && Call(Function.OpenSession, slot, SerialSession | ReadWriteSession, 0, 0, (nuint)(&session)) != TokenResult.Ok)
+        {
+            throw new TokenException(readOnly);
+        }
         return session;
     }
 
@@ -117,9 +123,23 @@ internal sealed unsafe class Cryptoki
         return result == TokenResult.Ok && attribute[2] == Bytes ? new ReadOnlySpan<byte>(value, Bytes).ToArray() : [];
     }
 
-    /// <param name="nonce">A token that chooses its own writes it here.</param>
-    public byte[] Encrypt(nuint session, nuint key, byte[] nonce, byte[] plain) =>
-        RunGcm(Function.EncryptInit, Function.Encrypt, session, key, nonce, plain);
+    /// <param name="nonce">Random. A token that chooses its own writes it here.</param>
+    public byte[] Encrypt(nuint session, nuint key, byte[] nonce, byte[] plain)
+    {
+        try
+        {
+            return RunGcm(Function.EncryptInit, Function.Encrypt, session, key, nonce, plain);
+        }
+        catch (TokenException failure) when (failure.Result == TokenResult.MechanismParamInvalid)
+        {
+            // AWS CloudHSM takes only zeros, and replaces them. A token that left them would use one nonce for every key.
+            Array.Clear(nonce);
+            byte[] encrypted = RunGcm(Function.EncryptInit, Function.Encrypt, session, key, nonce, plain);
+            if (!nonce.AsSpan().ContainsAnyExcept((byte)0))
+                throw;
+            return encrypted;
+        }
+    }
 
     public byte[] Decrypt(nuint session, nuint key, byte[] nonce, byte[] encrypted) =>
         RunGcm(Function.DecryptInit, Function.Decrypt, session, key, nonce, encrypted);

@@ -221,8 +221,7 @@ main() {
   if [ ${#kinds[@]} -eq 0 ]; then kinds=(deb tarball image); fi
   local work into release date image maintainer
   { read -r release; read -r _; read -r date; } < <("$packaging/version.sh")
-  # A tag has no "+".
-  image=localhost/etcd:${release//+/-}
+  image=localhost/etcd:$("$packaging/version.sh" image-tag)
   SOURCE_DATE_EPOCH=$(date -d "${date:-1970-01-01}" +%s); export SOURCE_DATE_EPOCH
   maintainer=$(git -C "$root" log -1 --format='%an <%ae>' 2>/dev/null) || maintainer='unknown <root@localhost>'
 

@@ -1,5 +1,5 @@
 #!/bin/sh
-# version.sh [release|commit|date]: what these sources are, from git. Without a word all three, one per line.
+# version.sh [release|commit|date|image-tag]: what these sources are, from git. Without a word the first three, one per line.
 #
 # A commit that has a tag "v…" is that release. Any other is the release in Directory.Build.props and the time of the commit, so that a later
 # build counts as the newer package. The date is the commit's, not the clock's: the same commit gives the same programs.
@@ -20,6 +20,8 @@ if [ -n "$tag" ]; then release=${tag#v}; else release=$base+git$(echo "$date" | 
 
 case ${1:-} in
   release) echo "$release" ;;
+  # A tag has no "+", and kubeadm fails unless it is a semantic version: there a number between dots may not begin with 0.
+  image-tag) echo "$release" | sed -e 's/[+~]/-/g' -e ':join' -e 's/\(-[^.]*\)\./\1-/' -e 't join' ;;
   commit) echo "$commit" ;;
   date) echo "$date" ;;
   *) printf '%s\n' "$release" "$commit" "$date" ;;

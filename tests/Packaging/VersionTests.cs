@@ -25,6 +25,14 @@ public sealed class VersionTests : IDisposable
     }
 
     [Fact]
+    public void ImageTag_OfACommitBeforeTenOClock_IsASemanticVersion()
+    {
+        Assert.Matches(@"^3\.7\.1-git20260102-0304-[0-9a-f]{9}\n$", Version("image-tag"));
+        Git("tag", "v3.7.2");
+        Assert.Equal("3.7.2\n", Version("image-tag"));
+    }
+
+    [Fact]
     public void Commit_WithTag_IsThatRelease()
     {
         Git("tag", "v3.7.2");
@@ -48,7 +56,8 @@ public sealed class VersionTests : IDisposable
 
     public void Dispose() => _repository.Dispose();
 
-    private string Version() => RealTool.Run(_repository.Combine("packaging/version.sh"), []).Succeeded().Output;
+    private string Version(params string[] arguments) =>
+        RealTool.Run(_repository.Combine("packaging/version.sh"), arguments).Succeeded().Output;
 
     private string Git(params string[] arguments)
     {

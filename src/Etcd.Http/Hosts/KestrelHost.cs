@@ -26,6 +26,9 @@ public sealed class KestrelHost(Logger logger, ListenSockets? sockets = null, Co
     /// <summary>Limits the buffers of all connections together; null for no limit.</summary>
     internal MemoryAccountant? Memory { get; init; }
 
+    /// <summary>A connection that has sent much goes to the end of the thread pool's queue, so that thousands of others get a thread.</summary>
+    public bool WritersTakeTurns { get; init; } = true;
+
     /// <summary>Adds a listener.</summary>
     /// <param name="endPoint">An <see cref="IPEndPoint"/> (port 0: the kernel chooses) or a unix socket.</param>
     /// <param name="secure">Adds TLS to the listener's connections; null for clear text.</param>
@@ -70,7 +73,7 @@ public sealed class KestrelHost(Logger logger, ListenSockets? sockets = null, Co
                 _listens.ForEach(listen => listen(kestrel));
             },
             new KestrelLog(logger),
-            new SocketListeners(sockets ?? new ListenSockets(), Memory));
+            new SocketListeners(sockets ?? new ListenSockets(), Memory, WritersTakeTurns));
         _server = _services.GetRequiredService<IServer>();
         return _server.StartAsync(application, cancellationToken);
     }

@@ -69,7 +69,10 @@ internal sealed class SocketConnection : ConnectionContext, IDuplexPipe, IMemory
     public PipeReader Input => _input.Reader;
 
     /// <summary>Made at its first use: HTTP/2 in clear text sends on the socket itself.</summary>
-    public PipeWriter Output => (_output ??= new SocketOutput(_socket, _memory, Close)).Writer;
+    public PipeWriter Output => (_output ??= new SocketOutput(_socket, _memory, Close, TakesTurns)).Writer;
+
+    /// <inheritdoc cref="KestrelHost.WritersTakeTurns"/>
+    public bool TakesTurns { get; init; } = true;
 
     public override IDuplexPipe Transport { get; set; }
 

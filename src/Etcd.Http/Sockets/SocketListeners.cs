@@ -9,7 +9,7 @@ namespace Etcd.Http.Sockets;
 
 /// <summary>Accepts connections no faster than the server sets them up. In a storm they wait in the kernel, not in front of the requests
 /// of clients that are connected already.</summary>
-internal sealed class SocketListeners(ListenSockets sockets, MemoryAccountant? memory) : IConnectionListenerFactory
+internal sealed class SocketListeners(ListenSockets sockets, MemoryAccountant? memory, bool takesTurns) : IConnectionListenerFactory
 {
     public ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default)
     {
@@ -17,7 +17,7 @@ internal sealed class SocketListeners(ListenSockets sockets, MemoryAccountant? m
         {
             Socket socket = sockets.Take(endpoint);
             socket.Listen(int.MaxValue); // The kernel lowers it to net.core.somaxconn, which Go asks for, too.
-            return ValueTask.FromResult<IConnectionListener>(new Listener(socket, endpoint, memory));
+            return ValueTask.FromResult<IConnectionListener>(new Listener(socket, endpoint, memory, takesTurns));
         }
         catch (SocketException taken) when (taken.SocketErrorCode == SocketError.AddressAlreadyInUse)
         {
@@ -25,7 +25,7 @@ internal sealed class SocketListeners(ListenSockets sockets, MemoryAccountant? m
         }
     }
 
-    private sealed class Listener(Socket socket, EndPoint asked, MemoryAccountant? memory) : IConnectionListener
+    private sealed class Listener(Socket socket, EndPoint asked, MemoryAccountant? memory, bool takesTurns) : IConnectionListener
     {
         // Of this listener alone: other members, and health checks at the metrics URL, do not wait behind a storm of clients.
         private readonly SlowLane _accepts = new(), _openings = new(), _ends = new();
@@ -44,7 +44,7 @@ internal sealed class SocketListeners(ListenSockets sockets, MemoryAccountant? m
                 try
                 {
                     accepted = await socket.AcceptAsync(cancellationToken);
-                    return new SocketConnection(accepted, _openings, _ends, memory);
+                    return new SocketConnection(accepted, _openings, _ends, memory) { TakesTurns = takesTurns };
                 }
                 catch (SocketException)
                 {

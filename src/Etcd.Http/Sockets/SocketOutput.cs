@@ -19,10 +19,11 @@ internal sealed class SocketOutput
     private readonly Task _sending;
 
     /// <param name="ended">Called when everything is sent, or nothing more can be.</param>
-    public SocketOutput(ConnectedSocket socket, MemoryPool<byte> memory, Action ended)
+    /// <param name="takesTurns">See <see cref="KestrelHost.WritersTakeTurns"/>.</param>
+    public SocketOutput(ConnectedSocket socket, MemoryPool<byte> memory, Action ended, bool takesTurns)
     {
         _pipe = new Pipe(new PipeOptions(memory, PipeScheduler.Inline, PipeScheduler.ThreadPool, MaxUnsentBytes, MaxUnsentBytes / 2, useSynchronizationContext: false));
-        _sending = SendAsync(socket, ended);
+        _sending = SendAsync(socket, ended, takesTurns);
     }
 
     public PipeWriter Writer => _pipe.Writer;
@@ -34,7 +35,7 @@ internal sealed class SocketOutput
         return _sending;
     }
 
-    private async Task SendAsync(ConnectedSocket socket, Action ended)
+    private async Task SendAsync(ConnectedSocket socket, Action ended, bool takesTurns)
     {
         try
         {
@@ -44,7 +45,7 @@ internal sealed class SocketOutput
             {
                 read = await _pipe.Reader.ReadAsync();
                 await (read.Buffer.IsSingleSegment ? socket.SendAsync(read.Buffer.First) : socket.SendAsync(PiecesOf(read.Buffer)));
-                if ((bytesInTurn += read.Buffer.Length) > TurnBytes)
+                if (takesTurns && (bytesInTurn += read.Buffer.Length) > TurnBytes)
                 {
                     bytesInTurn = 0;
                     await Task.Yield();

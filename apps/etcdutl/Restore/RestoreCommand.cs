@@ -69,6 +69,7 @@ internal static class RestoreCommand
         InitialCluster cluster = MemberChoice.Choose(member, given, source.Content.Members);
         if (!cluster.TryMakeMembers(source.Token, out IReadOnlyList<StoredMember>? members, out string? error))
             throw new OfflineException(error);
+        restore.Removed = source.Content.Removed;
         MemberMetadata ids = restore.Write(members, member.Name, source.Revision, source.V2, source.Content.Version);
         Claim.Restored.Write(Invocation.Files, replacement.DraftMember);
         invocation.Interrupted.ThrowIfCancellationRequested();
@@ -83,6 +84,8 @@ internal static class RestoreCommand
         output.WriteLine($"  old data  {(asides.Count > 0 ? string.Join(", ", asides) : "none")}");
         if (keys.Current is { } key)
             output.WriteLine($"  encrypted for {key.Envelope.KeyNames}; the member needs that key in --encryption-key");
+        if (member.ManagesCertificates)
+            output.WriteLine("  clients   as in the backup; repeat each later `etcdctl client add` and `etcdctl client remove`");
         IEnumerable<string> content = ContentText.Of(source.Content, source.V2, source.Revision);
         foreach (string line in content.Concat(DescribeNextSteps(invocation, member, source, cluster)))
             output.WriteLine(line);

@@ -26,7 +26,7 @@ public sealed class MemberRestore(IFileSystem files, MemberFolders draft, Cancel
     public ulong? ClusterId { get; init; }
 
     /// <inheritdoc cref="NewCluster.Removed"/>
-    public IReadOnlyCollection<ulong> Removed { get; init; } = [];
+    public IReadOnlyCollection<ulong> Removed { get; set; } = [];
 
     /// <summary>Makes the database of a snapshot.</summary>
     /// <returns>Its SHA-256.</returns>

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text;
 using Etcd.Bolt;
 using Etcd.Foundation;
@@ -13,6 +14,9 @@ public sealed record StoredContent(
     long Revision, bool IsAuthEnabled, IReadOnlyList<string> Users, long Leases, IReadOnlyList<AlarmType> Alarms,
     IReadOnlyList<StoredMember> Members, ClusterVersion? Version)
 {
+    /// <summary>Ids of the members that were removed.</summary>
+    public IReadOnlyList<ulong> Removed { get; init; } = [];
+
     /// <exception cref="CorruptException">A record is damaged.</exception>
     /// <exception cref="BoltException">It is not a database of etcd.</exception>
     public static StoredContent Read(BoltReadTransaction transaction, DatabaseFormat format)
@@ -28,9 +32,14 @@ public sealed record StoredContent(
                 All(transaction, Bucket.Lease, static (_, _) => true).Count,
                 [.. All(transaction, Bucket.Alarm, static (key, _) => AlarmMember.Parser.ParseFrom(key).Alarm).Distinct()],
                 All(transaction, Bucket.Members, static (_, value) => MemberJson.Decode(value, new StoredMember(0))),
-                StoredVersions.Read(transaction).Cluster);
+                StoredVersions.Read(transaction).Cluster)
+            {
+                Removed = All(
+                    transaction, Bucket.MembersRemoved,
+                    static (key, _) => ulong.Parse(key, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture)),
+            };
         }
-        catch (Exception damage) when (damage is FormatException or Google.Protobuf.InvalidProtocolBufferException)
+        catch (Exception damage) when (damage is FormatException or OverflowException or Google.Protobuf.InvalidProtocolBufferException)
         {
             throw new CorruptException("db", -1, $"the record of a member or an alarm cannot be read: {damage.Message}");
         }

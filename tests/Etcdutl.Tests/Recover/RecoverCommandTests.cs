@@ -64,6 +64,11 @@ public sealed class RecoverCommandTests : IDisposable
         string removed = (await Tool.RunAsync("iterate-bucket", m2, "members_removed")).Output;
         Assert.Contains($"{Read(m1).Survivor!.MemberId:x}", removed, StringComparison.Ordinal);
         await AssertRejectedAsync("is of cluster", "recover", m1, m2, "--yes");
+        // A restore keeps them, so the certificates of removed members stay invalid.
+        string restored = m2 + "-restored";
+        (await Tool.RunAsync(
+            "restore", Path.Combine(m2, "member", "snap", "db"), "--skip-hash-check", "--name=m2", $"--data-dir={restored}")).Succeeded();
+        Assert.Equal(removed, (await Tool.RunAsync("iterate-bucket", restored, "members_removed")).Output);
 
         using var server = new EtcdProcess(RealTool.RequireEtcd35("etcd"), m2, "m2");
         server.Start();

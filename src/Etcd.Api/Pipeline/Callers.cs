@@ -17,6 +17,10 @@ public sealed class Callers(IMember member)
 {
     private const string Bearer = "Bearer ";
 
+    /// <summary>Unlike a token, a certificate does not get old when users or roles change. So such a change fails no request that is under
+    /// way: its permissions are checked against the state in which it is applied.</summary>
+    private const ulong EveryRevision = long.MaxValue;
+
     private readonly VerifiedPasswords _passwords = new(member);
 
     /// <summary>Sets <see cref="Call.Caller"/>. It stays until users or roles change, unless the call may outlast its token.</summary>
@@ -109,7 +113,7 @@ public sealed class Callers(IMember member)
         }
         else if (call.Connection is { CertificateNamesUser: true, CommonName.Length: > 0 } client && call.Accepts.HasFlag(Credentials.Certificate))
         {
-            caller = new Caller(client.CommonName, Credentials.Certificate, view.Revision, view.Revision);
+            caller = new Caller(client.CommonName, Credentials.Certificate, EveryRevision, view.Revision);
         }
         call.Caller = caller ?? (call.Caller?.Proof.HasFlag(Credentials.V2User) == true ? call.Caller : null);
         return IdentityOf(caller);

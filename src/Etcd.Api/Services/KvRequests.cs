@@ -116,8 +116,11 @@ public sealed class KvRequests(IMember member, Callers callers, SpaceGuard space
             return FinishRangeAsync(call, request, barrier, caller: null, range.RangeEnd.IsEmpty, isLong);
         if (!caller.IsCompletedSuccessfully || isLong)
             return FinishRangeAsync(call, request, barrier, caller, range.RangeEnd.IsEmpty, isLong);
+        Identity identity = view.Enabled ? caller.Result : Identity.None;
         return new ValueTask<RangeOutcome>(
-            view.Enabled && view.CheckRead(caller.Result, range.Key, range.RangeEnd) is { } denied ? new RangeOutcome(denied, null) : Open(request, view));
+            view.Enabled && view.CheckRead(identity, range.Key, range.RangeEnd) is { } denied
+                ? new RangeOutcome(denied, null)
+                : Open(request, view, identity));
     }
 
     /// <param name="caller">Being looked up; null while the barrier is closed, because it may change until the barrier opens.</param>
@@ -133,15 +136,18 @@ public sealed class KvRequests(IMember member, Callers callers, SpaceGuard space
         else if (!isOfOneKey)
             WorkBatch.FinishEarly(); // Others that waited for the same barrier need not wait for this one, too.
         AuthView view = member.Auth.Current;
-        return KeyPermissions.CheckRange(view, identity, request.Span) is { } denied ? new RangeOutcome(denied, null) : Open(request, view) with { OpenedAt = openedAt };
+        return KeyPermissions.CheckRange(view, identity, request.Span) is { } denied
+            ? new RangeOutcome(denied, null)
+            : Open(request, view, identity) with { OpenedAt = openedAt };
     }
 
-    private RangeOutcome Open(ReadOnlyMemory<byte> request, AuthView checkedAgainst)
+    private RangeOutcome Open(ReadOnlyMemory<byte> request, AuthView checkedAgainst, Identity identity)
     {
         if (member.Kv.Range(request.Span, out RangeReply? reply) is { } refusal)
             return new RangeOutcome(refusal, null);
         // Permissions that were checked against an older auth store must not let anything out.
-        if (member.Auth.Current.Revision == checkedAgainst.Revision)
+        AuthView now = member.Auth.Current;
+        if (now.Revision == checkedAgainst.Revision || (now.Enabled && KeyPermissions.CheckRange(now, identity, request.Span) is null))
             return new RangeOutcome(null, reply);
         reply!.Dispose();
         return new RangeOutcome(EtcdError.AuthOldRevision, null);
@@ -172,10 +178,12 @@ public sealed class KvRequests(IMember member, Callers callers, SpaceGuard space
         if (isLong)
             await ScanThreads.Enter(call.CancellationToken);
         AuthView view = member.Auth.Current;
-        if (view.Enabled && KeyPermissions.CheckTxn(view, await callers.ResolveAsync(call), request.Span, member.Leases) is { } denied)
+        Identity identity = await callers.ResolveAsync(call);
+        if (view.Enabled && KeyPermissions.CheckTxn(view, identity, request.Span, member.Leases) is { } denied)
             return ApplyResult.Refused(denied);
         ApplyResult result = member.Kv.ReadOnlyTxn(request.Span);
-        if (member.Auth.Current.Revision == view.Revision)
+        AuthView now = member.Auth.Current;
+        if (now.Revision == view.Revision || (now.Enabled && KeyPermissions.CheckTxn(now, identity, request.Span, member.Leases) is null))
             return result;
         result.Large?.Dispose();
         return ApplyResult.Refused(EtcdError.AuthOldRevision);

@@ -35,6 +35,16 @@ public sealed class CertificateExpiryTests : IDisposable
     }
 
     [Fact]
+    public void Warning_ForACertificateOfKubeadm_HasItsCommands()
+    {
+        using var kubeadm = new TestPki("etcd-ca");
+        TestPair pair = kubeadm.Issue("node", ends: TimeSpan.FromDays(9));
+        using TlsPolicy policy = TlsPolicy.Load(new TlsSettings { CertFile = pair.Cert, KeyFile = pair.Key }, Logger.None, _clock);
+        string warning = Assert.Single(new CertificateExpiry([policy], new MetricRegistry(), Logger.None, _clock).Warnings());
+        Assert.Contains("kubeadm certs renew etcd-server", warning, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Look_EveryCertificateInUse_HasASeries()
     {
         TestPair pair = _pki.Issue(), client = _pki.Issue("ann", [TestPki.ClientAuth]);

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Etcd.Doctor.Facts;
+using Etcd.Pki.Checking;
 
 namespace Etcd.Doctor.Checks;
 
@@ -18,13 +19,15 @@ internal static class CertificateCheck
                 if (left > s_soon)
                     continue;
                 string day = certificate.NotAfter.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture);
+                bool isKubeadms = certificate.Subject != Kubeadm.Ca && member.Certificates.Any(static one => one.Subject == Kubeadm.Ca);
                 yield return new Finding(
                     "certificates", left < TimeSpan.Zero ? Severity.Error : Severity.Warning,
                     $"the certificate \"{certificate.Subject}\" ({certificate.Use}) of member {member.Title} {(left < TimeSpan.Zero ? $"expired on {day}" : $"expires on {day}, in {(int)left.TotalDays} days")}")
                 {
                     Member = member.Title,
                     Since = left < TimeSpan.Zero ? certificate.NotAfter : null,
-                    Cure = cures.At(member, "pki", "check", $"--endpoint={member.Endpoint}"),
+                    Machine = isKubeadms ? member.Machine : "",
+                    Cure = isKubeadms ? Kubeadm.Renew : cures.At(member, "pki", "check", $"--endpoint={member.Endpoint}"),
                 };
             }
         }

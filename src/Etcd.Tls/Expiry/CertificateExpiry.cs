@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Security.Cryptography.X509Certificates;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Metrics;
+using Etcd.Pki.Checking;
 using Etcd.Pki.Names;
 using Etcd.Pki.Signing;
 
@@ -125,6 +126,8 @@ public sealed class CertificateExpiry
     {
         "own" when certificate.Flag.EndsWith("auto-tls", StringComparison.Ordinal) =>
             "etcd makes a new one when it expires; only clients that were given a copy of it need the new file",
+        "own" when certificate.Certificate.Issuer == Kubeadm.Ca =>
+            $"kubeadm upgrade does not renew it for this etcd; on this node, run: {Kubeadm.Renew}",
         "own" => "issue it again (etcdctl pki, cfssl) and replace the files; they are read without a restart",
         "ca" => "make a new CA, put its certificate beside the old one in the file on every member, then issue certificates from it (etcdctl pki rotate)",
         _ => "the caller needs a new certificate",

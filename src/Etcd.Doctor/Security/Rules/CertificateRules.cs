@@ -1,5 +1,6 @@
 using System.Globalization;
 using Etcd.Doctor.Facts;
+using Etcd.Pki.Checking;
 using Etcd.Protocol.Security;
 using static Etcd.Doctor.Security.Observation;
 
@@ -99,7 +100,7 @@ internal static class CertificateRules
     }
 
     private static Observation RenewsInTime(Inspection cluster, MemberFacts member) =>
-        member.CannotRenew ? Failed("it cannot renew its certificates", new Fix("its log has the cause", Checks.RenewalCheck.ReadFailure))
+        member.CannotRenew ? Failed("it cannot renew its certificates", new Fix("doctor has the cause", cluster.Cures.Anywhere("doctor")))
         : member.Metrics.Sum("etcd_pki_ca_expiring") > 0
             ? Failed("its CAs expire within a year", new Fix("replace them", cluster.Cures.Anywhere("pki", "rotate")))
         : Passed("it renews its certificates by itself, and its CAs last for more than a year");
@@ -121,11 +122,13 @@ internal static class CertificateRules
         {
             return Failed(
                 $"\"{subject}\" {(end < cluster.Facts.AskedAt ? "expired" : "expires")} on {day}",
-                new Fix(
-                    "issue it again and replace the files; etcdctl pki up renews what it has made, and etcdctl pki rotate replaces a CA",
-                    member.Member.HasStarted
-                        ? cluster.Cures.At(member.Member, "pki", "check", $"--endpoint={member.Member.Endpoint}")
-                        : ""));
+                subject != Kubeadm.Ca && known.Any(static one => one.Subject == Kubeadm.Ca)
+                    ? new Fix("kubeadm upgrade does not renew it for this etcd; renew it on that node", Kubeadm.Renew)
+                    : new Fix(
+                        "issue it again and replace the files; etcdctl pki up renews what it has made, and etcdctl pki rotate replaces a CA",
+                        member.Member.HasStarted
+                            ? cluster.Cures.At(member.Member, "pki", "check", $"--endpoint={member.Member.Endpoint}")
+                            : ""));
         }
         return member.Report is null
             ? NotChecked($"the certificates that it shows last until {day}, but those of its CAs cannot be seen")

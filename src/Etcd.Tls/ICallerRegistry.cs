@@ -3,7 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace Etcd.Tls;
 
-/// <summary>Knows of valid certificates that their holders have been removed. Thread-safe.</summary>
+/// <summary>Knows which valid certificates count. Thread-safe.</summary>
 public interface ICallerRegistry
 {
     /// <summary>Asked in the handshake, after the chain was verified.</summary>
@@ -11,7 +11,8 @@ public interface ICallerRegistry
     string? WhyRejected(X509Certificate2 certificate);
 
     /// <summary>Told after the handshake, also after a resumed one.</summary>
+    /// <param name="drain">Lets open requests finish, and makes the caller reconnect for others. Any thread, also after the end.</param>
     /// <param name="close">Ends the connection. Any thread, also after it has ended.</param>
     /// <returns>Is disposed of when the connection ends; null to close it at once.</returns>
-    IDisposable? Admit(X509Certificate2 certificate, EndPoint? from, Action close);
+    IDisposable? Admit(X509Certificate2 certificate, EndPoint? from, Action drain, Action close);
 }

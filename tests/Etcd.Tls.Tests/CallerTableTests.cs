@@ -1,5 +1,6 @@
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Foundation.Health;
 using Etcd.Tls.Explaining;
 using Etcd.Tls.Tests.Support;
 
@@ -23,6 +24,22 @@ public sealed class CallerTableTests : IDisposable
         await Assert.ThrowsAnyAsync<HttpRequestException>(() => client.GetStringAsync("/", TestContext.Current.CancellationToken));
         await host.Sink.ShowsAsync(_ => host.Policy.CallerTable.Rejected.Count > 0);
         Assert.Equal(new Caller("127.0.0.1", "dns__x_", "UnknownAuthority"), Assert.Single(host.Policy.CallerTable.Rejected));
+        var health = new HealthChecks();
+        CallerHealth.Declare([host.Policy], health);
+        Assert.Equal(HealthLevel.Warning, Assert.Single(health.Run()).Level);
+    }
+
+    [Theory]
+    [InlineData("", "RemoteAlert", "that reject its certificate", "a caller at 10.0.0.9", "give them the present CA file")]
+    [InlineData("app", "Expired", "have expired", "\"app\" at 10.0.0.9", "etcdctl client add app")]
+    [InlineData("root", "UnknownAuthority", "does not trust", "\"root\" at 10.0.0.9", "journalctl")]
+    public void Health_NamesRejectedCallersOnlyInTheCause(string name, string rule, string summary, string cause, string fix)
+    {
+        HealthProblem problem =
+            Assert.Single(CallerHealth.ProblemsOf([new Caller("10.0.0.9", name, rule)], TlsSide.Client, isManaged: true));
+        Assert.EndsWith(summary, problem.Summary, StringComparison.Ordinal);
+        Assert.EndsWith(cause, problem.Cause, StringComparison.Ordinal);
+        Assert.StartsWith(fix, problem.Fix, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -10,7 +10,7 @@ using Etcdctl.Globals;
 
 namespace Etcdctl.Pki;
 
-/// <summary><c>pki rotate</c> without <c>--out</c>: asks the members for one round after the other, and says what they wait for.</summary>
+/// <summary><c>pki rotate</c> and <c>pki retire</c> without <c>--out</c>: asks for rounds, and says what the members wait for.</summary>
 internal sealed class ManagedRotation(Invocation invocation)
 {
     private static readonly TimeSpan s_firstPause = TimeSpan.FromMilliseconds(100), s_longestPause = TimeSpan.FromSeconds(5);
@@ -18,38 +18,56 @@ internal sealed class ManagedRotation(Invocation invocation)
     // A round waits for members that do not respond, and for a few writes to each disk.
     private static readonly TimeSpan s_roundLimit = TimeSpan.FromSeconds(30);
 
-    private static readonly string[] s_steps =
-    [
-        "step 1 of 4: all members trust the old and the new CAs",
-        "step 2 of 4: peers and clients get their certificates from the new CAs",
-        "step 3 of 4: the members show certificates of the new CA to clients",
-        "step 4 of 4: the old CAs are dropped and their keys deleted; the rotation is complete",
-    ];
-
     private readonly HashSet<string> _told = [];
     private int _stepsTold;
 
+    public static IEnumerable<Flag> Flags =>
+    [
+        Flag.List("skip-members", "", "without --out: go on without these members if they fail, which cuts them off"),
+        Flag.Bool("skip-clients", value: false, "without --out: go on without clients that still use the old CA, which cuts them off"),
+        Flag.Bool("wait", value: true, "without --out: wait for members and clients; if false, exit with 1 instead"),
+    ];
+
     private bool Waits => invocation.Flags.IsOn("wait");
 
-    public async Task RunAsync()
+    /// <summary>Whether a command is for a managed cluster, and not for a folder.</summary>
+    /// <param name="folderFlags">Those that only a folder has.</param>
+    public static bool IsMeant(Invocation invocation, IEnumerable<string> folderFlags)
+    {
+        FlagSet flags = invocation.Globals;
+        bool namesFolder = folderFlags.Any(flags.IsChanged);
+        if (namesFolder && Flags.Select(static flag => flag.Name).FirstOrDefault(flags.IsChanged) is { } misplaced)
+            throw Invocation.BadArguments($"--{misplaced} is for a cluster that etcd init has made, and excludes --out and its flags");
+        // Such a cluster cannot be called without a certificate.
+        return !namesFolder && flags.Text("cert").Length > 0 && invocation.Arguments.Count == 0;
+    }
+
+    public async Task RunAsync(RotateRequest request)
     {
         ClientSettings settings = ClientSettings.From(invocation);
         if (!invocation.Globals.IsChanged("command-timeout"))
             settings = settings with { CommandTimeout = s_roundLimit };
-        var request = new RotateRequest
-        {
-            SkipMembers = { invocation.Flags.List("skip-members") },
-            SkipClients = invocation.Flags.IsOn("skip-clients"),
-        };
+        request.SkipMembers.AddRange(invocation.Flags.List("skip-members"));
+        request.SkipClients = invocation.Flags.IsOn("skip-clients");
+        request.Generation = request.Stolen || request.Retire ? -1 : 0;
+        int staleRounds = 0;
         for (TimeSpan pause = s_firstPause; _stepsTold < Rotation.Done;)
         {
             RotateResponse? response = await RoundAsync(settings, request);
             if (response is not null)
             {
+                CheckUnderstood(request, response);
                 request.Generation = response.Generation;
-                Tell(response);
+                request.Stolen |= response.Stolen;
+                Tell(request, response);
             }
-            if (response is { CallerMustRenew: true })
+            if (response is { CallerMustRenew: true, Stolen: true })
+            {
+                // The member on this machine has replaced root's files by now, and the next round uses them.
+                if (++staleRounds > 2)
+                    throw new ExitException(ExitCode.Error, $"{settings.Tls.Cert} is not renewed; repeat this as root on a member");
+            }
+            else if (response is { CallerMustRenew: true })
             {
                 await RenewCommand.RenewAsync(invocation, settings);
                 Tell($"renewed {settings.Tls.Cert}, which this command uses");
@@ -77,17 +95,68 @@ internal sealed class ManagedRotation(Invocation invocation)
         {
             string line = await Failure.DescribeAsync(failure, settings, invocation.Terminal);
             // The last step also closes connections of the old CA, which may be this one if two commands run at once.
-            if (request.Generation == 0 || !Waits || failure.Code is not (StatusCode.Unavailable or StatusCode.DeadlineExceeded))
+            if (request.Generation <= 0 || !Waits || failure.Code is not (StatusCode.Unavailable or StatusCode.DeadlineExceeded))
                 throw new ExitException(ExitCode.Error, line);
             Tell($"waiting for the cluster: {line}");
             return null;
         }
     }
 
-    private void Tell(RotateResponse response)
+    /// <summary>An earlier release overlooks these two fields, and reports success.</summary>
+    private static void CheckUnderstood(RotateRequest request, RotateResponse response)
     {
-        for (; _stepsTold < Math.Min(response.Step, Rotation.Done); _stepsTold++)
-            Tell(s_steps[_stepsTold]);
+        if ((request.Stolen && !response.Stolen) || (request.Retire && !response.Retire))
+        {
+            throw new ExitException(
+                ExitCode.Error, $"member {response.Header.MemberId:x} runs an earlier release; upgrade all members, and repeat this");
+        }
+    }
+
+    private static IEnumerable<string> Describe(int step, RotateRequest request, RotateResponse response)
+    {
+        string all = response.Skipped.Any(static one => one.IsMember) ? "all members but the skipped ones" : "all members";
+        if (request.Retire)
+            return step < Rotation.Done ? [] : [$"{all} show certificates of the present CA only; programs without it are cut off"];
+        return step switch
+        {
+            1 => [$"step 1 of 4: {all} trust the old and the new CAs"],
+            2 when response.Stolen => ["step 2 of 4: peers get their certificates from the new CAs; no client is renewed"],
+            2 => ["step 2 of 4: peers and clients get their certificates from the new CAs"],
+            3 when response.KeepsEarlierKey => ["step 3 of 4: an earlier CA cannot cross-sign, so it keeps signing server certificates"],
+            3 => ["step 3 of 4: the members show certificates of the new CA to clients"],
+            _ =>
+            [
+                .. NotesOf(response),
+                response.KeepsEarlierKey
+                    ? $"step 4 of 4: {all} reject clients and peers of the old CAs; the rotation is complete"
+                    : "step 4 of 4: the old CAs are dropped and their keys deleted"
+                        + $"{(response.Skipped.Count > 0 ? ", without regard to those skipped" : "")}; the rotation is complete",
+            ],
+        };
+    }
+
+    private static string[] NotesOf(RotateResponse response) => response switch
+    {
+        { Stolen: true } =>
+        [
+            "every client is cut off: for each, run etcdctl client add NAME, copy the files, and restart it",
+            "not checked: what a thief has changed as root; see etcdctl member list, user list and role list",
+        ],
+        { ServesEarlierCas: true } =>
+        [
+            "not checked: which CAs running programs have loaded. Those with only an earlier CA keep working",
+            "when all have been restarted, end that with: etcdctl pki retire",
+        ],
+        _ => [],
+    };
+
+    private void Tell(RotateRequest request, RotateResponse response)
+    {
+        while (_stepsTold < Math.Min(response.Step, Rotation.Done))
+        {
+            foreach (string line in Describe(++_stepsTold, request, response))
+                Tell(line);
+        }
         foreach (Obstacle skipped in response.Skipped)
         {
             Tell(skipped.IsMember
@@ -100,7 +169,7 @@ internal sealed class ManagedRotation(Invocation invocation)
             return;
         string[] members =
             [.. response.WaitingFor.Concat(response.Skipped).Where(static one => one.IsMember).Select(static one => one.Name)];
-        Tell("to cut them off instead: etcdctl pki rotate"
+        Tell($"to cut them off instead: etcdctl pki {(request.Retire ? "retire" : "rotate")}"
             + (members.Length > 0 ? $" --skip-members {ShellWord.Quote(string.Join(',', members))}" : "")
             + (response.WaitingFor.Any(static one => !one.IsMember) ? " --skip-clients" : ""));
     }

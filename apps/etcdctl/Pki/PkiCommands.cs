@@ -15,12 +15,13 @@ internal static class PkiCommands
         Long = """
             Makes, checks and replaces the certificates of a cluster.
 
-            up, check and rotate look after a whole cluster. init, new-cert, sign, chain, export and status
-            are a small CA in a folder, in the ways of etcd-ca. For single certificates with every option
+            up, check, rotate, retire and list look after a whole cluster. init, new-cert, sign, chain, export and
+            status are a small CA in a folder, in the ways of etcd-ca. For single certificates with every option
             there is cfssl, which reads and writes the same files.
             """,
         Group = CommandGroup.Utility,
-    }.Add(UpCommand.Create(), CheckCommand.Create(), RotateCommand.Create()).Add(DepotCommands.All());
+    }.Add(UpCommand.Create(), CheckCommand.Create(), RotateCommand.Create(), RetireCommand.Create(), ListCommand.Create())
+        .Add(DepotCommands.All());
 
     /// <summary>Runs a job of the certificate library. Its errors end the program and print the cure.</summary>
     public static T Guard<T>(Func<T> work)

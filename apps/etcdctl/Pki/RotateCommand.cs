@@ -2,6 +2,7 @@ using Etcd.Cli;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Keys;
 using Etcd.Pki.Text;
+using Etcd.Protocol.Certificates;
 using Etcdctl.Cli;
 
 namespace Etcdctl.Pki;
@@ -12,13 +13,13 @@ internal static class RotateCommand
     private const string CopyMembers = "copy every NAME/ssl to its member; members read the files at the next handshake";
     private const string CopyClients = "copy client/ and every clients/NAME to the clients";
     private const string RestartGo = "restart members that run Go's etcd, one after the other: they read CAs only when they start";
+    private const string RestartClients = "restart every client that runs: with the old ca.pem it rejects the members after stage 2";
 
     private static readonly string[] s_folderFlags = ["out", "stage", "peers", "key-type", "ca-life", "life"];
-    private static readonly string[] s_managedFlags = ["skip-members", "skip-clients", "wait"];
 
     public static Command Create() => new Command
     {
-        Use = "rotate [--out <dir> [--stage 1|2|3] [--peers]]",
+        Use = "rotate [--stolen] [--out <dir> [--stage 1|2|3] [--peers]]",
         Short = "Replaces the CA of a running cluster without an outage",
         Long = """
             Without --out, replaces the CAs of a cluster that etcd init has made, through all steps. It needs root. It waits for members
@@ -27,17 +28,21 @@ internal static class RotateCommand
 
             With --out, replaces the CAs that pki up made. Copy the files after each stage.
 
-              --stage 1  new CAs; everybody trusts old and new. Restart clients, and members that run Go's etcd.
+              --stage 1  new CAs; everybody trusts old and new. Restart members that run Go's etcd.
               --stage 2  every certificate again, from the new CAs, for the same key. Restart clients.
               --stage 3  everybody forgets the old CAs. Restart members that run Go's etcd.
 
-            Members read the files at the next handshake. Most clients (CoreDNS, Traefik, an API server) read them only when they
-            start. After stage 2, the command asks the members which callers still use the old CA, and names them.
+            Members read the files at the next handshake. After stage 2, the command asks the members which callers still use the old
+            CA, and names them.
+
+            Most programs read their CA file only when they start. So the old CA signs the new one, and they go on accepting the
+            members until etcdctl pki retire. With --stolen it does not, and a cluster of etcd init renews no client.
 
             Every stage may be interrupted and repeated. Without --stage it tells how far the rotation has come.
             """,
         Run = RunAsync,
     }.With(
+    [
         Flag.Text("out", "", "folder that pki up has written"),
         Flag.Number("stage", 0, "stage to carry out"),
         Flag.Bool(
@@ -45,21 +50,13 @@ internal static class RotateCommand
         Flag.Text("key-type", "ecdsa-256", "kind of the new CA's key"),
         Flag.Duration("ca-life", TimeSpan.FromHours(87600), "life of the new CA"),
         Flag.Duration("life", TimeSpan.FromHours(43800), "life of the new certificates"),
-        Flag.List("skip-members", "", "without --out: go on without these members if they fail, which cuts them off"),
-        Flag.Bool("skip-clients", value: false, "without --out: go on without clients that still use the old CA, which cuts them off"),
-        Flag.Bool("wait", value: true, "without --out: wait for members and clients; if false, exit with 1 instead"));
+        Flag.Bool("stolen", value: false, "the old CAs' keys may be stolen: leave no trust in them, which cuts off running clients"),
+        .. ManagedRotation.Flags,
+    ]);
 
-    private static Task RunAsync(Invocation invocation)
-    {
-        FlagSet flags = invocation.Globals;
-        bool namesFolder = s_folderFlags.Any(flags.IsChanged);
-        if (namesFolder && Array.Find(s_managedFlags, flags.IsChanged) is { } misplaced)
-            throw Invocation.BadArguments($"--{misplaced} is for a cluster that etcd init has made, and excludes --out and its flags");
-        // Such a cluster cannot be called without a certificate.
-        return namesFolder || flags.Text("cert").Length == 0 || invocation.Arguments.Count > 0
-            ? RotateFolderAsync(invocation)
-            : new ManagedRotation(invocation).RunAsync();
-    }
+    private static Task RunAsync(Invocation invocation) => ManagedRotation.IsMeant(invocation, s_folderFlags)
+        ? new ManagedRotation(invocation).RunAsync(new RotateRequest { Stolen = invocation.Flags.IsOn("stolen") })
+        : RotateFolderAsync(invocation);
 
     private static async Task RotateFolderAsync(Invocation invocation)
     {
@@ -72,7 +69,10 @@ internal static class RotateCommand
         }
         long stage = flags.Number("stage");
         var layout = new ClusterLayout(directory);
-        var rotation = new CaRotation(directory, TimeProvider.System, PkiCommands.LogOf(invocation.Terminal));
+        var rotation = new CaRotation(directory, TimeProvider.System, PkiCommands.LogOf(invocation.Terminal))
+        {
+            EndsOldTrust = flags.IsOn("stolen"),
+        };
         // Asked before stage 3 writes: members that run from this folder forget the old CA at once.
         bool asks = stage is 0 or 3 && rotation.ReplacesClientAuthority
             && PkiCommands.Guard(() => rotation.Completed) == RotationStage.Reissued;
@@ -88,8 +88,9 @@ internal static class RotateCommand
                 3 => rotation.DropOld(),
                 _ => throw Invocation.BadArguments("--stage is 1, 2 or 3"),
             };
-            string command = $"etcdctl pki rotate --out {ShellWord.Quote(directory)}";
-            string[] next = stage == 3 ? Last(hadClients, wasShared && !layout.SharesAuthority) : Next(rotation, command);
+            string[] next = stage == 3
+                ? Last(hadClients, wasShared && !layout.SharesAuthority, rotation.ServesEarlierCas ? Retire(directory) : null)
+                : Next(rotation, directory);
             SetupReport.Print(invocation, actions, next, warnings);
             return 0;
         });
@@ -101,18 +102,27 @@ internal static class RotateCommand
         return flags.IsOn("peers") ? rotation.TrustNewPeerAuthority(key, life) : rotation.TrustBoth(key, life);
     }
 
-    private static string[] Next(CaRotation rotation, string command)
+    /// <summary>What the operator does after the stage that is complete.</summary>
+    public static string[] Next(CaRotation rotation, string directory)
     {
+        string command = $"etcdctl pki rotate --out {ShellWord.Quote(directory)}{(rotation.EndsOldTrust ? " --stolen" : "")}";
         bool hasClients = rotation.ReplacesClientAuthority;
         return rotation.Completed switch
         {
             RotationStage.None when rotation.IsUnderWay =>
                 [$"stage 1 was interrupted; repeat it: {command} --stage 1{(hasClients ? "" : " --peers")}"],
             RotationStage.None => [$"no rotation is under way; begin one: {command} --stage 1"],
+            RotationStage.TrustBoth when rotation.WaitsForRetire =>
+            [
+                "stage 2 has left the server certificates as they are: the old CA cannot sign the new one",
+                CopyMembers,
+                .. Clients(hasClients, "restart every client that keeps running: with only the old CA it would reject new ones"),
+                $"then: {Retire(directory)}",
+            ],
             RotationStage.TrustBoth =>
             [
                 CopyMembers, RestartGo,
-                .. Clients(hasClients, "restart every client that keeps running: with the old ca.pem it rejects the members after stage 2"),
+                .. Clients(hasClients, rotation.EndsOldTrust ? [RestartClients] : []),
                 $"then: {command} --stage 2",
             ],
             _ =>
@@ -128,7 +138,10 @@ internal static class RotateCommand
         };
     }
 
-    private static string[] Last(bool hadClients, bool hasNewSettings) =>
+    private static string Retire(string directory) => $"etcdctl pki retire --out {ShellWord.Quote(directory)}";
+
+    /// <param name="retire">Null if the server certificates carry no cross-signed CA.</param>
+    private static string[] Last(bool hadClients, bool hasNewSettings, string? retire) =>
     [
         .. hasNewSettings
             ? (string[])[
@@ -136,6 +149,7 @@ internal static class RotateCommand
                 "restart every member, one after the other: only then are clients rejected at its peer port"]
             : [CopyMembers, RestartGo],
         .. Clients(hadClients, "clients that have the certificate of stage 2 need no restart"),
+        .. retire is null ? [] : (string[])[$"programs that know only an earlier CA accept the members until you run: {retire}"],
         "the rotation is complete then",
     ];
 

@@ -45,11 +45,12 @@ internal sealed class CertificateService(CertificateServices? managed, Rights ri
         return response;
     }
 
-    private Task<IMessage> RenewAsync(CertificateServices services, ServerCall call)
+    private async Task<IMessage> RenewAsync(CertificateServices services, ServerCall call)
     {
-        CertificateResponse response = services.Clients.Renew(call.Connection.ClientCertificate, call.Connection.RemoteEndPoint);
+        CertificateResponse response =
+            await services.Clients.RenewAsync(call.Connection.ClientCertificate, call.Connection.RemoteEndPoint, call.CancellationToken);
         response.Header = headers.Create();
-        return Task.FromResult<IMessage>(response);
+        return response;
     }
 
     private async Task<IMessage> RotateAsync(CertificateServices services, ServerCall call)

@@ -7,11 +7,11 @@ using Etcd.Pki.Pem;
 namespace Etcd.Enrollment.Authority;
 
 /// <summary>Reads and writes the folder of <c>--ca-dir</c>, which is <c>ca/</c> of <see cref="ClusterLayout"/>.</summary>
-/// <remarks>Four files cannot be replaced at once. So every change first goes to <c>rotation.pem</c>, which counts in their place for as
+/// <remarks>Several files cannot be replaced at once. So every change first goes to <c>rotation.pem</c>, which counts in their place for as
 /// long as it exists. Thread-safe.</remarks>
 public static class AuthorityFolder
 {
-    private const string RotationFile = "rotation.pem";
+    private const string RotationFile = "rotation.pem", CrossFile = "cross.pem";
 
     private static readonly Lock s_lock = new();
 
@@ -25,7 +25,7 @@ public static class AuthorityFolder
             {
                 return File.Exists(rotation)
                     ? ClusterAuthority.Parse(InputFile.ReadText(rotation))
-                    : new ClusterAuthority(new CaSet(ReadCa(ClientPath(folder)), ReadCa(PeerPath(folder))));
+                    : new ClusterAuthority(new CaSet(ReadCa(ClientPath(folder)), ReadCa(PeerPath(folder)))) { Bridge = ReadBridge(folder) };
             }
         }
         catch (PkiException error)
@@ -49,14 +49,23 @@ public static class AuthorityFolder
                 return;
             WriteCa(ClientPath(folder), authority.Current.Client);
             WriteCa(PeerPath(folder), authority.Current.Peer);
+            (string crossSigned, Ca? kept) = authority.Bridge;
+            if (crossSigned.Length > 0)
+                AtomicFile.Write(Path.Combine(folder, CrossFile), Encoding.ASCII.GetBytes(crossSigned), AtomicFile.PublicMode);
+            if (kept is not null)
+                WriteCa(KeptPath(folder), kept);
             try
             {
                 AtomicFile.RemoveLeftovers(folder);
+                if (crossSigned.Length == 0)
+                    File.Delete(Path.Combine(folder, CrossFile));
+                if (kept is null)
+                    Array.ForEach([KeptPath(folder).Certificate, KeptPath(folder).Key], File.Delete);
                 File.Delete(rotation);
             }
             catch (Exception error) when (error is IOException or UnauthorizedAccessException)
             {
-                throw new PkiException($"remove {rotation}: {InputFile.Reason(error)}");
+                throw new PkiException($"remove a file in {folder}: {InputFile.Reason(error)}");
             }
         }
     }
@@ -73,6 +82,17 @@ public static class AuthorityFolder
     private static PairPath ClientPath(string folder) => new(Path.Combine(folder, "ca"));
 
     private static PairPath PeerPath(string folder) => new(Path.Combine(folder, "peer-ca"));
+
+    private static PairPath KeptPath(string folder) => new(Path.Combine(folder, "kept-ca"));
+
+    private static Bridge ReadBridge(string folder)
+    {
+        string cross = Path.Combine(folder, CrossFile);
+        IReadOnlyList<PemBlock> blocks = PemBlock.ReadAll(File.Exists(cross) ? InputFile.ReadText(cross) : "");
+        return new Bridge(
+            ClusterAuthority.CheckedCertificates(blocks.Select(static block => PemBlock.Write(block.Label, block.Bytes))),
+            File.Exists(KeptPath(folder).Certificate) ? ReadCa(KeptPath(folder)) : null);
+    }
 
     private static Ca ReadCa(PairPath path) => new Ca(ReadPem(path.Certificate), ReadPem(path.Key)).Checked();
 

@@ -4,6 +4,7 @@ using System.Security.Cryptography.X509Certificates;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Keys;
 using Etcd.Pki.Names;
+using Etcd.Pki.Rotating;
 
 namespace Etcd.Enrollment.Authority;
 
@@ -23,13 +24,23 @@ public sealed record CaSet(Ca Client, Ca Peer)
         get
         {
             using X509Certificate2 certificate = Client.ReadCertificate();
-            return SubjectName.FromDer(certificate.SubjectName).OrganizationalUnit is [var unit]
-                && unit.StartsWith(GenerationUnit, StringComparison.Ordinal)
-                && long.TryParse(unit.AsSpan(GenerationUnit.Length), NumberStyles.None, CultureInfo.InvariantCulture, out long number)
-                ? number
-                : 1;
+            return GenerationOf(certificate) ?? 1;
         }
     }
+
+    internal CaKind Kind
+    {
+        get
+        {
+            using X509Certificate2 certificate = Client.ReadCertificate();
+            return KindOf(certificate);
+        }
+    }
+
+    /// <summary>CAs that can cross-sign and the list of keys came in the same release.</summary>
+    /// <param name="ca">Of the clients.</param>
+    internal static CaKind KindOf(X509Certificate2 ca) =>
+        GenerationOf(ca) is null ? CaKind.Adopted : CrossCertificates.HasPathLimit(ca) ? CaKind.Early : CaKind.Listed;
 
     /// <summary>The same for a CA and all its successors: the beginning of the first one's pin, which they have in their subject.</summary>
     internal static string LineageOf(X509Certificate2 ca) => SubjectName.FromDer(ca.SubjectName).SerialNumber is { Length: > 0 } inherited
@@ -40,9 +51,9 @@ public sealed record CaSet(Ca Client, Ca Peer)
     internal static CaSet Create(CaSet? predecessor, TimeProvider clock)
     {
         long generation = (predecessor?.Generation ?? 0) + 1;
-        return new CaSet(NewCa("CA", predecessor?.Client), NewCa("peer CA", predecessor?.Peer));
+        return new CaSet(NewCa("CA", predecessor?.Client, signsCas: true), NewCa("peer CA", predecessor?.Peer, signsCas: false));
 
-        Ca NewCa(string kind, Ca? old)
+        Ca NewCa(string kind, Ca? old, bool signsCas)
         {
             using PrivateKey key = PrivateKey.Generate(KeySpec.Default);
             using X509Certificate2? before = old?.ReadCertificate();
@@ -54,7 +65,13 @@ public sealed record CaSet(Ca Client, Ca Peer)
                 Organization = ["etcd"],
                 OrganizationalUnit = [GenerationUnit + generation.ToString(CultureInfo.InvariantCulture)],
             };
-            return new Ca(ClusterCertificates.SelfSign(subject, key, now - CertificateIssuer.Backdate, now + s_life), key.ToPem());
+            return new Ca(ClusterCertificates.SelfSign(subject, key, signsCas, now - CertificateIssuer.Backdate, now + s_life), key.ToPem());
         }
     }
+
+    private static long? GenerationOf(X509Certificate2 ca) => SubjectName.FromDer(ca.SubjectName).OrganizationalUnit is [var unit]
+        && unit.StartsWith(GenerationUnit, StringComparison.Ordinal)
+        && long.TryParse(unit.AsSpan(GenerationUnit.Length), NumberStyles.None, CultureInfo.InvariantCulture, out long number)
+        ? number
+        : null;
 }

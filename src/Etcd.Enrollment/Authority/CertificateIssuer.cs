@@ -40,9 +40,9 @@ public sealed class CertificateIssuer(ClusterAuthority authority, TimeSpan lifet
     /// <exception cref="PkiException">The CA is not valid at this machine's time.</exception>
     public string Sign(PublicKey key, EtcdRole role, Holder holder, IReadOnlyList<string> hosts)
     {
-        Ca signer = authority.SignerOf(role);
-        using X509Certificate2 ca = signer.ReadCertificate();
         DateTimeOffset now = Now;
+        Ca signer = authority.SignerOf(role, now);
+        using X509Certificate2 ca = signer.ReadCertificate();
         // A clock that far off must not replace certificates that the other machines still accept.
         if (!ca.IsValidAt(now))
         {

@@ -1,6 +1,9 @@
+using System.Security.Cryptography.X509Certificates;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Errors;
+using Etcd.Pki.Inspection;
 using Etcd.Pki.Pem;
+using Etcd.Pki.Rotating;
 
 namespace Etcd.Enrollment.Authority;
 
@@ -8,7 +11,13 @@ namespace Etcd.Enrollment.Authority;
 /// <remarks>Immutable. Its text is described in docs/formats/certificates.md.</remarks>
 public sealed record ClusterAuthority
 {
-    private const string Magic = "etcd-authority", Version = "1";
+    /// <summary>Of its text. Without a bridge that is written as version 1.</summary>
+    internal const int Version = 2;
+
+    private const string Magic = "etcd-authority";
+
+    /// <summary>A kept CA stops signing this long before it expires, or all clients would be cut off with those that need it.</summary>
+    private static readonly TimeSpan s_keptMargin = TimeSpan.FromDays(1);
 
     private static readonly string[] s_stepNames = ["none", "trust", "callers", "servers"];
 
@@ -22,10 +31,13 @@ public sealed record ClusterAuthority
 
     public RotationStep Step { get; }
 
+    public Bridge Bridge { get; internal init; } = Bridge.None;
+
     public IReadOnlyList<CaSet> Trusted => Next is null ? [Current] : [Current, Next];
 
     /// <summary>A client's <c>ca.pem</c>.</summary>
-    public string ClientBundle => string.Concat(Trusted.Select(static set => set.Client.CertificatePem));
+    public string ClientBundle =>
+        string.Concat(Trusted.Select(static set => set.Client).Append(Bridge.Kept).Distinct().Select(static ca => ca?.CertificatePem));
 
     /// <summary>For <c>--peer-trusted-ca-file</c>.</summary>
     public string PeerBundle => string.Concat(Trusted.Select(static set => set.Peer.CertificatePem));
@@ -42,27 +54,65 @@ public sealed record ClusterAuthority
     {
         if (text.Split('\n', 2)[0].TrimEnd().Split(' ') is not [Magic, var version, .. var rest])
             throw new PkiException($"it does not begin with \"{Magic}\"");
-        if (version != Version)
-            throw new PkiException($"its format has version {version}, and this release reads version {Version}");
-        int step = rest is [var name] ? Array.IndexOf(s_stepNames, name) : -1;
+        if (version is not ("1" or "2"))
+            throw new PkiException($"its format has version {version}, and this release reads up to version {Version}");
+        int step = rest is [var name] ? Array.IndexOf(s_stepNames, name) : -1, inSets = step == 0 ? 4 : 8;
         string[] blocks = [.. PemBlock.ReadAll(text).Select(static block => PemBlock.Write(block.Label, block.Bytes))];
-        if (step < 0 || blocks.Length != (step == 0 ? 4 : 8))
+        if (step < 0 || (version == "1" ? blocks.Length != inSets : blocks.Length <= inSets))
             throw new PkiException("it is cut off or damaged");
-        return new ClusterAuthority(SetAt(0), step == 0 ? null : SetAt(4), (RotationStep)step);
+        bool hasKept = blocks.Length >= inSets + 2 && blocks[^1].Contains("PRIVATE KEY", StringComparison.Ordinal);
+        var bridge = new Bridge(CheckedCertificates(blocks[inSets..^(hasKept ? 2 : 0)]), hasKept ? CaAt(blocks.Length - 2) : null);
+        return new ClusterAuthority(SetAt(0), step == 0 ? null : SetAt(4), (RotationStep)step) { Bridge = bridge };
 
         CaSet SetAt(int first) => new(CaAt(first), CaAt(first + 2));
 
         Ca CaAt(int first) => new Ca(blocks[first], blocks[first + 1]).Checked();
     }
 
-    /// <summary>The CA that issues certificates of that kind at this step.</summary>
+    /// <summary>The CA whose turn it is for certificates of that kind at this step.</summary>
     public Ca SignerOf(EtcdRole role)
     {
-        CaSet set = Step >= (role == EtcdRole.Server ? RotationStep.Servers : RotationStep.Callers) ? Next! : Current;
+        CaSet set = RotationMachine.NewCaSigns(Step, role) ? Next! : Current;
         return role == EtcdRole.Peer ? set.Peer : set.Client;
     }
 
+    /// <summary>The same, unless a kept CA signs in its place.</summary>
+    public Ca SignerOf(EtcdRole role, DateTimeOffset now)
+    {
+        using X509Certificate2? kept = role == EtcdRole.Server ? Bridge.Kept?.ReadCertificate() : null;
+        return kept is not null && now + s_keptMargin < kept.End() ? Bridge.Kept! : SignerOf(role);
+    }
+
+    /// <summary>What follows a certificate of that kind in its file.</summary>
+    public string ChainOf(EtcdRole role, DateTimeOffset now)
+    {
+        if (role != EtcdRole.Server)
+            return "";
+        using X509Certificate2 signer = SignerOf(role, now).ReadCertificate();
+        return CrossCertificates.ChainOf(signer, Bridge.CrossSigned, now);
+    }
+
     /// <summary>Everything, private keys included.</summary>
-    public string ToText() => $"{Magic} {Version} {s_stepNames[(int)Step]}\n" + string.Concat(
-        Trusted.SelectMany(static set => new[] { set.Client, set.Peer }).Select(static ca => ca.CertificatePem + ca.KeyPem));
+    public string ToText() => $"{Magic} {(Bridge == Bridge.None ? 1 : Version)} {s_stepNames[(int)Step]}\n" + string.Concat(
+        Trusted.SelectMany(static set => new[] { set.Client, set.Peer }).Select(static ca => ca.CertificatePem + ca.KeyPem)) + Bridge.Text;
+
+    /// <summary>The CAs after a move of the rotation; the same for one that waits.</summary>
+    internal ClusterAuthority After(RotationMove move, TimeProvider clock) => move switch
+    {
+        RotationMove.RemoveBridge => this with { Bridge = Bridge.None },
+        RotationMove.TrustNewCas => new(Current, CaSet.Create(Current, clock), RotationStep.Trust) { Bridge = Bridge },
+        RotationMove.MoveCallers => new(Current, Next, RotationStep.Callers) { Bridge = Bridge },
+        RotationMove.MoveServers => new(Current, Next, RotationStep.Servers) { Bridge = Bridge },
+        RotationMove.MoveServersWithBridge =>
+            new(Current, Next, RotationStep.Servers) { Bridge = Bridge.Extend(Current.Client, Next!.Client) },
+        RotationMove.DropOldCas => new(Next!) { Bridge = Bridge },
+        _ => this,
+    };
+
+    /// <exception cref="PkiException">One of them is not a certificate.</exception>
+    internal static string CheckedCertificates(IEnumerable<string> blocks) => string.Concat(blocks.Select(static block =>
+    {
+        CertificateReader.ReadOne(block).Dispose();
+        return block;
+    }));
 }

@@ -16,8 +16,17 @@ public sealed record ClientFiles(string CertificateFile, string TrustFile)
     public X509Certificate2? ReadCertificate() =>
         File.Exists(CertificateFile) ? CertificateReader.ReadAll(InputFile.ReadText(CertificateFile))[0] : null;
 
-    /// <summary>Writes what a member has issued. The bundle goes first: a certificate of a new CA tells the cluster that its holder
-    /// trusts that CA.</summary>
+    /// <summary>Whether the certificate is from a CA that may have certified keys which are not on the cluster's list.</summary>
+    /// <exception cref="PkiException">A file is damaged.</exception>
+    public bool HasCaFromBeforeTheList()
+    {
+        using X509Certificate2? own = ReadCertificate();
+        return own is not null && File.Exists(TrustFile) && CertificateReader.ReadAll(InputFile.ReadText(TrustFile))
+            .Any(ca => ca.Subject == own.Issuer && CaSet.KindOf(ca) != CaKind.Listed);
+    }
+
+    /// <summary>Writes what a member has issued. The bundle goes first: a certificate of a new CA tells the cluster that its holder's
+    /// file has that CA.</summary>
     /// <param name="key">That the certificate must be for.</param>
     /// <returns>When the certificate ends.</returns>
     /// <exception cref="PkiException">The certificate would not work, or a file cannot be written.</exception>

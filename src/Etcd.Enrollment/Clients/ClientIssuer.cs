@@ -1,5 +1,6 @@
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Enrollment.Access;
 using Etcd.Enrollment.Authority;
 using Etcd.Enrollment.Renewing;
 using Etcd.Pki.Cluster;
@@ -7,19 +8,23 @@ using Etcd.Pki.Errors;
 using Etcd.Pki.Inspection;
 using Etcd.Protocol.Auth;
 using Etcd.Protocol.Certificates;
+using Etcd.Protocol.Errors;
 using Etcd.Server;
 using Etcd.Store.Auth;
 
 namespace Etcd.Enrollment.Clients;
 
 /// <summary>Issues and renews the certificates of clients. The name never comes from a CSR.</summary>
-public sealed class ClientIssuer(IMember member, CertificateKeeper keeper, VisitLog visits)
+public sealed class ClientIssuer(IMember member, CertificateKeeper keeper, ReplicatedList list, Gate gate, VisitLog visits)
 {
+    private static readonly TimeSpan s_listPatience = TimeSpan.FromSeconds(2);
+
     /// <summary>For a caller that is root.</summary>
     /// <exception cref="PkiException">There is no such client, or the CSR or the CA cannot be used.</exception>
     public async Task<CertificateResponse> IssueAsync(IssueRequest request, EndPoint? from, CancellationToken cancellationToken)
     {
         await member.ReadBarrierAsync(cancellationToken);
+        CheckNotStolen();
         AuthView auth = member.Auth.Current;
         if (!auth.Enabled)
             throw new PkiException("authentication is off, so the certificate would have every right", "run: etcdctl auth enable");
@@ -28,12 +33,18 @@ public sealed class ClientIssuer(IMember member, CertificateKeeper keeper, Visit
         if (!auth.Users.TryGetValue(request.Name, out User? user) || ClientRole.Of(request.Name, user.Roles) is not { } role)
             throw new PkiException($"there is no client \"{request.Name}\"", $"run: etcdctl client add {request.Name} --prefix PREFIX");
         CertificateIssuer issuer = keeper.NewIssuer();
-        return Respond(issuer, issuer.SignRequest(request.Csr, EtcdRole.Client, Holder.Client(role.Client, role.Generation), []), from);
+        string pem = issuer.SignRequest(request.Csr, EtcdRole.Client, Holder.Client(role.Client, role.Generation), []);
+        using X509Certificate2 certificate = CertificateReader.ReadOne(pem);
+        ListEntry entry = EntryOf(certificate);
+        await list.AddAsync(entry, cancellationToken);
+        await list.RemoveAsync(list.Current.Of(entry.Owner).Where(static other => other.Value == IssuedList.NoKey), cancellationToken);
+        visits.Begin(certificate, from).Dispose();
+        return new CertificateResponse { Certificate = pem, Trusted = issuer.Authority.ClientBundle };
     }
 
-    /// <param name="shown">The handshake has proven that the caller has its key, and that its holder was not removed.</param>
-    /// <exception cref="PkiException">It is not a client's certificate, or the CA cannot be used.</exception>
-    public CertificateResponse Renew(X509Certificate2? shown, EndPoint? from)
+    /// <param name="shown">The handshake has proven that the caller has its key.</param>
+    /// <exception cref="PkiException">It is not a client's certificate, no longer counts, or the CA cannot be used.</exception>
+    public async Task<CertificateResponse> RenewAsync(X509Certificate2? shown, EndPoint? from, CancellationToken cancellationToken)
     {
         if (shown is null || Holder.Of(shown) is not { IsClient: true } holder)
         {
@@ -41,14 +52,46 @@ public sealed class ClientIssuer(IMember member, CertificateKeeper keeper, Visit
                 "only a certificate from etcdctl client add, or root's on a member, can be renewed",
                 "as root, run: etcdctl client add NAME --out NAME");
         }
+        // The CAs first: a member has those of a rotation for stolen keys only after the entry that says so.
         CertificateIssuer issuer = keeper.NewIssuer();
-        return Respond(issuer, issuer.Sign(shown.PublicKey, EtcdRole.Client, holder, []), from);
-    }
-
-    private CertificateResponse Respond(CertificateIssuer issuer, string pem, EndPoint? from)
-    {
+        CheckNotStolen();
+        if (gate.WhyRejected(shown) is { } ended)
+            throw new PkiException($"the certificate is not renewed: {ended}");
+        await TryListAsync(EntryOf(shown), cancellationToken);
+        string pem = issuer.Sign(shown.PublicKey, EtcdRole.Client, holder, []);
         using X509Certificate2 certificate = CertificateReader.ReadOne(pem);
+        if (gate.WhyRejected(certificate) is not null)
+            throw new PkiException("the key must be listed before the new CA certifies it, and that needs a quorum", "try again later");
         visits.Begin(certificate, from).Dispose();
         return new CertificateResponse { Certificate = pem, Trusted = issuer.Authority.ClientBundle };
+    }
+
+    private static ListEntry EntryOf(X509Certificate2 certificate) =>
+        new(IssuedList.OwnerOf(Holder.Of(certificate)), IssuedList.NameOf(certificate.PublicKey));
+
+    /// <summary>A key that an earlier release has certified gets on the list at its next renewal with a quorum.</summary>
+    private async Task TryListAsync(ListEntry entry, CancellationToken cancellationToken)
+    {
+        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        patience.CancelAfter(s_listPatience);
+        try
+        {
+            if (member.HasLeader)
+                await list.AddAsync(entry, patience.Token);
+        }
+        catch (Exception failure) when (failure is EtcdException or OperationCanceledException)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+        }
+    }
+
+    private void CheckNotStolen()
+    {
+        if (list.Current.StolenGeneration != 0)
+        {
+            throw new PkiException(
+                "no certificate is issued or renewed during a rotation for stolen keys",
+                "as root on a member, complete it with etcdctl pki rotate; then run etcdctl client add for each client");
+        }
     }
 }

@@ -1,6 +1,6 @@
-using System.Globalization;
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Enrollment.Access;
 using Etcd.Enrollment.Authority;
 using Etcd.Enrollment.Renewing;
 using Etcd.Protocol.Certificates;
@@ -17,14 +17,24 @@ public sealed class VisitLog(TimeProvider clock)
     /// <summary>Long enough to catch a job that runs every hour.</summary>
     internal static readonly TimeSpan Recent = TimeSpan.FromMinutes(90);
 
+    /// <summary>A connection that was asked to end gets this long for its requests. Watches resume by themselves.</summary>
+    internal static readonly TimeSpan Grace = TimeSpan.FromSeconds(10);
+
+    private static readonly TimeSpan s_comeBack = TimeSpan.FromSeconds(2), s_askAgain = TimeSpan.FromMinutes(10);
+
     private readonly Lock _lock = new();
     private readonly Dictionary<Visitor, Visit> _visits = [];
 
+    private TimeProvider Clock => clock;
+
+    /// <param name="drain">Makes the connection take no new requests.</param>
+    /// <param name="close">Ends it.</param>
     /// <returns>To be disposed of when the connection ends.</returns>
-    public IDisposable Begin(X509Certificate2 certificate, EndPoint? from)
+    public IDisposable Begin(X509Certificate2 certificate, EndPoint? from, Action? drain = null, Action? close = null)
     {
         string address = from is IPEndPoint { Address: var ip } ? (ip.IsIPv4MappedToIPv6 ? ip.MapToIPv4() : ip).ToString() : "local";
-        var visitor = new Visitor(Holder.Of(certificate), address, certificate.Issuer);
+        var shown = Credential.Of(certificate);
+        var visitor = new Visitor(shown.Holder, address, shown.Issuer);
         DateTimeOffset issued = RenewalTime.IssuedAt(certificate), end = certificate.End();
         lock (_lock)
         {
@@ -34,8 +44,9 @@ public sealed class VisitLog(TimeProvider clock)
                 _visits[visitor] = visit = new Visit();
             }
             (visit.Began, visit.NotAfter, visit.OverdueAt) = (clock.GetTimestamp(), end, issued + (end - issued) * OverdueShare);
-            visit.Open++;
-            return new Connection(this, visit);
+            var connection = new Connection(this, visit, drain, close);
+            visit.Open.Add(connection);
+            return connection;
         }
     }
 
@@ -49,7 +60,7 @@ public sealed class VisitLog(TimeProvider clock)
             return [.. _visits.Where(row => row.Key.Holder.Generation.Length > 0 && !isRemoved(row.Key.Holder))
                 .GroupBy(static row => (row.Key.Holder.Name, row.Key.Address), static row => row.Value)
                 .Select(static same =>
-                    (same.Key, Last: same.MaxBy(static visit => visit.Began)!, IsOpen: same.Any(static one => one.Open > 0)))
+                    (same.Key, Last: same.MaxBy(static visit => visit.Began)!, IsOpen: same.Any(static one => one.Open.Count > 0)))
                 .Where(row => now > row.Last.OverdueAt && (row.IsOpen || IsUsedAfterItWasOverdue(row.Last, now)))
                 .Select(static row => new OverdueClient(row.Key.Name, row.Key.Address, row.Last.NotAfter))];
         }
@@ -69,11 +80,35 @@ public sealed class VisitLog(TimeProvider clock)
                     Name = row.Key.Holder.Name,
                     Address = row.Key.Address,
                     HasNewCa = row.Key.Issuer == newCa,
-                    IsConnected = row.Value.Open > 0,
-                    AgeMs = (long)clock.GetElapsedTime(row.Value.Began).TotalMilliseconds,
+                    IsConnected = row.Value.Open.Count > 0,
+                    IsReconnecting = row.Value.Asked is { } asked && clock.GetElapsedTime(asked) < Grace + s_comeBack
+                        && (row.Value.Open.Count > 0 || clock.GetElapsedTime(row.Value.Ended) < s_comeBack),
+                    // Its renewal proves nothing about a program that was asked to reconnect, only a later connection does.
+                    AgeMs = (long)clock.GetElapsedTime(Math.Max(row.Value.Began, row.Value.Asked ?? long.MinValue)).TotalMilliseconds,
                     IsSuperseded = now > row.Value.NotAfter || row.Key.Holder.MemberId != 0,
                 })];
         }
+    }
+
+    /// <summary>Go's client reads its certificate at each handshake, but keeps a connection for ever. This makes such callers show
+    /// what they have, while the old CA still counts.</summary>
+    /// <param name="renewed">Names of callers that have a certificate of the new CA.</param>
+    /// <param name="newCa">Subject of the new CA of the clients.</param>
+    internal void AskToReconnect(IReadOnlyCollection<string> renewed, string newCa)
+    {
+        List<Connection> asked = [];
+        lock (_lock)
+        {
+            foreach ((Visitor visitor, Visit visit) in _visits.Where(row => row.Key.Issuer != newCa && row.Value.Open.Count > 0))
+            {
+                if (!renewed.Contains(visitor.Holder.Name) || (visit.Asked is { } last && clock.GetElapsedTime(last) < s_askAgain))
+                    continue;
+                visit.Asked = clock.GetTimestamp();
+                asked.AddRange(visit.Open);
+            }
+        }
+        foreach (Connection connection in asked)
+            connection.Drain();
     }
 
     // A pod that has gone must not be reported for the certificate that it had.
@@ -84,7 +119,7 @@ public sealed class VisitLog(TimeProvider clock)
     {
         if (_visits.Count < MostVisits)
             return;
-        Visitor[] oldest = [.. _visits.Where(static row => row.Value.Open == 0).OrderBy(static row => row.Value.Began)
+        Visitor[] oldest = [.. _visits.Where(static row => row.Value.Open.Count == 0).OrderBy(static row => row.Value.Began)
             .Take(MostVisits / 4).Select(static row => row.Key)];
         foreach (Visitor visitor in oldest)
             _visits.Remove(visitor);
@@ -94,7 +129,12 @@ public sealed class VisitLog(TimeProvider clock)
 
     private sealed class Visit
     {
-        public int Open { get; set; }
+        public HashSet<Connection> Open { get; } = [];
+
+        /// <summary>When it was last asked to reconnect.</summary>
+        public long? Asked { get; set; }
+
+        public long Ended { get; set; }
 
         public long Began { get; set; }
 
@@ -103,20 +143,32 @@ public sealed class VisitLog(TimeProvider clock)
         public DateTimeOffset OverdueAt { get; set; }
     }
 
-    private sealed class Connection(VisitLog log, Visit visit) : IDisposable
+    private sealed class Connection(VisitLog log, Visit visit, Action? drain, Action? close) : IDisposable
     {
+        private ITimer? _deadline;
+
+        public void Drain()
+        {
+            lock (log._lock)
+            {
+                if (!visit.Open.Contains(this))
+                    return;
+                _deadline ??= log.Clock.CreateTimer(_ => close?.Invoke(), null, Grace, Timeout.InfiniteTimeSpan);
+            }
+            drain?.Invoke();
+        }
+
         public void Dispose()
         {
             lock (log._lock)
-                visit.Open--;
+            {
+                visit.Open.Remove(this);
+                visit.Ended = log.Clock.GetTimestamp();
+                _deadline?.Dispose();
+            }
         }
     }
 }
 
 /// <summary>A client that has not renewed its certificate in time.</summary>
-public sealed record OverdueClient(string Name, string Address, DateTimeOffset NotAfter)
-{
-    public string Warning => string.Create(
-        CultureInfo.InvariantCulture,
-        $"client \"{Name}\" at {Address} uses a certificate that ends at {NotAfter:u}: run etcdctl client renew with its settings");
-}
+public sealed record OverdueClient(string Name, string Address, DateTimeOffset NotAfter);

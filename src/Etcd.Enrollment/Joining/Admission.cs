@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Etcd.Audit.Records;
+using Etcd.Enrollment.Access;
 using Etcd.Enrollment.Authority;
 using Etcd.Foundation;
 using Etcd.Foundation.Logging;
@@ -31,6 +32,7 @@ public sealed class Admission(IMember member, AdmissionOptions options, TimeProv
     private static readonly TimeSpan s_clockTolerance = TimeSpan.FromMinutes(10);
 
     private readonly Vacancy _vacancy = new(member);
+    private readonly ReplicatedList _list = new(member);
     private readonly Inviter _inviter = new(member, options.CaDirectory, clock);
 
     /// <summary>By member id: the secret of the caller that has used the token here. Nobody else gets the CAs' keys for it.</summary>
@@ -87,6 +89,8 @@ public sealed class Admission(IMember member, AdmissionOptions options, TimeProv
                 InviteAgain(holder.Name));
         }
         CheckIsSame(old, call);
+        if (!_list.Current.Allows(Holder.Member("", old.Id), IssuedList.NameOf(call.Certificate!.PublicKey)))
+            throw new JoinException($"the cluster has not certified the caller's key for {holder.Name}", InviteAgain(holder.Name));
         CheckRoom(cluster, old, holder.Name, isRejoin: true);
         call = call with { MemberId = old.Id };
         await AnnounceAsync(call);
@@ -106,6 +110,12 @@ public sealed class Admission(IMember member, AdmissionOptions options, TimeProv
         try
         {
             ClusterView cluster = await _vacancy.ReadAsync(CancellationToken.None);
+            // A thief can make tokens with the old CA's key, and would get the new keys.
+            if (!invitation.IsRejoin && _list.Current.StolenGeneration != 0)
+            {
+                throw new JoinException(
+                    "no new member joins during a rotation for stolen keys", $"run etcdctl pki rotate, then {InviteAgain(request.Name)}");
+            }
             if (!IsRepeated(invitation, request, urls, cluster))
             {
                 CheckUnused(invitation, request, urls, cluster);

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Enrollment.Access;
 using Etcd.Enrollment.Authority;
 using Etcd.Foundation.Logging;
 using Etcd.Pki.Errors;
@@ -17,7 +18,8 @@ public sealed class CertificateKeeper(string folder, MemberCertificates files, T
 
     private readonly Lock _lock = new();
     private volatile ClusterAuthority? _authority;
-    private volatile string? _failure;
+    private volatile RenewalFailure? _failure;
+    private volatile OwnKeys? _keys;
     private ulong _memberId;
     private long _renewals;
 
@@ -25,7 +27,10 @@ public sealed class CertificateKeeper(string folder, MemberCertificates files, T
     public ClusterAuthority? Authority => _authority;
 
     /// <summary>Why the last check failed, with the fix; null if it did not.</summary>
-    public string? Failure => _failure;
+    public RenewalFailure? Failure => _failure;
+
+    /// <summary>Null until this member's certificates have been read.</summary>
+    internal OwnKeys? Keys => _keys;
 
     /// <summary>Certificates issued for this member since its start.</summary>
     public long Renewals => Interlocked.Read(ref _renewals);
@@ -33,19 +38,20 @@ public sealed class CertificateKeeper(string folder, MemberCertificates files, T
     /// <summary>Between two checks: a fifth of a certificate's life leaves time for a dozen attempts.</summary>
     public TimeSpan Interval => lifetime / 60 < s_longestInterval ? lifetime / 60 : s_longestInterval;
 
-    /// <summary>Null until a year before the CAs expire, and while they are being replaced.</summary>
-    public string? CaWarning
+    /// <summary>When the CAs expire; null until a year before, and while they are being replaced.</summary>
+    public string? CaExpiry
     {
         get
         {
             if (_authority is not { Next: null } authority)
                 return null;
             using X509Certificate2 client = authority.Current.Client.ReadCertificate(), peer = authority.Current.Peer.ReadCertificate();
-            DateTimeOffset end = client.End() < peer.End() ? client.End() : peer.End();
-            return end - clock.GetUtcNow() > s_caWarning ? null
-                : $"the cluster's CAs expire on {end.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture)}: run etcdctl pki rotate";
+            return DayIfNear(client.End() < peer.End() ? client.End() : peer.End());
         }
     }
+
+    /// <summary>The same for the first of the earlier CAs that the server certificates are still good for.</summary>
+    public string? BridgeExpiry => _authority is { } authority ? DayIfNear(authority.Bridge.End) : null;
 
     /// <summary>Puts the member's id into its certificates from now on.</summary>
     public void Check(ulong memberId)
@@ -67,7 +73,7 @@ public sealed class CertificateKeeper(string folder, MemberCertificates files, T
     {
         lock (_lock)
         {
-            string? failure = null;
+            RenewalFailure? failure = null;
             try
             {
                 ClusterAuthority stored = _authority = ReadOwn();
@@ -84,14 +90,15 @@ public sealed class CertificateKeeper(string folder, MemberCertificates files, T
             {
                 // The runtime appends the name of the temporary file, which would make every attempt look like a new failure.
                 string cause = error.Message.Split(" : '")[0];
-                failure = $"{cause}; {error.Cure ?? "make room on that disk, and let the server's user write to that folder"}";
+                failure = new RenewalFailure(cause, error.Cure ?? "make room on that disk, and let the server's user write to that folder");
             }
             if (failure is not null && _failure is null)
-                log.Error("cannot renew certificates", ("error", failure));
+                log.Error("cannot renew certificates", ("error", failure.ToString()));
             else if (failure is null && _failure is not null)
                 log.Info("certificates can be renewed again");
             _failure = failure;
-            return (_authority, failure);
+            _keys = OwnKeys.Of(files, _memberId) ?? _keys;
+            return (_authority, failure?.ToString());
         }
     }
 
@@ -102,13 +109,16 @@ public sealed class CertificateKeeper(string folder, MemberCertificates files, T
             return new CertificateIssuer(ReadOwn(), lifetime, clock);
     }
 
+    private string? DayIfNear(DateTimeOffset end) =>
+        end - clock.GetUtcNow() > s_caWarning ? null : end.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture);
+
     private void Store(ClusterAuthority changed)
     {
         AuthorityFolder.Write(folder, changed);
         _authority = changed;
         log.Info(
             changed.Next is null ? "dropped the old CAs" : "took a step in the rotation of the CAs",
-            ("generation", changed.Trusted[^1].Generation), ("step", (int)changed.Step));
+            ("generation", changed.Trusted[^1].Generation), ("step", (int)changed.Step), ("earlier-cas", changed.Bridge.Count));
     }
 
     /// <summary>The CAs of another cluster would replace every file of this member, and cut it off.</summary>
@@ -132,4 +142,10 @@ public sealed class CertificateKeeper(string folder, MemberCertificates files, T
             Interlocked.Increment(ref _renewals);
         log.Info(isCertificate ? "renewed certificate" : "wrote CA bundle", ("file", file), ("reason", reason));
     }
+}
+
+/// <summary>Why a member's files are not as they should be.</summary>
+public sealed record RenewalFailure(string Cause, string Fix)
+{
+    public override string ToString() => $"{Cause}; {Fix}";
 }

@@ -3,9 +3,9 @@ using Etcd.Enrollment.Authority;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Files;
-using Etcd.Pki.Inspection;
 using Etcd.Pki.Keys;
 using Etcd.Pki.Names;
+using Etcd.Pki.Rotating;
 
 namespace Etcd.Enrollment.Renewing;
 
@@ -23,7 +23,7 @@ public sealed record ManagedPair(EtcdRole Role, string CertificateFile, string K
     {
         try
         {
-            return CertificateReader.ReadOne(InputFile.ReadText(CertificateFile));
+            return PairIssuer.ReadLeaf(CertificateFile);
         }
         catch (PkiException)
         {
@@ -44,7 +44,7 @@ public sealed record ManagedPair(EtcdRole Role, string CertificateFile, string K
             return null;
         string[] hosts = [.. Hosts.Union(old is null ? [] : AlternativeNames.Of(old).ToHosts(), StringComparer.OrdinalIgnoreCase)];
         string pem = issuer.Sign(PublicKey.CreateFromSubjectPublicKeyInfo(key.ExportPublicKey(), out _), Role, holder, hosts);
-        PublicFile.Write(CertificateFile, pem);
+        PublicFile.Write(CertificateFile, pem + issuer.Authority.ChainOf(Role, issuer.Now));
         return reason;
     }
 
@@ -55,7 +55,9 @@ public sealed record ManagedPair(EtcdRole Role, string CertificateFile, string K
         return now > old.End() ? "it had expired"
             : old.End() - RenewalTime.IssuedAt(old) > issuer.Lifetime + s_clockTolerance ? "it lived longer than --certificate-lifetime"
             : RenewalTime.IssuedAt(old) > now + s_clockTolerance ? "the clock has gone back since it was issued"
-            : !issuer.Authority.SignerOf(Role).HasIssued(old) ? "another CA signs from now on"
+            : !issuer.Authority.SignerOf(Role, now).HasIssued(old) ? "another CA signs from now on"
+            : CrossCertificates.Split(InputFile.ReadText(CertificateFile)).Chain != issuer.Authority.ChainOf(Role, now)
+                ? "the cross-signed CAs have changed"
             : !key.Matches(old.PublicKey) ? "the key has changed"
             : Holder.Of(old) != holder ? "it did not have this member's name and id"
             : AlternativeNames.FromHosts(Hosts).ToHosts().Except(present, StringComparer.OrdinalIgnoreCase).FirstOrDefault() is { } absent

@@ -1,9 +1,12 @@
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Enrollment.Access;
 using Etcd.Enrollment.Authority;
 using Etcd.Enrollment.Clients;
 using Etcd.Enrollment.Renewing;
 using Etcd.Pki.Errors;
+using Etcd.Pki.Rotating;
 using Etcd.Protocol.Certificates;
+using Etcd.Protocol.Errors;
 using Etcd.Server;
 using Etcd.Server.Peers;
 using Etcd.Store.Membership;
@@ -17,9 +20,10 @@ public delegate Task<AuthorityReport?> PostOffer(string peerUrl, AuthorityOffer 
 
 /// <summary>Brings two members to the later of their two states of the CAs.</summary>
 /// <remarks>Keys are only ever sent to an https peer URL of the membership, and never in a response: whoever has the old CA's key, as
-/// a removed member does, can make a peer certificate and call.</remarks>
+/// a removed member does, can make a peer certificate and call. For the same reason a member takes only CAs whose hash is in
+/// the log.</remarks>
 public sealed class AuthorityExchange(
-    IMember member, CertificateKeeper keeper, VisitLog visits, Revocation revocation, PostOffer post, TimeProvider clock)
+    IMember member, CertificateKeeper keeper, ReplicatedList list, VisitLog visits, Gate gate, PostOffer post, TimeProvider clock)
 {
     // Two of them fit into etcdctl's default time limit.
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(2);
@@ -30,7 +34,7 @@ public sealed class AuthorityExchange(
     public async Task<AuthorityReport?> RespondAsync(AuthorityOffer offer, X509Certificate2? caller, CancellationToken cancellationToken)
     {
         if (keeper.Authority is not { } own)
-            return Report(offered: null);
+            return Report([]);
         if (caller is null || !own.Trusted.Any(set => set.Peer.HasIssued(caller)))
             return null;
         if (offer is { Authority.Length: 0, Position: { } position } && Positions.Of(own).IsAfter(position)
@@ -38,18 +42,23 @@ public sealed class AuthorityExchange(
         {
             try
             {
-                await WithAsync(behind, static _ => { }, cancellationToken);
+                await WithAsync(behind, [], static _ => { }, cancellationToken);
             }
             catch (PeerCallException)
             {
                 // The caller sees that it is still behind, and asks again.
             }
         }
-        return Report(offer.Authority.Length > 0 ? offer.Authority : null);
+        if (offer.Authority.Length == 0 || await IsAgreedAsync(offer.Authority, cancellationToken))
+            return Report(offer.Renewed, offer.Authority.Length > 0 ? offer.Authority : null);
+        AuthorityReport rejection = Report([]);
+        rejection.Problem = "it was sent CAs that its log does not have; let it catch up, and run the same release on all members";
+        return rejection;
     }
 
     /// <summary>Where this member is, after it has brought its files in line.</summary>
-    internal AuthorityReport Report(string? offered)
+    /// <param name="renewed">See <see cref="AuthorityOffer.Renewed"/>.</param>
+    internal AuthorityReport Report(IReadOnlyCollection<string> renewed, string? offered = null)
     {
         (ClusterAuthority? authority, string? failure) = keeper.Change(stored =>
             offered is not null && Parse(offered) is var other && Positions.Of(other).IsAfter(Positions.Of(stored)) ? other : null);
@@ -59,23 +68,29 @@ public sealed class AuthorityExchange(
             Position = authority is null ? null : Positions.Of(authority),
             Problem = failure ?? "",
             Now = clock.GetUtcNow().ToUnixTimeMilliseconds(),
+            Version = ClusterAuthority.Version,
         };
         if (authority is { Step: RotationStep.Callers })
-            report.Visits.AddRange(visits.Report(authority.Next!.Client.Subject, revocation.IsRemoved));
+        {
+            visits.AskToReconnect(renewed, authority.Next!.Client.Subject);
+            report.Visits.AddRange(visits.Report(authority.Next.Client.Subject, gate.IsRemoved));
+        }
         return report;
     }
 
+    /// <param name="renewed">See <see cref="AuthorityOffer.Renewed"/>.</param>
     /// <param name="found">Gets where that member was, if it was behind.</param>
     /// <returns>Null if that member does not manage certificates.</returns>
     /// <exception cref="PeerCallException">It cannot be reached.</exception>
-    internal async Task<AuthorityReport?> WithAsync(StoredMember peer, Action<AuthorityPosition> found, CancellationToken cancellationToken)
+    internal async Task<AuthorityReport?> WithAsync(
+        StoredMember peer, IReadOnlyCollection<string> renewed, Action<AuthorityPosition> found, CancellationToken cancellationToken)
     {
         var failure = new PeerCallException("it has no https peer URL");
         foreach (string url in peer.PeerUrls.Where(static url => url.Split(':')[0] is "https" or "unixs"))
         {
             try
             {
-                return await AtAsync(url, peer.Id, found, cancellationToken);
+                return await AtAsync(url, peer.Id, renewed, found, cancellationToken);
             }
             catch (PeerCallException failed)
             {
@@ -85,18 +100,45 @@ public sealed class AuthorityExchange(
         throw failure;
     }
 
-    private async Task<AuthorityReport?> AtAsync(string url, ulong id, Action<AuthorityPosition> found, CancellationToken cancellationToken)
+    private async Task<AuthorityReport?> AtAsync(
+        string url, ulong id, IReadOnlyCollection<string> renewed, Action<AuthorityPosition> found, CancellationToken cancellationToken)
     {
         ClusterAuthority own = keeper.Authority!;
-        var offer = new AuthorityOffer { MemberId = member.MemberId, Position = Positions.Of(own) };
+        var offer = new AuthorityOffer { MemberId = member.MemberId, Position = Positions.Of(own), Renewed = { renewed } };
         AuthorityReport? report = await PostAsync(url, offer, cancellationToken);
         if (report is not null && report.MemberId != id)
             throw new PeerCallException($"{url} leads to member {report.MemberId:x}");
-        if (report?.Position is null || !offer.Position.IsAfter(report.Position))
+        if (report?.Position is null || report.Version < ClusterAuthority.Version || !offer.Position.IsAfter(report.Position))
             return report;
         found(report.Position);
         offer.Authority = own.ToText();
+        try
+        {
+            await list.AddAsync(IssuedList.EntryOf(offer.Authority), cancellationToken);
+        }
+        catch (EtcdException failed)
+        {
+            throw new PeerCallException($"the CAs for it could not be recorded: {failed.Message}");
+        }
         return await PostAsync(url, offer, cancellationToken);
+    }
+
+    private async Task<bool> IsAgreedAsync(string offered, CancellationToken cancellationToken)
+    {
+        ListEntry entry = IssuedList.EntryOf(offered);
+        using var patience = new CancellationTokenSource(s_patience / 2, clock);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, cancellationToken);
+        try
+        {
+            // The sender may have applied the entry a moment earlier.
+            if (!list.Current.Has(entry))
+                await member.ReadBarrierAsync(either.Token).AsTask().ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        }
+        catch (Exception failure) when (failure is EtcdException or OperationCanceledException)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+        }
+        return list.Current.Has(entry);
     }
 
     private async Task<AuthorityReport?> PostAsync(string url, AuthorityOffer offer, CancellationToken cancellationToken)

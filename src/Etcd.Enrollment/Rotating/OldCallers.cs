@@ -1,10 +1,11 @@
+using Etcd.Enrollment.Authority;
 using Etcd.Enrollment.Clients;
 using Etcd.Protocol.Certificates;
 
 namespace Etcd.Enrollment.Rotating;
 
-/// <summary>Finds the clients that would be cut off if the members showed certificates of the new CA, or dropped the old one.</summary>
-/// <remarks>A client gets the new CA together with its certificate from it, so such a certificate proves both.</remarks>
+/// <summary>Finds the clients that would be cut off if the members dropped the old CA.</summary>
+/// <remarks>A certificate of the new CA does not prove that its program trusts that CA. The <see cref="Bridge"/> is for that.</remarks>
 internal static class OldCallers
 {
     private const string NotRenewed = "it has no certificate of the new CA; with its settings, run: etcdctl client renew";
@@ -13,7 +14,7 @@ internal static class OldCallers
     /// <param name="visits">Of all members.</param>
     public static IEnumerable<Obstacle> Among(IEnumerable<string> clients, IReadOnlyList<CallerVisit> visits)
     {
-        HashSet<string> renewed = [.. visits.Where(static visit => visit.HasNewCa).Select(static visit => visit.Name)];
+        HashSet<string> renewed = Renewed(visits);
         HashSet<string> absent = [.. clients.Where(name => !renewed.Contains(name))];
         foreach (string name in absent.Order(StringComparer.Ordinal))
             yield return new Obstacle { Name = name, Reason = NotRenewed };
@@ -27,11 +28,17 @@ internal static class OldCallers
         }
     }
 
+    /// <summary>The names for which a member has issued or seen a certificate of the new CA.</summary>
+    public static HashSet<string> Renewed(IEnumerable<CallerVisit> visits) =>
+        [.. visits.Where(static visit => visit.HasNewCa).Select(static visit => visit.Name)];
+
     private static string? WhyOld(CallerVisit[] visits)
     {
         CallerVisit last = visits.MinBy(static visit => visit.AgeMs)!;
+        if (visits.Any(static visit => visit.IsReconnecting))
+            return "it was asked to reconnect, to see whether it reads its new certificate";
         if (visits.Any(static visit => visit is { HasNewCa: false, IsConnected: true }))
-            return "it is connected with a certificate of the old CA; give it the renewed files, and restart it";
+            return "it is connected with a certificate of the old CA; unless it reads renewed files by itself, restart it";
         return last is { HasNewCa: false, IsSuperseded: false } && last.AgeMs < VisitLog.Recent.TotalMilliseconds
             ? $"it used a certificate of the old CA in the last {VisitLog.Recent.TotalMinutes:0} minutes; there, run: etcdctl client renew"
             : null;

@@ -12,19 +12,14 @@ internal static class Positions
         Generation = authority.Current.Generation,
         Step = (int)authority.Step,
         Pin = ByteString.CopyFrom(authority.Trusted[^1].Client.Pin),
+        EarlierCas = authority.Bridge.Count,
     };
 
-    /// <summary>Of two rotations that began at once, the pins choose one. Neither has signed anything by then.</summary>
+    /// <summary>Of two rotations that began at once, the pins choose one. Neither has signed anything by then. Within a step, a
+    /// bridge is only ever removed.</summary>
     public static bool IsAfter(this AuthorityPosition one, AuthorityPosition other) =>
         one.Generation != other.Generation ? one.Generation > other.Generation
         : one.Step != other.Step ? one.Step > other.Step
+        : one.EarlierCas != other.EarlierCas ? one.EarlierCas < other.EarlierCas
         : one.Pin.Span.SequenceCompareTo(other.Pin.Span) > 0;
-
-    /// <summary>Makes new CAs, takes them a step further, or drops the old ones.</summary>
-    public static ClusterAuthority Advance(ClusterAuthority authority, TimeProvider clock) => authority.Step switch
-    {
-        RotationStep.None => new(authority.Current, CaSet.Create(authority.Current, clock), RotationStep.Trust),
-        RotationStep.Servers => new(authority.Next!),
-        var step => new(authority.Current, authority.Next, step + 1),
-    };
 }

@@ -1,8 +1,11 @@
+using System.Globalization;
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Enrollment.Access;
 using Etcd.Enrollment.Authority;
 using Etcd.Enrollment.Clients;
 using Etcd.Enrollment.Renewing;
 using Etcd.Pki.Errors;
+using Etcd.Pki.Rotating;
 using Etcd.Protocol.Certificates;
 using Etcd.Server;
 using Etcd.Server.Peers;
@@ -10,9 +13,9 @@ using Etcd.Store.Membership;
 
 namespace Etcd.Enrollment.Rotating;
 
-/// <summary>One round of <c>etcdctl pki rotate</c>: brings all members to the same step, and then takes the next one here.</summary>
+/// <summary>Drives <see cref="RotationMachine"/> for a managed cluster. A round aligns the members, and makes a move here.</summary>
 /// <remarks>It keeps nothing between rounds, so any member can run the next, and several can at once (docs/adr/0055).</remarks>
-public sealed class Rotation(IMember member, CertificateKeeper keeper, AuthorityExchange exchange, TimeProvider clock)
+public sealed class Rotation(IMember member, CertificateKeeper keeper, ReplicatedList list, AuthorityExchange exchange, TimeProvider clock)
 {
     /// <summary>As <see cref="RotateResponse.Step"/>.</summary>
     public const int Done = 4;
@@ -30,13 +33,95 @@ public sealed class Rotation(IMember member, CertificateKeeper keeper, Authority
             throw new PkiException($"there is no member \"{unknown}\" to skip", "see: etcdctl member list");
         ClusterAuthority before = keeper.NewIssuer().Authority;
         keeper.Check();
-        Answer[] answers = await Task.WhenAll(members.Select(one => AskAsync(one, cancellationToken)));
+        Answer[] answers = await AskAsync(members, [], cancellationToken);
         // A member that was added meanwhile may have got an earlier step with its files.
         await member.ReadBarrierAsync(cancellationToken);
         ClusterAuthority own = keeper.Authority!;
-        AuthorityPosition position = Positions.Of(own);
+        if (request is { Stolen: true, Generation: <= 0 })
+            await DeclareStolenAsync(own, caller, cancellationToken);
+        long stolen = list.Current.StolenGeneration;
+        long goal = request.Generation > 0 ? request.Generation
+            : request.Retire || stolen != 0 ? own.Trusted[^1].Generation
+            : GoalOf(before, own, answers);
+        var response = new RotateResponse
+        {
+            Generation = Math.Max(goal, stolen + 1),
+            Stolen = stolen != 0 || request.Stolen,
+            Retire = request.Retire,
+            ServesEarlierCas = own.Bridge.Count > 0,
+            KeepsEarlierKey = own.Bridge.Kept is not null,
+        };
+        bool isSettled = IsSettled(request, own, members, answers, response);
+        CallerVisit[] visits = [.. answers.Where(static answer => answer.Problem is null).SelectMany(static one => one.Report!.Visits)];
+        if (isSettled && own.Next is not null && own.Current.Generation < response.Generation)
+        {
+            response.CallerMustRenew = own.Step >= RotationStep.Callers && caller is not null && !own.Next.Client.HasIssued(caller);
+            IEnumerable<Obstacle> old = OldCallers.Among(Clients().Select(static client => client.Client), visits);
+            if (own.Step == RotationStep.Callers && !response.Stolen)
+                (request.SkipClients ? response.Skipped : response.WaitingFor).AddRange(old);
+        }
+        RotationMove move = RotationMachine.Decide(new RotationFacts(own.Step)
+        {
+            IsSettled = isSettled,
+            IsAtGoal = own.Current.Generation >= response.Generation,
+            HasOldCallers = response.WaitingFor.Count > 0,
+            HasBridge = response.ServesEarlierCas,
+            CanBridge = true,
+            EndsOldTrust = request.Retire || response.Stolen,
+        });
+        response.Step = StepOf(own, move, response);
+        if (move == RotationMove.Done)
+            await FinishAsync(cancellationToken);
+        else if (move == RotationMove.WaitForCallers)
+            await AskAsync(members, OldCallers.Renewed(visits), cancellationToken);
+        else if (move != RotationMove.WaitForMembers && !response.CallerMustRenew)
+            await MoveAsync(own, move, members, cancellationToken);
+        return response;
+    }
 
-        var response = new RotateResponse { Generation = request.Generation != 0 ? request.Generation : GoalOf(before, own, answers) };
+    /// <summary>The last step that all members have taken in the rotation that leads to the goal.</summary>
+    private static int StepOf(ClusterAuthority own, RotationMove move, RotateResponse response) =>
+        (response.Generation - own.Current.Generation) switch
+        {
+            _ when move == RotationMove.Done => Done,
+            <= 0 => Done - 1,
+            1 => Math.Max((int)own.Step - (move == RotationMove.WaitForMembers ? 1 : 0), 0),
+            _ => 0,
+        };
+
+    /// <summary>New CAs of a rotation that is under way were on the same disks, so they count as stolen too.</summary>
+    private async Task DeclareStolenAsync(ClusterAuthority own, X509Certificate2? caller, CancellationToken cancellationToken)
+    {
+        if (caller is null || Holder.Of(caller) is not { IsClient: true, MemberId: not 0 })
+        {
+            throw new PkiException(
+                "a rotation for stolen keys cuts off every client, also this one", "run it on a member's machine, with root's etcdctl.env");
+        }
+        if (list.Current.StolenGeneration < own.Current.Generation)
+        {
+            string last = own.Trusted[^1].Generation.ToString(CultureInfo.InvariantCulture);
+            await list.SetAsync(new ListEntry(IssuedList.Stolen, last), cancellationToken);
+        }
+    }
+
+    private async Task FinishAsync(CancellationToken cancellationToken)
+    {
+        if (list.Current.StolenGeneration is not 0 and var stolen && stolen < keeper.Authority!.Current.Generation)
+        {
+            foreach (ClientRole client in Clients())
+            {
+                string owner = IssuedList.OwnerOf(Holder.Client(client.Client, client.Generation));
+                await list.SetAsync(new ListEntry(owner, IssuedList.NoKey), cancellationToken);
+            }
+            await list.RemoveAsync(list.Current.Of(IssuedList.Stolen), cancellationToken);
+        }
+        await list.RemoveAsync(list.Current.Of(IssuedList.Cas), cancellationToken);
+    }
+
+    /// <summary>Whether all members that count are where this one is. It puts the others into the response.</summary>
+    private bool IsSettled(
+        RotateRequest request, ClusterAuthority own, IReadOnlyList<StoredMember> members, Answer[] answers, RotateResponse response)
+    {
         foreach (Answer answer in answers.Where(static answer => answer.Problem is not null))
         {
             bool isSkipped = request.SkipMembers.Any(name => IsCalled(answer.Member, name)) && answer.Member.Id != member.MemberId;
@@ -46,19 +131,9 @@ public sealed class Rotation(IMember member, CertificateKeeper keeper, Authority
         Answer[] sound = [.. answers.Where(static answer => answer.Problem is null)];
         if (response.WaitingFor.Count == 0)
             CheckQuorum(sound, members);
-        bool isSettled = response.WaitingFor.Count == 0 && member.Cluster.Current.Members.All(one => members.Any(old => old.Id == one.Id))
+        AuthorityPosition position = Positions.Of(own);
+        return response.WaitingFor.Count == 0 && member.Cluster.Current.Members.All(one => members.Any(old => old.Id == one.Id))
             && sound.All(answer => position.Equals(answer.Report!.Position));
-        int reached = own.Current.Generation >= response.Generation ? Done : (int)own.Step;
-        response.Step = isSettled || own.Current.Generation > response.Generation ? reached : Math.Max(reached - 1, 0);
-        if (!isSettled || reached == Done)
-            return response;
-
-        response.CallerMustRenew = own.Step >= RotationStep.Callers && caller is not null && !own.Next!.Client.HasIssued(caller);
-        if (own.Step == RotationStep.Callers)
-            (request.SkipClients ? response.Skipped : response.WaitingFor).AddRange(OldClients(sound));
-        if (response is { WaitingFor.Count: 0, CallerMustRenew: false })
-            await AdvanceAsync(own, members, cancellationToken);
-        return response;
     }
 
     /// <summary>A rotation whose last step has not reached every member is still under way.</summary>
@@ -75,31 +150,34 @@ public sealed class Rotation(IMember member, CertificateKeeper keeper, Authority
             throw new PkiException("without the skipped members the cluster would have no quorum", "repeat it without --skip-members");
     }
 
-    private IEnumerable<Obstacle> OldClients(Answer[] answers) => OldCallers.Among(
-        member.Auth.Current.Users.Where(static user => ClientRole.Of(user.Key, user.Value.Roles) is not null)
-            .Select(static user => user.Key),
-        [.. answers.SelectMany(static answer => answer.Report!.Visits)]);
+    private IEnumerable<ClientRole> Clients() =>
+        member.Auth.Current.Users.Select(static user => ClientRole.Of(user.Key, user.Value.Roles)).OfType<ClientRole>();
 
-    private async Task AdvanceAsync(ClusterAuthority from, IReadOnlyList<StoredMember> members, CancellationToken cancellationToken)
+    private async Task MoveAsync(
+        ClusterAuthority from, RotationMove move, IReadOnlyList<StoredMember> members, CancellationToken cancellationToken)
     {
-        (ClusterAuthority? stored, string? failure) = keeper.Change(now => now == from ? Positions.Advance(now, clock) : null);
+        (ClusterAuthority? stored, string? failure) = keeper.Change(now => now == from ? now.After(move, clock) : null);
         if (stored == from && failure is not null)
             throw new PkiException($"member {NameOf(member.Cluster.Current.Find(member.MemberId)!)} cannot store the CAs: {failure}");
         // The next round would pass it on, too, but the caller may have gone by then.
-        await Task.WhenAll(members.Select(one => AskAsync(one, cancellationToken)));
+        await AskAsync(members, [], cancellationToken);
     }
 
-    private async Task<Answer> AskAsync(StoredMember other, CancellationToken cancellationToken)
+    private Task<Answer[]> AskAsync(IReadOnlyList<StoredMember> members, HashSet<string> renewed, CancellationToken cancellationToken) =>
+        Task.WhenAll(members.Select(one => AskAsync(one, renewed, cancellationToken)));
+
+    private async Task<Answer> AskAsync(StoredMember other, HashSet<string> renewed, CancellationToken cancellationToken)
     {
         long first = long.MaxValue;
         try
         {
-            AuthorityReport report = other.Id == member.MemberId ? exchange.Report(offered: null)
-                : await exchange.WithAsync(other, seen => first = seen.Generation, cancellationToken) ?? throw new PkiException(
+            AuthorityReport report = other.Id == member.MemberId ? exchange.Report(renewed)
+                : await exchange.WithAsync(other, renewed, seen => first = seen.Generation, cancellationToken) ?? throw new PkiException(
                     $"member {NameOf(other)} runs Go's etcd, or runs without --ca-dir, so it cannot take new CAs",
                     $"run this server with --ca-dir there, or remove it: etcdctl member remove {other.Id:x}");
             TimeSpan skew = TimeSpan.FromMilliseconds(Math.Abs(clock.GetUtcNow().ToUnixTimeMilliseconds() - report.Now));
-            string? problem = report.Problem.Length > 0 ? report.Problem
+            string? problem = report.Version < ClusterAuthority.Version ? "it runs an earlier release; upgrade it"
+                : report.Problem.Length > 0 ? report.Problem
                 : skew > s_mostSkew ? $"its clock and that of member {member.MemberId:x} differ by more than {s_mostSkew.TotalMinutes:0} "
                     + "minutes; on both, run: timedatectl set-ntp true"
                 : null;

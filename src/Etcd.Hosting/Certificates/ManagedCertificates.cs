@@ -1,5 +1,6 @@
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Enrollment.Access;
 using Etcd.Enrollment.Authority;
 using Etcd.Enrollment.Clients;
 using Etcd.Enrollment.Renewing;
@@ -7,6 +8,7 @@ using Etcd.Enrollment.Rotating;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Metrics;
 using Etcd.Peer;
+using Etcd.Pki.Rotating;
 using Etcd.Protocol.Certificates;
 using Etcd.Server;
 using Etcd.Tls;
@@ -16,45 +18,39 @@ namespace Etcd.Hosting.Certificates;
 /// <summary>Connects what Etcd.Enrollment does for a member with <c>--ca-dir</c> to its ports, clock, log and metrics.</summary>
 internal sealed class ManagedCertificates : ICallerRegistry, IManagedPeers, IAsyncDisposable
 {
-    private static readonly TimeSpan s_repeat = TimeSpan.FromDays(1);
-
     private readonly CertificateKeeper _keeper;
     private readonly VisitLog _visits;
-    private readonly Revocation _revocation;
+    private readonly Gate _gate;
     private readonly AuthorityExchange _exchange;
     private readonly TimeProvider _clock;
     private readonly Logger _log;
-    private readonly PeriodicTimer _timer;
-    private readonly Task _checks;
+    private readonly CancellationTokenSource _stopping = new();
+    private readonly Task _jobs;
 
     public ManagedCertificates(CertificateKeeper keeper, IMember member, PostOffer post, TimeProvider clock, Logger log)
     {
         (_keeper, _clock, _log) = (keeper, clock, log.For("pki"));
         keeper.Check(member.MemberId);
+        var list = new ReplicatedList(member);
         _visits = new VisitLog(clock);
-        _revocation = new Revocation(member, keeper, clock, _log);
-        _exchange = new AuthorityExchange(member, keeper, _visits, _revocation, post, clock);
-        Services = new CertificateServices(new ClientIssuer(member, keeper, _visits), new Rotation(member, keeper, _exchange, clock));
-        _timer = new PeriodicTimer(keeper.Interval, clock);
-        _checks = CheckAsync();
+        _gate = new Gate(member, keeper, list, clock, _log);
+        _exchange = new AuthorityExchange(member, keeper, list, _visits, _gate, post, clock);
+        Services = new CertificateServices(
+            new ClientIssuer(member, keeper, list, _gate, _visits), new Rotation(member, keeper, list, _exchange, clock));
+        var upkeep = new ListUpkeep(member, keeper, list, _gate);
+        CertificateHealth.Declare(member.Health, keeper, () => list.Current, () => upkeep.Failure, () => OverdueClients);
+        _jobs = Task.WhenAll(RepeatAsync(keeper.Interval, CheckFiles), RepeatAsync(ListUpkeep.Interval, upkeep.RunOnceAsync));
     }
 
     public CertificateServices Services { get; }
 
-    private IReadOnlyList<OverdueClient> OverdueClients => _visits.Overdue(_revocation.IsRemoved);
+    private IReadOnlyList<OverdueClient> OverdueClients => _visits.Overdue(_gate.IsRemoved);
 
-    /// <summary>What will cut somebody off unless an operator acts, each with its fix.</summary>
-    public IReadOnlyList<string> Warnings() =>
-    [
-        .. _keeper.Failure is { } failure ? [$"cannot renew certificates: {failure}"] : Array.Empty<string>(),
-        .. _keeper.CaWarning is { } expiring ? [expiring] : Array.Empty<string>(),
-        .. OverdueClients.Select(static client => client.Warning),
-    ];
-
-    /// <summary>The same without names and addresses of clients, for callers that need not be root.</summary>
+    /// <summary>For <c>/readyz?verbose</c>, whose callers need not be root: without names and addresses of clients.</summary>
     public IReadOnlyList<string> PublicWarnings() =>
     [
-        .. Warnings().Except(OverdueClients.Select(static client => client.Warning), StringComparer.Ordinal),
+        .. _keeper.Failure is { } failure ? [$"cannot renew certificates: {failure}"] : Array.Empty<string>(),
+        .. _keeper.CaExpiry is { } day ? [$"the cluster's CAs expire on {day}: run etcdctl pki rotate"] : Array.Empty<string>(),
         .. OverdueClients.Count > 0 ? ["a client has not renewed its certificate in time: etcdctl doctor names it"] : Array.Empty<string>(),
     ];
 
@@ -67,10 +63,13 @@ internal sealed class ManagedCertificates : ICallerRegistry, IManagedPeers, IAsy
         registry.AddSampledCounter(
             "etcd_pki_renewals_total", "Certificates that this member has issued to itself.", () => _keeper.Renewals);
         registry.AddSampledGauge(
-            "etcd_pki_ca_expiring", "1 from a year before the cluster's CAs expire, otherwise 0.", () => _keeper.CaWarning is null ? 0 : 1);
+            "etcd_pki_ca_expiring", "1 from a year before the cluster's CAs expire, otherwise 0.", () => _keeper.CaExpiry is null ? 0 : 1);
         registry.AddSampledGauge(
             "etcd_pki_rotation_step", "The step, 1 to 3, of a rotation of the CAs that is under way, otherwise 0.",
             () => (int)(_keeper.Authority?.Step ?? RotationStep.None));
+        registry.AddSampledGauge(
+            "etcd_pki_earlier_cas", "Earlier CAs with which programs can still verify this member, until etcdctl pki retire.",
+            () => _keeper.Authority?.Bridge.Count ?? 0);
         registry.AddSampledGauge(
             "etcd_pki_overdue_clients", "Clients that use a certificate after 85 % of its life.", () => OverdueClients.Count);
         adminMetrics.AddSampledInfo(
@@ -78,49 +77,46 @@ internal sealed class ManagedCertificates : ICallerRegistry, IManagedPeers, IAsy
             () => OverdueClients.Select(static client => new[] { client.Address, client.Name, $"{client.NotAfter:u}" }));
     }
 
-    public string? WhyRejected(X509Certificate2 certificate) => _revocation.WhyRejected(certificate);
+    public string? WhyRejected(X509Certificate2 certificate) => _gate.WhyRejected(certificate);
 
-    public IDisposable? Admit(X509Certificate2 certificate, EndPoint? from, Action close) =>
-        _revocation.Watch(certificate, close) is { } watch ? new Both(watch, _visits.Begin(certificate, from)) : null;
+    public IDisposable? Admit(X509Certificate2 certificate, EndPoint? from, Action drain, Action close) =>
+        _gate.Watch(certificate, close) is { } watch ? new Both(watch, _visits.Begin(certificate, from, drain, close)) : null;
 
-    public ulong RemovedMemberOf(X509Certificate2 certificate) =>
-        Holder.Of(certificate) is var holder && _revocation.IsRemoved(holder) ? holder.MemberId : 0;
+    public string? WhyNoPeer(X509Certificate2 certificate) => _gate.WhyNoPeer(certificate);
+
+    public ulong RemovedMemberOf(X509Certificate2 certificate) => _gate.RemovedMemberOf(certificate);
 
     public Task<AuthorityReport?> RespondAsync(AuthorityOffer offer, X509Certificate2? caller, CancellationToken cancellationToken) =>
         _exchange.RespondAsync(offer, caller, cancellationToken);
 
     public async ValueTask DisposeAsync()
     {
-        _timer.Dispose();
-        await _checks;
-        _revocation.Dispose();
+        await _stopping.CancelAsync();
+        await _jobs.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _stopping.Dispose();
+        _gate.Dispose();
     }
 
-    private async Task CheckAsync()
+    private Task CheckFiles(CancellationToken cancellationToken)
     {
-        var warnedAt = new Dictionary<string, long>(StringComparer.Ordinal);
-        while (await _timer.WaitForNextTickAsync())
+        _keeper.Check();
+        return Task.CompletedTask;
+    }
+
+    private async Task RepeatAsync(TimeSpan interval, Func<CancellationToken, Task> job)
+    {
+        using var timer = new PeriodicTimer(interval, _clock);
+        while (await timer.WaitForNextTickAsync(_stopping.Token))
         {
             try
             {
-                _keeper.Check();
-                WarnDaily(warnedAt);
+                await job(_stopping.Token);
             }
-            catch (Exception bug)
+            catch (Exception bug) when (!_stopping.IsCancellationRequested)
             {
                 _log.Error("the check of the certificates failed", ("error", bug.ToString()));
             }
         }
-    }
-
-    private void WarnDaily(Dictionary<string, long> warnedAt)
-    {
-        IReadOnlyList<string> warnings = Warnings();
-        string[] over = [.. warnedAt.Keys.Where(old => !warnings.Contains(old) || _clock.GetElapsedTime(warnedAt[old]) >= s_repeat)];
-        foreach (string past in over)
-            warnedAt.Remove(past);
-        foreach (string warning in warnings.Where(warning => warnedAt.TryAdd(warning, _clock.GetTimestamp())))
-            _log.Warn("certificates need attention", ("problem", warning));
     }
 
     private sealed class Both(IDisposable first, IDisposable second) : IDisposable

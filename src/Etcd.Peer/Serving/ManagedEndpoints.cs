@@ -6,7 +6,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace Etcd.Peer.Serving;
 
-/// <summary>Turns removed members away from every path, and takes offers of CAs (docs/formats/certificates.md#the-peer-port).</summary>
+/// <summary>Turns all but members away from every path, and takes offers of CAs (docs/formats/certificates.md#the-peer-port).</summary>
 internal sealed class ManagedEndpoints(IManagedPeers peers)
 {
     public const string AuthorityPath = "/authority";
@@ -16,13 +16,14 @@ internal sealed class ManagedEndpoints(IManagedPeers peers)
     /// <param name="next">Serves the request of any other caller.</param>
     public Task UnlessRemovedAsync(HttpContext http, Func<HttpContext, Task> next)
     {
-        if (http.Connection.ClientCertificate is not { } certificate || peers.RemovedMemberOf(certificate) is not (not 0 and var removed))
+        if (http.Connection.ClientCertificate is not { } certificate || peers.WhyNoPeer(certificate) is not { } reason)
             return next(http);
+        ulong removed = peers.RemovedMemberOf(certificate);
         // Gone makes the caller exit for good. One that has a new id, after a restore, is about to renew its certificate.
         bool hasOtherId = Gatekeeper.TryReadId(http.Request.Headers[PeerHeaders.From].ToString(), out ulong sender) && sender != removed;
         http.Response.Headers.Connection = "close";
-        return hasOtherId
-            ? PlainReply.ErrorAsync(http, StatusCodes.Status401Unauthorized, $"the certificate is that of removed member {removed:x}")
+        return removed == 0 || hasOtherId
+            ? PlainReply.ErrorAsync(http, StatusCodes.Status401Unauthorized, $"the certificate is rejected: {reason}")
             : PlainReply.ErrorAsync(http, StatusCodes.Status410Gone, "removed member");
     }
 

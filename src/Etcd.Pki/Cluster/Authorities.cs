@@ -39,11 +39,13 @@ internal static class Authorities
     {
         using PrivateKey key = PrivateKeyReader.Read(InputFile.ReadText(path.Key));
         DateTimeOffset now = clock.GetUtcNow();
+        bool isOfPeers = Path.GetFileName(path.BasePath).Contains("peer", StringComparison.Ordinal);
         var request = new RequestSpec
         {
-            CommonName = NameOf(Path.GetFileName(path.BasePath).Contains("peer", StringComparison.Ordinal) ? "peer CA" : "CA", key, now),
+            CommonName = NameOf(isOfPeers ? "peer CA" : "CA", key, now),
             Names = [new RequestName { Organization = "etcd" }],
-            Ca = new CaOptions(0, IsPathLengthZero: true, GoDuration.From(life).ToString(), Backdate: ""),
+            // The CA of the clients will cross-sign its successor.
+            Ca = new CaOptions(0, IsPathLengthZero: isOfPeers, GoDuration.From(life).ToString(), Backdate: ""),
         };
         IssuedPair pair = new CertificateAuthority(clock, PkiLog.Silent).CreateFrom(request, key);
         AtomicFile.Write(path.Certificate, Encoding.ASCII.GetBytes(pair.CertificatePem), AtomicFile.PublicMode);

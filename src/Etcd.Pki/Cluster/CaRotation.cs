@@ -3,6 +3,7 @@ using Etcd.Pki.Errors;
 using Etcd.Pki.Files;
 using Etcd.Pki.Inspection;
 using Etcd.Pki.Keys;
+using Etcd.Pki.Rotating;
 using Etcd.Pki.Text;
 
 namespace Etcd.Pki.Cluster;
@@ -20,11 +21,11 @@ public enum RotationStage
     Reissued = 2,
 }
 
-/// <summary>Replaces the authority of a running cluster without an outage, in three stages with a roll-out after each.</summary>
+/// <summary>Drives <see cref="RotationMachine"/> for a folder of <c>pki up</c>, in three stages with a roll-out after each.</summary>
 /// <remarks><code>
 ///            signs   trusted       members and clients need afterwards
 /// 1 trust    old     old + new     ca.pem
-/// 2 reissue  new     old + new     the new certificates
+/// 2 reissue  new     old + new     the new certificates; those of servers carry the new CA, signed by the old
 /// 3 drop     new     new           ca.pem
 /// </code>
 /// Members read both at the next handshake. Go's etcd reads certificates so, but ca.pem only when it starts.
@@ -42,9 +43,28 @@ public sealed class CaRotation(string directory, TimeProvider clock, PkiLog log)
 
     private bool ReplacesPeerAuthority => File.Exists(_layout.NextPeerAuthority.Certificate);
 
+    /// <summary>Stage 2 does not cross-sign, so programs that have not read the new CA are cut off.</summary>
+    public bool EndsOldTrust { get; init; }
+
+    /// <summary>Programs that know only an earlier CA accept the server certificates.</summary>
+    public bool ServesEarlierCas => File.Exists(_layout.CrossFile);
+
+    /// <summary>Stage 2 has left the server certificates alone, as the old CA cannot cross-sign. <see cref="Retire"/> goes on.</summary>
+    /// <exception cref="PkiException">The folder has no set-up, or a file is broken.</exception>
+    public bool WaitsForRetire =>
+        Step is RotationStep.Callers && RotationMachine.Decide(FactsAt(RotationStep.Callers)) == RotationMove.WaitForOperator;
+
     /// <summary>The last stage that is complete.</summary>
     /// <exception cref="PkiException">The folder has no set-up, or a file is broken.</exception>
-    public RotationStage Completed
+    public RotationStage Completed => Step switch
+    {
+        RotationStep.None => RotationStage.None,
+        RotationStep.Servers => RotationStage.Reissued,
+        _ => RotationStage.TrustBoth,
+    };
+
+    /// <summary>The last step that every file has taken.</summary>
+    private RotationStep Step
     {
         get
         {
@@ -53,8 +73,10 @@ public sealed class CaRotation(string directory, TimeProvider clock, PkiLog log)
             IEnumerable<string> peerFiles = members.Select(_layout.MemberTrustFile)
                 .Concat(_layout.SharesAuthority ? [] : members.Select(_layout.PeerTrustFile));
             if (!IsUnderWay || !AllTrust(_layout.TrustFiles(), _layout.NextAuthority) || !AllTrust(peerFiles, _layout.NextPeerAuthority))
-                return RotationStage.None;
-            return FindForeign() is null ? RotationStage.Reissued : RotationStage.TrustBoth;
+                return RotationStep.None;
+            return FindForeign(RotationStep.Callers) is not null ? RotationStep.Trust
+                : FindForeign(RotationStep.Servers) is not null ? RotationStep.Callers
+                : RotationStep.Servers;
         }
     }
 
@@ -74,25 +96,29 @@ public sealed class CaRotation(string directory, TimeProvider clock, PkiLog log)
         return Begin([_layout.NextPeerAuthority], key, life);
     }
 
-    /// <summary>Issues every certificate again, for the same keys, names and usages, from the new authority.</summary>
+    /// <summary>Issues every certificate again, for the same keys, names and usages, from the new authority. See also
+    /// <see cref="WaitsForRetire"/>.</summary>
     /// <exception cref="PkiException">Stage 1 is not complete, or a file cannot be read or written.</exception>
     public IReadOnlyList<SetupAction> Reissue(TimeSpan life)
     {
         Authorities.CheckLife(life, "--life");
-        if (Completed == RotationStage.None)
-            throw new PkiException("stage 1 is not complete", "run it first: --stage 1; members would refuse a certificate from an authority that they do not trust yet");
-        _layout.RemoveLeftovers(_layout.FindMembers());
-        var records = new IssueRecords(_layout);
-        records.Update();
-        var actions = new List<SetupAction>();
-        foreach ((PairPath pair, EtcdRole role, PairPath next) in PairsToMove())
+        if (Step == RotationStep.None)
         {
-            (X509Certificate2 ca, PrivateKey key) = Authorities.Read(next);
-            using var issuer = new PairIssuer(ca, key, life, renewBefore: TimeSpan.Zero, KeySpec.Default, clock, log);
-            actions.Add(issuer.Renew(pair, role));
+            throw new PkiException(
+                "stage 1 is not complete", "run it first: --stage 1; members would reject a certificate of a CA that they do not trust");
         }
-        records.Update();
-        return actions;
+        // From the start, so that a run that is repeated lists every file.
+        return Drive(RotationStep.Trust, RotationStep.Servers, life, EndsOldTrust);
+    }
+
+    /// <summary>Takes the cross-signed CAs out of the server certificates, and completes a stage 2 that waits for this.</summary>
+    /// <param name="life">Of the certificates of that stage.</param>
+    /// <exception cref="PkiException">A file cannot be read or written.</exception>
+    public IReadOnlyList<SetupAction> Retire(TimeSpan life)
+    {
+        Authorities.CheckLife(life, "--life");
+        RotationStep step = Step;
+        return Drive(step, step == RotationStep.Callers ? RotationStep.Servers : step, life, endsOldTrust: true);
     }
 
     /// <summary>Makes everybody forget the old authority and puts the new one in its place.</summary>
@@ -102,10 +128,113 @@ public sealed class CaRotation(string directory, TimeProvider clock, PkiLog log)
         CheckLayout();
         if (!IsUnderWay)
             throw new PkiException("no rotation is under way", "begin with --stage 1");
-        if (FindForeign() is { } first)
-            throw new PkiException($"{first} is still from the old authority", "run stage 2 first: --stage 2");
+        if (FindForeign(RotationStep.Servers) is { } first)
+        {
+            throw new PkiException(
+                $"{first} is still from the old authority",
+                WaitsForRetire
+                    ? $"restart every client that keeps running, then run: etcdctl pki retire --out {ShellWord.Quote(directory)}"
+                    : "run stage 2 first: --stage 2");
+        }
+        return Drive(RotationStep.Servers, RotationStep.None, TimeSpan.Zero, EndsOldTrust);
+    }
+
+    /// <summary>Makes the machine's moves until it is done, or waits for the operator.</summary>
+    private List<SetupAction> Drive(RotationStep step, RotationStep goal, TimeSpan life, bool endsOldTrust)
+    {
         _layout.RemoveLeftovers(_layout.FindMembers());
         var actions = new List<SetupAction>();
+        while (true)
+        {
+            switch (RotationMachine.Decide(FactsAt(step) with { IsAtGoal = step == goal, EndsOldTrust = endsOldTrust }))
+            {
+                case RotationMove.RemoveBridge:
+                    RemoveBridge(actions);
+                    break;
+                case RotationMove.MoveCallers:
+                    Move(step = RotationStep.Callers, life, actions);
+                    break;
+                case RotationMove.MoveServersWithBridge:
+                    CrossSign(actions);
+                    Move(step = RotationStep.Servers, life, actions);
+                    break;
+                case RotationMove.MoveServers:
+                    Move(step = RotationStep.Servers, life, actions);
+                    break;
+                case RotationMove.DropOldCas:
+                    Drop(actions);
+                    step = RotationStep.None;
+                    break;
+                default:
+                    return actions;
+            }
+        }
+    }
+
+    private RotationFacts FactsAt(RotationStep step) =>
+        new(step) { HasBridge = ServesEarlierCas, CanBridge = step == RotationStep.Callers && (!NeedsCrossSignature() || CanCrossSign()) };
+
+    /// <summary>Not after the servers have moved: the operator may have decided against it.</summary>
+    private bool NeedsCrossSignature() => FindForeign(RotationStep.Servers) is not null && ChainOf(_layout.NextAuthority).Length == 0;
+
+    private bool CanCrossSign()
+    {
+        using X509Certificate2 old = ReadCertificate(_layout.Authority.Certificate);
+        return CrossCertificates.CanExtend(ChainOf(_layout.Authority), old);
+    }
+
+    private string ChainOf(PairPath authority)
+    {
+        using X509Certificate2 ca = ReadCertificate(authority.Certificate);
+        return CrossCertificates.ChainOf(ca, _layout.ReadCrossCertificates(), clock.GetUtcNow());
+    }
+
+    private void CrossSign(List<SetupAction> actions)
+    {
+        if (!NeedsCrossSignature())
+            return;
+        using X509Certificate2 next = ReadCertificate(_layout.NextAuthority.Certificate);
+        (X509Certificate2 old, PrivateKey key) = Authorities.Read(_layout.Authority);
+        using (old)
+        using (key)
+        {
+            string all = CrossCertificates.Sign(next, old, key) + ChainOf(_layout.Authority);
+            actions.Add(ClusterSetup.EnsureText(_layout.CrossFile, all, isForced: true));
+        }
+    }
+
+    // The list goes last: it tells a repeated run that there is something to do.
+    private void RemoveBridge(List<SetupAction> actions)
+    {
+        actions.AddRange(_layout.FindMembers().Select(_layout.Server).Where(static server => File.Exists(server.Certificate))
+            .Select(static server => PairIssuer.EnsureChain(server, "")).OfType<SetupAction>());
+        try
+        {
+            File.Delete(_layout.CrossFile);
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            throw new PkiException($"remove {_layout.CrossFile}: {InputFile.Reason(error)}");
+        }
+    }
+
+    /// <summary>Reissues the certificates whose turn it is at that step.</summary>
+    private void Move(RotationStep step, TimeSpan life, List<SetupAction> actions)
+    {
+        var records = new IssueRecords(_layout);
+        records.Update();
+        foreach ((PairPath pair, EtcdRole role, PairPath next) in PairsToMove(step).Except(PairsToMove(step - 1)))
+        {
+            string crossSigned = _layout.ReadCrossCertificates();
+            (X509Certificate2 ca, PrivateKey key) = Authorities.Read(next);
+            using var issuer = new PairIssuer(ca, key, life, TimeSpan.Zero, KeySpec.Default, clock, log) { CrossSigned = crossSigned };
+            actions.Add(issuer.Renew(pair, role));
+        }
+        records.Update();
+    }
+
+    private void Drop(List<SetupAction> actions)
+    {
         WriteTrust(
             TrustedFiles.Bundle(ReplacesClientAuthority ? _layout.NextAuthority : _layout.Authority),
             TrustedFiles.Bundle(ReplacesPeerAuthority ? _layout.NextPeerAuthority : _layout.PeerAuthority),
@@ -114,7 +243,6 @@ public sealed class CaRotation(string directory, TimeProvider clock, PkiLog log)
             UsePeerAuthority(actions);
         Replace(_layout.PeerAuthority, _layout.NextPeerAuthority, actions);
         Replace(_layout.Authority, _layout.NextAuthority, actions);
-        return actions;
     }
 
     private List<SetupAction> Begin(PairPath[] successors, KeySpec key, TimeSpan life)
@@ -144,15 +272,16 @@ public sealed class CaRotation(string directory, TimeProvider clock, PkiLog log)
         return actions;
     }
 
-    /// <summary>Every pair whose authority is being replaced, with its new authority.</summary>
-    private List<(PairPath Pair, EtcdRole Role, PairPath Next)> PairsToMove()
+    /// <summary>Every pair that a new authority signs at that step, with that authority.</summary>
+    private List<(PairPath Pair, EtcdRole Role, PairPath Next)> PairsToMove(RotationStep step)
     {
         PairPath main = _layout.NextAuthority, peer = ReplacesPeerAuthority || !_layout.SharesAuthority ? _layout.NextPeerAuthority : main;
         var pairs = new List<(PairPath Pair, EtcdRole Role, PairPath Next)>();
         foreach (string member in _layout.FindMembers())
             pairs.AddRange((_layout.Server(member), EtcdRole.Server, main), (_layout.Peer(member), EtcdRole.Peer, peer));
         pairs.AddRange(_layout.Clients().Select(client => (client, EtcdRole.Client, main)));
-        return pairs.FindAll(static each => File.Exists(each.Next.Certificate) && File.Exists(each.Pair.Certificate));
+        return pairs.FindAll(each =>
+            RotationMachine.NewCaSigns(step, each.Role) && File.Exists(each.Next.Certificate) && File.Exists(each.Pair.Certificate));
     }
 
     private void UsePeerAuthority(List<SetupAction> actions)
@@ -203,10 +332,10 @@ public sealed class CaRotation(string directory, TimeProvider clock, PkiLog log)
             _layout.Clients().Select(client => ClusterSetup.EnsureText(ClusterLayout.TrustFileOf(client), main, isForced: true)));
     }
 
-    /// <summary>A certificate that is still from an old authority; null if there is none.</summary>
-    private string? FindForeign()
+    /// <summary>A certificate that a new authority should sign at that step, and has not; null if there is none.</summary>
+    private string? FindForeign(RotationStep step)
     {
-        foreach ((PairPath pair, _, PairPath next) in PairsToMove())
+        foreach ((PairPath pair, _, PairPath next) in PairsToMove(step))
         {
             using X509Certificate2 certificate = ReadCertificate(pair.Certificate), ca = ReadCertificate(next.Certificate);
             if (!CertificateSignature.IsSignedBy(certificate, ca))
@@ -232,7 +361,7 @@ public sealed class CaRotation(string directory, TimeProvider clock, PkiLog log)
             throw new PkiException($"{_layout.Root} does not contain the set-up of a cluster", "--out names the folder that etcdctl pki up has written");
     }
 
-    private static X509Certificate2 ReadCertificate(string path) => CertificateReader.ReadOne(InputFile.ReadText(path));
+    private static X509Certificate2 ReadCertificate(string path) => PairIssuer.ReadLeaf(path);
 
     private static void Promote(string from, string to)
     {

@@ -35,8 +35,8 @@ internal static class ClusterCertificates
         return PemBlock.Write("CERTIFICATE", template.Sign(ca, caKey));
     }
 
-    /// <summary>A CA that may issue leaves only.</summary>
-    public static string SelfSign(SubjectName subject, PrivateKey key, DateTimeOffset notBefore, DateTimeOffset notAfter)
+    /// <param name="signsCas">False for a CA that may issue leaves only.</param>
+    public static string SelfSign(SubjectName subject, PrivateKey key, bool signsCas, DateTimeOffset notBefore, DateTimeOffset notAfter)
     {
         var template = new CertificateTemplate
         {
@@ -45,7 +45,7 @@ internal static class ClusterCertificates
             Subject = subject,
             KeyUsage = X509KeyUsageFlags.KeyCertSign | X509KeyUsageFlags.CrlSign,
             IsCa = true,
-            MaxPathLength = 0,
+            MaxPathLength = signsCas ? null : 0,
             NotBefore = notBefore,
             NotAfter = notAfter,
         };

@@ -7,6 +7,7 @@ namespace Etcd.Pki.Cluster;
 /// DIR/ca/            ca.pem ca-key.pem config.json      the CA of servers and clients; config.json is for cfssl
 ///                    peer-ca.pem peer-ca-key.pem        the CA of peer certificates
 ///                    next.pem, next-peer.pem, keys      their successors, while a rotation is under way
+///                    cross.pem                          cross-signed CAs, which server certificates carry
 ///                    old-SERIAL.pem …-key.pem           predecessors
 ///                    issued/NAME.pem revoked.pem        see <see cref="IssueRecords"/>
 /// DIR/client/        ca.pem client.pem client-key.pem   the first client
@@ -37,6 +38,8 @@ public sealed class ClusterLayout(string directory)
         !File.Exists(PeerAuthority.Certificate) && MemberFolders().Any(member => File.Exists(Peer(member).Certificate));
 
     internal string IssuedFolder => Path.Combine(AuthorityFolder, "issued");
+
+    internal string CrossFile => Path.Combine(AuthorityFolder, "cross.pem");
 
     internal string RevokedFile => Path.Combine(AuthorityFolder, "revoked.pem");
 
@@ -85,6 +88,9 @@ public sealed class ClusterLayout(string directory)
     /// <summary>Every certificate of members and clients.</summary>
     public IEnumerable<PairPath> IssuedPairs() =>
         [.. FindMembers().SelectMany(member => new[] { Server(member), Peer(member) }), .. Clients()];
+
+    /// <summary>Empty if there are none.</summary>
+    internal string ReadCrossCertificates() => File.Exists(CrossFile) ? InputFile.ReadText(CrossFile) : "";
 
     internal static string TrustFileOf(PairPath client) => Path.Combine(Path.GetDirectoryName(client.BasePath)!, "ca.pem");
 

@@ -105,7 +105,10 @@ public sealed class ClusterSetup(TimeProvider clock, PkiLog log)
     }
 
     private PairIssuer NewIssuer(ClusterPlan plan, (X509Certificate2 Certificate, PrivateKey Key) ca) =>
-        new(ca.Certificate, ca.Key, plan.CertificateLife, plan.RenewBefore, plan.Key, clock, log);
+        new(ca.Certificate, ca.Key, plan.CertificateLife, plan.RenewBefore, plan.Key, clock, log)
+        {
+            CrossSigned = new ClusterLayout(plan.Directory).ReadCrossCertificates(),
+        };
 
     private (X509Certificate2 Certificate, PrivateKey Key) EnsureAuthority(ClusterPlan plan, PairPath path, List<SetupAction> actions)
     {

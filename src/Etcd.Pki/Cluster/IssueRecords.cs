@@ -27,7 +27,7 @@ internal sealed class IssueRecords(ClusterLayout layout)
     public void Update()
     {
         foreach (string member in layout.FindMembers())
-            Add(FileOf(member), [.. TryRead(layout.Server(member).Certificate), .. TryRead(layout.Peer(member).Certificate)]);
+            Add(FileOf(member), [.. LeafOf(layout.Server(member)), .. LeafOf(layout.Peer(member))]);
         Add(FileOf(FirstClient), TryRead(layout.Client.Certificate));
     }
 
@@ -69,6 +69,9 @@ internal sealed class IssueRecords(ClusterLayout layout)
         return CrlBuilder.Build(
             ca, key, serials.Select(serial => new RevokedCertificate(serial, now)), now, new DateTimeOffset(ca.NotAfter));
     }
+
+    /// <summary>Without the cross-signed CAs after it: all members have those, and revoking them would cut off everybody.</summary>
+    private static IEnumerable<X509Certificate2> LeafOf(PairPath pair) => TryRead(pair.Certificate).Take(1);
 
     private string FileOf(string name) => Path.Combine(layout.IssuedFolder, name + ".pem");
 

@@ -6,6 +6,7 @@ using Etcd.Pki.Inspection;
 using Etcd.Pki.Keys;
 using Etcd.Pki.Names;
 using Etcd.Pki.Requests;
+using Etcd.Pki.Rotating;
 using Etcd.Pki.Signing;
 using Etcd.Pki.Text;
 
@@ -34,6 +35,9 @@ internal sealed class PairIssuer : IDisposable
         _log = log;
     }
 
+    /// <summary>Server certificates carry those that lead to this authority.</summary>
+    public string CrossSigned { get; init; } = "";
+
     /// <summary>Makes sure that a pair exists, is from this authority, covers the hosts and lives long enough.</summary>
     /// <param name="whyNewKey">The reason for replacing the key; null keeps it.</param>
     /// <exception cref="PkiException">A file cannot be read or written, or a key is there that cannot be used.</exception>
@@ -41,13 +45,14 @@ internal sealed class PairIssuer : IDisposable
     {
         bool hadCertificate = File.Exists(path.Certificate);
         string? reason = whyNewKey ?? WhyRenew(path, role, commonName, hosts);
+        string chain = role == EtcdRole.Server ? CrossCertificates.ChainOf(_ca, CrossSigned, _clock.GetUtcNow()) : "";
         if (reason is null)
-            return new SetupAction(path.Certificate, SetupOutcome.Kept, LifeLeft(path));
-        using PrivateKey key = ObtainKey(path, isReplaced: whyNewKey is not null);
+            return EnsureChain(path, chain) ?? new SetupAction(path.Certificate, SetupOutcome.Kept, LifeLeft(path));
+        using PrivateKey key = ObtainKey(path, role, isReplaced: whyNewKey is not null);
         var request = new RequestSpec { CommonName = commonName, Names = [new RequestName { Organization = "etcd" }], Hosts = hosts };
         string csr = CsrBuilder.Create(request, key, PkiLog.Silent);
         string certificate = _signer.Sign(new SignRequest(csr) { Profile = ClusterProfiles.NameOf(role) });
-        AtomicFile.Write(path.Certificate, Encoding.ASCII.GetBytes(certificate), AtomicFile.PublicMode);
+        AtomicFile.Write(path.Certificate, Encoding.ASCII.GetBytes(certificate + chain), AtomicFile.PublicMode);
         return hadCertificate
             ? new SetupAction(path.Certificate, SetupOutcome.Renewed, reason)
             : new SetupAction(path.Certificate, SetupOutcome.Created);
@@ -56,13 +61,28 @@ internal sealed class PairIssuer : IDisposable
     /// <summary>As <see cref="Ensure"/>, for the names that the certificate has.</summary>
     public SetupAction Renew(PairPath path, EtcdRole role)
     {
-        using X509Certificate2 certificate = CertificateReader.ReadOne(InputFile.ReadText(path.Certificate));
+        using X509Certificate2 certificate = ReadLeaf(path.Certificate);
         return Ensure(path, role, SubjectName.FromDer(certificate.SubjectName).CommonName, [.. AlternativeNames.Of(certificate).ToHosts()]);
     }
 
+    /// <summary>Replaces what follows the certificate in its file.</summary>
+    /// <returns>Null if it is that already.</returns>
+    public static SetupAction? EnsureChain(PairPath path, string chain)
+    {
+        (string leaf, string present) = CrossCertificates.Split(InputFile.ReadText(path.Certificate));
+        if (present == chain)
+            return null;
+        AtomicFile.Write(path.Certificate, Encoding.ASCII.GetBytes(leaf + chain), AtomicFile.PublicMode);
+        return new SetupAction(path.Certificate, SetupOutcome.Replaced, "the cross-signed CAs have changed");
+    }
+
+    /// <exception cref="PkiException">The file does not begin with a certificate.</exception>
+    public static X509Certificate2 ReadLeaf(string file) =>
+        CertificateReader.ReadOne(CrossCertificates.Split(InputFile.ReadText(file)).Leaf);
+
     public void Dispose() => _signer.Dispose();
 
-    private PrivateKey ObtainKey(PairPath path, bool isReplaced)
+    private PrivateKey ObtainKey(PairPath path, EtcdRole role, bool isReplaced)
     {
         if (File.Exists(path.Key) && !isReplaced)
         {
@@ -77,7 +97,8 @@ internal sealed class PairIssuer : IDisposable
         }
         using IDisposable busy = _log.ShowBusy($"generating key: {_newKey.Algorithm}-{_newKey.Bits}");
         PrivateKey key = PrivateKey.Generate(_newKey);
-        AtomicFile.WriteNew(path.Key, Encoding.ASCII.GetBytes(key.ToPem()), AtomicFile.KeyMode, isReplaced);
+        string pem = role == EtcdRole.Client ? key.ToPkcs8Pem() : key.ToPem();
+        AtomicFile.WriteNew(path.Key, Encoding.ASCII.GetBytes(pem), AtomicFile.KeyMode, isReplaced);
         return key;
     }
 
@@ -125,7 +146,7 @@ internal sealed class PairIssuer : IDisposable
     {
         try
         {
-            return CertificateReader.ReadOne(InputFile.ReadText(path));
+            return ReadLeaf(path);
         }
         catch (PkiException)
         {

@@ -98,6 +98,9 @@ public sealed class PrivateKey : IDisposable
         }
     }
 
+    /// <summary>For a key that goes to a client: Java reads no other form.</summary>
+    internal string ToPkcs8Pem() => PemBlock.Write("PRIVATE KEY", Key.ExportPkcs8PrivateKey());
+
     /// <summary>The certificate together with this key, usable for TLS.</summary>
     /// <exception cref="PkiException">The key is Ed25519, which the framework's certificates cannot hold.</exception>
     public X509Certificate2 Attach(X509Certificate2 certificate) => Key switch

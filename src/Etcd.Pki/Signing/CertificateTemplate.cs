@@ -13,6 +13,9 @@ internal sealed class CertificateTemplate
 {
     public SubjectName Subject { get; set; } = new();
 
+    /// <summary>In place of <see cref="Subject"/>, for a name whose encoding must stay as it is.</summary>
+    public X500DistinguishedName? EncodedSubject { get; init; }
+
     public required PublicKey PublicKey { get; init; }
 
     public required byte[] Serial { get; init; }
@@ -59,7 +62,7 @@ internal sealed class CertificateTemplate
                 PkiReason.Unknown,
                 "x509: provided PrivateKey doesn't match parent's PublicKey",
                 "-ca and -ca-key do not belong together");
-        X500DistinguishedName subject = Subject.ToX500();
+        X500DistinguishedName subject = EncodedSubject ?? Subject.ToX500();
         var request = new CertificateRequest(subject, PublicKey, SignatureHash ?? issuerKey.SignatureHash);
         // An extension of the request stands in place of the profile's, and the first of several in place of the others.
         IEnumerable<X509Extension> own = Extensions(issuer, subject).Where(extension => !IsExtra(extension.Oid!.Value!));

@@ -3,7 +3,7 @@ using Etcd.Tls.Explaining;
 
 namespace Etcd.Tls;
 
-/// <summary>Shows the callers of TLS listeners as metrics, for <c>etcdctl doctor</c> and <c>etcdctl pki rotate</c>.</summary>
+/// <summary>Shows the callers of TLS listeners as metrics, for operators and <c>etcdctl pki rotate</c>.</summary>
 public static class CallerMetrics
 {
     public static void Register(IReadOnlyList<TlsPolicy> policies, MetricRegistry registry)

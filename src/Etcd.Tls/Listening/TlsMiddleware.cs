@@ -118,8 +118,10 @@ internal sealed class TlsMiddleware(
 
     private async Task ServeRegisteredAsync(ConnectionContext connection, ICallerRegistry registry, X509Certificate2 certificate)
     {
+        IConnectionLifetimeNotificationFeature? lifetime = connection.Features.Get<IConnectionLifetimeNotificationFeature>();
         using IDisposable? admitted = registry.Admit(
-            certificate, connection.RemoteEndPoint, () => connection.Abort(new ConnectionAbortedException("the certificate is revoked")));
+            certificate, connection.RemoteEndPoint, () => lifetime?.RequestClose(),
+            () => connection.Abort(new ConnectionAbortedException("the certificate is revoked")));
         if (admitted is not null)
             await next(connection);
     }

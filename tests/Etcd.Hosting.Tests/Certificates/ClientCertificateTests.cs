@@ -27,7 +27,7 @@ public sealed class ClientCertificateTests : IDisposable
     public ClientCertificateTests()
     {
         _old = ClusterAuthority.Create(_clock);
-        _new = Positions.Advance(Positions.Advance(_old, _clock), _clock);
+        _new = _old.Step(_clock).Step(_clock);
         (_a, _b) = (new VisitLog(_clock), new VisitLog(_clock));
     }
 
@@ -53,6 +53,28 @@ public sealed class ClientCertificateTests : IDisposable
         _b.Begin(Issue(_new), s_here).Dispose();
         Assert.Equal(["app"], WaitsFor());
         connection.Dispose();
+        Assert.Empty(WaitsFor());
+    }
+
+    [Fact]
+    public void Rotation_AsksARenewedClientToReconnect_AndWaitsUntilItHasShownItsNewCertificate()
+    {
+        int drained = 0;
+        IDisposable connection = _a.Begin(Issue(_old), s_here, () => drained++);
+        _a.AskToReconnect(["other"], _new.Next!.Client.Subject);
+        Assert.Equal(0, drained);
+        _clock.Now += TimeSpan.FromSeconds(1);
+        _b.Begin(Issue(_new), s_here).Dispose();
+        _clock.Now += TimeSpan.FromSeconds(1);
+
+        _a.AskToReconnect(["app"], _new.Next.Client.Subject);
+        _a.AskToReconnect(["app"], _new.Next.Client.Subject);
+        connection.Dispose();
+
+        Assert.Equal(1, drained);
+        _clock.Now += TimeSpan.FromMinutes(1);
+        Assert.Equal(["app"], WaitsFor());
+        _b.Begin(Issue(_new), s_here).Dispose();
         Assert.Empty(WaitsFor());
     }
 
@@ -112,7 +134,7 @@ public sealed class ClientCertificateTests : IDisposable
         string other = ClusterAuthority.Create(_clock).ClientBundle;
         var files = new ClientFiles(_folder.Combine("client.pem"), _folder.Combine("ca.pem"));
         File.WriteAllText(files.TrustFile, _old.ClientBundle + other);
-        ClusterAuthority rotated = Positions.Advance(Positions.Advance(_new, _clock), _clock);
+        ClusterAuthority rotated = _new.Step(_clock).Step(_clock);
         files.Store(ResponseOf(rotated), new PublicKey(_key), _clock.Now);
         Assert.Equal(other + rotated.ClientBundle, File.ReadAllText(files.TrustFile));
     }

@@ -1,11 +1,15 @@
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Enrollment.Access;
 using Etcd.Enrollment.Authority;
+using Etcd.Enrollment.Clients;
 using Etcd.Enrollment.Renewing;
 using Etcd.Enrollment.Rotating;
+using Etcd.Foundation.Health;
 using Etcd.Foundation.Logging;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Names;
+using Etcd.Pki.Rotating;
 using Etcd.TestKit;
 
 namespace Etcd.Hosting.Tests.Certificates;
@@ -77,7 +81,7 @@ public sealed class RenewalTests : IDisposable
     {
         DateTimeOffset right = _clock.Now;
         CheckAt(right.AddYears(years));
-        Assert.Contains("timedatectl", _keeper.Failure, StringComparison.Ordinal);
+        Assert.Contains("timedatectl", _keeper.Failure!.Fix, StringComparison.Ordinal);
         CheckAt(right);
         Assert.Equal((0, null), (_keeper.Renewals, _keeper.Failure));
     }
@@ -95,9 +99,10 @@ public sealed class RenewalTests : IDisposable
         File.Delete(_files.Server.CertificateFile);
         Directory.CreateDirectory(_files.Server.CertificateFile);
         CheckAt(_clock.Now + s_life);
-        Assert.Contains(_files.Server.CertificateFile, _keeper.Failure, StringComparison.Ordinal);
-        Assert.DoesNotContain(" : '", _keeper.Failure, StringComparison.Ordinal);
+        Assert.Contains(_files.Server.CertificateFile, _keeper.Failure!.Cause, StringComparison.Ordinal);
+        Assert.DoesNotContain(" : '", _keeper.Failure.Cause, StringComparison.Ordinal);
         Assert.Equal(2, _keeper.Renewals);
+        Assert.Equal([("certificates-renewal", HealthLevel.Error, _keeper.Failure.Fix)], Problems());
 
         Directory.Delete(_files.Server.CertificateFile);
         _keeper.Check();
@@ -120,7 +125,7 @@ public sealed class RenewalTests : IDisposable
         string trusted = File.ReadAllText(_files.TrustFile);
         AuthorityFolder.Write(CaFolder, ClusterAuthority.Create(_clock));
         _keeper.Check();
-        Assert.Contains("another cluster", _keeper.Failure, StringComparison.Ordinal);
+        Assert.Contains("another cluster", _keeper.Failure!.Cause, StringComparison.Ordinal);
         Assert.Equal((0, trusted), (_keeper.Renewals, File.ReadAllText(_files.TrustFile)));
     }
 
@@ -128,9 +133,27 @@ public sealed class RenewalTests : IDisposable
     public void Cas_AYearBeforeTheirEnd_CauseAWarning()
     {
         CheckAt(_clock.Now.AddYears(8));
-        Assert.Null(_keeper.CaWarning);
+        Assert.Empty(Problems());
         CheckAt(_clock.Now.AddYears(1));
-        Assert.EndsWith("etcdctl pki rotate", _keeper.CaWarning, StringComparison.Ordinal);
+        Assert.Equal([("certificates-ca", HealthLevel.Warning, "etcdctl pki rotate")], Problems());
+    }
+
+    [Fact]
+    public void Health_NamesARotation_OverdueClients_AndWhatItCannotSee()
+    {
+        Assert.Equal([("certificates-ca", HealthLevel.Unknown, "make --ca-dir readable")], Problems());
+        _keeper.Change(stored => stored.Step(_clock));
+        Assert.Equal([("certificates-rotation", HealthLevel.Warning, "etcdctl pki rotate")], Problems());
+
+        var health = new HealthChecks();
+        var list = new IssuedList([new(IssuedList.Stolen, "1"), new("client:cut:0123456789abcdef", IssuedList.NoKey)]);
+        CertificateHealth.Declare(
+            health, _keeper, () => list, static () => "timed out", () => [new OverdueClient("app", "::1", _clock.Now)]);
+
+        HealthProblem[] problems = [.. health.Run().SelectMany(static result => result.Problems)];
+        Assert.Equal(HealthLevel.Error, problems[0].Level);
+        Assert.Equal(["", "\"app\" at ::1", "cut", "timed out"], problems.Select(static problem => problem.Cause.Split(": ")[0]));
+        Assert.DoesNotContain(problems, static problem => problem.Summary.Contains("app", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -140,7 +163,7 @@ public sealed class RenewalTests : IDisposable
         string oldKey = earlier.Current.Client.KeyPem;
         for (int step = 1; step <= Rotation.Done; step++)
         {
-            ClusterAuthority later = _keeper.Change(stored => Positions.Advance(stored, _clock)).Authority!;
+            ClusterAuthority later = _keeper.Change(stored => stored.Step(_clock)).Authority!;
             Assert.Equal(later, AuthorityFolder.Read(CaFolder));
             Assert.True(Positions.Of(later).IsAfter(Positions.Of(earlier)));
             Assert.All(_files.Pairs, pair =>
@@ -159,18 +182,18 @@ public sealed class RenewalTests : IDisposable
     public void Rotations_ThatBeganAtOnce_HaveOneWinner_UnlessTheOtherIsFurther()
     {
         ClusterAuthority start = AuthorityFolder.Read(CaFolder);
-        ClusterAuthority one = Positions.Advance(start, _clock), other = Positions.Advance(start, _clock);
+        ClusterAuthority one = start.Step(_clock), other = start.Step(_clock);
         Assert.NotEqual(Positions.Of(one).IsAfter(Positions.Of(other)), Positions.Of(other).IsAfter(Positions.Of(one)));
-        Assert.True(Positions.Of(Positions.Advance(one, _clock)).IsAfter(Positions.Of(other)));
-        Assert.True(Positions.Of(Positions.Advance(other, _clock)).IsAfter(Positions.Of(one)));
+        Assert.True(Positions.Of(one.Step(_clock)).IsAfter(Positions.Of(other)));
+        Assert.True(Positions.Of(other.Step(_clock)).IsAfter(Positions.Of(one)));
     }
 
     [Fact]
     public void LastStep_InterruptedBetweenTwoFiles_IsFinishedByTheNextStart()
     {
         for (int step = 1; step < Rotation.Done; step++)
-            _keeper.Change(stored => Positions.Advance(stored, _clock));
-        ClusterAuthority last = Positions.Advance(_keeper.Authority!, _clock);
+            _keeper.Change(stored => stored.Step(_clock));
+        ClusterAuthority last = _keeper.Authority!.Step(_clock);
         File.WriteAllText(Path.Combine(CaFolder, "rotation.pem"), last.ToText());
         File.WriteAllText(Path.Combine(CaFolder, "ca-key.pem"), last.Current.Client.KeyPem);
 
@@ -190,8 +213,15 @@ public sealed class RenewalTests : IDisposable
         Assert.Equal(text, authority.ToText());
         Assert.Throws<PkiException>(() => ClusterAuthority.Parse(text[..^200]));
         PkiException later =
-            Assert.Throws<PkiException>(() => ClusterAuthority.Parse(text.Replace(" 1 ", " 2 ", StringComparison.Ordinal)));
-        Assert.Contains("version 2", later.Message, StringComparison.Ordinal);
+            Assert.Throws<PkiException>(() => ClusterAuthority.Parse(text.Replace(" 1 ", " 3 ", StringComparison.Ordinal)));
+        Assert.Contains("version 3", later.Message, StringComparison.Ordinal);
+    }
+
+    private (string Check, HealthLevel Level, string Fix)[] Problems()
+    {
+        var health = new HealthChecks();
+        CertificateHealth.Declare(health, _keeper, static () => new IssuedList([]), static () => null, static () => []);
+        return [.. health.Run().SelectMany(static result => result.Problems.Select(one => (result.Check, one.Level, one.Fix)))];
     }
 
     private CertificateKeeper NewKeeper() => new(CaFolder, _files, s_life, _clock, Logger.None);

@@ -1,8 +1,10 @@
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Cryptography.Certificates;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Inspection;
 using Etcd.Pki.Keys;
+using Etcd.Pki.Names;
 using Etcd.Pki.Text;
 using Etcd.TestKit;
 
@@ -47,6 +49,68 @@ public sealed class CaRotationTests : IDisposable
         Assert.Equal(before, Keys()); // Members keep their keys.
         Assert.All(new ClusterSetup(_clock, PkiLog.Silent).Apply(_plan), static action => Assert.Equal(SetupOutcome.Kept, action.Outcome));
     }
+
+    [Fact]
+    public void Program_WithTheFirstCa_AcceptsTheMembersAfterTwoRotationsAndARenewal_UntilRetire()
+    {
+        string first = Bundle();
+        Rotate();
+        string second = Bundle();
+        Rotate();
+        new ClusterSetup(_clock, PkiLog.Silent).Apply(_plan with { IsForced = true });
+        Assert.Equal((true, true, true), (Accepts(first), Accepts(second), Accepts(Bundle())));
+
+        Rotation().Retire(s_life);
+
+        Assert.Equal((false, false, true), (Accepts(first), Accepts(second), Accepts(Bundle())));
+        Assert.Empty(Rotation().Retire(s_life));
+    }
+
+    [Fact]
+    public void Rotation_ForStolenKeys_LeavesNoTrustInAnyEarlierCa()
+    {
+        string first = Bundle();
+        Rotate();
+        string second = Bundle();
+        Rotation().TrustBoth(KeySpec.Default, s_life);
+        new CaRotation(_folder.Path, _clock, PkiLog.Silent) { EndsOldTrust = true }.Reissue(s_life);
+        Rotation().Reissue(s_life);
+        Rotation().DropOld();
+        Assert.Equal((false, false, true), (Accepts(first), Accepts(second), Accepts(Bundle())));
+    }
+
+    [Fact]
+    public void Stage2_WithACaThatCannotCrossSign_LeavesTheServersUntilRetire()
+    {
+        var layout = new ClusterLayout(_folder.Path);
+        using PrivateKey key = PrivateKeyReader.Read(File.ReadAllText(layout.Authority.Key));
+        using X509Certificate2 ca = CertificateReader.ReadOne(Bundle());
+        File.WriteAllText(
+            layout.Authority.Certificate,
+            ClusterCertificates.SelfSign(SubjectName.FromDer(ca.SubjectName), key, signsCas: false, ca.NotBefore, ca.NotAfter));
+        string first = File.ReadAllText(layout.Authority.Certificate);
+        Rotation().TrustBoth(KeySpec.Default, s_life);
+
+        Rotation().Reissue(s_life);
+
+        Assert.Equal((true, true, RotationStage.TrustBoth), (Accepts(first), Rotation().WaitsForRetire, Rotation().Completed));
+        Assert.Contains("pki retire", Assert.Throws<PkiException>(() => Rotation().DropOld()).Cure, StringComparison.Ordinal);
+        Rotation().Retire(s_life);
+        Rotation().DropOld();
+        Assert.Equal((false, true), (Accepts(first), Accepts(Bundle())));
+    }
+
+    [Fact]
+    public void Removal_OfAMember_DoesNotRevokeTheCrossSignedCa()
+    {
+        Rotate();
+        new ClusterSetup(_clock, PkiLog.Silent).Apply(_plan with { Members = [_plan.Members[0]] });
+        Assert.DoesNotContain(CertificateReader.ReadAll(File.ReadAllText(_folder.Combine("ca/revoked.pem"))), CertificateUsage.IsAuthority);
+    }
+
+    [Fact]
+    public void Key_OfAClient_IsPkcs8() =>
+        Assert.StartsWith("-----BEGIN PRIVATE KEY-", File.ReadAllText(_folder.Combine("client/client-key.pem")), StringComparison.Ordinal);
 
     [Fact]
     public void Stages_Repeated_ChangeNothing()
@@ -156,6 +220,24 @@ public sealed class CaRotationTests : IDisposable
 
     private CaRotation Rotation() => new(_folder.Path, _clock, PkiLog.Silent);
 
+    private string Bundle() => File.ReadAllText(new ClusterLayout(_folder.Path).ClientTrustFile);
+
+    private void Rotate()
+    {
+        Run(1);
+        Run(2);
+        Rotation().DropOld();
+    }
+
+    // By Go's rules, as a program that has loaded that bundle.
+    private bool Accepts(string bundle)
+    {
+        IReadOnlyList<X509Certificate2> sent = CertificateReader.ReadAll(File.ReadAllText(_folder.Combine("a/ssl/server.pem")));
+        return ChainVerifier.Verify(
+            sent[0].RawData, new CertificatePool(sent.Skip(1)), new CertificatePool(CertificateReader.ReadAll(bundle)),
+            ChainVerifier.ServerUsage, "10.0.0.1", _clock.GetUtcNow().UtcDateTime).Refusal is null;
+    }
+
     private void Run(int stage)
     {
         if (stage == 1)
@@ -176,7 +258,7 @@ public sealed class CaRotationTests : IDisposable
                 bool isPeer = pair.BasePath.EndsWith("/peer", StringComparison.Ordinal);
                 if (isPeer ? file == layout.ClientTrustFile : file.EndsWith("/peer-ca.pem", StringComparison.Ordinal))
                     continue;
-                using X509Certificate2 certificate = CertificateReader.ReadOne(File.ReadAllText(pair.Certificate));
+                using X509Certificate2 certificate = CertificateReader.ReadAll(File.ReadAllText(pair.Certificate))[0];
                 Assert.True(trusted.Any(ca => CertificateSignature.IsSignedBy(certificate, ca)), $"{file} does not trust {pair.Certificate}");
             }
         }

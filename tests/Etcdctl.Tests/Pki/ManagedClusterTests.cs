@@ -66,10 +66,40 @@ public sealed class ManagedClusterTests
         }
         Assert.NotEqual(oldKey, cluster.Read("a/ca/ca-key.pem"));
         await MustFailAsync(cluster.As("stale", "a"), "unknown", "get", "/app/a");
+        await MustAsync(WithFirstCa(cluster), "get", "/app/a");
         await RemovedMemberIsLockedOutAsync(cluster);
         await MustFailAsync(cluster.Root("b"), "waiting for client app", "pki", "rotate", "--wait=false");
         Assert.Contains(
             "without client app", await MustAsync(cluster.Root("a"), "pki", "rotate", "--skip-clients"), StringComparison.Ordinal);
+        await MustAsync(cluster.Root("a"), "client", "add", "app", $"--out={cluster.P("app")}");
+        await MustAsync(WithFirstCa(cluster), "get", "/app/a");
+        await MustAsync(cluster.Root("b"), "pki", "retire");
+        await MustFailAsync(WithFirstCa(cluster), "unknown authority", "get", "/app/a");
+        await StolenKeysEndEveryClientAsync(cluster);
+    }
+
+    /// <summary>Like Go's client, which reads its certificate for each handshake and its CAs once.</summary>
+    private static ToolInput WithFirstCa(ManagedCluster cluster) => new()
+    {
+        Environment = new Dictionary<string, string>(cluster.As("app", "a").Environment) { ["ETCDCTL_CACERT"] = cluster.P("stale/ca.pem") },
+    };
+
+    private static async Task StolenKeysEndEveryClientAsync(ManagedCluster cluster)
+    {
+        ToolInput root = cluster.Root("a"), app = cluster.As("app", "b");
+        await MustAsync(root, "client", "add", "admin", $"--out={cluster.P("admin")}");
+        await MustFailAsync(cluster.As("admin", "a"), "on a member's machine", "pki", "rotate", "--stolen");
+        Assert.Matches("\nclient app: [0-9a-f]{32}\n", await MustAsync(root, "pki", "list"));
+        // As after a run that was interrupted.
+        await MustAsync(root, "role", "grant-permission", "etcd:certificates", "read", "v1/stolen=3");
+        await MustFailAsync(cluster.As("app", "a"), "stolen keys", "client", "renew");
+
+        Assert.Contains("every client is cut off", await MustAsync(root, "pki", "rotate", "--stolen"), StringComparison.Ordinal);
+
+        await MustFailAsync(app, "unknown authority", "client", "renew");
+        Assert.Contains("\nclient app: no key;", await MustAsync(root, "pki", "list"), StringComparison.Ordinal);
+        await MustAsync(root, "client", "add", "app", $"--out={cluster.P("app")}");
+        await MustAsync(app, "get", "/app/a");
     }
 
     private static async Task AddGivesOnlyWhatWasAskedAsync(ManagedCluster cluster, ToolInput root, ToolInput app)
@@ -77,6 +107,7 @@ public sealed class ManagedClusterTests
         await MustAsync(root, "client", "add", "app", "--prefix=/app/", $"--out={cluster.P("app")}");
         await MustAsync(root, "client", "add", "app", "--prefix=/shared/", "--read-only", $"--out={cluster.P("app")}");
         Assert.Contains($"export ETCDCTL_ENDPOINTS={cluster.ClientUrl("a")}\n", cluster.Read("app/etcdctl.env"), StringComparison.Ordinal);
+        Assert.StartsWith("-----BEGIN PRIVATE KEY-----", cluster.Read("app/client-key.pem"), StringComparison.Ordinal);
         Assert.Equal("app: readwrite prefix \"/app/\", read prefix \"/shared/\"\n", await MustAsync(root, "client", "list"));
         await MustAsync(app, "get", "/shared/a");
         await MustFailAsync(app, "permission denied", "put", "/shared/a", "1");

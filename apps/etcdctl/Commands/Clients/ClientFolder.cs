@@ -2,7 +2,6 @@ using System.Security.Cryptography.X509Certificates;
 using Etcd.Enrollment.Authority;
 using Etcd.Enrollment.Clients;
 using Etcd.Pki.Errors;
-using Etcd.Pki.Files;
 using Etcd.Pki.Keys;
 using Etcd.Pki.Requests;
 using Etcd.Pki.Text;
@@ -52,10 +51,7 @@ internal sealed class ClientFolder(string folder, string installed)
     public string RequestFor(ClientRole role)
     {
         if (Owner is { } owner && owner.Generation != role.Generation)
-        {
-            using PrivateKey fresh = PrivateKey.Generate(KeySpec.Default);
-            AtomicFile.Write(KeyFile, System.Text.Encoding.ASCII.GetBytes(fresh.ToPem()), AtomicFile.KeyMode);
-        }
+            KeyFiles.Create(KeyFile, isReplaced: true);
         using PrivateKey key = KeyFiles.ReadOrCreate(KeyFile);
         return CsrBuilder.Create(new RequestSpec { CommonName = role.Client }, key, PkiLog.Silent);
     }

@@ -1,6 +1,6 @@
-namespace Etcd.Enrollment.Authority;
+namespace Etcd.Pki.Rotating;
 
-/// <summary>How far a member is in replacing the CAs (docs/pki.md#rotate-the-cas). Members that are one step apart work together.</summary>
+/// <summary>How far a rotation of the CAs is (docs/pki.md#rotate-the-cas). Machines that are one step apart work together.</summary>
 public enum RotationStep
 {
     /// <summary>One set of CAs is trusted and signs.</summary>

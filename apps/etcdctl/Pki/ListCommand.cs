@@ -1,0 +1,71 @@
+using Etcd.Cli;
+using Etcd.Client;
+using Etcd.Enrollment.Access;
+using Etcd.Enrollment.Authority;
+using Etcd.Enrollment.Clients;
+using Etcd.Pki.Text;
+using Etcd.Protocol.Rpc;
+using Etcdctl.Cli;
+using Etcdctl.Commands.Clients;
+
+namespace Etcdctl.Pki;
+
+/// <summary><c>pki list</c>: who may connect to a managed cluster, and with which keys.</summary>
+internal static class ListCommand
+{
+    public static Command Create() => new()
+    {
+        Use = "list",
+        Short = "Lists the keys that a cluster of etcd init has certified",
+        Long = """
+            Lists every member and client with its keys. Members accept and renew no others. It needs root. To see a certificate's key:
+
+              openssl x509 -in client.pem -noout -pubkey | openssl pkey -pubin -outform der | sha256sum | cut -c1-32
+            """,
+        Run = RunAsync,
+        CheckArguments = static arguments => arguments.Count == 0 ? null : "pki list accepts no arguments",
+    };
+
+    private static async Task RunAsync(Invocation invocation)
+    {
+        EtcdClient client = await invocation.ConnectAsync();
+        if (!(await client.Auth.RoleListAsync(invocation.Interrupted)).Roles.Contains(IssuedList.RoleName))
+            throw new ExitException(ExitCode.Error, "this cluster keeps no list: its members run without --ca-dir, or an earlier release");
+        IssuedList list = IssuedList.From((await client.Auth.RoleGetAsync(IssuedList.RoleName, invocation.Interrupted)).Perm);
+        MemberListResponse members = await client.Cluster.ListAsync(isSerializable: false, invocation.Interrupted);
+        IReadOnlyList<ClientAccount> clients = await new ClientAccounts(client.Auth, invocation.Interrupted).ListAsync();
+        Row[] rows =
+        [
+            .. members.Members.OrderBy(static member => member.Name, StringComparer.Ordinal).SelectMany(member => new[]
+            {
+                RowOf("member", member.Name.Length > 0 ? member.Name : $"{member.ID:x}", Holder.Member("", member.ID)),
+                RowOf("root", member.Name.Length > 0 ? member.Name : $"{member.ID:x}", Holder.Operator(member.ID)),
+            }),
+            .. clients.Select(one => RowOf("client", one.Role.Client, Holder.Client(one.Role.Client, one.Role.Generation))),
+        ];
+        invocation.Terminal.Out.Write(PkiCommands.WritesJson(invocation) ? ToJson(rows) : string.Concat(rows.Select(ToLine)));
+        if (PkiCommands.Guard(new ClientFiles(invocation.Globals.Text("cert"), invocation.Globals.Text("cacert")).HasCaFromBeforeTheList))
+            invocation.Terminal.Error.WriteLine("warning: the CA is older than the list; until a rotation, unlisted clients count too");
+
+        Row RowOf(string kind, string name, Holder holder) =>
+            new(kind, name, list.KeysOf(holder).Any(), [.. list.KeysOf(holder).Where(static key => key != IssuedList.NoKey)]);
+    }
+
+    private static string ToLine(Row row) => $"{(row.Kind == "root" ? "root on" : row.Kind)} {row.Name}: " + (
+        !row.IsListed ? "no key is listed yet, so any that the CA has certified for it counts"
+        : row.Keys.Length == 0 ? $"no key; run: etcdctl client add {ShellWord.Quote(row.Name)}"
+        : string.Join(' ', row.Keys)) + "\n";
+
+    private static string ToJson(Row[] rows)
+    {
+        GoJsonWriter json = new GoJsonWriter().BeginArray();
+        foreach (Row row in rows)
+        {
+            json.BeginObject().Member("kind", row.Kind).Member("name", row.Name).Member("accepts", row.IsListed ? "listed" : "any")
+                .Name("keys").Strings(row.Keys).EndObject();
+        }
+        return json.EndArray() + "\n";
+    }
+
+    private sealed record Row(string Kind, string Name, bool IsListed, string[] Keys);
+}

@@ -1,0 +1,175 @@
+using System.Security.Cryptography.X509Certificates;
+using Etcd.Enrollment.Authority;
+using Etcd.Enrollment.Clients;
+using Etcd.Enrollment.Renewing;
+using Etcd.Foundation.Logging;
+using Etcd.Server;
+using Etcd.Store.Auth;
+using Etcd.Store.Membership;
+
+namespace Etcd.Enrollment.Access;
+
+/// <summary>Applies <see cref="AccessRules"/> to callers, and closes client connections whose certificates have ended.</summary>
+/// <remarks>Thread-safe. It works when a connection begins and when the state changes, so clients' requests pay nothing.</remarks>
+public sealed class Gate : IDisposable
+{
+    /// <summary>The membership has no event, so it is looked at this often. Connections are closed at the second look: the response to
+    /// <c>member remove</c> may be on its way to the removed member's own etcdctl.</summary>
+    private static readonly TimeSpan s_look = TimeSpan.FromMilliseconds(250);
+
+    private readonly IMember _member;
+    private readonly CertificateKeeper _keeper;
+    private readonly ReplicatedList _list;
+    private readonly Logger _log;
+    private readonly Lock _lock = new();
+    private readonly Dictionary<Credential, HashSet<Connection>> _open = [];
+    private readonly ITimer _timer;
+    private volatile Issuers? _issuers;
+    private (AuthView? Auth, ClusterView? Cluster, ClusterAuthority? Authority) _seen;
+    private HashSet<Credential> _endedAtLastLook = [];
+
+    public Gate(IMember member, CertificateKeeper keeper, ReplicatedList list, TimeProvider clock, Logger log)
+    {
+        (_member, _keeper, _list, _log) = (member, keeper, list, log);
+        member.Auth.Changed += CloseRemovedClients;
+        _timer = clock.CreateTimer(_ => Look(), null, s_look, s_look);
+    }
+
+    private AccessRules Rules => new(_list.Current, _member.Cluster.Current, HasClient)
+    {
+        Own = _keeper.Keys,
+        IsAuthEnabled = _member.Auth.Current.Enabled,
+        IsCurrent = _member.IsReady && _member.HasLeader,
+    };
+
+    /// <summary>Whether a member or client is gone. False for a certificate that names neither.</summary>
+    public bool IsRemoved(Holder holder) =>
+        holder.Generation.Length > 0 ? !HasClient(holder) : holder.MemberId != 0 && _member.Cluster.Current.Find(holder.MemberId) is null;
+
+    /// <summary>Null for a certificate that may connect to the client port.</summary>
+    public string? WhyRejected(X509Certificate2 certificate) => WhyRejected(Credential.Of(certificate));
+
+    /// <summary>Null for a certificate that may call the peer port.</summary>
+    public string? WhyNoPeer(X509Certificate2 certificate)
+    {
+        var shown = Credential.Of(certificate);
+        return Rules.AtPeerPort(shown, KindOf(shown.Issuer));
+    }
+
+    /// <summary>The id of the removed member that a certificate belongs to; 0 if it does not belong to one.</summary>
+    public ulong RemovedMemberOf(X509Certificate2 certificate) =>
+        Credential.Of(certificate).Holder.MemberId is var id && _member.Cluster.Current.IsRemoved(id) ? id : 0;
+
+    /// <param name="close">Is called, on the thread pool, when the certificate no longer counts.</param>
+    /// <returns>To be disposed of when the connection ends; null if the certificate has ended during the handshake.</returns>
+    public IDisposable? Watch(X509Certificate2 certificate, Action close)
+    {
+        var connection = new Connection(this, Credential.Of(certificate), close);
+        lock (_lock)
+        {
+            if (WhyRejected(connection.Credential) is not null)
+                return null;
+            if (!_open.TryGetValue(connection.Credential, out HashSet<Connection>? same))
+                _open[connection.Credential] = same = [];
+            same.Add(connection);
+        }
+        return connection;
+    }
+
+    public void Dispose()
+    {
+        _member.Auth.Changed -= CloseRemovedClients;
+        _timer.Dispose();
+    }
+
+    private string? WhyRejected(Credential shown) => Rules.AtClientPort(shown, KindOf(shown.Issuer));
+
+    private bool HasClient(Holder client) => _member.Auth.Current.HasRole(client.Name, new ClientRole(client.Name, client.Generation).Name);
+
+    private CaKind KindOf(string issuer)
+    {
+        // A member that cannot read its CAs goes on serving with the bundles that it has.
+        if (_keeper.Authority is not { } authority)
+            return CaKind.Adopted;
+        if (_issuers is not { } issuers || !ReferenceEquals(issuers.Authority, authority))
+            _issuers = issuers = new Issuers(authority);
+        return issuers.KindOf(issuer);
+    }
+
+    private void CloseRemovedClients()
+    {
+        lock (_lock)
+            Close(_open.Keys.Where(shown => shown.Holder.Generation.Length > 0 && !HasClient(shown.Holder)), "the client was removed");
+    }
+
+    private void Look()
+    {
+        lock (_lock)
+        {
+            (AuthView?, ClusterView?, ClusterAuthority?) now = (_member.Auth.Current, _member.Cluster.Current, _keeper.Authority);
+            if (_seen == now && _endedAtLastLook.Count == 0)
+                return;
+            _seen = now;
+            HashSet<Credential> ended = [.. _open.Keys.Where(shown => WhyRejected(shown) is not null)];
+            foreach (Credential shown in ended.Intersect(_endedAtLastLook))
+            {
+                bool isRemoved = _member.Cluster.Current.IsRemoved(shown.Holder.MemberId);
+                Close([shown], isRemoved ? "the member was removed" : WhyRejected(shown));
+            }
+            _endedAtLastLook = ended;
+        }
+    }
+
+    /// <summary>Under the lock.</summary>
+    private void Close(IEnumerable<Credential> ended, string? reason)
+    {
+        foreach (Credential credential in ended.ToArray())
+        {
+            _open.Remove(credential, out HashSet<Connection>? connections);
+            // The apply thread may be the caller, and closing runs a connection's own code.
+            ThreadPool.QueueUserWorkItem(_ =>
+            {
+                foreach (Connection connection in connections!)
+                    connection.Close();
+                _log.Info("closed connections", ("name", credential.Holder.Name), ("count", connections.Count), ("reason", reason));
+            });
+        }
+    }
+
+    private sealed class Issuers
+    {
+        private readonly Dictionary<string, CaKind> _kinds = new(StringComparer.Ordinal);
+        private readonly CaKind _ofOthers;
+
+        public Issuers(ClusterAuthority authority)
+        {
+            Authority = authority;
+            if (authority.Bridge.Kept is { } kept)
+                _kinds[kept.Subject] = CaKind.Kept;
+            foreach (CaSet set in authority.Trusted)
+                _kinds[set.Client.Subject] = _kinds[set.Peer.Subject] = set.Kind;
+            // The operator's own CA may have intermediates.
+            _ofOthers = authority.Current.Kind == CaKind.Adopted ? CaKind.Adopted : CaKind.Unknown;
+        }
+
+        public ClusterAuthority Authority { get; }
+
+        public CaKind KindOf(string issuer) => _kinds.GetValueOrDefault(issuer, _ofOthers);
+    }
+
+    private sealed class Connection(Gate owner, Credential credential, Action close) : IDisposable
+    {
+        public Credential Credential => credential;
+
+        public void Close() => close();
+
+        public void Dispose()
+        {
+            lock (owner._lock)
+            {
+                if (owner._open.TryGetValue(credential, out HashSet<Connection>? same) && same.Remove(this) && same.Count == 0)
+                    owner._open.Remove(credential);
+            }
+        }
+    }
+}

@@ -1,0 +1,29 @@
+using System.Security.Cryptography.X509Certificates;
+using Etcd.Enrollment.Authority;
+using Etcd.Enrollment.Renewing;
+
+namespace Etcd.Enrollment.Access;
+
+/// <summary>The keys that a member certifies for itself, as the list names them.</summary>
+/// <param name="Root">Null if its machine has no certificate of root with its id.</param>
+internal sealed record OwnKeys(ulong MemberId, string Peer, string Server, string? Root)
+{
+    public IEnumerable<ListEntry> Entries =>
+    [
+        new(IssuedList.OwnerOf(Holder.Member("", MemberId)), $"{Peer}+{Server}"),
+        .. Root is null ? [] : new[] { new ListEntry(IssuedList.OwnerOf(Holder.Operator(MemberId)), Root) },
+    ];
+
+    /// <summary>Null while the id is not known, or a certificate is missing.</summary>
+    public static OwnKeys? Of(MemberCertificates files, ulong memberId)
+    {
+        using X509Certificate2? peer = files.Peer.ReadCertificate(), server = files.Server.ReadCertificate();
+        using X509Certificate2? root = files.OperatorFolder is null ? null : files.Pairs[^1].ReadCertificate();
+        return memberId == 0 || peer is null || server is null ? null : new OwnKeys(
+            memberId, IssuedList.NameOf(peer.PublicKey), IssuedList.NameOf(server.PublicKey),
+            root is not null && Holder.Of(root) == Holder.Operator(memberId) ? IssuedList.NameOf(root.PublicKey) : null);
+    }
+
+    public bool Has(Credential shown) =>
+        shown.Holder.MemberId == MemberId && (shown.Key == Peer || shown.Key == Server || shown.Key == Root);
+}

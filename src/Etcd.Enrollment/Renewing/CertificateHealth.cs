@@ -1,0 +1,87 @@
+using Etcd.Enrollment.Access;
+using Etcd.Enrollment.Clients;
+using Etcd.Foundation.Health;
+
+namespace Etcd.Enrollment.Renewing;
+
+/// <summary>What can go wrong with a managed cluster's certificates. A certificate that ends soon is not a problem there.</summary>
+public static class CertificateHealth
+{
+    public static void Declare(
+        HealthChecks health, CertificateKeeper keeper, Func<IssuedList> list, Func<string?> listFailure,
+        Func<IReadOnlyList<OverdueClient>> overdue)
+    {
+        health.Add("certificates-renewal", HealthRisk.Clients, () => Renewal(keeper));
+        health.Add("certificates-rotation", HealthRisk.Security, () => Rotation(keeper, list()));
+        health.Add("certificates-ca", HealthRisk.Clients, () => Expiry(keeper));
+        health.Add("certificates-clients", HealthRisk.Clients, () => Clients(overdue(), list()));
+        health.Add("certificates-list", HealthRisk.Security, () => Listing(listFailure()));
+    }
+
+    private static IEnumerable<HealthProblem> Renewal(CertificateKeeper keeper)
+    {
+        if (keeper.Failure is { } failure)
+            yield return new HealthProblem(HealthLevel.Error, "cannot renew its certificates") { Cause = failure.Cause, Fix = failure.Fix };
+    }
+
+    private static IEnumerable<HealthProblem> Rotation(CertificateKeeper keeper, IssuedList list)
+    {
+        if (list.StolenGeneration != 0)
+            yield return Run(HealthLevel.Error, "is in a rotation for stolen keys that is not complete", "pki", "rotate");
+        else if (keeper.Authority is { Next: not null } authority)
+            yield return Run(HealthLevel.Warning, $"is at step {(int)authority.Step} of 4 of a rotation of the CAs", "pki", "rotate");
+    }
+
+    private static IEnumerable<HealthProblem> Expiry(CertificateKeeper keeper)
+    {
+        if (keeper.Authority is null)
+            yield return new HealthProblem(HealthLevel.Unknown, "cannot tell when its CAs expire") { Fix = "make --ca-dir readable" };
+        if (keeper.CaExpiry is { } day)
+            yield return Run(HealthLevel.Warning, $"has CAs that expire on {day}", "pki", "rotate");
+        if (keeper.BridgeExpiry is { } last)
+        {
+            yield return new HealthProblem(HealthLevel.Warning, $"serves programs that know only an earlier CA, which expires on {last}")
+            {
+                Fix = "restart the clients that have run since before the last rotation, then run: etcdctl pki retire",
+            };
+        }
+    }
+
+    private static IEnumerable<HealthProblem> Clients(IReadOnlyList<OverdueClient> overdue, IssuedList list)
+    {
+        if (overdue.Count > 0)
+        {
+            yield return new HealthProblem(HealthLevel.Warning, "has clients that have not renewed their certificates in time")
+            {
+                Cause = string.Join(
+                    "; ", overdue.Select(static client => $"\"{client.Name}\" at {client.Address}: it ends at {client.NotAfter:u}")),
+                Fix = "with each one's settings, run: etcdctl client renew",
+            };
+        }
+        string[] keyless = [.. list.Entries.Where(static entry => entry.Value == IssuedList.NoKey)
+            .Select(static entry => IssuedList.HolderOf(entry.Owner)?.Name).OfType<string>()];
+        if (keyless.Length > 0)
+        {
+            yield return new HealthProblem(HealthLevel.Warning, "has clients without a certificate since a rotation for stolen keys")
+            {
+                Cause = string.Join(", ", keyless),
+                Fix = "for each one that you know, run etcdctl client add NAME; for the others, etcdctl client remove NAME",
+            };
+        }
+    }
+
+    private static IEnumerable<HealthProblem> Listing(string? failure)
+    {
+        if (failure is not null)
+        {
+            yield return new HealthProblem(HealthLevel.Warning, "cannot update the list of certified keys")
+            {
+                Cause = failure,
+                Fix = "it tries again, and needs a quorum for that",
+            };
+        }
+    }
+
+    private static HealthProblem Run(HealthLevel level, string summary, params string[] command) =>
+        new(level, summary) { Fix = $"etcdctl {string.Join(' ', command)}", Etcdctl = command };
+}

@@ -1,0 +1,61 @@
+using System.Security.Cryptography.X509Certificates;
+using Etcd.Pki.Inspection;
+using Etcd.Pki.Keys;
+using Etcd.Pki.Pem;
+using Etcd.Pki.Signing;
+
+namespace Etcd.Pki.Rotating;
+
+/// <summary>Certificates in which a CA signs its successor's name and key. A server sends them after its own certificate, so that a program
+/// that knows only an earlier CA finds a chain. Lists of them are PEM, the newest first.</summary>
+internal static class CrossCertificates
+{
+    /// <summary>Java accepts at most ten certificates from a server.</summary>
+    private const int Most = 8;
+
+    private const string ServerAuth = "1.3.6.1.5.5.7.3.1";
+
+    /// <summary>Go applies the path length of a trusted CA, too, so one that has a limit may not do.</summary>
+    /// <param name="earlier">Those that lead to <paramref name="ca"/>.</param>
+    public static bool CanExtend(string earlier, X509Certificate2 ca) => !HasPathLimit(ca) && PemBlock.ReadAll(earlier).Count < Most;
+
+    public static bool HasPathLimit(X509Certificate2 ca) =>
+        ca.Extensions.OfType<X509BasicConstraintsExtension>().Any(static limit => limit.HasPathLengthConstraint);
+
+    /// <summary>It is valid for as long as the old CA, and vouches for servers only.</summary>
+    public static string Sign(X509Certificate2 successor, X509Certificate2 old, PrivateKey oldKey)
+    {
+        var template = new CertificateTemplate
+        {
+            PublicKey = successor.PublicKey,
+            Serial = SerialNumbers.Random(),
+            EncodedSubject = successor.SubjectName,
+            KeyUsage = X509KeyUsageFlags.KeyCertSign | X509KeyUsageFlags.CrlSign,
+            ExtendedUsageOids = [ServerAuth],
+            IsCa = true,
+            NotBefore = old.NotBefore.ToUniversalTime(),
+            NotAfter = old.NotAfter.ToUniversalTime(),
+        };
+        template.ExtraExtensions.AddRange(successor.Extensions.OfType<X509SubjectKeyIdentifierExtension>());
+        return PemBlock.Write("CERTIFICATE", template.Sign(old, oldKey));
+    }
+
+    /// <summary>Those that lead from a CA back to its predecessors, up to the first that has expired.</summary>
+    public static string ChainOf(X509Certificate2 ca, string all, DateTimeOffset now)
+    {
+        string chain = "", wanted = ca.Subject;
+        foreach (PemBlock block in PemBlock.ReadAll(all))
+        {
+            using X509Certificate2 link = CertificateReader.ReadDer(block.Bytes);
+            if (link.Subject == wanted && now <= link.NotAfter.ToUniversalTime())
+                (chain, wanted) = (chain + PemBlock.Write(block.Label, block.Bytes), link.Issuer);
+        }
+        return chain;
+    }
+
+    /// <summary>A certificate file's first certificate, and the rest.</summary>
+    public static (string Leaf, string Chain) Split(string text) =>
+        PemBlock.ReadAll(text).Select(static block => PemBlock.Write(block.Label, block.Bytes)).ToArray() is [var leaf, .. var rest]
+            ? (leaf, string.Concat(rest))
+            : ("", "");
+}

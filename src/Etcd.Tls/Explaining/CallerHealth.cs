@@ -1,0 +1,48 @@
+using Etcd.Foundation.Health;
+using Etcd.Pki.Text;
+using Etcd.Tls.Explaining;
+
+namespace Etcd.Tls;
+
+/// <summary>Declares the callers whose handshakes fail because of a certificate. They are cut off from a cluster that works.</summary>
+public static class CallerHealth
+{
+    public static void Declare(IReadOnlyList<TlsPolicy> policies, HealthChecks health) => health.Add(
+        "tls-callers", HealthRisk.Clients,
+        () => policies.SelectMany(static policy =>
+            ProblemsOf(policy.CallerTable.Rejected, policy.Settings.Side, isManaged: policy.Registry is not null)));
+
+    internal static IEnumerable<HealthProblem> ProblemsOf(IReadOnlyList<Caller> rejected, TlsSide side, bool isManaged) => rejected
+        .OrderBy(static caller => (caller.Address, caller.Name))
+        .GroupBy(static caller => caller.Detail)
+        .Select(same => new HealthProblem(HealthLevel.Warning, Summarize(same.Key, side == TlsSide.Peer ? "peer" : "client"))
+        {
+            Cause = "in the last 10 minutes: " + string.Join(
+                ", ", same.Select(static caller => $"{(caller.Name.Length > 0 ? $"\"{caller.Name}\"" : "a caller")} at {caller.Address}")),
+            Fix = FixOf(same.First(), isManaged),
+        });
+
+    private static string Summarize(string rule, string port) => rule switch
+    {
+        nameof(TlsRule.RemoteAlert) => $"has callers at its {port} port that reject its certificate",
+        nameof(TlsRule.UnknownAuthority) => $"rejects callers at its {port} port whose certificates are from a CA that it does not trust",
+        nameof(TlsRule.Expired) => $"rejects callers at its {port} port whose certificates have expired",
+        nameof(TlsRule.NotYetValid) => $"rejects callers at its {port} port whose certificates are not valid yet",
+        nameof(TlsRule.Revoked) => $"rejects callers at its {port} port whose certificates are revoked",
+        _ => $"rejects the certificates of callers at its {port} port ({rule})",
+    };
+
+    private static string FixOf(Caller caller, bool isManaged)
+    {
+        // That log line has the certificate, the flag and the fix.
+        string logLine = $"journalctl -u etcd --since -1h | grep 'rejected connection' | grep -F {ShellWord.Quote(caller.Address)}";
+        return caller switch
+        {
+            { Detail: nameof(TlsRule.RemoteAlert) } => $"give them the present CA file and restart them; for other causes: {logLine}",
+            // The name is only a claim. That is safe: without permissions, client add serves only a client that exists.
+            { Detail: nameof(TlsRule.Expired) or nameof(TlsRule.UnknownAuthority), Name: [not '-', ..] and not "root" } when isManaged =>
+                $"etcdctl client add {ShellWord.Quote(caller.Name)}",
+            _ => logLine,
+        };
+    }
+}

@@ -1,0 +1,97 @@
+using Etcd.Enrollment.Access;
+using Etcd.Enrollment.Authority;
+using Etcd.Protocol.Auth;
+using Etcd.Store.Membership;
+using Google.Protobuf;
+
+namespace Etcd.Hosting.Tests.Certificates;
+
+/// <summary>Member 1 has listed its keys, member 2 has not, and member 3 was removed. Client app has a listed key, old has none yet, and
+/// those of cut have ended.</summary>
+public sealed class AccessRulesTests
+{
+    private static readonly string[] s_list = ["v1/member:1=peer+server", "v1/root:1=root", "v1/client:app:g=app", "v1/client:cut:g=none"];
+
+    private static readonly AccessRules s_rules = new(
+        ListOf(s_list), ClusterView.Empty with { Members = [new StoredMember(1), new StoredMember(2)], Removed = [3] },
+        static client => client is { Name: "app" or "old" or "cut", Generation: "g" })
+    {
+        IsAuthEnabled = true,
+        IsCurrent = true,
+    };
+
+    /// <param name="acceptedBy">The kinds of CA with which it counts.</param>
+    [Theory]
+    [InlineData("root", 1, "", "root", "Listed Early Adopted")]
+    [InlineData("root", 1, "", "other", "")]
+    [InlineData("root", 1, "", "app", "")]
+    [InlineData("root", 2, "", "other", "Listed Early Adopted")]
+    [InlineData("root", 3, "", "root", "")]
+    [InlineData("root", 4, "", "other", "")]
+    [InlineData("a", 1, "", "server", "Listed Early Adopted Kept")]
+    [InlineData("a", 1, "", "other", "")]
+    [InlineData("app", 0, "g", "app", "Listed Early Adopted")]
+    [InlineData("app", 0, "g", "other", "Early Adopted")]
+    [InlineData("app", 0, "earlier", "app", "")]
+    [InlineData("old", 0, "g", "other", "Listed Early Adopted")]
+    [InlineData("cut", 0, "g", "other", "Early Adopted")]
+    [InlineData("root", 0, "", "other", "Adopted")]
+    [InlineData("app", 0, "", "other", "Early Adopted")]
+    [InlineData("", 0, "", "other", "Listed Early Adopted")]
+    public void ClientPort_TakesOnlyPresentHoldersWithTheirKeys(string name, ulong member, string generation, string key, string acceptedBy)
+    {
+        var shown = new Credential(new Holder(name, member, generation), "", key);
+        Assert.Equal(acceptedBy, string.Join(' ', Enum.GetValues<CaKind>().Where(ca => s_rules.AtClientPort(shown, ca) is null)));
+    }
+
+    [Fact]
+    public void ClientPort_AfterKeysWereReportedStolen_TakesNoUnlistedKeyOfAnEarlyCa()
+    {
+        AccessRules rules = s_rules with { List = ListOf([.. s_list, "v1/stolen=1"]) };
+        Assert.NotNull(rules.AtClientPort(new Credential(Holder.Client("app", "g"), "", "other"), CaKind.Early));
+        Assert.NotNull(rules.AtClientPort(new Credential(Holder.Member("root", 0), "", "other"), CaKind.Adopted));
+        Assert.Null(rules.AtClientPort(new Credential(Holder.Operator(1), "", "root"), CaKind.Early));
+    }
+
+    [Fact]
+    public void ClientPort_WithoutAQuorum_TakesRootsNewKeyAtItsOwnMemberAndNoOther()
+    {
+        AccessRules rules = s_rules with { IsCurrent = false, Own = new OwnKeys(1, "peer", "server", "new") };
+        Assert.Null(rules.AtClientPort(new Credential(Holder.Operator(1), "", "new"), CaKind.Listed));
+        Assert.NotNull(rules.AtClientPort(new Credential(Holder.Operator(1), "", "other"), CaKind.Listed));
+        Assert.NotNull(rules.AtClientPort(new Credential(Holder.Operator(4), "", "new"), CaKind.Listed));
+    }
+
+    [Theory]
+    [InlineData(1, "peer", true, true)]
+    [InlineData(1, "other", false, true)]
+    [InlineData(2, "other", true, true)]
+    [InlineData(3, "peer", false, false)]
+    [InlineData(4, "other", false, true)]
+    [InlineData(4, "peer", true, true)]
+    [InlineData(0, "other", true, true)]
+    public void PeerPort_TakesUnknownCallersOnlyWithoutALeader(ulong member, string key, bool withLeader, bool without)
+    {
+        var shown = new Credential(Holder.Member("b", member), "", key);
+        Assert.Equal(withLeader, s_rules.AtPeerPort(shown, CaKind.Listed) is null);
+        Assert.Equal(without, (s_rules with { IsCurrent = false }).AtPeerPort(shown, CaKind.Listed) is null);
+    }
+
+    [Fact]
+    public void PeerPort_RejectsADroppedCa_AndACertificateWithoutAnIdOnceAllMembersAreListed()
+    {
+        var shown = new Credential(Holder.Member("b", 0), "", "other");
+        Assert.NotNull((s_rules with { IsCurrent = false }).AtPeerPort(shown, CaKind.Unknown));
+        Assert.NotNull((s_rules with { List = ListOf([.. s_list, "v1/member:2=p+s"]) }).AtPeerPort(shown, CaKind.Listed));
+    }
+
+    [Fact]
+    public void List_IsWrittenAsItIsRead_AndSkipsOtherVersions()
+    {
+        Assert.Equal(s_list, ListOf([.. s_list, "v2/root:1=later", "/a/key"]).Entries.Select(static entry => entry.Text));
+        Assert.Equal(s_list[..2], new OwnKeys(1, "peer", "server", "root").Entries.Select(static entry => entry.Text));
+    }
+
+    private static IssuedList ListOf(string[] lines) =>
+        IssuedList.From(lines.Select(static line => new Permission { Key = ByteString.CopyFromUtf8(line) }));
+}

@@ -1,0 +1,107 @@
+using System.Security.Cryptography.X509Certificates;
+using Etcd.Cryptography.Certificates;
+using Etcd.Enrollment.Authority;
+using Etcd.Enrollment.Renewing;
+using Etcd.Enrollment.Rotating;
+using Etcd.Foundation.Logging;
+using Etcd.Pki.Cluster;
+using Etcd.Pki.Errors;
+using Etcd.Pki.Inspection;
+using Etcd.Pki.Rotating;
+using Etcd.TestKit;
+
+namespace Etcd.Hosting.Tests.Certificates;
+
+/// <summary>A member's server certificate, as a program sees it that read its CA file once and verifies by Go's rules.</summary>
+public sealed class BridgeTests : IDisposable
+{
+    private static readonly TimeSpan s_life = TimeSpan.FromDays(90);
+
+    private readonly TempDirectory _folder = new();
+    private readonly SetClock _clock = new();
+    private readonly MemberCertificates _files;
+    private readonly CertificateKeeper _keeper;
+
+    public BridgeTests()
+    {
+        _files = MemberCertificates.InLayout(new ClusterLayout(_folder.Path), "a", ["10.0.0.1"], ["10.0.0.1"]);
+        _keeper = new CertificateKeeper(_folder.Combine("ca"), _files, s_life, _clock, Logger.None);
+    }
+
+    public void Dispose() => _folder.Dispose();
+
+    [Theory]
+    [InlineData(false, 2)]
+    [InlineData(true, 2)]
+    [InlineData(false, 10)]
+    public void Programs_WhateverBundleTheyLoaded_AcceptTheMemberUntilTheBridgeIsRemoved(bool isEarly, int rotations)
+    {
+        ClusterAuthority first = Start(isEarly ? Rotations.Early : ClusterAuthority.Create(_clock));
+        HashSet<string> bundles = [first.ClientBundle];
+        for (int step = 0; step < rotations * Rotation.Done; step++)
+        {
+            bundles.Add(_keeper.Change(stored => stored.Step(_clock)).Authority!.ClientBundle);
+            Assert.All(bundles, bundle => Assert.True(Accepts(bundle)));
+        }
+        _clock.Now += s_life;
+        _keeper.Check();
+        Assert.All(bundles, bundle => Assert.True(Accepts(bundle)));
+        Assert.InRange(CertificateReader.ReadAll(File.ReadAllText(_files.Server.CertificateFile)).Count, 1, 10);
+        Assert.Equal(isEarly, HasKeyOf(first.Current.Client));
+        Assert.False(HasKeyOf(first.Current.Peer));
+        ClusterAuthority bridged = _keeper.Authority!;
+
+        ClusterAuthority retired = _keeper.Change(stored => stored.After(RotationMove.RemoveBridge, _clock)).Authority!;
+
+        Assert.Equal(retired, AuthorityFolder.Read(_folder.Combine("ca")));
+        Assert.True(Positions.Of(retired).IsAfter(Positions.Of(bridged)));
+        Assert.Equal((false, true), (Accepts(first.ClientBundle), Accepts(bridged.ClientBundle)));
+        Assert.Equal(4, Directory.GetFiles(_folder.Combine("ca")).Length);
+    }
+
+    [Fact]
+    public void KeptCa_NearItsEnd_IsReportedAndStopsSigning()
+    {
+        ClusterAuthority early = Rotations.Early;
+        using X509Certificate2 kept = early.Current.Client.ReadCertificate();
+        _clock.Now = kept.End().AddDays(-400);
+        ClusterAuthority rotated = Start(early.Rotate(_clock));
+        Assert.Equal((true, null), (Accepts(early.ClientBundle), _keeper.BridgeExpiry));
+
+        _clock.Now = kept.End().AddHours(-1);
+        _keeper.Check();
+
+        Assert.NotNull(_keeper.BridgeExpiry);
+        Assert.True(Accepts(rotated.Current.Client.CertificatePem));
+    }
+
+    [Theory]
+    [InlineData("rotation-v2-cross.pem", false)]
+    [InlineData("rotation-v2-kept.pem", true)]
+    public void Format_Version2_IsReadAndWrittenAsItWas(string file, bool keeps)
+    {
+        string text = File.ReadAllText(Path.Combine(Golden.Root, file));
+        var authority = ClusterAuthority.Parse(text);
+        Assert.Equal((1, keeps, RotationStep.Callers), (authority.Bridge.Count, authority.Bridge.Kept is not null, authority.Step));
+        Assert.Equal(text, authority.ToText());
+        Assert.Throws<PkiException>(() => ClusterAuthority.Parse(text[..text.IndexOf(authority.Bridge.Text, StringComparison.Ordinal)]));
+    }
+
+    private ClusterAuthority Start(ClusterAuthority authority)
+    {
+        AuthorityFolder.Write(_folder.Combine("ca"), authority);
+        _keeper.Check(memberId: 1);
+        Assert.Null(_keeper.Failure);
+        return authority;
+    }
+
+    private bool HasKeyOf(Ca ca) => Directory.GetFiles(_folder.Combine("ca")).Any(file => File.ReadAllText(file) == ca.KeyPem);
+
+    private bool Accepts(string bundle)
+    {
+        IReadOnlyList<X509Certificate2> sent = CertificateReader.ReadAll(File.ReadAllText(_files.Server.CertificateFile));
+        return ChainVerifier.Verify(
+            sent[0].RawData, new CertificatePool(sent.Skip(1)), new CertificatePool(CertificateReader.ReadAll(bundle)),
+            ChainVerifier.ServerUsage, "10.0.0.1", _clock.Now.UtcDateTime).Refusal is null;
+    }
+}

@@ -1,0 +1,133 @@
+using System.Net;
+using System.Net.Security;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using Etcd.Client;
+using Etcd.Enrollment.Access;
+using Etcd.Enrollment.Authority;
+using Etcd.Enrollment.Joining;
+using Etcd.Enrollment.Rotating;
+using Etcd.Hosting.Tests.Joining;
+using Etcd.Pki.Cluster;
+using Etcd.Protocol.Auth;
+using Etcd.Protocol.Certificates;
+using Google.Protobuf;
+
+namespace Etcd.Hosting.Tests.Certificates;
+
+/// <summary>Running members, and certificates that were signed with their CAs' keys but not by them.</summary>
+public sealed class IssuedListTests
+{
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Members_AcceptOnlyListedKeys_AndOnlyAgreedCas()
+    {
+        await using ManagedCluster cluster = await ManagedCluster.StartNewAsync();
+        await cluster.AddAsync("b");
+        using EtcdClient root = cluster.RootOf("a");
+        await ManagedCluster.UntilSuccessAsync(async () => Assert.Equal(4, (await ListAsync(root)).Entries.Count()));
+        ulong b = (await cluster.MembersAsync())[1].ID;
+        ClusterAuthority cas = AuthorityFolder.Read(cluster.PathOf("a", "ca"));
+        (int clientPort, int peerPort) = cluster.PortsOf("a");
+        Uri version = new($"https://127.0.0.1:{clientPort}/version"), members = new($"https://127.0.0.1:{peerPort}/members");
+
+        foreach (Holder holder in (Holder[])[Holder.Operator(b), Holder.Operator(1), Holder.Operator(0)])
+        {
+            using HttpClient unlisted = Http(Sign(cas, EtcdRole.Client, holder));
+            await Assert.ThrowsAsync<HttpRequestException>(() => unlisted.GetAsync(version, Cancellation));
+        }
+        using HttpClient stranger = Http(Sign(cas, EtcdRole.Peer, Holder.Member("b", b)));
+        Assert.Equal(HttpStatusCode.Unauthorized, (await stranger.GetAsync(members, Cancellation)).StatusCode);
+
+        using HttpClient peer =
+            Http(X509Certificate2.CreateFromPemFile(cluster.PathOf("b", "ssl/peer.pem"), cluster.PathOf("b", "ssl/peer-key.pem")));
+        ClusterAuthority own = cas.Step(TimeProvider.System);
+        var offer = new AuthorityOffer { MemberId = b, Position = Positions.Of(own), Authority = own.ToText() };
+        using var body = new ByteArrayContent(offer.ToByteArray());
+        using HttpResponseMessage response = await peer.PostAsync(new Uri(members, "/authority"), body, Cancellation);
+        AuthorityReport report = AuthorityReport.Parser.ParseFrom(await response.Content.ReadAsByteArrayAsync(Cancellation));
+        Assert.Contains("its log does not have", report.Problem, StringComparison.Ordinal);
+        Assert.Equal(cas, AuthorityFolder.Read(cluster.PathOf("a", "ca")));
+
+        // A member with a new peer key is reached at its URL, and lists that key itself.
+        string before = (await ListAsync(root)).KeysOf(Holder.Member("b", b)).First();
+        await cluster.StopAsync("b");
+        File.Delete(cluster.PathOf("b", "ssl/peer-key.pem"));
+        await cluster.StartAsync("b");
+        await ManagedCluster.UntilAsync(async () => !(await ListAsync(root)).KeysOf(Holder.Member("b", b)).Contains(before));
+
+        await cluster.StopAsync("b");
+        await root.Cluster.RemoveAsync(b, Cancellation);
+        await ManagedCluster.UntilAsync(async () => (await ListAsync(root)).Entries.Count() == 2);
+    }
+
+    [Fact]
+    public async Task Join_DuringARotationForStolenKeys_GetsNoKeys_AndARejoinNeedsTheListedKey()
+    {
+        await using ManagedCluster cluster = await ManagedCluster.StartNewAsync();
+        await cluster.AddAsync("b");
+        using EtcdClient root = cluster.RootOf("a");
+        await ManagedCluster.UntilSuccessAsync(async () => Assert.Equal(4, (await ListAsync(root)).Entries.Count()));
+        await cluster.WipeAsync("b");
+        File.Delete(cluster.PathOf("b", "ssl/peer-key.pem"));
+        Exception? rejoin = await Record.ExceptionAsync(() => cluster.StartAsync("b"));
+        Assert.Contains("has not certified the caller's key", rejoin?.Message, StringComparison.Ordinal);
+
+        string token = await cluster.InviteAsync("c");
+        KeyRange stolen = KeyRange.Single(ByteString.CopyFromUtf8(new ListEntry(IssuedList.Stolen, "1").Text));
+        await root.Auth.RoleGrantPermissionAsync(IssuedList.RoleName, Permission.Types.Type.Read, stolen, Cancellation);
+        JoinException join = await Assert.ThrowsAsync<JoinException>(() => cluster.JoinAsync("c", token));
+        Assert.Contains("stolen keys", join.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Requests_WithACertificate_DoNotFailWhileTheListChanges()
+    {
+        await using ManagedCluster cluster = await ManagedCluster.StartNewAsync();
+        string pair = cluster.PathOf("a", "client/client"), url = $"https://127.0.0.1:{cluster.PortsOf("a").Client}/etcdserverpb.KV/Put";
+        using HttpClient http = Http(X509Certificate2.CreateFromPemFile($"{pair}.pem", $"{pair}-key.pem"));
+        using EtcdClient root = cluster.RootOf("a");
+        Task changes = Task.Run(
+            async () =>
+            {
+                for (int i = 0; i < 300; i++)
+                    await root.Auth.RoleAddAsync($"r{i}", Cancellation);
+            },
+            Cancellation);
+        // Not this project's client, which would repeat a request that fails.
+        await Task.WhenAll(Enumerable.Range(0, 8).Select(async _ =>
+        {
+            while (!changes.IsCompleted)
+            {
+                using var body = new ByteArrayContent([0, 0, 0, 0, 3, 10, 1, (byte)'k']);
+                body.Headers.Add("content-type", "application/grpc");
+                using var put = new HttpRequestMessage(HttpMethod.Post, url) { Version = HttpVersion.Version20, Content = body };
+                using HttpResponseMessage response = await http.SendAsync(put, Cancellation);
+                Assert.True(response.TrailingHeaders.TryGetValues("grpc-status", out IEnumerable<string>? status), $"{response.Headers}");
+                Assert.Equal(["0"], status);
+            }
+        }));
+        await changes;
+    }
+
+    private static async Task<IssuedList> ListAsync(EtcdClient root) =>
+        IssuedList.From((await root.Auth.RoleGetAsync(IssuedList.RoleName, Cancellation)).Perm);
+
+    private static X509Certificate2 Sign(ClusterAuthority cas, EtcdRole role, Holder holder)
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var issuer = new CertificateIssuer(cas, TimeSpan.FromDays(1), TimeProvider.System);
+        return X509Certificate2.CreateFromPem(issuer.Sign(new PublicKey(key), role, holder, ["127.0.0.1"]), key.ExportPkcs8PrivateKeyPem());
+    }
+
+    private static HttpClient Http(X509Certificate2 shown) => new(new SocketsHttpHandler
+    {
+        UseProxy = false,
+        SslOptions = new SslClientAuthenticationOptions
+        {
+            ClientCertificates = [shown],
+            RemoteCertificateValidationCallback = static (_, certificate, _, _) => certificate is not null,
+        },
+    });
+}

@@ -121,6 +121,7 @@ public sealed class EtcdServer : IRunningServer
             EtcdApi api = NewApi(member, options, policies, expiry, certificates, joins, registry, log);
             certificates?.Measure(registry, api.Http.AdminMetrics);
             CallerMetrics.Register([policies.Client, policies.Peer], api.Http.AdminMetrics);
+            CallerHealth.Declare([policies.Client, policies.Peer], member.Health);
             WebConsole? console = options.Console.IsEnabled ? NewConsole(member, api, registry, policies.Client) : null;
             api.Http.Add(console?.Routes ?? []);
             GrpcHost host = NewHost(api, member, options, sockets, policies.Client, traces, registry, log);

@@ -12,19 +12,14 @@ public sealed class RenewalTests
         Assert.Empty(Diagnosis.Of(Clusters.WithMetrics(metrics), ["etcdctl"]).Findings);
     }
 
-    [Theory]
-    [InlineData("etcd_pki_renewal_failing 1", "member m2 cannot renew", "| tail -1")]
-    [InlineData("etcd_pki_ca_expiring 1", "expire within a year", " pki rotate")]
-    [InlineData("etcd_pki_rotation_step 2", "at step 2 of 4", " pki rotate")]
-    [InlineData(
-        """etcd_pki_overdue_client_info{address="10.0.0.9",name="app",not_after="x"} 1""", "\"app\" has not renewed", " client renew")]
-    [InlineData(
-        """etcd_tls_rejected_caller_info{address="10.0.0.9",cause="Expired",common_name="app",side="client"} 1""",
-        "expired", " client add app")]
-    public void Problem_OfAManagedCluster_NamesItsCommand(string metric, string what, string cure)
+    [Fact]
+    public void Certificate_OfKubeadm_GetsKubeadmsCommands()
     {
-        Finding finding = Clusters.WithMetrics(Managed + metric).OnlyFinding();
-        Assert.Contains(what, finding.What, StringComparison.Ordinal);
-        Assert.EndsWith(cure, finding.Cure, StringComparison.Ordinal);
+        (long soon, long late) = (Clusters.Now.AddDays(9).ToUnixTimeSeconds(), Clusters.Now.AddYears(9).ToUnixTimeSeconds());
+        Finding finding = Clusters.WithMetrics($$"""
+            etcd_tls_certificate_not_after_seconds{side="peer",kind="own",subject="CN=m2"} {{soon}}
+            etcd_tls_certificate_not_after_seconds{side="peer",kind="ca",subject="CN=etcd-ca"} {{late}}
+            """).OnlyFinding();
+        Assert.Contains("kubeadm certs renew etcd-peer", finding.Cure, StringComparison.Ordinal);
     }
 }

@@ -5,6 +5,7 @@ using System.Security.Cryptography.X509Certificates;
 using Etcd.Client;
 using Etcd.Enrollment.Access;
 using Etcd.Enrollment.Authority;
+using Etcd.Enrollment.Clients;
 using Etcd.Enrollment.Joining;
 using Etcd.Enrollment.Rotating;
 using Etcd.Hosting.Tests.Joining;
@@ -75,10 +76,59 @@ public sealed class IssuedListTests
         Assert.Contains("has not certified the caller's key", rejoin?.Message, StringComparison.Ordinal);
 
         string token = await cluster.InviteAsync("c");
-        KeyRange stolen = KeyRange.Single(ByteString.CopyFromUtf8(new ListEntry(IssuedList.Stolen, "1").Text));
+        KeyRange stolen = KeyRange.One(new ListEntry(IssuedList.Stolen, "1").Text);
         await root.Auth.RoleGrantPermissionAsync(IssuedList.RoleName, Permission.Types.Type.Read, stolen, Cancellation);
         JoinException join = await Assert.ThrowsAsync<JoinException>(() => cluster.JoinAsync("c", token));
         Assert.Contains("stolen keys", join.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Client_OfAReleaseWithoutTheList_IsListedAtItsRenewal_AndPassesARotationWithItsFirstCa()
+    {
+        await using var cluster = new ManagedCluster();
+        await cluster.InitAsync("a");
+        ClusterAuthority early = Rotations.Early;
+        AuthorityFolder.Write(cluster.PathOf("a", "ca"), early);
+        File.Delete(cluster.PathOf("a", "ssl/peer-ca.pem"));
+        await cluster.StartAsync("a");
+        var role = ClientRole.NewFor("app");
+        using (EtcdClient root = cluster.RootOf("a"))
+        {
+            await root.Auth.RoleAddAsync(role.Name, Cancellation);
+            await root.Auth.UserAddAsync("app", password: null, Cancellation);
+            await root.Auth.UserGrantRoleAsync("app", role.Name, Cancellation);
+        }
+        var app = Holder.Client("app", role.Generation);
+        (string ca, string pem, string key) = (cluster.PathOf("ca.pem"), cluster.PathOf("app.pem"), cluster.PathOf("app-key.pem"));
+        using X509Certificate2 first = Sign(early, EtcdRole.Client, app);
+        File.WriteAllText(ca, early.ClientBundle);
+        File.WriteAllText(pem, first.ExportCertificatePem());
+        File.WriteAllText(key, first.GetECDsaPrivateKey()!.ExportECPrivateKeyPem());
+
+        await RotateUntilAsync(static response => response.WaitingFor.Any(static one => one.Name == "app"));
+        await RenewAsync();
+        await RotateUntilAsync(static response => response.Step == Rotation.Done);
+        await RenewAsync();
+
+        using EtcdClient again = cluster.RootOf("a");
+        Assert.Equal([IssuedList.NameOf(first.PublicKey)], (await ListAsync(again)).KeysOf(app));
+        // The members keep the first CA's key and bundle, which must not let its clients in.
+        using HttpClient old = Http(first);
+        var version = new Uri($"https://127.0.0.1:{cluster.PortsOf("a").Client}/version");
+        await Assert.ThrowsAsync<HttpRequestException>(() => old.GetAsync(version, Cancellation));
+
+        async Task RenewAsync()
+        {
+            using var client = new EtcdClient(
+                new EtcdClientOptions { Endpoints = [$"https://127.0.0.1:{cluster.PortsOf("a").Client}"] }.UseTls(ca, pem, key));
+            File.WriteAllText(pem, (await client.Maintenance.RenewCertificateAsync(Cancellation)).Certificate);
+        }
+
+        Task RotateUntilAsync(Func<RotateResponse, bool> holds) => ManagedCluster.UntilAsync(async () =>
+        {
+            using EtcdClient fresh = cluster.RootOf("a");
+            return holds(await fresh.Maintenance.RotateCasAsync(new RotateRequest { Generation = 2 }, Cancellation));
+        });
     }
 
     [Fact]

@@ -1,11 +1,11 @@
 using System.Text.Json;
 using Etcd.Cli;
 using Etcd.Client;
-using Etcd.Enrollment.Authority;
 using Etcd.Foundation;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Files;
 using Etcd.Pki.Inspection;
+using Etcd.Pki.Managed;
 using Etcd.Pki.Text;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Joining;

@@ -1,8 +1,6 @@
 using Etcd.Cli;
 using Etcd.Client;
-using Etcd.Enrollment.Access;
-using Etcd.Enrollment.Authority;
-using Etcd.Enrollment.Clients;
+using Etcd.Pki.Managed;
 using Etcd.Pki.Text;
 using Etcd.Protocol.Rpc;
 using Etcdctl.Cli;
@@ -31,7 +29,8 @@ internal static class ListCommand
         EtcdClient client = await invocation.ConnectAsync();
         if (!(await client.Auth.RoleListAsync(invocation.Interrupted)).Roles.Contains(IssuedList.RoleName))
             throw new ExitException(ExitCode.Error, "this cluster keeps no list: its members run without --ca-dir, or an earlier release");
-        IssuedList list = IssuedList.From((await client.Auth.RoleGetAsync(IssuedList.RoleName, invocation.Interrupted)).Perm);
+        AuthRoleGetResponse role = await client.Auth.RoleGetAsync(IssuedList.RoleName, invocation.Interrupted);
+        var list = IssuedList.From(role.Perm.Select(static permission => permission.Key.ToStringUtf8()));
         MemberListResponse members = await client.Cluster.ListAsync(isSerializable: false, invocation.Interrupted);
         IReadOnlyList<ClientAccount> clients = await new ClientAccounts(client.Auth, invocation.Interrupted).ListAsync();
         Row[] rows =

@@ -1,6 +1,5 @@
 using Etcd.Cli;
 using Etcd.Client;
-using Etcd.Enrollment.Rotating;
 using Etcd.Pki.Text;
 using Etcd.Protocol.Certificates;
 using Etcd.Protocol.Errors;
@@ -13,6 +12,8 @@ namespace Etcdctl.Pki;
 /// <summary><c>pki rotate</c> and <c>pki retire</c> without <c>--out</c>: asks for rounds, and says what the members wait for.</summary>
 internal sealed class ManagedRotation(Invocation invocation)
 {
+    private const int LastStep = 4;
+
     private static readonly TimeSpan s_firstPause = TimeSpan.FromMilliseconds(100), s_longestPause = TimeSpan.FromSeconds(5);
 
     // A round waits for members that do not respond, and for a few writes to each disk.
@@ -51,7 +52,7 @@ internal sealed class ManagedRotation(Invocation invocation)
         request.SkipClients = invocation.Flags.IsOn("skip-clients");
         request.Generation = request.Stolen || request.Retire ? -1 : 0;
         int staleRounds = 0;
-        for (TimeSpan pause = s_firstPause; _stepsTold < Rotation.Done;)
+        for (TimeSpan pause = s_firstPause; _stepsTold < LastStep;)
         {
             RotateResponse? response = await RoundAsync(settings, request);
             if (response is not null)
@@ -116,7 +117,7 @@ internal sealed class ManagedRotation(Invocation invocation)
     {
         string all = response.Skipped.Any(static one => one.IsMember) ? "all members but the skipped ones" : "all members";
         if (request.Retire)
-            return step < Rotation.Done ? [] : [$"{all} show certificates of the present CA only; programs without it are cut off"];
+            return step < LastStep ? [] : [$"{all} show certificates of the present CA only; programs without it are cut off"];
         return step switch
         {
             1 => [$"step 1 of 4: {all} trust the old and the new CAs"],
@@ -152,7 +153,7 @@ internal sealed class ManagedRotation(Invocation invocation)
 
     private void Tell(RotateRequest request, RotateResponse response)
     {
-        while (_stepsTold < Math.Min(response.Step, Rotation.Done))
+        while (_stepsTold < Math.Min(response.Step, LastStep))
         {
             foreach (string line in Describe(++_stepsTold, request, response))
                 Tell(line);

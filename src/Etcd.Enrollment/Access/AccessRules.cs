@@ -1,4 +1,4 @@
-using Etcd.Enrollment.Authority;
+using Etcd.Pki.Managed;
 using Etcd.Store.Membership;
 
 namespace Etcd.Enrollment.Access;

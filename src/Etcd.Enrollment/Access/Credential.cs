@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Security.Cryptography.X509Certificates;
-using Etcd.Enrollment.Authority;
+using Etcd.Pki.Managed;
 
 namespace Etcd.Enrollment.Access;
 

@@ -1,8 +1,8 @@
 using System.Security.Cryptography.X509Certificates;
 using Etcd.Enrollment.Authority;
-using Etcd.Enrollment.Clients;
 using Etcd.Enrollment.Renewing;
 using Etcd.Foundation.Logging;
+using Etcd.Pki.Managed;
 using Etcd.Server;
 using Etcd.Store.Auth;
 using Etcd.Store.Membership;
@@ -43,7 +43,7 @@ public sealed class Gate : IDisposable
     };
 
     /// <summary>Whether a member or client is gone. False for a certificate that names neither.</summary>
-    public bool IsRemoved(Holder holder) =>
+    internal bool IsRemoved(Holder holder) =>
         holder.Generation.Length > 0 ? !HasClient(holder) : holder.MemberId != 0 && _member.Cluster.Current.Find(holder.MemberId) is null;
 
     /// <summary>Null for a certificate that may connect to the client port.</summary>

@@ -1,4 +1,5 @@
 using Etcd.Enrollment.Renewing;
+using Etcd.Pki.Managed;
 using Etcd.Protocol.Errors;
 using Etcd.Server;
 using Etcd.Store.Auth;

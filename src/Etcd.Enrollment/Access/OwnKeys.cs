@@ -1,6 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
-using Etcd.Enrollment.Authority;
 using Etcd.Enrollment.Renewing;
+using Etcd.Pki.Managed;
 
 namespace Etcd.Enrollment.Access;
 

@@ -1,3 +1,4 @@
+using Etcd.Pki.Managed;
 using Etcd.Protocol.Auth;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
@@ -15,14 +16,14 @@ public sealed class ReplicatedList(IMember member)
     private volatile Parsed _last = new(null, new IssuedList([]));
 
     /// <summary>As far as this member has applied the log.</summary>
-    public IssuedList Current
+    internal IssuedList Current
     {
         get
         {
             Role? role = member.Auth.Current.Roles.GetValueOrDefault(IssuedList.RoleName);
             Parsed last = _last;
             if (!ReferenceEquals(last.Role, role))
-                _last = last = new Parsed(role, IssuedList.From(role?.KeyPermission ?? []));
+                _last = last = new Parsed(role, IssuedList.From(role?.KeyPermission.Select(static one => one.Key.ToStringUtf8()) ?? []));
             return last.List;
         }
     }

@@ -1,6 +1,7 @@
 using System.Security.Cryptography.X509Certificates;
 using Etcd.Pki.Inspection;
 using Etcd.Pki.Keys;
+using Etcd.Pki.Managed;
 using Etcd.Pki.Pem;
 using Etcd.Pki.Rotating;
 

@@ -1,10 +1,9 @@
 using System.Globalization;
-using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Keys;
+using Etcd.Pki.Managed;
 using Etcd.Pki.Names;
-using Etcd.Pki.Rotating;
 
 namespace Etcd.Enrollment.Authority;
 
@@ -13,9 +12,6 @@ namespace Etcd.Enrollment.Authority;
 /// <param name="Peer">Signs peer certificates and nothing else.</param>
 public sealed record CaSet(Ca Client, Ca Peer)
 {
-    private const string GenerationUnit = "generation:";
-    private const int LineageBytes = 8;
-
     private static readonly TimeSpan s_life = TimeSpan.FromDays(3650);
 
     /// <summary>1 for a cluster's first CAs, and one more with each rotation.</summary>
@@ -24,7 +20,7 @@ public sealed record CaSet(Ca Client, Ca Peer)
         get
         {
             using X509Certificate2 certificate = Client.ReadCertificate();
-            return GenerationOf(certificate) ?? 1;
+            return CaNames.GenerationOf(certificate) ?? 1;
         }
     }
 
@@ -33,19 +29,9 @@ public sealed record CaSet(Ca Client, Ca Peer)
         get
         {
             using X509Certificate2 certificate = Client.ReadCertificate();
-            return KindOf(certificate);
+            return CaNames.KindOf(certificate);
         }
     }
-
-    /// <summary>CAs that can cross-sign and the list of keys came in the same release.</summary>
-    /// <param name="ca">Of the clients.</param>
-    internal static CaKind KindOf(X509Certificate2 ca) =>
-        GenerationOf(ca) is null ? CaKind.Adopted : CrossCertificates.HasPathLimit(ca) ? CaKind.Early : CaKind.Listed;
-
-    /// <summary>The same for a CA and all its successors: the beginning of the first one's pin, which they have in their subject.</summary>
-    internal static string LineageOf(X509Certificate2 ca) => SubjectName.FromDer(ca.SubjectName).SerialNumber is { Length: > 0 } inherited
-        ? inherited
-        : Convert.ToHexStringLower(SHA256.HashData(ca.PublicKey.ExportSubjectPublicKeyInfo()), 0, LineageBytes);
 
     /// <param name="predecessor">Null for a new cluster.</param>
     internal static CaSet Create(CaSet? predecessor, TimeProvider clock)
@@ -61,17 +47,11 @@ public sealed record CaSet(Ca Client, Ca Peer)
             var subject = new SubjectName
             {
                 CommonName = Authorities.NameOf(kind, key, now),
-                SerialNumber = before is null ? "" : LineageOf(before),
+                SerialNumber = before is null ? "" : CaNames.LineageOf(before),
                 Organization = ["etcd"],
-                OrganizationalUnit = [GenerationUnit + generation.ToString(CultureInfo.InvariantCulture)],
+                OrganizationalUnit = [CaNames.GenerationUnit + generation.ToString(CultureInfo.InvariantCulture)],
             };
             return new Ca(ClusterCertificates.SelfSign(subject, key, signsCas, now - CertificateIssuer.Backdate, now + s_life), key.ToPem());
         }
     }
-
-    private static long? GenerationOf(X509Certificate2 ca) => SubjectName.FromDer(ca.SubjectName).OrganizationalUnit is [var unit]
-        && unit.StartsWith(GenerationUnit, StringComparison.Ordinal)
-        && long.TryParse(unit.AsSpan(GenerationUnit.Length), NumberStyles.None, CultureInfo.InvariantCulture, out long number)
-        ? number
-        : null;
 }

@@ -3,6 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Keys;
+using Etcd.Pki.Managed;
 using Etcd.Pki.Names;
 using Etcd.Pki.Requests;
 
@@ -26,7 +27,7 @@ public sealed class CertificateIssuer(ClusterAuthority authority, TimeSpan lifet
     /// <summary>Certifies the key of a CSR. The names and extensions that it asks for are ignored.</summary>
     /// <returns>PEM.</returns>
     /// <exception cref="PkiException">The CSR is damaged, its key is weak, or the CA is not valid at this machine's time.</exception>
-    public string SignRequest(string csrPem, EtcdRole role, Holder holder, IReadOnlyList<string> hosts)
+    internal string SignRequest(string csrPem, EtcdRole role, Holder holder, IReadOnlyList<string> hosts)
     {
         PublicKey key = CsrReader.Read(csrPem).PublicKey;
         using RSA? rsa = key.GetRSAPublicKey();
@@ -38,7 +39,7 @@ public sealed class CertificateIssuer(ClusterAuthority authority, TimeSpan lifet
 
     /// <returns>PEM.</returns>
     /// <exception cref="PkiException">The CA is not valid at this machine's time.</exception>
-    public string Sign(PublicKey key, EtcdRole role, Holder holder, IReadOnlyList<string> hosts)
+    internal string Sign(PublicKey key, EtcdRole role, Holder holder, IReadOnlyList<string> hosts)
     {
         DateTimeOffset now = Now;
         Ca signer = authority.SignerOf(role, now);

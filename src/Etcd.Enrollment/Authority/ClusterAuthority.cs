@@ -2,6 +2,7 @@ using System.Security.Cryptography.X509Certificates;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Inspection;
+using Etcd.Pki.Managed;
 using Etcd.Pki.Pem;
 using Etcd.Pki.Rotating;
 

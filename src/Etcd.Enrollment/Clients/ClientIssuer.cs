@@ -6,6 +6,7 @@ using Etcd.Enrollment.Renewing;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Inspection;
+using Etcd.Pki.Managed;
 using Etcd.Protocol.Auth;
 using Etcd.Protocol.Certificates;
 using Etcd.Protocol.Errors;

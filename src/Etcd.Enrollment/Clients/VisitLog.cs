@@ -1,8 +1,8 @@
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
 using Etcd.Enrollment.Access;
-using Etcd.Enrollment.Authority;
 using Etcd.Enrollment.Renewing;
+using Etcd.Pki.Managed;
 using Etcd.Protocol.Certificates;
 using static Etcd.Pki.Cluster.ClusterCertificates;
 
@@ -52,7 +52,7 @@ public sealed class VisitLog(TimeProvider clock)
 
     /// <summary>Clients in use whose last certificate is near its end or past it.</summary>
     /// <param name="isRemoved">Such a holder needs no certificate.</param>
-    public IReadOnlyList<OverdueClient> Overdue(Func<Holder, bool> isRemoved)
+    internal IReadOnlyList<OverdueClient> Overdue(Func<Holder, bool> isRemoved)
     {
         DateTimeOffset now = clock.GetUtcNow();
         lock (_lock)

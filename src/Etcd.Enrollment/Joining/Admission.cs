@@ -8,6 +8,7 @@ using Etcd.Enrollment.Authority;
 using Etcd.Foundation;
 using Etcd.Foundation.Logging;
 using Etcd.Pki.Checking;
+using Etcd.Pki.Managed;
 using Etcd.Pki.Names;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Joining;

@@ -1,7 +1,7 @@
 using System.Text;
-using Etcd.Enrollment.Authority;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Files;
+using Etcd.Pki.Managed;
 using static Etcd.Pki.Text.ShellWord;
 
 namespace Etcd.Enrollment.Joining;

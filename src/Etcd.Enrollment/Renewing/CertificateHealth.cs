@@ -1,11 +1,11 @@
-using Etcd.Enrollment.Access;
 using Etcd.Enrollment.Clients;
 using Etcd.Foundation.Health;
+using Etcd.Pki.Managed;
 
 namespace Etcd.Enrollment.Renewing;
 
 /// <summary>What can go wrong with a managed cluster's certificates. A certificate that ends soon is not a problem there.</summary>
-public static class CertificateHealth
+internal static class CertificateHealth
 {
     public static void Declare(
         HealthChecks health, CertificateKeeper keeper, Func<IssuedList> list, Func<string?> listFailure,

@@ -5,6 +5,7 @@ using Etcd.Enrollment.Authority;
 using Etcd.Foundation.Logging;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Files;
+using Etcd.Pki.Managed;
 
 namespace Etcd.Enrollment.Renewing;
 

@@ -4,6 +4,7 @@ using Etcd.Pki.Cluster;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Files;
 using Etcd.Pki.Keys;
+using Etcd.Pki.Managed;
 using Etcd.Pki.Names;
 using Etcd.Pki.Rotating;
 

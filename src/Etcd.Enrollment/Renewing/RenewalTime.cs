@@ -1,5 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
 using Etcd.Enrollment.Authority;
+using Etcd.Pki.Managed;
 
 namespace Etcd.Enrollment.Renewing;
 

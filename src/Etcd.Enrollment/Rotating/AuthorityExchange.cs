@@ -4,6 +4,7 @@ using Etcd.Enrollment.Authority;
 using Etcd.Enrollment.Clients;
 using Etcd.Enrollment.Renewing;
 using Etcd.Pki.Errors;
+using Etcd.Pki.Managed;
 using Etcd.Pki.Rotating;
 using Etcd.Protocol.Certificates;
 using Etcd.Protocol.Errors;

@@ -1,10 +1,10 @@
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
-using Etcd.Enrollment.Authority;
 using Etcd.Enrollment.Renewing;
 using Etcd.Foundation.Logging;
 using Etcd.Hosting.Configuration;
 using Etcd.Pki.Cluster;
+using Etcd.Pki.Managed;
 using Etcd.Server.Boot;
 
 namespace Etcd.Hosting.Certificates;

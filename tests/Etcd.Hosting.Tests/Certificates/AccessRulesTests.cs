@@ -1,8 +1,6 @@
 using Etcd.Enrollment.Access;
-using Etcd.Enrollment.Authority;
-using Etcd.Protocol.Auth;
+using Etcd.Pki.Managed;
 using Etcd.Store.Membership;
-using Google.Protobuf;
 
 namespace Etcd.Hosting.Tests.Certificates;
 
@@ -13,7 +11,7 @@ public sealed class AccessRulesTests
     private static readonly string[] s_list = ["v1/member:1=peer+server", "v1/root:1=root", "v1/client:app:g=app", "v1/client:cut:g=none"];
 
     private static readonly AccessRules s_rules = new(
-        ListOf(s_list), ClusterView.Empty with { Members = [new StoredMember(1), new StoredMember(2)], Removed = [3] },
+        IssuedList.From(s_list), ClusterView.Empty with { Members = [new StoredMember(1), new StoredMember(2)], Removed = [3] },
         static client => client is { Name: "app" or "old" or "cut", Generation: "g" })
     {
         IsAuthEnabled = true,
@@ -47,7 +45,7 @@ public sealed class AccessRulesTests
     [Fact]
     public void ClientPort_AfterKeysWereReportedStolen_TakesNoUnlistedKeyOfAnEarlyCa()
     {
-        AccessRules rules = s_rules with { List = ListOf([.. s_list, "v1/stolen=1"]) };
+        AccessRules rules = s_rules with { List = IssuedList.From([.. s_list, "v1/stolen=1"]) };
         Assert.NotNull(rules.AtClientPort(new Credential(Holder.Client("app", "g"), "", "other"), CaKind.Early));
         Assert.NotNull(rules.AtClientPort(new Credential(Holder.Member("root", 0), "", "other"), CaKind.Adopted));
         Assert.Null(rules.AtClientPort(new Credential(Holder.Operator(1), "", "root"), CaKind.Early));
@@ -82,16 +80,13 @@ public sealed class AccessRulesTests
     {
         var shown = new Credential(Holder.Member("b", 0), "", "other");
         Assert.NotNull((s_rules with { IsCurrent = false }).AtPeerPort(shown, CaKind.Unknown));
-        Assert.NotNull((s_rules with { List = ListOf([.. s_list, "v1/member:2=p+s"]) }).AtPeerPort(shown, CaKind.Listed));
+        Assert.NotNull((s_rules with { List = IssuedList.From([.. s_list, "v1/member:2=p+s"]) }).AtPeerPort(shown, CaKind.Listed));
     }
 
     [Fact]
     public void List_IsWrittenAsItIsRead_AndSkipsOtherVersions()
     {
-        Assert.Equal(s_list, ListOf([.. s_list, "v2/root:1=later", "/a/key"]).Entries.Select(static entry => entry.Text));
+        Assert.Equal(s_list, IssuedList.From([.. s_list, "v2/root:1=later", "/a/key"]).Entries.Select(static entry => entry.Text));
         Assert.Equal(s_list[..2], new OwnKeys(1, "peer", "server", "root").Entries.Select(static entry => entry.Text));
     }
-
-    private static IssuedList ListOf(string[] lines) =>
-        IssuedList.From(lines.Select(static line => new Permission { Key = ByteString.CopyFromUtf8(line) }));
 }

@@ -7,6 +7,7 @@ using Etcd.Foundation.Logging;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Inspection;
+using Etcd.Pki.Managed;
 using Etcd.Pki.Rotating;
 using Etcd.TestKit;
 
@@ -36,7 +37,7 @@ public sealed class BridgeTests : IDisposable
     [InlineData(false, 10)]
     public void Programs_WhateverBundleTheyLoaded_AcceptTheMemberUntilTheBridgeIsRemoved(bool isEarly, int rotations)
     {
-        ClusterAuthority first = Start(isEarly ? Rotations.Early : ClusterAuthority.Create(_clock));
+        ClusterAuthority first = Start(isEarly ? Rotations.Early(_clock) : ClusterAuthority.Create(_clock));
         HashSet<string> bundles = [first.ClientBundle];
         for (int step = 0; step < rotations * Rotation.Done; step++)
         {
@@ -62,7 +63,7 @@ public sealed class BridgeTests : IDisposable
     [Fact]
     public void KeptCa_NearItsEnd_IsReportedAndStopsSigning()
     {
-        ClusterAuthority early = Rotations.Early;
+        ClusterAuthority early = Rotations.Early(_clock);
         using X509Certificate2 kept = early.Current.Client.ReadCertificate();
         _clock.Now = kept.End().AddDays(-400);
         ClusterAuthority rotated = Start(early.Rotate(_clock));

@@ -6,7 +6,7 @@ using Etcd.Enrollment.Clients;
 using Etcd.Enrollment.Rotating;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Errors;
-using Etcd.Protocol.Certificates;
+using Etcd.Pki.Managed;
 using Etcd.TestKit;
 
 namespace Etcd.Hosting.Tests.Certificates;
@@ -149,8 +149,8 @@ public sealed class ClientCertificateTests : IDisposable
         Assert.Empty(Directory.GetFiles(_folder.Path));
     }
 
-    private CertificateResponse ResponseOf(ClusterAuthority authority) =>
-        new() { Header = new(), Certificate = Issue(authority).ExportCertificatePem(), Trusted = authority.ClientBundle };
+    private (string Certificate, string Trusted, ulong MemberId) ResponseOf(ClusterAuthority authority) =>
+        (Issue(authority).ExportCertificatePem(), authority.ClientBundle, 1);
 
     private X509Certificate2 Issue(ClusterAuthority authority, Holder? holder = null) => X509Certificate2.CreateFromPem(
         new CertificateIssuer(authority, s_life, _clock).Sign(new PublicKey(_key), EtcdRole.Client, holder ?? s_app, []));

@@ -3,13 +3,12 @@ using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Etcd.Client;
-using Etcd.Enrollment.Access;
 using Etcd.Enrollment.Authority;
-using Etcd.Enrollment.Clients;
 using Etcd.Enrollment.Joining;
 using Etcd.Enrollment.Rotating;
 using Etcd.Hosting.Tests.Joining;
 using Etcd.Pki.Cluster;
+using Etcd.Pki.Managed;
 using Etcd.Protocol.Auth;
 using Etcd.Protocol.Certificates;
 using Google.Protobuf;
@@ -87,7 +86,7 @@ public sealed class IssuedListTests
     {
         await using var cluster = new ManagedCluster();
         await cluster.InitAsync("a");
-        ClusterAuthority early = Rotations.Early;
+        ClusterAuthority early = Rotations.Early(TimeProvider.System);
         AuthorityFolder.Write(cluster.PathOf("a", "ca"), early);
         File.Delete(cluster.PathOf("a", "ssl/peer-ca.pem"));
         await cluster.StartAsync("a");
@@ -162,7 +161,7 @@ public sealed class IssuedListTests
     }
 
     private static async Task<IssuedList> ListAsync(EtcdClient root) =>
-        IssuedList.From((await root.Auth.RoleGetAsync(IssuedList.RoleName, Cancellation)).Perm);
+        IssuedList.From((await root.Auth.RoleGetAsync(IssuedList.RoleName, Cancellation)).Perm.Select(static one => one.Key.ToStringUtf8()));
 
     private static X509Certificate2 Sign(ClusterAuthority cas, EtcdRole role, Holder holder)
     {

@@ -1,5 +1,4 @@
 using System.Security.Cryptography.X509Certificates;
-using Etcd.Enrollment.Access;
 using Etcd.Enrollment.Authority;
 using Etcd.Enrollment.Clients;
 using Etcd.Enrollment.Renewing;
@@ -8,6 +7,7 @@ using Etcd.Foundation.Health;
 using Etcd.Foundation.Logging;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Errors;
+using Etcd.Pki.Managed;
 using Etcd.Pki.Names;
 using Etcd.Pki.Rotating;
 using Etcd.TestKit;

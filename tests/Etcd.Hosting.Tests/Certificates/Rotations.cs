@@ -1,6 +1,9 @@
+using System.Security.Cryptography.X509Certificates;
 using Etcd.Enrollment.Authority;
+using Etcd.Pki.Cluster;
+using Etcd.Pki.Keys;
+using Etcd.Pki.Names;
 using Etcd.Pki.Rotating;
-using Etcd.TestKit;
 
 namespace Etcd.Hosting.Tests.Certificates;
 
@@ -8,8 +11,14 @@ namespace Etcd.Hosting.Tests.Certificates;
 internal static class Rotations
 {
     /// <summary>CAs of a release that kept no list. They cannot cross-sign.</summary>
-    public static ClusterAuthority Early =>
-        new(ClusterAuthority.Parse(File.ReadAllText(Path.Combine(Golden.Root, "rotation-v1.pem"))).Current);
+    public static ClusterAuthority Early(TimeProvider clock)
+    {
+        CaSet cas = ClusterAuthority.Create(clock).Current;
+        using X509Certificate2 ca = cas.Client.ReadCertificate();
+        using PrivateKey key = PrivateKeyReader.Read(cas.Client.KeyPem);
+        string limited = ClusterCertificates.SelfSign(SubjectName.FromDer(ca.SubjectName), key, signsCas: false, ca.NotBefore, ca.NotAfter);
+        return new ClusterAuthority(cas with { Client = cas.Client with { CertificatePem = limited } });
+    }
 
     public static ClusterAuthority Step(this ClusterAuthority authority, TimeProvider clock) =>
         authority.After(RotationMachine.Decide(new RotationFacts(authority.Step) { CanBridge = true }), clock);

@@ -1,8 +1,8 @@
 using System.Security.Cryptography.X509Certificates;
 using Etcd.Cli;
 using Etcd.Client;
-using Etcd.Enrollment.Clients;
 using Etcd.Pki.Files;
+using Etcd.Pki.Managed;
 using Etcd.Pki.Requests;
 using Etcd.Pki.Text;
 using Etcd.Protocol.Auth;
@@ -95,7 +95,7 @@ internal sealed class AddCommand(Invocation invocation, EtcdClient client, strin
         CertificateResponse response =
             await ClientCommands.ManagedAsync(client.Maintenance.IssueCertificateAsync(name, csr, invocation.Interrupted));
         PublicKey key = CsrReader.Read(csr).PublicKey;
-        return PkiCommands.Guard(() => folder.Files.Store(response, key, TimeProvider.System.GetUtcNow()));
+        return ClientCommands.Store(folder.Files, response, key);
     }
 
     private async Task GrantAsync(ClientRole role)

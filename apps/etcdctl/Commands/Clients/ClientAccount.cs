@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Etcd.Cli.Text;
 using Etcd.Client;
-using Etcd.Enrollment.Clients;
+using Etcd.Pki.Managed;
 using Etcd.Protocol.Auth;
 
 namespace Etcdctl.Commands.Clients;

@@ -1,5 +1,5 @@
 using Etcd.Client;
-using Etcd.Enrollment.Clients;
+using Etcd.Pki.Managed;
 using Etcd.Protocol.Errors;
 
 namespace Etcdctl.Commands.Clients;

@@ -1,8 +1,10 @@
+using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Text.Json;
 using Etcd.Cli;
 using Etcd.Client;
-using Etcd.Enrollment.Authority;
+using Etcd.Pki.Managed;
+using Etcd.Protocol.Certificates;
 using Etcd.Protocol.Errors;
 using Etcdctl.Cli;
 using Etcdctl.Pki;
@@ -53,6 +55,10 @@ internal static class ClientCommands
             throw new ExitException(ExitCode.Error, failure.Description);
         }
     }
+
+    /// <returns>When the certificate ends.</returns>
+    public static DateTimeOffset Store(ClientFiles files, CertificateResponse response, PublicKey key) => PkiCommands.Guard(
+        () => files.Store((response.Certificate, response.Trusted, response.Header.MemberId), key, TimeProvider.System.GetUtcNow()));
 
     private static async Task RemoveAsync(Invocation invocation)
     {

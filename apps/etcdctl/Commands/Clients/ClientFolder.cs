@@ -1,8 +1,7 @@
 using System.Security.Cryptography.X509Certificates;
-using Etcd.Enrollment.Authority;
-using Etcd.Enrollment.Clients;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Keys;
+using Etcd.Pki.Managed;
 using Etcd.Pki.Requests;
 using Etcd.Pki.Text;
 

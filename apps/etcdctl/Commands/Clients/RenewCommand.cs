@@ -1,8 +1,7 @@
 using System.Security.Cryptography.X509Certificates;
 using Etcd.Cli;
 using Etcd.Client;
-using Etcd.Enrollment.Authority;
-using Etcd.Enrollment.Clients;
+using Etcd.Pki.Managed;
 using Etcd.Pki.Text;
 using Etcd.Protocol.Certificates;
 using Etcdctl.Cli;
@@ -52,7 +51,7 @@ internal static class RenewCommand
         using X509Certificate2 own = PkiCommands.Guard(files.ReadCertificate)!;
         CheckNotExpired(own, Path.GetDirectoryName(Path.GetFullPath(files.CertificateFile))!);
         CertificateResponse response = await ClientCommands.ManagedAsync(client.Maintenance.RenewCertificateAsync(invocation.Interrupted));
-        DateTimeOffset end = PkiCommands.Guard(() => files.Store(response, own.PublicKey, TimeProvider.System.GetUtcNow()));
+        DateTimeOffset end = ClientCommands.Store(files, response, own.PublicKey);
         await Task.WhenAll(settings.Endpoints.Select(endpoint => ShowAsync(invocation, settings, endpoint)));
         return end;
     }

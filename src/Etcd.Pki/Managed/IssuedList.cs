@@ -2,14 +2,12 @@ using System.Globalization;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
-using Etcd.Enrollment.Authority;
-using Etcd.Protocol.Auth;
 
-namespace Etcd.Enrollment.Access;
+namespace Etcd.Pki.Managed;
 
 /// <summary>One line of the list.</summary>
 /// <param name="Owner">A holder of certificates, <see cref="IssuedList.Cas"/> or <see cref="IssuedList.Stolen"/>.</param>
-public sealed record ListEntry(string Owner, string Value)
+internal sealed record ListEntry(string Owner, string Value)
 {
     private const string Version = "v1/";
 
@@ -17,7 +15,7 @@ public sealed record ListEntry(string Owner, string Value)
     public string Text => $"{Version}{Owner}={Value}";
 
     /// <summary>Null for a line of another version.</summary>
-    internal static ListEntry? Parse(string text) =>
+    public static ListEntry? Parse(string text) =>
         text.StartsWith(Version, StringComparison.Ordinal) && text[Version.Length..].Split('=') is [var owner, var value]
             ? new ListEntry(owner, value)
             : null;
@@ -25,7 +23,7 @@ public sealed record ListEntry(string Owner, string Value)
 
 /// <summary>The keys that the cluster has certified, and the CAs that it has agreed on (docs/formats/certificates.md#the-list).</summary>
 /// <remarks>Immutable. It is stored as the permissions of a role that no user has, which Go's etcd replicates like any other.</remarks>
-public sealed class IssuedList(IEnumerable<ListEntry> entries)
+internal sealed class IssuedList(IEnumerable<ListEntry> entries)
 {
     public const string RoleName = "etcd:certificates";
 
@@ -49,8 +47,8 @@ public sealed class IssuedList(IEnumerable<ListEntry> entries)
         .Select(static entry => long.TryParse(entry.Value, NumberStyles.None, CultureInfo.InvariantCulture, out long last) ? last : 0)
         .DefaultIfEmpty().Max();
 
-    public static IssuedList From(IEnumerable<Permission> permissions) =>
-        new(permissions.Select(static permission => ListEntry.Parse(permission.Key.ToStringUtf8())).OfType<ListEntry>());
+    /// <param name="keys">Of the role's permissions.</param>
+    public static IssuedList From(IEnumerable<string> keys) => new(keys.Select(ListEntry.Parse).OfType<ListEntry>());
 
     public static string OwnerOf(Holder holder) => holder.Generation.Length > 0
         ? $"client:{holder.Name}:{holder.Generation}"
@@ -77,7 +75,7 @@ public sealed class IssuedList(IEnumerable<ListEntry> entries)
 
     public bool Has(ListEntry entry) => Of(entry.Owner).Contains(entry);
 
-    /// <param name="rotationFile">See <see cref="ClusterAuthority.ToText"/>.</param>
-    internal static ListEntry EntryOf(string rotationFile) =>
+    /// <param name="rotationFile">Its text.</param>
+    public static ListEntry EntryOf(string rotationFile) =>
         new(Cas, Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(rotationFile))));
 }

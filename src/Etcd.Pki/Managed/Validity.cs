@@ -1,9 +1,9 @@
 using System.Security.Cryptography.X509Certificates;
 
-namespace Etcd.Enrollment.Authority;
+namespace Etcd.Pki.Managed;
 
 /// <summary>A certificate's dates in UTC. The framework gives them in local time.</summary>
-public static class Validity
+internal static class Validity
 {
     public static DateTimeOffset Start(this X509Certificate2 certificate) => new(certificate.NotBefore.ToUniversalTime());
 

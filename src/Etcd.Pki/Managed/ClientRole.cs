@@ -1,10 +1,10 @@
 using System.Security.Cryptography;
 
-namespace Etcd.Enrollment.Clients;
+namespace Etcd.Pki.Managed;
 
 /// <summary>The role <c>client:NAME:GENERATION</c>. It has a client's permissions, and keeps its certificates valid.</summary>
 /// <param name="Generation">Random, so that a client that is added again does not revive its old certificates.</param>
-public sealed record ClientRole(string Client, string Generation)
+internal sealed record ClientRole(string Client, string Generation)
 {
     private const string Prefix = "client";
     private const int GenerationDigits = 16, LongestName = 64;

@@ -1,15 +1,13 @@
 using System.Security.Cryptography.X509Certificates;
-using Etcd.Enrollment.Authority;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Files;
 using Etcd.Pki.Inspection;
 using Etcd.Pki.Pem;
-using Etcd.Protocol.Certificates;
 
-namespace Etcd.Enrollment.Clients;
+namespace Etcd.Pki.Managed;
 
 /// <summary>A client's certificate and its bundle of trusted CAs.</summary>
-public sealed record ClientFiles(string CertificateFile, string TrustFile)
+internal sealed record ClientFiles(string CertificateFile, string TrustFile)
 {
     /// <summary>Null if the file does not exist.</summary>
     /// <exception cref="PkiException">It is damaged.</exception>
@@ -22,17 +20,18 @@ public sealed record ClientFiles(string CertificateFile, string TrustFile)
     {
         using X509Certificate2? own = ReadCertificate();
         return own is not null && File.Exists(TrustFile) && CertificateReader.ReadAll(InputFile.ReadText(TrustFile))
-            .Any(ca => ca.Subject == own.Issuer && CaSet.KindOf(ca) != CaKind.Listed);
+            .Any(ca => ca.Subject == own.Issuer && CaNames.KindOf(ca) != CaKind.Listed);
     }
 
     /// <summary>Writes what a member has issued. The bundle goes first: a certificate of a new CA tells the cluster that its holder's
     /// file has that CA.</summary>
+    /// <param name="issued">The certificate and the CAs as PEM, and the id of the member.</param>
     /// <param name="key">That the certificate must be for.</param>
     /// <returns>When the certificate ends.</returns>
     /// <exception cref="PkiException">The certificate would not work, or a file cannot be written.</exception>
-    public DateTimeOffset Store(CertificateResponse response, PublicKey key, DateTimeOffset now)
+    public DateTimeOffset Store((string Certificate, string Trusted, ulong MemberId) issued, PublicKey key, DateTimeOffset now)
     {
-        using X509Certificate2 certificate = CertificateReader.ReadOne(response.Certificate);
+        using X509Certificate2 certificate = CertificateReader.ReadOne(issued.Certificate);
         if (!certificate.PublicKey.ExportSubjectPublicKeyInfo().AsSpan().SequenceEqual(key.ExportSubjectPublicKeyInfo()))
         {
             throw new PkiException(
@@ -41,11 +40,11 @@ public sealed record ClientFiles(string CertificateFile, string TrustFile)
         if (!certificate.IsValidAt(now))
         {
             throw new PkiException(
-                $"member {response.Header.MemberId:x} has issued a certificate that is not valid at this machine's time; it was not stored",
+                $"member {issued.MemberId:x} has issued a certificate that is not valid at this machine's time; it was not stored",
                 "on both machines, run: timedatectl set-ntp true");
         }
-        PublicFile.Write(TrustFile, OtherCas(response.Trusted) + response.Trusted);
-        PublicFile.Write(CertificateFile, response.Certificate);
+        PublicFile.Write(TrustFile, OtherCas(issued.Trusted) + issued.Trusted);
+        PublicFile.Write(CertificateFile, issued.Certificate);
         return certificate.End();
     }
 
@@ -54,9 +53,9 @@ public sealed record ClientFiles(string CertificateFile, string TrustFile)
     {
         if (!File.Exists(TrustFile))
             return "";
-        string lineage = CaSet.LineageOf(CertificateReader.ReadAll(trusted)[0]);
+        string lineage = CaNames.LineageOf(CertificateReader.ReadAll(trusted)[0]);
         return string.Concat(PemBlock.ReadAll(InputFile.ReadText(TrustFile))
-            .Where(block => block.Label == "CERTIFICATE" && CaSet.LineageOf(CertificateReader.ReadDer(block.Bytes)) != lineage)
+            .Where(block => block.Label == "CERTIFICATE" && CaNames.LineageOf(CertificateReader.ReadDer(block.Bytes)) != lineage)
             .Select(static block => PemBlock.Write(block.Label, block.Bytes)));
     }
 }

@@ -4,10 +4,10 @@ using Etcd.Pki.Errors;
 using Etcd.Pki.Files;
 using Etcd.Pki.Keys;
 
-namespace Etcd.Enrollment.Authority;
+namespace Etcd.Pki.Managed;
 
 /// <summary>Private keys are made where they are used, and once.</summary>
-public static class KeyFiles
+internal static class KeyFiles
 {
     /// <summary>A new key is written as PKCS#8, the only form that Java reads.</summary>
     /// <exception cref="PkiException">The file is damaged, or cannot be written.</exception>

@@ -3,13 +3,13 @@ using System.Security.Cryptography.X509Certificates;
 using Etcd.Pki.Names;
 using static Etcd.Pki.Cluster.ClusterCertificates;
 
-namespace Etcd.Enrollment.Authority;
+namespace Etcd.Pki.Managed;
 
 /// <summary>Whom a certificate of a managed cluster belongs to, and whose removal ends it (docs/formats/certificates.md).</summary>
 /// <param name="Name">The common name: a member's name, or a user's.</param>
 /// <param name="MemberId">The member on whose disk the key is; 0 for none.</param>
 /// <param name="Generation">Tells a client from an earlier one of the same name; empty for others.</param>
-public sealed record Holder(string Name, ulong MemberId, string Generation)
+internal sealed record Holder(string Name, ulong MemberId, string Generation)
 {
     /// <summary>Of <c>etcdctl client add</c>, or root on a member.</summary>
     public bool IsClient => Generation.Length > 0 || (Name == "root" && MemberId != 0);
@@ -34,7 +34,7 @@ public sealed record Holder(string Name, ulong MemberId, string Generation)
             : Member(subject.CommonName, 0);
     }
 
-    internal SubjectName ToSubject() => new()
+    public SubjectName ToSubject() => new()
     {
         CommonName = Name,
         Organization = ["etcd"],

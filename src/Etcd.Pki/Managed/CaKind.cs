@@ -1,4 +1,4 @@
-namespace Etcd.Enrollment.Authority;
+namespace Etcd.Pki.Managed;
 
 /// <summary>What the cluster knows of the certificates that a CA has issued.</summary>
 internal enum CaKind
@@ -15,6 +15,6 @@ internal enum CaKind
     /// <summary>Made by <c>pki up</c> or another tool. Its certificates need not name a holder.</summary>
     Adopted,
 
-    /// <summary><see cref="Bridge.Kept"/>.</summary>
+    /// <summary>An earlier CA that cannot cross-sign, and so goes on signing server certificates.</summary>
     Kept,
 }

@@ -3,10 +3,10 @@ using Etcd.Pki.Cluster;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Files;
 
-namespace Etcd.Enrollment.Authority;
+namespace Etcd.Pki.Managed;
 
 /// <summary>Writes certificates and bundles.</summary>
-public static class PublicFile
+internal static class PublicFile
 {
     /// <summary>Replaces a file by a rename, whoever owns it: root may have written it last, and the server owns the folder.</summary>
     /// <returns>False if it has that text already.</returns>

@@ -57,7 +57,8 @@ internal sealed record RestoreSource(StoredContent Content, V2Store V2, string M
         RestorePoint point = pinned ?? RestorePoint.After(archive.Timelines, name.Number, index, bump);
         // Up to etcd 3.5 the v2 store has the true members and version, and the database may not.
         ClusterView cluster = state.Cluster.Current;
-        StoredContent content = restore.ReadContent() with { Members = cluster.Members, Removed = cluster.Removed, Version = cluster.Version };
+        StoredContent content =
+            restore.ReadContent() with { Members = cluster.Members, Removed = cluster.Removed, Version = cluster.Version };
         string pin = $" --{Point} {point.Print(name.Id)}";
         return new RestoreSource(content, state.V2, archive.Describe(plan, revision), point.Revision, point.Token(name.Id), pin);
     }

@@ -51,7 +51,8 @@ public sealed record CaSet(Ca Client, Ca Peer)
                 Organization = ["etcd"],
                 OrganizationalUnit = [CaNames.GenerationUnit + generation.ToString(CultureInfo.InvariantCulture)],
             };
-            return new Ca(ClusterCertificates.SelfSign(subject, key, signsCas, now - CertificateIssuer.Backdate, now + s_life), key.ToPem());
+            string pem = ClusterCertificates.SelfSign(subject, key, signsCas, now - CertificateIssuer.Backdate, now + s_life);
+            return new Ca(pem, key.ToPem());
         }
     }
 }

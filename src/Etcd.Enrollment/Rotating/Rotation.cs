@@ -23,6 +23,8 @@ public sealed class Rotation(IMember member, CertificateKeeper keeper, Replicate
     // A member signs by its own clock, and the others accept that for as long as certificates are backdated.
     private static readonly TimeSpan s_mostSkew = CertificateIssuer.Backdate / 2;
 
+    private static readonly TimeSpan s_reconnectPause = TimeSpan.FromSeconds(1);
+
     /// <param name="caller">The certificate of the connection, whose holder must never be cut off.</param>
     /// <exception cref="PkiException">The rotation cannot succeed by waiting.</exception>
     public async Task<RotateResponse> RunAsync(RotateRequest request, X509Certificate2? caller, CancellationToken cancellationToken)
@@ -33,7 +35,7 @@ public sealed class Rotation(IMember member, CertificateKeeper keeper, Replicate
             throw new PkiException($"there is no member \"{unknown}\" to skip", "see: etcdctl member list");
         ClusterAuthority before = keeper.NewIssuer().Authority;
         keeper.Check();
-        Answer[] answers = await AskAsync(members, [], cancellationToken);
+        Answer[] answers = await AskAsync(members, cancellationToken);
         // A member that was added meanwhile may have got an earlier step with its files.
         await member.ReadBarrierAsync(cancellationToken);
         ClusterAuthority own = keeper.Authority!;
@@ -73,7 +75,7 @@ public sealed class Rotation(IMember member, CertificateKeeper keeper, Replicate
         if (move == RotationMove.Done)
             await FinishAsync(cancellationToken);
         else if (move == RotationMove.WaitForCallers)
-            await AskAsync(members, OldCallers.Renewed(visits), cancellationToken);
+            await AskToReconnectAsync(answers, OldCallers.Renewed(visits), cancellationToken);
         else if (move != RotationMove.WaitForMembers && !response.CallerMustRenew)
             await MoveAsync(own, move, members, cancellationToken);
         return response;
@@ -160,11 +162,23 @@ public sealed class Rotation(IMember member, CertificateKeeper keeper, Replicate
         if (stored == from && failure is not null)
             throw new PkiException($"member {NameOf(member.Cluster.Current.Find(member.MemberId)!)} cannot store the CAs: {failure}");
         // The next round would pass it on, too, but the caller may have gone by then.
-        await AskAsync(members, [], cancellationToken);
+        await AskAsync(members, cancellationToken);
     }
 
-    private Task<Answer[]> AskAsync(IReadOnlyList<StoredMember> members, HashSet<string> renewed, CancellationToken cancellationToken) =>
-        Task.WhenAll(members.Select(one => AskAsync(one, renewed, cancellationToken)));
+    /// <summary>One member at a time: Go's client repeats a request that meets a closing connection, but only once.</summary>
+    private async Task AskToReconnectAsync(Answer[] answers, HashSet<string> renewed, CancellationToken cancellationToken)
+    {
+        IEnumerable<Answer> concerned = answers.Where(answer => answer.Problem is null && answer.Report!.Visits.Any(
+            visit => visit is { HasNewCa: false, IsConnected: true, IsReconnecting: false } && renewed.Contains(visit.Name)));
+        foreach (Answer answer in concerned)
+        {
+            await AskAsync(answer.Member, renewed, cancellationToken);
+            await Task.Delay(s_reconnectPause, clock, cancellationToken);
+        }
+    }
+
+    private Task<Answer[]> AskAsync(IReadOnlyList<StoredMember> members, CancellationToken cancellationToken) =>
+        Task.WhenAll(members.Select(one => AskAsync(one, [], cancellationToken)));
 
     private async Task<Answer> AskAsync(StoredMember other, HashSet<string> renewed, CancellationToken cancellationToken)
     {

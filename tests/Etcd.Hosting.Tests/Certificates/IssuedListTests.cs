@@ -160,8 +160,8 @@ public sealed class IssuedListTests
         await changes;
     }
 
-    private static async Task<IssuedList> ListAsync(EtcdClient root) =>
-        IssuedList.From((await root.Auth.RoleGetAsync(IssuedList.RoleName, Cancellation)).Perm.Select(static one => one.Key.ToStringUtf8()));
+    private static async Task<IssuedList> ListAsync(EtcdClient root) => IssuedList.From(
+        (await root.Auth.RoleGetAsync(IssuedList.RoleName, Cancellation)).Perm.Select(static one => one.Key.ToStringUtf8()));
 
     private static X509Certificate2 Sign(ClusterAuthority cas, EtcdRole role, Holder holder)
     {

@@ -125,7 +125,8 @@ internal static class CertificateRules
                 subject != Kubeadm.Ca && known.Any(static one => one.Subject == Kubeadm.Ca)
                     ? new Fix("kubeadm upgrade does not renew it for this etcd; renew it on that node", Kubeadm.Renew)
                     : new Fix(
-                        "issue it again and replace the files; etcdctl pki up renews what it has made, and etcdctl pki rotate replaces a CA",
+                        "issue it again and replace the files; etcdctl pki up renews what it has made, "
+                            + "and etcdctl pki rotate replaces a CA",
                         member.Member.HasStarted
                             ? cluster.Cures.At(member.Member, "pki", "check", $"--endpoint={member.Member.Endpoint}")
                             : ""));

@@ -52,9 +52,11 @@ internal sealed class RotatingFile : SequentialStream
     {
         DateTimeOffset now = _rotation.LocalTime ? _clock.GetLocalNow() : _clock.GetUtcNow();
         string aside = $"{Stem}-{now.ToString(TimeFormat, CultureInfo.InvariantCulture)}{Path.GetExtension(_path)}";
+        FileStream? next = null;
         try
         {
             File.Move(_path, aside, overwrite: true);
+            next = CreateLike(aside, _path, FileOpenMode.OpenOrCreate);
             if (_rotation.Compress)
                 Compress(aside);
             RemoveOld(now);
@@ -63,17 +65,34 @@ internal sealed class RotatingFile : SequentialStream
         {
             // The log continues in the same file, which grows. If that fails too, opening it reports the error.
         }
-        FileStream next = LogSetup.OpenFile(_path); // First: if it fails, the next line tries again.
+        next ??= LogSetup.OpenFile(_path); // First: if it fails, the next line tries again.
         _file.Dispose();
         _file = next;
     }
 
     private string Stem => Path.Combine(Path.GetDirectoryName(_path)!, Path.GetFileNameWithoutExtension(_path));
 
+    /// <summary>Opens a new file with the owner, group, mode and ACL of <paramref name="model"/>.</summary>
+    private static FileStream CreateLike(string model, string path, FileOpenMode mode)
+    {
+        using IFile created = RealFileSystem.Instance.OpenFile(path, mode, FilePermissions.Private);
+        FileStream stream = LogSetup.OpenFile(path); // First: the model's mode may forbid it.
+        try
+        {
+            using IFile last = RealFileSystem.Instance.OpenFile(model, FileOpenMode.Read);
+            created.CopyRightsOf(last);
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+        {
+            // It has the rights that this user may give. The log must continue.
+        }
+        return stream;
+    }
+
     private static void Compress(string path)
     {
         using (FileStream source = File.OpenRead(path))
-        using (var target = new GZipStream(File.Create(path + ".gz"), CompressionLevel.Optimal))
+        using (var target = new GZipStream(CreateLike(path, path + ".gz", FileOpenMode.Truncate), CompressionLevel.Optimal))
             source.CopyTo(target);
         File.Delete(path);
     }

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.IO.Compression;
 using System.Text;
 using Etcd.Hosting.Configuration;
@@ -34,6 +35,36 @@ public sealed class RotatingFileTests : IDisposable
     {
         Write(new LogRotation(MaxMegabytes: 1, MaxAgeDays: 1, MaxBackups: 0, LocalTime: false, Compress: false), lines: 8);
         Assert.Equal(["etcd-2026-01-02T00-00-00.000.log", "etcd-2026-01-03T00-00-00.000.log", "etcd.log"], Files());
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Write_FullFile_PassesItsRightsOn(bool compress)
+    {
+        if (!OperatingSystem.IsLinux())
+            return;
+        string path = _folder.Combine("etcd.log");
+        File.WriteAllBytes(path, []);
+        File.SetUnixFileMode(path, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead | UnixFileMode.GroupWrite);
+        if (Environment.IsPrivilegedProcess)
+            Run("chown", "12345:23456", path);
+        string rights = RightsOf(path);
+        Assert.StartsWith("660 ", rights, StringComparison.Ordinal);
+
+        Write(new LogRotation(MaxMegabytes: 1, MaxAgeDays: 0, MaxBackups: 0, LocalTime: false, compress), lines: 5);
+
+        Assert.Equal([rights, rights, rights], Directory.GetFiles(_folder.Path).Select(RightsOf));
+    }
+
+    private static string RightsOf(string path) => Run("stat", "-c", "%a %u %g", path);
+
+    private static string Run(string program, params string[] arguments)
+    {
+        using Process process = Process.Start(new ProcessStartInfo(program, arguments) { RedirectStandardOutput = true })!;
+        string output = process.StandardOutput.ReadToEnd();
+        process.WaitForExit();
+        return output;
     }
 
     private void Write(LogRotation rotation, int lines)

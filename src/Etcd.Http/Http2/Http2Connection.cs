@@ -22,6 +22,9 @@ internal sealed class Http2Connection
     /// <summary>Complete requests that start before the next check whether the client reads its answers.</summary>
     private const int MaxStartedAtOnce = 100;
 
+    /// <summary>Streams whose windows the client's settings may change in a second. One frame of 15 bytes changes all of them.</summary>
+    private const int MaxResizedPerSecond = 1_000_000;
+
     private static readonly TimeSpan s_linger = TimeSpan.FromMilliseconds(500);
 
     private readonly PipeReader _input;
@@ -39,7 +42,9 @@ internal sealed class Http2Connection
     private readonly FrameTaker _take;
     private readonly List<Http2Stream> _arrived = [];
     private int _arrivedWhole;
+    private int _putOff; // So many at the front of _arrived did not start in the last round.
     private int _lastStreamId;
+    private long _resized, _resizedSince;
     private bool _hasSettings;
     private bool _isClosing; // Under the gate.
     private volatile bool _isOver;
@@ -177,16 +182,20 @@ internal sealed class Http2Connection
         for (int i = 0; i < _arrived.Count; i++)
         {
             Http2Stream stream = _arrived[i];
-            if (!hasSeenAll && !stream.IsRequestOver)
+            // Only once: a client can keep frames coming for ever, and nothing counts a request before it starts.
+            if (!hasSeenAll && !stream.IsRequestOver && i >= _putOff)
             {
                 _arrived[waiting++] = stream;
                 continue;
             }
             lock (_writer.Gate)
             {
+                // One read can bring thousands of requests, whose error responses quote a long header that cost the client one byte.
+                if (_writer.IsFlooded)
+                    _streams.Refuse(stream, ErrorCode.RefusedStream);
                 if (stream.IsReset)
                 {
-                    _streams.AbandonedWorkEnded(); // Cancelled before it began: a part of its body may be missing.
+                    stream.End(); // Cancelled before it began: a part of its body may be missing.
                     continue;
                 }
                 stream.Start();
@@ -194,7 +203,7 @@ internal sealed class Http2Connection
             (stream.Head.Route ??= _router.Find(stream.Head)).Start(stream);
         }
         _arrived.RemoveRange(waiting, _arrived.Count - waiting);
-        _arrivedWhole = 0;
+        (_arrivedWhole, _putOff) = (0, waiting);
         bool mustFlush;
         lock (_writer.Gate)
             mustFlush = _writer.ClaimFlush();
@@ -344,8 +353,21 @@ internal sealed class Http2Connection
         }
         ClientSettings settings = ClientSettings.Read(payload);
         lock (_writer.Gate)
+        {
+            if (settings.StreamWindowBytes is { } bytes && bytes != _writer.StreamWindowBytes)
+                CountResizing();
             _writer.Apply(settings, _streams.All);
+        }
         _hasSettings = true;
+    }
+
+    private void CountResizing()
+    {
+        if (_clock.GetElapsedTime(_resizedSince) >= TimeSpan.FromSeconds(1))
+            (_resized, _resizedSince) = (0, _clock.GetTimestamp());
+        if (_resized > MaxResizedPerSecond)
+            throw new ConnectionError(ErrorCode.EnhanceYourCalm, "the client changes the window of its streams too often");
+        _resized += _streams.Count;
     }
 
     private void TakePing(in FrameHeader frame, ReadOnlySpan<byte> payload)

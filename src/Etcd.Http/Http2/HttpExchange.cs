@@ -197,6 +197,8 @@ internal sealed class HttpExchange : HttpResponseFeature,
 
     private sealed class RequestFeature : IHttpRequestFeature
     {
+        private const int FewFields = 32;
+
         private PipeReader? _reader;
         private Stream? _body;
 
@@ -223,23 +225,36 @@ internal sealed class HttpExchange : HttpResponseFeature,
             set => _body = value;
         }
 
-        /// <returns>False if the path is not valid.</returns>
+        /// <returns>False if the path is not valid, or the request names several hosts.</returns>
         public bool TryOpen(RequestHead head, PipeReader reader)
         {
             int question = head.Path.IndexOf('?', StringComparison.Ordinal);
             (Scheme, Method, RawTarget) = (head.Scheme, head.Method, head.Path);
             string path = question < 0 ? head.Path : head.Path[..question];
-            if (!path.StartsWith('/') || path.Contains("%00", StringComparison.Ordinal))
+            if (!path.StartsWith('/') || path.Contains("%00", StringComparison.Ordinal) || head.Path.AsSpan().ContainsAnyInRange('\0', ' '))
                 return false;
             Path = PathString.FromUriComponent(path).Value ?? "";
             QueryString = question < 0 ? "" : head.Path[question..];
             (_reader, _body) = (reader, null);
             Headers.Clear();
+            AddFields(head.Fields);
+            // RFC 9113 §8.3.1: it replaces a Host field.
             if (head.Authority.Length > 0)
                 Headers.Host = head.Authority;
-            foreach (HeaderField field in head.Fields)
-                Headers.Append(field.Name, field.Value);
-            return true;
+            return Headers.Host.Count <= 1;
+        }
+
+        private void AddFields(IReadOnlyList<HeaderField> fields)
+        {
+            if (fields.Count <= FewFields)
+            {
+                foreach (HeaderField field in fields)
+                    Headers.Append(field.Name, field.Value);
+                return;
+            }
+            // Appending copies all earlier values of the name, and a client repeats a field for one byte.
+            foreach (IGrouping<string, HeaderField> same in fields.GroupBy(static field => field.Name, StringComparer.Ordinal))
+                Headers[same.Key] = same.Select(static field => field.Value).ToArray();
         }
     }
 

@@ -75,7 +75,7 @@ public sealed class RequestHead
                 default:
                     return null;
             }
-            if (part is not null)
+            if (part is not null || !IsValue(field.Value))
                 return null;
             part = field.Value;
         }
@@ -92,6 +92,9 @@ public sealed class RequestHead
     {
         "" or [':', ..] or "connection" or "keep-alive" or "proxy-connection" or "transfer-encoding" or "upgrade" => false,
         "te" => field.Value == "trailers",
-        _ => !field.Name.AsSpan().ContainsAnyInRange('A', 'Z') && !field.Name.AsSpan().ContainsAnyInRange('\0', ' ') && !field.Value.AsSpan().ContainsAny('\0', '\r', '\n'),
+        _ => !field.Name.AsSpan().ContainsAnyInRange('A', 'Z') && !field.Name.AsSpan().ContainsAnyInRange('\0', ' ')
+            && IsValue(field.Value),
     };
+
+    private static bool IsValue(string value) => !value.AsSpan().ContainsAny('\0', '\r', '\n');
 }

@@ -30,8 +30,9 @@ internal sealed class FrameWriter(IByteSink sink, ConnectionMemory memory, Actio
     private const int MaxCopiedBytes = Http2Stream.OwnBlockBytes;
 
     private readonly HeaderEncoder _encoder = new();
-    // Streams that the client's windows hold back, in the order of their turns. A stream that ends is taken out: its object may serve another request.
-    private readonly LinkedList<Http2Stream> _blocked = new();
+    // Streams that wait for the connection, in the order of their turns, and those that wait for their own window, which need no turn.
+    // A stream that ends is taken out: its object may serve another request.
+    private readonly LinkedList<Http2Stream> _blocked = new(), _stalled = new();
     private BlockChain _waiting;
     private int _waitingBytes;
     private FlowWindow _window = new(FlowWindow.InitialBytes);
@@ -51,6 +52,9 @@ internal sealed class FrameWriter(IByteSink sink, ConnectionMemory memory, Actio
     /// <summary>The client does not read its answers. Needs no gate.</summary>
     public bool IsCongested => Volatile.Read(ref _waitingBytes) > MaxWaitingBytes;
 
+    /// <summary>Far more waits than data can cause: no window limits headers. Needs no gate.</summary>
+    public bool IsFlooded => Volatile.Read(ref _waitingBytes) > 2 * MaxWaitingBytes;
+
     public void WriteSettings(ReadOnlySpan<(ushort Id, uint Value)> settings)
     {
         Span<byte> payload = WriteFrame(FrameType.Settings, FrameFlags.None, streamId: 0, settings.Length * 6);
@@ -69,7 +73,7 @@ internal sealed class FrameWriter(IByteSink sink, ConnectionMemory memory, Actio
         WriteFrame(FrameType.Settings, FrameFlags.Ack, streamId: 0, 0);
         if (settings.HeaderTableBytes is { } tableBytes)
             _encoder.LimitTable(tableBytes);
-        if (settings.StreamWindowBytes is { } windowBytes)
+        if (settings.StreamWindowBytes is { } windowBytes && windowBytes != StreamWindowBytes)
         {
             int change = windowBytes - StreamWindowBytes;
             StreamWindowBytes = windowBytes;
@@ -78,6 +82,8 @@ internal sealed class FrameWriter(IByteSink sink, ConnectionMemory memory, Actio
                 // RFC 9113 §6.9.2.
                 if (!stream.SendWindow.Open(change))
                     throw new ConnectionError(ErrorCode.FlowControlError, "the settings raise a stream's window above 2^31-1");
+                if (stream.IsBlocked)
+                    HoldBack(stream);
             }
             PumpBlocked();
         }
@@ -128,8 +134,7 @@ internal sealed class FrameWriter(IByteSink sink, ConnectionMemory memory, Actio
             int bytes = (int)Math.Min(Math.Min(block.Length, FrameHeader.MaxPayloadBytes), Math.Min(_window.Bytes, stream.SendWindow.Bytes));
             if (block.Length > 0 && (bytes <= 0 || !TryQueueMore()))
             {
-                if (!stream.IsBlocked)
-                    HoldBack(stream);
+                HoldBack(stream);
                 return false;
             }
             isEndSent = stream.IsEnding && stream.Trailers is null && bytes == block.Length && block.Next is null;
@@ -148,14 +153,14 @@ internal sealed class FrameWriter(IByteSink sink, ConnectionMemory memory, Actio
     }
 
     /// <summary>Whether too many answers of all connections wait for their clients, and several of them for this one.</summary>
-    public bool IsBehind => _blocked.Count > FewBlocked && !memory.HasRoom;
+    public bool IsBehind => _blocked.Count + _stalled.Count > FewBlocked && !memory.HasRoom;
 
     /// <summary>Takes a stream out of those that are held back.</summary>
     public void TakeOut(Http2Stream stream)
     {
         if (!stream.IsBlocked)
             return;
-        _blocked.Remove(stream.TurnToSend);
+        stream.TurnToSend.List!.Remove(stream.TurnToSend);
         memory.Add(-BlockedStreamBytes);
     }
 
@@ -268,10 +273,10 @@ internal sealed class FrameWriter(IByteSink sink, ConnectionMemory memory, Actio
         return false;
     }
 
-    /// <summary>Gives every stream that was held back its turn.</summary>
+    /// <summary>Gives the streams that wait for the connection their turns, as long as it takes more.</summary>
     private void PumpBlocked()
     {
-        for (int count = _blocked.Count; count > 0; count--)
+        for (int count = _blocked.Count; count > 0 && _window.Bytes > 0 && TryQueueMore(); count--)
         {
             Http2Stream stream = _blocked.First!.Value;
             TakeOut(stream);
@@ -281,8 +286,14 @@ internal sealed class FrameWriter(IByteSink sink, ConnectionMemory memory, Actio
 
     private void HoldBack(Http2Stream stream)
     {
-        _blocked.AddLast(stream.TurnToSend);
-        memory.Add(BlockedStreamBytes);
+        LinkedList<Http2Stream>? from = stream.TurnToSend.List;
+        LinkedList<Http2Stream> to = stream.SendWindow.Bytes > 0 ? _blocked : _stalled;
+        if (from == to)
+            return;
+        from?.Remove(stream.TurnToSend);
+        to.AddLast(stream.TurnToSend);
+        if (from is null)
+            memory.Add(BlockedStreamBytes);
     }
 
     private void WriteData(Http2Stream stream, Block block, int bytes, FrameFlags flags)

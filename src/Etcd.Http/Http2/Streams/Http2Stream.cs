@@ -205,7 +205,8 @@ public sealed class Http2Stream : IBufferWriter<byte>, IValueTaskSource
             }
             Trailers = trailers;
             IsEnding = true;
-            _writer.Pump(this);
+            if (!_writer.Pump(this))
+                _body?.Break(); // The stream may stay for long, and nothing counts the rest of its request.
             mustFlush = _writer.ClaimFlush();
         }
         if (mustFlush)

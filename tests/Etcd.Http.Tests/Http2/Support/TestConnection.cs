@@ -30,7 +30,8 @@ internal sealed class TestConnection : IRequestRouter, IAsyncDisposable
     {
         _application = application;
         _toClient = new Pipe(new PipeOptions(pauseWriterThreshold: unreadBytes, resumeWriterThreshold: unreadBytes / 2));
-        Running = RunAsync(new Http2Connection(new Ends(_toServer.Reader, _toClient.Writer), socket: null, new ConnectionMemory(), Abort, this, limits ?? new HttpLimits(), clock ?? TimeProvider.System, new ConnectionLog(new Logger(Log, LogLevel.Debug, TimeProvider.System), new IPEndPoint(IPAddress.Loopback, 7))));
+        var memory = new ConnectionMemory(limits?.Memory, Abort);
+        Running = RunAsync(new Http2Connection(new Ends(_toServer.Reader, _toClient.Writer), socket: null, memory, Abort, this, limits ?? new HttpLimits(), clock ?? TimeProvider.System, new ConnectionLog(new Logger(Log, LogLevel.Debug, TimeProvider.System), new IPEndPoint(IPAddress.Loopback, 7))));
     }
 
     /// <summary>What the server logs of this connection.</summary>

@@ -1,6 +1,7 @@
 using System.Net;
 using Etcd.Foundation.Logging;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 using LogLevel = Microsoft.Extensions.Logging.LogLevel;
 
@@ -50,7 +51,7 @@ internal sealed class KestrelLog(Logger logger) : ILoggerFactory, Microsoft.Exte
 
     public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
     {
-        if (!IsEnabled(logLevel) || eventId.Name is Http2NeedsTls or BrokenRest)
+        if (!IsEnabled(logLevel) || eventId.Name is Http2NeedsTls or BrokenRest || IsBadBody(exception))
             return;
         string message = formatter(state, exception);
         if (logLevel == LogLevel.Warning)
@@ -62,6 +63,10 @@ internal sealed class KestrelLog(Logger logger) : ILoggerFactory, Microsoft.Exte
     public void Dispose()
     {
     }
+
+    /// <summary>Kestrel reports a malformed body, or a chunk size that overflows, as a fault of the handler that read it.</summary>
+    private static bool IsBadBody(Exception? exception) =>
+        exception is BadHttpRequestException or IOException { InnerException: OverflowException };
 
     private sealed class ClosedLog(Logger logger) : Microsoft.Extensions.Logging.ILogger
     {

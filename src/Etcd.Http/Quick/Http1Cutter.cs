@@ -38,7 +38,7 @@ internal static class Http1Cutter
         length = 0;
         int headBytes = bytes.IndexOf("\r\n\r\n"u8);
         if (headBytes < 0)
-            return bytes.Length < MaxBytes ? Http1Start.Unfinished : Http1Start.Other;
+            return bytes.Length < MaxBytes && !HasBareLineFeed(bytes) ? Http1Start.Unfinished : Http1Start.Other;
         ReadOnlySpan<byte> head = bytes[..headBytes];
         int lineBytes = head.IndexOf(LineEnd);
         // RFC 9112 §3.
@@ -65,6 +65,9 @@ internal static class Http1Cutter
         request = new QuickRequest(method, target, fields.HasForm, bytes[bodyStart..length]);
         return Http1Start.Quick;
     }
+
+    /// <summary>Kestrel and Go take it for the end of a line (RFC 9112 §2.2), so the head may be complete.</summary>
+    private static bool HasBareLineFeed(ReadOnlySpan<byte> bytes) => bytes.Count((byte)'\n') != bytes.Count(LineEnd);
 
     private static bool TryReadRequestLine(ReadOnlySpan<byte> line, out string method, out string target)
     {
@@ -131,7 +134,8 @@ internal static class Http1Cutter
         {
             int colon = value.IndexOf((byte)':');
             ReadOnlySpan<byte> name = colon < 0 ? value : value[..colon], port = colon < 0 ? "0"u8 : value[(colon + 1)..];
-            return !name.ContainsAnyExcept(s_hostBytes) && !port.IsEmpty && !port.ContainsAnyExceptInRange((byte)'0', (byte)'9');
+            return colon != 0 && !name.ContainsAnyExcept(s_hostBytes)
+                && !port.IsEmpty && !port.ContainsAnyExceptInRange((byte)'0', (byte)'9');
         }
 
         private static bool Is(ReadOnlySpan<byte> name, ReadOnlySpan<byte> other) => Ascii.EqualsIgnoreCase(name, other);

@@ -50,12 +50,21 @@ public sealed class AccessPolicy(IEnumerable<string> hosts, IEnumerable<string> 
     private bool IsHostAllowed(HttpContext context) =>
         IsAnyHostAllowed
         || context.Features.Get<ClientConnection>() is { IsSecure: true }
-        || _hosts.Contains(context.Request.Host.Host)
-        || _hosts.Contains(context.Request.Host.Host.Trim('[', ']')); // Go lists an IPv6 address without its brackets.
+        || _hosts.Contains(HostOf(context))
+        || _hosts.Contains(HostOf(context).Trim('[', ']')); // Go lists an IPv6 address without its brackets.
+
+    // Not Request.Host, which decodes international names and throws for a malformed one.
+    private static string HostOf(HttpContext context) => new HostString(context.Request.Headers.Host.ToString()).Host;
 
     private static Task RefuseHostAsync(HttpContext context)
     {
-        string host = context.Request.Host.Host;
+        string host = HostOf(context);
+        if (host.Length == 0)
+        {
+            return PlainReply.ErrorAsync(
+                context, StatusCodes.Status421MisdirectedRequest,
+                "The request names no host. Send a Host header that --host-whitelist lists.");
+        }
         return PlainReply.ErrorAsync(
             context,
             StatusCodes.Status421MisdirectedRequest,

@@ -10,6 +10,9 @@ namespace Etcd.Grpc.Server;
 /// <remarks>A call's own time limit, if it has one, is among the headers, so most clients send two or three kinds of heads over and over.</remarks>
 internal sealed class CallRoute : RequestRoute
 {
+    /// <summary>A longer one is not sent back: the client repeats it for one byte, and every response would carry all of it.</summary>
+    private const int MaxContentTypeChars = 128;
+
     private static readonly HeaderField s_contentType = new("content-type", GrpcHeaders.ContentType);
     private static readonly HeaderList s_responseHead = new(StatusCodes.Status200OK, s_contentType) { Repeats = true };
 
@@ -66,7 +69,9 @@ internal sealed class CallRoute : RequestRoute
         if (!methods.TryFind(head.Path, out ServerMethod? method))
             return Refuse(connection, StatusCodes.Status200OK, methods.Refuse(head.Path));
         // Compat: grpc-go answers with the subtype it was asked with.
-        HeaderList responseHead = contentType == GrpcHeaders.ContentType ? s_responseHead : new HeaderList(StatusCodes.Status200OK, new HeaderField("content-type", contentType!));
+        HeaderList responseHead = contentType is GrpcHeaders.ContentType or { Length: > MaxContentTypeChars }
+            ? s_responseHead
+            : new HeaderList(StatusCodes.Status200OK, new HeaderField("content-type", contentType!));
         return new CallRoute(connection) { Method = method, Metrics = connection.Application.Metrics.For(method), Timeout = timeout, ResponseHead = responseHead };
     }
 

@@ -26,7 +26,7 @@ public sealed class ServerMethodTable
     public GrpcStatus Refuse(string path)
     {
         int slash = path.LastIndexOf('/');
-        if (slash < 1)
+        if (slash < 1 || path[0] != '/')
             return new GrpcStatus(StatusCode.Unimplemented, $"malformed method name: \"{path}\"");
         string service = path[1..slash];
         return new GrpcStatus(StatusCode.Unimplemented, _services.Contains(service)

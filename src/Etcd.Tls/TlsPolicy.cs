@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
@@ -120,6 +121,15 @@ public sealed class TlsPolicy : IDisposable
                 Registry = Registry,
             }.OnConnectionAsync);
     }
+
+    /// <summary>The checks of a peer listener, for a certificate that was shown in a handshake that demands none: chain, dates, usage,
+    /// revocation list, allowed names, and the caller's address.</summary>
+    /// <returns>Null if a peer listener would admit that caller.</returns>
+    public async ValueTask<TlsRefusal?> CheckPeerAsync(X509Certificate2 certificate, IPAddress caller) =>
+        _verifier.CheckCaller(certificate.RawDataMemory.Span, static () => []).Refusal
+        ?? (Settings.SkipsClientSanVerification
+            ? null
+            : await new RemoteAddressCheck(_lookup).CheckAsync(certificate, caller, CancellationToken.None));
 
     /// <summary>How to dial a server of this side: with our certificate as it is now, and with our rules for the other's.</summary>
     /// <param name="host">The host that is dialled; it must be in the server's certificate unless <see cref="TlsSettings.ServerName"/> says otherwise.</param>

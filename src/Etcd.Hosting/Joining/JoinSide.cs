@@ -13,7 +13,6 @@ using Etcd.Server;
 using Etcd.Server.Peers;
 using Etcd.Tls;
 using Etcd.Tls.Framework;
-using Etcd.Tls.Verification;
 using Microsoft.AspNetCore.Connections;
 
 namespace Etcd.Hosting.Joining;
@@ -58,15 +57,14 @@ internal sealed class JoinSide
 
     /// <summary>Makes the layer that goes under the TLS of the peer listeners. A join connection ends there.</summary>
     /// <param name="tls">Of those listeners. A certificate counts in a join only if they would accept it.</param>
-    public Func<ConnectionDelegate, ConnectionDelegate> Open(TlsSettings tls, PeerAudit audit)
+    public Func<ConnectionDelegate, ConnectionDelegate> Open(TlsPolicy tls, PeerAudit audit)
     {
         TimeProvider clock = TimeProvider.System;
-        var check = new PeerCheck(tls, clock);
         var setup = new AdmissionOptions(_options.CaDir, _options.CertificateLifetime, _options.MaxLearners, SharedSettings(_options));
         var admission = new Admission(_member, setup, clock, _log)
         {
             Audit = audit,
-            CheckPeerAsync = async (shown, caller) => await check.CheckAsync(shown, caller) is { } no ? (no.Error, no.Cure) : null,
+            CheckPeerAsync = async (shown, caller) => await tls.CheckPeerAsync(shown, caller) is { } no ? (no.Error, no.Cure) : null,
         };
         var server = new JoinServer(admission, _options.CaDir, FilesOf(_options).Peer, clock, _log);
         return next => Divert(server, next);

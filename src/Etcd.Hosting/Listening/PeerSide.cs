@@ -55,7 +55,7 @@ internal sealed class PeerSide : IAsyncDisposable
             Audit = audit,
             IsDataOpenTo = new OpenData(_server, member).IsOpenTo,
         };
-        Func<ConnectionDelegate, ConnectionDelegate>? joinLayer = joins?.Open(_tls.Settings, audit);
+        Func<ConnectionDelegate, ConnectionDelegate>? joinLayer = joins?.Open(_tls, audit);
         foreach (IGrouping<EndPoint, Uri> address in urls.GroupBy(ListenAddress.Of))
         {
             bool isSecure = address.Any(TransportPolicies.IsSecure);

@@ -1,4 +1,5 @@
 using System.Net;
+using Etcd.Foundation;
 using Etcd.Foundation.Logging;
 using Etcd.Http;
 using Etcd.Peer.Serving;
@@ -43,6 +44,9 @@ public sealed class PeerListener : IAsyncDisposable
 
     public PeerAudit Audit { get; init; }
 
+    /// <summary>Is told of an invariant that has failed in a route.</summary>
+    public Action<InvariantException>? InvariantFailed { get; init; }
+
     /// <summary>Whether the client port gives all data to a caller without credentials. Gets the address that was called and the caller's;
     /// both are null on a unix socket. By default it does not.</summary>
     public Func<IPAddress?, IPAddress?, bool> IsDataOpenTo { get; init; } = static (_, _) => false;
@@ -60,6 +64,7 @@ public sealed class PeerListener : IAsyncDisposable
         var rights = new PeerRights(_verifiesCallers, IsDataOpenTo, _answers, Audit);
         var application = new PeerApplication(_network, rights, _log, _stopping.Token)
         {
+            InvariantFailed = InvariantFailed,
             Raft = new RaftEndpoints(_network, gate, _network.Clock),
             Snapshots = new SnapshotEndpoint(_network, gate),
             Questions = _questions,

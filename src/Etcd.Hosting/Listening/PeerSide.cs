@@ -53,6 +53,7 @@ internal sealed class PeerSide : IAsyncDisposable
         {
             Managed = Managed,
             Audit = audit,
+            InvariantFailed = member.Stop,
             IsDataOpenTo = new OpenData(_server, member).IsOpenTo,
         };
         Func<ConnectionDelegate, ConnectionDelegate>? joinLayer = joins?.Open(_tls, audit);

@@ -26,6 +26,8 @@ internal sealed class PeerApplication(PeerNetwork network, PeerRights rights, Lo
     /// <summary>Null without <c>--ca-dir</c>.</summary>
     public ManagedEndpoints? Managed { get; init; }
 
+    public Action<InvariantException>? InvariantFailed { get; init; }
+
     public HttpContext CreateContext(IFeatureCollection contextFeatures) => new DefaultHttpContext(contextFeatures);
 
     public void DisposeContext(HttpContext context, Exception? exception)
@@ -58,6 +60,8 @@ internal sealed class PeerApplication(PeerNetwork network, PeerRights rights, Lo
         {
             log.Error("a request of a peer failed", ("path", context.Request.Path.Value), ("error", e.ToString()));
             context.Abort();
+            if (e is InvariantException broken)
+                InvariantFailed?.Invoke(broken);
         }
     }
 

@@ -51,7 +51,7 @@ export interface Cluster {
   cluster: string;
   /** The member that serves this page. */
   asked: string;
-  diagnosis: { healthy: boolean; headline: string; findings: Finding[] };
+  diagnosis: { healthy: boolean; headline: string; findings: Finding[]; notChecked: string[] };
   members: Member[];
   /** Time in seconds, requests per second, latency and disk sync in milliseconds. */
   history: [number, number, number | null, number | null][];

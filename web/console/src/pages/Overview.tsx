@@ -40,6 +40,7 @@ function Verdict({ cluster }: { cluster: Cluster }) {
       <section class="verdict good" role="status">
         <h2>Healthy</h2>
         <p>{cluster.members.length === 1 ? 'The only member answers.' : `All ${cluster.members.length} members answer, and ${leader?.name} leads.`}</p>
+        {cluster.diagnosis.notChecked.map((gap) => <p key={gap}>Not checked: {gap}.</p>)}
       </section>
     );
   }

@@ -191,7 +191,8 @@ internal static class Program
             using var started = new CancellationTokenSource();
             (string doing, string? earlier) = (isAgain ? "repairing the member" : "starting", log.LastWarning);
             Task status = systemd.FollowAsync(
-                () => log.LastWarning is { } warning && warning != earlier ? $"{doing}; its last warning: {warning}" : doing, started.Token);
+                () => log.LastWarning is { } warning && warning != earlier ? $"{doing}; its last warning: {warning}" : doing,
+                started.Token);
             // systemd goes on watching a service that has been ready, and a repair may take longer than its patience.
             Task watchdog = isAgain ? systemd.WatchAsync(static () => Environment.TickCount64, started.Token) : Task.CompletedTask;
             try

@@ -144,7 +144,8 @@ public sealed class EtcdServer : IRunningServer
             server._heapWatch = HeapLimit.FollowAsync(options, member.Memory, server._log, server._stopping.Token);
             var startFiles = new StartFiles(options);
             startFiles.Declare(member.Health);
-            server._healthWatch = Task.WhenAll(startFiles.RunAsync(server._stopping.Token), server._health.RunAsync(server._stopping.Token));
+            server._healthWatch =
+                Task.WhenAll(startFiles.RunAsync(server._stopping.Token), server._health.RunAsync(server._stopping.Token));
             api.Health.Set(isServing: true);
             server._log.Info("ready to serve client requests");
             foreach (Uri url in options.ListenClientUrls)
@@ -243,7 +244,9 @@ public sealed class EtcdServer : IRunningServer
     private static WebConsole NewConsole(Member member, EtcdApi api, MetricRegistry registry, TlsPolicy tls) =>
         new(member, api, new ClusterAsker(member, registry, tls.Settings.HasCertificate ? tls.ClientOptions : () => null, TimeProvider.System), TimeProvider.System);
 
-    private static GrpcHost NewHost(EtcdApi api, Member member, ServerOptions options, ListenSockets sockets, TlsPolicy tls, CallTraces? traces, MetricRegistry registry, Logger log)
+    private static GrpcHost NewHost(
+        EtcdApi api, Member member, ServerOptions options, ListenSockets sockets, TlsPolicy tls, CallTraces? traces,
+        MetricRegistry registry, Logger log)
     {
         GrpcServerOptions grpc = options.Grpc with
         {

@@ -30,7 +30,8 @@ public sealed class PeerListener : IAsyncDisposable
         _verifiesCallers = options.Tls is { Settings.DemandsClientCertificate: true };
         Audit = new PeerAudit(audit: null, network.Clock, _log);
         _kestrel = new KestrelHost(
-            _log, options.Sockets, new ConnectionLimit(DescriptorBudget.OfProcess, options.MaxConnections, ConnectionLimit.ReservedFromPeers, _log))
+            _log, options.Sockets,
+                new ConnectionLimit(DescriptorBudget.OfProcess, options.MaxConnections, ConnectionLimit.ReservedFromPeers, _log))
         {
             WritersTakeTurns = false, // A heartbeat would wait there behind requests.
         };

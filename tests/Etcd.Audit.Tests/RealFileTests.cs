@@ -74,7 +74,8 @@ public sealed class RealFileTests : IDisposable
     {
         try
         {
-            using Process chattr = Process.Start(new ProcessStartInfo("chattr", [attribute, _path]) { RedirectStandardError = true })!;
+            using Process chattr = Process.Start(
+                new ProcessStartInfo("chattr", [attribute, _path]) { UseShellExecute = false, RedirectStandardError = true })!;
             chattr.WaitForExit();
             return chattr.ExitCode == 0;
         }

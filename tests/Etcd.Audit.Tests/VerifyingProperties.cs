@@ -46,7 +46,8 @@ public sealed partial class VerifyingProperties
                 bool isKept = hasKept && kept.Any(each => each.Chain == chain && each.Sequence >= parsed.Sequence);
                 bool isInDroppedFile = changed[Array.FindIndex(files, file => file.Contains(line))].Count == 0;
                 Assert.True(!isKept || isInDroppedFile, $"no problem, but this is not verified: {line}; {what}");
-                Assert.True(IsOutsideWhatItClaims(found, parsed, chain, [.. original.Keys]), $"this is claimed, but not verified: {line}; {what}");
+                Assert.True(
+                    IsOutsideWhatItClaims(found, parsed, chain, [.. original.Keys]), $"this is claimed, but not verified: {line}; {what}");
             }
         }
     }

@@ -16,7 +16,8 @@ public sealed class ReportedProblemTests
     public void Problem_OfAnyLevel_IsNotHealthy(string level, Severity severity)
     {
         Finding finding = Clusters.WithMetrics(Problem("toy-part", "restore", level)).OnlyFinding();
-        Assert.Equal(("toy", severity, "member m2 is broken", "10.0.0.2"), (finding.Check, finding.Severity, finding.What, finding.Machine));
+        Assert.Equal(
+            ("toy", severity, "member m2 is broken", "10.0.0.2"), (finding.Check, finding.Severity, finding.What, finding.Machine));
     }
 
     [Fact]
@@ -54,7 +55,8 @@ public sealed class ReportedProblemTests
 
     [Fact]
     public void OkToStop_AMemberWithoutChecks_SaysSo() => Assert.EndsWith(
-        "whether m3 could start again was not checked", StopVerdict.Of(Clusters.Healthy, [3], index: 9000).Reason, StringComparison.Ordinal);
+        "whether m3 could start again was not checked",
+        StopVerdict.Of(Clusters.Healthy, [3], index: 9000).Reason, StringComparison.Ordinal);
 
     [Fact]
     public void NoEndpointResponds_ClaimsNothingAboutTheQuorum()
@@ -66,8 +68,11 @@ public sealed class ReportedProblemTests
     }
 
     private static string Problem(string check, string risk, string level, string etcdctl = "") =>
-        $"{Passed}etcd_health_problem_info{{check=\"{check}\",risk=\"{risk}\",level=\"{level}\",summary=\"is broken\",etcdctl=\"{etcdctl}\"}} 1\n";
+        $"{Passed}etcd_health_problem_info{{check=\"{check}\",risk=\"{risk}\",level=\"{level}\","
+        + $"summary=\"is broken\",etcdctl=\"{etcdctl}\"}} 1\n";
 
-    private static ClusterFacts AllWith(string metrics) =>
-        Clusters.Healthy with { Members = [.. Clusters.Healthy.Members.Select(member => member with { Metrics = MetricSamples.Parse(metrics) })] };
+    private static ClusterFacts AllWith(string metrics) => Clusters.Healthy with
+    {
+        Members = [.. Clusters.Healthy.Members.Select(member => member with { Metrics = MetricSamples.Parse(metrics) })],
+    };
 }

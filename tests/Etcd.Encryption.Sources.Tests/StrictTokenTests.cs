@@ -23,7 +23,8 @@ public sealed unsafe class StrictTokenTests
 
     [Fact]
     public void Encrypt_TheTokenLeavesTheZeros_Fails() =>
-        Assert.Throws<TokenException>(static () => s_token.Encrypt(session: 7, KeepsNonce, [.. Enumerable.Repeat((byte)1, Cryptoki.NonceBytes)], [1]));
+        Assert.Throws<TokenException>(static () =>
+            s_token.Encrypt(session: 7, KeepsNonce, [.. Enumerable.Repeat((byte)1, Cryptoki.NonceBytes)], [1]));
 
     private static Cryptoki NewToken()
     {

@@ -40,7 +40,8 @@ public sealed class HealthTests : IDisposable
             CommandLine.Parse([$"--config-file={_folder.Combine("etcd.yaml")}"], new Dictionary<string, string>(StringComparer.Ordinal));
         Assert.Null(parsed.Failure);
         await using EtcdServer server = await EtcdServer.StartAsync(parsed.Options, Logger.None, TestContext.Current.CancellationToken);
-        Assert.DoesNotContain((await ReadAsync(server)).Problems, static found => found is { Risk: HealthRisk.Restart, Problem.Level: HealthLevel.Error });
+        Assert.DoesNotContain(
+            (await ReadAsync(server)).Problems, static found => found is { Risk: HealthRisk.Restart, Problem.Level: HealthLevel.Error });
 
         File.Move(_folder.Combine(name), _folder.Combine("aside"));
         if (content is not null)
@@ -61,8 +62,10 @@ public sealed class HealthTests : IDisposable
         var checks = new HealthChecks();
         checks.Add("toy", HealthRisk.Service, () => problems);
         using var lines = new MemoryStream();
-        var monitor = new HealthMonitor(checks, TimeProvider.System, new Logger(new ZapSink([lines], console: true), LogLevel.Info, TimeProvider.System));
-        problems.AddRange([new(HealthLevel.Unknown, "cannot tell") { Fix = "look" }, new(HealthLevel.Error, "is broken") { Fix = "repair it" }]);
+        var monitor = new HealthMonitor(
+            checks, TimeProvider.System, new Logger(new ZapSink([lines], console: true), LogLevel.Info, TimeProvider.System));
+        problems.AddRange(
+            [new(HealthLevel.Unknown, "cannot tell") { Fix = "look" }, new(HealthLevel.Error, "is broken") { Fix = "repair it" }]);
         monitor.Look();
         monitor.Look();
         Assert.Equal("running, but this member is broken (and 1 more); see etcdctl doctor", monitor.Status);
@@ -79,7 +82,8 @@ public sealed class HealthTests : IDisposable
         using var reader = new MemberReader(tls: null, TimeSpan.FromSeconds(30), TimeProvider.System) { RefreshesChecks = true };
         MemberFacts facts;
         do
-            facts = await reader.ReadAsync(new MemberFacts { Endpoint = $"http://{server.ClientEndPoints[0]}" }, TestContext.Current.CancellationToken);
+            facts = await reader.ReadAsync(
+                new MemberFacts { Endpoint = $"http://{server.ClientEndPoints[0]}" }, TestContext.Current.CancellationToken);
         while (facts.Problems.Any(static found => found.Problem.Summary.StartsWith("has not finished", StringComparison.Ordinal)));
         return facts;
     }

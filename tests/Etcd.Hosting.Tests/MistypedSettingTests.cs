@@ -56,7 +56,8 @@ public sealed class MistypedSettingTests : IDisposable
     {
         ParsedCommandLine parsed = Parse(variable, value);
         Assert.Null(parsed.Failure);
-        Assert.DoesNotContain("did you mean", Assert.Single(Warnings(parsed), text => text.Contains(variable, StringComparison.Ordinal)), StringComparison.Ordinal);
+        string warning = Assert.Single(Warnings(parsed), text => text.Contains(variable, StringComparison.Ordinal));
+        Assert.DoesNotContain("did you mean", warning, StringComparison.Ordinal);
     }
 
     private static IEnumerable<string> Warnings(ParsedCommandLine parsed) =>

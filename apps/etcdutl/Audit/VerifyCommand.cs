@@ -1,6 +1,5 @@
 using Etcd.Audit;
 using Etcd.Audit.Reading;
-using Etcd.Cli;
 using Etcd.Cli.Text;
 using Etcd.Cryptography;
 

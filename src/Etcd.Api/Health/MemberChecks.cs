@@ -52,7 +52,8 @@ internal static class MemberChecks
         const string ReadRepairs = "read `journalctl --unit=etcd --grep=server/repair --lines=10`";
         if (damage.QuarantinedRecords > 0)
         {
-            yield return new(HealthLevel.Error, "has damaged records, which it does not serve, and its snapshots fail; its log names the keys")
+            yield return new(
+                HealthLevel.Error, "has damaged records, which it does not serve, and its snapshots fail; its log names the keys")
             {
                 Cause = $"{damage.QuarantinedRecords} records",
                 Fix = ReadRepairs,
@@ -60,14 +61,16 @@ internal static class MemberChecks
         }
         else if (damage.IsDamaged)
         {
-            yield return new(HealthLevel.Error, "has a damaged database and serves only what it can verify; its log says why it is not repaired")
+            yield return new(
+                HealthLevel.Error, "has a damaged database and serves only what it can verify; its log says why it is not repaired")
             {
                 Fix = ReadRepairs,
             };
         }
         else if (damage.RecentRepairs > 0)
         {
-            yield return new(HealthLevel.Warning, "has repaired its database; check its disk and memory, then delete member/damaged.db if it has one")
+            yield return new(
+                HealthLevel.Warning, "has repaired its database; check its disk and memory, then delete member/damaged.db if it has one")
             {
                 Fix = ReadRepairs,
             };

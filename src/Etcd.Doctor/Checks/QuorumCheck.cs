@@ -63,6 +63,6 @@ internal static class QuorumCheck
         };
     }
 
-    private static string Machines(IEnumerable<MemberFacts> members) =>
+    public static string Machines(IEnumerable<MemberFacts> members) =>
         string.Join(" and ", members.Select(static member => member.Machine).Distinct(StringComparer.Ordinal));
 }

@@ -14,14 +14,14 @@ internal static class ReportedCheck
     public static IEnumerable<Finding> Of(ClusterFacts facts, Cures cures) => facts.Answering
         .SelectMany(static member => member.Problems.Select(reported => (Member: member, reported.Check, reported.Problem)))
         .Where(static row => !s_judgedHere.Contains(row.Check))
-        .GroupBy(static row => (row.Check, row.Problem.Level, row.Problem.Summary, row.Problem.Cause, string.Join(' ', row.Problem.Etcdctl)))
+        .GroupBy(static row => (row.Check, row.Problem.Level, row.Problem.Summary, row.Problem.Cause))
         .Select(same => Describe(same.Key.Check, same.First().Problem, [.. same.Select(static row => row.Member).Distinct()], cures));
 
     /// <summary>What "healthy" does not cover in this cluster.</summary>
     public static IEnumerable<string> NotChecked(ClusterFacts facts)
     {
         if (facts.Answering.Where(static member => !member.ReportsHealth).ToArray() is [_, ..] silent)
-            yield return $"certificates, backups and the next start: {Subject(silent)} runs Go's etcd or an older version, or hides its metrics";
+            yield return $"certificates, backups and the next start: {Subject(silent)} runs Go's etcd or an older version";
         else if (facts.Answering.Any() && facts.Answering.All(static member => member.Metrics.All("etcd_archive_info").Count == 0))
             yield return "whether the cluster could be restored: no member has --archive-url, and doctor cannot see your snapshots";
     }
@@ -34,7 +34,7 @@ internal static class ReportedCheck
         Member = members is [var only] ? only.Title : "",
         Fix = problem.Fix,
         Cure = problem.Etcdctl.Count > 0 ? cures.At(members[0], [.. problem.Etcdctl]) : ReadLog,
-        Machine = problem.Etcdctl.Count > 0 ? "" : string.Join(" and ", members.Select(static member => member.Machine).Distinct(StringComparer.Ordinal)),
+        Machine = problem.Etcdctl.Count > 0 ? "" : QuorumCheck.Machines(members),
     };
 
     private static string Subject(MemberFacts[] members) => members is [var only]

@@ -43,7 +43,7 @@ public sealed class MemberReader : IDisposable
         _http = new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan, MaxResponseContentBufferSize = MostBytes };
     }
 
-    /// <summary>Members first repeat the health checks that they otherwise run only from time to time. For a reader who asks once.</summary>
+    /// <summary>Members first repeat the health checks that they run only from time to time. For a reader who asks once.</summary>
     public bool RefreshesChecks { get; init; }
 
     /// <summary>Completes what is known of a member with what it says. Never throws for a member's faults: they are its <see cref="MemberFacts.Problem"/>.</summary>
@@ -56,7 +56,8 @@ public sealed class MemberReader : IDisposable
         limit.CancelAfter(_patience);
         try
         {
-            using HttpResponseMessage metrics = await _http.GetAsync(new Uri(url, RefreshesChecks ? "/metrics?refresh" : "/metrics"), limit.Token);
+            using HttpResponseMessage metrics =
+                await _http.GetAsync(new Uri(url, RefreshesChecks ? "/metrics?refresh" : "/metrics"), limit.Token);
             TimeSpan? ahead = metrics.Headers.Date - _clock.GetUtcNow();
             MemberFacts facts = With(known, MetricSamples.Parse(metrics.IsSuccessStatusCode ? await metrics.Content.ReadAsByteArrayAsync(limit.Token) : []));
             if (RaftFacts.Hex(facts.Metrics.Label("etcd_server_id", "server_id")) is not 0 and var claimed && claimed != facts.Id)

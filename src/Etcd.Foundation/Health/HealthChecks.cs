@@ -5,7 +5,8 @@ namespace Etcd.Foundation.Health;
 /// <remarks>Thread-safe.</remarks>
 public sealed class HealthChecks
 {
-    /// <summary>A result that is younger than this need not be refreshed. It bounds the work that callers without credentials can cause.</summary>
+    /// <summary>A result that is younger than this need not be refreshed. It bounds the work that callers without credentials can
+    /// cause.</summary>
     public static readonly TimeSpan RefreshPause = TimeSpan.FromSeconds(1);
 
     private readonly Lock _lock = new();

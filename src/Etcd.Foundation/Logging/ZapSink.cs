@@ -7,7 +7,8 @@ using System.Text.Json;
 namespace Etcd.Foundation.Logging;
 
 /// <summary>zap's encodings of etcd: <c>--log-format json</c> (one object per line) and <c>console</c> (tab separated).</summary>
-/// <remarks>Writing never throws: a line that an output rejects is counted, and the output gets the count once it takes lines again.</remarks>
+/// <remarks>Writing never throws: a line that an output rejects is counted, and the output gets the count once it takes lines
+/// again.</remarks>
 public sealed class ZapSink(IReadOnlyList<Stream> outputs, bool console) : ILogSink
 {
     private static readonly JsonWriterOptions s_json = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };

@@ -48,11 +48,11 @@ internal static class EnvironmentSettings
         return null;
     }
 
-    /// <summary>Scripts and other programs export names such as <c>ETCD_CONFIG</c> and <c>ETCD_DEBUG</c>. Go's etcd has dropped those flags, and
-    /// starts.</summary>
+    /// <summary>Scripts and other programs export names such as <c>ETCD_CONFIG</c> and <c>ETCD_DEBUG</c>. Go's etcd has dropped those
+    /// flags, and starts.</summary>
     private static bool MayBeAnotherPrograms(Setting setting) => setting.Section == FlagSections.Old || setting.NoEffect is not null;
 
-    /// <summary>The kubelet describes each Service whose name begins with "etcd" by variables such as <c>ETCD_PORT=tcp://10.0.0.1:2379</c>.</summary>
+    /// <summary>The kubelet describes a Service called "etcd" by variables such as <c>ETCD_PORT=tcp://10.0.0.1:2379</c>.</summary>
     private static bool IsServiceLink(string variable, string value) =>
         value.StartsWith("tcp://", StringComparison.Ordinal) || variable.EndsWith("_SERVICE_HOST", StringComparison.Ordinal)
         || variable.Contains("_SERVICE_PORT", StringComparison.Ordinal) || variable.Contains("_TCP_", StringComparison.Ordinal);

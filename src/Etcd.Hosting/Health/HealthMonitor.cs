@@ -31,7 +31,8 @@ internal sealed class HealthMonitor(HealthChecks checks, TimeProvider clock, Log
         ];
         HashSet<(string Check, string Summary)> present = [.. found.Select(static each => (each.Check, each.Problem.Summary))];
         foreach ((string check, HealthProblem problem) in found.Where(each => !_logged.Contains((each.Check, each.Problem.Summary))))
-            log.Warn($"health check failed: this member {problem.Summary}", ("check", check), ("cause", problem.Cause), ("fix", problem.Fix));
+            log.Warn(
+                $"health check failed: this member {problem.Summary}", ("check", check), ("cause", problem.Cause), ("fix", problem.Fix));
         foreach ((string check, string summary) in _logged.Except(present))
             log.Info("a problem that a health check had found is gone", ("check", check), ("problem", summary));
         _logged = present;

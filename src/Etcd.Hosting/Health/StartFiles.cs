@@ -53,7 +53,8 @@ internal sealed class StartFiles
         {
             ServerOptions next = _paths.Select(ChecksumOf).SequenceEqual(_accepted) ? _started : ReadAsAStartWould();
             bool hasData = File.Exists(next.Member.DatabasePath) && Member.HasBegun(RealFileSystem.Instance, next.Member);
-            return hasData ? null : new HealthProblem(HealthLevel.Error, "could not start again on its data: the files are gone from its data directory")
+            return hasData ? null : new HealthProblem(
+                HealthLevel.Error, "could not start again on its data: the files are gone from its data directory")
             {
                 Cause = $"{next.Member.DatabasePath} or the log in {next.Member.LogDirectory} is missing",
                 Fix = "do not stop it; save a snapshot from it, then put the directory back or mount its volume again",

@@ -26,7 +26,8 @@ public sealed class KestrelHost(Logger logger, ListenSockets? sockets = null, Co
     /// <summary>Limits the buffers of all connections together; null for no limit.</summary>
     internal MemoryAccountant? Memory { get; init; }
 
-    /// <summary>A connection that has sent much goes to the end of the thread pool's queue, so that thousands of others get a thread.</summary>
+    /// <summary>A connection that has sent much goes to the end of the thread pool's queue, so that thousands of others get a
+    /// thread.</summary>
     public bool WritersTakeTurns { get; init; } = true;
 
     /// <summary>Adds a listener.</summary>

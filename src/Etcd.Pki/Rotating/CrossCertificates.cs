@@ -33,8 +33,8 @@ internal static class CrossCertificates
             KeyUsage = X509KeyUsageFlags.KeyCertSign | X509KeyUsageFlags.CrlSign,
             ExtendedUsageOids = [ServerAuth],
             IsCa = true,
-            NotBefore = old.NotBefore.ToUniversalTime(),
-            NotAfter = old.NotAfter.ToUniversalTime(),
+            NotBefore = new DateTimeOffset(old.NotBefore),
+            NotAfter = new DateTimeOffset(old.NotAfter),
         };
         template.ExtraExtensions.AddRange(successor.Extensions.OfType<X509SubjectKeyIdentifierExtension>());
         return PemBlock.Write("CERTIFICATE", template.Sign(old, oldKey));
@@ -47,7 +47,7 @@ internal static class CrossCertificates
         foreach (PemBlock block in PemBlock.ReadAll(all))
         {
             using X509Certificate2 link = CertificateReader.ReadDer(block.Bytes);
-            if (link.Subject == wanted && now <= link.NotAfter.ToUniversalTime())
+            if (link.Subject == wanted && now <= new DateTimeOffset(link.NotAfter))
                 (chain, wanted) = (chain + PemBlock.Write(block.Label, block.Bytes), link.Issuer);
         }
         return chain;

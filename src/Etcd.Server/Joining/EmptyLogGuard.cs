@@ -77,7 +77,8 @@ internal sealed class EmptyLogGuard(
     }
 
     /// <summary>Behind a firewall, a new member may be unable to ask anybody. It then follows a leader that keeps its term without this
-    /// member's responses: that one has a quorum of others, so it is not a deposed leader whose successor this member has forgotten.</summary>
+    /// member's responses: that one has a quorum of others, so it is not a deposed leader whose successor this member has
+    /// forgotten.</summary>
     private bool LeadsWithoutThisMember(Peer peer, ulong term)
     {
         if (peer.Leading.Term != term)
@@ -123,8 +124,8 @@ internal sealed class EmptyLogGuard(
     }
 
     private void WarnOfSilence(ulong id, IReadOnlyList<string> urls) => log.Warn(
-        "this member has no data yet and cannot ask a peer whether it has run before; it follows that peer if it leads without this member, "
-        + "and does not vote for it",
+        "this member has no data yet and cannot ask a peer whether it has run before; "
+        + "it follows that peer if it leads without this member, and does not vote for it",
         LogField.Hex("remote-peer-id", id), ("remote-peer-urls", urls), ("cure", "check that this machine can connect to those URLs"));
 
     /// <summary>A heartbeat commits only what its receiver has acknowledged.</summary>

@@ -16,7 +16,8 @@ internal static class Rotations
         CaSet cas = ClusterAuthority.Create(clock).Current;
         using X509Certificate2 ca = cas.Client.ReadCertificate();
         using PrivateKey key = PrivateKeyReader.Read(cas.Client.KeyPem);
-        string limited = ClusterCertificates.SelfSign(SubjectName.FromDer(ca.SubjectName), key, signsCas: false, ca.NotBefore, ca.NotAfter);
+        string limited = ClusterCertificates.SelfSign(
+            SubjectName.FromDer(ca.SubjectName), key, signsCas: false, new DateTimeOffset(ca.NotBefore), new DateTimeOffset(ca.NotAfter));
         return new ClusterAuthority(cas with { Client = cas.Client with { CertificatePem = limited } });
     }
 

@@ -151,7 +151,8 @@ public sealed class JoinTests
         endpoints.Update(["https://[::1]:1", "https://b:1"]);
 
         string[] arguments = ["-c", ". \"$0\"; printenv ETCDCTL_ENDPOINTS", endpoints.SettingsFile];
-        using Process shell = Process.Start(new ProcessStartInfo("/bin/sh", arguments) { RedirectStandardOutput = true })!;
+        using Process shell =
+            Process.Start(new ProcessStartInfo("/bin/sh", arguments) { UseShellExecute = false, RedirectStandardOutput = true })!;
         Assert.Equal(after, shell.StandardOutput.ReadToEnd().TrimEnd());
         Assert.True(!isPackaged || File.ReadAllText(endpoints.SettingsFile) == text);
     }

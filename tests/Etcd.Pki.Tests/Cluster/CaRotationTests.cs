@@ -87,7 +87,8 @@ public sealed class CaRotationTests : IDisposable
         using X509Certificate2 ca = CertificateReader.ReadOne(Bundle());
         File.WriteAllText(
             layout.Authority.Certificate,
-            ClusterCertificates.SelfSign(SubjectName.FromDer(ca.SubjectName), key, signsCas: false, ca.NotBefore, ca.NotAfter));
+            ClusterCertificates.SelfSign(SubjectName.FromDer(ca.SubjectName),
+                key, signsCas: false, new DateTimeOffset(ca.NotBefore), new DateTimeOffset(ca.NotAfter)));
         string first = File.ReadAllText(layout.Authority.Certificate);
         Rotation().TrustBoth(KeySpec.Default, s_life);
 

@@ -108,7 +108,8 @@ public sealed class WipedMemberTests
         await using TestCluster cluster = await StartTwoOfThreeAsync();
         cluster.Network.BlocksQuestions = static url => url != TestCluster.PeerUrl("c");
         long began = TimeProvider.System.GetTimestamp();
-        Member empty = await cluster.StartOneAsync("c", Backups.Three, settings: static options => options with { ElectionTimeout = TimeSpan.FromSeconds(1) });
+        Member empty = await cluster.StartOneAsync(
+            "c", Backups.Three, settings: static options => options with { ElectionTimeout = TimeSpan.FromSeconds(1) });
         await TestCluster.WaitUntilAsync(() => empty.LeaderId != 0, "it does not follow");
         Assert.True(TimeProvider.System.GetElapsedTime(began) > TimeSpan.FromSeconds(2));
     }

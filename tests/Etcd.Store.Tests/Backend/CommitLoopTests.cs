@@ -10,7 +10,8 @@ public sealed class CommitLoopTests
     public void Timer_NothingToCommit_RestsUntilTheNextWrite()
     {
         using var timer = new ManualTimer();
-        using var loop = new CommitLoop(static () => { }, static () => false, static _ => { }, ThreadExecutor.Instance, TimeSpan.FromMilliseconds(100), timer);
+        using var loop = new CommitLoop(
+            static () => { }, static () => false, static _ => { }, ThreadExecutor.Instance, TimeSpan.FromMilliseconds(100), timer);
 
         timer.Fire();
         Assert.Equal(Timeout.InfiniteTimeSpan, timer.Due);

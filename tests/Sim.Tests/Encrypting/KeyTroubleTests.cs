@@ -78,7 +78,8 @@ public sealed class KeyTroubleTests
         secrets.Restart(late, own);
         secrets.Cluster.Idle(10);
         Assert.Equal(1, late.Running!.Kv.CurrentRevision);
-        Assert.StartsWith(key is null ? "encrypts, and member" : "has no key for", Assert.Single(KeyMismatches(secrets.Members[0])).Summary);
+        Assert.StartsWith(
+            key is null ? "encrypts, and member" : "has no key for", Assert.Single(KeyMismatches(secrets.Members[0])).Summary);
 
         secrets.Restart(late, [secrets.Source, .. own]);
         secrets.WaitUntilDone();

@@ -113,9 +113,12 @@ internal static class DoctorCommand
         var text = new StringBuilder();
         foreach (Finding finding in diagnosis.Findings)
         {
-            string since = finding.Since is { } began ? $", since {began.ToLocalTime().ToString("yyyy-MM-dd HH:mm zzz", CultureInfo.InvariantCulture)}" : "";
+            string since = finding.Since is { } began
+                ? $", since {began.ToLocalTime().ToString("yyyy-MM-dd HH:mm zzz", CultureInfo.InvariantCulture)}"
+                : "";
             string where = finding.Machine.Length > 0 ? $"on {finding.Machine}: " : "";
-            text.Append(CultureInfo.InvariantCulture, $"{(finding.Severity == Severity.Error ? "error" : "warning"),-9}{Printable(finding.What)}{since}\n");
+            string severity = finding.Severity == Severity.Error ? "error" : "warning";
+            text.Append(CultureInfo.InvariantCulture, $"{severity,-9}{Printable(finding.What)}{since}\n");
             if (finding.Fix.Length > 0)
                 text.Append(CultureInfo.InvariantCulture, $"{"",-9}fix: {Printable(finding.Fix)}\n");
             text.Append(CultureInfo.InvariantCulture, $"{"",-9}{Printable(where)}{Printable(finding.Cure)}\n");

@@ -117,7 +117,7 @@ public sealed class ClusterSetupTests : IDisposable
         Assert.Contains(layout.Client.Key, Assert.Throws<PkiException>(() => Apply(plan)).Message, StringComparison.Ordinal);
         Assert.Equal("nonsense", File.ReadAllText(layout.Client.Key)); // Never overwritten without force.
         Apply(plan with { IsForced = true });
-        Assert.StartsWith("-----BEGIN EC", File.ReadAllText(layout.Client.Key), StringComparison.Ordinal);
+        Assert.StartsWith("-----BEGIN PRIVATE KEY", File.ReadAllText(layout.Client.Key), StringComparison.Ordinal);
     }
 
     [Fact]

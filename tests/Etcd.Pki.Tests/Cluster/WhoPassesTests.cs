@@ -139,6 +139,8 @@ public sealed class WhoPassesTests : IDisposable
         var rotation = new CaRotation(Root, _clock, PkiLog.Silent);
         _ = peersOnly ? rotation.TrustNewPeerAuthority(KeySpec.Default, life) : rotation.TrustBoth(KeySpec.Default, life);
         rotation.Reissue(life);
+        if (rotation.WaitsForRetire)
+            rotation.Retire(life);
         rotation.DropOld();
     }
 
@@ -147,7 +149,7 @@ public sealed class WhoPassesTests : IDisposable
     private IReadOnlyList<SetupAction> Apply(ClusterPlan plan) => new ClusterSetup(_clock, PkiLog.Silent).Apply(plan);
 
     private bool Trusts(string bundle, string file) =>
-        CertificateReader.ReadAll(Text(bundle)).Any(ca => CertificateSignature.IsSignedBy(CertificateReader.ReadOne(Text(file)), ca));
+        CertificateReader.ReadAll(Text(bundle)).Any(ca => CertificateSignature.IsSignedBy(CertificateReader.ReadAll(Text(file))[0], ca));
 
     private byte[] Serial(string file)
     {

@@ -19,7 +19,7 @@ public sealed class CallersTests
     {
         await using SecuredServer server = await SecuredServer.StartAsync();
         Identity identity = await ResolveAsync(server, "CN=ann,O=house");
-        Assert.Equal(new Identity("ann", server.Server.Member.Auth.Current.Revision), identity);
+        Assert.Equal(new Identity("ann", long.MaxValue), identity); // It does not get old when roles change.
     }
 
     [Fact]

@@ -10,6 +10,9 @@ public sealed record ArchiveStatus
     /// <summary>0 until the member has found its cluster's timeline.</summary>
     public int Timeline { get; init; }
 
+    /// <summary>Empty until then. Members that differ in it see different archives.</summary>
+    public string TimelineId { get; init; } = "";
+
     /// <summary>The member that wrote the last segment; 0 if unknown.</summary>
     public ulong WriterId { get; init; }
 
@@ -32,6 +35,12 @@ public sealed record ArchiveStatus
 
     /// <summary>What fails at present: writing, a base, a proof or the retention.</summary>
     public IReadOnlyList<ArchiveProblem> Problems { get; init; } = [];
+
+    /// <summary>History that the archive had, and that is missing or damaged.</summary>
+    public ArchiveProblem? Loss { get; init; }
+
+    /// <summary>The bucket keeps what the retention deletes, or it could not be checked whether it does.</summary>
+    public ArchiveProblem? Versioning { get; init; }
 
     /// <summary>Since the member started.</summary>
     public long WrittenBytes { get; init; }

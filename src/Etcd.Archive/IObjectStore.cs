@@ -9,6 +9,9 @@ public interface IObjectStore : IDisposable
     /// <summary>As the operator gave it, for messages. It holds no secret.</summary>
     string Url { get; }
 
+    /// <summary>Null unless a response has shown that a delete only hides an object here.</summary>
+    IObjectVersions? Versions => null;
+
     /// <summary>Of several callers with the same name, on any machines, at most one gets true. The object is durable then.</summary>
     /// <param name="content">After a failure the store may still be reading it, and the object may still appear.</param>
     /// <returns>False if the name is taken.</returns>

@@ -14,7 +14,8 @@ public sealed class RetentionTests
         Timeline timeline = (await Timeline.ReadAllAsync(archive.Store, default)).Single();
         (BaseHeader first, BaseHeader second) = (timeline.Bases[0], timeline.Bases[1]);
         using var objects = new ObjectWriter(archive.Store);
-        var late = new BaseWriter(objects, first with { Name = $"{second.Name}f", DatabaseBytes = 1, V2Bytes = 0 }, partBytes: 1);
+        BaseHeader header = first with { Name = $"{second.Name}f", Mark = second.Mark, DatabaseBytes = 1, V2Bytes = 0 };
+        var late = new BaseWriter(objects, header, partBytes: 1);
         await late.AppendAsync(new byte[1], default);
         await late.CompleteAsync(default);
 

@@ -11,7 +11,7 @@ internal static class ExportCommand
         Short = "Writes one moment, by default the newest, as an ordinary snapshot",
         Run = RunAsync,
         CleansUp = true,
-    }.With([.. MomentFlags.All(), ScratchFolder.Flag("beside the file")]);
+    }.With([.. MomentFlags.All(), OpenArchive.PlainFlag(), ScratchFolder.Flag("beside the file")]);
 
     private static async Task RunAsync(Invocation invocation)
     {

@@ -11,6 +11,8 @@ namespace Etcdutl.Archive;
 /// <summary>An archive as one command sees it: its timelines at the time of opening, and replays that show their progress.</summary>
 internal sealed class OpenArchive : IDisposable, IProgress<ArchiveProgress>
 {
+    public const string AllowPlain = "allow-plain";
+
     private readonly CommandRun _run;
 
     private OpenArchive(CommandRun run, string url)
@@ -33,6 +35,12 @@ internal sealed class OpenArchive : IDisposable, IProgress<ArchiveProgress>
 
     /// <summary>Also the way to print while the archive is open.</summary>
     public ProgressLine Progress { get; }
+
+    public bool AllowsPlain => _run.Flags.IsOn(AllowPlain);
+
+    /// <summary>For every command that replays or verifies.</summary>
+    public static Flag PlainFlag() =>
+        Flag.Bool(AllowPlain, value: false, "Accept objects that are not encrypted though earlier ones are; they may be forged");
 
     /// <exception cref="ArchiveException">It cannot be read, or holds nothing.</exception>
     public static async Task<OpenArchive> OpenAsync(CommandRun run, string url)
@@ -57,17 +65,22 @@ internal sealed class OpenArchive : IDisposable, IProgress<ArchiveProgress>
         new RecoveryPlanner(Store, Timelines).PlanAsync(target, _run.Interrupted);
 
     /// <param name="path">Becomes the database of that moment.</param>
-    public Task<ReplayedState> ReplayAsync(RecoveryPlan plan, string path)
+    public async Task<ReplayedState> ReplayAsync(RecoveryPlan plan, string path)
     {
         // Encrypted segments may follow a plain base, and what they hold must not reach the disk as plain text.
         if (!Keys.IsEmpty && plan.Timeline.Head.EncryptedSince is not null && plan.Bases.Any(static start => start.KeyNames is null))
             Keys.Use(Keys.Create(TimeProvider.System.GetUtcNow(), _run.Interrupted));
-        return new Replay(plan, Invocation.Files, path, TimeProvider.System)
+        var replay = new Replay(plan, Invocation.Files, path, TimeProvider.System)
         {
             Keys = Keys,
+            AllowsPlain = AllowsPlain,
             Progress = this,
             SkippedBase = damage => Progress.Warn($"{damage.Message}; an older base is used instead"),
-        }.RunAsync(_run.Interrupted);
+        };
+        ReplayedState state = await replay.RunAsync(_run.Interrupted);
+        if (!Keys.IsEmpty && replay.PlainObjects > 0)
+            Progress.Warn($"this moment comes from {Plural.Of(replay.PlainObjects, "plain object")}, for which no key can vouch");
+        return state;
     }
 
     public string Describe(RecoveryPlan plan, long revision) =>

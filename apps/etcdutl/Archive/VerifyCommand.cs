@@ -17,6 +17,7 @@ internal static class VerifyCommand
         CleansUp = true,
     }.With(
         Flag.Bool("skip-replay", value: false, "Only check hashes and the chain; this needs no room on the disk"),
+        OpenArchive.PlainFlag(),
         ScratchFolder.Flag("$TMPDIR"));
 
     private static async Task RunAsync(Invocation invocation)
@@ -26,20 +27,27 @@ internal static class VerifyCommand
         using ScratchFolder? scratch = invocation.Flags.IsOn("skip-replay") ? null : new ScratchFolder(invocation);
         using OpenArchive archive = await OpenArchive.OpenAsync(invocation, invocation.Arguments[0]);
         HashSet<string> damage = [];
+        string fix = "put the original objects back. Until then, take moments before the damage, or after the next base";
         void Note(ArchiveException found)
         {
-            if (damage.Add(found.Message))
-                archive.Progress.Print($"damage: {found.Message}");
+            if (!damage.Add(found.Message))
+                return;
+            archive.Progress.Print($"damage: {found.Message}");
+            if (found.Fix.Contains($"--{OpenArchive.AllowPlain}", StringComparison.Ordinal))
+                fix = found.Fix;
         }
         foreach (Timeline timeline in archive.Timelines)
         {
-            var check = new ArchiveCheck(timeline, archive) { Keys = archive.Keys };
+            var check = new ArchiveCheck(timeline, archive) { Keys = archive.Keys, AllowsPlain = archive.AllowsPlain };
             foreach (ArchiveException found in await check.RunAsync(invocation.Interrupted))
                 Note(found);
             archive.Progress.Print($"timeline {timeline.Name.Number}: read {Plural.Of(timeline.Bases.Count, "base")} and "
-                + $"{Plural.Of(check.Segments, "segment")}, {ByteCount.Format((ulong)check.Bytes)}");
+                + $"{Plural.Of(check.Segments, "segment")}, {ByteCount.Format((ulong)check.Bytes)}, "
+                + $"and {Plural.Of(check.Proofs, "proof")}");
             if (check.Undecrypted > 0)
                 archive.Progress.Warn($"without --encryption-key, only the hashes of {check.Undecrypted} encrypted objects are checked");
+            foreach (string doubt in DoubtsAbout(timeline, check, archive))
+                archive.Progress.Print($"not vouched for: {doubt}");
         }
         try
         {
@@ -55,11 +63,19 @@ internal static class VerifyCommand
             Note(failure);
         }
         if (damage.Count > 0)
-        {
-            throw new ArchiveException(
-                ArchiveError.Damaged, $"the archive is damaged in {Plural.Of(damage.Count, "place")}",
-                "put the original objects back. Until then, take moments before the damage, or after the next base");
-        }
+            throw new ArchiveException(ArchiveError.Damaged, $"the archive is damaged in {Plural.Of(damage.Count, "place")}", fix);
         archive.Progress.Print("no damage found");
+    }
+
+    private static IEnumerable<string> DoubtsAbout(Timeline timeline, ArchiveCheck check, OpenArchive archive)
+    {
+        foreach (string doubt in check.Doubts)
+            yield return doubt;
+        if (timeline.Head.Lost is { } lost && archive.Timelines.All(each => each.Name != lost))
+            yield return $"timeline {lost.Number} had vanished when this one began, and is not here";
+        if (check.Plain > 0)
+            yield return $"who wrote {Plural.Of(check.Plain, "plain object")}: without encryption, hashes show damage but no forgery";
+        string before = timeline.Spans is [var first, ..] ? $"before {archive.Time.Print(first.From)} or " : "";
+        yield return $"anything {before}after {archive.Time.Print(timeline.Head.Mark)}: objects removed at either end leave no trace";
     }
 }

@@ -26,6 +26,7 @@ internal static class RestoreCommand
     [
         .. MomentFlags.All(),
         .. RestoredMember.Flags(),
+        OpenArchive.PlainFlag(),
         Flag.Text(RestoreSource.Point, "", "The point that another member was restored to, as its restore printed it"),
         Flag.Number(RestoreSource.Bump, RestorePoint.UsualBump, "Raise the revision by at least this much"),
         Flag.Bool(RestoreSource.SkipHashCheck, value: false, "Accept a snapshot file without a checksum, such as a copied database"),
@@ -71,7 +72,7 @@ internal static class RestoreCommand
             throw new OfflineException(error);
         restore.Removed = source.Content.Removed;
         MemberMetadata ids = restore.Write(members, member.Name, source.Revision, source.V2, source.Content.Version);
-        Claim.Restored.Write(Invocation.Files, replacement.DraftMember);
+        source.Claim.Write(Invocation.Files, replacement.DraftMember);
         invocation.Interrupted.ThrowIfCancellationRequested();
         IReadOnlyList<string> asides = replacement.Complete(TimeProvider.System.GetUtcNow(), path => owner?.Take(path));
 
@@ -116,7 +117,7 @@ internal static class RestoreCommand
     {
         if (!terminal.IsConsole)
             return;
-        string[] login = ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN", "AWS_PROFILE"];
+        string[] login = ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN", "AWS_PROFILE", "AWS_DEFAULT_PROFILE"];
         bool hasOwnLogin = login.Any(terminal.Environment.ContainsKey);
         foreach ((string name, string value) in member.Variables)
         {

@@ -24,6 +24,8 @@ internal sealed record RestoreSource(StoredContent Content, V2Store V2, string M
     /// <summary>An idle cluster writes every 10 s.</summary>
     private static readonly TimeSpan s_stillWritten = TimeSpan.FromSeconds(15);
 
+    public Claim Claim { get; private init; } = Claim.Restored;
+
     public static bool IsArchive(string source) => source.Contains("://", StringComparison.Ordinal);
 
     public static RestoreSource FromSnapshot(CommandRun run, MemberRestore restore, long bump)
@@ -59,8 +61,12 @@ internal sealed record RestoreSource(StoredContent Content, V2Store V2, string M
         ClusterView cluster = state.Cluster.Current;
         StoredContent content =
             restore.ReadContent() with { Members = cluster.Members, Removed = cluster.Removed, Version = cluster.Version };
-        string pin = $" --{Point} {point.Print(name.Id)}";
-        return new RestoreSource(content, state.V2, archive.Describe(plan, revision), point.Revision, point.Token(name.Id), pin);
+        string pin = $" --{Point} {point.Print(name.Id)}" + (archive.AllowsPlain ? $" --{OpenArchive.AllowPlain}" : "");
+        return new RestoreSource(content, state.V2, archive.Describe(plan, revision), point.Revision, point.Token(name.Id), pin)
+        {
+            // If the archive looks empty at the first start, the new timeline must not take the number of the restored one.
+            Claim = Claim.Restored with { Former = name, UrlHash = Claim.HashOf(archive.Store.Url) },
+        };
     }
 
     private static void CheckPoint(OpenArchive archive, RestorePoint point, string typed)

@@ -22,10 +22,17 @@ internal sealed class SimBucket(SimProcess service, SimRandom chance)
     /// <summary>Whether a machine's requests for an object or folder time out.</summary>
     public Func<int, string, bool> IsUnreachable { get; set; } = static (_, _) => false;
 
+    /// <summary>Set for a bucket with versioning. It responds at once.</summary>
+    public IObjectVersions? Versions { get; set; }
+
+    /// <summary>Of all machines, so far.</summary>
+    public long Requests { get; private set; }
+
     public IObjectStore For(int machine) => new Client(this, machine);
 
     private async Task<T> SendAsync<T>(int machine, string name, Func<Task<T>> request, CancellationToken cancellationToken)
     {
+        Requests++;
         var response = new TaskCompletionSource<T>();
         bool fails = chance.Chance(FailuresPer10000), arrives = !fails || chance.Chance(5000);
         if (IsUnreachable(machine, name))
@@ -48,6 +55,8 @@ internal sealed class SimBucket(SimProcess service, SimRandom chance)
     private sealed class Client(SimBucket bucket, int machine) : IObjectStore
     {
         public string Url => bucket.Objects.Url;
+
+        public IObjectVersions? Versions => bucket.Versions;
 
         public Task<bool> CreateAsync(string name, ReadOnlyMemory<byte> content, CancellationToken cancellationToken) =>
             bucket.SendAsync(machine, name, () => bucket.Objects.CreateAsync(name, content, default), cancellationToken);

@@ -17,6 +17,9 @@ public sealed record Hashed<T>(T Header, string Hash);
 /// <param name="Context">What an encrypted payload is bound to; null if it is plain.</param>
 public sealed record WholeObject<T>(T Header, string Hash, ReadOnlyMemory<byte> Stored, int PayloadBytes, byte[]? Context)
 {
+    /// <summary>A block of zstd takes at least 4 bytes and gives at most 128 kB.</summary>
+    private const long MostRatio = 32 << 10;
+
     /// <param name="path">For messages.</param>
     /// <param name="buffer">Replaced if it is too small.</param>
     /// <exception cref="InvalidDataException">The payload is not what its first line says.</exception>
@@ -24,6 +27,8 @@ public sealed record WholeObject<T>(T Header, string Hash, ReadOnlyMemory<byte> 
     public ReadOnlyMemory<byte> Unpack(Keyring keys, string path, ref byte[] buffer)
     {
         ReadOnlyMemory<byte> compressed = Context is null ? Stored : Decrypt(keys, path, Context);
+        if (PayloadBytes > Math.Min(MostRatio * compressed.Length, Array.MaxLength))
+            throw new InvalidDataException("the payload is shorter than it says");
         if (buffer.Length < PayloadBytes)
             buffer = GC.AllocateUninitializedArray<byte>(PayloadBytes);
         using var decompressor = new Decompressor();
@@ -96,7 +101,7 @@ public static class ArchiveObject
             : throw ArchiveException.Damaged(store, name, "was altered or cut off: its content does not match its SHA-256");
     }
 
-    internal static ArchiveException Missing(IObjectStore store, string name) => ArchiveException.Damaged(store, name, "is missing");
+    public static ArchiveException Missing(IObjectStore store, string name) => ArchiveException.Damaged(store, name, "is missing");
 
     internal static string HashOf(ReadOnlySpan<byte> bytes)
     {

@@ -1,4 +1,6 @@
+using System.Text;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using Etcd.Foundation.Files;
 
 namespace Etcd.Archive.Format;
@@ -14,6 +16,16 @@ public sealed record Claim(int Version, TimelineName? Timeline, TimelineName? Fo
     private const int MostBytes = 1024;
 
     public static Claim Restored { get; } = new(ArchiveObject.Version, Timeline: null);
+
+    /// <summary>The place of <see cref="Timeline"/>, as <see cref="HashOf"/> gives it; null if unknown.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? UrlHash { get; init; }
+
+    /// <summary>Timelines that this cluster wrote before, oldest first. One comes back when its share is mounted again.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<TimelineName>? Earlier { get; init; }
+
+    public static string HashOf(string url) => ArchiveObject.HashOf(Encoding.UTF8.GetBytes(url.TrimEnd('/')))[..8];
 
     /// <returns>Null if there is none, or it is unreadable: such a member only continues what it can compare with its log.</returns>
     public static Claim? Read(IFileSystem files, string memberDirectory)

@@ -59,6 +59,10 @@ public sealed record SegmentHeader : IHeader<SegmentHeader>
     /// <summary>The first segment from which on all are encrypted; null if this one is plain.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long? EncryptedSince { get; init; }
+
+    /// <summary>The same cluster's timeline that had vanished from the archive when this one began.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public TimelineName? Lost { get; init; }
 }
 
 /// <summary>A complete copy of the state: the database, then the v2 document, cut into parts.</summary>

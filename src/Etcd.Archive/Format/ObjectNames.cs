@@ -31,11 +31,14 @@ public sealed class ObjectNames(int timeline)
     /// <inheritdoc cref="TimelinesIn"/>
     public static IEnumerable<long> NumbersIn(IEnumerable<string> names) => names
         .Select(static name => long.TryParse(name, NumberStyles.None, CultureInfo.InvariantCulture, out long number) ? number : -1)
-        .Where(static number => number >= 0).Order();
+        .Where(static number => number is >= 0 and < 1_000_000_000_000).Order();
 
     /// <summary>Unique for each attempt, and ordered by index.</summary>
-    public static string NewBase(Mark mark, ulong memberId) =>
-        string.Create(CultureInfo.InvariantCulture, $"{mark.Index:D20}-{mark.Time.ToUnixTimeMilliseconds()}-{memberId:x}");
+    public static string NewBase(Mark mark, ulong memberId) => string.Create(CultureInfo.InvariantCulture, $"{BaseAt(mark)}{memberId:x}");
+
+    /// <summary>How the name of a base of that moment begins.</summary>
+    internal static string BaseAt(Mark mark) =>
+        string.Create(CultureInfo.InvariantCulture, $"{mark.Index:D20}-{mark.Time.ToUnixTimeMilliseconds()}-");
 
     public string LogFolder(long folder) => string.Create(CultureInfo.InvariantCulture, $"{Log}/{folder:D9}");
 

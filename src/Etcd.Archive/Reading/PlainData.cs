@@ -1,3 +1,5 @@
+using Etcd.Archive.Format;
+
 namespace Etcd.Archive.Reading;
 
 /// <summary>Whether an archive still has objects from before its members began to encrypt.</summary>
@@ -19,6 +21,22 @@ public static class PlainData
             }
         }
         return true;
+    }
+
+    /// <summary>Whether a bucket with versioning still keeps deleted objects that may be plain. The retention deletes a base before its
+    /// segments, so those expire last.</summary>
+    public static async Task<bool> IsKeptAsync(Timeline timeline, IObjectVersions versions, CancellationToken cancellationToken)
+    {
+        // What an earlier timeline's deleted objects held cannot be told from their names.
+        for (int number = 1; number < timeline.Name.Number; number++)
+        {
+            if (await versions.FindFirstDeletedAsync(new ObjectNames(number).Log, cancellationToken) is not null)
+                return true;
+        }
+        ObjectNames names = timeline.Reader.Names;
+        return timeline.Head.EncryptedSince is > 1 and var since
+            && await versions.FindFirstDeletedAsync(names.Log, cancellationToken) is { } first
+            && string.CompareOrdinal(first, names.Segment(since)) < 0;
     }
 
     // A base is written by the writer of its anchor, so its parts are encrypted if that is.

@@ -32,6 +32,15 @@ public sealed class Timeline
     /// <summary>Oldest first.</summary>
     public IReadOnlyList<RecoverableSpan> Spans => SpansOf(Runs);
 
+    /// <summary>Segments that <see cref="Inventory"/> has found missing.</summary>
+    public IReadOnlyList<Hole> Holes { get; private init; } = [];
+
+    /// <summary>An earlier timeline of the archive is encrypted. Only <see cref="ReadAllAsync"/> knows that.</summary>
+    internal bool FollowsEncryption { get; private set; }
+
+    /// <summary>The first segment that the head or a base shows to be encrypted.</summary>
+    internal long? FirstEncrypted => Bases.Select(static each => each.Anchor.EncryptedSince).Append(Head.EncryptedSince).Min();
+
     internal IReadOnlyList<Run> Runs { get; private init; } = [];
 
     /// <summary>Oldest first.</summary>
@@ -40,8 +49,10 @@ public sealed class Timeline
         List<Timeline> all = [];
         foreach (int number in await TimelineReader.ListTimelinesAsync(store, cancellationToken))
         {
-            if (await ReadAsync(new TimelineReader(store, number), id: null, cancellationToken) is { } timeline)
-                all.Add(timeline);
+            if (await ReadAsync(new TimelineReader(store, number), id: null, cancellationToken) is not { } timeline)
+                continue;
+            timeline.FollowsEncryption = all.Exists(static earlier => earlier.FirstEncrypted is not null);
+            all.Add(timeline);
         }
         return all;
     }
@@ -54,7 +65,7 @@ public sealed class Timeline
         IReadOnlyList<BaseHeader> bases = await reader.ListBasesAsync(damage, cancellationToken);
         // One foreign object must not decide which timeline this is.
         string[] ids = [.. bases.Select(static each => each.Anchor.Timeline.Id).Distinct()];
-        ChainEnd? end = await reader.FindEndAsync(id ?? (ids is [var only] ? only : null), long.MaxValue, cancellationToken);
+        (ChainEnd? end, Proof? proof) = await reader.FindProvenEndAsync(id ?? (ids is [var only] ? only : null), bases, cancellationToken);
         if (end is null && bases is [.., var last])
         {
             ArchiveException missing = ArchiveObject.Missing(reader.Store, reader.Names.Log);
@@ -71,7 +82,7 @@ public sealed class Timeline
         {
             Bases = bases,
             Runs = await FindRunsAsync(reader, end.Head.Header, bases, damage, cancellationToken),
-            LastProof = await reader.ReadLastProofAsync(cancellationToken),
+            LastProof = proof,
             Damage = damage,
         };
     }
@@ -82,12 +93,22 @@ public sealed class Timeline
             ? SpansOf([.. Runs.SkipLast(1), last with { To = head.Mark }])
             : Spans;
 
+    /// <summary>This timeline, less what has been found missing.</summary>
+    internal async Task<Timeline> WithoutAsync(
+        ICollection<string> bases, IReadOnlyList<Hole> holes, IEnumerable<ArchiveException> causes, CancellationToken cancellationToken)
+    {
+        List<ArchiveException> damage = [.. Damage, .. causes];
+        BaseHeader[] whole = [.. Bases.Where(each => !bases.Contains(each.Name))];
+        IReadOnlyList<Run> runs = bases.Count == 0 ? Runs : await FindRunsAsync(Reader, Head, whole, damage, cancellationToken);
+        return new Timeline(Reader, End) { Bases = whole, Runs = runs, LastProof = LastProof, Damage = damage, Holes = holes };
+    }
+
     // Holes count only here. A restore still tries them: the object may have been put back.
     private RecoverableSpan[] SpansOf(IReadOnlyList<Run> runs)
     {
         IEnumerable<RecoverableSpan> spans =
             runs.Select((run, i) => new RecoverableSpan(run.From, run.To, FollowsGap: i > 0 && run.ChainStart != runs[i - 1].ChainStart));
-        return [.. (LastProof?.Holes ?? []).Aggregate(spans, (whole, hole) => whole.SelectMany(span => Around(hole, span)))];
+        return [.. Holes.Concat(LastProof?.Holes ?? []).Aggregate(spans, (whole, hole) => whole.SelectMany(span => Around(hole, span)))];
     }
 
     private IEnumerable<RecoverableSpan> Around(Hole hole, RecoverableSpan span)

@@ -17,6 +17,8 @@ public sealed class TimelineReader(IObjectStore store, int number)
     /// <summary>Behind so many unreadable segments, nobody looks for a sound one.</summary>
     private const int MostUnreadable = 100;
 
+    private const int HashCharacters = 64;
+
     // Objects never change, and a member asks for these every minute.
     private Dictionary<string, BaseHeader> _bases = [];
 
@@ -58,6 +60,36 @@ public sealed class TimelineReader(IObjectStore store, int number)
         return damage is null ? null : throw damage;
     }
 
+    /// <summary>As <see cref="FindEndAsync"/>, and missing segments count as damage if a base or a proof shows that they existed.</summary>
+    /// <param name="bases">Listed before this call.</param>
+    public async Task<(ChainEnd? End, Proof? LastProof)> FindProvenEndAsync(
+        string? id, IReadOnlyList<BaseHeader> bases, CancellationToken cancellationToken)
+    {
+        (long proved, Proof? proof) = await ReadLastProofAsync(cancellationToken);
+        if (await FindEndAsync(id, long.MaxValue, cancellationToken) is not { } end)
+            return (null, proof);
+        long last = bases.Where(each => each.Anchor.Timeline == end.Head.Header.Timeline).Select(static each => each.Anchor.Sequence)
+            .Append(proved).Max();
+        return (await ExtendAsync(end, last, cancellationToken), proof);
+    }
+
+    /// <param name="last">A segment that is known to have existed.</param>
+    /// <returns>An end whose next sequence is after it, so that no number is used twice.</returns>
+    public async Task<ChainEnd> ExtendAsync(ChainEnd end, long last, CancellationToken cancellationToken)
+    {
+        if (last < end.NextSequence)
+            return end;
+        try
+        {
+            // A network file system's listing may be out of date.
+            return new ChainEnd(await ReadHeaderAsync(last, end.Head.Header.Timeline.Id, cancellationToken), last + 1, Damage: null);
+        }
+        catch (ArchiveException failure) when (failure.Error == ArchiveError.Damaged)
+        {
+            return end with { NextSequence = last + 1, Damage = failure };
+        }
+    }
+
     /// <returns>Null if the segment does not exist.</returns>
     public async Task<Hashed<SegmentHeader>?> FindHeaderAsync(long sequence, string? id, CancellationToken cancellationToken)
     {
@@ -81,6 +113,9 @@ public sealed class TimelineReader(IObjectStore store, int number)
             ReadAhead.RunAsync<SegmentHeader>(store, first, last, Names.Segment, readAheadBytes, cancellationToken))
         {
             CheckPlace(segment.Header, first++, id);
+            // No hash covers the version.
+            if ((segment.Context is null) != (segment.Header.EncryptedSince is null))
+                throw ArchiveException.Damaged(store, Names.Segment(first - 1), "was altered: its version contradicts its header");
             if (previous is not null)
                 CheckLink(previous, segment.Header);
             previous = new Hashed<SegmentHeader>(segment.Header, segment.Hash);
@@ -101,7 +136,10 @@ public sealed class TimelineReader(IObjectStore store, int number)
                     ?? (await ArchiveObject.ReadHeaderAsync<BaseHeader>(store, Names.Base(name), cancellationToken))?.Header;
                 if (header is null)
                     continue; // Its retention has just ended.
-                bases[name] = header.Name == name && header.Anchor.Timeline.Number == number ? header : throw Foreign(Names.Base(name));
+                // Encryption binds the parts to the name, and the name gives the moment.
+                bool isInPlace = header.Name == name && name.StartsWith(ObjectNames.BaseAt(header.Mark), StringComparison.Ordinal)
+                    && header.Anchor.Timeline.Number == number && IsOrdered(header.Anchor);
+                bases[name] = isInPlace ? header : throw Foreign(Names.Base(name));
             }
             catch (ArchiveException failure) when (failure.Error == ArchiveError.Damaged)
             {
@@ -116,37 +154,49 @@ public sealed class TimelineReader(IObjectStore store, int number)
     public async IAsyncEnumerable<(string Name, WholeObject<PartHeader> Part)> ReadBaseAsync(
         BaseHeader header, long readAheadBytes, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        const int HashCharacters = 64;
-        string name = Names.Base(header.Name);
-        byte[] list = [];
-        WholeObject<BaseHeader> whole = await ArchiveObject.ReadAsync<BaseHeader>(store, name, cancellationToken);
-        ReadOnlyMemory<byte> hashes = Unpack(name, whole, Keyring.None, ref list);
+        ReadOnlyMemory<byte> hashes = await ReadHashesAsync(header, cancellationToken);
         long bytes = 0;
         int next = 0;
         await foreach (WholeObject<PartHeader> part in ReadAhead.RunAsync<PartHeader>(
             store, 0, (hashes.Length / HashCharacters) - 1, each => Names.Part(header.Name, (int)each), readAheadBytes, cancellationToken))
         {
             string partName = Names.Part(header.Name, next);
-            if (!Ascii.Equals(hashes.Span.Slice(next++ * HashCharacters, HashCharacters), part.Hash))
+            if (part.Header != new PartHeader(header.Name, next)
+                || !Ascii.Equals(hashes.Span.Slice(next++ * HashCharacters, HashCharacters), part.Hash))
+            {
                 throw Foreign(partName);
+            }
             bytes += part.PayloadBytes;
             yield return (partName, part);
         }
         if (bytes != header.DatabaseBytes + header.V2Bytes)
-            throw ArchiveException.Damaged(store, name, "names parts that do not add up to its size");
+            throw ArchiveException.Damaged(store, Names.Base(header.Name), "names parts that do not add up to its size");
     }
 
-    /// <returns>Null if there is none, or it is unreadable: then the next one is due.</returns>
-    public async Task<Proof?> ReadLastProofAsync(CancellationToken cancellationToken)
+    internal async Task<int> CountPartsAsync(BaseHeader header, CancellationToken cancellationToken) =>
+        (await ReadHashesAsync(header, cancellationToken)).Length / HashCharacters;
+
+    private async Task<ReadOnlyMemory<byte>> ReadHashesAsync(BaseHeader header, CancellationToken cancellationToken)
+    {
+        string name = Names.Base(header.Name);
+        byte[] list = [];
+        return Unpack(name, await ArchiveObject.ReadAsync<BaseHeader>(store, name, cancellationToken), Keyring.None, ref list);
+    }
+
+    /// <returns>Nothing if there is none, or it is unreadable: then the next one is due.</returns>
+    private async Task<(long Sequence, Proof? Proof)> ReadLastProofAsync(CancellationToken cancellationToken)
     {
         long last = (await ListNumbersAsync(Names.Proofs, cancellationToken)).LastOrDefault();
         try
         {
-            return last == 0 ? null : (await ArchiveObject.ReadHeaderAsync<Proof>(store, Names.Proof(last), cancellationToken))?.Header;
+            return last > 0 && await ArchiveObject.ReadHeaderAsync<Proof>(store, Names.Proof(last), cancellationToken) is { } found
+                && found.Header.Holes?.Any(static hole => hole is null) != true
+                ? (last, found.Header)
+                : default;
         }
         catch (ArchiveException failure) when (failure.Error == ArchiveError.Damaged)
         {
-            return null;
+            return default;
         }
     }
 
@@ -154,7 +204,8 @@ public sealed class TimelineReader(IObjectStore store, int number)
     private void CheckLink(Hashed<SegmentHeader> previous, SegmentHeader next)
     {
         bool continues = next.FirstIndex == previous.Header.LastIndex + 1 || next.ChainStart == next.Sequence;
-        if (next.Previous != previous.Hash || !continues)
+        bool followsLoss = next.ChainStart == next.Sequence && next.Previous.Length == 0; // The one before has been put back since.
+        if ((next.Previous != previous.Hash && !followsLoss) || !continues)
         {
             const string Problem = "does not follow the segment before it: one of them was replaced";
             throw ArchiveException.Damaged(store, Names.Segment(next.Sequence), Problem);
@@ -179,9 +230,15 @@ public sealed class TimelineReader(IObjectStore store, int number)
     internal async Task<IEnumerable<long>> ListNumbersAsync(string folder, CancellationToken cancellationToken) =>
         ObjectNames.NumbersIn(await store.ListAsync(folder, cancellationToken));
 
+    private static bool IsOrdered(SegmentHeader header) =>
+        header.ChainStart > 0 && header.ChainStart <= header.RunStart && header.RunStart <= header.Sequence;
+
     private void CheckPlace(SegmentHeader header, long sequence, string? id)
     {
-        if (header.Sequence != sequence || header.Timeline.Number != number || (id is not null && header.Timeline.Id != id))
+        if (header.Sequence != sequence || header.Timeline.Number != number || (id is not null && header.Timeline.Id != id)
+            || !IsOrdered(header))
+        {
             throw Foreign(Names.Segment(sequence));
+        }
     }
 }

@@ -14,6 +14,12 @@ public sealed class Replay(RecoveryPlan plan, IFileSystem files, string database
 {
     private readonly TimelineReader _reader = plan.Timeline.Reader;
 
+    /// <summary>Also takes plain objects that follow encrypted ones.</summary>
+    public bool AllowsPlain { get; init; }
+
+    /// <summary>The objects that were read and are not encrypted.</summary>
+    public long PlainObjects => Guard.Plain;
+
     /// <summary>Half for objects that are read ahead, half for writes that wait for their commit.</summary>
     public long BufferBytes { get; init; } = 64 << 20;
 
@@ -32,6 +38,8 @@ public sealed class Replay(RecoveryPlan plan, IFileSystem files, string database
 
     /// <summary>The last segment that is applied; null until the base is open.</summary>
     public SegmentHeader? Reached { get; private set; }
+
+    private PlainGuard Guard => field ??= new PlainGuard(plan.Timeline, AllowsPlain);
 
     /// <returns>The state at the planned moment, committed to the file.</returns>
     /// <exception cref="IOException">The local disk refuses.</exception>
@@ -84,6 +92,7 @@ public sealed class Replay(RecoveryPlan plan, IFileSystem files, string database
         byte[] buffer = [];
         await foreach ((string name, WholeObject<PartHeader> stored) in _reader.ReadBaseAsync(start, BufferBytes / 2, cancellationToken))
         {
+            Guard.Admit(name, start, stored);
             ReadOnlyMemory<byte> part = _reader.Unpack(name, stored, Keys, ref buffer);
             int ofDatabase = (int)Math.Clamp(start.DatabaseBytes - done, 0, part.Length);
             if (ofDatabase > 0)
@@ -142,6 +151,7 @@ public sealed class Replay(RecoveryPlan plan, IFileSystem files, string database
     {
         SegmentHeader header = segment.Header;
         string name = _reader.Names.Segment(header.Sequence);
+        Guard.Admit(name, segment);
         long unixNanoseconds = (header.Mark.Time - DateTimeOffset.UnixEpoch).Ticks * TimeSpan.NanosecondsPerTick;
         byte[] buffer = []; // A new one each time, because the stores keep slices of it.
         try

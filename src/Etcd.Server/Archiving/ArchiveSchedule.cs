@@ -27,6 +27,8 @@ internal static class ArchiveSchedule
         bool isShortRetention = options.Retention > TimeSpan.Zero && options.Retention < options.BaseInterval;
         return Since(last.Anchor.AgeMilliseconds, head) >= (isShortRetention ? options.Retention : options.BaseInterval)
             || head.TotalBytes - last.Anchor.TotalBytes >= Math.Max(LeastLogBytes, LogPerBase * (last.DatabaseBytes + last.V2Bytes))
+            || timeline.Holes.Any(hole => hole.Sequence > last.Anchor.Sequence)
+            || (last.Anchor.EncryptedSince < head.EncryptedSince) // Plain segments lie between them, which a restore rejects.
             || (timeline.LastProof is { Failure.Length: > 0 } failed
                 && !IsAfter(last, failed) && head.AgeMilliseconds > failed.AgeMilliseconds);
     }

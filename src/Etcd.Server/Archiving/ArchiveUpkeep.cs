@@ -1,4 +1,3 @@
-using Etcd.Archive;
 using Etcd.Archive.Format;
 using Etcd.Archive.Reading;
 using Etcd.Archive.Writing;
@@ -10,51 +9,44 @@ namespace Etcd.Server.Archiving;
 /// runs proofs. <see cref="KeepBasesAsync"/> and <see cref="ProveAsync"/> have a thread each, and share only immutable values.</summary>
 /// <param name="readHead">The last segment that is known to be this cluster's; null before the first.</param>
 internal sealed class ArchiveUpkeep(
-    IObjectStore store, ArchiveSource source, SegmentWriter segments, BaseUpload bases, Func<ProofRun> newProof,
+    ArchiveSurvey survey, ArchiveSource source, SegmentWriter segments, BaseUpload bases, Func<ProofRun> newProof,
     Func<Hashed<SegmentHeader>?> readHead, MemberOptions options, TimeProvider clock, Logger log, CancellationToken stopping)
 {
     private static readonly TimeSpan s_jobInterval = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan s_firstRead = TimeSpan.FromSeconds(1), s_longestRead = TimeSpan.FromMinutes(1);
 
+    /// <summary>For a member that does not write, and waits for nothing.</summary>
+    private static readonly TimeSpan s_followersRead = TimeSpan.FromMinutes(5);
+
     private readonly JobHealth _reading = new("read the archive", TimeSpan.FromSeconds(5), clock, log);
     private readonly JobHealth _basing = new("archive a base", TimeSpan.FromMinutes(5), clock, log);
     private readonly JobHealth _pruning = new("delete old objects of the archive", TimeSpan.FromHours(1), clock, log);
     private readonly JobHealth _proving = new("run the archive's proof", TimeSpan.FromHours(1), clock, log);
-    private volatile Timeline? _timeline;
     private int _proofs;
-    private long _allEncryptedSince;
     private string? _prunedUpTo;
 
-    /// <summary>As it was last read. Any thread.</summary>
-    public Timeline? Timeline => _timeline;
-
     public JobHealth[] Jobs => [_reading, _basing, _pruning, _proving];
-
-    /// <summary>True also until the archive has been read. Any thread.</summary>
-    public bool MayHavePlainData => _allEncryptedSince == 0 || readHead()?.Header.EncryptedSince != _allEncryptedSince;
 
     // Reads less and less often while nothing changes: each read is several listings, which a bucket charges for.
     public async Task KeepBasesAsync()
     {
-        TimelineReader? reader = null;
-        (long readAt, TimeSpan interval, (TimelineName?, long ChainStart, int Proofs) seen) = (0, TimeSpan.Zero, default);
+        (long readAt, TimeSpan interval, (TimelineName?, long ChainStart, ulong Writer, int Proofs) seen) = (0, TimeSpan.Zero, default);
         while (true)
         {
             await Task.Delay(s_jobInterval, clock, stopping);
             if (readHead() is not { } head || _reading.IsResting)
                 continue;
-            if (reader?.Number != head.Header.Timeline.Number)
-                reader = new TimelineReader(store, head.Header.Timeline.Number);
-            if ((head.Header.Timeline, head.Header.ChainStart, Volatile.Read(ref _proofs)) is var present && present != seen)
+            var present = (head.Header.Timeline, head.Header.ChainStart, head.Header.WriterId, Volatile.Read(ref _proofs));
+            if (present != seen)
                 (seen, interval) = (present, TimeSpan.Zero);
             bool isBaseDue = IsBaseDue(head.Header);
             if (clock.GetElapsedTime(readAt) < interval && (!isBaseDue || _basing.IsResting))
                 continue;
-            if (!await _reading.TryAsync(() => ReadTimelineAsync(reader, head.Header), stopping))
+            if (!await _reading.TryAsync(() => survey.ReadAsync(head.Header, stopping), stopping))
                 continue;
             readAt = clock.GetTimestamp();
-            interval = TimeSpan.FromTicks(Math.Clamp(2 * interval.Ticks, s_firstRead.Ticks, s_longestRead.Ticks));
-            if (await TakeBaseIfDueAsync(reader))
+            interval = TimeSpan.FromTicks(Math.Clamp(2 * interval.Ticks, s_firstRead.Ticks, LongestRead(head.Header).Ticks));
+            if (await TakeBaseIfDueAsync())
                 interval = TimeSpan.Zero;
             await PruneAsync();
         }
@@ -66,7 +58,7 @@ internal sealed class ArchiveUpkeep(
         for (Timeline? outdated = null; ;)
         {
             await Task.Delay(s_jobInterval, clock, stopping);
-            if (_timeline is not { } timeline || timeline == outdated || readHead() is not { } head)
+            if (survey.Timeline is not { } timeline || timeline == outdated || readHead() is not { } head)
                 continue;
             if (!ArchiveSchedule.IsProofDue(timeline, head.Header, options.Archive) || HasOtherKeys(timeline))
             {
@@ -74,26 +66,24 @@ internal sealed class ArchiveUpkeep(
             }
             else if (segments.IsWriter && !_proving.IsResting && await _proving.TryAsync(newProof().RunAsync, stopping))
             {
-                outdated = _timeline;
+                outdated = survey.Timeline;
                 Interlocked.Increment(ref _proofs);
             }
         }
     }
 
-    private async Task ReadTimelineAsync(TimelineReader reader, SegmentHeader head)
-    {
-        _timeline = await Timeline.ReadAsync(reader, head.Timeline.Id, stopping);
-        if (!options.Keys.IsEmpty && MayHavePlainData && _timeline is { } read && await PlainData.IsGoneAsync(read, stopping))
-            _allEncryptedSince = read.Head.EncryptedSince!.Value;
-    }
+    private TimeSpan LongestRead(SegmentHeader head) =>
+        head.WriterId == source.MemberId || ArchiveSchedule.LastBase(survey.Timeline, head) is null
+        || (!options.Keys.IsEmpty && survey.MayHavePlainData(head)) ? s_longestRead : s_followersRead;
 
     private bool HasOtherKeys(Timeline timeline) => ArchiveSchedule.HasOtherKeys(timeline, source.Rooms.Backend.Key);
 
+    // A base is encrypted exactly if its anchor is.
     private bool IsBaseDue(SegmentHeader head) =>
-        segments.IsWriter && _timeline is { } timeline
+        segments.IsWriter && survey.Timeline is { } timeline && (options.Keys.Current is null) == (head.EncryptedSince is null)
         && (ArchiveSchedule.IsBaseDue(timeline, head, options.Archive) || HasOtherKeys(timeline));
 
-    private async Task<bool> TakeBaseIfDueAsync(TimelineReader reader)
+    private async Task<bool> TakeBaseIfDueAsync()
     {
         Hashed<SegmentHeader> head = readHead()!;
         if (!IsBaseDue(head.Header))
@@ -104,16 +94,16 @@ internal sealed class ArchiveUpkeep(
         return !_basing.IsResting && await _basing.TryAsync(
             async () =>
             {
-                Proof? proof = ArchiveSchedule.LastBase(_timeline, head.Header) is null ? null : _timeline!.LastProof;
+                Proof? proof = ArchiveSchedule.LastBase(survey.Timeline, head.Header) is null ? null : survey.Timeline!.LastProof;
                 await bases.RunAsync(head, proof, stopping);
-                await ReadTimelineAsync(reader, head.Header);
+                await survey.ReadAsync(head.Header, stopping);
             },
             stopping);
     }
 
     private async Task PruneAsync()
     {
-        if (!segments.IsWriter || options.Archive.Retention <= TimeSpan.Zero || _timeline is not { } timeline)
+        if (!segments.IsWriter || options.Archive.Retention <= TimeSpan.Zero || survey.Timeline is not { } timeline)
         {
             _pruning.Clear();
         }

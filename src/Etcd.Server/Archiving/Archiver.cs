@@ -11,7 +11,7 @@ namespace Etcd.Server.Archiving;
 /// <summary>A member's part in the continuous backup: runs its jobs, and says how they are.</summary>
 /// <remarks><code>
 /// etcd-archive         a mark every second (PendingMarks); follows or extends the chain (SegmentWriter)
-/// etcd-archive-base    reads what the archive holds; in the writer: bases and retention (ArchiveUpkeep)
+/// etcd-archive-base    reads what the archive holds; in the writer: bases and retention (ArchiveSurvey, ArchiveUpkeep)
 /// etcd-archive-proof   in the writer: proofs (ArchiveUpkeep)
 /// </code>
 /// Each is a thread, so that a long job holds up no other. They share only immutable values.</remarks>
@@ -21,6 +21,10 @@ internal sealed class Archiver
 
     /// <summary>A stop waits this long for the last entries to be stored, and as long again for the jobs to end.</summary>
     private static readonly TimeSpan s_stopLimit = TimeSpan.FromSeconds(2);
+
+    private static readonly ArchiveProblem s_lacksKey = new(
+        "the archive is encrypted and this member has no key, so it does not write there",
+        "start it with the other members' --encryption-key; a cluster that has left encryption needs a new --archive-url");
 
     private readonly IObjectStore _store;
     private readonly UnarchivedEntries _entries;
@@ -34,6 +38,7 @@ internal sealed class Archiver
     private readonly ChainFollower _chain;
     private readonly SegmentWriter _segments;
     private readonly BaseUpload _bases;
+    private readonly ArchiveSurvey _survey;
     private readonly ArchiveUpkeep _upkeep;
     private readonly JobHealth _writing;
     private Task _writingJob = Task.CompletedTask, _allJobs = Task.CompletedTask;
@@ -51,7 +56,9 @@ internal sealed class Archiver
         _chain = new ChainFollower(store, _claim, clock);
         _segments = new SegmentWriter(store, source, _chain, _marks, entries, () => ObjectBytes, options.Keys, clock, log);
         _bases = new BaseUpload(store, source, files, options, () => ObjectBytes, clock, log);
-        _upkeep = new ArchiveUpkeep(store, source, _segments, _bases, NewProof, () => _position.Head, options, clock, log, _stopping.Token);
+        _survey = new ArchiveSurvey(store, source.MemberId, options, clock);
+        _upkeep = new ArchiveUpkeep(
+            _survey, source, _segments, _bases, NewProof, () => _position.Head, options, clock, log, _stopping.Token);
         _writing = new JobHealth("write to the archive", TimeSpan.FromSeconds(2), clock, log);
 
         ProofRun NewProof() =>
@@ -65,29 +72,35 @@ internal sealed class Archiver
         {
             Position position = _position;
             SegmentHeader? head = position.Head?.Header;
-            Timeline? timeline = _upkeep.Timeline is { } read && read.Name == head?.Timeline ? read : null;
+            TimelineName? missing = _segments.Missing, lost = head is null ? null : _survey.LostBefore(head);
+            Timeline? timeline = missing is null && _survey.Timeline is { } read && read.Name == head?.Timeline ? read : null;
+            IReadOnlyList<RecoverableSpan> spans = timeline?.SpansUpTo(head!) ?? [];
             bool hasBase = head is not null && ArchiveSchedule.LastBase(timeline, head) is not null;
             JobHealth[] jobs = [_writing, .. _upkeep.Jobs];
+            ArchiveProblem? ofKey = _segments.LacksKey ? s_lacksKey : null;
             return new ArchiveStatus
             {
                 Url = _store.Url,
                 Timeline = head?.Timeline.Number ?? 0,
+                TimelineId = head?.Timeline.Id ?? "",
                 WriterId = head?.WriterId ?? 0,
-                Spans = timeline?.SpansUpTo(head!) ?? [],
+                Spans = lost is not null && spans.Count > 0 ? [spans[0] with { FollowsGap = true }, .. spans.Skip(1)] : spans,
                 Lag = (hasBase ? position.WaitingSince : position.ChainSince) is { } since ? _clock.GetElapsedTime(since) : TimeSpan.Zero,
                 Bases = timeline?.Bases.Count ?? 0,
                 LastBaseTime = timeline?.Bases is [.., var last] ? last.Mark.Time : null,
                 ProofInterval = _options.Archive.ProofInterval,
                 LastProof = timeline?.LastProof,
-                Problems = [.. jobs.Select(static job => job.Problem).OfType<ArchiveProblem>()],
+                Problems = [.. jobs.Select(static job => job.Problem).Append(ofKey).OfType<ArchiveProblem>()],
+                Loss = DescribeLoss(missing ?? lost, timeline),
+                Versioning = _survey.Versioning,
                 WrittenBytes = _segments.WrittenBytes + _bases.WrittenBytes,
                 Failures = jobs.Sum(static job => job.Failures),
             };
         }
     }
 
-    /// <inheritdoc cref="ArchiveUpkeep.MayHavePlainData"/>
-    public bool MayHavePlainData => _upkeep.MayHavePlainData;
+    /// <inheritdoc cref="ArchiveSurvey.MayHavePlainData"/>
+    public bool MayHavePlainData => _survey.MayHavePlainData(_position.Head?.Header);
 
     /// <summary>Of a segment or a part. Their four buffers fit the eighth of the log's budget that is left for buffers.</summary>
     private int ObjectBytes => (int)Math.Clamp(_options.LogBudget() / 32, 1 << 10, 8 << 20);
@@ -113,6 +126,20 @@ internal sealed class Archiver
             await WaitBrieflyAsync(_writingJob);
         _stopping.Cancel();
         await WaitBrieflyAsync(_allJobs);
+    }
+
+    private ArchiveProblem? DescribeLoss(TimelineName? vanished, Timeline? timeline)
+    {
+        const string Otherwise = "Otherwise this warning ends when --archive-retention has passed, or with a new --archive-url";
+        if (vanished is not null)
+        {
+            return new(
+                $"timeline {vanished.Number} of this cluster has vanished from {_store.Url}; its moments cannot be restored",
+                $"check that the archive's volume is mounted on this machine, or copy the timeline back. {Otherwise}");
+        }
+        return timeline?.Damage is [var first, ..]
+            ? new(first.Message, $"`etcdutl archive verify {_store.Url}` lists all damage; put the objects back. {Otherwise}")
+            : null;
     }
 
     private async Task WaitBrieflyAsync(Task job) =>
@@ -173,8 +200,9 @@ internal sealed class Archiver
     {
         Position last = _position;
         Hashed<SegmentHeader>? head = _chain.IsOwn ? _chain.End!.Head : last.Head;
-        bool isNewChain = last.Head is not null && head!.Header.ChainStart != last.Head.Header.ChainStart;
-        bool hadBase = isNewChain && ArchiveSchedule.LastBase(_upkeep.Timeline, last.Head!.Header) is not null;
+        bool isNewChain = last.Head is { Header: var before }
+            && (head!.Header.ChainStart != before.ChainStart || head.Header.Timeline != before.Timeline);
+        bool hadBase = isNewChain && ArchiveSchedule.LastBase(_survey.Timeline, last.Head!.Header) is not null;
         long chainSince = hadBase ? last.WaitingSince ?? _clock.GetTimestamp() : last.ChainSince;
         if (head != last.Head || _marks.WaitingSince != last.WaitingSince)
             _position = new Position(head, _marks.WaitingSince, chainSince);

@@ -26,6 +26,12 @@ internal sealed class ChainFollower(IObjectStore store, TimelineClaim claim, Tim
     /// <summary>The number of the timeline that this cluster may begin now; null if it may not.</summary>
     public int? FreeTimeline { get; private set; }
 
+    /// <summary>This cluster's timeline, while the archive lacks it and no other has taken its place.</summary>
+    public TimelineName? Missing { get; private set; }
+
+    /// <summary>The store has responded since the last failure, and the chain is this cluster's.</summary>
+    public bool IsCurrent => IsOwn && !_mustList;
+
     /// <summary>For how long the store has responded and the chain has not grown.</summary>
     public TimeSpan Standstill => clock.GetElapsedTime(_changedAt);
 
@@ -37,8 +43,23 @@ internal sealed class ChainFollower(IObjectStore store, TimelineClaim claim, Tim
         if (_reader?.Number != segment.Header.Timeline.Number)
             _reader = new TimelineReader(store, segment.Header.Timeline.Number);
         End = new ChainEnd(segment, segment.Header.Sequence + 1, Damage: null);
-        (IsOwn, FreeTimeline, _changedAt) = (true, null, clock.GetTimestamp());
+        (IsOwn, FreeTimeline, Missing, _changedAt) = (true, null, null, clock.GetTimestamp());
         claim.Take(segment.Header.Timeline);
+    }
+
+    /// <summary>A share may have been unmounted, or mounted again, since the head was seen. What is there then must not be
+    /// continued.</summary>
+    public async Task<bool> IsHeadInPlaceAsync(CancellationToken cancellationToken)
+    {
+        Hashed<SegmentHeader> head = End!.Head;
+        try
+        {
+            return (await _reader!.FindHeaderAsync(head.Header.Sequence, id: null, cancellationToken))?.Hash == head.Hash;
+        }
+        catch (ArchiveException failure) when (failure.Error == ArchiveError.Damaged)
+        {
+            return false;
+        }
     }
 
     /// <param name="lists">Also finds segments behind a missing one.</param>
@@ -54,13 +75,25 @@ internal sealed class ChainFollower(IObjectStore store, TimelineClaim claim, Tim
             IsOwn = false;
             (found, newest) = await FindTimelineAsync(cancellationToken);
         }
+        if (found is not null && found.Head.Header.Timeline == End?.Head.Header.Timeline)
+            found = await _reader!.ExtendAsync(found, End.NextSequence - 1, cancellationToken);
         bool hasChanged = found?.Head.Hash != End?.Head.Hash || found?.NextSequence != End?.NextSequence;
         _hasSeenGrowth |= hasChanged && End is not null;
         if (hasChanged || _mustList)
             _changedAt = clock.GetTimestamp();
-        (End, FreeTimeline, _mustList) = (found, found is null ? newest + 1 : null, false);
-        if (found is not null && (hasChanged || !IsOwn))
+        (End, FreeTimeline, Missing, _mustList) = (found, null, null, false);
+        if (found is null)
+            OfferTimeline(newest);
+        else if (hasChanged || !IsOwn)
             await JudgeAsync(found.Head.Header, newest, cancellationToken);
+    }
+
+    // A share that is mounted late costs no gap: the entries wait in the log meanwhile.
+    private void OfferTimeline(int newest)
+    {
+        Missing = claim.Expected;
+        if (Missing is null || Standstill >= s_silence)
+            FreeTimeline = Math.Max(newest, claim.HighestNumber) + 1;
     }
 
     /// <returns>Null if a listing is needed.</returns>
@@ -101,10 +134,14 @@ internal sealed class ChainFollower(IObjectStore store, TimelineClaim claim, Tim
     {
         IReadOnlyList<int> numbers = await TimelineReader.ListTimelinesAsync(store, cancellationToken);
         int newest = numbers.Count > 0 ? numbers[^1] : 0;
-        if (claim.Timeline is { } claimed && numbers.Contains(claimed.Number)
-            && await FindEndAsync(claimed.Number) is { } own && own.Head.Header.Timeline == claimed)
+        if (claim.Timeline is { } claimed)
         {
-            return (own, newest);
+            // The other members may have begun a later one, while the claimed one was missing and this member was down.
+            foreach (int number in numbers.Reverse().Where(number => number >= claimed.Number))
+            {
+                if (await FindEndAsync(number) is { Head.Header: var head } own && (head.Timeline == claimed || head.Lost == claimed))
+                    return (own, newest);
+            }
         }
         foreach (int number in numbers.Reverse())
         {
@@ -116,8 +153,13 @@ internal sealed class ChainFollower(IObjectStore store, TimelineClaim claim, Tim
         }
         return (null, newest);
 
-        Task<ChainEnd?> FindEndAsync(int number) =>
-            (_reader = new TimelineReader(store, number)).FindEndAsync(id: null, long.MaxValue, cancellationToken);
+        async Task<ChainEnd?> FindEndAsync(int number)
+        {
+            if (_reader?.Number != number)
+                _reader = new TimelineReader(store, number);
+            IReadOnlyList<BaseHeader> bases = await _reader.ListBasesAsync(damage: [], cancellationToken);
+            return (await _reader.FindProvenEndAsync(id: null, bases, cancellationToken)).End;
+        }
     }
 
     private async Task JudgeAsync(SegmentHeader head, int newest, CancellationToken cancellationToken)
@@ -127,14 +169,14 @@ internal sealed class ChainFollower(IObjectStore store, TimelineClaim claim, Tim
         Ownership ownership = await claim.JudgeAsync(head, cancellationToken);
         if (ownership == Ownership.Foreign)
             claim.GiveUp(head.Timeline);
-        bool isSilent = Standstill >= s_silence, isClaimed = claim.Timeline == head.Timeline;
+        bool isSilent = Standstill >= s_silence, isClaimed = claim.Covers(head);
         IsOwn = ownership == Ownership.Own || (ownership == Ownership.Unknown && isClaimed && (wasOwn || isSilent));
         if (IsOwn)
             claim.Take(head.Timeline);
         else if (ownership == Ownership.Undecided)
             return;
-        else if (claim.MayBeginTimeline && isSilent)
-            FreeTimeline = newest + 1;
+        else if ((claim.MayBeginTimeline && isSilent) || (ownership == Ownership.Foreign && head.Timeline.Number < claim.Expected?.Number))
+            OfferTimeline(newest);
         else if (claim.MayBeginTimeline && ownership == Ownership.Foreign && _hasSeenGrowth)
             throw StillWritten(head);
         else if (claim.MayBeginTimeline)

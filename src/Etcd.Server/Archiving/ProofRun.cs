@@ -135,7 +135,14 @@ internal sealed class ProofRun(
     {
         // A restore would not have the data keys that this member opened while the operator's key still could.
         Keyring keys = options.Keys.WithoutCache();
-        _replay = new Replay(plan, files, ScratchPath, clock) { BufferBytes = bufferBytes, Keys = keys, Pause = PauseAsync };
+        // The comparison with the member's own state vouches for plain objects.
+        _replay = new Replay(plan, files, ScratchPath, clock)
+        {
+            BufferBytes = bufferBytes,
+            Keys = keys,
+            Pause = PauseAsync,
+            AllowsPlain = true,
+        };
         using ReplayedState state = await _replay.RunAsync(stopping);
         files.DeleteFile(ScratchPath); // It stays readable until it is closed.
         state.Kv.ComputeHash(0, out KeyValueHash hash);

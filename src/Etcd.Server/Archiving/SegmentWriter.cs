@@ -28,12 +28,24 @@ internal sealed class SegmentWriter(
     private readonly ObjectWriter _objects = new(store);
     private readonly ArrayBufferWriter<byte> _payload = new();
     private long? _lookedAt, _lostRaceAt;
-    private volatile bool _isWriter;
+    private volatile bool _isWriter, _isEncrypted;
+    private volatile TimelineName? _missing;
 
     /// <summary>This member wrote the last segment. Any thread.</summary>
     public bool IsWriter => _isWriter;
 
+    /// <inheritdoc cref="ChainFollower.Missing"/>
+    /// <remarks>Any thread.</remarks>
+    public TimelineName? Missing => _missing;
+
+    /// <summary>The archive is encrypted and this member is not, so it only follows the chain. Any thread.</summary>
+    public bool LacksKey => _isEncrypted && keys.Current is null;
+
     public long WrittenBytes => _objects.WrittenBytes;
+
+    /// <summary>The chain has all entries, and no segment is due.</summary>
+    private bool IsIdle => chain.IsCurrent && chain.End!.Damage is null && marks.Next is null
+        && chain.Standstill < IdleInterval - PendingMarks.Interval;
 
     /// <summary>Looks at the chain if that is due, and writes at most one segment.</summary>
     /// <param name="isStopping">Writes what the chain lacks without waiting for another member.</param>
@@ -45,12 +57,15 @@ internal sealed class SegmentWriter(
             // A writer that has paused for long may have been replaced, and its next name may have been deleted again.
             if (_isWriter && chain.Standstill < 2 * IdleInterval)
                 return await ContinueAsync(cancellationToken);
-            if (!isStopping && _lookedAt is { } last && clock.GetElapsedTime(last) < PendingMarks.Interval)
+            if (!isStopping && _lookedAt is { } last && (clock.GetElapsedTime(last) < PendingMarks.Interval || IsIdle))
                 return false;
             await LookAsync(lists: _isWriter, cancellationToken);
+            if (LacksKey)
+                return false;
             if (chain.FreeTimeline is { } number)
                 return await StartChainAsync(number, cancellationToken);
-            return chain.IsOwn && await MayWriteAsync(isStopping, cancellationToken) && await ContinueAsync(cancellationToken);
+            return chain.IsOwn && await MayWriteAsync(isStopping, cancellationToken) && !LacksKey
+                && await ContinueAsync(cancellationToken);
         }
         catch (ArchiveException failure)
         {
@@ -71,6 +86,11 @@ internal sealed class SegmentWriter(
         await chain.RefreshAsync(lists, cancellationToken);
         if (chain.IsOwn)
             FollowHead();
+        if (chain.Missing is { } missing && _missing is null)
+            log.Warn("this cluster's timeline has vanished from the archive", ("url", store.Url), ("timeline", missing.Number));
+        _missing = chain.Missing;
+        if (!_isEncrypted && chain.End?.Head.Header.EncryptedSince is not null)
+            _isEncrypted = true;
     }
 
     private void FollowHead()
@@ -118,6 +138,12 @@ internal sealed class SegmentWriter(
                 return await StartChainAsync(timeline: null, cancellationToken);
             (reached, fingerprint) = (entry.Index, SegmentPayload.Fingerprint(entry));
         }
+        if (!await chain.IsHeadInPlaceAsync(cancellationToken))
+        {
+            _isWriter = false;
+            chain.Forget();
+            return false;
+        }
         mark = reached == last ? mark : null;
         SegmentHeader header = SegmentChain.Continue(end.Head, source.MemberId, reached, fingerprint, _payload.WrittenCount, mark);
         if (!await CreateAsync(header, _payload.WrittenMemory, cancellationToken))
@@ -140,10 +166,17 @@ internal sealed class SegmentWriter(
         string fingerprint = await entries.FingerprintAsync(mark.Index, cancellationToken);
         ChainEnd? end = chain.End;
         SegmentHeader header = timeline is { } number
-            ? SegmentChain.Begin(number, source.ClusterId, source.MemberId, mark, fingerprint)
+            ? SegmentChain.Begin(number, source.ClusterId, source.MemberId, mark, fingerprint) with { Lost = chain.Missing }
             : SegmentChain.AfterGap(end!.Head, end.NextSequence, source.MemberId, mark, fingerprint);
         if (!await CreateAsync(header, payload: default, cancellationToken))
             return false;
+        if (header is { Sequence: 1, Lost: { } lost })
+        {
+            log.Warn(
+                "the archive has a gap; it continues in a new timeline, because the former one has vanished",
+                ("url", store.Url), ("timeline", header.Timeline.Number), ("former-timeline", lost.Number));
+            return true;
+        }
         if (timeline is not null)
         {
             log.Info("began a timeline in the archive", ("url", store.Url), ("timeline", header.Timeline.Number));
@@ -170,6 +203,7 @@ internal sealed class SegmentWriter(
             return false;
         }
         chain.Wrote(segment);
+        _missing = null;
         FollowHead();
         return true;
     }

@@ -20,19 +20,33 @@ internal enum Ownership
 /// (docs/adr/0043-the-archive-is-one-chain.md). The archive's thread.</summary>
 internal sealed class TimelineClaim(ArchiveSource source, UnarchivedEntries entries, IFileSystem files, MemberOptions options, Logger log)
 {
+    private const int MostEarlier = 6;
+
+    private readonly string _urlHash = Claim.HashOf(options.Archive.Store!.Url);
     private Claim? _claim;
 
     public TimelineName? Timeline => _claim?.Timeline;
 
+    /// <summary>The timeline that must be in the archive, because this member has seen it at the same URL.</summary>
+    public TimelineName? Expected => IsOfThisUrl ? Timeline : null;
+
+    /// <summary>Of the timelines that this member knows of. A new one must have a higher number, also in an archive that looks
+    /// empty.</summary>
+    public int HighestNumber => IsOfThisUrl ? Earlier.Append(Timeline).Append(_claim?.Former).Max(static each => each?.Number) ?? 0 : 0;
+
     /// <summary>An operator has replaced this cluster's history, and it has no timeline since.</summary>
     public bool MayBeginTimeline => _claim is { Timeline: null };
+
+    private bool IsOfThisUrl => (_claim?.UrlHash ?? _urlHash) == _urlHash;
+
+    private IEnumerable<TimelineName> Earlier => _claim?.Earlier ?? [];
 
     /// <summary>At the member's start.</summary>
     public void Load()
     {
         _claim = Claim.Read(files, options.MemberDirectory);
         if (options.ForceNewCluster && !MayBeginTimeline)
-            Store(Claim.Restored with { Former = Timeline });
+            Store(Claim.Restored with { Former = Timeline, UrlHash = _claim?.UrlHash });
     }
 
     public async Task<Ownership> JudgeAsync(SegmentHeader head, CancellationToken cancellationToken)
@@ -50,10 +64,16 @@ internal sealed class TimelineClaim(ArchiveSource source, UnarchivedEntries entr
             : Ownership.Foreign;
     }
 
+    /// <summary>Whether this cluster has written the chain, or began it in the place of the claimed one.</summary>
+    public bool Covers(SegmentHeader head) =>
+        head.Timeline == Timeline || Earlier.Contains(head.Timeline) || (head.Lost is not null && head.Lost == Timeline);
+
     public void Take(TimelineName timeline)
     {
-        if (timeline != Timeline)
-            Store(new Claim(ArchiveObject.Version, timeline));
+        if (timeline == Timeline && _claim!.UrlHash == _urlHash)
+            return;
+        TimelineName[] earlier = [.. Earlier.Append(Expected).OfType<TimelineName>().Where(each => each != timeline).TakeLast(MostEarlier)];
+        Store(new Claim(ArchiveObject.Version, timeline, _claim?.Former) { UrlHash = _urlHash, Earlier = earlier is [] ? null : earlier });
     }
 
     /// <summary>The chain went on without this cluster: it was copied, or set back. Later, when its log can no longer show that, the claim
@@ -62,6 +82,8 @@ internal sealed class TimelineClaim(ArchiveSource source, UnarchivedEntries entr
     {
         if (timeline == Timeline)
             Store(null);
+        else if (Earlier.Contains(timeline))
+            Store(_claim! with { Earlier = [.. Earlier.Where(each => each != timeline)] });
     }
 
     private void Store(Claim? claim)

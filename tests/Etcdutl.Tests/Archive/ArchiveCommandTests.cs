@@ -124,6 +124,7 @@ public sealed partial class ArchiveCommandTests(RecordedArchive archive) : IDisp
         ToolResult verified = (await Tool.RunAsync("archive", "verify", archive.Url, "--scratch-dir", _folder.Path)).Succeeded();
 
         Assert.Contains($"replayed the newest moment: revision {archive.Late} ", verified.Output, StringComparison.Ordinal);
+        Assert.Matches("not vouched for: who wrote .*\nnot vouched for: anything before .* or after ", verified.Output);
         Assert.Empty(Directory.GetFileSystemEntries(_folder.Path));
     }
 

@@ -80,15 +80,16 @@ public sealed class UpkeepTests
     }
 
     [Fact]
-    public void SegmentDeleted_ProofFails_AndANewBaseRepairsTheArchive()
+    public void SegmentDamaged_ProofFails_AndANewBaseRepairsTheArchive()
     {
         ArchivingCluster cluster = NewCluster(proofSeconds: 20);
         cluster.Write(10);
         Assert.Equal("", cluster.Timeline.LastProof!.Failure);
-        string deleted = new ObjectNames(1).Segment(5);
-        cluster.Bucket.Objects[deleted] = null;
+        string damaged = new ObjectNames(1).Segment(5);
+        cluster.Bucket.Objects[damaged] = [];
         cluster.Write(20);
-        Assert.EndsWith($"{deleted} is missing", cluster.Statuses.Single().LastProof!.Failure, StringComparison.Ordinal);
+        Assert.EndsWith(
+            $"{damaged} is not an object of an etcd archive", cluster.Statuses.Single().LastProof!.Failure, StringComparison.Ordinal);
         cluster.Write(20);
         Assert.Equal((2, ""), (cluster.Timeline.Bases.Count, cluster.Timeline.LastProof!.Failure));
         IReadOnlyList<RecoverableSpan> spans = cluster.Statuses.Single().Spans;
@@ -96,6 +97,16 @@ public sealed class UpkeepTests
         foreach (long revision in new[] { spans[0].To.Revision, spans[1].From.Revision + 1 })
             Assert.Equal(revision, cluster.Restore(new() { Revision = revision }));
         Assert.Throws<ArchiveException>(() => cluster.Restore(new() { Revision = spans[0].To.Revision + 1 }));
+    }
+
+    [Fact]
+    public void IdleCluster_ThreeMembers_SendAboutOneRequestASecond()
+    {
+        var cluster = new ArchivingCluster();
+        cluster.Idle(600);
+        long before = cluster.Bucket.Requests;
+        cluster.Idle(600);
+        Assert.InRange((cluster.Bucket.Requests - before) / 10, 6, 65);
     }
 
     [Fact]

@@ -1,0 +1,15 @@
+namespace Etcd.Archive;
+
+/// <summary>The deleted objects that a bucket with versioning keeps. Its methods fail like those of <see cref="IObjectStore"/>.</summary>
+public interface IObjectVersions
+{
+    /// <summary>How to make the bucket remove them, in one line.</summary>
+    string Fix { get; }
+
+    /// <returns>Whether a rule of the bucket removes those of the archive.</returns>
+    Task<bool> DoExpireAsync(CancellationToken cancellationToken);
+
+    /// <summary>Looks at any depth, in the order of names, up to the first object that is not deleted.</summary>
+    /// <returns>The name of the first deleted object that is still kept; null if there is none.</returns>
+    Task<string?> FindFirstDeletedAsync(string folder, CancellationToken cancellationToken);
+}

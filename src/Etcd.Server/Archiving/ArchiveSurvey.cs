@@ -1,0 +1,105 @@
+using Etcd.Archive;
+using Etcd.Archive.Format;
+using Etcd.Archive.Reading;
+
+namespace Etcd.Server.Archiving;
+
+/// <summary>Reads what the archive holds, what has vanished from it, and what it keeps that should be gone. One thread reads; the
+/// properties are for any.</summary>
+internal sealed class ArchiveSurvey(IObjectStore store, ulong memberId, MemberOptions options, TimeProvider clock)
+{
+    /// <summary>For so long a vanished timeline is reported, unless the retention is shorter.</summary>
+    private static readonly TimeSpan s_longestLoss = TimeSpan.FromDays(7);
+
+    private static readonly TimeSpan s_rulesInterval = TimeSpan.FromHours(1);
+
+    private TimelineReader? _reader;
+    private Inventory? _inventory;
+    private long? _rulesPassedAt;
+    private volatile Timeline? _timeline;
+    private volatile TimelineName? _returned;
+    private volatile ArchiveProblem? _versioning;
+    private volatile Tuple<TimelineName, long?>? _allEncrypted;
+
+    /// <summary>As it was last read.</summary>
+    public Timeline? Timeline => _timeline;
+
+    /// <inheritdoc cref="ArchiveStatus.Versioning"/>
+    public ArchiveProblem? Versioning => _versioning;
+
+    /// <summary>True also until the archive has been read.</summary>
+    public bool MayHavePlainData(SegmentHeader? head) =>
+        head is null || !Tuple.Create(head.Timeline, head.EncryptedSince).Equals(_allEncrypted);
+
+    /// <summary>The timeline that vanished before the head's began, while it is not back and the retention would have kept it.</summary>
+    public TimelineName? LostBefore(SegmentHeader head)
+    {
+        TimeSpan retention = options.Archive.Retention;
+        TimeSpan period = retention > TimeSpan.Zero && retention < s_longestLoss ? retention : s_longestLoss;
+        return head.Lost != _returned && head.AgeMilliseconds < period.TotalMilliseconds ? head.Lost : null;
+    }
+
+    public async Task ReadAsync(SegmentHeader head, CancellationToken cancellationToken)
+    {
+        bool isWriter = head.WriterId == memberId;
+        if (_reader?.Number != head.Timeline.Number)
+            _reader = new TimelineReader(store, head.Timeline.Number);
+        // Only the writer knows that no retention runs meanwhile, and one member's listings are enough.
+        if (!isWriter || _timeline?.Name != head.Timeline)
+            _inventory = null;
+        Timeline? read = await Timeline.ReadAsync(_reader, head.Timeline.Id, cancellationToken);
+        if (read is not null && isWriter)
+            read = await (_inventory ??= new Inventory(options.Archive.Retention)).LookAsync(read, cancellationToken);
+        _timeline = read;
+        if (LostBefore(head) is { } lost && await IsBackAsync(lost, cancellationToken))
+            _returned = lost;
+        if (read is null)
+            return;
+        bool isPlainDeleted = !options.Keys.IsEmpty && MayHavePlainData(head) && await PlainData.IsGoneAsync(read, cancellationToken);
+        if (store.Versions is { } versions)
+            _versioning = await CheckVersionsAsync(versions, read, isPlainDeleted, cancellationToken);
+        else if (isPlainDeleted)
+            NoteEncrypted(read);
+    }
+
+    private async Task<bool> IsBackAsync(TimelineName lost, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await Timeline.ReadAsync(new TimelineReader(store, lost.Number), lost.Id, cancellationToken) is
+            { Spans.Count: > 0, End.Damage: null } found && found.Name == lost;
+        }
+        catch (ArchiveException failure) when (failure.Error == ArchiveError.Damaged)
+        {
+            return false;
+        }
+    }
+
+    private void NoteEncrypted(Timeline read) => _allEncrypted = Tuple.Create(read.Name, read.Head.EncryptedSince);
+
+    private async Task<ArchiveProblem?> CheckVersionsAsync(
+        IObjectVersions versions, Timeline read, bool isPlainDeleted, CancellationToken cancellationToken)
+    {
+        const string Cause = "the bucket has versioning, so a delete only hides an object";
+        try
+        {
+            bool keepsPlain = isPlainDeleted && await PlainData.IsKeptAsync(read, versions, cancellationToken);
+            if (isPlainDeleted && !keepsPlain)
+                NoteEncrypted(read);
+            if (keepsPlain)
+                return new($"{Cause}: objects from before encryption are still readable as noncurrent versions", versions.Fix);
+            if (options.Archive.Retention <= TimeSpan.Zero || (_rulesPassedAt is { } at && clock.GetElapsedTime(at) < s_rulesInterval))
+                return null;
+            _rulesPassedAt = await versions.DoExpireAsync(cancellationToken) ? clock.GetTimestamp() : null;
+            return _rulesPassedAt is null
+                ? new($"{Cause}, and no lifecycle rule removes it: the retention frees nothing", versions.Fix)
+                : null;
+        }
+        catch (ArchiveException failure) when (failure.Error == ArchiveError.Unavailable)
+        {
+            return new(
+                $"{Cause}, and it could not be checked whether noncurrent versions are removed: {failure.Message}",
+                $"allow s3:GetLifecycleConfiguration and s3:ListBucketVersions on the bucket; {versions.Fix}");
+        }
+    }
+}

@@ -10,13 +10,14 @@ public static class ObjectStores
     private static readonly TimeSpan s_timeLimit = TimeSpan.FromSeconds(30);
 
     /// <exception cref="ArchiveException">The URL is malformed. The message repeats no part that may be a secret.</exception>
-    public static void Check(string url) => ArchiveUrl.Parse(url);
+    public static void Check(string url) => ArchiveUrl.Parse(url.Trim());
 
     /// <inheritdoc cref="Check"/>
     public static IObjectStore Open(string url) => Open(url, s_timeLimit);
 
     internal static IObjectStore Open(string url, TimeSpan timeLimit)
     {
+        url = url.Trim(); // An environment file keeps a blank at the end of a line.
         (string? bucket, string path) = ArchiveUrl.Parse(url);
         return bucket is null ? new FolderStore(url, path, timeLimit) : new BucketStore(url, bucket, path, timeLimit);
     }

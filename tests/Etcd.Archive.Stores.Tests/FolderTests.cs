@@ -28,6 +28,23 @@ public sealed class FolderTests : StoreContract, IDisposable
         Assert.Equal([_folder.Combine(ArchiveFolder.Incoming)], Directory.GetFileSystemEntries(_folder.Path));
     }
 
+    [Theory]
+    [InlineData("2770", "2770", "640")]
+    [InlineData("750", "2750", "640")]
+    [InlineData("755", "700", "600")]
+    public async Task Create_FolderIsMeantForAGroup_ItsRightsFollow(string root, string folders, string files)
+    {
+        File.SetUnixFileMode(_folder.Path, Mode(root));
+        using IObjectStore store = ObjectStores.Open(Url + " ");
+        await store.CreateAsync("a/b/c", new byte[1], Token);
+        Assert.Equal(Mode(files), File.GetUnixFileMode(_folder.Combine("a/b/c")));
+        Assert.All(
+            Directory.GetDirectories(_folder.Path, "*", SearchOption.AllDirectories),
+            folder => Assert.Equal(Mode(folders), File.GetUnixFileMode(folder)));
+
+        static UnixFileMode Mode(string octal) => (UnixFileMode)Convert.ToInt32(octal, 8);
+    }
+
     [Fact]
     public async Task Leftovers_OfACrash_AreNotListedAndOldOnesAreDeleted()
     {

@@ -7,6 +7,7 @@ using Amazon.Runtime.Credentials;
 using Amazon.S3;
 using Amazon.SecurityToken;
 using Etcd.Cryptography;
+using static Etcd.Archive.Stores.Buckets.AwsProfile;
 
 namespace Etcd.Archive.Stores.Buckets;
 
@@ -58,8 +59,6 @@ internal sealed class BucketConnection : IDisposable
         }
     }
 
-    private static string? Variable(string name) => Environment.GetEnvironmentVariable(name) is { Length: > 0 } value ? value : null;
-
     private static ArchiveException Unavailable(string message, string fix) => new(ArchiveError.Unavailable, message, fix);
 
     private static Uri? FindEndpoint()
@@ -79,9 +78,9 @@ internal sealed class BucketConnection : IDisposable
     }
 
     /// <summary>AWS's other tools read this variable; its SDK for .NET does not.</summary>
-    private static X509ChainPolicy? FindAuthorities()
+    private static X509ChainPolicy? FindAuthorities(AwsProfile profile)
     {
-        if (Variable("AWS_CA_BUNDLE") is not { } path)
+        if ((Variable("AWS_CA_BUNDLE") ?? profile.CaBundle) is not { } path)
             return null;
         var policy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
         string problem = "it has no certificate";
@@ -93,9 +92,10 @@ internal sealed class BucketConnection : IDisposable
         {
             problem = error.Message;
         }
+        string setting = Variable("AWS_CA_BUNDLE") is null ? "ca_bundle" : "AWS_CA_BUNDLE";
         return policy.CustomTrustStore.Count > 0
             ? policy
-            : throw Unavailable($"cannot use AWS_CA_BUNDLE={path}: {problem}", "name a PEM file with the certificate of the server's CA");
+            : throw Unavailable($"cannot use {setting}={path}: {problem}", "name a PEM file with the certificate of the server's CA");
     }
 
     // For roles and web identities the SDK makes these by reflection. A factory registered with it would not get a role's source
@@ -123,10 +123,11 @@ internal sealed class BucketConnection : IDisposable
     {
         try
         {
+            AwsProfile profile = Select();
             Endpoint = FindEndpoint();
             Region = Variable("AWS_REGION") ?? Variable("AWS_DEFAULT_REGION")
                 ?? FallbackRegionFactory.GetRegionEndpoint(includeInstanceMetadata: false)?.SystemName ?? DefaultRegion;
-            return new AmazonS3Client(_credentials, Configure(RegionEndpoint.GetBySystemName(Region)));
+            return new AmazonS3Client(_credentials, Configure(RegionEndpoint.GetBySystemName(Region), profile));
         }
         catch (Exception error) when (error is not ArchiveException)
         {
@@ -135,7 +136,7 @@ internal sealed class BucketConnection : IDisposable
         }
     }
 
-    private AmazonS3Config Configure(RegionEndpoint region)
+    private AmazonS3Config Configure(RegionEndpoint region, AwsProfile profile)
     {
         _http ??= new HttpClient(new SocketsHttpHandler
         {
@@ -143,7 +144,7 @@ internal sealed class BucketConnection : IDisposable
             ActivityHeadersPropagator = null,
             // The addresses behind a bucket's name change.
             PooledConnectionLifetime = TimeSpan.FromMinutes(5),
-            SslOptions = { CertificateChainPolicy = FindAuthorities() },
+            SslOptions = { CertificateChainPolicy = FindAuthorities(profile) },
         });
         var config = new AmazonS3Config
         {
@@ -155,9 +156,16 @@ internal sealed class BucketConnection : IDisposable
             RequestChecksumCalculation = RequestChecksumCalculation.WHEN_REQUIRED,
             ResponseChecksumValidation = ResponseChecksumValidation.WHEN_REQUIRED,
             BufferSize = 256 * 1024,
+            ForcePathStyle = profile.AddressingStyle switch
+            {
+                null or "auto" => Endpoint is not null,
+                "path" => true,
+                "virtual" => false,
+                _ => throw Unavailable("addressing_style in AWS's config file is not valid", "set it to path, virtual or auto"),
+            },
         };
         if (Endpoint is not null)
-            (config.ServiceURL, config.AuthenticationRegion, config.ForcePathStyle) = (Endpoint.AbsoluteUri, Region, true);
+            (config.ServiceURL, config.AuthenticationRegion) = (Endpoint.AbsoluteUri, Region);
         return config;
     }
 

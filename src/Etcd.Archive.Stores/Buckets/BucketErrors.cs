@@ -72,6 +72,9 @@ internal sealed partial class BucketErrors(string url, string bucket, Uri? endpo
                 $"{Server} has no bucket {bucket}",
                 $"correct the name, or create it: aws s3 mb s3://{bucket} "
                 + (endpoint is null ? $"--region {region}" : $"--endpoint-url {Server}")),
+            ("PathStyleDomainForbidden" or "SecondLevelDomainForbidden", _) => Unavailable(
+                $"{Server} takes the bucket only as part of the host name: {status}",
+                "aws configure set s3.addressing_style virtual; for a member, name that config file in AWS_CONFIG_FILE"),
             ("RequestTimeTooSkewed" or "RequestExpired", _) => Unavailable(
                 $"this machine's clock differs too much from that of {Server}", "synchronize both clocks: sudo timedatectl set-ntp true"),
             ("PermanentRedirect" or "InvalidRegion" or "IllegalLocationConstraintException", _) => WrongRegion(expected),

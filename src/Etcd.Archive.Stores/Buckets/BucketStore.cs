@@ -6,7 +6,7 @@ using Amazon.S3.Model;
 
 namespace Etcd.Archive.Stores.Buckets;
 
-/// <summary>An archive in S3. It uses five requests, in the forms that compatible stores accept too.</summary>
+/// <summary>An archive in S3. It writes and reads with five requests, in the forms that compatible stores accept too.</summary>
 /// <param name="prefix">Empty, or with a slash at its end.</param>
 internal sealed class BucketStore(string url, string bucket, string prefix, TimeSpan timeLimit) : IObjectStore
 {
@@ -19,9 +19,11 @@ internal sealed class BucketStore(string url, string bucket, string prefix, Time
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(50);
 
     private readonly BucketConnection _connection = new();
-    private volatile bool _honoursConditions;
+    private volatile bool _honoursConditions, _hasVersions;
 
     public string Url => url;
+
+    public IObjectVersions? Versions => _hasVersions ? new BucketVersions(this, bucket, prefix) : null;
 
     private BucketErrors Errors => new(url, bucket, _connection.Endpoint, _connection.Region);
 
@@ -91,7 +93,7 @@ internal sealed class BucketStore(string url, string bucket, string prefix, Time
         CallAsync((client, limit) => TryPutAsync(client, key, content, creator, limit), cancellationToken);
 
     /// <summary>Runs a request on the thread pool: signing hashes the whole content, and the SDK does not heed every token.</summary>
-    private async Task<T> CallAsync<T>(Func<AmazonS3Client, CancellationToken, Task<T>> request, CancellationToken cancellationToken)
+    internal async Task<T> CallAsync<T>(Func<AmazonS3Client, CancellationToken, Task<T>> request, CancellationToken cancellationToken)
     {
         using var source = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         source.CancelAfter(timeLimit);
@@ -142,7 +144,7 @@ internal sealed class BucketStore(string url, string bucket, string prefix, Time
         request.Headers["X-Amz-Content-SHA256"] = Convert.ToHexStringLower(SHA256.HashData(content.Span));
         try
         {
-            await client.PutObjectAsync(request, limit).ConfigureAwait(false);
+            NoteVersion((await client.PutObjectAsync(request, limit).ConfigureAwait(false)).VersionId);
             return true;
         }
         catch (AmazonS3Exception error) when (error.StatusCode == HttpStatusCode.PreconditionFailed)
@@ -170,6 +172,7 @@ internal sealed class BucketStore(string url, string bucket, string prefix, Time
         try
         {
             using GetObjectResponse response = await client.GetObjectAsync(request, limit).ConfigureAwait(false);
+            NoteVersion(response.VersionId);
             return await ReadBodyAsync(response, mostBytes, limit).ConfigureAwait(false);
         }
         catch (AmazonS3Exception error) when (error.ErrorCode == "NoSuchKey")
@@ -221,6 +224,12 @@ internal sealed class BucketStore(string url, string bucket, string prefix, Time
         {
             return false; // Google's store says so; S3 does not.
         }
+    }
+
+    private void NoteVersion(string? id)
+    {
+        if (!string.IsNullOrEmpty(id))
+            _hasVersions = true;
     }
 
     private string KeyOf(string name) => prefix + ObjectName.Checked(name);

@@ -38,6 +38,7 @@ internal sealed class ArchiveFolder(string root)
         {
             using (IFile file = s_disk.OpenFile(temporary, FileOpenMode.Truncate))
             {
+                SharedGroup.Of(root)?.ShareFile(temporary);
                 file.Write(0, content);
                 file.Sync();
             }
@@ -159,7 +160,7 @@ internal sealed class ArchiveFolder(string root)
             return;
         _syncedFolders.Clear();
         foreach (string folder in FoldersUpFrom(deepest).Reverse())
-            Names.MakeFolder(folder);
+            Names.MakeFolder(folder, SharedGroup.Of(root));
     }
 
     private void SyncFolders(string deepest)

@@ -41,10 +41,16 @@ internal static class FolderErrors
         }
         if (error is not UnauthorizedAccessException)
             return Unavailable($"the archive {root} fails: {error.Message}", $"check its volume: findmnt --target {path}", error);
-        if (access == FileAccess.Read)
-            return Unavailable($"user {user} may not read the archive {root}", $"run this as {FileStatus.Read(root)?.Owner}", error);
         // Only the archive's own names: the folder may hold other things.
         string names = $"-path {Quoted(root + "/timeline-*")} -o -path {Quoted($"{root}/{ArchiveFolder.Incoming}*")}";
+        if (SharedGroup.Of(root) is not null && AccessProblem.Find(root) is null)
+        {
+            return Unavailable(
+                $"user {user} may use the folder {root}, but not what another user has written there",
+                $"sudo find {path} \\( {names} \\) -exec chgrp --reference={path} {{}} + -exec chmod g+rwX {{}} +", error);
+        }
+        if (access == FileAccess.Read)
+            return Unavailable($"user {user} may not read the archive {root}", $"run this as {FileStatus.Read(root)?.Owner}", error);
         return Unavailable(
             $"user {user} may not write to the archive {root}",
             AccessProblem.Find(root) is not null

@@ -27,11 +27,13 @@ internal static partial class Names
     }
 
     /// <exception cref="DirectoryNotFoundException">Its parent is missing.</exception>
-    public static void MakeFolder(string path)
+    public static void MakeFolder(string path, SharedGroup? group)
     {
         if (OperatingSystem.IsWindows())
             RealFileSystem.Instance.CreateDirectory(path);
-        else if (ErrorOf(mkdir(path, (int)FilePermissions.PrivateDirectory)) is not (0 or Exists) and int error)
+        else if (ErrorOf(mkdir(path, (int)FilePermissions.PrivateDirectory)) is var error && error == 0)
+            group?.ShareFolder(path);
+        else if (error != Exists)
             throw Failure("mkdir", path, error);
     }
 
@@ -110,5 +112,5 @@ internal static partial class Names
     private static partial int closedir(nint folder);
 
     [LibraryImport("libc", StringMarshalling = StringMarshalling.Utf8)]
-    private static partial int statx(int folder, string path, int flags, uint mask, Span<byte> status);
+    internal static partial int statx(int folder, string path, int flags, uint mask, Span<byte> status);
 }

@@ -95,6 +95,10 @@ public sealed class RevertTests(RevertFixture cluster) : IClassFixture<RevertFix
         Assert.Contains(
             "skip    /meanwhile/b (it has changed meanwhile)\nskip    /meanwhile/c (it has changed meanwhile)\n", applied.Output,
             StringComparison.Ordinal);
+        // The preview listed neither.
+        Assert.Contains(
+            "skip    /meanwhile/d (it has changed meanwhile)\nskip    /meanwhile/e (it has changed meanwhile)\n", applied.Output,
+            StringComparison.Ordinal);
         string[] after = await ReadAsync("/meanwhile/");
         Assert.Equal(["a=old secret", "b=created", "e=created"], after);
     }

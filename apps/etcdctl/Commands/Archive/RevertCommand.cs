@@ -43,6 +43,7 @@ internal sealed class RevertCommand(Invocation invocation, EtcdClient client, Op
         Flag.Bool(Regrant, value: false, "Grant leases that have ended again, instead of skipping their keys"),
         ScratchFolder.Flag("$TMPDIR"),
         Etcdutl.KeyFlag.Create(),
+        OpenArchive.PlainFlag(),
     ]);
 
     private static async Task<int> RunAsync(Invocation invocation)
@@ -90,6 +91,8 @@ internal sealed class RevertCommand(Invocation invocation, EtcdClient client, Op
         try
         {
             await RevertAsync(past, seen, report);
+            if (_isApplied)
+                await ReportLaterChangesAsync(past, seen, report);
         }
         catch (Exception problem) when (_isApplied && problem is EtcdClientException or OperationCanceledException)
         {
@@ -172,6 +175,21 @@ internal sealed class RevertCommand(Invocation invocation, EtcdClient client, Op
             await writer.AddAsync(each, _interrupted);
         }
         await writer.FlushAsync(_interrupted);
+    }
+
+    /// <summary>Keys that still differ and were not skipped: they have changed after the revision that was compared.</summary>
+    private async Task ReportLaterChangesAsync(ReplayedState past, long seen, RevertReport report)
+    {
+        long newest = (await AskAsync(since: null)).Revision;
+        if (newest == seen)
+            return;
+        var difference = new Difference(client.Kv, range, newest, compacted: static () => { });
+        archive.Progress.Show(() => $"compared {difference.Compared} keys again, for later changes");
+        await foreach (KeyDifference each in difference.FindAsync(PastKeys.Read(past.Kv, range), _interrupted))
+        {
+            if (IsChosen(each) && !report.HasSkipped(each.Key))
+                report.Add(each, Outcome.ChangedMeanwhile);
+        }
     }
 
     private bool IsChosen(KeyDifference difference)

@@ -17,6 +17,7 @@ internal enum Outcome
 internal sealed class RevertReport(ProgressLine output, bool isApplied)
 {
     private readonly long[] _outcomes = new long[Enum.GetValues<Outcome>().Length];
+    private readonly HashSet<ByteString> _skipped = [];
     private long _created, _changed, _deleted;
 
     public long this[Outcome outcome] => _outcomes[(int)outcome];
@@ -31,8 +32,12 @@ internal sealed class RevertReport(ProgressLine output, bool isApplied)
         }
     }
 
+    public bool HasSkipped(ByteString key) => _skipped.Contains(key);
+
     public void Add(KeyDifference difference, Outcome outcome)
     {
+        if (outcome != Outcome.Reverted)
+            _skipped.Add(ByteString.CopyFrom(difference.Key.Span));
         _outcomes[(int)outcome]++;
         string key = Print(difference.Key);
         output.Print(outcome switch

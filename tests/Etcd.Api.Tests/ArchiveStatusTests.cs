@@ -2,6 +2,7 @@ using Etcd.Api.Archiving;
 using Etcd.Api.Tests.Support;
 using Etcd.Archive;
 using Etcd.Archive.Format;
+using Etcd.Foundation.Health;
 using Etcd.Protocol.Archiving;
 
 namespace Etcd.Api.Tests;
@@ -40,7 +41,7 @@ public sealed class ArchiveStatusTests
     }
 
     [Fact]
-    public async Task Member_WithAnArchive_TellsItsUrlOnlyInTheCall()
+    public async Task Member_WithAnArchive_TellsItsUrlOnlyToRoot()
     {
         await using ApiServer server = await ApiServer.StartAsync(through: static member => InterceptedMember.Wrap(
             member, "get_Archive",
@@ -50,7 +51,8 @@ public sealed class ArchiveStatusTests
         Assert.Equal(new ArchiveSpan { FromTime = 1_000_001, ToTime = 1_010_000, ToRevision = 10 }, status.Spans[0]);
 
         string metrics = await server.Http.GetStringAsync("/metrics", Token);
-        Assert.DoesNotContain("hidden", metrics, StringComparison.Ordinal);
+        // Only root gets the details of a problem while authentication is on.
+        Assert.DoesNotMatch("(?m)^(?!etcd_health_problem_detail_info).*hidden", metrics);
         string[] expected =
         [
             "lag_seconds 1.5", "oldest_recoverable_timestamp_seconds 1000", "newest_recoverable_timestamp_seconds 1030", "gaps 1",
@@ -58,6 +60,28 @@ public sealed class ArchiveStatusTests
             "failing_jobs 1",
         ];
         Assert.All(expected, line => Assert.Contains($"\netcd_archive_{line}\n", metrics, StringComparison.Ordinal));
+        Assert.Contains("etcd_health_check{check=\"archive-writing\"} 2\n", metrics, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Checks_EachProblem_HasItsLevel()
+    {
+        ArchiveProblem problem = new("cause", "fix");
+        (ArchiveStatus Status, int Hours, string Check, HealthLevel Level)[] cases =
+        [
+            (s_healthy with { Spans = [], Timeline = 0 }, 2, "writing", HealthLevel.Unknown),
+            (s_healthy with { Spans = [] }, 2, "writing", HealthLevel.Warning),
+            (s_healthy with { Problems = [problem] }, 2, "writing", HealthLevel.Warning),
+            (s_healthy with { Problems = [problem], Lag = TimeSpan.FromMinutes(1) }, 2, "writing", HealthLevel.Error),
+            (s_healthy, 0, "history", HealthLevel.Warning),
+            (s_healthy with { Loss = problem }, 2, "history", HealthLevel.Warning),
+            (s_healthy with { LastProof = s_healthy.LastProof! with { Failure = "differs" } }, 2, "proof", HealthLevel.Error),
+            (s_healthy, 50, "proof", HealthLevel.Warning),
+            (s_healthy with { Versioning = problem }, 2, "retention", HealthLevel.Warning),
+        ];
+        Assert.All(cases, static each => Assert.Equal(
+            [($"archive-{each.Check}", each.Level)],
+            ArchiveHealth.ProblemsOf(each.Status, s_start.AddHours(each.Hours)).Select(static found => (found.Check, found.Level))));
     }
 
     [Fact]
@@ -66,8 +90,8 @@ public sealed class ArchiveStatusTests
         Assert.Empty(ProblemsOf(s_healthy with { Lag = TimeSpan.FromSeconds(59) }, hours: 48));
         Assert.Empty(ProblemsOf(s_healthy with { ProofInterval = TimeSpan.Zero }, hours: 1000));
         Assert.Equal(
-            ["the writes of the last 1m1s cannot be restored yet"], ProblemsOf(s_healthy with { Lag = TimeSpan.FromSeconds(61.5) }, 0));
-        Assert.Equal(["cause"], ProblemsOf(s_healthy with { Lag = TimeSpan.FromHours(1), Problems = [new("cause", "fix")] }, hours: 0));
+            ["the writes of the last 1m1s cannot be restored yet"], ProblemsOf(s_healthy with { Lag = TimeSpan.FromSeconds(61.5) }, 2));
+        Assert.Equal(["cause"], ProblemsOf(s_healthy with { Lag = TimeSpan.FromHours(1), Problems = [new("cause", "fix")] }, hours: 2));
         Assert.Equal(
             ["the last proof failed: differs"],
             ProblemsOf(s_healthy with { LastProof = s_healthy.LastProof! with { Failure = "differs" } }, 50));

@@ -4,27 +4,39 @@ namespace Etcd.Doctor.Tests;
 
 public sealed class ArchiveTests
 {
-    private const string Failing = "etcd_archive_failing_jobs 1\n", Lagging = "etcd_archive_lag_seconds 600\n";
-    private const string Disproved = "etcd_archive_last_proof_failed 1\n", Overdue = "etcd_archive_proof_overdue 1\n";
+    private const string Reports = "etcd_health_check{check=\"disk\"} 0\n";
 
     [Fact]
-    public void Archive_NoneOrOnSomeMembersOrAFewSecondsBehind_IsHealthy() => Assert.All(
+    public void Archive_NoneOrOnAllMembersThatCanOrAFewSecondsBehind_IsHealthy() => Assert.All(
         [Clusters.Healthy, Archiving(null, "", null), Archiving("", "etcd_archive_lag_seconds 5\n", "")],
         static facts => Assert.True(Diagnosis.Of(facts, []).IsHealthy));
 
     [Theory]
-    [InlineData("", Failing + Lagging, Severity.Warning, "the archive fails on member m2")]
-    [InlineData(Failing + Lagging, Failing + Lagging, Severity.Error,
-        "the archive fails on members m1, m2, and new writes cannot be restored")]
-    [InlineData("", Lagging, Severity.Warning, "the archive lags on member m2: new writes cannot be restored yet")]
-    [InlineData(Disproved + Overdue, Disproved, Severity.Error,
-        "the archive's last proof failed: a restore may not give the cluster's data")]
-    [InlineData(Overdue, Overdue, Severity.Warning, "the archive's proof is overdue")]
-    public void Archive_WithAFault_IsOneFinding(string first, string second, Severity severity, string what)
+    [InlineData("etcd_archive_failing_jobs 1\n")]
+    [InlineData("etcd_archive_lag_seconds 600\n")]
+    [InlineData("etcd_archive_last_proof_failed 1\n")]
+    [InlineData("etcd_archive_proof_overdue 1\n")]
+    public void Archive_OfAMemberWithoutHealthChecksHasAFault_IsOneFinding(string metric)
     {
-        Finding finding = Archiving(first, second, null).OnlyFinding();
-        Assert.Equal((severity, what), (finding.Severity, finding.What));
-        Assert.Equal($"etcdctl --endpoints=http://10.0.0.{(first.Length > 0 ? 1 : 2)}:2379 archive status", finding.Cure);
+        Finding finding = Archiving("", metric, null).OnlyFinding();
+        Assert.Equal("the archive has a problem on member m2", finding.What);
+        Assert.Equal("etcdctl --endpoints=http://10.0.0.2:2379 archive status", finding.Cure);
+    }
+
+    [Fact]
+    public void Archive_OneMemberHasNone_NamesIt()
+    {
+        ClusterFacts facts = Archiving(Reports, Reports, null);
+        MemberFacts other = Clusters.Member(3) with { Metrics = MetricSamples.Parse(Reports) };
+        Finding finding = (facts with { Members = [.. facts.Members.Take(2), other] }).OnlyFinding();
+        Assert.StartsWith("--archive-url is not set on member m3", finding.What, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Archive_OneMemberSeesAnotherFolder_NamesIt()
+    {
+        Finding finding = Archiving([.. "xxy".Select(static id => $"etcd_archive_timeline_info{{id=\"{id}\"}} 1\n")]).OnlyFinding();
+        Assert.StartsWith("member m3 and members m1, m2 see different archives", finding.What, StringComparison.Ordinal);
     }
 
     [Fact]

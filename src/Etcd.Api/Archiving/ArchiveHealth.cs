@@ -1,16 +1,42 @@
 using Etcd.Archive;
 using Etcd.Foundation;
+using Etcd.Foundation.Health;
+using Etcd.Server;
 
 namespace Etcd.Api.Archiving;
 
-/// <summary>Judges an archive's status, for the status call and the metrics alike.</summary>
+/// <param name="Summary">As <see cref="HealthProblem.Summary"/>: it is public.</param>
+/// <param name="Message">For root.</param>
+internal sealed record ArchiveFinding(string Check, HealthLevel Level, string Summary, string Message, string Fix);
+
+/// <summary>Judges an archive's status, for the health checks, the status call and the metrics alike.</summary>
 internal static class ArchiveHealth
 {
-    /// <summary>Also in Etcd.Doctor's ArchiveCheck and in the alert EtcdArchiveLags.</summary>
+    private const string Writing = "archive-writing", History = "archive-history", Proof = "archive-proof", Retention = "archive-retention";
+
+    /// <summary>Also in the alert EtcdArchiveLags.</summary>
     private static readonly TimeSpan s_longestLag = TimeSpan.FromMinutes(1);
+
+    /// <summary>Also in the alert EtcdArchiveGap. Nothing can close a gap, so the warning has to end by itself.</summary>
+    private static readonly TimeSpan s_recent = TimeSpan.FromHours(1);
 
     /// <summary>A proof of a large database takes a while, whatever the interval.</summary>
     private static readonly TimeSpan s_proofAllowance = TimeSpan.FromHours(1);
+
+    public static void Declare(IMember member, TimeProvider clock)
+    {
+        foreach (string check in (string[])[Writing, History, Proof, Retention])
+        {
+            member.Health.Add(check, HealthRisk.Restore, () => ProblemsOf(member.Archive!, clock.GetUtcNow())
+                .Where(found => found.Check == check)
+                .Select(static found => new HealthProblem(found.Level, found.Summary)
+                {
+                    Cause = found.Message,
+                    Fix = found.Fix,
+                    Etcdctl = ["archive", "status"],
+                }));
+        }
+    }
 
     public static bool HasProofFailed(ArchiveStatus status) => status.LastProof is { Failure.Length: > 0 };
 
@@ -18,29 +44,72 @@ internal static class ArchiveHealth
         status.ProofInterval > TimeSpan.Zero && status.Spans is [var oldest, ..]
         && (now - (status.LastProof?.LastPassed ?? oldest.From.Time) - s_proofAllowance) / 2 > status.ProofInterval;
 
-    public static IEnumerable<ArchiveProblem> ProblemsOf(ArchiveStatus status, DateTimeOffset now)
+    /// <summary>Nothing is wrong, except that the first base is not complete.</summary>
+    public static bool IsStarting(ArchiveStatus status) =>
+        status is { Spans.Count: 0, Problems.Count: 0, Loss: null } && status.Lag < s_longestLag;
+
+    public static IEnumerable<ArchiveFinding> ProblemsOf(ArchiveStatus status, DateTimeOffset now) =>
+        OfWriting(status).Concat(OfHistory(status, now)).Concat(OfProof(status, now)).Concat(OfRetention(status));
+
+    private static IEnumerable<ArchiveFinding> OfWriting(ArchiveStatus status)
     {
-        foreach (ArchiveProblem problem in status.Problems)
-            yield return problem;
+        const string Wait =
+            "wait if the log says that a base is being written; else check the speed of the store, and that the cluster has a leader";
+        bool lags = status.Lag >= s_longestLag;
         // A job that fails has the better explanation.
-        if (status.Lag >= s_longestLag && status.Problems.Count == 0)
+        if (status.Problems.Count > 0)
+        {
+            return status.Problems.Select(problem => lags
+                ? new ArchiveFinding(Writing, HealthLevel.Error, "cannot archive new writes", problem.Message, problem.Fix)
+                : new ArchiveFinding(Writing, HealthLevel.Warning, "has an archive job that fails", problem.Message, problem.Fix));
+        }
+        if (lags)
         {
             string lag = GoDuration.Format(TimeSpan.FromSeconds((long)status.Lag.TotalSeconds));
-            yield return new ArchiveProblem(
-                $"the writes of the last {lag} cannot be restored yet",
-                "wait if the log says that a base is being written; else check the speed of the store, and that the cluster has a leader");
+            string message = $"the writes of the last {lag} cannot be restored yet";
+            return [new(Writing, HealthLevel.Warning, "has an archive that lags", message, Wait)];
         }
+        return status.Spans.Count > 0 ? []
+            : status.Timeline == 0
+                ? [new(Writing, HealthLevel.Unknown, "has not found its timeline in the archive yet", "its content is unknown", Wait)]
+                : [new(Writing, HealthLevel.Warning, "has no complete base in its archive yet", "nothing can be restored yet", Wait)];
+    }
+
+    private static IEnumerable<ArchiveFinding> OfHistory(ArchiveStatus status, DateTimeOffset now)
+    {
+        if (status.Loss is { } loss)
+        {
+            HealthLevel level = status.Spans.Count == 0 ? HealthLevel.Error : HealthLevel.Warning;
+            yield return new(History, level, "has lost history from its archive", loss.Message, loss.Fix);
+        }
+        else if (status.Spans.LastOrDefault(static span => span.FollowsGap) is { } after && now - after.From.Time < s_recent)
+        {
+            yield return new(
+                History, HealthLevel.Warning, "has a recent gap in its archive",
+                $"the moments just before revision {after.From.Revision} cannot be restored",
+                "look for \"gap\" in the writer's log, which names the cause; this warning ends an hour after the gap");
+        }
+    }
+
+    private static IEnumerable<ArchiveFinding> OfProof(ArchiveStatus status, DateTimeOffset now)
+    {
         if (HasProofFailed(status))
         {
-            yield return new ArchiveProblem(
+            yield return new(
+                Proof, HealthLevel.Error, "has an archive that may not restore the cluster's data",
                 $"the last proof failed: {status.LastProof!.Failure}",
                 $"save a snapshot, then run `etcdutl archive verify {status.Url}`; the cluster writes a new base and tries again");
         }
         else if (IsProofOverdue(status, now))
         {
-            yield return new ArchiveProblem(
+            yield return new(
+                Proof, HealthLevel.Warning, "has an archive whose proof is overdue",
                 $"no proof has passed for more than twice --archive-proof-interval ({GoDuration.Format(status.ProofInterval)})",
                 $"look for \"proof\" in the writer's log; `etcdutl archive verify {status.Url}` checks the archive meanwhile");
         }
     }
+
+    private static IEnumerable<ArchiveFinding> OfRetention(ArchiveStatus status) => status.Versioning is { } kept
+        ? [new(Retention, HealthLevel.Warning, "archives to a bucket that may keep deleted objects", kept.Message, kept.Fix)]
+        : [];
 }

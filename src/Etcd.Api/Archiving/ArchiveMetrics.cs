@@ -1,24 +1,27 @@
 using System.Globalization;
-using System.Text;
 using Etcd.Archive;
-using Etcd.Cryptography;
+using Etcd.Archive.Format;
 using Etcd.Foundation.Metrics;
 using Etcd.Server;
 
 namespace Etcd.Api.Archiving;
 
-/// <summary>The metrics of a member that archives (docs/formats/api.md#archive).</summary>
+/// <summary>The metrics and health checks of a member that archives (docs/formats/api.md#archive).</summary>
 internal static class ArchiveMetrics
 {
     public static void Register(MetricRegistry registry, IMember member, TimeProvider clock)
     {
         if (member.Archive is not { Url: var url })
             return;
+        ArchiveHealth.Declare(member, clock);
         // Anybody may read metrics, and only root is told where the archive is.
-        string hash = Convert.ToHexStringLower(Digest.Sha256(Encoding.UTF8.GetBytes(url.TrimEnd('/'))), 0, 4);
+        string hash = Claim.HashOf(url);
         registry.AddSampledInfo(
             "etcd_archive_info", "A hash of --archive-url, and the timeline that the member continues.", ["url_hash", "timeline"],
             () => [[hash, member.Archive!.Timeline.ToString(CultureInfo.InvariantCulture)]]);
+        registry.AddSampledInfo(
+            "etcd_archive_timeline_info", "The id of the timeline that the member continues; empty until it has found one.", ["id"],
+            () => [[member.Archive!.TimelineId]]);
         Gauge("lag_seconds", "For how long the member has known of a write that cannot be restored.", static now => now.Lag.TotalSeconds);
         Time("newest_recoverable", "The newest moment that can be restored",
             static now => now.Spans is [.., var last] ? last.To.Time : null);

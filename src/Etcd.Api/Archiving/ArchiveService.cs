@@ -36,7 +36,7 @@ internal sealed class ArchiveService(IMember member, Rights rights, ResponseHead
         response.LagMs = (long)status.Lag.TotalMilliseconds;
         response.LastBaseTime = status.LastBaseTime?.ToUnixTimeMilliseconds() ?? 0;
         response.ProofIntervalMs = (long)status.ProofInterval.TotalMilliseconds;
-        response.Spans.AddRange(status.Spans.Select(static span => new ArchiveSpan
+        response.Spans.AddRange(status.Spans.Select(static (span, i) => new ArchiveSpan
         {
             // Rounded up, so that it lies inside the span. One of a single mark must not end before it begins.
             FromTime = Math.Min(
@@ -44,7 +44,7 @@ internal sealed class ArchiveService(IMember member, Rights rights, ResponseHead
             FromRevision = span.From.Revision,
             ToTime = span.To.Time.ToUnixTimeMilliseconds(),
             ToRevision = span.To.Revision,
-            FollowsGap = span.FollowsGap,
+            FollowsGap = span.FollowsGap && i > 0,
         }));
         response.LastProof = status.LastProof is not { } proof ? null : new ArchiveProof
         {
@@ -55,6 +55,8 @@ internal sealed class ArchiveService(IMember member, Rights rights, ResponseHead
             Failure = proof.Failure,
             LastPassedTime = proof.LastPassed?.ToUnixTimeMilliseconds() ?? 0,
         };
+        response.BeginsWithGap = status.Spans is [{ FollowsGap: true }, ..];
+        response.Starting = ArchiveHealth.IsStarting(status);
         response.Problems.AddRange(ArchiveHealth.ProblemsOf(status, clock.GetUtcNow())
             .Select(static problem => new ArchiveFault { Message = problem.Message, Fix = problem.Fix }));
     }

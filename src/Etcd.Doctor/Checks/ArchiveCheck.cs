@@ -2,53 +2,53 @@ using Etcd.Doctor.Facts;
 
 namespace Etcd.Doctor.Checks;
 
-/// <summary>Whether the continuous backup works. A cluster need not have one.</summary>
+/// <summary>Whether all members write one archive. Each reports its own problems with it, and a cluster need not have one.</summary>
 internal static class ArchiveCheck
 {
     private const string Name = "archive", Info = "etcd_archive_info";
-    private const double LongestLagSeconds = 60;
 
     public static IEnumerable<Finding> Of(ClusterFacts facts, Cures cures)
     {
         MemberFacts[] archiving = [.. facts.Answering.Where(static member => member.Metrics.All(Info).Count > 0)];
-        if (Where(static member => member.Metrics.Sum("etcd_archive_failing_jobs") > 0) is [_, ..] failing)
+        if (archiving.Length == 0)
+            yield break;
+        if (GroupBy(archiving, Info, "url_hash") is [var few, var others, ..])
         {
-            // If one member keeps up, the archive loses nothing. One failed request is not worth a finding.
-            bool loses = archiving.All(Lags);
-            string problem = $"the archive fails on {Names(failing)}{(loses ? ", and new writes cannot be restored" : "")}";
-            yield return About(failing, loses ? Severity.Error : Severity.Warning, problem) with { MayPass = !loses };
+            yield return About(few, $"{Names(few)} and {Names(others)} differ in --archive-url; give all members the same");
         }
-        else if (Where(Lags) is [_, ..] lagging)
+        else if (GroupBy(archiving, "etcd_archive_timeline_info", "id") is [var apart, var rest, ..])
         {
-            double seconds = Math.Min(lagging.Min(LagOf), int.MaxValue);
-            string problem = $"the archive lags on {Names(lagging)}: new writes cannot be restored yet";
-            yield return About(lagging, Severity.Warning, problem) with { Since = facts.AskedAt.AddSeconds(-seconds) };
+            string what = $"{Names(apart)} and {Names(rest)} see different archives at one URL; it must be one shared folder or bucket";
+            yield return About(apart, what) with { MayPass = true };
         }
-        if (Where(static member => member.Metrics.Sum("etcd_archive_last_proof_failed") > 0) is [_, ..] disproved)
-            yield return About(disproved, Severity.Error, "the archive's last proof failed: a restore may not give the cluster's data");
-        else if (Where(static member => member.Metrics.Sum("etcd_archive_proof_overdue") > 0) is [_, ..] unproved)
-            yield return About(unproved, Severity.Warning, "the archive's proof is overdue");
-        MemberFacts[][] byUrl = [.. archiving.GroupBy(static member => member.Metrics.Label(Info, "url_hash"), StringComparer.Ordinal)
-            .Select(static same => same.ToArray()).OrderBy(static same => same.Length)];
-        if (byUrl.Length > 1)
+        if (facts.Answering.Where(static member => member.ReportsHealth).Except(archiving).ToArray() is [_, ..] without)
         {
-            yield return About(
-                byUrl[0], Severity.Warning, $"{Names(byUrl[0])} and {Names(byUrl[1])} differ in --archive-url; give all members the same");
+            string what =
+                $"--archive-url is not set on {Names(without)}, so the backup stops with {Names(archiving)}; give all members the same";
+            yield return About(without, what) with { Cure = cures.At(archiving[0], "archive", "status") };
         }
+        // An older version has the metrics, and no health checks.
+        if (archiving.Where(static member => !member.ReportsHealth && HasProblem(member.Metrics)).ToArray() is [_, ..] older)
+            yield return About(older, $"the archive has a problem on {Names(older)}");
 
-        MemberFacts[] Where(Func<MemberFacts, bool> holds) => [.. archiving.Where(holds)];
-
-        // Only root is told the cause and its fix, and metrics are public.
-        Finding About(MemberFacts[] members, Severity severity, string what) => new(Name, severity, what)
+        Finding About(MemberFacts[] members, string what) => new(Name, Severity.Warning, what)
         {
             Member = members is [var only] ? only.Title : "",
             Cure = cures.At(members[0], "archive", "status"),
         };
     }
 
-    private static double LagOf(MemberFacts member) => member.Metrics.Sum("etcd_archive_lag_seconds");
+    private static bool HasProblem(MetricSamples metrics) =>
+        metrics.Sum("etcd_archive_failing_jobs") > 0 || metrics.Sum("etcd_archive_lag_seconds") >= 60
+        || metrics.Sum("etcd_archive_last_proof_failed") > 0 || metrics.Sum("etcd_archive_proof_overdue") > 0;
 
-    private static bool Lags(MemberFacts member) => LagOf(member) >= LongestLagSeconds;
+    /// <returns>The smallest group first.</returns>
+    private static MemberFacts[][] GroupBy(MemberFacts[] members, string metric, string label) =>
+    [
+        .. members.GroupBy(member => member.Metrics.Label(metric, label), StringComparer.Ordinal)
+            .Where(static same => !string.IsNullOrEmpty(same.Key)).Select(static same => same.ToArray())
+            .OrderBy(static same => same.Length),
+    ];
 
     private static string Names(MemberFacts[] members) => (members.Length == 1 ? "member " : "members ")
         + string.Join(", ", members.Select(static member => member.Title).Order(StringComparer.Ordinal));

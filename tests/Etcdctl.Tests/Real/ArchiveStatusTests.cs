@@ -36,7 +36,7 @@ public sealed class ArchiveStatusTests(RealEtcdFixture go) : IDisposable
         Assert.Equal(1, failing.Code);
         Assert.Matches(
             "status   failing\nnewest   nothing can be restored\n(.*\n)*.* does not exist\nfix      .*sudo install -d", failing.Output);
-        await UntilAsync(endpoint, "the archive fails on member keeper", "doctor");
+        await UntilAsync(endpoint, "member keeper has an archive job that fails", "doctor");
 
         Directory.CreateDirectory(Archive);
         await UntilAsync(endpoint, "OK", "put", "k", "v");

@@ -19,7 +19,8 @@ internal static class StatusCommand
             Prints the newest and the oldest moment that can be restored, gaps, the last proof, and each problem with
             its fix. If no endpoint is the member that writes the archive, the other members are asked too.
 
-            Exit code 0: healthy; 1: the archive has a problem, or there is none. --write-out=json is for programs.
+            Exit code 0: healthy; 1: the archive has a problem or no base yet, or there is none.
+            --write-out=json is for programs.
             """,
         Run = static run => RunAsync((Invocation)run),
         CheckArguments = static arguments => arguments.Count == 0 ? null : "archive status command accepts no arguments",

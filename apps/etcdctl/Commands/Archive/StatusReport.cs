@@ -12,32 +12,38 @@ internal sealed class StatusReport
 {
     private readonly ArchiveStatusResponse _status;
     private readonly Problem[] _problems;
+    private readonly bool _isStarting, _hasAskedWriter;
 
     /// <param name="statuses">At least one, each with a URL.</param>
     public StatusReport(IReadOnlyList<ArchiveStatusResponse> statuses)
     {
         _status = statuses.MaxBy(static one => (one.Spans.LastOrDefault()?.ToRevision ?? 0, one.WriterId == one.Header.MemberId))!;
+        _isStarting = _status.Spans.Count == 0 && statuses.All(static one => one.Starting || one.Problems.Count == 0);
+        _hasAskedWriter = _status.WriterId == 0 || statuses.Any(one => one.Header.MemberId == _status.WriterId);
         _problems = [.. statuses.SelectMany(one => one.Problems.Concat(OtherUrlOf(one)).Select(fault => (fault, one.Member)))
             .GroupBy(static each => each.fault, static each => each.Member)
             .Select(static same => new Problem([.. same.Order(StringComparer.Ordinal)], same.Key.Message, same.Key.Fix))];
     }
 
-    public bool IsHealthy => _problems.Length == 0;
+    public bool IsHealthy => _problems.Length == 0 && _status.Spans.Count > 0;
 
+    /// <summary>An empty span stands for history that has vanished.</summary>
     private IEnumerable<(ArchiveSpan Before, ArchiveSpan After)> Gaps =>
-        _status.Spans.Zip(_status.Spans.Skip(1)).Where(static pair => pair.Second.FollowsGap);
+        _status.Spans.Prepend(new ArchiveSpan()).Zip(_status.Spans)
+            .Where((pair, i) => i == 0 ? _status.BeginsWithGap : pair.Second.FollowsGap);
 
     public string ToText(LocalTime zone)
     {
         var text = new StringBuilder();
         Line("archive", _status.Timeline == 0 ? _status.Url : $"{_status.Url}, timeline {_status.Timeline}");
-        Line("status", !IsHealthy ? "failing" : _status.Spans.Count > 0 ? "healthy" : "starting: the first base is not complete");
+        Line("status", IsHealthy ? "healthy" : _isStarting ? "starting: the first base is not complete" : "failing");
         Line("newest", _status.Spans is [.., var last] ? Moment(last.ToTime, last.ToRevision) : "nothing can be restored");
         if (_status.Spans is [var first, ..])
         {
             Line("oldest", Moment(first.FromTime, first.FromRevision));
             string[] gaps = [.. Gaps.Select(gap =>
-                $"{Moment(gap.Before.ToTime, gap.Before.ToRevision)} to {Moment(gap.After.FromTime, gap.After.FromRevision)}")];
+                (gap.Before.ToTime == 0 ? "everything up" : Moment(gap.Before.ToTime, gap.Before.ToRevision))
+                + $" to {Moment(gap.After.FromTime, gap.After.FromRevision)}")];
             foreach (string gap in gaps.DefaultIfEmpty("none"))
                 Line("gaps", gap);
             Line("bases", $"{_status.Bases}, the last of {Time(_status.LastBaseTime)}");
@@ -45,6 +51,8 @@ internal sealed class StatusReport
         Line("lag", Duration(_status.LagMs));
         Line("proof", ProofText());
         Line("writer", _status.Writer.Length > 0 ? _status.Writer : "none yet");
+        if (!_hasAskedWriter)
+            Line("unknown", "the writer did not respond; only it reports missing objects and problems with bases, proofs and retention");
         foreach (Problem problem in _problems)
         {
             Line("problem", $"{string.Join(", ", problem.Members)}: {problem.Message}");
@@ -80,6 +88,7 @@ internal sealed class StatusReport
             json.WriteString("url", _status.Url);
             json.WriteNumber("timeline", _status.Timeline);
             json.WriteString("writer", _status.Writer);
+            json.WriteBoolean("writerAsked", _hasAskedWriter);
             json.WriteNumber("lagSeconds", _status.LagMs / 1000.0);
             WriteMoments(json);
             json.WriteNumber("bases", _status.Bases);

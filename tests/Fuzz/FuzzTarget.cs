@@ -8,6 +8,7 @@ internal abstract class FuzzTarget : IDisposable
     /// <summary>All targets by name; each call makes a new one.</summary>
     public static IReadOnlyDictionary<string, Func<FuzzTarget>> All { get; } = new SortedDictionary<string, Func<FuzzTarget>>(StringComparer.Ordinal)
     {
+        ["archive"] = static () => new ArchiveTarget(),
         ["audit-log"] = static () => new AuditLogTarget(),
         ["auth-jwt"] = static () => new JwtTarget(),
         ["grpc-frames"] = static () => new GrpcFramesTarget(),

@@ -142,7 +142,7 @@ public sealed class EtcdServer : IRunningServer
             if (options.OwnsProcess)
                 HeapLimit.Check(server._log);
             server._heapWatch = HeapLimit.FollowAsync(options, member.Memory, server._log, server._stopping.Token);
-            var startFiles = new StartFiles(options);
+            var startFiles = new StartFiles(options, () => member.Encryption?.Key);
             startFiles.Declare(member.Health);
             server._healthWatch =
                 Task.WhenAll(startFiles.RunAsync(server._stopping.Token), server._health.RunAsync(server._stopping.Token));

@@ -10,8 +10,19 @@ public static class LogSetup
     /// <exception cref="IOException">A log file cannot be opened.</exception>
     public static Logger Open(ServerOptions options)
     {
+        CheckFolders(options);
         Stream[] outputs = [.. options.LogOutputs.Select(name => OpenOutput(name, options))];
         return new Logger(new ZapSink(outputs, options.LogFormat == "console"), options.LogLevel, TimeProvider.System);
+    }
+
+    /// <exception cref="IOException">The folder of a log file does not exist.</exception>
+    internal static void CheckFolders(ServerOptions options)
+    {
+        foreach (string name in options.LogOutputs.Where(IsFile))
+        {
+            if (!Directory.Exists(Path.GetDirectoryName(Path.GetFullPath(name))))
+                throw new IOException($"open {name}: no such file or directory");
+        }
     }
 
     internal static bool IsFile(string output) => output is not ("default" or "stderr" or "stdout" or "systemd/journal");
@@ -22,8 +33,6 @@ public static class LogSetup
             return StandardStream.OpenOutput();
         if (!IsFile(name))
             return StandardStream.OpenError(); // systemd writes standard error to its journal.
-        if (!Directory.Exists(Path.GetDirectoryName(Path.GetFullPath(name))))
-            throw new IOException($"open {name}: no such file or directory");
         return options.EnableLogRotation && LogRotation.Parse(options.LogRotationConfigJson, out _) is { } rotation
             ? new RotatingFile(name, rotation, TimeProvider.System)
             : OpenFile(name);

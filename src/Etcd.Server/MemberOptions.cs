@@ -192,5 +192,8 @@ public sealed record MemberOptions
 
     public string DamagedDatabasePath => Path.Combine(MemberDirectory, MemberFileNames.DamagedDatabase);
 
+    /// <summary>Has the audit log's signing key and last checkpoint.</summary>
+    public string AuditDirectory => Path.Combine(DataDirectory, Boot.DataDirectory.AuditFolder);
+
     public string LogDirectory => WalDirectory.Length > 0 ? WalDirectory : Path.Combine(MemberDirectory, "wal");
 }

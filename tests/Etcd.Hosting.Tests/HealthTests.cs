@@ -19,23 +19,31 @@ public sealed class HealthTests : IDisposable
     [Theory]
     [InlineData("key", null, "encryption", "could not start again: its encryption key is missing, wrong or out of reach")]
     [InlineData("key", "ffeeddccbbaa99887766554433221100ffeeddccbbaa99887766554433221100", "encryption", "wrong encryption key")]
-    [InlineData("etcd.yaml", null, "start", "could not start again: a file that its settings name is missing or invalid")]
+    [InlineData("etcd.yaml", null, "start", "could not start again: something that its settings name is missing or invalid")]
     [InlineData("etcd.yaml", "election-timeout: soon", "start", "election-timeout")]
+    [InlineData("etcd.yaml", "encryption-key: ''", "start", "this member's data is encrypted, and no key was given")]
+    [InlineData("etcd.yaml", "listen-metrics-urls: http://192.0.2.1:2381", "start", "192.0.2.1 is not an address of this machine")]
+    [InlineData("data/audit/signing.key", "garbage", "start", "the audit signing key")]
+    [InlineData("log", "", "start", "log is not a folder")]
     [InlineData("limits", "nonsense", "start", "--limits-file")]
     [InlineData("data/member/snap/db", null, "start", "the files are gone from its data directory")]
     public async Task FileThatAStartNeeds_IsGoneOrWrong_DoctorSaysSoAtOnce(string name, string? content, string check, string expected)
     {
         Write("key", "00112233445566778899aabbccddeeff00112233445566778899aabbccddeeff");
         Write("limits", "# none");
-        Write("etcd.yaml", $"""
+        string settings = $"""
             data-dir: {_folder.Combine("data")}
             listen-client-urls: http://127.0.0.1:0
             advertise-client-urls: http://127.0.0.1:1
             listen-peer-urls: http://127.0.0.1:0
-            encryption-key: file:{_folder.Combine("key")}
+            audit-log-path: {_folder.Combine("log/audit.log")}
             limits-file: {_folder.Combine("limits")}
             unsafe-no-fsync: true
-            """);
+
+            """;
+        string key = $"encryption-key: file:{_folder.Combine("key")}\n";
+        Directory.CreateDirectory(_folder.Combine("log"));
+        Write("etcd.yaml", settings + key);
         ParsedCommandLine parsed =
             CommandLine.Parse([$"--config-file={_folder.Combine("etcd.yaml")}"], new Dictionary<string, string>(StringComparer.Ordinal));
         Assert.Null(parsed.Failure);
@@ -43,14 +51,14 @@ public sealed class HealthTests : IDisposable
         Assert.DoesNotContain(
             (await ReadAsync(server)).Problems, static found => found is { Risk: HealthRisk.Restart, Problem.Level: HealthLevel.Error });
 
-        File.Move(_folder.Combine(name), _folder.Combine("aside"));
+        Directory.Move(_folder.Combine(name), _folder.Combine("aside"));
         if (content is not null)
-            Write(name, content);
+            Write(name, name == "etcd.yaml" ? settings + content : content);
         await Task.Delay(HealthChecks.RefreshPause * 1.1, TestContext.Current.CancellationToken);
 
         var facts = new ClusterFacts { AskedAt = DateTimeOffset.UtcNow, Members = [await ReadAsync(server)] };
-        Finding finding = Assert.Single(Diagnosis.Of(facts, ["etcdctl"]).Findings, static finding => finding.Severity == Severity.Error);
-        Assert.Equal(check, finding.Check);
+        Finding finding = Assert.Single(Diagnosis.Of(facts, ["etcdctl"]).Findings, finding => finding.Check == check);
+        Assert.Equal(Severity.Error, finding.Severity);
         Assert.Contains(expected, finding.What, StringComparison.Ordinal);
         Assert.NotEmpty(finding.Fix);
     }

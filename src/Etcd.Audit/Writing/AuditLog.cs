@@ -87,6 +87,22 @@ public sealed class AuditLog : IDisposable
         CheckpointProblem = _writer.SaveProblem,
     };
 
+    /// <summary>Finds what would keep <see cref="Open"/> from succeeding, and changes nothing.</summary>
+    /// <exception cref="AuditException">The signing key, the last checkpoint or the log's folder cannot be used.</exception>
+    public static void CheckFiles(IFileSystem files, AuditOptions options, string stateDirectory)
+    {
+        var state = new StateDirectory(files, stateDirectory);
+        if (options.SigningKeyFile.Length > 0 || state.HasKey)
+            state.OpenKey(options.SigningKeyFile).Dispose();
+        state.ReadCheckpoint();
+        string? folder = options.Path == AuditOptions.StandardOutput ? null : Path.GetDirectoryName(Path.GetFullPath(options.Path));
+        for (; folder is not null && !files.DirectoryExists(folder); folder = Path.GetDirectoryName(folder))
+        {
+            if (files.FileExists(folder))
+                throw new AuditException($"{folder} is not a folder", "make it one, or correct --audit-log-path");
+        }
+    }
+
     /// <exception cref="AuditException">The file or the signing key cannot be used.</exception>
     public static AuditLog Open(
         IFileSystem files, AuditOptions options, AuditedMember member, IExecutor executor, TimeProvider clock, Logger log)

@@ -11,12 +11,14 @@ internal sealed class StateDirectory(IFileSystem files, string folder)
     private const string KeyName = "signing.key", CheckpointName = "checkpoint";
     private const int MaxFileBytes = 64 << 10;
 
+    public bool HasKey => files.FileExists(Path.Combine(folder, KeyName));
+
     /// <param name="given">The operator's key file; empty for the member's own, which is made if it is missing.</param>
     /// <exception cref="AuditException">The file holds no such key.</exception>
     public SigningKey OpenKey(string given)
     {
         string path = given.Length > 0 ? given : Path.Combine(folder, KeyName);
-        if (given.Length == 0 && !files.FileExists(path))
+        if (given.Length == 0 && !HasKey)
             Save(KeyName, Encoding.ASCII.GetBytes(SigningKey.NewPem()));
         string fix = given.Length > 0
             ? $"make one with `openssl genpkey -algorithm ed25519 -out {path}`"

@@ -18,13 +18,20 @@ internal static class KeeperSetup
     {
         if (options.CaDir.Length == 0)
             return null;
-        string folder = Path.TrimEndingDirectorySeparator(Path.GetFullPath(options.CaDir));
-        if (!Directory.Exists(folder))
-            throw new BootException($"--ca-dir {folder} is not a folder", "copy that folder from another member, or correct --ca-dir");
+        string folder = FindFolder(options);
         // Any other failure leaves the member running with the certificates that it has.
         var keeper = new CertificateKeeper(folder, FilesOf(options, folder), options.CertificateLifetime, clock, log.For("pki"));
         keeper.Check();
         return keeper;
+    }
+
+    /// <exception cref="BootException">It does not exist.</exception>
+    public static string FindFolder(ServerOptions options)
+    {
+        string folder = Path.TrimEndingDirectorySeparator(Path.GetFullPath(options.CaDir));
+        if (!Directory.Exists(folder))
+            throw new BootException($"--ca-dir {folder} is not a folder", "copy that folder from another member, or correct --ca-dir");
+        return folder;
     }
 
     public static MemberCertificates FilesOf(ServerOptions options, string folder)

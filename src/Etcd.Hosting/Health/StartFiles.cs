@@ -1,43 +1,39 @@
+using Etcd.Audit;
+using Etcd.Audit.Writing;
+using Etcd.Encryption;
 using Etcd.Foundation;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Health;
 using Etcd.Foundation.Logging;
 using Etcd.Hosting.Auditing;
+using Etcd.Hosting.Certificates;
 using Etcd.Hosting.Configuration;
 using Etcd.Hosting.Listening;
 using Etcd.Hosting.Security;
 using Etcd.Server;
 using Etcd.Server.Boot;
+using Etcd.Server.Peers;
 
 namespace Etcd.Hosting.Health;
 
-/// <summary>The health check that the files which a start reads are still there, and would still be accepted. A running member has them
-/// in memory, so it would otherwise find out at its next start.</summary>
-/// <remarks>It cannot know of changed flags or variables. The encryption key has a check of its own.</remarks>
-internal sealed class StartFiles
+/// <summary>The health check that reads again what a start reads. A running member has all that in memory, so it would otherwise find a
+/// missing or broken file at its next start.</summary>
+/// <remarks>It cannot know of changed flags or variables. The encryption key in use has a check of its own.</remarks>
+/// <param name="started">Of a start that has succeeded.</param>
+/// <param name="dataKey">That of the member's files; null if they are plain.</param>
+internal sealed class StartFiles(ServerOptions started, Func<Envelope?> dataKey)
 {
-    private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(30);
 
-    private readonly ServerOptions _started;
-    private readonly string[] _paths;
+    // A pipe has no length, and cannot be read twice.
+    private readonly bool _hasConfigFile = File.Exists(started.ConfigFile) && new FileInfo(started.ConfigFile).Length > 0;
     private readonly Lock _lock = new();
     private Task _looking = Task.CompletedTask;
     private long _lookedAt;
     private volatile HealthProblem? _problem;
 
-    // Of the one look that runs. The files are parsed only while they differ from what the start has accepted.
-    private readonly uint?[] _accepted;
-
-    /// <param name="started">Of a start that has succeeded.</param>
-    public StartFiles(ServerOptions started)
-    {
-        _started = started;
-        // A pipe has no length, and cannot be read twice.
-        _paths = [.. PathsOf(started).Append(started.ConfigFile).Where(static path => File.Exists(path) && new FileInfo(path).Length > 0)];
-        _accepted = [.. _paths.Select(ChecksumOf)];
-    }
-
-    public void Declare(HealthChecks checks) => checks.Add("start-files", HealthRisk.Restart, FindProblems, RefreshAsync);
+    public void Declare(HealthChecks checks) =>
+        checks.Add("start-files", HealthRisk.Restart, () => _problem is { } problem ? [problem] : [], RefreshAsync);
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
@@ -45,33 +41,6 @@ internal sealed class StartFiles
         while (await timer.WaitForNextTickAsync(cancellationToken))
             await RefreshAsync().WaitAsync(cancellationToken);
     }
-
-    /// <returns>Null if a start would accept the files.</returns>
-    internal HealthProblem? Look()
-    {
-        try
-        {
-            ServerOptions next = _paths.Select(ChecksumOf).SequenceEqual(_accepted) ? _started : ReadAsAStartWould();
-            bool hasData = File.Exists(next.Member.DatabasePath) && Member.HasBegun(RealFileSystem.Instance, next.Member);
-            return hasData ? null : new HealthProblem(
-                HealthLevel.Error, "could not start again on its data: the files are gone from its data directory")
-            {
-                Cause = $"{next.Member.DatabasePath} or the log in {next.Member.LogDirectory} is missing",
-                Fix = "do not stop it; save a snapshot from it, then put the directory back or mount its volume again",
-            };
-        }
-        catch (Exception problem) when (problem is not (OutOfMemoryException or InvariantException))
-        {
-            BootException failure = StartFailure.Explain(problem);
-            return new HealthProblem(HealthLevel.Error, "could not start again: a file that its settings name is missing or invalid")
-            {
-                Cause = failure.Message,
-                Fix = failure.Cure,
-            };
-        }
-    }
-
-    private IEnumerable<HealthProblem> FindProblems() => _problem is { } problem ? [problem] : [];
 
     private Task RefreshAsync()
     {
@@ -82,52 +51,93 @@ internal sealed class StartFiles
             {
                 _lookedAt = Environment.TickCount64;
                 _looking = Task.Factory.StartNew(
-                    () => _problem = Look(), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+                    () => _problem = FindProblem(), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
             }
             return _looking;
         }
     }
 
-    private ServerOptions ReadAsAStartWould()
-    {
-        ServerOptions next = _started;
-        if (_paths.Contains(_started.ConfigFile))
-        {
-            next = new ServerOptions { ConfigFile = _started.ConfigFile };
-            if ((ConfigFile.Apply(next.ConfigFile, next, []) ?? OptionRules.Check(next, [])) is { } mistake)
-                throw new BootException(mistake, $"correct {next.ConfigFile}");
-        }
-        // A managed member issues its certificates again when it starts.
-        if (!IsManaged(next))
-            TransportPolicies.Verify(next);
-        if (next.LimitsFile.Length > 0)
-            _ = new LimitsFile(next.LimitsFile, Logger.None);
-        if (next.Member.Audit.Path.Length > 0 && next.AuditPolicyFile.Length > 0)
-            PolicyFile.Read(next.AuditPolicyFile);
-        foreach (string path in PathsOf(next).Intersect(_paths, StringComparer.Ordinal))
-            File.OpenHandle(path).Dispose();
-        return next;
-    }
-
-    private static bool IsManaged(ServerOptions options) => options.CaDir.Length > 0;
-
-    private static IEnumerable<string> PathsOf(ServerOptions options) =>
-    [
-        .. IsManaged(options) ? [] : TransportPolicies.FilesOf(options),
-        options.LimitsFile, options.AuditPolicyFile, options.Member.Audit.SigningKeyFile,
-        .. MemberFiles.PathsIn(options.AuthToken, "priv-key="), .. MemberFiles.PathsIn(options.AuthToken, "pub-key="),
-    ];
-
-    /// <returns>Null if the file cannot be read.</returns>
-    private static uint? ChecksumOf(string path)
+    private HealthProblem? FindProblem()
     {
         try
         {
-            return Crc32C.Compute(File.ReadAllBytes(path));
-        }
-        catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
-        {
+            ServerOptions next = ReadSettings();
+            if (!File.Exists(next.Member.DatabasePath) || !Member.HasBegun(RealFileSystem.Instance, next.Member))
+            {
+                return new(HealthLevel.Error, "could not start again on its data: the files are gone from its data directory")
+                {
+                    Cause = $"{next.Member.DatabasePath} or the log in {next.Member.LogDirectory} is missing",
+                    Fix = "do not stop it; save a snapshot from it, then put the directory back or mount its volume again",
+                };
+            }
+            CheckAddresses(next);
+            CheckFiles(next);
+            CheckChangedKey(next);
             return null;
         }
+        catch (Exception problem) when (problem is not OutOfMemoryException)
+        {
+            BootException failure = problem switch
+            {
+                KeyException key => new BootException(key.Message, key.Fix),
+                AuditException audit => new BootException(audit.Message, audit.Fix),
+                _ => StartFailure.Explain(problem),
+            };
+            return new(HealthLevel.Error, "could not start again: something that its settings name is missing or invalid")
+            {
+                Cause = failure.Message,
+                Fix = failure.Cure,
+            };
+        }
+    }
+
+    private ServerOptions ReadSettings()
+    {
+        if (!_hasConfigFile)
+            return started;
+        var next = new ServerOptions { ConfigFile = started.ConfigFile };
+        return (ConfigFile.Apply(next.ConfigFile, next, []) ?? OptionRules.Check(next, [])) is { } mistake
+            ? throw new BootException(mistake, $"correct {next.ConfigFile}")
+            : next;
+    }
+
+    private static void CheckAddresses(ServerOptions next)
+    {
+        IEnumerable<Uri> urls = [.. next.ListenPeerUrls, .. next.ListenClientUrls, .. next.ListenClientHttpUrls, .. next.ListenMetricsUrls];
+        if (urls.FirstOrDefault(IsElsewhere) is { } url)
+            throw new BootException($"{url.Host} is not an address of this machine", "give the machine that address, or correct the URLs");
+
+        // A wildcard of IPv6 also works without it, and a link-local address needs its interface.
+        static bool IsElsewhere(Uri url) => !ListenAddress.IsUnix(url)
+            && ListenAddress.AddressOf(url) is { IsIPv6LinkLocal: false, IsIPv4MappedToIPv6: false } address
+            && !Networking.Sockets.HostAddresses.IsWildcard(address) && !PeerSource.IsLocal(address);
+    }
+
+    private static void CheckFiles(ServerOptions next)
+    {
+        if (next.CaDir.Length > 0)
+            KeeperSetup.FindFolder(next);
+        TransportPolicies.Verify(next);
+        LogSetup.CheckFolders(next);
+        if (next.LimitsFile.Length > 0)
+            _ = new LimitsFile(next.LimitsFile, Logger.None);
+        if (next.Member.Audit.Path.Length > 0)
+        {
+            AuditLog.CheckFiles(RealFileSystem.Instance, next.Member.Audit, next.Member.AuditDirectory);
+            if (next.AuditPolicyFile.Length > 0)
+                PolicyFile.Read(next.AuditPolicyFile);
+        }
+        foreach (string path in MemberFiles.PathsIn(next.AuthToken, "priv-key=").Concat(MemberFiles.PathsIn(next.AuthToken, "pub-key=")))
+            File.OpenHandle(path).Dispose();
+    }
+
+    /// <summary>To change the key, an operator edits this setting and restarts the member.</summary>
+    private void CheckChangedKey(ServerOptions next)
+    {
+        if ((next.EncryptionKey, next.EncryptionRecoveryKey) == (started.EncryptionKey, started.EncryptionRecoveryKey))
+            return;
+        using Keyring keys = EncryptionSetup.OpenKeys(next, Logger.None);
+        if (dataKey() is { } envelope)
+            keys.Check(envelope, "this member's data", CancellationToken.None);
     }
 }

@@ -55,11 +55,7 @@ internal sealed class TransportPolicies : IDisposable
         string PairFolder(string side) => Path.Combine(options.DataDir, "fixtures", side);
     }
 
-    /// <summary>The files that <see cref="Load"/> reads, but does not make; empty for a flag that is not given.</summary>
-    public static IEnumerable<string> FilesOf(ServerOptions options) => SidesWithFiles(options).SelectMany(static tls =>
-        new[] { tls.CertFile, tls.KeyFile, tls.ClientCertFile, tls.ClientKeyFile, tls.TrustedCaFile, tls.CrlFile });
-
-    /// <summary>Reads those files as a start would, and changes nothing.</summary>
+    /// <summary>Reads the files that the flags name as a start would, and changes nothing.</summary>
     /// <exception cref="BootException">They cannot work; it has the cure.</exception>
     public static void Verify(ServerOptions options)
     {

@@ -63,7 +63,7 @@ internal sealed class EntryAudit : IDeletionListener
             return null;
         ulong committed = Math.Max(booted.Storage.InitialState().HardState.Commit, booted.Rooms.Backend.ConsistentIndex);
         var member = new AuditedMember(
-            options.Name, booted.MemberId, booted.ClusterId, Path.Combine(options.DataDirectory, DataDirectory.AuditFolder), committed,
+            options.Name, booted.MemberId, booted.ClusterId, options.AuditDirectory, committed,
             Math.Min(MostQueueBytes, memory.FloorOf(MemoryUse.Backlog) / 2))
         {
             // As a restore leaves the log: a snapshot in term 1, and nothing after it.

@@ -34,7 +34,7 @@ public sealed class VisitLog(TimeProvider clock)
     {
         string address = from is IPEndPoint { Address: var ip } ? (ip.IsIPv4MappedToIPv6 ? ip.MapToIPv4() : ip).ToString() : "local";
         var shown = Credential.Of(certificate);
-        var visitor = new Visitor(shown.Holder, address, shown.Issuer);
+        var visitor = new Visitor(shown.Holder, address, shown.Issuer, shown.Key);
         DateTimeOffset issued = RenewalTime.IssuedAt(certificate), end = certificate.End();
         lock (_lock)
         {
@@ -79,6 +79,7 @@ public sealed class VisitLog(TimeProvider clock)
                 {
                     Name = row.Key.Holder.Name,
                     Address = row.Key.Address,
+                    Key = row.Key.Key,
                     HasNewCa = row.Key.Issuer == newCa,
                     IsConnected = row.Value.Open.Count > 0,
                     IsReconnecting = row.Value.Asked is { } asked && clock.GetElapsedTime(asked) < Grace + s_comeBack
@@ -125,7 +126,7 @@ public sealed class VisitLog(TimeProvider clock)
             _visits.Remove(visitor);
     }
 
-    private sealed record Visitor(Holder Holder, string Address, string Issuer);
+    private sealed record Visitor(Holder Holder, string Address, string Issuer, string Key);
 
     private sealed class Visit
     {

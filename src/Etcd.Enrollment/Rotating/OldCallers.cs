@@ -10,14 +10,20 @@ internal static class OldCallers
 {
     private const string NotRenewed = "it has no certificate of the new CA; with its settings, run: etcdctl client renew";
 
-    /// <param name="clients">Names of all clients, connected or not.</param>
+    /// <param name="clients">All clients, connected or not, with their listed keys: one for each machine.</param>
     /// <param name="visits">Of all members.</param>
-    public static IEnumerable<Obstacle> Among(IEnumerable<string> clients, IReadOnlyList<CallerVisit> visits)
+    public static IEnumerable<Obstacle> Among(IReadOnlyDictionary<string, string[]> clients, IReadOnlyList<CallerVisit> visits)
     {
         HashSet<string> renewed = Renewed(visits);
-        HashSet<string> absent = [.. clients.Where(name => !renewed.Contains(name))];
+        HashSet<string> absent = [.. clients.Keys.Where(name => !renewed.Contains(name))];
         foreach (string name in absent.Order(StringComparer.Ordinal))
             yield return new Obstacle { Name = name, Reason = NotRenewed };
+        HashSet<string> renewedKeys = [.. visits.Where(static visit => visit.HasNewCa).Select(static visit => visit.Key)];
+        foreach (string name in clients.Keys.Except(absent).Order(StringComparer.Ordinal))
+        {
+            foreach (string key in clients[name].Where(key => !renewedKeys.Contains(key)))
+                yield return new Obstacle { Name = name, Reason = $"on the machine with its key {key}, {NotRenewed}" };
+        }
         IEnumerable<IGrouping<(string Name, string Address), CallerVisit>> callers = visits.Where(visit => !absent.Contains(visit.Name))
             .GroupBy(static visit => (visit.Name, visit.Address))
             .OrderBy(static same => same.Key.Name, StringComparer.Ordinal).ThenBy(static same => same.Key.Address, StringComparer.Ordinal);

@@ -58,7 +58,7 @@ public sealed class Rotation(IMember member, CertificateKeeper keeper, Replicate
         if (isSettled && own.Next is not null && own.Current.Generation < response.Generation)
         {
             response.CallerMustRenew = own.Step >= RotationStep.Callers && caller is not null && !own.Next.Client.HasIssued(caller);
-            IEnumerable<Obstacle> old = OldCallers.Among(Clients().Select(static client => client.Client), visits);
+            IEnumerable<Obstacle> old = OldCallers.Among(Clients().ToDictionary(static client => client.Client, KeysOf), visits);
             if (own.Step == RotationStep.Callers && !response.Stolen)
                 (request.SkipClients ? response.Skipped : response.WaitingFor).AddRange(old);
         }
@@ -154,6 +154,9 @@ public sealed class Rotation(IMember member, CertificateKeeper keeper, Replicate
 
     private IEnumerable<ClientRole> Clients() =>
         member.Auth.Current.Users.Select(static user => ClientRole.Of(user.Key, user.Value.Roles)).OfType<ClientRole>();
+
+    private string[] KeysOf(ClientRole client) =>
+        [.. list.Current.KeysOf(Holder.Client(client.Client, client.Generation)).Where(static key => key != IssuedList.NoKey)];
 
     private async Task MoveAsync(
         ClusterAuthority from, RotationMove move, IReadOnlyList<StoredMember> members, CancellationToken cancellationToken)

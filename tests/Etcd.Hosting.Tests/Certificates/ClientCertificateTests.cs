@@ -149,15 +149,27 @@ public sealed class ClientCertificateTests : IDisposable
         Assert.Empty(Directory.GetFiles(_folder.Path));
     }
 
+    // A standby or a nightly job has not connected lately, and could never renew after the rotation.
+    [Fact]
+    public void Rotation_OneOfTwoMachinesOfAClientHasRenewed_WaitsForTheOther()
+    {
+        using X509Certificate2 renewed = Issue(_new);
+        _a.Begin(renewed, from: null).Dispose();
+        Assert.Empty(WaitsFor());
+        Assert.Equal(["app"], WaitsFor(otherKeys: "0123"));
+    }
+
     private (string Certificate, string Trusted, ulong MemberId) ResponseOf(ClusterAuthority authority) =>
         (Issue(authority).ExportCertificatePem(), authority.ClientBundle, 1);
 
     private X509Certificate2 Issue(ClusterAuthority authority, Holder? holder = null) => X509Certificate2.CreateFromPem(
         new CertificateIssuer(authority, s_life, _clock).Sign(new PublicKey(_key), EtcdRole.Client, holder ?? s_app, []));
 
-    private string[] WaitsFor() =>
+    private string[] WaitsFor(params string[] otherKeys) =>
     [
-        .. OldCallers.Among(["app"], [.. new[] { _a, _b }.SelectMany(log => log.Report(_new.Next!.Client.Subject, static _ => false))])
+        .. OldCallers.Among(
+            new Dictionary<string, string[]> { ["app"] = [IssuedList.NameOf(new PublicKey(_key)), .. otherKeys] },
+            [.. new[] { _a, _b }.SelectMany(log => log.Report(_new.Next!.Client.Subject, static _ => false))])
             .Select(static obstacle => obstacle.Name),
     ];
 }

@@ -62,6 +62,18 @@ public sealed class AuditCommandTests
     }
 
     [Fact]
+    public async Task Verify_ACompressedFileThatIsCutOff_Fails()
+    {
+        using var folder = new TempDirectory();
+        using var packed = new MemoryStream();
+        await using (var gzip = new System.IO.Compression.GZipStream(packed, System.IO.Compression.CompressionMode.Compress))
+            await gzip.WriteAsync(await File.ReadAllBytesAsync(GoldenLog("gaps.log")));
+        await File.WriteAllBytesAsync(folder.Combine("cut.log.gz"), packed.ToArray()[..^200]);
+        ToolResult found = await Tool.RunAsync("audit", "verify", folder.Combine("cut.log.gz"));
+        Assert.Equal((1, true), (found.ExitCode, found.Error.Contains("cannot be decompressed", StringComparison.Ordinal)));
+    }
+
+    [Fact]
     public async Task Search_WarnsOfGapsInItsTime()
     {
         string[] search = ["audit", "search", GoldenLog("gaps.log"), "--key", "k"];

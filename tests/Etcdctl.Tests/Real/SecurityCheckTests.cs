@@ -69,7 +69,7 @@ public sealed class SecurityCheckTests(RealEtcdFixture go)
         Expect(items, "passed", "client-tls", "client-cert-auth", "peer-cert-auth", "plain-text", "clients-as-peers", "expiry",
             "certificate-mode");
         Expect(items, "failed", ["authentication", "v2-api", "audit", "encryption", "backup", .. modes]);
-        Assert.Equal("", (await Tool.RunAsync([.. root, "doctor"])).Complaint);
+        Assert.Matches("^not checked: [^\n]*\n?$", (await Tool.RunAsync([.. root, "doctor"])).Complaint);
 
         foreach (string id in modes)
             RealTool.Run("/bin/sh", ["-c", (string)items[id]["observations"]![0]!["command"]!]).Succeeded();

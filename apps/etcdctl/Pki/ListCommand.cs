@@ -27,12 +27,11 @@ internal static class ListCommand
     private static async Task RunAsync(Invocation invocation)
     {
         EtcdClient client = await invocation.ConnectAsync();
-        if (!(await client.Auth.RoleListAsync(invocation.Interrupted)).Roles.Contains(IssuedList.RoleName))
-            throw new ExitException(ExitCode.Error, "this cluster keeps no list: its members run without --ca-dir, or an earlier release");
-        AuthRoleGetResponse role = await client.Auth.RoleGetAsync(IssuedList.RoleName, invocation.Interrupted);
-        var list = IssuedList.From(role.Perm.Select(static permission => permission.Key.ToStringUtf8()));
+        var accounts = new ClientAccounts(client.Auth, invocation.Interrupted);
+        IssuedList list = await accounts.ReadKeysAsync() ?? throw new ExitException(
+            ExitCode.Error, "this cluster keeps no list: its members run without --ca-dir, or an earlier release");
         MemberListResponse members = await client.Cluster.ListAsync(isSerializable: false, invocation.Interrupted);
-        IReadOnlyList<ClientAccount> clients = await new ClientAccounts(client.Auth, invocation.Interrupted).ListAsync();
+        IReadOnlyList<ClientAccount> clients = await accounts.ListAsync();
         Row[] rows =
         [
             .. members.Members.OrderBy(static member => member.Name, StringComparer.Ordinal).SelectMany(member => new[]

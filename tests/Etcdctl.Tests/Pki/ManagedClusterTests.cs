@@ -98,8 +98,10 @@ public sealed class ManagedClusterTests
 
         await MustFailAsync(app, "unknown authority", "client", "renew");
         Assert.Contains("\nclient app: no key;", await MustAsync(root, "pki", "list"), StringComparison.Ordinal);
+        string stolenKey = cluster.Read("app/client-key.pem");
         await MustAsync(root, "client", "add", "app", $"--out={cluster.P("app")}");
         await MustAsync(app, "get", "/app/a");
+        Assert.NotEqual(stolenKey, cluster.Read("app/client-key.pem"));
     }
 
     private static async Task AddGivesOnlyWhatWasAskedAsync(ManagedCluster cluster, ToolInput root, ToolInput app)

@@ -91,7 +91,8 @@ internal sealed class AddCommand(Invocation invocation, EtcdClient client, strin
 
     private async Task<DateTimeOffset> IssueAsync(ClientRole role, string? given)
     {
-        string csr = given ?? PkiCommands.Guard(() => folder.RequestFor(role));
+        IssuedList? list = await _accounts.ReadKeysAsync();
+        string csr = given ?? PkiCommands.Guard(() => folder.RequestFor(role, list));
         CertificateResponse response =
             await ClientCommands.ManagedAsync(client.Maintenance.IssueCertificateAsync(name, csr, invocation.Interrupted));
         PublicKey key = CsrReader.Read(csr).PublicKey;

@@ -16,6 +16,12 @@ internal sealed class ClientAccounts(AuthClient auth, CancellationToken cancella
             : null;
     }
 
+    /// <summary>Null if the cluster keeps no list of certified keys.</summary>
+    public async Task<IssuedList?> ReadKeysAsync() => (await auth.RoleListAsync(cancellationToken)).Roles.Contains(IssuedList.RoleName)
+        ? IssuedList.From((await auth.RoleGetAsync(IssuedList.RoleName, cancellationToken)).Perm
+            .Select(static one => one.Key.ToStringUtf8()))
+        : null;
+
     public async Task<ClientAccount?> FindAsync(string name)
     {
         IReadOnlyList<string> roles = (await auth.UserGetAsync(name, cancellationToken)).Roles;

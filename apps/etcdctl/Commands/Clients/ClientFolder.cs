@@ -45,14 +45,21 @@ internal sealed class ClientFolder(string folder, string installed)
             throw new PkiException($"{folder} has the certificate of \"{owner.Name}\"", "name another folder with --out");
     }
 
-    /// <summary>A CSR for the folder's key. The key of a removed client is replaced: it may be why that one was removed.</summary>
+    /// <summary>A CSR for the folder's key. A key that the cluster has ended is replaced: it may have been stolen.</summary>
+    /// <param name="list">Null if the cluster keeps none.</param>
     /// <exception cref="PkiException">The key cannot be read or written.</exception>
-    public string RequestFor(ClientRole role)
+    public string RequestFor(ClientRole role, IssuedList? list)
     {
-        if (Owner is { } owner && owner.Generation != role.Generation)
+        if (Owner is { } owner && (owner.Generation != role.Generation || !IsAllowed(owner, list)))
             KeyFiles.Create(KeyFile, isReplaced: true);
         using PrivateKey key = KeyFiles.ReadOrCreate(KeyFile);
         return CsrBuilder.Create(new RequestSpec { CommonName = role.Client }, key, PkiLog.Silent);
+    }
+
+    private bool IsAllowed(Holder owner, IssuedList? list)
+    {
+        using X509Certificate2 certificate = Files.ReadCertificate()!;
+        return list?.Allows(owner, IssuedList.NameOf(certificate.PublicKey)) ?? true;
     }
 
     /// <exception cref="PkiException">The file cannot be written.</exception>

@@ -142,8 +142,8 @@ public sealed class EtcdServer : IRunningServer
             if (options.OwnsProcess)
                 HeapLimit.Check(server._log);
             server._heapWatch = HeapLimit.FollowAsync(options, member.Memory, server._log, server._stopping.Token);
-            var startFiles = new StartFiles(options, () => member.Encryption?.Key);
-            startFiles.Declare(member.Health);
+            var startFiles = new StartFiles(options, policies.Peer, member);
+            startFiles.Declare();
             server._healthWatch =
                 Task.WhenAll(startFiles.RunAsync(server._stopping.Token), server._health.RunAsync(server._stopping.Token));
             api.Health.Set(isServing: true);

@@ -131,6 +131,11 @@ public sealed class TlsPolicy : IDisposable
             ? null
             : await new RemoteAddressCheck(_lookup).CheckAsync(certificate, caller, CancellationToken.None));
 
+    /// <summary>What a listener with these files says to the certificate with which they dial; null if it accepts that.</summary>
+    public TlsRefusal? CheckOwnCertificate() => Settings.DemandsClientCertificate && _dialIdentity?.Current is { } own
+        ? _verifier.CheckCaller(own.Certificate.RawDataMemory.Span, () => [.. own.Intermediates.Select(static ca => ca.RawData)]).Refusal
+        : null;
+
     /// <summary>How to dial a server of this side: with our certificate as it is now, and with our rules for the other's.</summary>
     /// <param name="host">The host that is dialled; it must be in the server's certificate unless <see cref="TlsSettings.ServerName"/> says otherwise.</param>
     /// <returns>For one handshake: take new ones for the next, as the files may have changed.</returns>

@@ -44,6 +44,22 @@ public sealed class TransportPoliciesTests : IDisposable
         Assert.NotNull(policies.Peer.Settings.Generated);
     }
 
+    // Such a member starts, and no other lets it in.
+    [Fact]
+    public void Verify_APeerCertificateOfAnotherCa_FailsIfPeersShareTheirFiles()
+    {
+        using var other = new TestPki("other CA");
+        ServerOptions options = NewOptions("http://127.0.0.1:2379");
+        TestPair pair = other.Issue("peer");
+        (options.PeerTls.CertFile, options.PeerTls.KeyFile, options.PeerTls.TrustedCaFile) = (pair.Cert, pair.Key, other.CaFile);
+        TransportPolicies.Verify(options, peersShareFiles: true);
+        options.PeerTls.TrustedCaFile = _pki.CaFile;
+        TransportPolicies.Verify(options, peersShareFiles: false);
+        Assert.Contains(
+            "would reject its peer certificate",
+            Assert.Throws<BootException>(() => TransportPolicies.Verify(options, peersShareFiles: true)).Message, StringComparison.Ordinal);
+    }
+
     public void Dispose() => _pki.Dispose();
 
     private static TransportPolicies Load(ServerOptions options) => TransportPolicies.Load(options, Logger.None, TimeProvider.System);

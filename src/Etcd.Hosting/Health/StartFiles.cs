@@ -13,6 +13,7 @@ using Etcd.Hosting.Security;
 using Etcd.Server;
 using Etcd.Server.Boot;
 using Etcd.Server.Peers;
+using Etcd.Tls;
 
 namespace Etcd.Hosting.Health;
 
@@ -20,20 +21,23 @@ namespace Etcd.Hosting.Health;
 /// missing or broken file at its next start.</summary>
 /// <remarks>It cannot know of changed flags or variables. The encryption key in use has a check of its own.</remarks>
 /// <param name="started">Of a start that has succeeded.</param>
-/// <param name="dataKey">That of the member's files; null if they are plain.</param>
-internal sealed class StartFiles(ServerOptions started, Func<Envelope?> dataKey)
+/// <param name="peerTls">As that start has loaded it.</param>
+internal sealed class StartFiles(ServerOptions started, TlsPolicy peerTls, IMember member)
 {
     private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(30);
 
     // A pipe has no length, and cannot be read twice.
     private readonly bool _hasConfigFile = File.Exists(started.ConfigFile) && new FileInfo(started.ConfigFile).Length > 0;
+
+    // Members may each have a CA or an allowed name of their own; then nothing is known.
+    private readonly bool _acceptedItself = peerTls.CheckOwnCertificate() is null;
     private readonly Lock _lock = new();
     private Task _looking = Task.CompletedTask;
     private long _lookedAt;
     private volatile HealthProblem? _problem;
 
-    public void Declare(HealthChecks checks) =>
-        checks.Add("start-files", HealthRisk.Restart, () => _problem is { } problem ? [problem] : [], RefreshAsync);
+    public void Declare() =>
+        member.Health.Add("start-files", HealthRisk.Restart, () => _problem is { } problem ? [problem] : [], RefreshAsync);
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
@@ -113,11 +117,11 @@ internal sealed class StartFiles(ServerOptions started, Func<Envelope?> dataKey)
             && !Networking.Sockets.HostAddresses.IsWildcard(address) && !PeerSource.IsLocal(address);
     }
 
-    private static void CheckFiles(ServerOptions next)
+    private void CheckFiles(ServerOptions next)
     {
         if (next.CaDir.Length > 0)
             KeeperSetup.FindFolder(next);
-        TransportPolicies.Verify(next);
+        TransportPolicies.Verify(next, peersShareFiles: _acceptedItself && member.Cluster.Current.Members.Count > 1);
         LogSetup.CheckFolders(next);
         if (next.LimitsFile.Length > 0)
             _ = new LimitsFile(next.LimitsFile, Logger.None);
@@ -137,7 +141,7 @@ internal sealed class StartFiles(ServerOptions started, Func<Envelope?> dataKey)
         if ((next.EncryptionKey, next.EncryptionRecoveryKey) == (started.EncryptionKey, started.EncryptionRecoveryKey))
             return;
         using Keyring keys = EncryptionSetup.OpenKeys(next, Logger.None);
-        if (dataKey() is { } envelope)
-            keys.Check(envelope, "this member's data", CancellationToken.None);
+        if (member.Encryption is { } present)
+            keys.Check(present.Key, "this member's data", CancellationToken.None);
     }
 }

@@ -56,11 +56,16 @@ internal sealed class TransportPolicies : IDisposable
     }
 
     /// <summary>Reads the files that the flags name as a start would, and changes nothing.</summary>
+    /// <param name="peersShareFiles">The others have the same CAs and rules, so they reject what this member would.</param>
     /// <exception cref="BootException">They cannot work; it has the cure.</exception>
-    public static void Verify(ServerOptions options)
+    public static void Verify(ServerOptions options, bool peersShareFiles)
     {
         foreach (TlsSettings side in SidesWithFiles(options))
-            LoadOne(side, Logger.None).Dispose();
+        {
+            using TlsPolicy policy = LoadOne(side, Logger.None);
+            if (side.Side == TlsSide.Peer && peersShareFiles && policy.CheckOwnCertificate() is { } refusal)
+                throw new BootException($"its own peer port would reject its peer certificate: {refusal.Error}", refusal.Cure);
+        }
     }
 
     /// <summary>Makes a single policy, for a server that has no peers.</summary>

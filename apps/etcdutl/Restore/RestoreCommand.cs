@@ -1,4 +1,3 @@
-using Etcd.Archive.Format;
 using Etcd.Archive.Recovery;
 using Etcd.Cli;
 using Etcd.Encryption;

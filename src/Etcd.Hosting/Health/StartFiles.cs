@@ -1,7 +1,6 @@
 using Etcd.Audit;
 using Etcd.Audit.Writing;
 using Etcd.Encryption;
-using Etcd.Foundation;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Health;
 using Etcd.Foundation.Logging;

@@ -280,6 +280,10 @@ public sealed class Member : IMember, IAsyncDisposable
         }
     }
 
+    /// <summary>Checks, as a start does, that this user may use the data directory and its files. It changes nothing.</summary>
+    /// <exception cref="BootException">It may not.</exception>
+    public static void CheckAccess(IFileSystem files, MemberOptions options) => DataDirectory.CheckAccess(files, options);
+
     /// <summary>Completes when the member serves every call; fails if the member stops before.</summary>
     public Task Ready { get; private set; } = Task.CompletedTask;
 

@@ -14,6 +14,17 @@ public sealed class HealthTests : IDisposable
 {
     private readonly TempDirectory _folder = new();
 
+    private string Settings => $"""
+        data-dir: {_folder.Combine("data")}
+        listen-client-urls: http://127.0.0.1:0
+        advertise-client-urls: http://127.0.0.1:1
+        listen-peer-urls: http://127.0.0.1:0
+        audit-log-path: {_folder.Combine("log/audit.log")}
+        limits-file: {_folder.Combine("limits")}
+        unsafe-no-fsync: true
+
+        """;
+
     public void Dispose() => _folder.Dispose();
 
     [Theory]
@@ -26,41 +37,29 @@ public sealed class HealthTests : IDisposable
     [InlineData("data/audit/signing.key", "garbage", "start", "the audit signing key")]
     [InlineData("log", "", "start", "log is not a folder")]
     [InlineData("limits", "nonsense", "start", "--limits-file")]
+    [InlineData("data/member/wal", "", "start", "wal is a file")]
     [InlineData("data/member/snap/db", null, "start", "the files are gone from its data directory")]
     public async Task FileThatAStartNeeds_IsGoneOrWrong_DoctorSaysSoAtOnce(string name, string? content, string check, string expected)
     {
-        Write("key", "00112233445566778899aabbccddeeff00112233445566778899aabbccddeeff");
-        Write("limits", "# none");
-        string settings = $"""
-            data-dir: {_folder.Combine("data")}
-            listen-client-urls: http://127.0.0.1:0
-            advertise-client-urls: http://127.0.0.1:1
-            listen-peer-urls: http://127.0.0.1:0
-            audit-log-path: {_folder.Combine("log/audit.log")}
-            limits-file: {_folder.Combine("limits")}
-            unsafe-no-fsync: true
-
-            """;
-        string key = $"encryption-key: file:{_folder.Combine("key")}\n";
-        Directory.CreateDirectory(_folder.Combine("log"));
-        Write("etcd.yaml", settings + key);
-        ParsedCommandLine parsed =
-            CommandLine.Parse([$"--config-file={_folder.Combine("etcd.yaml")}"], new Dictionary<string, string>(StringComparer.Ordinal));
-        Assert.Null(parsed.Failure);
-        await using EtcdServer server = await EtcdServer.StartAsync(parsed.Options, Logger.None, TestContext.Current.CancellationToken);
-        Assert.DoesNotContain(
-            (await ReadAsync(server)).Problems, static found => found is { Risk: HealthRisk.Restart, Problem.Level: HealthLevel.Error });
-
+        await using EtcdServer server = await StartAsync();
         Directory.Move(_folder.Combine(name), _folder.Combine("aside"));
         if (content is not null)
-            Write(name, name == "etcd.yaml" ? settings + content : content);
-        await Task.Delay(HealthChecks.RefreshPause * 1.1, TestContext.Current.CancellationToken);
+            Write(name, name == "etcd.yaml" ? Settings + content : content);
 
-        var facts = new ClusterFacts { AskedAt = DateTimeOffset.UtcNow, Members = [await ReadAsync(server)] };
-        Finding finding = Assert.Single(Diagnosis.Of(facts, ["etcdctl"]).Findings, finding => finding.Check == check);
-        Assert.Equal(Severity.Error, finding.Severity);
-        Assert.Contains(expected, finding.What, StringComparison.Ordinal);
-        Assert.NotEmpty(finding.Fix);
+        await AssertErrorAsync(server, check, expected);
+    }
+
+    [Fact]
+    public async Task ForceNewCluster_LeftInTheConfigFile_IsAnErrorOnceThereIsAnotherMember()
+    {
+        await using EtcdServer server = await StartAsync("force-new-cluster: true\n");
+        using var http = new HttpClient();
+        using var learner = new StringContent("""{"peerURLs": ["http://127.0.0.1:2"], "isLearner": true}""");
+        using HttpResponseMessage added = await http.PostAsync(
+            new Uri($"http://{server.ClientEndPoints[0]}/v3/cluster/member/add"), learner, TestContext.Current.CancellationToken);
+        added.EnsureSuccessStatusCode();
+
+        await AssertErrorAsync(server, "start", "would remove all other members at its next start");
     }
 
     [Fact]
@@ -83,6 +82,31 @@ public sealed class HealthTests : IDisposable
         string[] logged = System.Text.Encoding.UTF8.GetString(lines.ToArray()).Split('\n', StringSplitOptions.RemoveEmptyEntries);
         Assert.Equal(4, logged.Length);
         Assert.Contains("health check failed: this member is broken", logged[0], StringComparison.Ordinal);
+    }
+
+    private async Task<EtcdServer> StartAsync(string moreSettings = "")
+    {
+        Write("key", "00112233445566778899aabbccddeeff00112233445566778899aabbccddeeff");
+        Write("limits", "# none");
+        Directory.CreateDirectory(_folder.Combine("log"));
+        Write("etcd.yaml", $"{Settings}encryption-key: file:{_folder.Combine("key")}\n{moreSettings}");
+        ParsedCommandLine parsed =
+            CommandLine.Parse([$"--config-file={_folder.Combine("etcd.yaml")}"], new Dictionary<string, string>(StringComparer.Ordinal));
+        Assert.Null(parsed.Failure);
+        EtcdServer server = await EtcdServer.StartAsync(parsed.Options, Logger.None, TestContext.Current.CancellationToken);
+        Assert.DoesNotContain(
+            (await ReadAsync(server)).Problems, static found => found is { Risk: HealthRisk.Restart, Problem.Level: HealthLevel.Error });
+        return server;
+    }
+
+    private static async Task AssertErrorAsync(EtcdServer server, string check, string expected)
+    {
+        await Task.Delay(HealthChecks.RefreshPause * 1.1, TestContext.Current.CancellationToken);
+        var facts = new ClusterFacts { AskedAt = DateTimeOffset.UtcNow, Members = [await ReadAsync(server)] };
+        Finding finding = Assert.Single(Diagnosis.Of(facts, ["etcdctl"]).Findings, finding => finding.Check == check);
+        Assert.Equal(Severity.Error, finding.Severity);
+        Assert.Contains(expected, finding.What, StringComparison.Ordinal);
+        Assert.NotEmpty(finding.Fix);
     }
 
     private static async Task<MemberFacts> ReadAsync(EtcdServer server)

@@ -96,6 +96,8 @@ public sealed class AuditLog : IDisposable
             state.OpenKey(options.SigningKeyFile).Dispose();
         state.ReadCheckpoint();
         string? folder = options.Path == AuditOptions.StandardOutput ? null : Path.GetDirectoryName(Path.GetFullPath(options.Path));
+        if (folder is not null && files.FindAccessProblem(options.Path) is { } denied)
+            throw new AuditException($"cannot open the audit log: {denied.Reason}", "let the server's user read and write it");
         for (; folder is not null && !files.DirectoryExists(folder); folder = Path.GetDirectoryName(folder))
         {
             if (files.FileExists(folder))

@@ -9,7 +9,7 @@ namespace Etcd.Foundation.Files;
 /// <param name="User">Who this process runs as.</param>
 public sealed partial record AccessProblem(string Path, string Reason, string Owner, string User)
 {
-    private const int MayExecute = 1, MayWrite = 2, MayRead = 4, ReadOnlyFileSystem = 30; // X_OK, W_OK, R_OK, EROFS
+    private const int MayExecute = 1, MayWrite = 2, MayRead = 4, NoEntry = 2, ReadOnlyFileSystem = 30; // X_OK, W_OK, R_OK, ENOENT, EROFS
 
     /// <summary>A folder that this process may not enter: whether anything in it exists is unknown.</summary>
     public bool IsClosedFolder { get; init; }
@@ -33,6 +33,8 @@ public sealed partial record AccessProblem(string Path, string Reason, string Ow
         if (!OperatingSystem.IsLinux() || FileStatus.Read(path) is not { } status || access(path, mode) == 0)
             return null;
         int error = Marshal.GetLastPInvokeError(); // Every other call to the system replaces it.
+        if (error == NoEntry)
+            return null; // A running member renames and deletes its files.
         string user = FileStatus.CurrentUser;
         if (error == ReadOnlyFileSystem)
             return new AccessProblem(path, $"{path} is on a file system that is mounted read-only", "", user);

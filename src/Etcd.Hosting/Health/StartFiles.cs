@@ -65,12 +65,21 @@ internal sealed class StartFiles(ServerOptions started, TlsPolicy peerTls, IMemb
         try
         {
             ServerOptions next = ReadSettings();
+            Member.CheckAccess(RealFileSystem.Instance, next.Member);
             if (!File.Exists(next.Member.DatabasePath) || !Member.HasBegun(RealFileSystem.Instance, next.Member))
             {
                 return new(HealthLevel.Error, "could not start again on its data: the files are gone from its data directory")
                 {
                     Cause = $"{next.Member.DatabasePath} or the log in {next.Member.LogDirectory} is missing",
                     Fix = "do not stop it; save a snapshot from it, then put the directory back or mount its volume again",
+                };
+            }
+            if (_hasConfigFile && next.Member.ForceNewCluster && member.Cluster.Current.Members.Count > 1)
+            {
+                return new(HealthLevel.Error, "would remove all other members at its next start")
+                {
+                    Cause = $"{next.ConfigFile} has force-new-cluster: true",
+                    Fix = "delete that line",
                 };
             }
             CheckAddresses(next);

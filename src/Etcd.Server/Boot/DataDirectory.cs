@@ -20,13 +20,20 @@ internal static class DataDirectory
     /// <exception cref="BootException">This user may not use the folders or a file in them, or they hold something else.</exception>
     public static void Check(IFileSystem files, MemberOptions options, Logger log)
     {
-        foreach (string folder in new[] { options.DataDirectory, options.MemberDirectory, options.SnapDirectory, options.LogDirectory }.Distinct(StringComparer.Ordinal))
-            CheckFolder(files, folder, options);
+        CheckAccess(files, options);
         if (!files.DirectoryExists(options.DataDirectory))
             return;
         CheckLayout(files, options.DataDirectory, log);
         foreach (string folder in new[] { options.DataDirectory, options.MemberDirectory, options.SnapDirectory }.Where(files.DirectoryExists))
             WarnIfOpen(files, folder, log);
+    }
+
+    /// <exception cref="BootException">This user may not use the folders or a file in them.</exception>
+    public static void CheckAccess(IFileSystem files, MemberOptions options)
+    {
+        string[] folders = [options.DataDirectory, options.MemberDirectory, options.SnapDirectory, options.LogDirectory];
+        foreach (string folder in folders.Distinct(StringComparer.Ordinal))
+            CheckFolder(files, folder, options);
     }
 
     /// <summary>For a member that is about to begin its life.</summary>

@@ -59,6 +59,11 @@ public sealed class ReportedProblemTests
         StopVerdict.Of(Clusters.Healthy, [3], index: 9000).Reason, StringComparison.Ordinal);
 
     [Fact]
+    public void OkToStop_AMemberThatDoesNotRespond_SaysWhatItHasNotChecked() => Assert.EndsWith(
+        "whether m2 could start again was not checked",
+        StopVerdict.Of(Clusters.With(Clusters.Dead), [2], index: 9000).Reason, StringComparison.Ordinal);
+
+    [Fact]
     public void NoEndpointResponds_ClaimsNothingAboutTheQuorum()
     {
         var only = new MemberFacts { Endpoint = "https://10.0.0.1:2379", Problem = "connection refused" };

@@ -26,7 +26,7 @@ public sealed record StopVerdict(bool IsOk, string Reason)
         [
             .. running.SelectMany(static member => RestartProblems(member, isFatal: false)),
             .. facts.Answering.Except(running).SelectMany(static member => RestartProblems(member, isFatal: true)),
-            .. running.Where(static member => !member.ReportsHealth)
+            .. facts.Members.Where(member => stopping.Contains(member.Id) && !(member.Answers && member.ReportsHealth))
                 .Select(static member => $"whether {member.Title} could start again was not checked"),
         ];
         return new(true, string.Join("; ", [quorum.Reason, .. remarks]));

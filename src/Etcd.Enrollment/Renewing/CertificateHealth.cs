@@ -55,7 +55,7 @@ internal static class CertificateHealth
             {
                 Cause = string.Join(
                     "; ", overdue.Select(static client => $"\"{client.Name}\" at {client.Address}: it ends at {client.NotAfter:u}")),
-                Fix = "with each one's settings, run: etcdctl client renew",
+                Fix = "with each one's settings, run etcdctl client renew; for one that has ended, etcdctl client add NAME",
             };
         }
         string[] keyless = [.. list.Entries.Where(static entry => entry.Value == IssuedList.NoKey)

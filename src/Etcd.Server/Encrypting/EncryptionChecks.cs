@@ -54,7 +54,7 @@ internal static class EncryptionChecks
         {
             yield return new(HealthLevel.Warning, "encrypts, and its archive still has readable data")
             {
-                Fix = "wait until retention has deleted the objects from before the switch",
+                Fix = "wait until retention has deleted the objects from before the switch; delete their old versions, too",
                 Etcdctl = s_status,
             };
         }

@@ -25,7 +25,10 @@ internal sealed class EncryptionReport(IReadOnlyList<MemberEncryption> members)
             if (encrypting.Length > 0 && members.Any(static member => member.State is EncryptionState.Off or EncryptionState.Unsupported))
                 yield return "a member that does not encrypt keeps all data readable, and cannot catch up from another member's snapshot";
             if (encrypting.Any(static status => status.ArchiveHasPlainData))
-                yield return "the archive holds readable data from before encryption, until --archive-retention deletes it";
+            {
+                yield return "the archive holds readable data from before encryption, until --archive-retention deletes it; "
+                    + "a bucket with versioning keeps it even then";
+            }
         }
     }
 

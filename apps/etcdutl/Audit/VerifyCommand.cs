@@ -66,9 +66,12 @@ internal static class VerifyCommand
             + (chain.LastSequence > chain.LastSigned.Sequence ? "; the later lines are not signed yet" : "");
         yield return $"  key      {chain.First.PublicKey}"
             + (chain.IsTrusted ? "" : $" (not checked: give {Evidence.FlagNames})");
-        yield return chain.Kept is { } kept
-            ? $"  end      compared with the checkpoint of {kept.Text("time")}"
-            : "  end      not checked: only --archive-url or --checkpoint can show that it was cut off";
+        yield return chain.Kept switch
+        {
+            null => "  end      not checked: only --archive-url or --checkpoint can show that it was cut off",
+            { } kept when kept.Sequence < chain.FirstSequence => "  end      not checked: the checkpoint is older than these files",
+            { } kept => $"  end      compared with the checkpoint of {kept.Text("time")}",
+        };
         if (chain.FirstSequence > 1)
             yield return $"  start    seq 1 to {chain.FirstSequence - 1} are not in these files, which begin at {chain.First.Text("time")}";
         if (chain.Lost + chain.LostAtMost > 0)

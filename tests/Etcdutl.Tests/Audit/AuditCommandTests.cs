@@ -62,6 +62,19 @@ public sealed class AuditCommandTests
     }
 
     [Fact]
+    public async Task CheckpointFromBeforeTheFiles_SaysNothingAboutTheirEnd()
+    {
+        using var folder = new TempDirectory();
+        string[] lines = await File.ReadAllLinesAsync(GoldenLog("gaps.log"));
+        int first = Array.FindIndex(lines, static line => line.Contains("audit.checkpoint", StringComparison.Ordinal));
+        await File.WriteAllLinesAsync(folder.Combine("checkpoint"), [lines[first]]);
+        await File.WriteAllLinesAsync(folder.Combine("later.log"), lines[(first + 1)..]);
+        ToolResult found =
+            await Tool.RunAsync("audit", "verify", folder.Combine("later.log"), "--checkpoint", folder.Combine("checkpoint"));
+        Assert.Contains("not checked: the checkpoint is older than these files", found.Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Verify_ACompressedFileThatIsCutOff_Fails()
     {
         using var folder = new TempDirectory();

@@ -136,6 +136,16 @@ public sealed class TlsPolicy : IDisposable
         ? _verifier.CheckCaller(own.Certificate.RawDataMemory.Span, () => [.. own.Intermediates.Select(static ca => ca.RawData)]).Refusal
         : null;
 
+    /// <summary>Loading accepts a CA file without a certificate and an unreadable revocation list, and then rejects every caller.</summary>
+    /// <exception cref="TlsConfigException">This side has such a file.</exception>
+    public void CheckTrustFiles()
+    {
+        if (Settings.TrustedCaFile.Length > 0)
+            AuthorityBundle.Read(new NamedFile(Settings.TrustedCaFile, Settings.Flag("trusted-ca-file")));
+        if (Settings.DemandsClientCertificate && Settings.CrlFile.Length > 0)
+            RevocationList.Read(new NamedFile(Settings.CrlFile, Settings.CrlFlag));
+    }
+
     /// <summary>How to dial a server of this side: with our certificate as it is now, and with our rules for the other's.</summary>
     /// <param name="host">The host that is dialled; it must be in the server's certificate unless <see cref="TlsSettings.ServerName"/> says otherwise.</param>
     /// <returns>For one handshake: take new ones for the next, as the files may have changed.</returns>

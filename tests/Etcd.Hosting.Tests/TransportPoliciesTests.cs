@@ -2,6 +2,7 @@ using Etcd.Foundation.Logging;
 using Etcd.Hosting.Configuration;
 using Etcd.Hosting.Listening;
 using Etcd.Server.Boot;
+using Etcd.Tls;
 using Etcd.Tls.Tests.Support;
 
 namespace Etcd.Hosting.Tests;
@@ -58,6 +59,23 @@ public sealed class TransportPoliciesTests : IDisposable
         Assert.Contains(
             "would reject its peer certificate",
             Assert.Throws<BootException>(() => TransportPolicies.Verify(options, peersShareFiles: true)).Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(true, "x509: malformed crl")]
+    [InlineData(false, "garbage")]
+    public void Verify_AFileWithWhichAMemberRejectsEveryCaller_Fails(bool isRevocationList, string expected)
+    {
+        ServerOptions options = NewOptions("https://127.0.0.1:2379");
+        TestPair pair = _pki.Issue("server");
+        (options.ClientTls.CertFile, options.ClientTls.KeyFile, options.ClientTls.TrustedCaFile) = (pair.Cert, pair.Key, _pki.CaFile);
+        TransportPolicies.Verify(options, peersShareFiles: false);
+        string garbage = Path.Combine(_pki.Folder, "garbage");
+        File.WriteAllText(garbage, "nonsense");
+        (options.ClientTls.CrlFile, options.ClientTls.TrustedCaFile) = isRevocationList ? (garbage, _pki.CaFile) : ("", garbage);
+        Load(options).Dispose();
+        TlsConfigException found = Assert.Throws<TlsConfigException>(() => TransportPolicies.Verify(options, peersShareFiles: false));
+        Assert.Contains(expected, found.Message + found.Cure, StringComparison.Ordinal);
     }
 
     public void Dispose() => _pki.Dispose();

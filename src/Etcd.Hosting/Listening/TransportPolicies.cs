@@ -58,11 +58,13 @@ internal sealed class TransportPolicies : IDisposable
     /// <summary>Reads the files that the flags name as a start would, and changes nothing.</summary>
     /// <param name="peersShareFiles">The others have the same CAs and rules, so they reject what this member would.</param>
     /// <exception cref="BootException">They cannot work; it has the cure.</exception>
+    /// <exception cref="TlsConfigException">The member would start, and reject every caller.</exception>
     public static void Verify(ServerOptions options, bool peersShareFiles)
     {
         foreach (TlsSettings side in SidesWithFiles(options))
         {
             using TlsPolicy policy = LoadOne(side, Logger.None);
+            policy.CheckTrustFiles();
             if (side.Side == TlsSide.Peer && peersShareFiles && policy.CheckOwnCertificate() is { } refusal)
                 throw new BootException($"its own peer port would reject its peer certificate: {refusal.Error}", refusal.Cure);
         }

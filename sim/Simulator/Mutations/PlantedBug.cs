@@ -87,6 +87,7 @@ internal enum PlantedBug
     TransferWithoutEvidence,
 
     /// <summary>In a cluster that archives: a member that loses the race for a segment goes on as if it had written it.</summary>
+    /// <remarks>It also ignores what it finds at the head before its next segment, which would otherwise set it right.</remarks>
     ArchiveIgnoresLostRace,
 
     /// <summary>In a cluster that encrypts: files with a former key are deleted before a snapshot has replaced them.</summary>

@@ -138,7 +138,9 @@ internal sealed class SegmentWriter(
                 return await StartChainAsync(timeline: null, cancellationToken);
             (reached, fingerprint) = (entry.Index, SegmentPayload.Fingerprint(entry));
         }
-        if (!await chain.IsHeadInPlaceAsync(cancellationToken))
+        bool isInPlace = await chain.IsHeadInPlaceAsync(cancellationToken);
+        Planted.Bug("ArchiveIgnoresLostRace", ref isInPlace, wrong: true);
+        if (!isInPlace)
         {
             _isWriter = false;
             chain.Forget();

@@ -159,10 +159,11 @@ public sealed class HttpTests(ServerFixture fixture) : IClassFixture<ServerFixtu
     [Theory]
     [InlineData("good.example", HttpStatusCode.OK)]
     [InlineData("good.example:1234", HttpStatusCode.OK)]
+    [InlineData("xn--bcher-kva.example", HttpStatusCode.OK)]
     [InlineData("evil.example", HttpStatusCode.MisdirectedRequest)]
     public async Task HostWhitelist_ForeignName_IsMisdirected(string host, HttpStatusCode expected)
     {
-        await using ApiServer server = await ApiServer.StartAsync(new ApiOptions { HostWhitelist = ["good.example"] });
+        await using ApiServer server = await ApiServer.StartAsync(new ApiOptions { HostWhitelist = ["good.example", "bücher.example"] });
         using var request = new HttpRequestMessage(HttpMethod.Get, "/health");
         request.Headers.Host = host;
         using HttpResponseMessage response = await server.Http.SendAsync(request);

@@ -1,3 +1,5 @@
+using System.Globalization;
+using System.Text;
 using Etcd.Http;
 using Microsoft.AspNetCore.Http;
 
@@ -19,7 +21,7 @@ public sealed class AccessPolicy(IEnumerable<string> hosts, IEnumerable<string> 
         ("Access-Control-Allow-Headers", "accept, content-type, authorization"),
     ];
 
-    private readonly HashSet<string> _hosts = new(hosts, StringComparer.Ordinal);
+    private readonly HashSet<string> _hosts = new(hosts.SelectMany(Spellings), StringComparer.Ordinal);
     private readonly HashSet<string> _origins = new(origins, StringComparer.Ordinal);
 
     /// <summary>Headers that every answer gets; null if that depends on the request, or not every request is answered.</summary>
@@ -52,6 +54,19 @@ public sealed class AccessPolicy(IEnumerable<string> hosts, IEnumerable<string> 
         || context.Features.Get<ClientConnection>() is { IsSecure: true }
         || _hosts.Contains(HostOf(context))
         || _hosts.Contains(HostOf(context).Trim('[', ']')); // Go lists an IPv6 address without its brackets.
+
+    /// <summary>Clients send an international name as Punycode.</summary>
+    private static string[] Spellings(string host)
+    {
+        try
+        {
+            return Ascii.IsValid(host) ? [host] : [host, new IdnMapping().GetAscii(host)];
+        }
+        catch (ArgumentException)
+        {
+            return [host];
+        }
+    }
 
     // Not Request.Host, which decodes international names and throws for a malformed one.
     private static string HostOf(HttpContext context) => new HostString(context.Request.Headers.Host.ToString()).Host;

@@ -66,4 +66,18 @@ public sealed class GoldenTests
         Assert.Equal(timeline.Name, Claim.Read(RealFileSystem.Instance, GoldenArchive.Folder)!.Timeline);
         Assert.Empty(await _archive.CheckAsync());
     }
+
+    [Fact]
+    public async Task ClaimAndFirstSegment_AfterATimelineVanished_NameIt()
+    {
+        string folder = Path.Combine(GoldenArchive.Folder, "after-a-loss");
+        _archive.Store["first"] =
+            await File.ReadAllBytesAsync(Path.Combine(folder, "first-segment"), TestContext.Current.CancellationToken);
+        SegmentHeader first =
+            (await ArchiveObject.ReadAsync<SegmentHeader>(_archive.Store, "first", TestContext.Current.CancellationToken)).Header;
+        Claim claim = Claim.Read(RealFileSystem.Instance, folder)!;
+        Assert.Equal((1, "cc2a0644fa448564"), (first.Lost!.Number, first.Lost.Id));
+        Assert.Equal((first.Timeline, Claim.HashOf("file:///srv/archive")), (claim.Timeline, claim.UrlHash));
+        Assert.Equal([first.Lost], claim.Earlier);
+    }
 }

@@ -88,6 +88,18 @@ public sealed class BridgeTests : IDisposable
         Assert.Throws<PkiException>(() => ClusterAuthority.Parse(text[..text.IndexOf(authority.Bridge.Text, StringComparison.Ordinal)]));
     }
 
+    [Fact]
+    public void ListOfCertifiedKeys_Version1_AllowsTheKeyThatItWasWrittenFor()
+    {
+        var list = IssuedList.From(File.ReadAllLines(Path.Combine(Golden.Root, "certified-keys-v1.txt")));
+        using X509Certificate2 client = X509CertificateLoader.LoadCertificateFromFile(Path.Combine(Golden.Root, "certified-keys-v1.pem"));
+        string key = IssuedList.NameOf(client.PublicKey);
+        Assert.True(list.Allows(Holder.Client("app", "1d877bbd632c2941"), key));
+        Assert.False(list.Allows(Holder.Client("app", "1d877bbd632c2941"), "42"));
+        Assert.False(list.Allows(Holder.Member("root", 0x89676d2d95124d18), key));
+        Assert.Equal(2, list.KeysOf(Holder.Member("member", 0x89676d2d95124d18)).Count());
+    }
+
     private ClusterAuthority Start(ClusterAuthority authority)
     {
         AuthorityFolder.Write(_folder.Combine("ca"), authority);

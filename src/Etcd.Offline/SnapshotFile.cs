@@ -65,7 +65,7 @@ public sealed class SnapshotFile : IDisposable
         byte[] chunk = new byte[ChunkBytes];
         try
         {
-            for (int read; (read = _content.ReadAtLeast(chunk, chunk.Length, throwOnEndOfStream: false)) > 0;)
+            for (int read; (read = Fill(chunk)) > 0;)
             {
                 cancellationToken.ThrowIfCancellationRequested();
                 target?.Write(checksum.Length, chunk.AsSpan(0, read));
@@ -85,6 +85,22 @@ public sealed class SnapshotFile : IDisposable
     {
         _content.Dispose();
         _source?.Dispose();
+    }
+
+    /// <returns>Less than the buffer's length only at the end.</returns>
+    private int Fill(Span<byte> buffer)
+    {
+        int filled = 0;
+        try
+        {
+            for (int read; filled < buffer.Length && (read = _content.Read(buffer[filled..])) > 0;)
+                filled += read;
+        }
+        catch (InvalidDataException cut) when (cut.Message.Contains("truncated", StringComparison.OrdinalIgnoreCase))
+        {
+            // It ends here like an uncompressed file that was cut off, so the checksum reports both with etcd's text.
+        }
+        return filled;
     }
 
     private sealed class Reader(ReadNext next) : SequentialStream

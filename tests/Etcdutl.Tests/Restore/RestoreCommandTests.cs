@@ -37,7 +37,8 @@ public sealed partial class RestoreCommandTests(RecordedArchive archive) : IDisp
         Assert.Contains("  users     alice, with the passwords", report, StringComparison.Ordinal);
         Assert.Contains("  leases    1, with their keys", report, StringComparison.Ordinal);
         Assert.Contains("  alarms    cleared: CORRUPT", report, StringComparison.Ordinal);
-        Assert.Equal(Claim.Restored, Claim.Read(RealFileSystem.Instance, Path.Combine(Data, "member")));
+        Claim claim = Claim.Read(RealFileSystem.Instance, Path.Combine(Data, "member"))!;
+        Assert.Equal((null, archive.ClusterId, Claim.HashOf(archive.Url)), (claim.Timeline, claim.Former?.ClusterId, claim.UrlHash));
         using var server = new EtcdProcess(EtcdProgram.Ours, Data, "a", "--wal-dir", wal, "--enable-v2");
         server.Start();
         using EtcdClient client = ArchivingServer.ClientOf(server);

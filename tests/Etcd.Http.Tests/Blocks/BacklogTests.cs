@@ -78,6 +78,24 @@ public sealed class BacklogTests
     }
 
     [Fact]
+    public async Task Response_ThatIsReadyWhileAnotherFillsTheBacklog_IsSentWithoutAFurtherFrame()
+    {
+        var memory = new MemoryAccountant(Heaps.WithBacklog(1 << 20));
+        using var other = new ConnectionMemory(memory, static () => { });
+        await using TestHost server = await TestHost.StartAsync(RespondAsync, new() { Memory = memory });
+        server.Client.DefaultRequestVersion = new Version(2, 0);
+
+        Assert.Equal(20_000, (await server.Client.GetByteArrayAsync("/").WaitAsync(TimeSpan.FromSeconds(20))).Length);
+
+        Task RespondAsync(HttpContext context)
+        {
+            context.Response.BodyWriter.Write(new byte[20_000]);
+            other.Add(2 << 20);
+            return Task.CompletedTask;
+        }
+    }
+
+    [Fact]
     public void QuickAnswer_CountsUntilItIsSent()
     {
         var accountant = new MemoryAccountant();

@@ -246,6 +246,7 @@ internal sealed class FrameWriter(IByteSink sink, ConnectionMemory memory, Actio
             lock (Gate)
             {
                 _isOver |= !isTaken;
+                _isSending = false; // Or a full backlog would keep streams waiting for the end of this very send.
                 PumpBlocked();
                 _isSending = TryTake(out blocks);
                 ReportProgress();

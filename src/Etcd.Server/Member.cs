@@ -168,7 +168,8 @@ public sealed class Member : IMember, IAsyncDisposable
         _view.SetVoters(MemberId, raft.Status().Config);
         _view.LeaderChanged += new LeaderChanges(MemberId, _view, _rooms.Leases, heartbeats, observer, raftLog).Follow;
         _view.LeaderReplaced += () => _barrier.FailUnanswered(EtcdError.LeaderChanged);
-        _memberLoop = new MemberLoop(raft, booted.Storage, _inbox, logInbox, applyInbox, peerSender, _view, _barrier, _clients, Feed, limits, options, observer, log.For("server/raft"));
+        _memberLoop = new MemberLoop(raft, booted.Storage, _inbox, logInbox, applyInbox, peerSender, _view, _barrier, _clients,
+            id => capabilities.Supports(id, Feature.ProposalTerm) == true, Feed, limits, options, observer, log.For("server/raft"));
         _memberLoop.LogIsShort += () => new DamageMarks(files, options).HasLostEntries = true;
         _logWriter = new LogWriter(booted.Log, booted.Snapshots, logInbox, _inbox, _stalls, log.For("wal"));
         _snapshots = new SnapshotKeeper(_rooms, booted.Storage, booted.Snapshots, logInbox, _inbox, limits, options, _end, log.For("server/snapshots"));

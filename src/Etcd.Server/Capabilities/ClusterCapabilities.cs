@@ -17,8 +17,11 @@ internal sealed class ClusterCapabilities(
     ulong memberId, IReadOnlyList<Feature> own, Cluster cluster, Connections connections, PeerQuestions questions, TimeProvider clock,
     Logger log)
 {
-    /// <summary>Between two calls of <see cref="RefreshAsync"/>, and before a silent member is asked again.</summary>
+    /// <summary>Before a silent member is asked again.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(4);
+
+    /// <summary>Between two calls of <see cref="RefreshAsync"/>. Short, because in a rolling restart the leader changes soon.</summary>
+    public static readonly TimeSpan RefreshInterval = TimeSpan.FromMilliseconds(500);
 
     private readonly ConcurrentDictionary<ulong, Finding> _findings = new();
     private (bool AreAllOurs, string Features)? _reported;
@@ -55,7 +58,7 @@ internal sealed class ClusterCapabilities(
         foreach (ulong gone in _findings.Keys.Where(id => cluster.Current.Find(id) is null))
             _findings.TryRemove(gone, out _);
         await Task.WhenAll(Others
-            .Where(member => connections.IsConnected(member.Id, TimeSpan.Zero) && CurrentProgram(member) is null)
+            .Where(member => CurrentProgram(member) is null && IsWorthAsking(member))
             .Select(member => AskAsync(member, stopping)));
         if (!Others.Any() || Others.Any(member => CurrentProgram(member) is null))
             return;
@@ -90,10 +93,13 @@ internal sealed class ClusterCapabilities(
             return feature.IsSupportedBy(program);
         if (!feature.FailsOpen || !_findings.TryGetValue(member.Id, out Finding? last))
             return false;
-        TimeSpan age = clock.GetElapsedTime(last.AskedAt);
-        bool isWorthAsking = connections.IsConnected(member.Id, TimeSpan.Zero)
-            && (age >= Interval || !connections.IsConnected(member.Id, age));
-        return !isWorthAsking && (last.Program is null || feature.IsSupportedBy(last.Program));
+        return !IsWorthAsking(member) && (last.Program is null || feature.IsSupportedBy(last.Program));
+    }
+
+    private bool IsWorthAsking(StoredMember member)
+    {
+        TimeSpan age = _findings.TryGetValue(member.Id, out Finding? last) ? clock.GetElapsedTime(last.AskedAt) : Interval;
+        return connections.IsConnected(member.Id, TimeSpan.Zero) && (age >= Interval || !connections.IsConnected(member.Id, age));
     }
 
     /// <returns>Null unless the member responded on the connection that is still up.</returns>

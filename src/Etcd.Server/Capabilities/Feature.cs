@@ -17,8 +17,11 @@ internal sealed record Feature(string Name)
     /// <summary>Says how it is, and sends its database to a member that repairs its own. One such voter is enough.</summary>
     public static readonly Feature Repair = new("repair");
 
+    /// <summary>Takes a forwarded proposal only in the term in which it was sent. Only the leader needs it.</summary>
+    public static readonly Feature ProposalTerm = new("proposal-term");
+
     /// <summary>What this build supports.</summary>
-    public static readonly IReadOnlyList<Feature> Own = [V2, Encryption, Repair];
+    public static readonly IReadOnlyList<Feature> Own = [V2, Encryption, Repair, ProposalTerm];
 
     /// <summary>The version of Go's etcd that removed it; null if Go's etcd never had it.</summary>
     public ClusterVersion? InGoBefore { get; init; }

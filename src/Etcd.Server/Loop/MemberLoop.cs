@@ -48,6 +48,7 @@ internal sealed class MemberLoop
     private readonly ReadBarrier _barrier;
     private readonly ProposalTable _clients;
     private readonly ParkedProposals _parked;
+    private readonly LostProposals _lost;
     private readonly WaitingConfChanges _confChanges;
     private readonly List<ReadOnlyMemory<byte>> _batch = [];
     private readonly Answers _answers;
@@ -75,6 +76,7 @@ internal sealed class MemberLoop
     /// <param name="view">What everybody may see of raft.</param>
     /// <param name="barrier">Readers that wait for a read index.</param>
     /// <param name="clients">Who waits for proposals.</param>
+    /// <param name="checksTerm">Whether another member has <see cref="Capabilities.Feature.ProposalTerm"/>.</param>
     /// <param name="feed">Subscribers of applied entries, which read the log in memory through this loop.</param>
     /// <param name="limits">Of the memory that entries take.</param>
     /// <param name="options">Times and the executor.</param>
@@ -82,14 +84,15 @@ internal sealed class MemberLoop
     /// <param name="log">Gets everything as debug lines.</param>
     public MemberLoop(
         RaftNode raft, MemoryStorage storage, LoopInbox inbox, LogInbox logWriter, ApplyInbox applyLoop, PeerSender peers, RaftView view,
-        ReadBarrier barrier, ProposalTable clients, AppliedFeed feed, LogLimits limits, MemberOptions options, IMemberObserver observer,
-        Logger log)
+        ReadBarrier barrier, ProposalTable clients, Func<ulong, bool> checksTerm, AppliedFeed feed, LogLimits limits, MemberOptions options,
+        IMemberObserver observer, Logger log)
     {
         (_raft, _storage, _memberId) = (raft, storage, raft.BasicStatus().Id);
         (_inbox, _logInbox, _applyInbox) = (inbox, logWriter, applyLoop);
         (_view, _barrier, _clients, _observer, _trace) = (view, barrier, clients, observer, new LoopTrace(log));
         _peers = new PeerOutbox(peers);
         _parked = new ParkedProposals(clients);
+        _lost = new LostProposals(raft, clients, checksTerm);
         _answers = new Answers(options.Executor);
         _fence = new TermFence(raft, clients, _answers);
         _confChanges = new WaitingConfChanges(raft, clients, _fence);
@@ -205,6 +208,7 @@ internal sealed class MemberLoop
                 Remember(appended.Message);
                 if (appended.Message.Snapshot is { IsEmpty: false } snapshot)
                 {
+                    _lost.Forget();
                     _view.SetVoters(_memberId, snapshot.Metadata.ConfState);
                     _applyInbox.Committed.Add(appended.Message);
                 }
@@ -220,6 +224,7 @@ internal sealed class MemberLoop
                 break;
             case LoopEvent.LeaderEntryApplied applied:
                 _view.LeaderEntryApplied(applied.Term);
+                _parked.AddFirst(_lost.Settle(applied.Term));
                 AskAgainForReadIndex();
                 break;
             case LoopEvent.ProposeConfChange proposal:
@@ -313,7 +318,8 @@ internal sealed class MemberLoop
     private void ProposeWaiting()
     {
         List<Proposal> waiting = _inbox.Proposals.TakeAll();
-        if (!_raft.TakesProposals || (_parked.Count > 0 && _window.RoomFor(_parked.First.Data.Length) < _parked.First.Data.Length))
+        if (!_raft.TakesProposals || _lost.HoldsNewWrites
+            || (_parked.Count > 0 && _window.RoomFor(_parked.First.Data.Length) < _parked.First.Data.Length))
         {
             _parked.Add(CollectionsMarshal.AsSpan(waiting));
             return;
@@ -333,10 +339,11 @@ internal sealed class MemberLoop
         int firstBytes = waiting[0].Data.Length, count = 0;
         long room = Math.Min(_window.RoomFor(firstBytes), Math.Max(MaxBatchBytes, firstBytes)), bytes = 0;
         ulong lastId = 0;
+        bool isTermBound = _lost.BindToTerm();
         _batch.Clear();
         for (; count < waiting.Length && _batch.Count < MaxBatch && bytes + waiting[count].Data.Length <= room; count++)
         {
-            if (!_clients.TryPropose(waiting[count].RequestId))
+            if (!_clients.TryPropose(waiting[count].RequestId, isTermBound))
                 continue;
             _batch.Add(waiting[count].Data);
             (bytes, lastId) = (bytes + waiting[count].Data.Length, waiting[count].RequestId);

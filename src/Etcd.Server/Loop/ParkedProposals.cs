@@ -14,6 +14,8 @@ internal sealed class ParkedProposals(ProposalTable clients)
 
     public void Add(ReadOnlySpan<Proposal> proposals) => _parked.AddRange(proposals);
 
+    public void AddFirst(List<Proposal> older) => _parked.InsertRange(0, older);
+
     /// <summary>Everything parked, then <paramref name="newer"/>; nothing is parked afterwards.</summary>
     public List<Proposal> TakeBefore(List<Proposal> newer)
     {

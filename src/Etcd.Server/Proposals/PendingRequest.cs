@@ -15,6 +15,8 @@ internal sealed class PendingRequest(ProposalTable table) : IValueTaskSource<App
     private ApplyResult _result;
     private ulong _waitingId; // The id while it waits; 0 once claimed. Ids are never 0.
     private ulong _proposedId; // The last id under which it was handed to raft. Written by the member loop alone.
+    private ulong _termBoundId; // The same, if it can enter the log only in the term of that moment. Member loop.
+    private byte[]? _entry;
 
     /// <summary>Moment (<see cref="TimeProvider.GetTimestamp"/>) at which the request started.</summary>
     public long StartedAt { get; private set; }
@@ -31,9 +33,10 @@ internal sealed class PendingRequest(ProposalTable table) : IValueTaskSource<App
     public ulong WaitingId => Volatile.Read(ref _waitingId);
 
     /// <summary>Makes a pooled request wait again, under a new id.</summary>
-    public ValueTask<ApplyResult> Begin(ulong id, RequestKind? kind, long startedAt)
+    /// <param name="entry">Null if it must never be proposed again.</param>
+    public ValueTask<ApplyResult> Begin(ulong id, RequestKind? kind, long startedAt, byte[]? entry)
     {
-        (Kind, StartedAt) = (kind, startedAt);
+        (Kind, StartedAt, _entry) = (kind, startedAt, entry);
         Volatile.Write(ref _waitingId, id);
         return new ValueTask<ApplyResult>(this, _source.Version);
     }
@@ -47,17 +50,36 @@ internal sealed class PendingRequest(ProposalTable table) : IValueTaskSource<App
 
     /// <summary>Called before the request is handed to raft, by the member loop.</summary>
     /// <returns>False: the client has its answer already, so the request must not be proposed.</returns>
-    public bool TryPropose(ulong id)
+    public bool TryPropose(ulong id, bool isTermBound)
     {
         if (WaitingId != id)
             return false;
+        _termBoundId = isTermBound ? id : 0;
         // A full fence between our mark and the second look: whoever claims the request meanwhile sees the mark, or we see the claim.
         Interlocked.Exchange(ref _proposedId, id);
         return WaitingId == id;
     }
 
     /// <summary>Raft refused the request: it is in no log.</summary>
-    public void TakeBack() => Interlocked.Exchange(ref _proposedId, 0);
+    public void TakeBack()
+    {
+        _termBoundId = 0;
+        Interlocked.Exchange(ref _proposedId, 0);
+    }
+
+    /// <summary>Takes the request back if it was bound to a term and has not been applied. Member loop.</summary>
+    public Proposal? TakeBackIfTermBound()
+    {
+        // The entry is read before the id: if the object serves another request meanwhile, the ids differ.
+        byte[]? entry = Volatile.Read(ref _entry);
+        ulong id = _termBoundId;
+        if (entry is null || id == 0 || WaitingId != id || PatientId == id)
+            return null;
+        TakeBack();
+        return new Proposal(id, entry);
+    }
+
+    public void ForgetTermBound() => _termBoundId = 0;
 
     /// <summary>Whether the request may be in the log of some member. Only for the claimant.</summary>
     public bool WasProposed(ulong id)
@@ -107,7 +129,7 @@ internal sealed class PendingRequest(ProposalTable table) : IValueTaskSource<App
         {
             // Not at its next use: the pool would keep thousands of answers in memory.
             _source.Reset();
-            (_result, Source) = (default, null);
+            (_result, Source, _entry) = (default, null, null);
             table.Return(this);
         }
     }

@@ -32,13 +32,15 @@ internal sealed class ProposalTable(Func<long, EtcdError> reasonOfTimeout, IMemb
 
     /// <summary>Starts a wait under an id that nothing else waits under.</summary>
     /// <param name="kind">Null if it is not a v3 request.</param>
+    /// <param name="entry">Kept while the request waits, to be proposed again if it is lost; null if it never may.</param>
     public ValueTask<ApplyResult> Wait(
-        ulong id, RequestKind? kind, long startedAt, CancellationToken cancellationToken, IRequestSource? source = null)
+        ulong id, RequestKind? kind, long startedAt, CancellationToken cancellationToken, IRequestSource? source = null,
+        byte[]? entry = null)
     {
         if (!_pool.TryDequeue(out PendingRequest? request))
             request = new PendingRequest(this);
         request.Source = source;
-        ValueTask<ApplyResult> task = request.Begin(id, kind, startedAt);
+        ValueTask<ApplyResult> task = request.Begin(id, kind, startedAt, entry);
         if (Interlocked.CompareExchange(ref _ring[id % RingSize], request, null) is not null)
             _overflow[id] = request;
         Interlocked.Increment(ref _waiting);
@@ -55,15 +57,27 @@ internal sealed class ProposalTable(Func<long, EtcdError> reasonOfTimeout, IMemb
     }
 
     /// <inheritdoc cref="PendingRequest.TryPropose"/>
-    public bool TryPropose(ulong id)
+    public bool TryPropose(ulong id, bool isTermBound = false)
     {
-        bool isWaiting = Find(id) is { } request && request.TryPropose(id);
+        bool isWaiting = Find(id) is { } request && request.TryPropose(id, isTermBound);
         Planted.Bug("RefusedWriteComesBack", ref isWaiting, wrong: true);
         return isWaiting;
     }
 
     /// <inheritdoc cref="PendingRequest.TakeBack"/>
     public void TakeBack(ulong id) => Find(id)?.TakeBack();
+
+    /// <summary>Takes back the writes that were bound to a term and have not been applied. Member loop.</summary>
+    /// <returns>In the order of their ids.</returns>
+    public List<Proposal> TakeBackTermBound() =>
+        [.. All().Select(static request => request.TakeBackIfTermBound()).OfType<Proposal>().OrderBy(static lost => lost.RequestId)];
+
+    /// <summary>No write that waits counts as bound to a term any longer. Member loop.</summary>
+    public void ForgetTermBound()
+    {
+        foreach (PendingRequest request in All())
+            request.ForgetTermBound();
+    }
 
     /// <summary>The request is applied, and its answer waits for work of any length: only its client or the member's end cuts that short.</summary>
     public void LiftTimeout(ulong id) => Find(id)?.PatientId = id;
@@ -130,19 +144,29 @@ internal sealed class ProposalTable(Func<long, EtcdError> reasonOfTimeout, IMemb
 
     private void RefuseStartedBefore(long moment, Func<PendingRequest, ulong, EtcdError> reason)
     {
+        foreach (PendingRequest request in All())
+            RefuseIfOlder(request, moment, reason);
+    }
+
+    private IEnumerable<PendingRequest> All()
+    {
         if (Waiting == 0)
-            return;
+            yield break;
         foreach (PendingRequest? request in _ring)
-            RefuseIfOlder(request, moment, reason);
+        {
+            if (request is not null)
+                yield return request;
+        }
         foreach (PendingRequest request in _overflow.Values)
-            RefuseIfOlder(request, moment, reason);
+            yield return request;
     }
 
     /// <remarks>The id is read before the time: if the object serves another request by now, the claim fails. The reason is asked for after
     /// the claim, when nobody can propose the request any more.</remarks>
-    private void RefuseIfOlder(PendingRequest? request, long moment, Func<PendingRequest, ulong, EtcdError> reason)
+    private void RefuseIfOlder(PendingRequest request, long moment, Func<PendingRequest, ulong, EtcdError> reason)
     {
-        if (request?.WaitingId is not { } id || id == 0 || request.StartedAt >= moment)
+        ulong id = request.WaitingId;
+        if (id == 0 || request.StartedAt >= moment)
             return;
         if ((request.PatientId == id && moment != EndOfTime) || !request.TryClaim(id))
             return;

@@ -106,7 +106,7 @@ internal sealed class Proposer(
 
     private ValueTask<ApplyResult> Enter(ulong id, RequestKind? kind, byte[] data, IRequestSource? source, CancellationToken cancellationToken)
     {
-        ValueTask<ApplyResult> answer = table.Wait(id, kind, clock.GetTimestamp(), cancellationToken, source);
+        ValueTask<ApplyResult> answer = table.Wait(id, kind, clock.GetTimestamp(), cancellationToken, source, data);
         if (!inbox.Proposals.Add(new Proposal(id, data)) || _stopped)
             table.Refuse(id, EtcdError.Stopped);
         return answer;

@@ -65,7 +65,7 @@ internal sealed class Upkeep : IDisposable
     {
         _timers.Every(_options.HeartbeatInterval, "disk stalls", stalls.Look);
         _timers.Every(_options.ElectionTimeout, "quorum", quorum.Look);
-        _timers.Every(ClusterCapabilities.Interval, "capabilities", () => capabilities.RefreshAsync(_stopping));
+        _timers.Every(ClusterCapabilities.RefreshInterval, "capabilities", () => capabilities.RefreshAsync(_stopping));
     }
 
     public void ScheduleEncryption(KeyRotation rotation, PeerKeys peers, Func<IEnumerable<StoredMember>> others)

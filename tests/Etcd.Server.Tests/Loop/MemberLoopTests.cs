@@ -59,7 +59,8 @@ public sealed class MemberLoopTests : IDisposable
         var barrier = new ReadBarrier(static () => 1, _inbox, ThreadExecutor.Instance, TimeProvider.System);
         var limits = new LogLimits(options, cluster);
         _loop = new MemberLoop(
-            raft, storage, _inbox, _log, _apply, peers, _view, barrier, _clients, _feed, limits, options, new Unobserved(), Logger.None);
+            raft, storage, _inbox, _log, _apply, peers, _view, barrier, _clients, static _ => true, _feed, limits, options, new Unobserved(),
+            Logger.None);
     }
 
     public void Dispose() => _backend.Dispose();

@@ -18,11 +18,12 @@ public sealed class SnapshotFile : IDisposable
 
     private readonly string _path;
     private readonly IDisposable? _source;
+    private readonly Reader _reader;
     private readonly Stream _content;
 
     private SnapshotFile(string path, Reader reader, IDisposable? source)
     {
-        (_path, _source) = (path, source);
+        (_path, _reader, _source) = (path, reader, source);
         byte[] magic = reader.Peek();
         if (Array.Find(s_otherFormats, format => magic.AsSpan().SequenceEqual(format.Magic)).Tool is { } tool)
         {
@@ -96,7 +97,7 @@ public sealed class SnapshotFile : IDisposable
             for (int read; filled < buffer.Length && (read = _content.Read(buffer[filled..])) > 0;)
                 filled += read;
         }
-        catch (InvalidDataException cut) when (cut.Message.Contains("truncated", StringComparison.OrdinalIgnoreCase))
+        catch (InvalidDataException) when (_reader.HasEnded)
         {
             // It ends here like an uncompressed file that was cut off, so the checksum reports both with etcd's text.
         }
@@ -109,6 +110,8 @@ public sealed class SnapshotFile : IDisposable
         private long _position;
 
         public override bool CanRead => true;
+
+        public bool HasEnded { get; private set; }
 
         /// <summary>The first two bytes; the next reads return them again.</summary>
         public byte[] Peek()
@@ -131,6 +134,7 @@ public sealed class SnapshotFile : IDisposable
             }
             count = next(buffer, _position);
             _position += count;
+            HasEnded |= count == 0 && !buffer.IsEmpty;
             return count;
         }
     }

@@ -26,6 +26,7 @@ public sealed class TlsPolicy : IDisposable
     private readonly WatchedFiles<Identity>? _identity;
     private readonly WatchedFiles<Identity>? _dialIdentity;
     private readonly WatchedFiles<AuthorityBundle>? _authorities;
+    private readonly WatchedFiles<RevocationList>? _revoked;
     private readonly CertificateVerifier _verifier;
     private readonly IHandshake? _handshake;
     private readonly HandshakeLog _refusals;
@@ -56,8 +57,8 @@ public sealed class TlsPolicy : IDisposable
         _authorities = Watch("CA bundle", caFile, AuthorityBundle.Read, AuthorityBundle.StandIn, log);
         if (!settings.ReloadsTrustedCa)
             _authorities?.Freeze();
-        WatchedFiles<RevocationList>? revoked = Watch("revocation list", crlFile, RevocationList.Read, RevocationList.StandIn, log);
-        _verifier = new CertificateVerifier(settings, _authorities, revoked, clock);
+        _revoked = Watch("revocation list", crlFile, RevocationList.Read, RevocationList.StandIn, log);
+        _verifier = new CertificateVerifier(settings, _authorities, _revoked, clock);
         _refusals = new HandshakeLog(log, clock);
         CallerTable = new CallerTable(clock);
         (_identity, _dialIdentity) = ReadIdentities(settings, log, clock);
@@ -72,6 +73,11 @@ public sealed class TlsPolicy : IDisposable
 
     /// <summary>Has the last word on callers with a certificate; set before <see cref="Secure"/>.</summary>
     public ICallerRegistry? Registry { get => _verifier.Registry; set => _verifier.Registry = value; }
+
+    /// <summary>Why every caller is rejected: a CA file without a certificate, or an unreadable revocation list. Like Go, loading accepts
+    /// both. Null if there is no such file.</summary>
+    public TlsConfigException? TrustFailure =>
+        _authorities?.Current.Failure ?? (Settings.DemandsClientCertificate ? _revoked?.Current.Failure : null);
 
     internal CallerTable CallerTable { get; }
 
@@ -135,16 +141,6 @@ public sealed class TlsPolicy : IDisposable
     public TlsRefusal? CheckOwnCertificate() => Settings.DemandsClientCertificate && _dialIdentity?.Current is { } own
         ? _verifier.CheckCaller(own.Certificate.RawDataMemory.Span, () => [.. own.Intermediates.Select(static ca => ca.RawData)]).Refusal
         : null;
-
-    /// <summary>Loading accepts a CA file without a certificate and an unreadable revocation list, and then rejects every caller.</summary>
-    /// <exception cref="TlsConfigException">This side has such a file.</exception>
-    public void CheckTrustFiles()
-    {
-        if (Settings.TrustedCaFile.Length > 0)
-            AuthorityBundle.Read(new NamedFile(Settings.TrustedCaFile, Settings.Flag("trusted-ca-file")));
-        if (Settings.DemandsClientCertificate && Settings.CrlFile.Length > 0)
-            RevocationList.Read(new NamedFile(Settings.CrlFile, Settings.CrlFlag));
-    }
 
     /// <summary>How to dial a server of this side: with our certificate as it is now, and with our rules for the other's.</summary>
     /// <param name="host">The host that is dialled; it must be in the server's certificate unless <see cref="TlsSettings.ServerName"/> says otherwise.</param>

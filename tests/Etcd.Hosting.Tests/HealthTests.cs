@@ -1,3 +1,5 @@
+using System.Net;
+using System.Net.Sockets;
 using Etcd.Doctor;
 using Etcd.Doctor.Facts;
 using Etcd.Doctor.Reading;
@@ -50,16 +52,42 @@ public sealed class HealthTests : IDisposable
     }
 
     [Fact]
+    public async Task ListenAddress_AddedToTheConfigFileAndTaken_IsAnError()
+    {
+        await using EtcdServer server = await StartAsync();
+        using var other = new TcpListener(IPAddress.Loopback, 0);
+        other.Start();
+        Write("etcd.yaml", $"{Settings}listen-metrics-urls: http://{other.LocalEndpoint}");
+
+        await AssertErrorAsync(server, "start", $"another process listens on {other.LocalEndpoint}");
+    }
+
+    [Fact]
     public async Task ForceNewCluster_LeftInTheConfigFile_IsAnErrorOnceThereIsAnotherMember()
     {
         await using EtcdServer server = await StartAsync("force-new-cluster: true\n");
-        using var http = new HttpClient();
-        using var learner = new StringContent("""{"peerURLs": ["http://127.0.0.1:2"], "isLearner": true}""");
-        using HttpResponseMessage added = await http.PostAsync(
-            new Uri($"http://{server.ClientEndPoints[0]}/v3/cluster/member/add"), learner, TestContext.Current.CancellationToken);
-        added.EnsureSuccessStatusCode();
+        await AddLearnerAsync(server);
 
         await AssertErrorAsync(server, "start", "would remove all other members at its next start");
+    }
+
+    [Fact]
+    public async Task ForceNewCluster_AsAFlag_IsUnknownOnceThereIsAnotherMember()
+    {
+        string[] flags =
+        [
+            $"--data-dir={_folder.Combine("data")}", "--listen-client-urls=http://127.0.0.1:0", "--advertise-client-urls=http://127.0.0.1:1",
+            "--listen-peer-urls=http://127.0.0.1:0", "--unsafe-no-fsync", "--force-new-cluster",
+        ];
+        ServerOptions options = CommandLine.Parse(flags, new Dictionary<string, string>(StringComparer.Ordinal)).Options;
+        await using EtcdServer server = await EtcdServer.StartAsync(options, Logger.None, TestContext.Current.CancellationToken);
+        await AddLearnerAsync(server);
+
+        Assert.Contains((await ReadAsync(server)).Problems, static found => found is
+        {
+            Risk: HealthRisk.Restart,
+            Problem: { Level: HealthLevel.Unknown, Cause: "it was started with --force-new-cluster or ETCD_FORCE_NEW_CLUSTER" },
+        });
     }
 
     [Fact]
@@ -97,6 +125,15 @@ public sealed class HealthTests : IDisposable
         Assert.DoesNotContain(
             (await ReadAsync(server)).Problems, static found => found is { Risk: HealthRisk.Restart, Problem.Level: HealthLevel.Error });
         return server;
+    }
+
+    private static async Task AddLearnerAsync(EtcdServer server)
+    {
+        using var http = new HttpClient();
+        using var learner = new StringContent("""{"peerURLs": ["http://127.0.0.1:2"], "isLearner": true}""");
+        using HttpResponseMessage added = await http.PostAsync(
+            new Uri($"http://{server.ClientEndPoints[0]}/v3/cluster/member/add"), learner, TestContext.Current.CancellationToken);
+        added.EnsureSuccessStatusCode();
     }
 
     private static async Task AssertErrorAsync(EtcdServer server, string check, string expected)

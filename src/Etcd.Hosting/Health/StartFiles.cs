@@ -1,3 +1,4 @@
+using System.Net.NetworkInformation;
 using Etcd.Audit;
 using Etcd.Audit.Writing;
 using Etcd.Encryption;
@@ -9,6 +10,7 @@ using Etcd.Hosting.Certificates;
 using Etcd.Hosting.Configuration;
 using Etcd.Hosting.Listening;
 using Etcd.Hosting.Security;
+using Etcd.Networking.Sockets;
 using Etcd.Server;
 using Etcd.Server.Boot;
 using Etcd.Server.Peers;
@@ -74,18 +76,18 @@ internal sealed class StartFiles(ServerOptions started, TlsPolicy peerTls, IMemb
                     Fix = "do not stop it; save a snapshot from it, then put the directory back or mount its volume again",
                 };
             }
-            if (_hasConfigFile && next.Member.ForceNewCluster && member.Cluster.Current.Members.Count > 1)
-            {
-                return new(HealthLevel.Error, "would remove all other members at its next start")
-                {
-                    Cause = $"{next.ConfigFile} has force-new-cluster: true",
-                    Fix = "delete that line",
-                };
-            }
             CheckAddresses(next);
             CheckFiles(next);
             CheckChangedKey(next);
-            return null;
+            return next.Member.ForceNewCluster && member.Cluster.Current.Members.Count > 1 ? DescribeForcedStart() : null;
+        }
+        catch (TlsConfigException trust)
+        {
+            return new(HealthLevel.Error, "would reject every caller after its next start: a CA file or revocation list is invalid")
+            {
+                Cause = trust.Message,
+                Fix = trust.Cure,
+            };
         }
         catch (Exception problem) when (problem is not OutOfMemoryException)
         {
@@ -103,6 +105,18 @@ internal sealed class StartFiles(ServerOptions started, TlsPolicy peerTls, IMemb
         }
     }
 
+    private HealthProblem DescribeForcedStart() => _hasConfigFile
+        ? new(HealthLevel.Error, "would remove all other members at its next start")
+        {
+            Cause = $"{started.ConfigFile} has force-new-cluster: true",
+            Fix = "delete that line",
+        }
+        : new(HealthLevel.Unknown, "would remove all other members at its next start, unless its flags have been changed")
+        {
+            Cause = "it was started with --force-new-cluster or ETCD_FORCE_NEW_CLUSTER",
+            Fix = "remove that from its unit file or environment, then restart it",
+        };
+
     private ServerOptions ReadSettings()
     {
         if (!_hasConfigFile)
@@ -113,16 +127,28 @@ internal sealed class StartFiles(ServerOptions started, TlsPolicy peerTls, IMemb
             : next;
     }
 
-    private static void CheckAddresses(ServerOptions next)
+    private static Uri[] TcpListenUrls(ServerOptions options) =>
+    [
+        .. options.ListenPeerUrls.Concat(options.ListenClientUrls).Concat(options.ListenClientHttpUrls).Concat(options.ListenMetricsUrls)
+            .Where(static url => !ListenAddress.IsUnix(url)),
+    ];
+
+    private void CheckAddresses(ServerOptions next)
     {
-        IEnumerable<Uri> urls = [.. next.ListenPeerUrls, .. next.ListenClientUrls, .. next.ListenClientHttpUrls, .. next.ListenMetricsUrls];
+        Uri[] urls = TcpListenUrls(next), inUse = TcpListenUrls(started);
         if (urls.FirstOrDefault(IsElsewhere) is { } url)
             throw new BootException($"{url.Host} is not an address of this machine", "give the machine that address, or correct the URLs");
+        if (urls.FirstOrDefault(added => !inUse.Any(own => own.Port == added.Port) && IsTaken(added)) is { } taken)
+            throw new BootException($"another process listens on {ListenAddress.Print(taken)}", "stop that process, or correct the URLs");
+
+        static bool IsTaken(Uri url) => ListenAddress.AddressOf(url) is { } address
+            && IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners().Any(other => other.Port == url.Port
+                && (other.Address.Equals(address) || HostAddresses.IsWildcard(address) || HostAddresses.IsWildcard(other.Address)));
 
         // A wildcard of IPv6 also works without it, and a link-local address needs its interface.
-        static bool IsElsewhere(Uri url) => !ListenAddress.IsUnix(url)
-            && ListenAddress.AddressOf(url) is { IsIPv6LinkLocal: false, IsIPv4MappedToIPv6: false } address
-            && !Networking.Sockets.HostAddresses.IsWildcard(address) && !PeerSource.IsLocal(address);
+        static bool IsElsewhere(Uri url) =>
+            ListenAddress.AddressOf(url) is { IsIPv6LinkLocal: false, IsIPv4MappedToIPv6: false } address
+            && !HostAddresses.IsWildcard(address) && !PeerSource.IsLocal(address);
     }
 
     private void CheckFiles(ServerOptions next)

@@ -64,7 +64,8 @@ internal sealed class TransportPolicies : IDisposable
         foreach (TlsSettings side in SidesWithFiles(options))
         {
             using TlsPolicy policy = LoadOne(side, Logger.None);
-            policy.CheckTrustFiles();
+            if (policy.TrustFailure is { } failure)
+                throw failure;
             if (side.Side == TlsSide.Peer && peersShareFiles && policy.CheckOwnCertificate() is { } refusal)
                 throw new BootException($"its own peer port would reject its peer certificate: {refusal.Error}", refusal.Cure);
         }

@@ -16,6 +16,9 @@ internal sealed class AuthorityBundle(IReadOnlyList<X509Certificate2> certificat
     /// <summary>The same, for the verifier.</summary>
     public CertificatePool Pool { get; } = new(certificates);
 
+    /// <summary>Why the file gave no certificate; null if it gave one.</summary>
+    public TlsConfigException? Failure { get; private init; }
+
     /// <summary>Like Go, a member starts with a file that holds no certificate, and trusts nobody until the file is filled.</summary>
     /// <param name="problem">What <see cref="Read"/> threw.</param>
     /// <exception cref="TlsConfigException">Any other problem, which stops Go's etcd too.</exception>
@@ -24,7 +27,7 @@ internal sealed class AuthorityBundle(IReadOnlyList<X509Certificate2> certificat
         if (problem.Message != NoCertificate)
             throw problem;
         log.Warn("no CA is trusted until the file has a certificate", LogField.Error(problem), ("cure", problem.Cure));
-        return new AuthorityBundle([]);
+        return new AuthorityBundle([]) { Failure = problem };
     }
 
     /// <exception cref="TlsConfigException">No certificate in it, or a broken one.</exception>

@@ -55,7 +55,9 @@ internal sealed class EncryptionReport(IReadOnlyList<MemberEncryption> members)
 
     private static IEnumerable<string> Describe(MemberEncryption member, DateTimeOffset now)
     {
-        yield return member.Summary;
+        yield return member is { State: EncryptionState.Done, Status.ArchiveHasPlainData: true }
+            ? $"{member.Summary}, except for the archive"
+            : member.Summary;
         if (member.Status is not { Location.Length: > 0 } status)
             yield break;
         yield return $"  key           {status.KeyName}{(status.Location == status.KeyName ? "" : $" from {status.Location}")}";

@@ -1,0 +1,17 @@
+using Etcd.Protocol.Encrypting;
+using Etcdctl.Commands.Encryption;
+
+namespace Etcdctl.Tests.Commands;
+
+public sealed class EncryptionReportTests
+{
+    [Theory]
+    [InlineData(false, "a: done")]
+    [InlineData(true, "a: done, except for the archive")]
+    public void ToText_AllFilesAreEncrypted_NamesAnArchiveWithPlainData(bool archiveHasPlainData, string expected)
+    {
+        var status = new EncryptionStatusResponse { Location = "file:key", ArchiveHasPlainData = archiveHasPlainData };
+        var report = new EncryptionReport([new MemberEncryption(1, "a", "http://a:2379", status, Failure: null)]);
+        Assert.Equal(expected, report.ToText(DateTimeOffset.UnixEpoch).Split('\n')[0]);
+    }
+}

@@ -11,10 +11,10 @@ projects_that_start_first="DotnetSamples Sim.Tests Cfssl.Tests Etcd.Server.Tests
 # These listen on wildcard addresses or run other makers' servers, so they get a network namespace that has only loopback.
 projects_with_a_private_network=" Twin Etcd.Archive.Stores.Tests Etcd.Encryption.Sources.Tests Etcd.Hosting.Tests "
 
-# run_tests LINES [COMMAND]: each line is "PROJECT [FILTER]". The first worker runs COMMAND before any project. Ends with
-# "N passed, N failed, N skipped" alone on a line.
+# run_tests LINES on|off [COMMAND]: each line is "PROJECT [FILTER]". "on" adds the long tests, which xunit calls explicit. The first worker
+# runs COMMAND before any project. Ends with "N passed, N failed, N skipped" alone on a line.
 run_tests() {
-  local selected=$1 first_job=${2:-true} projects side_by_side= alone= project
+  local selected=$1 long_tests=$2 first_job=${3:-true} projects side_by_side= alone= project
   work=$(mktemp -d)
   projects=$(cut -d' ' -f1 <<<"$selected" | uniq)
   # No test runs long enough to gain from profile-guided compilation, which costs a quarter of their processor time.
@@ -66,13 +66,14 @@ run_each() {
 
 run_project() {
   local name=$1 folder="$work/$1" program="tests/$1/bin/Release/net10.0/$1" status=0 summary filter limit=()
-  local filters=()
+  local filters=() seconds=900
+  if [ "$long_tests" = on ]; then seconds=3600; fi
   while read -r project filter; do
     if [ "$project" != "$name" ]; then continue; fi
     if [ -z "$filter" ]; then filters=(); break; fi
     filters+=(-filter "$filter")
   done <<<"$selected"
-  if command -v timeout >/dev/null; then limit=(timeout --kill-after 10 900); fi
+  if command -v timeout >/dev/null; then limit=(timeout --kill-after 10 $seconds); fi
   case $projects_with_a_private_network in *" $name "*)
     local private=(unshare --net)
     if [ "$(id -u)" != 0 ]; then private+=(--map-root-user); fi
@@ -80,8 +81,8 @@ run_project() {
     if "${private[@]}" true 2>/dev/null; then limit+=("${private[@]}"); fi ;;
   esac
   say "testing $name"
-  sh -c 'echo $$ >"$0"; exec "$@"' "$folder/pid" ${limit[@]+"${limit[@]}"} "$program" -noLogo -noColor -longRunning 60 ${filters[@]+"${filters[@]}"} \
-    >"$folder/log" 2>&1 </dev/null || status=$?
+  sh -c 'echo $$ >"$0"; exec "$@"' "$folder/pid" ${limit[@]+"${limit[@]}"} "$program" -noLogo -noColor -longRunning 60 \
+    -explicit "$long_tests" ${filters[@]+"${filters[@]}"} >"$folder/log" 2>&1 </dev/null || status=$?
   rm -f "$folder/pid"
   summary=$(grep -aE '^ *[A-Za-z0-9.]+ +Total: [0-9]+' "$folder/log" | tail -n 1 || true)
   {
@@ -92,10 +93,12 @@ run_project() {
     if [ "$(wc -l <<<"$selected")" -eq 1 ]; then grep -aE '^\| ' "$folder/log" || true; fi
     printf '%s\n' "${summary:-   $name: no summary, exit $status}"
     if [[ $summary == *"Total: 0" ]]; then say "$name: no test ran"; fi
+    if [ "$(number 'Not Run' "$summary")" -gt 0 ]; then say "$name: ./dev test --long runs the rest"; fi
   } >"$folder/report" 2>&1
   cat "$folder/report" >&2
   local total errors bad skip
-  total=$(number Total "$summary"); errors=$(number Errors "$summary"); bad=$(number Failed "$summary"); skip=$(number Skipped "$summary")
+  total=$(($(number Total "$summary") - $(number 'Not Run' "$summary")))
+  errors=$(number Errors "$summary"); bad=$(number Failed "$summary"); skip=$(number Skipped "$summary")
   # A program that ends badly without saying which test failed, and a run without any test, are failures.
   if [ "$total" -eq 0 ] || { [ $status -ne 0 ] && [ $((errors + bad)) -eq 0 ]; }; then bad=$((bad + 1)) total=$((total + 1)); fi
   echo "$total $errors $bad $skip" >"$folder/result"

@@ -16,9 +16,12 @@ internal static class MemberCheck
     private static Finding? Of(MemberFacts member, ClusterFacts facts, Cures cures)
     {
         string id = member.Id.ToString("x", CultureInfo.InvariantCulture);
+        if (member.IsUnlisted)
+            return OfUnlisted(member, cures);
         if (!member.HasStarted)
         {
-            return new Finding(Name, Severity.Warning, $"member {member.Title} was added and has never run, but its vote counts; start it, or remove it")
+            string what = member.IsLearner ? "as a learner and has not started yet" : "and has never run, but its vote counts";
+            return new Finding(Name, Severity.Warning, $"member {member.Title} was added {what}; start it, or remove it")
             {
                 Member = member.Title,
                 Cure = cures.Anywhere("member", "remove", id),
@@ -27,6 +30,8 @@ internal static class MemberCheck
         }
         if (member.Problem is { } problem)
         {
+            if (facts.Answering.Any(static other => other.RenewsCertificates) && OfManagedTls(member, problem, cures) is { } explained)
+                return explained;
             // The program runs there, and starting it would not help.
             bool isAboutTls = problem.Contains("certificate", StringComparison.Ordinal) || problem.Contains("tls", StringComparison.OrdinalIgnoreCase);
             // Most likely it has lost its data and founded a cluster of its own.
@@ -78,4 +83,39 @@ internal static class MemberCheck
             }
             : null;
     }
+
+    /// <summary>In a managed cluster TLS fails with one member alone for two reasons, because all share their CAs and each dates its
+    /// certificates by its own clock.</summary>
+    private static Finding? OfManagedTls(MemberFacts member, string problem, Cures cures)
+    {
+        if (problem.Contains("unknown certificate authority", StringComparison.Ordinal) && member.Name.Length > 0)
+        {
+            return new Finding(Name, Severity.Error, $"member {member.Title} has missed a rotation of the CAs: {problem}")
+            {
+                Member = member.Title,
+                Fix = "stop it, and replace it",
+                Cure = cures.Anywhere("member", "replace", member.Name),
+                NeedsQuorum = true,
+            };
+        }
+        return problem.Contains("not yet valid", StringComparison.Ordinal) && problem.Contains(" is before ", StringComparison.Ordinal)
+            ? new Finding(Name, Severity.Error, $"the clock of member {member.Title} is ahead, so it is cut off: {problem}")
+            {
+                Member = member.Title,
+                Cure = "timedatectl set-ntp true",
+                Machine = member.Machine,
+            }
+            : null;
+    }
+
+    /// <summary>Starting it could make a second cluster of former members.</summary>
+    private static Finding OfUnlisted(MemberFacts endpoint, Cures cures) => new(
+        Name, endpoint.Id == 0 ? Severity.Warning : Severity.Error,
+        $"endpoint {endpoint.Endpoint} is not a client URL of this cluster: {endpoint.Problem}")
+    {
+        Fix = endpoint.Id == 0
+            ? "unless a member is joining there, take it out of --endpoints, also at the clients. Keep a former member stopped"
+            : "clients that use it see other data: take it out of their endpoints, and stop it if it is a former member",
+        Cure = cures.Anywhere("member", "list", "--write-out=table"),
+    };
 }

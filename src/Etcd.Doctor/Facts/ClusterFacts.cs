@@ -20,7 +20,7 @@ public sealed record ClusterFacts
 
     public IEnumerable<MemberFacts> Answering => Members.Where(static member => member.Answers);
 
-    public IEnumerable<MemberFacts> Voters => Members.Where(static member => !member.IsLearner);
+    public IEnumerable<MemberFacts> Voters => Members.Where(static member => member is { IsLearner: false, IsUnlisted: false });
 
     /// <summary>Votes that an election and a write need.</summary>
     public int Majority => (Voters.Count() / 2) + 1;

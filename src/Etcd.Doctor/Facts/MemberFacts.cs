@@ -15,6 +15,9 @@ public sealed record MemberFacts
 
     public bool IsLearner { get; init; }
 
+    /// <summary>It is one of the user's endpoints, and the cluster's list does not have it.</summary>
+    public bool IsUnlisted { get; init; }
+
     /// <summary>As the cluster lists them; empty if the list could not be read.</summary>
     public IReadOnlyList<string> ClientUrls { get; init; } = [];
 

@@ -26,8 +26,7 @@ public sealed class ClusterSurvey(EtcdClient client, MemberReader reader, TimeSp
         return new ClusterFacts
         {
             AskedAt = clock.GetUtcNow(),
-            // An endpoint that nobody knows and that does not answer is a mistake in the flags, or a member under another name.
-            Members = [.. members, .. given.Where(one => one.Id == 0 && !members.Any(member => member.Endpoint == one.Endpoint))],
+            Members = [.. members, .. Unlisted(given, members)],
             Refusal = members.Any(static member => member.Answers) ? refusal : null,
         };
     }
@@ -79,6 +78,16 @@ public sealed class ClusterSurvey(EtcdClient client, MemberReader reader, TimeSp
         PeerUrls = member.PeerURLs,
         Machine = member.PeerURLs.Select(static url => Uri.TryCreate(url, UriKind.Absolute, out Uri? parsed) ? parsed.Host : "").FirstOrDefault() ?? "",
     };
+
+    /// <summary>Mistakes in the flags, members under another name, and former members.</summary>
+    internal static IEnumerable<MemberFacts> Unlisted(MemberFacts[] given, MemberFacts[] members) => given
+        .Where(one => !members.Any(member => member.Endpoint == one.Endpoint || (one.Id != 0 && member.Id == one.Id)))
+        .Select(static one => one switch
+        {
+            { Answers: true, Id: 0 } => one,
+            { Answers: true } => one with { IsUnlisted = true, Problem = $"it responds as member {one.Id:x}" },
+            _ => one with { IsUnlisted = true },
+        });
 
     /// <summary>The member at the endpoint that the user named, if it answered there: its own URLs may not be reachable from here.</summary>
     private async Task<MemberFacts> FindAsync(Member member, MemberFacts[] given, CancellationToken cancellationToken)

@@ -174,7 +174,9 @@ internal sealed class EndpointCheck(
             Add(FindingLevel.Warning, $"shows a certificate from \"{SubjectName.FromDer(certificate.IssuerName)}\"; no CA file was given to check it with", "name the CA file too");
         else if (ChainVerifier.Verify(
             certificate.RawDataMemory, new CertificatePool(seen.Skip(1)), new CertificatePool(authorities), ChainVerifier.ServerUsage, host: null, now.UtcDateTime).Refusal is { Rule: not CertificateRule.Usage } refusal)
-            Add(FindingLevel.Error, DescribeDistrust(certificate, refusal, now), "trust the CA of the member's certificate (--cacert), or give the member a certificate of yours");
+            Add(FindingLevel.Error, DescribeDistrust(certificate, refusal, now), refusal.Rule == CertificateRule.NotYetValid
+                ? "on both machines: timedatectl set-ntp true"
+                : "trust the CA of the member's certificate (--cacert), or give the member a certificate of yours");
         if (!HostMatch.Covers(names, host))
         {
             string valid = string.Join(", ", names.Addresses.Select(static address => address.ToString()).Concat(names.Dns));
@@ -210,7 +212,11 @@ internal sealed class EndpointCheck(
         }
         IReadOnlyList<string> missing = CertificateUsage.Missing(identity.Certificate, EtcdRole.Client);
         string reason = missing.Count > 0 ? $"it lacks the usage \"{missing[0]}\"" : "it is not from the CA that the member trusts (--trusted-ca-file), or the member's clock disagrees with its dates";
-        Add(FindingLevel.Error, $"refuses the client certificate {identity.Path}: {reason}", cures.Reissue(identity.Path, identity.Certificate, EtcdRole.Client, []));
+        // Members accept no certificate that was signed by hand.
+        string fix = Cures.ManagedRenewal(identity.Certificate, expired: true) is null
+            ? cures.Reissue(identity.Path, identity.Certificate, EtcdRole.Client, [])
+            : "as root, run etcdctl doctor: it says whether this certificate or that member is out of date";
+        Add(FindingLevel.Error, $"refuses the client certificate {identity.Path}: {reason}", fix);
     }
 
     private async Task ReportAnswerAsync(string answer, (LeafFile File, KeyFile Key)? identity, bool isClientAsked, CancellationToken cancellation)

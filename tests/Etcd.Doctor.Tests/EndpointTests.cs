@@ -1,0 +1,60 @@
+using Etcd.Doctor.Facts;
+using Etcd.Doctor.Reading;
+
+namespace Etcd.Doctor.Tests;
+
+/// <summary>Endpoints and members that are not what they seem: doctor must not advise to start what should stay stopped.</summary>
+public sealed class EndpointTests
+{
+    private const string Managed = "etcd_pki_renewal_failing 0\n";
+
+    [Fact]
+    public void FormerMembers_AfterARecovery_AreNeitherVotersNorToBeStarted()
+    {
+        ClusterFacts facts = Alone(Silent(2), Silent(3));
+
+        Assert.Equal(1, facts.Majority);
+        Assert.Equal(
+            [(Severity.Warning, "etcdctl --endpoints=http://10.0.0.1:2379 member list --write-out=table")],
+            Diagnosis.Of(facts, ["etcdctl"]).Findings.Select(static finding => (finding.Severity, finding.Cure)).Distinct());
+
+        static MemberFacts Silent(int id) => new() { Endpoint = $"http://10.0.0.{id}:2379", Problem = "connection refused" };
+    }
+
+    [Fact]
+    public void FormerMember_ThatRunsAgain_IsAnError()
+    {
+        Finding finding = Alone(Clusters.Member(2)).OnlyFinding();
+        Assert.Equal(
+            (Severity.Error, "endpoint http://10.0.0.2:2379 is not a client URL of this cluster: it responds as member 2"),
+            (finding.Severity, finding.What));
+    }
+
+    [Fact]
+    public void Member_UnderASecondName_IsNoFinding() =>
+        Assert.Empty(Diagnosis.Of(Alone(Clusters.Member(1) with { Endpoint = "http://m1:2379" }), []).Findings);
+
+    [Fact]
+    public void Learner_ThatHasNotStarted_HasNoVote() => Assert.StartsWith(
+        "member 2 was added as a learner",
+        Clusters.With(static _ => new MemberFacts { Endpoint = "", Id = 2, IsLearner = true }).OnlyFinding().What,
+        StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData(Managed, "remote error: tls: unknown certificate authority", "member replace m2")]
+    [InlineData(Managed, "x509: certificate has expired or is not yet valid: current time 1 is before 2", "timedatectl set-ntp true")]
+    [InlineData("", "remote error: tls: unknown certificate authority", "pki check --endpoint=http://10.0.0.2:2379")]
+    public void Tls_FailsWithOneMember_HasAKnownCauseOnlyInAManagedCluster(string metrics, string problem, string fix)
+    {
+        MemberFacts other = Clusters.Member(1) with { Metrics = MetricSamples.Parse(metrics) };
+        MemberFacts behind = Clusters.Member(2) with { Problem = problem, LeaderId = 0 };
+        ClusterFacts facts = Clusters.Healthy with { Members = [other, behind, Clusters.Member(3)] };
+        Assert.EndsWith(fix, facts.OnlyFinding().Cure, StringComparison.Ordinal);
+    }
+
+    private static ClusterFacts Alone(params MemberFacts[] endpoints)
+    {
+        MemberFacts[] members = [Clusters.Member(1)];
+        return Clusters.Healthy with { Members = [.. members, .. ClusterSurvey.Unlisted([.. members, .. endpoints], members)] };
+    }
+}

@@ -80,6 +80,29 @@ public sealed class RevertTests(RevertFixture cluster) : IClassFixture<RevertFix
     }
 
     [Fact]
+    public async Task Revert_OverARateLimit_WaitsAndFinishes()
+    {
+        using var folder = new TempDirectory();
+        await File.WriteAllTextAsync(folder.Combine("limits"), "- prefix: /slow/\n  keys-per-second: 150\n", Token);
+        using var limited = new ArchivingServer($"--limits-file={folder.Combine("limits")}");
+        await limited.StartAsync();
+        foreach (int[] chunk in Enumerable.Range(0, 400).Chunk(100))
+        {
+            var puts = new TxnRequest { Success = { chunk.Select(static i => Operation.Put($"/slow/{i}", "v")) } };
+            while (await Record.ExceptionAsync(() => limited.Client.Kv.TxnAsync(puts, Token)) is not null)
+                await Task.Delay(100, Token);
+        }
+        long past = await limited.ArchivedAsync();
+        while (await Record.ExceptionAsync(() => limited.Client.Kv.DeleteAsync(KeyRange.Prefix("/slow/"), Token)) is not null)
+            await Task.Delay(100, Token);
+
+        ToolResult applied = await RunAsync(limited.Server, [limited.Url, "--rev", $"{past}", "--prefix", "/slow/", "--yes"]);
+
+        Assert.True(applied.Code == 0, applied.Error);
+        Assert.EndsWith("400 created, 0 changed, 0 deleted\n", applied.Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Revert_KeysChangeAfterThePreview_LeavesThemAlone()
     {
         await Kv.DeleteAsync(KeyRange.Between("/meanwhile/a", "/meanwhile/c"), Token);

@@ -62,7 +62,7 @@ internal sealed class Difference(KvClient kv, KeyRange range, long revision, Act
         while (from != end || end.Span is [0])
         {
             var request = new RangeRequest { Key = from, RangeEnd = end, Limit = _keysPerPage };
-            RangeResponse page = await ReadPageAsync(request, cancellationToken);
+            RangeResponse page = await RateLimits.WaitOutAsync(() => ReadPageAsync(request, cancellationToken), cancellationToken);
             foreach (KeyValue pair in page.Kvs)
                 yield return pair;
             if (!page.More)

@@ -117,7 +117,7 @@ internal sealed class RevertCommand(Invocation invocation, EtcdClient client, Op
         try
         {
             var request = new RangeRequest { Key = range.Key, CountOnly = true, Revision = since ?? 0 };
-            return (await client.Kv.RangeAsync(request, _interrupted)).Header;
+            return (await RateLimits.WaitOutAsync(() => client.Kv.RangeAsync(request, _interrupted), _interrupted)).Header;
         }
         catch (EtcdClientException problem) when (problem.Is(EtcdError.Compacted) || problem.Is(EtcdError.FutureRevision))
         {

@@ -49,8 +49,8 @@ internal sealed class RevertWriter(KvClient kv, RevertReport report)
         try
         {
             IEnumerable<TxnResponse> responses = batch is [var only]
-                ? [await SendAsync(Swap(only))]
-                : (await SendAsync(new TxnRequest { Success = { batch.Select(static each => Operation.Txn(Swap(each))) } }))
+                ? [await SendAsync(Swap(only), cancellationToken)]
+                : (await SendAsync(new() { Success = { batch.Select(static each => Operation.Txn(Swap(each))) } }, cancellationToken))
                     .Responses.Select(static each => each.ResponseTxn);
             foreach ((KeyDifference difference, TxnResponse response) in batch.Zip(responses))
             {
@@ -75,13 +75,13 @@ internal sealed class RevertWriter(KvClient kv, RevertReport report)
     }
 
     /// <summary>Ctrl-C waits for the response, so that the output says what was written. The comparison makes a repeat harmless.</summary>
-    private async Task<TxnResponse> SendAsync(TxnRequest request)
+    private async Task<TxnResponse> SendAsync(TxnRequest request, CancellationToken cancellationToken)
     {
         for (int attempt = 1; ; attempt++)
         {
             try
             {
-                return await kv.TxnAsync(request, CancellationToken.None);
+                return await RateLimits.WaitOutAsync(() => kv.TxnAsync(request, CancellationToken.None), cancellationToken);
             }
             catch (EtcdClientException problem)
                 when (attempt < Attempts && !problem.IsLasting && problem.Code is StatusCode.Unavailable or StatusCode.DeadlineExceeded)

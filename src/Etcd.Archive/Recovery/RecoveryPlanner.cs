@@ -32,11 +32,13 @@ public sealed class RecoveryPlanner(IObjectStore store, IReadOnlyList<Timeline> 
         }
         if (target is { Revision: null, Time: null, Index: null })
             return Newest(chosen);
-        (Timeline timeline, Run found) = Choose(runs, target);
+        (Timeline timeline, Run[] having) = Choose(runs, target);
+        if (having.Length > 1 && target.Time is not null)
+            return await PlanAfterClockStepAsync(timeline, having, target, cancellationToken);
         BaseHeader? copy = timeline.Bases.FirstOrDefault(each => each.Mark.Revision == target.Revision);
         try
         {
-            return await PlanWithinAsync(timeline, found, target, cancellationToken);
+            return await PlanWithinAsync(timeline, having[0], target, cancellationToken);
         }
         catch (ArchiveException failure) when (failure.Error == ArchiveError.Damaged && copy is not null)
         {
@@ -108,7 +110,7 @@ public sealed class RecoveryPlanner(IObjectStore store, IReadOnlyList<Timeline> 
         return Plan(newest, run, run.Last?.Sequence ?? 0, run.Last?.LastIndex ?? run.To.Index, revision: null, run.To.Time);
     }
 
-    private (Timeline, Run) Choose((Timeline Timeline, Run Run)[] runs, RecoveryTarget target)
+    private static (Timeline, Run[]) Choose((Timeline Timeline, Run Run)[] runs, RecoveryTarget target)
     {
         string wanted = target.Revision is { } revision ? $"revision {revision}"
             : target.Time is { } time ? Print(time)
@@ -116,10 +118,8 @@ public sealed class RecoveryPlanner(IObjectStore store, IReadOnlyList<Timeline> 
         (Timeline Timeline, Run Run)[] having = [.. runs.Where(each => Has(each.Run, target))];
         if (having.Select(static each => each.Timeline.Name.Number).Distinct().ToArray() is { Length: > 1 } numbers)
             throw Rejected($"timelines {string.Join(" and ", numbers)} each have {wanted}", "choose one with --timeline");
-        if (having.Length > 1 && target.Time is not null)
-            throw Rejected($"the archive has {wanted} more than once: a member's clock was set back", $"use --rev; {ListCommand}");
         if (having.Length > 0)
-            return having[0];
+            return (having[0].Timeline, [.. having.Select(static each => each.Run)]);
         Mark? before = runs.Select(static each => each.Run.To).LastOrDefault(mark => Compare(mark, target) < 0);
         Mark? after = runs.Select(static each => each.Run.From).FirstOrDefault(mark => Compare(mark, target) > 0);
         throw (before, after) switch
@@ -132,6 +132,26 @@ public sealed class RecoveryPlanner(IObjectStore store, IReadOnlyList<Timeline> 
                 $"{wanted} lies in a gap between {Print(before)} and {Print(after)}",
                 $"use --rev {before.Revision} or --rev {after.Revision}"),
         };
+    }
+
+    /// <summary>A clock that jumped ahead and was set back leaves a run that has the skipped time only as a pause.</summary>
+    private async Task<RecoveryPlan> PlanAfterClockStepAsync(
+        Timeline timeline, Run[] having, RecoveryTarget target, CancellationToken cancellationToken)
+    {
+        List<RecoveryPlan> plans = [];
+        foreach (Run run in having)
+        {
+            try
+            {
+                plans.Add(await PlanWithinAsync(timeline, run, target, cancellationToken));
+            }
+            catch (ArchiveException pause) when (pause.Error == ArchiveError.Rejected && (plans.Count > 0 || run != having[^1]))
+            {
+                // Another run has the time, or may have it.
+            }
+        }
+        return plans is [var only] ? only : throw Rejected(
+            $"the archive has {Print(target.Time!.Value)} more than once: a member's clock was set back", $"use --rev; {ListCommand}");
     }
 
     private static async Task<RecoveryPlan> PlanWithinAsync(

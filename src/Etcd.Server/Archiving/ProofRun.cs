@@ -61,7 +61,7 @@ internal sealed class ProofRun(
                 TookMilliseconds = (long)clock.GetElapsedTime(began).TotalMilliseconds,
                 Failure = failure[..Math.Min(failure.Length, MostFailureCharacters)],
                 IsMismatch = isMismatch,
-                Holes = HolesIn(timeline, failure.Length > 0 && !isMismatch ? _replay?.Reached : null),
+                Holes = HolesIn(timeline, failure.Length > 0 && !isMismatch ? FindHole(timeline, baseName) : null),
                 LastPassed = failure.Length == 0 ? mark.Time : timeline.LastProof?.LastPassed,
             });
         }
@@ -71,13 +71,22 @@ internal sealed class ProofRun(
         }
     }
 
-    /// <param name="lastSound">The segment before the damage that this proof met, if it met any.</param>
-    private static Hole[] HolesIn(Timeline timeline, SegmentHeader? lastSound)
+    private static Hole[] HolesIn(Timeline timeline, Hole? found) =>
+    [
+        .. (timeline.LastProof?.Holes ?? []).Where(hole => hole.Sequence > timeline.Bases[0].Anchor.Sequence)
+            .Append(found).OfType<Hole>().Distinct().TakeLast(MostHoles),
+    ];
+
+    /// <summary>The moments that the damage which this proof met has cost.</summary>
+    /// <returns>Null if it is in a base, and a restore can begin with an earlier one.</returns>
+    private Hole? FindHole(Timeline timeline, string baseName)
     {
-        IEnumerable<Hole> holes = (timeline.LastProof?.Holes ?? []).Where(hole => hole.Sequence > timeline.Bases[0].Anchor.Sequence);
-        if (lastSound is not null)
-            holes = holes.Append(new Hole(lastSound.Sequence + 1, lastSound.Mark));
-        return [.. holes.Distinct().TakeLast(MostHoles)];
+        if (_replay?.Reached is { } lastSound)
+            return new Hole(lastSound.Sequence + 1, lastSound.Mark);
+        BaseHeader start = timeline.Bases.First(each => each.Name == baseName);
+        return _replay is not null && start == timeline.Bases.First(each => each.Anchor.ChainStart == start.Anchor.ChainStart)
+            ? new Hole(start.Anchor.Sequence + 1, start.Mark with { Index = start.Mark.Index - 1 })
+            : null;
     }
 
     private async Task<(Mark, Summary)?> CaptureAsync()

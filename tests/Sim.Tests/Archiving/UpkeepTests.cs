@@ -70,6 +70,20 @@ public sealed class UpkeepTests
     }
 
     [Fact]
+    public void ClockWasAheadForAWhile_TimesAfterItsCorrectionWork()
+    {
+        var cluster = new ArchivingCluster(1);
+        cluster.Write(10);
+        cluster.Members[0].JumpClock(TimeSpan.FromDays(10));
+        cluster.Write(10);
+        cluster.Members[0].JumpClock(TimeSpan.FromDays(-10));
+        cluster.Write(20);
+        (DateTimeOffset later, long revision) = (cluster.Now, cluster.Revision);
+        cluster.Write(10);
+        Assert.InRange(cluster.Restore(new() { Time = later }), revision - 11, revision);
+    }
+
+    [Fact]
     public void IdleCluster_TimeLongAfterTheLastWrite_IsRestored()
     {
         var cluster = new ArchivingCluster();
@@ -117,6 +131,20 @@ public sealed class UpkeepTests
         cluster.Bucket.Objects[new ObjectNames(1).Segment(5)] = [];
         cluster.Write(20);
         Assert.Contains("is not an object of an etcd archive", cluster.Timeline.LastProof!.Failure, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Proof_TheOnlyBaseIsAltered_ItsMomentsAreAGapAlsoAfterTheNextProof()
+    {
+        ArchivingCluster cluster = NewCluster(proofSeconds: 20);
+        cluster.Write(10);
+        long lost = cluster.Revision;
+        cluster.Bucket.Objects[new ObjectNames(1).Part(cluster.Timeline.Bases[0].Name, 0)]![^1] ^= 1;
+        cluster.Write(70);
+
+        Assert.Equal("", cluster.Timeline.LastProof!.Failure);
+        RecoverableSpan span = Assert.Single(cluster.Statuses.Single().Spans);
+        Assert.True(span.FollowsGap && span.From.Revision > lost, $"{span}");
     }
 
     [Fact]

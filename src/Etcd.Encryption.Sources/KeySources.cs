@@ -14,6 +14,9 @@ public sealed partial class KeySources(Func<string, string?> environment)
 
     public static KeySources OfProcess { get; } = new(Environment.GetEnvironmentVariable);
 
+    /// <inheritdoc cref="KeyPath.MakeAbsolute"/>
+    public static string WithAbsolutePaths(string keys) => KeyPath.MakeAbsolute(keys);
+
     /// <summary>Checks only the syntax: a source is asked when a key is needed.</summary>
     /// <param name="keys">Sources with commas between them; empty for none.</param>
     /// <param name="recovery">A public key's file; empty for none.</param>

@@ -1,7 +1,9 @@
+using System.Text.RegularExpressions;
+
 namespace Etcd.Encryption.Sources.Files;
 
 /// <summary>The path of a file with a key, a PIN or a token.</summary>
-internal static class KeyPath
+internal static partial class KeyPath
 {
     public const string Scheme = "file:";
 
@@ -29,7 +31,13 @@ internal static class KeyPath
                 $"add LoadCredential={name}:PATH or LoadCredentialEncrypted={name}:PATH to the unit; outside it, give the file's own path");
     }
 
+    /// <summary>Rewrites each relative path in a list of sources. Credentials of systemd stay as they are.</summary>
+    public static string MakeAbsolute(string sources) => RelativePath().Replace(sources, static path => Path.GetFullPath(path.Value));
+
     public static string ForShell(string path) => path.All(static c => char.IsAsciiLetterOrDigit(c) || c is '/' or '.' or '-' or '_')
         ? path
         : $"'{path.Replace("'", "'\\''", StringComparison.Ordinal)}'";
+
+    [GeneratedRegex(@"(?<=(^|,) *file:|[?&](token-file|pin-source)=(file:)?)(?!file:)[^/$%,&][^,&]*", RegexOptions.ExplicitCapture, 1000)]
+    private static partial Regex RelativePath();
 }

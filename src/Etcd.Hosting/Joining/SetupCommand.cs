@@ -1,5 +1,6 @@
 using Etcd.Cli;
 using Etcd.Cryptography;
+using Etcd.Encryption.Sources;
 using Etcd.Enrollment.Joining;
 using Etcd.Foundation;
 using Etcd.Hosting.Configuration;
@@ -38,9 +39,10 @@ internal static class SetupCommand
 
     private static readonly OptionFlag<MemberPlan>[] s_initOnly =
     [
-        Passed("archive-url", "back up every write to s3://BUCKET/PREFIX or file:///SHARED/FOLDER"),
-        Passed("encryption-key", "encrypt the data with the key in file:PATH, vault:MOUNT/KEY or pkcs11:URI"),
-        Passed("encryption-recovery-key", "file:PATH of an RSA public key whose private key can decrypt everything"),
+        Text("archive-url", "", "back up every write to s3://BUCKET/PREFIX or file:///SHARED/FOLDER",
+            static (o, v) => o.Settings["archive-url"] = v),
+        KeyFlag("encryption-key", "encrypt the data with the key in file:PATH, vault:MOUNT/KEY or pkcs11:URI"),
+        KeyFlag("encryption-recovery-key", "file:PATH of an RSA public key whose private key can decrypt everything"),
     ];
 
     /// <param name="arguments">From <c>init</c> or <c>join</c> on.</param>
@@ -88,7 +90,9 @@ internal static class SetupCommand
             await setup.JoinAsync(token!, cancellationToken);
     }
 
-    private static OptionFlag<MemberPlan> Passed(string flag, string usage) => Text(flag, "", usage, (o, v) => o.Settings[flag] = v);
+    /// <summary>The member will start in another working directory.</summary>
+    private static OptionFlag<MemberPlan> KeyFlag(string flag, string usage) =>
+        Text(flag, "", usage, (o, v) => o.Settings[flag] = KeySources.WithAbsolutePaths(v));
 
     /// <summary>What the server would reject at its start is rejected before anything is written.</summary>
     private static void Check(MemberPlan plan, FlagSet given, string seeHelp)

@@ -44,6 +44,18 @@ public sealed class InitTests
         Assert.False((await again.Auth.StatusAsync(Cancellation)).Enabled);
     }
 
+    [Theory]
+    [InlineData("file:key,file:/old", "file:HERE/key,file:/old")]
+    [InlineData("vault:transit/etcd?token-file=token", "vault:transit/etcd?token-file=HERE/token")]
+    [InlineData("pkcs11:token=t?pin-source=file:pin&module-path=m", "pkcs11:token=t?pin-source=file:HERE/pin&module-path=m")]
+    [InlineData("file:%d/key", "file:%d/key")]
+    public async Task Key_WithARelativePath_IsWrittenWithAnAbsoluteOne(string given, string written)
+    {
+        await using var cluster = new ManagedCluster();
+        await cluster.InitAsync("a", $"--encryption-key={given}");
+        Assert.Equal(written.Replace("HERE", Environment.CurrentDirectory, StringComparison.Ordinal), cluster.OptionsOf("a").EncryptionKey);
+    }
+
     [Fact]
     public async Task Files_AreKnownSettingsAndPrivateKeys()
     {

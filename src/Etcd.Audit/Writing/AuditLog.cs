@@ -87,6 +87,9 @@ public sealed class AuditLog : IDisposable
         CheckpointProblem = _writer.SaveProblem,
     };
 
+    public static string SigningKeyPath(AuditOptions options, string stateDirectory) =>
+        StateDirectory.KeyPath(stateDirectory, options.SigningKeyFile);
+
     /// <summary>Finds what would keep <see cref="Open"/> from succeeding, and changes nothing.</summary>
     /// <exception cref="AuditException">The signing key, the last checkpoint or the log's folder cannot be used.</exception>
     public static void CheckFiles(IFileSystem files, AuditOptions options, string stateDirectory)

@@ -13,11 +13,14 @@ internal sealed class StateDirectory(IFileSystem files, string folder)
 
     public bool HasKey => files.FileExists(Path.Combine(folder, KeyName));
 
+    /// <param name="given">The operator's key file; empty for the member's own.</param>
+    public static string KeyPath(string folder, string given) => given.Length > 0 ? given : Path.Combine(folder, KeyName);
+
     /// <param name="given">The operator's key file; empty for the member's own, which is made if it is missing.</param>
     /// <exception cref="AuditException">The file holds no such key.</exception>
     public SigningKey OpenKey(string given)
     {
-        string path = given.Length > 0 ? given : Path.Combine(folder, KeyName);
+        string path = KeyPath(folder, given);
         if (given.Length == 0 && !HasKey)
             Save(KeyName, Encoding.ASCII.GetBytes(SigningKey.NewPem()));
         string fix = given.Length > 0

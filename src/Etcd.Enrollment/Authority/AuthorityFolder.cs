@@ -15,6 +15,10 @@ public static class AuthorityFolder
 
     private static readonly Lock s_lock = new();
 
+    /// <summary>The files that have a CA's key, if they exist.</summary>
+    public static IEnumerable<string> SecretFiles(string folder) =>
+        [ClientPath(folder).Key, PeerPath(folder).Key, KeptPath(folder).Key, Path.Combine(folder, RotationFile)];
+
     /// <exception cref="PkiException">A file is missing or damaged.</exception>
     public static ClusterAuthority Read(string folder)
     {

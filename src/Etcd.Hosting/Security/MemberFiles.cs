@@ -1,5 +1,8 @@
+using Etcd.Audit.Writing;
+using Etcd.Enrollment.Authority;
 using Etcd.Foundation.Files;
 using Etcd.Hosting.Configuration;
+using Etcd.Pki.Cluster;
 using Etcd.Protocol.Security;
 using Etcd.Tls;
 using Kind = Etcd.Protocol.Security.FileFacts.Types.Kind;
@@ -18,7 +21,7 @@ internal static class MemberFiles
         [
             .. Of(Kind.Certificate,
                 sides.SelectMany(static tls => new[] { tls.CertFile, tls.ClientCertFile, tls.TrustedCaFile, tls.CrlFile })),
-            .. Of(Kind.Key, sides.SelectMany(static tls => new[] { tls.KeyFile, tls.ClientKeyFile })),
+            .. Of(Kind.Key, sides.SelectMany(static tls => new[] { tls.KeyFile, tls.ClientKeyFile }).Concat(ManagedKeys(options))),
         ];
         return
         [
@@ -27,12 +30,29 @@ internal static class MemberFiles
                 .DistinctBy(static file => (file.Mode, file.Owner, file.Group)),
             .. pki,
             .. Of(Kind.PkiDirectory, pki.Select(static file => Path.GetDirectoryName(file.Path)!)),
-            .. Of(Kind.Key, PathsIn(options.AuthToken, "priv-key=").Concat(PathsIn(options.EncryptionKey, "file:"))),
+            .. Of(Kind.Key, OtherSecrets(options)),
         ];
     }
 
     public static IEnumerable<string> PathsIn(string list, string prefix) => list.Split(',', StringSplitOptions.TrimEntries)
         .Where(part => part.StartsWith(prefix, StringComparison.Ordinal)).Select(part => part[prefix.Length..]);
+
+    /// <summary>The keys of the CAs, and root's.</summary>
+    private static IEnumerable<string> ManagedKeys(ServerOptions options) => !Directory.Exists(options.CaDir) ? [] :
+    [
+        .. AuthorityFolder.SecretFiles(options.CaDir),
+        Path.Combine(new ClusterLayout(Path.Combine(options.CaDir, "..")).ClientFolder, "client-key.pem"),
+    ];
+
+    private static IEnumerable<string> OtherSecrets(ServerOptions options) =>
+    [
+        .. PathsIn(options.AuthToken, "priv-key="),
+        .. PathsIn(options.EncryptionKey, "file:"),
+        // What opens a key in Vault or in a token.
+        .. options.EncryptionKey.Split(',', '?', '&').Select(static part => part.Split('=', 2))
+            .Where(static pair => pair is ["token-file" or "pin-source", _]).Select(static pair => pair[1]),
+        options.Member.Audit.Path.Length > 0 ? AuditLog.SigningKeyPath(options.Member.Audit, options.Member.AuditDirectory) : "",
+    ];
 
     private static IEnumerable<string> FilesIn(string directory) =>
         Directory.Exists(directory) ? Directory.EnumerateFiles(directory, "*", s_everything) : [];

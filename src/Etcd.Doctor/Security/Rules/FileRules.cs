@@ -72,15 +72,19 @@ internal static class FileRules
             return NotChecked($"{Owners(foreign[..1])}, and these IDs have no names where the member runs");
         string advice = report.Process.User == "etcd"
             ? "give it to etcd"
-            : "stop the member, run the command, and start it as the user etcd";
+            : "stop the member, run the command, give the user etcd its settings, keys, certificates and logs, and start it as that user";
         string directories = Fixes.Paths(files.Where(static file => file.Kind == Kind.DataDirectory));
         return Failed(Owners([named]), Fixes.Local(advice,
         [
             "{ getent passwd etcd >/dev/null || useradd --system --user-group etcd; }",
             $"chown etcd:etcd {directories}",
-            $"chown -R etcd:etcd {Data(report)}",
+            $"chown -R etcd:etcd {Data(report)}{AuditFolder(files[0], report)}",
         ]));
     }
+
+    /// <summary>It has the audit log's signing key and last checkpoint.</summary>
+    private static string AuditFolder(FileFacts dataDirectory, SecurityFactsResponse report) =>
+        report.Audit is null ? "" : " " + ShellWord.Quote(dataDirectory.Path.TrimEnd('/') + "/audit");
 
     /// <summary>A member that is not root can read a key of mode 600 only if it owns it.</summary>
     private static Observation PkiHasRightOwner(FileFacts[] files, SecurityFactsResponse report)

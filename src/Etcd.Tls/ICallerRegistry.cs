@@ -10,6 +10,9 @@ public interface ICallerRegistry
     /// <returns>Null to accept the caller.</returns>
     string? WhyRejected(X509Certificate2 certificate);
 
+    /// <summary>Whether the cluster has a client of that name.</summary>
+    bool HasClient(string name);
+
     /// <summary>Told after the handshake, also after a resumed one.</summary>
     /// <param name="drain">Lets open requests finish, and makes the caller reconnect for others. Any thread, also after the end.</param>
     /// <param name="close">Ends the connection. Any thread, also after it has ended.</param>

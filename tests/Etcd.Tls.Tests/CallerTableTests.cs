@@ -32,11 +32,12 @@ public sealed class CallerTableTests : IDisposable
     [Theory]
     [InlineData("", "RemoteAlert", "that reject its certificate", "a caller at 10.0.0.9", "give them the present CA file")]
     [InlineData("app", "Expired", "have expired", "\"app\" at 10.0.0.9", "etcdctl client add app")]
+    [InlineData("removed", "UnknownAuthority", "does not trust", "\"removed\" at 10.0.0.9", "journalctl")]
     [InlineData("root", "UnknownAuthority", "does not trust", "\"root\" at 10.0.0.9", "journalctl")]
     public void Health_NamesRejectedCallersOnlyInTheCause(string name, string rule, string summary, string cause, string fix)
     {
         HealthProblem problem =
-            Assert.Single(CallerHealth.ProblemsOf([new Caller("10.0.0.9", name, rule)], TlsSide.Client, isManaged: true));
+            Assert.Single(CallerHealth.ProblemsOf([new Caller("10.0.0.9", name, rule)], TlsSide.Client, static one => one == "app"));
         Assert.EndsWith(summary, problem.Summary, StringComparison.Ordinal);
         Assert.EndsWith(cause, problem.Cause, StringComparison.Ordinal);
         Assert.StartsWith(fix, problem.Fix, StringComparison.Ordinal);

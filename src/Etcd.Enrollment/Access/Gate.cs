@@ -46,6 +46,9 @@ public sealed class Gate : IDisposable
     internal bool IsRemoved(Holder holder) =>
         holder.Generation.Length > 0 ? !HasClient(holder) : holder.MemberId != 0 && _member.Cluster.Current.Find(holder.MemberId) is null;
 
+    public bool HasClient(string name) =>
+        _member.Auth.Current.Users.TryGetValue(name, out var user) && ClientRole.Of(name, user.Roles) is not null;
+
     /// <summary>Null for a certificate that may connect to the client port.</summary>
     public string? WhyRejected(X509Certificate2 certificate) => WhyRejected(Credential.Of(certificate));
 

@@ -79,6 +79,8 @@ internal sealed class ManagedCertificates : ICallerRegistry, IManagedPeers, IAsy
 
     public string? WhyRejected(X509Certificate2 certificate) => _gate.WhyRejected(certificate);
 
+    public bool HasClient(string name) => _gate.HasClient(name);
+
     public IDisposable? Admit(X509Certificate2 certificate, EndPoint? from, Action drain, Action close) =>
         _gate.Watch(certificate, close) is { } watch ? new Both(watch, _visits.Begin(certificate, from, drain, close)) : null;
 

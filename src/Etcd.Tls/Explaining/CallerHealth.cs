@@ -10,16 +10,17 @@ public static class CallerHealth
     public static void Declare(IReadOnlyList<TlsPolicy> policies, HealthChecks health) => health.Add(
         "tls-callers", HealthRisk.Clients,
         () => policies.SelectMany(static policy =>
-            ProblemsOf(policy.CallerTable.Rejected, policy.Settings.Side, isManaged: policy.Registry is not null)));
+            ProblemsOf(policy.CallerTable.Rejected, policy.Settings.Side, name => policy.Registry?.HasClient(name) == true)));
 
-    internal static IEnumerable<HealthProblem> ProblemsOf(IReadOnlyList<Caller> rejected, TlsSide side, bool isManaged) => rejected
+    internal static IEnumerable<HealthProblem> ProblemsOf(
+        IReadOnlyList<Caller> rejected, TlsSide side, Func<string, bool> isClient) => rejected
         .OrderBy(static caller => (caller.Address, caller.Name))
         .GroupBy(static caller => caller.Detail)
         .Select(same => new HealthProblem(HealthLevel.Warning, Summarize(same.Key, side == TlsSide.Peer ? "peer" : "client"))
         {
             Cause = "in the last 10 minutes: " + string.Join(
                 ", ", same.Select(static caller => $"{(caller.Name.Length > 0 ? $"\"{caller.Name}\"" : "a caller")} at {caller.Address}")),
-            Fix = FixOf(same.First(), isManaged),
+            Fix = FixOf(same.First(), isClient),
         });
 
     private static string Summarize(string rule, string port) => rule switch
@@ -32,15 +33,15 @@ public static class CallerHealth
         _ => $"rejects the certificates of callers at its {port} port ({rule})",
     };
 
-    private static string FixOf(Caller caller, bool isManaged)
+    private static string FixOf(Caller caller, Func<string, bool> isClient)
     {
         // That log line has the certificate, the flag and the fix.
         string logLine = $"journalctl -u etcd --since -1h | grep 'rejected connection' | grep -F {ShellWord.Quote(caller.Address)}";
         return caller switch
         {
             { Detail: nameof(TlsRule.RemoteAlert) } => $"give them the present CA file and restart them; for other causes: {logLine}",
-            // The name is only a claim. That is safe: without permissions, client add serves only a client that exists.
-            { Detail: nameof(TlsRule.Expired) or nameof(TlsRule.UnknownAuthority), Name: [not '-', ..] and not "root" } when isManaged =>
+            // The name is only a claim. That is safe, because the operator takes the new files to the real client.
+            { Detail: nameof(TlsRule.Expired) or nameof(TlsRule.UnknownAuthority) } when isClient(caller.Name) =>
                 $"etcdctl client add {ShellWord.Quote(caller.Name)}",
             _ => logLine,
         };

@@ -22,7 +22,8 @@ internal static class MemberChoice
         InitialCluster? listed = member.InitialCluster is { } text ? Parse(text) : null;
         if (Has(voters, member))
         {
-            if (listed is null || listed.PeerUrlsByName.All(pair => Has(voters, pair.Key, pair.Value)))
+            // By URLs alone: `etcd join` lists a member that has not started yet under its id.
+            if (listed is null || listed.PeerUrlsByName.Values.All(urls => voters.PeerUrlsByName.Values.Any(urls.SequenceEqual)))
                 return voters;
             throw new OfflineException(
                 $"the initial-cluster of {member.Origin} names members that the backup does not have",

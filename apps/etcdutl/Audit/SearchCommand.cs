@@ -72,6 +72,8 @@ internal static class SearchCommand
     private static IEnumerable<string> DoubtsAbout(SearchResult found, DateTimeOffset? since, Evidence evidence)
     {
         Verification verified = found.Verification;
+        if (verified.Chains.Count == 0)
+            yield return "warning: the files have no line of an audit log";
         foreach (AuditLine gap in verified.Gaps.Where(gap => !(gap.Time < since)))
             yield return $"warning: {AuditCommands.DescribeGap(gap)}";
         foreach (ChainReport chain in verified.Chains.Where(chain => chain.FirstSequence > 1 && !(chain.First.Time <= since)))

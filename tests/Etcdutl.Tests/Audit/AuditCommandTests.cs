@@ -96,6 +96,15 @@ public sealed class AuditCommandTests
         Assert.DoesNotContain("warning: c", (await Tool.RunAsync([.. search, "--since", "2030-01-01"])).Error, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Search_InAnEmptyFile_Warns()
+    {
+        using var folder = new TempDirectory();
+        File.WriteAllText(folder.Combine("audit.log"), "");
+        ToolResult found = await Tool.RunAsync("audit", "search", folder.Combine("audit.log"), "--key", "k");
+        Assert.Contains("warning: the files have no line", found.Error, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("there is no file /missing.log", "verify", "/missing.log")]
     [InlineData("use: etcdutl audit search FILE", "search", "--key", "k")]

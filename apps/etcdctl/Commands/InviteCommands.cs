@@ -63,7 +63,8 @@ internal static class InviteCommands
     }
 
     public static void WarnOfKeys(Invocation invocation) => invocation.Terminal.Error.WriteLine(
-        "The removed member's disk has the keys of the CAs. Unless it is wiped or still yours, replace them: etcdctl pki rotate");
+        "The removed member's disk has the keys of the CAs. Unless it is wiped or still yours, replace them, which cuts off "
+        + "every client: etcdctl pki rotate --stolen");
 
     private static Flag TtlFlag() => Flag.Duration(Ttl, TimeSpan.FromMinutes(15), "How long the token can be used, at most 24h");
 

@@ -79,7 +79,8 @@ internal static class RecoveryText
                 : $"  etcdctl member add {name} --learner --peer-urls {ShellWord.Quote(string.Join(',', other.PeerUrls))}";
         }
         yield return own is { ManagesCertificates: true }
-            ? "The lost machines' disks have the CAs' keys. Unless they were wiped, end with: etcdctl pki rotate"
+            ? "The lost machines' disks have the CAs' keys. Unless they were wiped, end with this, which cuts off every client: "
+                + "etcdctl pki rotate --stolen"
             : "Promote each with `etcdctl member promote ID` before adding the next, unless --auto-promote-learners does.";
     }
 

@@ -25,18 +25,23 @@ public static class Replacement
     {
         StoredMember[] others = [.. members.Where(member => member.Id != memberId)];
         return others.Length == 0
-            ? "restore this member from a backup (etcdutl snapshot restore)"
+            ? Restore(options)
             : $"replace this member{Where(others)}: " + Number([$"{Etcdctl(options, others)} member remove {memberId:x}", .. StepsToAdd(options, others, hasData)]);
     }
 
     /// <summary>For a member whose data cannot say who the others are.</summary>
     public static string GeneralCure(MemberOptions options) =>
-        $"restore this member from a backup (etcdutl snapshot restore); or, in a cluster of several, find its id with etcdctl member list and replace it: etcdctl member remove ID, etcdctl member add {options.Name} --peer-urls={string.Join(',', options.PeerUrls)}, then start it with an empty data directory and --initial-cluster-state=existing";
+        $"{Restore(options)}; or, in a cluster of several, find its id with etcdctl member list and replace it: etcdctl member remove ID, "
+        + $"etcdctl member add {options.Name} --peer-urls={string.Join(',', options.PeerUrls)}, then start it with an empty data directory "
+        + $"and --initial-cluster-state=existing. In a cluster of etcd init, etcdctl member replace {options.Name} does that";
 
     /// <summary>For a member that its cluster has removed.</summary>
     /// <inheritdoc cref="CureFor"/>
     public static string CureForRemoved(MemberOptions options, ulong memberId, IEnumerable<StoredMember> members) =>
         "to let it return as a new member: " + Number(StepsToAdd(options, [.. members.Where(member => member.Id != memberId)], hasData: true));
+
+    private static string Restore(MemberOptions options) => "restore this member from a backup "
+        + (options.Archive.Store is { } archive ? $"(etcdutl restore {archive.Url})" : "(etcdutl snapshot restore)");
 
     /// <summary>A restored database has forgotten where the others serve clients.</summary>
     private static string Where(StoredMember[] others) => others.Any(static member => member.ClientUrls.Count > 0) ? "" : " (run etcdctl with --endpoints of a running member)";

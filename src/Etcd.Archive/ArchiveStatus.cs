@@ -16,6 +16,9 @@ public sealed record ArchiveStatus
     /// <summary>The member that wrote the last segment; 0 if unknown.</summary>
     public ulong WriterId { get; init; }
 
+    /// <summary>The member has read what that timeline holds. Until then it knows of no span.</summary>
+    public bool IsRead { get; init; }
+
     /// <summary>What can be restored, oldest first; between two spans lies a gap, or the clock was set back. Empty until the first base is
     /// complete.</summary>
     public IReadOnlyList<RecoverableSpan> Spans { get; init; } = [];
@@ -26,6 +29,9 @@ public sealed record ArchiveStatus
     public int Bases { get; init; }
 
     public DateTimeOffset? LastBaseTime { get; init; }
+
+    /// <summary>By which this member deletes while it is the writer; zero keeps everything.</summary>
+    public TimeSpan Retention { get; init; }
 
     /// <summary>Zero if proofs are switched off.</summary>
     public TimeSpan ProofInterval { get; init; }
@@ -38,6 +44,9 @@ public sealed record ArchiveStatus
 
     /// <summary>History that the archive had, and that is missing or damaged.</summary>
     public ArchiveProblem? Loss { get; init; }
+
+    /// <summary>History that the member's keys do not open.</summary>
+    public ArchiveProblem? MissingKey { get; init; }
 
     /// <summary>The bucket keeps what the retention deletes, or it could not be checked whether it does.</summary>
     public ArchiveProblem? Versioning { get; init; }

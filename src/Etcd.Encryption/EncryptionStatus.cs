@@ -5,10 +5,11 @@ namespace Etcd.Encryption;
 /// <param name="Location">Of the operator's key, as the flag gives it.</param>
 /// <param name="PlainFiles">Files that may still hold readable data.</param>
 /// <param name="OldKeyFiles">Files that still need an earlier data key.</param>
-/// <param name="ArchiveHasPlainData">Objects from before the switch are readable until retention deletes them.</param>
+/// <param name="ArchiveHasPlainData">Objects from before the switch are readable until retention deletes them. Null until the
+/// archive has been read.</param>
 /// <param name="Problem">What keeps the rewrite from ending, or would keep the member from starting again; null if nothing does.</param>
 public sealed record EncryptionStatus(
-    Envelope Key, string Location, IReadOnlyList<string> PlainFiles, IReadOnlyList<string> OldKeyFiles, bool ArchiveHasPlainData,
+    Envelope Key, string Location, IReadOnlyList<string> PlainFiles, IReadOnlyList<string> OldKeyFiles, bool? ArchiveHasPlainData,
     EncryptionProblem? Problem)
 {
     /// <summary>Every file of the member is encrypted with <see cref="Key"/>.</summary>

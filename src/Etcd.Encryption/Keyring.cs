@@ -86,7 +86,10 @@ public sealed class Keyring(IReadOnlyList<IKeySource> sources, IKeySource? recov
     {
         string needed = string.Join(" or ", envelope.Keys.Select(static wrapped => wrapped.KeyName));
         if (IsEmpty)
-            throw new KeyException(KeyError.Missing, $"{path} is encrypted, and no key was given", $"give {needed} with --encryption-key");
+        {
+            throw new KeyException(KeyError.Missing, $"{path} is encrypted, and no key was given",
+                $"give the source of {needed} with --encryption-key: file:PATH, vault:MOUNT/KEY or pkcs11:…");
+        }
         KeyException? unusable = null;
         foreach (IKeySource source in sources)
         {
@@ -103,7 +106,9 @@ public sealed class Keyring(IReadOnlyList<IKeySource> sources, IKeySource? recov
         throw unusable ?? new KeyException(
             KeyError.Wrong,
             $"wrong encryption key: {path} needs {needed}, and {string.Join(", ", sources.Select(static source => source.Location))} "
-            + "does not have it",
+            + (sources.Any(source => envelope.Keys.Any(wrapped => wrapped.KeyName == source.Location))
+                ? "has another key under that name"
+                : "does not have it"),
             "give that key with --encryption-key; to change the key, give the new one, a comma and the old one");
     }
 

@@ -237,6 +237,7 @@ public sealed class Member : IMember, IAsyncDisposable
             _rotation = new KeyRotation(
                 booted.Log, _rooms.Backend, database, snapshot, peerKeys, files, options, _end, clock, lines, stopping);
             _upkeep.ScheduleEncryption(_rotation, peerKeys, () => cluster.Current.Members.Where(other => other.Id != MemberId));
+            _damage.HasKeyAsync = _rotation.CouldStartAsync;
             EncryptionChecks.Declare(Health, _rotation, peerKeys, () => Encryption!);
         }
 
@@ -367,8 +368,7 @@ public sealed class Member : IMember, IAsyncDisposable
 
     public ArchiveStatus? Archive => _archiver?.Status;
 
-    public EncryptionStatus? Encryption =>
-        _rotation is null ? null : _rotation.Status with { ArchiveHasPlainData = _archiver?.MayHavePlainData ?? false };
+    public EncryptionStatus? Encryption => _rotation?.Status is { } own ? _archiver?.AddTo(own) ?? own : null;
 
     /// <summary>What counts against <see cref="MemberOptions.LogBudget"/> now: raft's entries, received messages and the database's
     /// uncommitted writes. Without a lock.</summary>

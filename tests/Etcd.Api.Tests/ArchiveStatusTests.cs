@@ -69,8 +69,9 @@ public sealed class ArchiveStatusTests
         ArchiveProblem problem = new("cause", "fix");
         (ArchiveStatus Status, int Hours, string Check, HealthLevel Level)[] cases =
         [
-            (s_healthy with { Spans = [], Timeline = 0 }, 2, "writing", HealthLevel.Unknown),
-            (s_healthy with { Spans = [] }, 2, "writing", HealthLevel.Warning),
+            (s_healthy with { Spans = [], IsRead = false }, 2, "writing", HealthLevel.Unknown),
+            (s_healthy with { Spans = [], IsRead = true }, 2, "writing", HealthLevel.Warning),
+            (s_healthy with { MissingKey = problem }, 2, "history", HealthLevel.Warning),
             (s_healthy with { Problems = [problem] }, 2, "writing", HealthLevel.Warning),
             (s_healthy with { Problems = [problem], Lag = TimeSpan.FromMinutes(1) }, 2, "writing", HealthLevel.Error),
             (s_healthy, 0, "history", HealthLevel.Warning),

@@ -40,6 +40,13 @@ public sealed class ArchiveTests
     }
 
     [Fact]
+    public void Archive_OneMemberHasAnotherRetention_NamesIt()
+    {
+        Finding finding = Archiving([.. "991".Select(static time => $"etcd_archive_retention_seconds {time}\n")]).OnlyFinding();
+        Assert.StartsWith("member m3 and members m1, m2 differ in --archive-retention", finding.What, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Archive_OneMemberHasAnotherUrl_NamesIt()
     {
         ClusterFacts facts = Archiving("", "", null);

@@ -35,7 +35,8 @@ public sealed class ReportedProblemTests
     {
         Assert.Contains("each of the members m1, m3 runs Go's etcd", NotChecked(Clusters.WithMetrics(Passed)), StringComparison.Ordinal);
         Assert.Contains("no member has --archive-url", NotChecked(AllWith(Passed)), StringComparison.Ordinal);
-        Assert.Empty(NotChecked(AllWith(Passed + "etcd_archive_info{url_hash=\"1\"} 1")));
+        Assert.StartsWith(
+            "the contents of the archive's objects", NotChecked(AllWith(Passed + "etcd_archive_info{url_hash=\"1\"} 1")), StringComparison.Ordinal);
 
         static string NotChecked(ClusterFacts facts) => string.Concat(Diagnosis.Of(facts, []).NotChecked);
     }

@@ -43,6 +43,14 @@ public sealed class SecurityTests
     public static TheoryData<string> Faults => [.. s_faults.Keys];
 
     [Fact]
+    public void Backup_InTheDataDirectory_Fails()
+    {
+        SecurityReport report = With(static r => r.Backup.Url = $"file://{r.Files[0].Path}/archive");
+        Assert.Contains(
+            Item(report, "backup").Observations, static seen => seen.Evidence.Contains("is in its data", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public void Report_GoodCluster_PassesAllThatMembersCanKnow()
     {
         SecurityReport report = With(static _ => { });
@@ -83,6 +91,13 @@ public sealed class SecurityTests
             ClientListeners = [new ListenerFacts("https://10.0.0.2:2379") { ServesAnybody = false }],
         };
         Assert.Equal(outcome, Item(Of(member), "client-cert-auth").Outcome);
+    }
+
+    [Fact]
+    public void Fix_OwnerOfTheData_IncludesTheAuditLogsState()
+    {
+        Fix? fix = Item(With(s_faults["data-dir-owner"]), "data-dir-owner").Observations.Select(static seen => seen.Fix).First();
+        Assert.EndsWith("/audit", fix?.Command, StringComparison.Ordinal);
     }
 
     [Fact]

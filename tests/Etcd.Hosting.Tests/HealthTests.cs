@@ -102,6 +102,7 @@ public sealed class HealthTests : IDisposable
         problems.AddRange(
             [new(HealthLevel.Unknown, "cannot tell") { Fix = "look" }, new(HealthLevel.Error, "is broken") { Fix = "repair it" }]);
         monitor.Look();
+        Assert.DoesNotContain("cannot tell", System.Text.Encoding.UTF8.GetString(lines.ToArray()), StringComparison.Ordinal);
         monitor.Look();
         Assert.Equal("running, but this member is broken (and 1 more); see etcdctl doctor", monitor.Status);
         problems.Clear();

@@ -11,6 +11,8 @@ namespace Etcdutl.Archive;
 /// <summary><c>archive list</c>.</summary>
 internal static class ListCommand
 {
+    private const string NotChecked = "not checked: the contents of the objects; etcdutl archive verify reads them";
+
     public static Command Create() => new()
     {
         Use = "list <url>",
@@ -25,11 +27,17 @@ internal static class ListCommand
         if (format is not ("simple" or "json"))
             throw new ExitException(ExitCode.BadFeature, $"archive list has the output formats simple and json, not {format}");
         using OpenArchive archive = await OpenArchive.OpenAsync(invocation, invocation.Arguments[0]);
+        archive.Progress.Show(static () => "listing the archive's objects");
+        List<Timeline> timelines = [];
+        foreach (Timeline each in archive.Timelines)
+            timelines.Add(await Inventory.TakeAsync(each, invocation.Interrupted));
         archive.Progress.Hide();
         if (format == "json")
-            invocation.Terminal.Out.Write([.. ToJson(archive), (byte)'\n']);
+            invocation.Terminal.Out.Write([.. ToJson(archive.Store.Url, timelines), (byte)'\n']);
         else
-            invocation.Terminal.Out.WriteLine(string.Join('\n', archive.Timelines.SelectMany(each => Describe(each, archive.Time))));
+            invocation.Terminal.Out.WriteLine(string.Join('\n', timelines.SelectMany(each => Describe(each, archive.Time)).Append(NotChecked)));
+        if (timelines.Exists(static each => each.Damage.Count > 0))
+            invocation.ExitCode = ExitCode.Error;
     }
 
     private static IEnumerable<string> Describe(Timeline timeline, LocalTime time)
@@ -58,14 +66,14 @@ internal static class ListCommand
 
     private static bool EndsInGap(Timeline timeline) => !timeline.Bases.Any(each => each.Anchor.ChainStart == timeline.Head.ChainStart);
 
-    private static ReadOnlySpan<byte> ToJson(OpenArchive archive)
+    private static ReadOnlySpan<byte> ToJson(string url, List<Timeline> timelines)
     {
         var buffer = new ArrayBufferWriter<byte>();
         using (var json = new Utf8JsonWriter(buffer))
         {
             json.WriteStartObject();
-            json.WriteString("url", archive.Store.Url);
-            WriteObjects(json, "timelines", archive.Timelines, timeline => Write(json, timeline));
+            json.WriteString("url", url);
+            WriteObjects(json, "timelines", timelines, timeline => Write(json, timeline));
             json.WriteEndObject();
         }
         return buffer.WrittenSpan;

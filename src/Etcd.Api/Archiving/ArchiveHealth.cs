@@ -70,13 +70,15 @@ internal static class ArchiveHealth
             return [new(Writing, HealthLevel.Warning, "has an archive that lags", message, Wait)];
         }
         return status.Spans.Count > 0 ? []
-            : status.Timeline == 0
+            : !status.IsRead
                 ? [new(Writing, HealthLevel.Unknown, "has not found its timeline in the archive yet", "its content is unknown", Wait)]
                 : [new(Writing, HealthLevel.Warning, "has no complete base in its archive yet", "nothing can be restored yet", Wait)];
     }
 
     private static IEnumerable<ArchiveFinding> OfHistory(ArchiveStatus status, DateTimeOffset now)
     {
+        if (status.MissingKey is { } key)
+            yield return new(History, HealthLevel.Warning, "has archived moments that its keys do not open", key.Message, key.Fix);
         if (status.Loss is { } loss)
         {
             HealthLevel level = status.Spans.Count == 0 ? HealthLevel.Error : HealthLevel.Warning;

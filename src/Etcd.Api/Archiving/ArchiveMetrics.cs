@@ -23,6 +23,7 @@ internal static class ArchiveMetrics
             "etcd_archive_timeline_info", "The id of the timeline that the member continues; empty until it has found one.", ["id"],
             () => [[member.Archive!.TimelineId]]);
         Gauge("lag_seconds", "For how long the member has known of a write that cannot be restored.", static now => now.Lag.TotalSeconds);
+        Gauge("retention_seconds", "The member's --archive-retention; 0 keeps everything.", static now => now.Retention.TotalSeconds);
         Time("newest_recoverable", "The newest moment that can be restored",
             static now => now.Spans is [.., var last] ? last.To.Time : null);
         Time("oldest_recoverable", "The oldest moment that can be restored",

@@ -35,6 +35,7 @@ internal sealed class ArchiveService(IMember member, Rights rights, ResponseHead
         (response.WriterId, response.Writer) = (status.WriterId, NameOf(status.WriterId));
         response.LagMs = (long)status.Lag.TotalMilliseconds;
         response.LastBaseTime = status.LastBaseTime?.ToUnixTimeMilliseconds() ?? 0;
+        response.RetentionMs = (long)status.Retention.TotalMilliseconds;
         response.ProofIntervalMs = (long)status.ProofInterval.TotalMilliseconds;
         response.Spans.AddRange(status.Spans.Select(static (span, i) => new ArchiveSpan
         {

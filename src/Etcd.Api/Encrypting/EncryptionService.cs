@@ -2,6 +2,7 @@ using Etcd.Api.Pipeline;
 using Etcd.Api.Services;
 using Etcd.Audit.Records;
 using Etcd.Encryption;
+using Etcd.Foundation.Health;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
 using Etcd.Protocol.Encrypting;
@@ -28,7 +29,13 @@ internal sealed class EncryptionService(IMember member, Rights rights, ResponseH
         },
     ];
 
-    private ValueTask<GrpcStatus> StatusAsync(ServerCall call) => new(Respond(call, member.Encryption));
+    /// <summary>Operators drop a former key on this response, so the key's source is asked first.</summary>
+    private async ValueTask<GrpcStatus> StatusAsync(ServerCall call)
+    {
+        if (member.Encryption is not null)
+            await member.Health.RefreshAsync(HealthChecks.RefreshPatience, TimeProvider.System);
+        return Respond(call, member.Encryption);
+    }
 
     private async ValueTask<GrpcStatus> RotateAsync(ServerCall call)
     {
@@ -58,7 +65,8 @@ internal sealed class EncryptionService(IMember member, Rights rights, ResponseH
             DataKeyCreated = status.Key.Created.ToUnixTimeMilliseconds(),
             PlainFiles = { status.PlainFiles },
             OldKeyFiles = { status.OldKeyFiles },
-            ArchiveHasPlainData = status.ArchiveHasPlainData,
+            ArchiveHasPlainData = status.ArchiveHasPlainData == true,
+            ArchiveIsUnread = status.ArchiveHasPlainData is null,
             Problem = status.Problem?.Message ?? "",
             Fix = status.Problem?.Fix ?? "",
         };

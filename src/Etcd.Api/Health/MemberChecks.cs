@@ -67,6 +67,13 @@ internal static class MemberChecks
                 Fix = ReadRepairs,
             };
         }
+        else if (damage.HasLostItsLog)
+        {
+            yield return new(HealthLevel.Warning, "has rejoined because its write-ahead log was damaged or lost")
+            {
+                Fix = "check its disk and memory, then delete member.lost-* in its data directory",
+            };
+        }
         else if (damage.RecentRepairs > 0)
         {
             yield return new(

@@ -1,6 +1,7 @@
 using Etcd.Api.Pipeline;
 using Etcd.Api.V2;
 using Etcd.Audit.Records;
+using Etcd.Foundation.Health;
 using Etcd.Foundation.Metrics;
 using Etcd.Grpc.Server;
 using Etcd.Http;
@@ -12,9 +13,6 @@ namespace Etcd.Api.Http;
 /// <summary>The HTTP side of the client and metrics listeners (docs/formats/api.md#http-endpoints).</summary>
 public sealed class HttpEndpoints
 {
-    /// <summary>Well within the five seconds for which etcdctl waits.</summary>
-    private static readonly TimeSpan s_refreshPatience = TimeSpan.FromSeconds(2);
-
     private readonly RequestPipeline _pipeline;
     private readonly MetricRegistry _metrics;
     private readonly ApiMetrics _api;
@@ -44,7 +42,7 @@ public sealed class HttpEndpoints
             Open("/metrics", Verbs.Metrics, async context =>
             {
                 if (context.Request.Query.ContainsKey("refresh"))
-                    await member.Health.RefreshAsync(s_refreshPatience, TimeProvider.System);
+                    await member.Health.RefreshAsync(HealthChecks.RefreshPatience, TimeProvider.System);
                 await WriteMetricsAsync(context, await callers.MaySeeAllAsync(HttpCall.Of(context)));
             }),
             Open("/version", Verbs.Status, new VersionEndpoint(member).HandleAsync),

@@ -29,8 +29,10 @@ public sealed class SecurityFacts(IMember member, ApiOptions options, TimeProvid
             {
                 KeySource = encryption.Location.Split(':')[0],
                 HasRecoveryKey = encryption.HasRecoveryKey,
+                RecoveryKeyName = encryption.HasRecoveryKey ? encryption.Key.Keys[1].KeyName : "",
                 PlainFiles = encryption.PlainFiles.Count,
-                ArchiveHasPlainData = encryption.ArchiveHasPlainData,
+                ArchiveHasPlainData = encryption.ArchiveHasPlainData == true,
+                ArchiveIsUnread = encryption.ArchiveHasPlainData is null,
                 Problem = encryption.Problem?.Message ?? "",
                 Fix = encryption.Problem?.Fix ?? "",
             },

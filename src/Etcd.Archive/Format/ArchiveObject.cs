@@ -87,6 +87,11 @@ public static class ArchiveObject
         return new Hashed<T>(parsed.Header, parsed.Hash);
     }
 
+    /// <summary>Checks the header, and returns the first kilobytes of the stored payload, which no hash has confirmed.</summary>
+    internal static async Task<ReadOnlyMemory<byte>> ReadStartAsync<T>(IObjectStore store, string name, CancellationToken cancellationToken)
+        where T : IHeader<T> =>
+        Parse<T>(store, name, await store.ReadAsync(name, 4 * MostHeaderBytes, cancellationToken) ?? throw Missing(store, name), out _).Stored;
+
     public static async Task<WholeObject<T>> ReadAsync<T>(IObjectStore store, string name, CancellationToken cancellationToken)
         where T : IHeader<T> =>
         Check<T>(store, name, await store.ReadAsync(name, Array.MaxLength, cancellationToken));

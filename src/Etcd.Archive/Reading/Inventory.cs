@@ -2,8 +2,9 @@ using Etcd.Archive.Format;
 
 namespace Etcd.Archive.Reading;
 
-/// <summary>Finds the objects that have vanished from one timeline, by listings alone. Each look takes a few requests: it covers the
-/// newest base and segments, what was missing before, and in turn one of the older bases and folders. One caller at a time.</summary>
+/// <summary>Finds the objects that have vanished from one timeline, by listings and the header of each base's last part. Each look
+/// takes a few requests: it covers the newest base and segments, what was missing before, and in turn one of the older bases and folders.
+/// One caller at a time.</summary>
 /// <param name="retention">Zero keeps everything.</param>
 public sealed class Inventory(TimeSpan retention)
 {
@@ -13,6 +14,11 @@ public sealed class Inventory(TimeSpan retention)
     private Dictionary<string, ArchiveException> _incomplete = [];
     private string? _oldestBase;
     private int _looks;
+    private bool _looksAtAll;
+
+    /// <summary>One look at every base and folder, for a reader who does not know the retention.</summary>
+    public static Task<Timeline> TakeAsync(Timeline timeline, CancellationToken cancellationToken) =>
+        new Inventory(TimeSpan.Zero) { _looksAtAll = true }.LookAsync(timeline, cancellationToken);
 
     /// <returns>The timeline without what is missing, which its <see cref="Timeline.Damage"/> names.</returns>
     public async Task<Timeline> LookAsync(Timeline timeline, CancellationToken cancellationToken)
@@ -21,7 +27,7 @@ public sealed class Inventory(TimeSpan retention)
         _holes = await FindHolesAsync(timeline, cancellationToken);
         _looks++;
         List<ArchiveException> causes = [.. _incomplete.Values, .. _holes.Values.Select(static each => each.Cause)];
-        if (FindVanishedBase(timeline) is { } name)
+        if (!_looksAtAll && FindVanishedBase(timeline) is { } name)
             causes.Add(ArchiveObject.Missing(timeline.Reader.Store, timeline.Reader.Names.Base(name)));
         Hole[] holes = [.. _holes.Values.Select(static each => each.Hole)];
         return await timeline.WithoutAsync(_incomplete.Keys, holes, causes, cancellationToken);
@@ -45,7 +51,7 @@ public sealed class Inventory(TimeSpan retention)
         (TimelineReader reader, int count) = (timeline.Reader, timeline.Bases.Count);
         Dictionary<string, ArchiveException> found = [];
         foreach (BaseHeader each in timeline.Bases
-            .Where((each, i) => i == count - 1 || i == _looks % count || _incomplete.ContainsKey(each.Name)))
+            .Where((each, i) => _looksAtAll || i == count - 1 || i == _looks % count || _incomplete.ContainsKey(each.Name)))
         {
             try
             {
@@ -53,6 +59,8 @@ public sealed class Inventory(TimeSpan retention)
                 HashSet<long> present = [.. await reader.ListNumbersAsync(reader.Names.PartsOf(each.Name), cancellationToken)];
                 if (Enumerable.Range(0, parts).FirstOrDefault(part => !present.Contains(part), -1) is >= 0 and var missing)
                     found[each.Name] = ArchiveObject.Missing(reader.Store, reader.Names.Part(each.Name, missing));
+                else if (parts > 0) // A copy that ran out of room, or a crash of the store, leaves empty files.
+                    await ArchiveObject.ReadStartAsync<PartHeader>(reader.Store, reader.Names.Part(each.Name, parts - 1), cancellationToken);
             }
             catch (ArchiveException damage) when (damage.Error == ArchiveError.Damaged)
             {
@@ -74,7 +82,8 @@ public sealed class Inventory(TimeSpan retention)
         long inTurn = newest - (_looks % Math.Max(newest - oldest + 1, 1));
         for (long folder = oldest; folder <= newest; folder++)
         {
-            if (folders.Contains(folder) && folder != newest && folder != oldest && folder != inTurn && !_holes.ContainsKey(folder))
+            bool isDue = _looksAtAll || folder == newest || folder == oldest || folder == inTurn || _holes.ContainsKey(folder);
+            if (!isDue && folders.Contains(folder))
                 continue;
             // Folders that are missing one after the other are one hole.
             long start = Math.Max(first, folder * PerFolder), key = folder;

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Etcd.Doctor.Facts;
 
 namespace Etcd.Doctor.Checks;
@@ -12,14 +13,19 @@ internal static class ArchiveCheck
         MemberFacts[] archiving = [.. facts.Answering.Where(static member => member.Metrics.All(Info).Count > 0)];
         if (archiving.Length == 0)
             yield break;
-        if (GroupBy(archiving, Info, "url_hash") is [var few, var others, ..])
+        if (GroupBy(archiving, static metrics => metrics.Label(Info, "url_hash")) is [var few, var others, ..])
         {
             yield return About(few, $"{Names(few)} and {Names(others)} differ in --archive-url; give all members the same");
         }
-        else if (GroupBy(archiving, "etcd_archive_timeline_info", "id") is [var apart, var rest, ..])
+        else if (GroupBy(archiving, static metrics => metrics.Label("etcd_archive_timeline_info", "id")) is [var apart, var rest, ..])
         {
             string what = $"{Names(apart)} and {Names(rest)} see different archives at one URL; it must be one shared folder or bucket";
             yield return About(apart, what) with { MayPass = true };
+        }
+        if (GroupBy(archiving, RetentionOf) is [var odd, var usual, ..])
+        {
+            yield return About(odd, $"{Names(odd)} and {Names(usual)} differ in --archive-retention, "
+                + "and whichever writes the archive deletes by its own; give all members the same");
         }
         if (facts.Answering.Where(static member => member.ReportsHealth).Except(archiving).ToArray() is [_, ..] without)
         {
@@ -42,10 +48,13 @@ internal static class ArchiveCheck
         metrics.Sum("etcd_archive_failing_jobs") > 0 || metrics.Sum("etcd_archive_lag_seconds") >= 60
         || metrics.Sum("etcd_archive_last_proof_failed") > 0 || metrics.Sum("etcd_archive_proof_overdue") > 0;
 
+    private static string? RetentionOf(MetricSamples metrics) =>
+        metrics.All("etcd_archive_retention_seconds") is [var only] ? only.Value.ToString(CultureInfo.InvariantCulture) : null;
+
     /// <returns>The smallest group first.</returns>
-    private static MemberFacts[][] GroupBy(MemberFacts[] members, string metric, string label) =>
+    private static MemberFacts[][] GroupBy(MemberFacts[] members, Func<MetricSamples, string?> setting) =>
     [
-        .. members.GroupBy(member => member.Metrics.Label(metric, label), StringComparer.Ordinal)
+        .. members.GroupBy(member => setting(member.Metrics), StringComparer.Ordinal)
             .Where(static same => !string.IsNullOrEmpty(same.Key)).Select(static same => same.ToArray())
             .OrderBy(static same => same.Length),
     ];

@@ -24,6 +24,8 @@ internal static class ReportedCheck
             yield return $"certificates, backups and the next start: {Subject(silent)} runs Go's etcd or an older version";
         else if (facts.Answering.Any() && facts.Answering.All(static member => member.Metrics.All("etcd_archive_info").Count == 0))
             yield return "whether the cluster could be restored: no member has --archive-url, and doctor cannot see your snapshots";
+        else if (facts.Answering.Any())
+            yield return "the contents of the archive's objects since its last proof; etcdutl archive verify reads them";
     }
 
     private static Finding Describe(string check, HealthProblem problem, MemberFacts[] members, Cures cures) => new(

@@ -9,6 +9,9 @@ public sealed class HealthChecks
     /// cause.</summary>
     public static readonly TimeSpan RefreshPause = TimeSpan.FromSeconds(1);
 
+    /// <summary>How long a request waits for refreshed results: well within the five seconds for which etcdctl waits.</summary>
+    public static readonly TimeSpan RefreshPatience = TimeSpan.FromSeconds(2);
+
     private readonly Lock _lock = new();
     private Check[] _checks = [];
 

@@ -9,6 +9,7 @@ internal sealed class HealthMonitor(HealthChecks checks, TimeProvider clock, Log
     private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(5);
 
     private HashSet<(string Check, string Summary)> _logged = [];
+    private bool _hasLooked;
 
     /// <summary>One line for <c>systemctl status</c>. Any thread.</summary>
     public string Status { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); } = IRunningServer.Serving;
@@ -29,13 +30,15 @@ internal sealed class HealthMonitor(HealthChecks checks, TimeProvider clock, Log
             .. checks.Run().SelectMany(static result => result.Problems.Select(problem => (result.Check, Problem: problem)))
                 .OrderByDescending(static each => each.Problem.Level),
         ];
-        HashSet<(string Check, string Summary)> present = [.. found.Select(static each => (each.Check, each.Problem.Summary))];
-        foreach ((string check, HealthProblem problem) in found.Where(each => !_logged.Contains((each.Check, each.Problem.Summary))))
+        // Right after a start, features have not looked at their files yet.
+        (string Check, HealthProblem Problem)[] news = [.. found.Where(each => _hasLooked || each.Problem.Level != HealthLevel.Unknown)];
+        HashSet<(string Check, string Summary)> present = [.. news.Select(static each => (each.Check, each.Problem.Summary))];
+        foreach ((string check, HealthProblem problem) in news.Where(each => !_logged.Contains((each.Check, each.Problem.Summary))))
             log.Warn(
                 $"health check failed: this member {problem.Summary}", ("check", check), ("cause", problem.Cause), ("fix", problem.Fix));
         foreach ((string check, string summary) in _logged.Except(present))
             log.Info("a problem that a health check had found is gone", ("check", check), ("problem", summary));
-        _logged = present;
+        (_logged, _hasLooked) = (present, true);
         Status = found switch
         {
             [] => IRunningServer.Serving,

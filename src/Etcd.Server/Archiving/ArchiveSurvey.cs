@@ -18,8 +18,9 @@ internal sealed class ArchiveSurvey(IObjectStore store, ulong memberId, MemberOp
     private long? _rulesPassedAt;
     private volatile Timeline? _timeline;
     private volatile TimelineName? _returned;
-    private volatile ArchiveProblem? _versioning;
+    private volatile ArchiveProblem? _versioning, _missingKey;
     private volatile Tuple<TimelineName, long?>? _allEncrypted;
+    private volatile TimelineName? _lookedForPlain;
 
     /// <summary>As it was last read.</summary>
     public Timeline? Timeline => _timeline;
@@ -27,9 +28,15 @@ internal sealed class ArchiveSurvey(IObjectStore store, ulong memberId, MemberOp
     /// <inheritdoc cref="ArchiveStatus.Versioning"/>
     public ArchiveProblem? Versioning => _versioning;
 
-    /// <summary>True also until the archive has been read.</summary>
-    public bool MayHavePlainData(SegmentHeader? head) =>
-        head is null || !Tuple.Create(head.Timeline, head.EncryptedSince).Equals(_allEncrypted);
+    /// <inheritdoc cref="ArchiveStatus.MissingKey"/>
+    public ArchiveProblem? MissingKey => _missingKey;
+
+    /// <summary>Null until the archive has been read.</summary>
+    public bool? HasPlainData(SegmentHeader? head) =>
+        head is null ? null
+        : EncryptionOf(head).Equals(_allEncrypted) ? false
+        : head.Timeline == _lookedForPlain ? true
+        : null;
 
     /// <summary>The timeline that vanished before the head's began, while it is not back and the retention would have kept it.</summary>
     public TimelineName? LostBefore(SegmentHeader head)
@@ -55,12 +62,18 @@ internal sealed class ArchiveSurvey(IObjectStore store, ulong memberId, MemberOp
             _returned = lost;
         if (read is null)
             return;
-        bool isPlainDeleted = !options.Keys.IsEmpty && MayHavePlainData(head) && await PlainData.IsGoneAsync(read, cancellationToken);
+        _missingKey = isWriter && await OldestKey.CheckAsync(read, options.Keys, cancellationToken) is { } failure
+            ? new(failure.Message, $"{failure.Fix}. Keep a former key until --archive-retention has passed; then this warning ends")
+            : null;
+        bool isPlainDeleted = !options.Keys.IsEmpty && HasPlainData(head) != false && await PlainData.IsGoneAsync(read, cancellationToken);
         if (store.Versions is { } versions)
             _versioning = await CheckVersionsAsync(versions, read, isPlainDeleted, cancellationToken);
         else if (isPlainDeleted)
             NoteEncrypted(read);
+        _lookedForPlain = read.Name;
     }
+
+    private static Tuple<TimelineName, long?> EncryptionOf(SegmentHeader head) => Tuple.Create(head.Timeline, head.EncryptedSince);
 
     private async Task<bool> IsBackAsync(TimelineName lost, CancellationToken cancellationToken)
     {
@@ -75,7 +88,7 @@ internal sealed class ArchiveSurvey(IObjectStore store, ulong memberId, MemberOp
         }
     }
 
-    private void NoteEncrypted(Timeline read) => _allEncrypted = Tuple.Create(read.Name, read.Head.EncryptedSince);
+    private void NoteEncrypted(Timeline read) => _allEncrypted = EncryptionOf(read.Head);
 
     private async Task<ArchiveProblem?> CheckVersionsAsync(
         IObjectVersions versions, Timeline read, bool isPlainDeleted, CancellationToken cancellationToken)

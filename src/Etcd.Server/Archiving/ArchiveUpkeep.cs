@@ -74,7 +74,7 @@ internal sealed class ArchiveUpkeep(
 
     private TimeSpan LongestRead(SegmentHeader head) =>
         head.WriterId == source.MemberId || ArchiveSchedule.LastBase(survey.Timeline, head) is null
-        || (!options.Keys.IsEmpty && survey.MayHavePlainData(head)) ? s_longestRead : s_followersRead;
+        || (!options.Keys.IsEmpty && survey.HasPlainData(head) != false) ? s_longestRead : s_followersRead;
 
     private bool HasOtherKeys(Timeline timeline) => ArchiveSchedule.HasOtherKeys(timeline, source.Rooms.Backend.Key);
 

@@ -1,6 +1,7 @@
 using Etcd.Archive;
 using Etcd.Archive.Format;
 using Etcd.Archive.Reading;
+using Etcd.Encryption;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Memory;
@@ -21,6 +22,8 @@ internal sealed class Archiver
 
     /// <summary>A stop waits this long for the last entries to be stored, and as long again for the jobs to end.</summary>
     private static readonly TimeSpan s_stopLimit = TimeSpan.FromSeconds(2);
+
+    private static readonly TimeSpan s_briefOutage = TimeSpan.FromSeconds(10);
 
     private static readonly ArchiveProblem s_lacksKey = new(
         "the archive is encrypted and this member has no key, so it does not write there",
@@ -84,14 +87,17 @@ internal sealed class Archiver
                 Timeline = head?.Timeline.Number ?? 0,
                 TimelineId = head?.Timeline.Id ?? "",
                 WriterId = head?.WriterId ?? 0,
+                IsRead = timeline is not null,
                 Spans = lost is not null && spans.Count > 0 ? [spans[0] with { FollowsGap = true }, .. spans.Skip(1)] : spans,
                 Lag = (hasBase ? position.WaitingSince : position.ChainSince) is { } since ? _clock.GetElapsedTime(since) : TimeSpan.Zero,
                 Bases = timeline?.Bases.Count ?? 0,
                 LastBaseTime = timeline?.Bases is [.., var last] ? last.Mark.Time : null,
+                Retention = _options.Archive.Retention,
                 ProofInterval = _options.Archive.ProofInterval,
                 LastProof = timeline?.LastProof,
                 Problems = [.. jobs.Select(static job => job.Problem).Append(ofKey).OfType<ArchiveProblem>()],
                 Loss = DescribeLoss(missing ?? lost, timeline),
+                MissingKey = _survey.MissingKey,
                 Versioning = _survey.Versioning,
                 WrittenBytes = _segments.WrittenBytes + _bases.WrittenBytes,
                 Failures = jobs.Sum(static job => job.Failures),
@@ -99,11 +105,17 @@ internal sealed class Archiver
         }
     }
 
-    /// <inheritdoc cref="ArchiveSurvey.MayHavePlainData"/>
-    public bool MayHavePlainData => _survey.MayHavePlainData(_position.Head?.Header);
-
     /// <summary>Of a segment or a part. Their four buffers fit the eighth of the log's budget that is left for buffers.</summary>
     private int ObjectBytes => (int)Math.Clamp(_options.LogBudget() / 32, 1 << 10, 8 << 20);
+
+    /// <summary>Adds what the archive means for the member's encryption. Any thread.</summary>
+    public EncryptionStatus AddTo(EncryptionStatus own) => own with
+    {
+        ArchiveHasPlainData = _survey.HasPlainData(_position.Head?.Header),
+        Problem = own.Problem ?? (!own.IsDone && _writing.Problem is { } stuck && Status.Lag >= s_briefOutage
+            ? new($"old log files stay until the archive has their entries: {stuck.Message}", stuck.Fix)
+            : null),
+    };
 
     public void Start()
     {

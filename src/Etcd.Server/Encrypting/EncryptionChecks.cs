@@ -11,7 +11,8 @@ internal static class EncryptionChecks
     public static void Declare(HealthChecks checks, KeyRotation rotation, PeerKeys peers, Func<EncryptionStatus> status)
     {
         checks.Add("encryption-key", HealthRisk.Restart, () => OfKey(rotation), rotation.RefreshKeyAsync);
-        checks.Add("encryption-peers", HealthRisk.Restore, () => peers.Mismatches.Select(OfPeer));
+        checks.Add("encryption-peers", HealthRisk.Restore,
+            () => peers.Mismatches.Select(OfPeer).Concat(peers.WithOtherRecoveryKey.Select(OfRecoveryKey)));
         checks.Add("encryption-files", HealthRisk.Security, () => OfFiles(status(), rotation.RewriteProblem));
     }
 
@@ -44,13 +45,20 @@ internal static class EncryptionChecks
             Fix = $"start {mismatch.Member} with the same --encryption-key",
         };
 
+    private static HealthProblem OfRecoveryKey(string member) =>
+        new(HealthLevel.Warning, $"and member {member} differ in their recovery key, so none opens every backup")
+        {
+            Fix = "give all members the same --encryption-recovery-key",
+            Etcdctl = s_status,
+        };
+
     private static IEnumerable<HealthProblem> OfFiles(EncryptionStatus status, EncryptionProblem? problem)
     {
         if (problem is not null)
             yield return Describe(HealthLevel.Warning, "has files that lack its current encryption key, and cannot replace them", problem);
         else if (status.PlainFiles.Count > 0)
             yield return new(HealthLevel.Warning, "has not encrypted all its files yet") { Fix = "wait", Etcdctl = s_status };
-        if (status.ArchiveHasPlainData)
+        if (status.ArchiveHasPlainData == true) // The archive's own check reports that it has not been read.
         {
             yield return new(HealthLevel.Warning, "encrypts, and its archive still has readable data")
             {

@@ -23,7 +23,11 @@ internal sealed class KeyCheck(MemberOptions options, BatchingBackend backend, P
         }
         catch (KeyException failure)
         {
-            return new($"this member serves, and could not start again: {failure.Message}", failure.Fix) { Cause = failure.Message };
+            // This process may have the last copy of the data key.
+            string fix = failure.Error == KeyError.Unavailable ? failure.Fix
+                : $"do not restart the member. Put the key back ({failure.Fix}). If it is lost for good, put a new key in its place and run "
+                    + "`etcdctl encryption rotate`; earlier backups then need the recovery key";
+            return new($"this member serves, and could not start again: {failure.Message}", fix) { Cause = failure.Message };
         }
     }
 }

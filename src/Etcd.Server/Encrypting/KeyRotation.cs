@@ -78,6 +78,13 @@ internal sealed class KeyRotation : IDisposable
     public Task RefreshKeyAsync() =>
         _clock.GetElapsedTime(Volatile.Read(ref _checkedAt)) < HealthChecks.RefreshPause ? Task.CompletedTask : CheckKeyAsync();
 
+    /// <summary>Whether the operator's key would open the files at a start, by a fresh check. Any thread.</summary>
+    public async Task<bool> CouldStartAsync()
+    {
+        await RefreshKeyAsync();
+        return KeyProblem is not { PreventsStart: true };
+    }
+
     /// <summary>Checks the operator's key without waiting for the interval. Any thread.</summary>
     public Task CheckKeyAsync()
     {

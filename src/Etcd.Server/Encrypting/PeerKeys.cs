@@ -26,6 +26,11 @@ internal sealed class PeerKeys(Keyring keys, PeerQuestions questions)
     /// <summary>As of the last <see cref="Judge"/>. Any thread.</summary>
     public IReadOnlyList<KeyMismatch> Mismatches => _mismatches;
 
+    /// <summary>The members that encrypt, and whose recovery key is not this member's. Any thread.</summary>
+    public IEnumerable<string> WithOtherRecoveryKey => _heard
+        .Where(peer => peer.Envelope is { } theirs && RecoveryKeyOf(theirs) != RecoveryKeyOf(keys.Current!.Envelope))
+        .Select(static peer => peer.Title);
+
     /// <summary>How many members have said that they encrypt.</summary>
     public int Encrypting => _heard.Count(static peer => peer.Envelope is not null);
 
@@ -46,6 +51,9 @@ internal sealed class PeerKeys(Keyring keys, PeerQuestions questions)
     /// <exception cref="KeyException">A source does not respond, so nothing is known.</exception>
     public void Judge(CancellationToken cancellationToken) =>
         _mismatches = [.. _heard.Select(peer => TryOpen(peer, cancellationToken)).OfType<KeyMismatch>()];
+
+    // Unlike that of the operator's key, its name is a hash of the key.
+    private static string? RecoveryKeyOf(Envelope envelope) => envelope.Keys is [_, var recovery, ..] ? recovery.KeyName : null;
 
     private KeyMismatch? TryOpen(PeerKey peer, CancellationToken cancellationToken)
     {

@@ -5,6 +5,7 @@ using Etcd.Foundation.Threading;
 using Etcd.Server.Boot;
 using Etcd.Server.Membership;
 using Etcd.Server.Peers;
+using Etcd.Store.AtRest;
 using Etcd.Store.Backend;
 using Etcd.Store.Membership;
 
@@ -33,13 +34,20 @@ internal sealed class DamageWatch(
     private long? _reportedAt;
     private string _reportedObstacle = "";
 
+    /// <summary>Asks the source of the encryption key whether it would open the files again. Set before the first look.</summary>
+    public Func<Task<bool>> HasKeyAsync { get; set; } = static () => Task.FromResult(true);
+
     public bool IsDamaged => booted.Damage.First is not null || HasQuarantine;
 
     public bool HasQuarantine => _database.QuarantinedCount > 0;
 
     public DamageStatus Status => new(
         IsDamaged || booted.OwesRepair, _database.QuarantinedCount, Volatile.Read(ref _scrubPasses),
-        Volatile.Read(ref _localRepairs) + (files.FileExists(options.DamagedDatabasePath) ? 1 : 0));
+        Volatile.Read(ref _localRepairs) + (files.FileExists(options.DamagedDatabasePath) ? 1 : 0))
+    {
+        HasLostItsLog = files.DirectoryExists(options.DataDirectory) && files.List(options.DataDirectory)
+            .Any(static name => Path.GetFileName(name).StartsWith(MemberFileNames.LostPrefix, StringComparison.Ordinal)),
+    };
 
     private IReadOnlyList<StoredMember> Members => booted.Rooms.Cluster.Current.Members;
 
@@ -83,6 +91,7 @@ internal sealed class DamageWatch(
         Members.Count == 1 ? new RepairPlan(null, "more is damaged than the values of keys")
         : !options.RepairsItself ? new RepairPlan(null, "--auto-repair is off")
         : DatabaseFetch.FindLackOfRoom(files, options, booted.Rooms.Backend.SizeBytes) is { } lack ? new RepairPlan(null, lack)
+        : !await HasKeyAsync() ? new RepairPlan(null, "its encryption key is missing or out of reach, so it could not start again")
         : await RepairPlan.MakeAsync(booted.MemberId, Members, isRunning: true, questions, options.RequestTimeout, stopping);
 
     private async Task StopForRepairAsync(CorruptException damage)
@@ -180,4 +189,8 @@ internal sealed class DamageWatch(
 /// <param name="QuarantinedRecords">Records that a lone member does not serve.</param>
 /// <param name="ScrubPasses">How often the whole file was verified since the start.</param>
 /// <param name="RecentRepairs">Those in place since the start, and one more while a damaged file is kept.</param>
-public readonly record struct DamageStatus(bool IsDamaged, int QuarantinedRecords, long ScrubPasses, int RecentRepairs);
+public readonly record struct DamageStatus(bool IsDamaged, int QuarantinedRecords, long ScrubPasses, int RecentRepairs)
+{
+    /// <summary>It has rejoined under a new id, and still keeps what was left of its data.</summary>
+    public bool HasLostItsLog { get; init; }
+}

@@ -75,6 +75,7 @@ public sealed class RejoinTests
         Assert.NotEqual(former, Assert.Single(await cluster.MembersAsync(), static member => member.IsLearner).ID);
         string aside = Directory.GetDirectories(cluster.PathOf("b", "data"), "member.lost-*").Single();
         Assert.Equal(damaged, await File.ReadAllBytesAsync(Path.Combine(aside, "wal", Path.GetFileName(segment)), Cancellation));
+        await cluster.UntilLoggedAsync("health check failed: this member has rejoined because its write-ahead log was damaged");
     }
 
     [Fact]

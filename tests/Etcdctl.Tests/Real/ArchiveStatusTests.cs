@@ -35,12 +35,18 @@ public sealed class ArchiveStatusTests(RealEtcdFixture go) : IDisposable
         ToolResult failing = await UntilAsync(endpoint, "problem  keeper: ");
         Assert.Equal(1, failing.Code);
         Assert.Matches(
-            "status   failing\nnewest   nothing can be restored\n(.*\n)*.* does not exist\nfix      .*sudo install -d", failing.Output);
+            "status   failing\nnewest   unknown: .*\n(.*\n)*.* does not exist\nfix      .*sudo install -d", failing.Output);
         await UntilAsync(endpoint, "member keeper has an archive job that fails", "doctor");
 
         Directory.CreateDirectory(Archive);
         await UntilAsync(endpoint, "OK", "put", "k", "v");
         await UntilAsync(endpoint, "proof    passed for ");
+        await UntilAsync(endpoint, "problem  plain: runs without --archive-url");
+        JsonArray members = JsonNode.Parse((await UntilAsync(endpoint, "keeper", "member", "list", "-w", "json")).Output)!["members"]!
+            .AsArray();
+        string keeper = (string)members.Single(static one => (string?)one!["name"] == "keeper")!["clientURLs"]![0]!;
+        ulong plain = (ulong)members.Single(static one => (string?)one!["name"] == "plain")!["ID"]!;
+        await UntilAsync(endpoint = keeper, "removed from cluster", "member", "remove", $"{plain:x}");
         ToolResult healthy = await UntilAsync(endpoint, "\"healthy\":true", "archive", "status", "-w", "json");
         Assert.Equal(0, healthy.Code);
         JsonNode json = JsonNode.Parse(healthy.Output)!;

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text.Json.Nodes;
+using Etcd.Foundation.Health;
 
 namespace Etcdctl.Tests.Real;
 
@@ -15,6 +16,25 @@ public sealed class EncryptionTests(RealEtcdFixture go) : IDisposable
         ToolResult result = await Tool.RunAsync("encryption", "status", "--endpoints", (await go.ServerAsync()).Endpoint);
         Assert.Equal(1, result.Code);
         Assert.EndsWith(": runs Go's etcd or an older version, which cannot encrypt\n", result.Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task RecoveryKeys_ThatDiffer_AreReportedByDoctorAndTheSecurityCheck()
+    {
+        string key = NewKey("key"), endpoint = _members.Start(["a", "b"], name => [key, NewRecoveryKey(name)])[0];
+        await OurMembers.UntilAsync(endpoint, "member a and member b differ in their recovery key", "doctor");
+        await OurMembers.UntilAsync(endpoint, "and another member has another", "doctor", "--security");
+    }
+
+    [Fact]
+    public async Task Status_RightAfterTheKeyFileHasChanged_IsNotDone()
+    {
+        string endpoint = _members.Start(["a"], _ => [NewKey("key")])[0];
+        await MembersAsync(endpoint);
+        NewKey("key");
+        await Task.Delay(HealthChecks.RefreshPause * 1.1, TestContext.Current.CancellationToken);
+        ToolResult status = await Tool.RunAsync("encryption", "status", "--endpoints", endpoint);
+        Assert.StartsWith("a: failing", status.Output, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -58,6 +78,13 @@ public sealed class EncryptionTests(RealEtcdFixture go) : IDisposable
         ToolResult status = await OurMembers.UntilAsync(endpoint, "\"done\":true", "encryption", "status", "--wait", "-w", "json");
         Assert.Equal(0, status.Code);
         return JsonNode.Parse(status.Output)!["members"]!.AsArray();
+    }
+
+    private string NewRecoveryKey(string name)
+    {
+        using var pair = RSA.Create(3072);
+        File.WriteAllText(_members.Folder.Combine($"{name}.pem"), pair.ExportSubjectPublicKeyInfoPem());
+        return $"--encryption-recovery-key=file:{_members.Folder.Combine($"{name}.pem")}";
     }
 
     private string NewKey(string name)

@@ -28,6 +28,23 @@ public sealed partial class ArchiveCommandTests(RecordedArchive archive) : IDisp
         Assert.Null(timeline["lastProof"]);
     }
 
+    [Theory]
+    [InlineData("parts", false, "is missing")]
+    [InlineData("parts", true, "is not an object of an etcd archive")]
+    [InlineData("log", false, "is missing")]
+    public async Task List_AnObjectIsMissingOrEmpty_NamesItAndFails(string folder, bool isKeptEmpty, string expected)
+    {
+        string copy = archive.CopyTo(_folder), path = RecordedArchive.Objects(copy, folder)[folder == "log" ? ^2 : ^1];
+        File.Delete(path);
+        if (isKeptEmpty)
+            File.WriteAllBytes(path, []);
+
+        ToolResult listed = await Tool.RunAsync("archive", "list", "file://" + copy);
+
+        Assert.Contains($"{Path.GetFileName(path)} {expected}", listed.Output, StringComparison.Ordinal);
+        Assert.Equal(1, listed.ExitCode);
+    }
+
     [Fact]
     public async Task List_BothEndsOfASpan_CanBeExportedAsPrinted()
     {

@@ -98,7 +98,7 @@ public sealed class PlainDataTests
         secrets.Cluster.Idle(70);
         Assert.Equal((false, null), State(""));
 
-        (bool, bool?) State(string text) => (
+        (bool?, bool?) State(string text) => (
             secrets.Members[0].Running!.Encryption!.ArchiveHasPlainData,
             secrets.Cluster.Statuses.Single().Versioning?.Message.Contains(text, StringComparison.Ordinal));
     }

@@ -39,6 +39,70 @@ public sealed class KeyTroubleTests
     }
 
     [Fact]
+    public void FormerKey_DroppedWhileTheArchiveNeedsIt_IsReportedUntilItIsBack()
+    {
+        var secrets = new SecretCluster(members: 1, archives: true);
+        (SimMember member, var second) = (secrets.Members[0], new MemoryKeySource("second"));
+        secrets.SwitchOn();
+        secrets.Cluster.Idle(30);
+        secrets.Restart(member, second, secrets.Source);
+        secrets.WaitUntilDone();
+        secrets.Cluster.Idle(30);
+        Assert.Null(member.Running!.Archive!.MissingKey);
+
+        secrets.Restart(member, second);
+        secrets.Cluster.Idle(30);
+        Assert.Contains("needs first", member.Running!.Archive!.MissingKey?.Message, StringComparison.Ordinal);
+
+        secrets.Restart(member, second, secrets.Source);
+        secrets.Cluster.Idle(30);
+        Assert.Null(member.Running!.Archive!.MissingKey);
+    }
+
+    [Fact]
+    public void Archive_ThatCannotBeReadYet_IsNotCalledPlain()
+    {
+        var secrets = new SecretCluster(members: 1, archives: true);
+        secrets.SwitchOn();
+        secrets.Cluster.Bucket.IsUnreachable = static (_, _) => true;
+        secrets.Restart(secrets.Members[0], secrets.Source);
+        Assert.Null(secrets.Members[0].Running!.Encryption!.ArchiveHasPlainData);
+    }
+
+    [Fact]
+    public void Rotation_WhileTheBucketIsDown_SaysWhatItWaitsFor()
+    {
+        var secrets = new SecretCluster(members: 1, archives: true);
+        secrets.SwitchOn();
+        secrets.Cluster.Idle(5);
+        secrets.Cluster.Bucket.IsUnreachable = static (_, _) => true;
+        secrets.WriteSecrets();
+        secrets.Rotate(secrets.Members[0]);
+        secrets.Cluster.Idle(30);
+        Assert.StartsWith("old log files stay until the archive", secrets.Members[0].Running!.Encryption!.Problem?.Message);
+
+        secrets.Cluster.Bucket.IsUnreachable = static (_, _) => false;
+        secrets.WaitUntilDone();
+    }
+
+    [Fact]
+    public void Key_LostWhileTheMemberRuns_ThePrintedFixSavesTheData()
+    {
+        var secrets = new SecretCluster(members: 1);
+        SimMember member = secrets.Members[0];
+        secrets.WriteSecrets();
+        secrets.SwitchOn();
+        secrets.Source.Name = "second";
+        secrets.Cluster.Idle(61);
+        Assert.Matches("^do not restart .* run `etcdctl encryption rotate`", member.Running!.Encryption!.Problem?.Fix);
+
+        secrets.Rotate(member);
+        secrets.WaitUntilDone();
+        secrets.Restart(member, secrets.Source);
+        secrets.AssertSecrets(member);
+    }
+
+    [Fact]
     public void SealedSource_AMemberServes_RejectsARotation_AndAStartWaits()
     {
         var secrets = new SecretCluster(members: 1);

@@ -6,6 +6,7 @@ using Etcd.Simulation.Cluster;
 using Etcd.Simulation.Tests.Encrypting;
 using Etcd.Store.Apply;
 using Etcd.TestKit.Keys;
+using Member = Etcd.Server.Member;
 using static Etcd.Simulation.Tests.Repairing.DamagedCluster;
 
 namespace Etcd.Simulation.Tests.Repairing;
@@ -44,6 +45,30 @@ public sealed class ClusterRepairTests
         secrets.Cluster.Idle(10);
         Assert.True(WasRepaired(hit));
         Assert.Equal(wasEncrypted ? [] : [hit.Options.DamagedDatabasePath], hit.Running!.Encryption!.PlainFiles);
+    }
+
+    [Fact]
+    public void Damage_WhileTheKeysSourceIsSealed_IsRepairedOnlyAfterwards()
+    {
+        var secrets = new SecretCluster(settings: static options => options with { ScrubInterval = TimeSpan.FromSeconds(1) });
+        SimMember hit = secrets.Members[1];
+        secrets.WriteSecrets();
+        secrets.SwitchOn();
+        secrets.Cluster.Idle(5);
+        Member before = hit.Running!;
+        (secrets.Source.IsSealed, hit.HasDamage) = (true, true);
+        int pages = FileSearch.Read(hit.Disk, hit.Options.DatabasePath).Length / Environment.SystemPageSize;
+        for (int page = 2; page < pages; page++)
+            Overwrite(hit, hit.Options.DatabasePath, ((page + 1L) * Environment.SystemPageSize) - 2, ManyBits, ManyBits);
+
+        secrets.Cluster.Idle(20);
+        Assert.Same(before, hit.Running);
+        Assert.True(before.Damage.IsDamaged);
+
+        secrets.Source.IsSealed = false;
+        secrets.Cluster.Idle(20);
+        Assert.True(WasRepaired(hit));
+        secrets.AssertSecrets(hit);
     }
 
     [Fact]

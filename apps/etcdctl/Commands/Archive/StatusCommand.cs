@@ -17,7 +17,7 @@ internal static class StatusCommand
         Short = "Shows which moments can be restored, and whether archiving works",
         Long = """
             Prints the newest and the oldest moment that can be restored, gaps, the last proof, and each problem with
-            its fix. If no endpoint is the member that writes the archive, the other members are asked too.
+            its fix. It asks every member.
 
             Exit code 0: healthy; 1: the archive has a problem or no base yet, or there is none.
             --write-out=json is for programs.
@@ -36,14 +36,17 @@ internal static class StatusCommand
         };
         EtcdClient client = await invocation.ConnectAsync();
         Reply[] replies = await AskAsync(invocation, client, invocation.Settings!.Endpoints);
-        if (!replies.Any(static reply => reply.IsFromWriter) && replies.Any(static reply => reply.Failure is null))
+        if (replies.Any(static reply => reply.Failure is null))
             replies = [.. replies, .. await AskAsync(invocation, client, await OtherEndpointsAsync(invocation, client, replies))];
 
         ArchiveStatusResponse[] statuses = [.. replies.Select(static reply => reply.Status).OfType<ArchiveStatusResponse>()
-            .Where(static status => status.Url.Length > 0).DistinctBy(static status => status.Header.MemberId)];
-        if (statuses.Length == 0)
+            .DistinctBy(static status => status.Header.MemberId)];
+        if (statuses.All(static status => status.Url.Length == 0))
             throw NoArchive(replies);
-        var report = new StatusReport(statuses);
+        var report = new StatusReport(statuses)
+        {
+            Silent = [.. replies.Where(static reply => reply.Failure is not null).Select(static reply => reply.Endpoint)],
+        };
         invocation.Terminal.Out.Write(writesJson ? report.ToJson() : report.ToText(new LocalTime(invocation.Terminal)));
         if (!report.IsHealthy)
             invocation.ExitCode = ExitCode.Error;
@@ -92,8 +95,5 @@ internal static class StatusCommand
     }
 
     /// <summary>Without status and failure, the member does not know the call.</summary>
-    private sealed record Reply(string Endpoint, ArchiveStatusResponse? Status, EtcdClientException? Failure)
-    {
-        public bool IsFromWriter => Status is { } status && status.WriterId == status.Header.MemberId;
-    }
+    private sealed record Reply(string Endpoint, ArchiveStatusResponse? Status, EtcdClientException? Failure);
 }

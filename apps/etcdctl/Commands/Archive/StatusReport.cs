@@ -14,18 +14,22 @@ internal sealed class StatusReport
     private readonly Problem[] _problems;
     private readonly bool _isStarting, _hasAskedWriter;
 
-    /// <param name="statuses">At least one, each with a URL.</param>
+    /// <param name="statuses">At least one has a URL.</param>
     public StatusReport(IReadOnlyList<ArchiveStatusResponse> statuses)
     {
-        _status = statuses.MaxBy(static one => (one.Spans.LastOrDefault()?.ToRevision ?? 0, one.WriterId == one.Header.MemberId))!;
+        _status = statuses.Where(static one => one.Url.Length > 0)
+            .MaxBy(static one => (one.Spans.LastOrDefault()?.ToRevision ?? 0, one.WriterId == one.Header.MemberId))!;
         _isStarting = _status.Spans.Count == 0 && statuses.All(static one => one.Starting || one.Problems.Count == 0);
         _hasAskedWriter = _status.WriterId == 0 || statuses.Any(one => one.Header.MemberId == _status.WriterId);
-        _problems = [.. statuses.SelectMany(one => one.Problems.Concat(OtherUrlOf(one)).Select(fault => (fault, one.Member)))
+        _problems = [.. statuses.SelectMany(one => one.Problems.Concat(OtherSettingsOf(one)).Select(fault => (fault, one.Member)))
             .GroupBy(static each => each.fault, static each => each.Member)
             .Select(static same => new Problem([.. same.Order(StringComparer.Ordinal)], same.Key.Message, same.Key.Fix))];
     }
 
-    public bool IsHealthy => _problems.Length == 0 && _status.Spans.Count > 0;
+    public bool IsHealthy => _problems.Length == 0 && _status.Spans.Count > 0 && _hasAskedWriter;
+
+    /// <summary>The endpoints that did not respond.</summary>
+    public IReadOnlyList<string> Silent { get; init; } = [];
 
     /// <summary>An empty span stands for history that has vanished.</summary>
     private IEnumerable<(ArchiveSpan Before, ArchiveSpan After)> Gaps =>
@@ -36,8 +40,13 @@ internal sealed class StatusReport
     {
         var text = new StringBuilder();
         Line("archive", _status.Timeline == 0 ? _status.Url : $"{_status.Url}, timeline {_status.Timeline}");
-        Line("status", IsHealthy ? "healthy" : _isStarting ? "starting: the first base is not complete" : "failing");
-        Line("newest", _status.Spans is [.., var last] ? Moment(last.ToTime, last.ToRevision) : "nothing can be restored");
+        Line("status", IsHealthy ? "healthy"
+            : _isStarting ? "starting: the first base is not complete"
+            : _problems.Length > 0 ? "failing"
+            : "unknown");
+        Line("newest", _status.Spans is [.., var last] ? Moment(last.ToTime, last.ToRevision)
+            : _status.Timeline == 0 ? "unknown: no member has found its timeline"
+            : "nothing can be restored");
         if (_status.Spans is [var first, ..])
         {
             Line("oldest", Moment(first.FromTime, first.FromRevision));
@@ -53,6 +62,8 @@ internal sealed class StatusReport
         Line("writer", _status.Writer.Length > 0 ? _status.Writer : "none yet");
         if (!_hasAskedWriter)
             Line("unknown", "the writer did not respond; only it reports missing objects and problems with bases, proofs and retention");
+        if (Silent.Count > 0)
+            Line("unknown", $"no response from {string.Join(", ", Silent)}");
         foreach (Problem problem in _problems)
         {
             Line("problem", $"{string.Join(", ", problem.Members)}: {problem.Message}");
@@ -117,9 +128,22 @@ internal sealed class StatusReport
         json.WriteEndObject();
     }
 
-    private IEnumerable<ArchiveFault> OtherUrlOf(ArchiveStatusResponse other) => other.Url.TrimEnd('/') == _status.Url.TrimEnd('/')
-        ? []
-        : [new ArchiveFault { Message = $"archives to {other.Url}", Fix = "give all members the same --archive-url" }];
+    private IEnumerable<ArchiveFault> OtherSettingsOf(ArchiveStatusResponse other)
+    {
+        if (other.Url.TrimEnd('/') != _status.Url.TrimEnd('/'))
+        {
+            string message = other.Url.Length > 0 ? $"archives to {other.Url}" : "runs without --archive-url";
+            yield return new ArchiveFault { Message = message, Fix = "give all members the same --archive-url" };
+        }
+        else if (other.HasRetentionMs && _status.HasRetentionMs && other.RetentionMs != _status.RetentionMs)
+        {
+            yield return new ArchiveFault
+            {
+                Message = $"has --archive-retention {Duration(other.RetentionMs)}, and {_status.Member} {Duration(_status.RetentionMs)}",
+                Fix = "give all members the same: whichever writes the archive deletes by its own",
+            };
+        }
+    }
 
     private void WriteMoments(Utf8JsonWriter json)
     {

@@ -55,9 +55,12 @@ internal sealed class EncryptionReport(IReadOnlyList<MemberEncryption> members)
 
     private static IEnumerable<string> Describe(MemberEncryption member, DateTimeOffset now)
     {
-        yield return member is { State: EncryptionState.Done, Status.ArchiveHasPlainData: true }
-            ? $"{member.Summary}, except for the archive"
-            : member.Summary;
+        yield return member.Summary + member switch
+        {
+            { State: EncryptionState.Done, Status.ArchiveHasPlainData: true } => ", except for the archive",
+            { State: EncryptionState.Done, Status.ArchiveIsUnread: true } => "; it has not read the archive yet",
+            _ => "",
+        };
         if (member.Status is not { Location.Length: > 0 } status)
             yield break;
         yield return $"  key           {status.KeyName}{(status.Location == status.KeyName ? "" : $" from {status.Location}")}";

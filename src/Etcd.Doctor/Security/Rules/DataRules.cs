@@ -29,7 +29,8 @@ internal static class DataRules
                 $"up to {audit.LostLines} lines were lost since its start",
                 new Fix("unless the member had crashed, give the log a disk that keeps up; a restart resets the count")),
             var audit =>
-                Passed($"it writes to {audit.Path} in mode {audit.Mode}, by {(audit.HasPolicy ? "its own" : "the default")} policy"),
+                Passed($"it writes to {audit.Path} in mode {audit.Mode}, by "
+                    + (audit.HasPolicy ? "its own policy, whose rules are not checked" : "the default policy")),
         },
         static member => LackedByGo(member, "audit log"));
 
@@ -46,6 +47,7 @@ internal static class DataRules
                 { Problem.Length: > 0 } broken => Failed(broken.Problem, new Fix(broken.Fix)),
                 { PlainFiles: > 0 } => Failed("it is still rewriting files that are not encrypted", wait),
                 { ArchiveHasPlainData: true } => Failed("its archive still has data that is not encrypted", wait),
+                { ArchiveIsUnread: true } => NotChecked("its files are encrypted, but it has not read its archive yet"),
                 var done => Passed($"all its files are encrypted, with a key of the kind \"{done.KeySource}\""),
             },
             static member => LackedByGo(member, "encryption"));
@@ -63,9 +65,13 @@ internal static class DataRules
         return fix with { Advice = $"{first}{fix.Advice}. Keep a copy of the key elsewhere: the data is lost without it" };
     }
 
-    private static IReadOnlyList<Observation> HasRecoveryKey(Inspection cluster) => cluster.Each(static report => report.Encryption switch
+    private static IReadOnlyList<Observation> HasRecoveryKey(Inspection cluster) => cluster.Each(report => report.Encryption switch
     {
         null => NotChecked("its data is not encrypted"),
+        { RecoveryKeyName: [_, ..] own } when cluster.Facts.Members.Any(
+            other => other.Report?.Encryption?.RecoveryKeyName is [_, ..] theirs && theirs != own) => Failed(
+            $"its recovery key is {own}, and another member has another",
+            new Fix("give all members the same --encryption-recovery-key")),
         { HasRecoveryKey: true } => Passed("--encryption-recovery-key is set"),
         _ => Failed(
             "--encryption-recovery-key is not set, so losing the key loses the data and its backups",
@@ -92,8 +98,17 @@ internal static class DataRules
         { Backup.Problems: [var problem, ..] } => Failed(problem, ShowArchive(cluster, member)),
         { Backup: { IsRestorable: false } backup } =>
             Failed($"nothing can be restored from {backup.Url} yet", ShowArchive(cluster, member)),
-        { Backup: var backup } => Passed($"it archives to {backup.Url}"),
+        { Backup.Url: var url } report when IsInDataDirectory(url, report) =>
+            Failed($"{url} is in its data directory, and would be lost with it", new Fix($"set --archive-url to {ArchiveUrls}")),
+        { Backup.Url: var url } when cluster.Facts.Members.Any(other => other.Report?.Backup?.Url.TrimEnd('/') is { } theirs
+            && theirs != url.TrimEnd('/')) => Failed($"it archives to {url}, and another member does not", ShowArchive(cluster, member)),
+        { Backup.Url: var url } when url.StartsWith(Uri.UriSchemeFile, StringComparison.Ordinal) =>
+            Passed($"it archives to {url}; it cannot see whether that folder would outlive its machine"),
+        { Backup.Url: var url } => Passed($"it archives to {url}"),
     });
+
+    private static bool IsInDataDirectory(string url, SecurityFactsResponse report) => report.Files.Any(file =>
+        file.Kind == FileFacts.Types.Kind.DataDirectory && url.StartsWith($"file://{file.Path.TrimEnd('/')}/", StringComparison.Ordinal));
 
     private static Fix ShowArchive(Inspection cluster, InspectedMember member) =>
         new("the archive's status names the fix", cluster.Cures.At(member.Member, "archive", "status"));

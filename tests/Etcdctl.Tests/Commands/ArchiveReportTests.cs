@@ -1,0 +1,39 @@
+using System.Text.Json.Nodes;
+using Etcd.Protocol.Archiving;
+using Etcd.Protocol.Rpc;
+using Etcdctl.Commands.Archive;
+
+namespace Etcdctl.Tests.Commands;
+
+public sealed class ArchiveReportTests
+{
+    private const string Url = "s3://backups/etcd";
+    private const long Week = 7 * 24 * 3_600_000;
+
+    [Theory]
+    [InlineData(Url, Week, null)]
+    [InlineData("", Week, "runs without --archive-url")]
+    [InlineData("s3://other", Week, "archives to s3://other")]
+    [InlineData(Url, 10_000, "has --archive-retention 10s, and a 168h0m0s")]
+    public void Members_ThatDifferInASetting_AreNotHealthy(string url, long retentionMs, string? expected)
+    {
+        ArchiveStatusResponse writer = Status(1, "a", Url, Week);
+        writer.Spans.Add(new ArchiveSpan { ToRevision = 5 });
+
+        var report = new StatusReport([Status(2, "b", url, retentionMs), writer]);
+
+        Assert.Equal(expected is null, report.IsHealthy);
+        Assert.Equal(expected, (string?)JsonNode.Parse(report.ToJson())!["problems"]!.AsArray().SingleOrDefault()?["message"]);
+    }
+
+    [Fact]
+    public void Writer_ThatDidNotRespond_IsNotHealthy()
+    {
+        ArchiveStatusResponse other = Status(2, "b", Url, Week);
+        other.Spans.Add(new ArchiveSpan { ToRevision = 5 });
+        Assert.False(new StatusReport([other]).IsHealthy);
+    }
+
+    private static ArchiveStatusResponse Status(ulong id, string name, string url, long retentionMs) =>
+        new() { Header = new ResponseHeader { MemberId = id }, Member = name, WriterId = 1, Url = url, RetentionMs = retentionMs };
+}

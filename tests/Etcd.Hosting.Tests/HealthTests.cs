@@ -51,6 +51,18 @@ public sealed class HealthTests : IDisposable
         await AssertErrorAsync(server, check, expected);
     }
 
+    [Theory]
+    [InlineData("data/member/snap")]
+    [InlineData("data/member/wal")]
+    public async Task Folder_ReplacedByACopy_IsAnError(string name)
+    {
+        await using EtcdServer server = await StartAsync();
+        Directory.Move(_folder.Combine(name), _folder.Combine("aside"));
+        RealTool.Run("cp", ["-a", _folder.Combine("aside"), _folder.Combine(name)]).Succeeded();
+
+        await AssertErrorAsync(server, "start", "is not the one in use");
+    }
+
     [Fact]
     public async Task ListenAddress_AddedToTheConfigFileAndTaken_IsAnError()
     {

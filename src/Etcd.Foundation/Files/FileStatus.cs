@@ -12,7 +12,7 @@ public readonly unsafe partial record struct FileStatus(uint UserId, int Mode)
     private const int CurrentDirectory = -100; // AT_FDCWD
     private const int OfDescriptor = 0x1000; // AT_EMPTY_PATH
     private const uint BasicFields = 0x7FF; // STATX_BASIC_STATS
-    private const int StatusBytes = 256, UserOffset = 20, GroupOffset = 24, ModeOffset = 28;
+    private const int StatusBytes = 256, UserOffset = 20, GroupOffset = 24, ModeOffset = 28, InodeOffset = 32, DeviceOffset = 136;
 
     public uint GroupId { get; private init; }
 
@@ -34,6 +34,16 @@ public readonly unsafe partial record struct FileStatus(uint UserId, int Mode)
 
     /// <returns>Null if the file is not there, or the system does not say.</returns>
     public static FileStatus? Read(string path) => Read(CurrentDirectory, path, 0);
+
+    /// <summary>What tells a file or folder from a copy under the same name.</summary>
+    /// <returns>Null if it is not there, or the system does not say.</returns>
+    public static (ulong Device, ulong Inode)? IdentityOf(string path)
+    {
+        byte* status = stackalloc byte[StatusBytes];
+        return OperatingSystem.IsLinux() && statx(CurrentDirectory, path, 0, BasicFields, status) == 0
+            ? (*(ulong*)(status + DeviceOffset), *(ulong*)(status + InodeOffset))
+            : null;
+    }
 
     internal static FileStatus? Read(SafeHandle file) => Read((int)file.DangerousGetHandle(), "", OfDescriptor);
 
@@ -58,7 +68,6 @@ public readonly unsafe partial record struct FileStatus(uint UserId, int Mode)
     /// <summary>Whether a path leads to an open file; true if the system does not say.</summary>
     internal static bool IsAt(SafeHandle file, string path)
     {
-        const int InodeOffset = 32;
         byte* open = stackalloc byte[StatusBytes], named = stackalloc byte[StatusBytes];
         if (!OperatingSystem.IsLinux() || statx((int)file.DangerousGetHandle(), "", OfDescriptor, BasicFields, open) != 0)
             return true;

@@ -32,6 +32,7 @@ internal sealed class StartFiles(ServerOptions started, TlsPolicy peerTls, IMemb
 
     // Members may each have a CA or an allowed name of their own; then nothing is known.
     private readonly bool _acceptedItself = peerTls.CheckOwnCertificate() is null;
+    private readonly (ulong, ulong)?[] _folders = FoldersOf(started);
     private readonly Lock _lock = new();
     private Task _looking = Task.CompletedTask;
     private long _lookedAt;
@@ -68,12 +69,14 @@ internal sealed class StartFiles(ServerOptions started, TlsPolicy peerTls, IMemb
         {
             ServerOptions next = ReadSettings();
             Member.CheckAccess(RealFileSystem.Instance, next.Member);
-            if (!File.Exists(next.Member.DatabasePath) || !Member.HasBegun(RealFileSystem.Instance, next.Member))
+            if (!File.Exists(next.Member.DatabasePath) || !Member.HasBegun(RealFileSystem.Instance, next.Member)
+                || !FoldersOf(next).SequenceEqual(_folders))
             {
                 return new(HealthLevel.Error, "could not start again on its data: the files are gone from its data directory")
                 {
-                    Cause = $"{next.Member.DatabasePath} or the log in {next.Member.LogDirectory} is missing",
-                    Fix = "do not stop it; save a snapshot from it, then put the directory back or mount its volume again",
+                    Cause = $"{next.Member.DatabasePath} or the log in {next.Member.LogDirectory} is missing, or is not the one in use",
+                    Fix = "do not stop it; save a snapshot from it. Then undo the move or the mount. A copy lacks the later writes, so "
+                        + "otherwise replace the member, or restore a lone one from that snapshot",
                 };
             }
             CheckAddresses(next);
@@ -104,6 +107,10 @@ internal sealed class StartFiles(ServerOptions started, TlsPolicy peerTls, IMemb
             };
         }
     }
+
+    /// <summary>A member goes on writing to files that were deleted, or that a mount hides.</summary>
+    private static (ulong, ulong)?[] FoldersOf(ServerOptions options) =>
+        [FileStatus.IdentityOf(options.Member.SnapDirectory), FileStatus.IdentityOf(options.Member.LogDirectory)];
 
     private HealthProblem DescribeForcedStart() => _hasConfigFile
         ? new(HealthLevel.Error, "would remove all other members at its next start")

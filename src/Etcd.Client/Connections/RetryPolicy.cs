@@ -22,7 +22,8 @@ internal static class RetryPolicy
     /// <c>Unavailable</c> of a write that may still take effect.</remarks>
     public static bool MayRepeat(RpcException problem, CallOptions options) => problem.Status.Code switch
     {
-        StatusCode.Unavailable => options.IsRepeatable || problem.Status.Message is NoAddress or NoConnection,
+        StatusCode.Unavailable => options.IsRepeatable || problem.Status.Message is NoAddress or NoConnection
+            || KnownErrors.Matches(problem.Status.Message, EtcdError.AuditUnavailable),
         StatusCode.DeadlineExceeded => IsAnswer(problem),
         _ => false,
     };

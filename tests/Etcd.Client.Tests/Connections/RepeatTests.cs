@@ -22,6 +22,15 @@ public sealed class RepeatTests
     }
 
     [Fact]
+    public async Task Put_ThatAMemberWithoutItsAuditLogDidNotCarryOut_IsRepeated()
+    {
+        var server = new Failing("Put", EtcdError.AuditUnavailable);
+        using EtcdClient client = server.Connect(hasPassword: false);
+        await client.Kv.PutAsync("a", "1", Cancellation);
+        Assert.Equal(Failing.Failures + 1, server.Calls);
+    }
+
+    [Fact]
     public async Task Put_WithASuppliedTokenOfAnOldRevision_FailsAtOnce()
     {
         var server = new Failing("Put", EtcdError.AuthOldRevision);

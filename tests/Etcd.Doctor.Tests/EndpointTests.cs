@@ -30,6 +30,19 @@ public sealed class EndpointTests
             (finding.Severity, finding.What));
     }
 
+    [Theory]
+    [InlineData("remote error: tls: revoked certificate", false)]
+    [InlineData(MemberReader.AnotherMember, false)]
+    [InlineData("connection refused", true)]
+    public void Recovery_IsAdvisedOnlyIfTheOthersDoNotRun(string problem, bool isAdvised)
+    {
+        ClusterFacts facts = Clusters.Healthy with
+        {
+            Members = [.. Clusters.Healthy.Members.Select(one => one with { LeaderId = 0, Problem = one.Id == 1 ? null : problem })],
+        };
+        Assert.Equal(isAdvised, Diagnosis.Of(facts, []).Findings[0].Cure.Contains("etcdutl recover", StringComparison.Ordinal));
+    }
+
     [Fact]
     public void Member_UnderASecondName_IsNoFinding() =>
         Assert.Empty(Diagnosis.Of(Alone(Clusters.Member(1) with { Endpoint = "http://m1:2379" }), []).Findings);

@@ -1,6 +1,5 @@
 using System.Globalization;
 using Etcd.Doctor.Facts;
-using Etcd.Doctor.Reading;
 
 namespace Etcd.Doctor.Checks;
 
@@ -24,6 +23,7 @@ internal static class MemberCheck
             return new Finding(Name, Severity.Warning, $"member {member.Title} was added {what}; start it, or remove it")
             {
                 Member = member.Title,
+                Fix = member.IsLearner ? "" : "if it was left out of a restore, stop it and restore it with the same command as the others",
                 Cure = cures.Anywhere("member", "remove", id),
                 NeedsQuorum = true,
             };
@@ -32,15 +32,13 @@ internal static class MemberCheck
         {
             if (facts.Answering.Any(static other => other.RenewsCertificates) && OfManagedTls(member, problem, cures) is { } explained)
                 return explained;
-            // The program runs there, and starting it would not help.
-            bool isAboutTls = problem.Contains("certificate", StringComparison.Ordinal) || problem.Contains("tls", StringComparison.OrdinalIgnoreCase);
-            // Most likely it has lost its data and founded a cluster of its own.
-            bool isAnother = problem.StartsWith(MemberReader.AnotherMember, StringComparison.Ordinal);
             return new Finding(Name, Severity.Error, $"member {member.Title} does not answer at {member.Endpoint}: {problem}")
             {
                 Member = member.Title,
-                Cure = isAboutTls ? cures.At(member, "pki", "check", $"--endpoint={member.Endpoint}") : isAnother ? Cures.ReadLog : Cures.StartService,
-                Machine = isAboutTls ? "" : member.Machine,
+                Cure = member.FailsTls ? cures.At(member, "pki", "check", $"--endpoint={member.Endpoint}")
+                    : member.IsAnother ? Cures.ReadLog
+                    : Cures.StartService,
+                Machine = member.FailsTls ? "" : member.Machine,
             };
         }
         if (member.HasNoData && facts.Leader is not null)

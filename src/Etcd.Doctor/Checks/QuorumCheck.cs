@@ -56,6 +56,16 @@ internal static class QuorumCheck
             };
         }
         MemberFacts[] missing = [.. started.Where(static member => !member.Answers)];
+        // Something runs there, so they are not lost, and a recovery would make a second cluster.
+        if (missing.Length > 0 && missing.All(static member => member.IsAnother || member.FailsTls))
+        {
+            return new Finding(Name, Severity.Error, $"{what}; the others run, but reject this caller or belong to another cluster")
+            {
+                Fix = "if they were restored or recovered without this member, stop it, and restore it with the same command or replace it",
+                Cure = Cures.ReadLog,
+                Machine = Machines(facts.Answering),
+            };
+        }
         return new Finding(Name, Severity.Error, what)
         {
             Cure = Cures.StartServiceOrRecover,

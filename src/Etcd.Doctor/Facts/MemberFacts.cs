@@ -106,6 +106,13 @@ public sealed record MemberFacts
 
     public bool Answers => HasStarted && Problem is null;
 
+    /// <summary>The program runs there, and starting it would not help.</summary>
+    internal bool FailsTls => Problem is { } problem
+        && (problem.Contains("certificate", StringComparison.Ordinal) || problem.Contains("tls", StringComparison.OrdinalIgnoreCase));
+
+    /// <summary>Its URL leads to another member: it was restored, or has lost its data and founded a cluster of its own.</summary>
+    internal bool IsAnother => Problem?.StartsWith(Reading.MemberReader.AnotherMember, StringComparison.Ordinal) == true;
+
     /// <summary>How to call it in a sentence.</summary>
     public string Title => Name.Length > 0 ? Name : Endpoint.Length > 0 ? Endpoint : $"{Id:x}";
 }

@@ -51,7 +51,9 @@ internal sealed class Refusals(ulong peerId, NetworkContext context)
                 ("local-member-id", context.LocalId),
                 ("local-member-cluster-id", context.ClusterId),
                 ("error", text),
-                ("cure", "the two began as members of different clusters: give both the same --initial-cluster and --initial-cluster-token, and let the one that is wrong begin again with an empty data directory"),
+                ("cure", "the two began as members of different clusters: give both the same --initial-cluster and "
+                    + "--initial-cluster-token, and let the one that is wrong begin again with an empty data directory. If one was left "
+                    + "out of a restore, stop it and restore it with the same command as the others"),
                 ("held-back", held));
         }
         else if (text == "to field mismatch")

@@ -35,6 +35,9 @@ public sealed class Gate : IDisposable
         _timer = clock.CreateTimer(_ => Look(), null, s_look, s_look);
     }
 
+    internal IEnumerable<ClientRole> Clients =>
+        _member.Auth.Current.Users.Select(static user => ClientRole.Of(user.Key, user.Value.Roles)).OfType<ClientRole>();
+
     private AccessRules Rules => new(_list.Current, _member.Cluster.Current, HasClient)
     {
         Own = _keeper.Keys,
@@ -46,8 +49,7 @@ public sealed class Gate : IDisposable
     internal bool IsRemoved(Holder holder) =>
         holder.Generation.Length > 0 ? !HasClient(holder) : holder.MemberId != 0 && _member.Cluster.Current.Find(holder.MemberId) is null;
 
-    public bool HasClient(string name) =>
-        _member.Auth.Current.Users.TryGetValue(name, out var user) && ClientRole.Of(name, user.Roles) is not null;
+    public bool HasClient(string name) => Clients.Any(client => client.Client == name);
 
     /// <summary>Null for a certificate that may connect to the client port.</summary>
     public string? WhyRejected(X509Certificate2 certificate) => WhyRejected(Credential.Of(certificate));

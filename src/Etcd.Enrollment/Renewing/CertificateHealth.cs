@@ -9,13 +9,13 @@ internal static class CertificateHealth
 {
     public static void Declare(
         HealthChecks health, CertificateKeeper keeper, Func<IssuedList> list, Func<string?> listFailure,
-        Func<IReadOnlyList<OverdueClient>> overdue)
+        Func<IReadOnlyList<OverdueClient>> overdue, Func<IEnumerable<ClientRole>> clients)
     {
         health.Add("certificates-renewal", HealthRisk.Clients, () => Renewal(keeper));
         health.Add("certificates-rotation", HealthRisk.Security, () => Rotation(keeper, list()));
         health.Add("certificates-ca", HealthRisk.Clients, () => Expiry(keeper));
         health.Add("certificates-clients", HealthRisk.Clients, () => Clients(overdue(), list()));
-        health.Add("certificates-list", HealthRisk.Security, () => Listing(listFailure()));
+        health.Add("certificates-list", HealthRisk.Security, () => Listing(listFailure()).Concat(Unlisted(keeper, list(), clients())));
     }
 
     private static IEnumerable<HealthProblem> Renewal(CertificateKeeper keeper)
@@ -78,6 +78,22 @@ internal static class CertificateHealth
             {
                 Cause = failure,
                 Fix = "it tries again, and needs a quorum for that",
+            };
+        }
+    }
+
+    /// <summary>Somebody has edited the list's role, or a <c>client add</c> was interrupted. A CA older than the list has such clients
+    /// anyway.</summary>
+    private static IEnumerable<HealthProblem> Unlisted(CertificateKeeper keeper, IssuedList list, IEnumerable<ClientRole> clients)
+    {
+        string[] names = keeper.Authority?.Current.Kind != CaKind.Listed ? [] :
+            [.. clients.Where(one => !list.KeysOf(Holder.Client(one.Client, one.Generation)).Any()).Select(static one => one.Client)];
+        if (names.Length > 0)
+        {
+            yield return new HealthProblem(HealthLevel.Warning, "has clients without a listed key, and knows them by their names alone")
+            {
+                Cause = string.Join(", ", names.Order(StringComparer.Ordinal)),
+                Fix = "with each one's settings, run etcdctl client renew; for one that has no certificate, etcdctl client add NAME",
             };
         }
     }

@@ -38,7 +38,8 @@ internal sealed class ManagedCertificates : ICallerRegistry, IManagedPeers, IAsy
         Services = new CertificateServices(
             new ClientIssuer(member, keeper, list, _gate, _visits), new Rotation(member, keeper, list, _exchange, clock));
         var upkeep = new ListUpkeep(member, keeper, list, _gate);
-        CertificateHealth.Declare(member.Health, keeper, () => list.Current, () => upkeep.Failure, () => OverdueClients);
+        CertificateHealth.Declare(
+            member.Health, keeper, () => list.Current, () => upkeep.Failure, () => OverdueClients, () => _gate.Clients);
         _jobs = Task.WhenAll(RepeatAsync(keeper.Interval, CheckFiles), RepeatAsync(ListUpkeep.Interval, upkeep.RunOnceAsync));
     }
 

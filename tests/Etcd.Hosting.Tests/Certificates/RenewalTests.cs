@@ -148,11 +148,13 @@ public sealed class RenewalTests : IDisposable
         var health = new HealthChecks();
         var list = new IssuedList([new(IssuedList.Stolen, "1"), new("client:cut:0123456789abcdef", IssuedList.NoKey)]);
         CertificateHealth.Declare(
-            health, _keeper, () => list, static () => "timed out", () => [new OverdueClient("app", "::1", _clock.Now)]);
+            health, _keeper, () => list, static () => "timed out", () => [new OverdueClient("app", "::1", _clock.Now)],
+            static () => [new ClientRole("cut", "0123456789abcdef"), new ClientRole("unlisted", "0123456789abcdef")]);
 
         HealthProblem[] problems = [.. health.Run().SelectMany(static result => result.Problems)];
         Assert.Equal(HealthLevel.Error, problems[0].Level);
-        Assert.Equal(["", "\"app\" at ::1", "cut", "timed out"], problems.Select(static problem => problem.Cause.Split(": ")[0]));
+        Assert.Equal(
+            ["", "\"app\" at ::1", "cut", "timed out", "unlisted"], problems.Select(static problem => problem.Cause.Split(": ")[0]));
         Assert.DoesNotContain(problems, static problem => problem.Summary.Contains("app", StringComparison.Ordinal));
     }
 
@@ -220,7 +222,7 @@ public sealed class RenewalTests : IDisposable
     private (string Check, HealthLevel Level, string Fix)[] Problems()
     {
         var health = new HealthChecks();
-        CertificateHealth.Declare(health, _keeper, static () => new IssuedList([]), static () => null, static () => []);
+        CertificateHealth.Declare(health, _keeper, static () => new IssuedList([]), static () => null, static () => [], static () => []);
         return [.. health.Run().SelectMany(static result => result.Problems.Select(one => (result.Check, one.Level, one.Fix)))];
     }
 

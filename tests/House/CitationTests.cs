@@ -37,6 +37,22 @@ public sealed partial class CitationTests
             .Where(link => !LeadsSomewhere(file, link.Groups["path"].Value, link.Groups["heading"].Value))
             .Select(link => $"{Relative(file)}: {link.Value}")));
 
+    [Fact]
+    public void Claims_InTheHealthPage_NameExistingTests()
+    {
+        string sources = string.Concat(Repository.Sources("tests").Select(File.ReadAllText));
+        string[] names =
+        [
+            .. File.ReadLines(Repository.Combine("docs/development/health.md")).SkipWhile(static line => line != "## What says ok")
+                .Where(static line => line.EndsWith("` |", StringComparison.Ordinal))
+                .SelectMany(static row => row.Split('|')[^2].Split(',', StringSplitOptions.TrimEntries))
+                .Select(static name => name.Trim('`')),
+        ];
+        Assert.NotEmpty(names);
+        Assert.DoesNotContain(names, name => !sources.Contains($"class {name}", StringComparison.Ordinal)
+            && !sources.Contains($" {name}(", StringComparison.Ordinal));
+    }
+
     private static bool LeadsSomewhere(string from, string path, string heading)
     {
         string target = path.Length == 0 ? from : Path.Combine(Path.GetDirectoryName(from)!, path);

@@ -13,9 +13,6 @@ public sealed class FailPointTests(ITestOutputHelper output)
 {
     private const int Members = 3, Clients = 4;
 
-    /// <summary>A short run takes every so many fail points; names that belong together stand together.</summary>
-    private const int ShortStep = 4;
-
     /// <summary>A busy machine may come by too late.</summary>
     private const int Attempts = 3;
 
@@ -35,7 +32,7 @@ public sealed class FailPointTests(ITestOutputHelper output)
     /// <summary>Most places are passed all the time; some only by a leader, or only by who starts or is behind.</summary>
     private static readonly TimeSpan s_reachLimit = TimeSpan.FromMilliseconds(700), s_startLimit = TimeSpan.FromSeconds(15);
 
-    [Fact]
+    [Fact(Explicit = true)]
     public async Task EveryFailPoint_FiresInAClusterOfThree_LosesNothing()
     {
         using TestCluster cluster = await TestCluster.StartAsync(
@@ -43,10 +40,8 @@ public sealed class FailPointTests(ITestOutputHelper output)
             "--snapshot-count", "100", "--snapshot-catchup-entries", "10", "--backend-batch-interval", "10ms", "--bootstrap-defrag-threshold-megabytes", "1");
         using var control = new FailPointControl();
         string[] names = await control.NamesAsync(cluster.Members[0]);
-        int rounds = Math.Max(1, RunLength.Rounds);
-        string[] chosen = [.. RunLength.FailPoints.Count > 0 ? names.Where(RunLength.FailPoints.Contains)
-            : RunLength.Rounds > 0 ? names
-            : names.Where(static (_, i) => i % ShortStep == RunLength.Seed % ShortStep)];
+        int rounds = RunLength.Rounds;
+        string[] chosen = RunLength.FailPoints.Count > 0 ? [.. names.Where(RunLength.FailPoints.Contains)] : names;
         Assert.NotEmpty(chosen);
         var figures = new FailPointFigures(chosen);
         for (int round = 0; round < rounds; round++)

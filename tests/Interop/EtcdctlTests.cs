@@ -269,11 +269,9 @@ public sealed class EtcdctlTests : IDisposable
         }
     }
 
-    [Fact]
+    [Fact(Explicit = true)]
     public void CheckPerf_SmallLoad_RunsToItsEnd()
     {
-        if (Environment.GetEnvironmentVariable("ETCD_INTEROP_LONG") != "1")
-            Assert.Skip("takes a minute; set ETCD_INTEROP_LONG=1");
         using EtcdProcess server = EtcdProcess.StartNew(_folder);
         using Process check = server.Ctl.Start("check", "perf", "--load", "s");
         string output = check.StandardOutput.ReadToEnd();

@@ -5,8 +5,8 @@ namespace Crash.Faults;
 /// <summary>How long the tests go on: short by default, longer where a variable says so.</summary>
 internal static class RunLength
 {
-    /// <summary><c>ETCD_CRASH_ROUNDS</c>: how often every fail point fires; 0: every fourth, once.</summary>
-    public static int Rounds { get; } = Read("ETCD_CRASH_ROUNDS", 0);
+    /// <summary><c>ETCD_CRASH_ROUNDS</c>: how often every fail point fires.</summary>
+    public static int Rounds { get; } = Read("ETCD_CRASH_ROUNDS", 1);
 
     /// <summary><c>ETCD_CRASH_MINUTES</c>: how long the cluster suffers faults of all kinds; 0: until each kind has happened.</summary>
     public static TimeSpan Soak { get; } = TimeSpan.FromMinutes(Read("ETCD_CRASH_MINUTES", 0));
@@ -17,7 +17,7 @@ internal static class RunLength
     /// <summary><c>ETCD_CRASH_ENCRYPTS=1</c>: every cluster encrypts, and rotates its keys.</summary>
     public static bool Encrypts { get; } = Read("ETCD_CRASH_ENCRYPTS", 0) == 1;
 
-    /// <summary><c>ETCD_CRASH_POINTS</c>: only these fail points, separated by commas; empty: as many as <see cref="Rounds"/> says.</summary>
+    /// <summary><c>ETCD_CRASH_POINTS</c>: only these fail points, separated by commas; empty: all.</summary>
     public static IReadOnlySet<string> FailPoints { get; } =
         (Environment.GetEnvironmentVariable("ETCD_CRASH_POINTS") ?? "").Split(',', StringSplitOptions.RemoveEmptyEntries).ToHashSet(StringComparer.Ordinal);
 

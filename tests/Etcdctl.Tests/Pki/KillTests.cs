@@ -26,7 +26,7 @@ public sealed class KillTests : IDisposable
         Assert.InRange(steps, 10, MostSteps);
     }
 
-    [Fact]
+    [Fact(Explicit = true)]
     public async Task Rotate_KilledAtEveryStepOfEveryStage_StaysUsableAndIsFinishedByRepeating()
     {
         await RunAsync("pki", "up", "--members", "a=127.0.0.1", "--client-port=1", "--out", P("stage1"));

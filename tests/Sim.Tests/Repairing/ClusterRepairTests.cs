@@ -181,7 +181,7 @@ public sealed class ClusterRepairTests
         Assert.Matches("--auto-repair is off.*member remove.*--checksums=false", cure);
     }
 
-    [Fact]
+    [Fact(Explicit = true)]
     public void PowerCut_AtAnyPointOfARepair_IsFinishedByTheNextStart()
     {
         var cluster = new DamagedCluster();

@@ -183,6 +183,11 @@ internal static class Program
             {
                 return EndBy(await signalled.Task);
             }
+            catch (Exception problem)
+            {
+                systemd.Starting($"cannot start: {StartFailure.Explain(problem).Message.ReplaceLineEndings(" ")}");
+                throw;
+            }
         }
 
         // Whatever a start waits for, a key or a quorum, it says so in a warning.

@@ -33,6 +33,9 @@ public sealed record TlsSettings
     /// <summary>False: <see cref="TrustedCaFile"/> is read once, as by Go's etcd.</summary>
     public bool ReloadsTrustedCa { get; set; } = true;
 
+    /// <summary>The fix for a certificate of an unknown CA, where editing <see cref="TrustedCaFile"/> would not last; otherwise null.</summary>
+    public string? UnknownAuthorityFix { get; init; }
+
     /// <summary>Demand client certificates; without <see cref="TrustedCaFile"/> the system's CAs judge them.</summary>
     public bool ClientCertAuth { get; set; }
 

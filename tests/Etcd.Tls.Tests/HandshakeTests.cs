@@ -53,6 +53,16 @@ public sealed class HandshakeTests : IDisposable
             && line.Contains("x509: certificate signed by unknown authority", StringComparison.Ordinal) && line.Contains("subject=CN=mallory issuer=CN=foreign CA", StringComparison.Ordinal));
     }
 
+    [Fact]
+    public async Task ForeignCertificate_WhereTheCaFileIsManaged_IsLoggedWithThatFix()
+    {
+        using var foreign = new TestPki("foreign CA");
+        await using TlsServer host = await TlsServer.StartAsync(Mutual(_pki.Issue()) with { UnknownAuthorityFix = "ask doctor" });
+        using HttpClient client = host.NewClient(_pki, foreign.Issue("c"));
+        await Assert.ThrowsAnyAsync<HttpRequestException>(() => client.GetStringAsync("/", TestContext.Current.CancellationToken));
+        await host.Sink.ShowsAsync(static line => line.Contains("ask doctor", StringComparison.Ordinal));
+    }
+
     /// <summary>Many records and backpressure in both directions, with the flow control of HTTP/2 and without it.</summary>
     [Theory]
     [InlineData(TlsEngine.BestAvailable, 1)]

@@ -94,8 +94,12 @@ internal sealed class TransportPolicies : IDisposable
     }
 
     /// <summary>Compat: members that were found by DNS prove the domain, not their host, unless they have a CA of their own.</summary>
-    private static TlsSettings PeerSettings(ServerOptions options) =>
-        options.PeerTls.Settings with { ServerName = options.PeerTls.TrustedCaFile.Length == 0 ? options.Discovery.SrvDomain : "" };
+    private static TlsSettings PeerSettings(ServerOptions options) => options.PeerTls.Settings with
+    {
+        ServerName = options.PeerTls.TrustedCaFile.Length == 0 ? options.Discovery.SrvDomain : "",
+        UnknownAuthorityFix = options.CaDir.Length == 0 ? null
+            : "if that is a member, one of the two has missed a rotation of the CAs; etcdctl doctor says which one to replace",
+    };
 
     private static IEnumerable<TlsSettings> SidesWithFiles(ServerOptions options)
     {

@@ -94,6 +94,7 @@ internal sealed class CertificateVerifier(
             CertificateRule.Usage => (TlsRule.Usage, settings.Flag("client-cert-auth"), DescribeUsage(refusal.Certificate, who, usage)),
             CertificateRule.UnknownAuthority when refusal.Error.Contains("insecure algorithm", StringComparison.Ordinal) => (TlsRule.UnknownAuthority, "",
                 "SHA-1 and MD5 signatures can be forged: issue the certificate again with SHA-256 (openssl: -sha256)"),
+            CertificateRule.UnknownAuthority when settings.UnknownAuthorityFix is { } fix => (TlsRule.UnknownAuthority, "", fix),
             CertificateRule.UnknownAuthority => (TlsRule.UnknownAuthority, CaFlag,
                 $"add the CA \"{SubjectName.FromDer(leaf.IssuerName)}\" to the file of this flag, or issue the certificate from a CA in it; if an intermediate signed it, its file must follow the certificate with that intermediate"),
             _ => (TlsRule.Certificate, isLeaf ? "" : CaFlag, $"{who} sets a rule that this certificate breaks: issue the certificate again, within that rule"),

@@ -10,6 +10,7 @@ using Etcd.Foundation;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Metrics;
+using Etcd.Foundation.Threading;
 using Etcd.Grpc.Server;
 using Etcd.Hosting.Auditing;
 using Etcd.Hosting.Certificates;
@@ -33,34 +34,14 @@ public sealed class EtcdServer : IRunningServer
 {
     private static readonly TimeSpan s_stopPatience = TimeSpan.FromSeconds(5);
 
+    private readonly Lifetime _lifetime;
     private readonly Member _member;
-    private readonly EtcdApi _api;
-    private readonly WebConsole? _console;
     private readonly GrpcHost _host;
-    private readonly PeerSide _peers;
-    private readonly TransportPolicies _policies;
-    private readonly CallTraces? _traces;
     private readonly HealthMonitor _health;
     private readonly Logger _log;
-    private readonly CancellationTokenSource _stopping = new();
-    private readonly Task _leaderWatch;
-    private readonly Task _expiryWatch;
-    private readonly Task _limitsWatch;
-    private Task _heapWatch = Task.CompletedTask;
-    private Task _recordWatch = Task.CompletedTask;
-    private Task _healthWatch = Task.CompletedTask;
-    private IObjectStore? _archive;
-    private ManagedCertificates? _certificates;
-    private CheckpointCopier? _checkpoints;
 
-    private EtcdServer(Member member, EtcdApi api, WebConsole? console, GrpcHost host, PeerSide peers, TransportPolicies policies, CallTraces? traces, CertificateExpiry expiry, LimitsFile? limits, Logger log)
-    {
-        (_member, _api, _console, _host, _peers, _policies, _traces, _log) = (member, api, console, host, peers, policies, traces, log.For("hosting"));
-        _health = new HealthMonitor(member.Health, TimeProvider.System, log.For("health"));
-        _leaderWatch = api.WatchLeaderAsync(host, _stopping.Token);
-        _expiryWatch = expiry.RunAsync(_stopping.Token);
-        _limitsWatch = limits?.FollowAsync(api.Limits, _stopping.Token) ?? Task.CompletedTask;
-    }
+    private EtcdServer(Lifetime lifetime, Member member, GrpcHost host, HealthMonitor health, Logger log) =>
+        (_lifetime, _member, _host, _health, _log) = (lifetime, member, host, health, log.For("hosting"));
 
     /// <summary>Where clients are really served, in the order of the listen URLs, each address once; port 0 has become a number.</summary>
     public IReadOnlyList<EndPoint> ClientEndPoints => [.. _host.EndPoints];
@@ -79,6 +60,33 @@ public sealed class EtcdServer : IRunningServer
     /// <exception cref="BootException">The server cannot start; says why and what to do.</exception>
     public static async Task<EtcdServer> StartAsync(ServerOptions options, Logger log, CancellationToken cancellationToken)
     {
+        var lifetime = new Lifetime(log.For("hosting"));
+        try
+        {
+            return await StartPartsAsync(lifetime, options, log, cancellationToken);
+        }
+        catch
+        {
+            await StopAsync(lifetime);
+            throw;
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await StopAsync(_lifetime);
+        _log.Info("closed etcd server");
+    }
+
+    // Not on a socket thread, as in WaitUntilReadyAsync.
+    private static async Task StopAsync(Lifetime lifetime) =>
+        await lifetime.DisposeAsync().AsTask().ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+
+    /// <summary>A stop undoes these steps from the last to the first.</summary>
+    private static async Task<EtcdServer> StartPartsAsync(
+        Lifetime lifetime, ServerOptions options, Logger log, CancellationToken cancellationToken)
+    {
+        // Settings, files and addresses: whatever is wrong with them shows before the data directory is touched.
         StartReport.Write(options, log);
         Keyring keys = EncryptionSetup.OpenKeys(options, log);
         HeapLimit.Apply(options);
@@ -89,113 +97,98 @@ public sealed class EtcdServer : IRunningServer
             options.Member.Audit.Policy = PolicyFile.Read(options.AuditPolicyFile);
         using ListenSockets sockets = ReservedListeners.Take(options);
         CertificateKeeper? keeper = KeeperSetup.Start(options, TimeProvider.System, log);
-        TransportPolicies policies = TransportPolicies.Load(options, log, TimeProvider.System);
-        CallTraces? traces = CallTraces.Start(options.Tracing, log);
+        TransportPolicies policies = lifetime.Own(TransportPolicies.Load(options, log, TimeProvider.System));
+        CallTraces? traces = lifetime.Own(CallTraces.Start(options.Tracing, log));
         var registry = new MetricRegistry();
+
+        // The member and its peer port.
         var peers = new PeerSide(options, policies.Peer, sockets, registry, log);
-        Member? member = null;
-        EtcdServer? server = null;
-        IObjectStore? archive = null;
-        ManagedCertificates? certificates = null;
-        try
+        lifetime.AwaitOnStop(peers.DisposeAsync);
+        (MemberOptions setup, IRegistry? found) = await DiscoverySetup.PrepareAsync(options, log, cancellationToken);
+        using IRegistry? registryOfMembers = found;
+        IObjectStore? archive = lifetime.Own(options.ArchiveUrl.Length > 0 ? ObjectStores.Open(options.ArchiveUrl) : null);
+        setup = setup with { Archive = setup.Archive with { Store = archive }, Keys = keys };
+        Lifetime beyondMember = lifetime.Nest();
+        Member member = await Member.StartAsync(
+            RealFileSystem.Instance, setup, peers.Links, new MemberMetrics(registry), TimeProvider.System, log, cancellationToken);
+        lifetime.AwaitOnStop(member.DisposeAsync);
+        lifetime.OnStop(peers.FlushRejections);
+        if (member.Audit is { PublicKey: var publicKey })
+            log.For("server/audit").Info("writing the audit log", ("path", setup.Audit.Path), ("public-key", publicKey));
+        CheckpointCopier.Attach(beyondMember, member, archive, log);
+        ManagedCertificates? certificates = keeper is null ? null : ManagedCertificates.Attach(lifetime, keeper, member, peers, log);
+        policies.Client.Registry = certificates;
+        JoinSide? joins = keeper is null ? null : new JoinSide(options, member, log);
+        await peers.ListenAsync(member, options.ListenPeerUrls, joins, cancellationToken);
+
+        // The client port.
+        ProcessMetrics.Register(registry);
+        FeatureGates.Measure(registry, options);
+        MemberMetrics.Sample(registry, member);
+        var expiry = new CertificateExpiry([policies.Client, policies.Peer], registry, log, TimeProvider.System)
         {
-            (MemberOptions setup, IRegistry? found) = await DiscoverySetup.PrepareAsync(options, log, cancellationToken);
-            using IRegistry? registryOfMembers = found;
-            archive = options.ArchiveUrl.Length > 0 ? ObjectStores.Open(options.ArchiveUrl) : null;
-            setup = setup with { Archive = setup.Archive with { Store = archive }, Keys = keys };
-            member = await Member.StartAsync(
-                RealFileSystem.Instance, setup, peers.Links, new MemberMetrics(registry), TimeProvider.System, log, cancellationToken);
-            if (member.Audit is { PublicKey: var publicKey })
-                log.For("server/audit").Info("writing the audit log", ("path", setup.Audit.Path), ("public-key", publicKey));
-            certificates = keeper is null ? null : new ManagedCertificates(keeper, member, peers.PostOffer, TimeProvider.System, log);
-            (policies.Client.Registry, peers.Managed) = (certificates, certificates);
-            JoinSide? joins = keeper is null ? null : new JoinSide(options, member, log);
-            await peers.ListenAsync(member, options.ListenPeerUrls, joins, cancellationToken);
-            ProcessMetrics.Register(registry);
-            FeatureGates.Measure(registry, options);
-            MemberMetrics.Sample(registry, member);
-            var expiry = new CertificateExpiry([policies.Client, policies.Peer], registry, log, TimeProvider.System)
-            {
-                IsManaged = certificates is not null,
-            };
-            EtcdApi api = NewApi(member, options, policies, expiry, certificates, joins, registry, log);
-            certificates?.Measure(registry, api.Http.AdminMetrics);
-            CallerMetrics.Register([policies.Client, policies.Peer], api.Http.AdminMetrics);
-            CallerHealth.Declare([policies.Client, policies.Peer], member.Health);
-            WebConsole? console = options.Console.IsEnabled ? NewConsole(member, api, registry, policies.Client) : null;
-            api.Http.Add(console?.Routes ?? []);
-            GrpcHost host = NewHost(api, member, options, sockets, policies.Client, traces, registry, log);
-            server = new EtcdServer(member, api, console, host, peers, policies, traces, expiry, limits, log) { _archive = archive };
-            server._certificates = certificates;
-            if (archive is not null && member.Audit is { } audit)
-                server._checkpoints = new CheckpointCopier(() => audit.LastCheckpoint, archive, log.For("server/audit")).Start();
-            server._checkpoints?.Declare(member.Health);
-            api.Health.Set(isServing: false);
-            if (joins is { Record.IsFounding: true })
-            {
-                await WaitUntilReadyAsync(member, setup, cancellationToken);
-                await joins.Record.FoundAsync(cancellationToken);
-            }
-            await host.StartAsync(cancellationToken);
+            IsManaged = certificates is not null,
+        };
+        EtcdApi api = lifetime.Own(NewApi(member, options, policies, expiry, certificates, joins, registry, log));
+        certificates?.Measure(registry, api.Http.AdminMetrics);
+        CallerMetrics.Register([policies.Client, policies.Peer], api.Http.AdminMetrics);
+        CallerHealth.Declare([policies.Client, policies.Peer], member.Health);
+        WebConsole? console = options.Console.IsEnabled ? NewConsole(member, api, registry, policies.Client) : null;
+        api.Http.Add(console?.Routes ?? []);
+        GrpcHost host = NewHost(api, member, options, sockets, policies.Client, traces, registry, log);
+        lifetime.AwaitOnStop(() => StopClientsAsync(host, api, console));
+        lifetime.AwaitOnStop(member.ResignAsync); // While clients are still served.
+        lifetime.Run("streams that need a leader", stopping => api.WatchLeaderAsync(host, stopping));
+        lifetime.Run("certificate expiry", expiry.RunAsync);
+        if (limits is not null)
+            lifetime.Run("limits file", stopping => limits.FollowAsync(api.Limits, stopping));
+        api.Health.Set(isServing: false);
+        if (joins is { Record.IsFounding: true })
+        {
             await WaitUntilReadyAsync(member, setup, cancellationToken);
-            server._recordWatch = joins?.Record.FollowAsync(server._stopping.Token) ?? Task.CompletedTask;
-            if (options.OwnsProcess)
-                HeapLimit.Check(server._log);
-            server._heapWatch = HeapLimit.FollowAsync(options, member.Memory, server._log, server._stopping.Token);
-            var startFiles = new StartFiles(options, policies.Peer, member);
-            startFiles.Declare();
-            server._healthWatch =
-                Task.WhenAll(startFiles.RunAsync(server._stopping.Token), server._health.RunAsync(server._stopping.Token));
-            api.Health.Set(isServing: true);
-            server._log.Info("ready to serve client requests");
-            foreach (Uri url in options.ListenClientUrls)
-            {
-                string how = TransportPolicies.IsSecure(url) ? "serving client traffic securely" : "serving client traffic insecurely; this is strongly discouraged!";
-                server._log.Info(how, ("traffic", "grpc+http"), ("address", ListenAddress.Print(url)));
-            }
-            return server;
+            await joins.Record.FoundAsync(cancellationToken);
         }
-        catch
+        await host.StartAsync(cancellationToken);
+        await WaitUntilReadyAsync(member, setup, cancellationToken);
+
+        // What runs while it serves.
+        if (joins is not null)
+            lifetime.Run("member record", joins.Record.FollowAsync);
+        if (options.OwnsProcess)
+            HeapLimit.Check(log.For("hosting"));
+        lifetime.Run("heap limit", stopping => HeapLimit.FollowAsync(options, member.Memory, log.For("hosting"), stopping));
+        var startFiles = new StartFiles(options, policies.Peer, member);
+        startFiles.Declare();
+        lifetime.Run("files of the next start", startFiles.RunAsync);
+        var health = new HealthMonitor(member.Health, TimeProvider.System, log.For("health"));
+        lifetime.Run("health checks", health.RunAsync);
+        api.Health.Set(isServing: true);
+        lifetime.OnStop(() => api.Health.Set(isServing: false)); // Load balancers that ask go elsewhere.
+        ReportReady(options, log.For("hosting"));
+        return new EtcdServer(lifetime, member, host, health, log);
+    }
+
+    private static void ReportReady(ServerOptions options, Logger log)
+    {
+        log.Info("ready to serve client requests");
+        foreach (Uri url in options.ListenClientUrls)
         {
-            if (server is not null)
-            {
-                await server.DisposeAsync();
-                throw;
-            }
-            await (certificates?.DisposeAsync() ?? default);
-            if (member is not null)
-                await member.DisposeAsync();
-            archive?.Dispose();
-            await peers.DisposeAsync();
-            policies.Dispose();
-            traces?.Dispose();
-            throw;
+            string how = TransportPolicies.IsSecure(url)
+                ? "serving client traffic securely"
+                : "serving client traffic insecurely; this is strongly discouraged!";
+            log.Info(how, ("traffic", "grpc+http"), ("address", ListenAddress.Print(url)));
         }
     }
 
-    public async ValueTask DisposeAsync()
+    /// <summary>Responses that never end by themselves go first, or the listeners would wait for them.</summary>
+    private static async ValueTask StopClientsAsync(GrpcHost host, EtcdApi api, WebConsole? console)
     {
-        _api.Health.Set(isServing: false); // Load balancers that ask go elsewhere from now on.
-        await _stopping.CancelAsync();
-        await Task.WhenAll(_leaderWatch, _expiryWatch, _limitsWatch, _heapWatch, _recordWatch, _healthWatch)
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await _member.ResignAsync(); // First, while clients are still served.
-        await _api.EndHttpWatchesAsync();
-        if (_console is not null)
-            await _console.DisposeAsync();
+        await api.EndHttpWatchesAsync();
+        if (console is not null)
+            await console.DisposeAsync();
         using var patience = new CancellationTokenSource(s_stopPatience);
-        await _host.StopAsync(EtcdError.Stopped, patience.Token);
-        await _host.DisposeAsync();
-        _api.Dispose();
-        await (_certificates?.DisposeAsync() ?? default);
-        _peers.FlushRejections();
-        await _member.DisposeAsync();
-        await (_checkpoints?.DisposeAsync() ?? default);
-        _archive?.Dispose();
-        await _peers.DisposeAsync().AsTask().ConfigureAwait(ConfigureAwaitOptions.ForceYielding); // As in WaitUntilReadyAsync.
-        _policies.Dispose();
-        _traces?.Dispose();
-        _log.Info("closed etcd server");
+        await host.StopAsync(EtcdError.Stopped, patience.Token);
+        await host.DisposeAsync();
     }
 
     private static void LockMemory()

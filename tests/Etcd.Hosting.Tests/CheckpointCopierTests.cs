@@ -9,7 +9,7 @@ using Etcd.TestKit;
 
 namespace Etcd.Hosting.Tests;
 
-public sealed class CheckpointCopierTests : IAsyncDisposable
+public sealed class CheckpointCopierTests : IDisposable
 {
     private readonly TempDirectory _folder = new();
     private readonly IObjectStore _store;
@@ -22,9 +22,8 @@ public sealed class CheckpointCopierTests : IAsyncDisposable
         _copier = new CheckpointCopier(() => _newest, _store, Logger.None);
     }
 
-    public async ValueTask DisposeAsync()
+    public void Dispose()
     {
-        await _copier.DisposeAsync();
         _store.Dispose();
         _folder.Dispose();
     }

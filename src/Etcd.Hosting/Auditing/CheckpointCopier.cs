@@ -3,37 +3,37 @@ using Etcd.Audit.Format;
 using Etcd.Audit.Reading;
 using Etcd.Foundation.Health;
 using Etcd.Foundation.Logging;
+using Etcd.Foundation.Threading;
+using Etcd.Server;
 
 namespace Etcd.Hosting.Auditing;
 
 /// <summary>Copies the audit log's checkpoints to the archive, where they show a log whose end was cut off
 /// (docs/formats/audit.md#in-the-archive).</summary>
 /// <param name="newest">The last checkpoint that is on the member's disk.</param>
-internal sealed class CheckpointCopier(Func<AuditLine?> newest, IObjectStore store, Logger log) : IAsyncDisposable
+internal sealed class CheckpointCopier(Func<AuditLine?> newest, IObjectStore store, Logger log)
 {
     private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(1), s_retry = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan s_stopPatience = TimeSpan.FromSeconds(2);
 
-    private readonly CancellationTokenSource _stopping = new();
-    private Task _running = Task.CompletedTask;
     private AuditLine? _copied;
     private bool _keepsCopied;
     private volatile string? _failure, _conflict;
 
-    public void Declare(HealthChecks checks) => checks.Add("audit-archive", HealthRisk.Security, FindProblems);
-
-    public CheckpointCopier Start()
+    /// <param name="lifetime">Ends after the member, whose stop signs a last checkpoint.</param>
+    public static void Attach(Lifetime lifetime, IMember member, IObjectStore? archive, Logger log)
     {
-        _running = RunAsync();
-        return this;
+        if (archive is null || member.Audit is not { } audit)
+            return;
+        var copier = new CheckpointCopier(() => audit.LastCheckpoint, archive, log.For("server/audit"));
+        member.Health.Add("audit-archive", HealthRisk.Security, copier.FindProblems);
+        lifetime.AwaitOnStop(copier.CopyLastAsync);
+        lifetime.Run("audit checkpoints", copier.RunAsync);
     }
 
-    /// <summary>After the member has stopped: copies its last checkpoint, if the archive responds soon.</summary>
-    public async ValueTask DisposeAsync()
+    /// <summary>Gives up unless the archive responds soon.</summary>
+    private async ValueTask CopyLastAsync()
     {
-        await _stopping.CancelAsync();
-        await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        _stopping.Dispose();
         using var patience = new CancellationTokenSource(s_stopPatience);
         await CopyAsync(patience.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
@@ -90,12 +90,12 @@ internal sealed class CheckpointCopier(Func<AuditLine?> newest, IObjectStore sto
         }
     }
 
-    private async Task RunAsync()
+    private async Task RunAsync(CancellationToken stopping)
     {
         while (true)
         {
-            await Task.Delay(_failure is not null ? s_retry : s_interval, _stopping.Token);
-            await CopyAsync(_stopping.Token);
+            await Task.Delay(_failure is not null ? s_retry : s_interval, stopping);
+            await CopyAsync(stopping);
         }
     }
 }

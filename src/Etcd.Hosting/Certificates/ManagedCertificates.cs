@@ -7,6 +7,8 @@ using Etcd.Enrollment.Renewing;
 using Etcd.Enrollment.Rotating;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Metrics;
+using Etcd.Foundation.Threading;
+using Etcd.Hosting.Listening;
 using Etcd.Peer;
 using Etcd.Pki.Rotating;
 using Etcd.Protocol.Certificates;
@@ -16,7 +18,7 @@ using Etcd.Tls;
 namespace Etcd.Hosting.Certificates;
 
 /// <summary>Connects what Etcd.Enrollment does for a member with <c>--ca-dir</c> to its ports, clock, log and metrics.</summary>
-internal sealed class ManagedCertificates : ICallerRegistry, IManagedPeers, IAsyncDisposable
+internal sealed class ManagedCertificates : ICallerRegistry, IManagedPeers
 {
     private readonly CertificateKeeper _keeper;
     private readonly VisitLog _visits;
@@ -24,28 +26,34 @@ internal sealed class ManagedCertificates : ICallerRegistry, IManagedPeers, IAsy
     private readonly AuthorityExchange _exchange;
     private readonly TimeProvider _clock;
     private readonly Logger _log;
-    private readonly CancellationTokenSource _stopping = new();
-    private readonly Task _jobs;
 
-    public ManagedCertificates(CertificateKeeper keeper, IMember member, PostOffer post, TimeProvider clock, Logger log)
+    private ManagedCertificates(Lifetime lifetime, CertificateKeeper keeper, IMember member, PostOffer post, TimeProvider clock, Logger log)
     {
         (_keeper, _clock, _log) = (keeper, clock, log.For("pki"));
         keeper.Check(member.MemberId);
         var list = new ReplicatedList(member);
         _visits = new VisitLog(clock);
-        _gate = new Gate(member, keeper, list, clock, _log);
+        _gate = lifetime.Own(new Gate(member, keeper, list, clock, _log));
         _exchange = new AuthorityExchange(member, keeper, list, _visits, _gate, post, clock);
         Services = new CertificateServices(
             new ClientIssuer(member, keeper, list, _gate, _visits), new Rotation(member, keeper, list, _exchange, clock));
         var upkeep = new ListUpkeep(member, keeper, list, _gate);
         CertificateHealth.Declare(
             member.Health, keeper, () => list.Current, () => upkeep.Failure, () => OverdueClients, () => _gate.Clients);
-        _jobs = Task.WhenAll(RepeatAsync(keeper.Interval, CheckFiles), RepeatAsync(ListUpkeep.Interval, upkeep.RunOnceAsync));
+        lifetime.Run("certificate renewal", stopping => RepeatAsync(keeper.Interval, CheckFiles, stopping));
+        lifetime.Run("list of certified keys", stopping => RepeatAsync(ListUpkeep.Interval, upkeep.RunOnceAsync, stopping));
     }
 
     public CertificateServices Services { get; }
 
     private IReadOnlyList<OverdueClient> OverdueClients => _visits.Overdue(_gate.IsRemoved);
+
+    public static ManagedCertificates Attach(Lifetime lifetime, CertificateKeeper keeper, IMember member, PeerSide peers, Logger log)
+    {
+        var certificates = new ManagedCertificates(lifetime, keeper, member, peers.PostOffer, TimeProvider.System, log);
+        peers.Managed = certificates;
+        return certificates;
+    }
 
     /// <summary>For <c>/readyz?verbose</c>, whose callers need not be root: without names and addresses of clients.</summary>
     public IReadOnlyList<string> PublicWarnings() =>
@@ -92,30 +100,22 @@ internal sealed class ManagedCertificates : ICallerRegistry, IManagedPeers, IAsy
     public Task<AuthorityReport?> RespondAsync(AuthorityOffer offer, X509Certificate2? caller, CancellationToken cancellationToken) =>
         _exchange.RespondAsync(offer, caller, cancellationToken);
 
-    public async ValueTask DisposeAsync()
-    {
-        await _stopping.CancelAsync();
-        await _jobs.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        _stopping.Dispose();
-        _gate.Dispose();
-    }
-
     private Task CheckFiles(CancellationToken cancellationToken)
     {
         _keeper.Check();
         return Task.CompletedTask;
     }
 
-    private async Task RepeatAsync(TimeSpan interval, Func<CancellationToken, Task> job)
+    private async Task RepeatAsync(TimeSpan interval, Func<CancellationToken, Task> job, CancellationToken stopping)
     {
         using var timer = new PeriodicTimer(interval, _clock);
-        while (await timer.WaitForNextTickAsync(_stopping.Token))
+        while (await timer.WaitForNextTickAsync(stopping))
         {
             try
             {
-                await job(_stopping.Token);
+                await job(stopping);
             }
-            catch (Exception bug) when (!_stopping.IsCancellationRequested)
+            catch (Exception bug) when (!stopping.IsCancellationRequested)
             {
                 _log.Error("the check of the certificates failed", ("error", bug.ToString()));
             }

@@ -9,41 +9,47 @@ public sealed class PlantedBugTests
 {
     private const ulong MostSeeds = 60;
 
+    /// <summary>A bug may break another promise first, but not in most of the seeds that reach it.</summary>
+    private const int MostOtherFindings = 4;
+
     [Theory]
-    [InlineData(nameof(PlantedBug.IndexApartFromEffects), 3)]
-    [InlineData(nameof(PlantedBug.IndexAheadOfEffects), 3)]
-    [InlineData(nameof(PlantedBug.DefragmentationDropsPending), 3)]
-    [InlineData(nameof(PlantedBug.LogWithoutSync), 3)]
-    [InlineData(nameof(PlantedBug.CutWithoutDirectorySync), 3)]
-    [InlineData(nameof(PlantedBug.CompactionDropsTombstone), 3)]
-    [InlineData(nameof(PlantedBug.WatchSkipsCompacted), 3)]
-    [InlineData(nameof(PlantedBug.ProgressAheadOfEvents), 3)]
-    [InlineData(nameof(PlantedBug.WatchRepeatsRevision), 3)]
-    [InlineData(nameof(PlantedBug.WatchLosesRevisionCatchingUp), 3)]
-    [InlineData(nameof(PlantedBug.StaleReadAfterStart), 1)]
-    [InlineData(nameof(PlantedBug.TxnReadsPresent), 3)]
-    [InlineData(nameof(PlantedBug.LeaseEndsEarlyAfterPromotion), 3)]
-    [InlineData(nameof(PlantedBug.LeaseNeverEndsAfterPromotion), 3)]
-    [InlineData(nameof(PlantedBug.RefusedWriteComesBack), 3)]
-    [InlineData(nameof(PlantedBug.RepeatInvitedForLoggedWrite), 3)]
-    [InlineData(nameof(PlantedBug.LeaderReadsWithoutQuorum), 3)]
-    [InlineData(nameof(PlantedBug.ReadBeforeApplied), 3)]
-    [InlineData(nameof(PlantedBug.VoteNotDurable), 3)]
-    [InlineData(nameof(PlantedBug.LocalReadAfterCrash), 3)]
-    [InlineData(nameof(PlantedBug.WipedMemberVotes), 3)]
-    [InlineData(nameof(PlantedBug.MembersAreNotCompared), 3)]
-    [InlineData(nameof(PlantedBug.TransferWithoutEvidence), 3)]
-    [InlineData(nameof(PlantedBug.ArchiveIgnoresLostRace), 3)]
-    [InlineData(nameof(PlantedBug.OldFilesGoTooEarly), 3)]
-    public void Bug_BoundedNumberOfSeeds_IsFound(string bug, int members)
+    [InlineData(nameof(PlantedBug.IndexApartFromEffects), 3, "divergence")]
+    [InlineData(nameof(PlantedBug.IndexAheadOfEffects), 3, "divergence")]
+    [InlineData(nameof(PlantedBug.DefragmentationDropsPending), 3, "call failed")]
+    [InlineData(nameof(PlantedBug.LogWithoutSync), 3, "boot")]
+    [InlineData(nameof(PlantedBug.CutWithoutDirectorySync), 3, "boot")]
+    [InlineData(nameof(PlantedBug.CompactionDropsTombstone), 3, "watch: lost event")]
+    [InlineData(nameof(PlantedBug.WatchSkipsCompacted), 3, "watch: lost event")]
+    [InlineData(nameof(PlantedBug.ProgressAheadOfEvents), 3, "watch: progress ahead of events")]
+    [InlineData(nameof(PlantedBug.WatchRepeatsRevision), 3, "watch: cancelled without need")]
+    [InlineData(nameof(PlantedBug.WatchLosesRevisionCatchingUp), 3, "watch: lost event")]
+    [InlineData(nameof(PlantedBug.StaleReadAfterStart), 1, "revision went back")]
+    [InlineData(nameof(PlantedBug.TxnReadsPresent), 3, "wrong past")]
+    [InlineData(nameof(PlantedBug.LeaseEndsEarlyAfterPromotion), 3, "lease: ended early")]
+    [InlineData(nameof(PlantedBug.LeaseNeverEndsAfterPromotion), 3, "lease: outlived")]
+    [InlineData(nameof(PlantedBug.RefusedWriteComesBack), 3, "refused but applied")]
+    [InlineData(nameof(PlantedBug.RepeatInvitedForLoggedWrite), 3, "applied twice")]
+    [InlineData(nameof(PlantedBug.LeaderReadsWithoutQuorum), 3, "revision went back")]
+    [InlineData(nameof(PlantedBug.ReadBeforeApplied), 3, "revision went back")]
+    [InlineData(nameof(PlantedBug.VoteNotDurable), 3, "vote forgotten")]
+    [InlineData(nameof(PlantedBug.LocalReadAfterCrash), 3, "local read went back")]
+    [InlineData(nameof(PlantedBug.WipedMemberVotes), 3, "divergence")]
+    [InlineData(nameof(PlantedBug.MembersAreNotCompared), 3, "restore: different data served")]
+    [InlineData(nameof(PlantedBug.TransferWithoutEvidence), 3, "leadership does not settle")]
+    [InlineData(nameof(PlantedBug.ArchiveIgnoresLostRace), 3, "archive: damaged")]
+    [InlineData(nameof(PlantedBug.OldFilesGoTooEarly), 3, "encryption: not done")]
+    public void Bug_BoundedNumberOfSeeds_IsFoundByItsCheck(string bug, int members, string check)
     {
-        for (ulong seed = 1; seed <= MostSeeds; seed++)
+        List<string> others = [];
+        for (ulong seed = 1; seed <= MostSeeds && others.Count < MostOtherFindings; seed++)
         {
             RunPlan plan = RunPlan.For(seed, members, RunPlan.DefaultClients, RunPlan.DefaultLoad, Enum.Parse<PlantedBug>(bug));
-            if (ClusterRun.Run(plan).Findings.Count > 0)
+            IReadOnlyList<Finding> findings = ClusterRun.Run(plan).Findings;
+            if (findings.Any(finding => finding.Check == check))
                 return;
+            others.AddRange(findings.Take(1).Select(finding => $"seed {seed}: {finding}"));
         }
-        Assert.Fail($"{MostSeeds} seeds did not find {bug}");
+        Assert.Fail($"no seed found {bug} as \"{check}\"\n{string.Join('\n', others)}");
     }
 
     [Fact]

@@ -16,7 +16,7 @@ public static class MemberChecksums
         if (Path.GetFileName(database) != "db"
             || Path.GetDirectoryName(Path.GetDirectoryName(Path.GetFullPath(database))) is not { } member)
             return;
-        string checksums = Path.Combine(member, MemberFileNames.Checksums);
+        string checksums = Path.Combine(member, MemberLayout.Checksums);
         if (FindMismatch(files, database, checksums, CancellationToken.None) is { } mismatch)
         {
             throw new OfflineException(

@@ -1,3 +1,5 @@
+using Etcd.Store.AtRest;
+
 namespace Etcd.Offline;
 
 /// <summary>The folders of a member.</summary>
@@ -5,13 +7,14 @@ namespace Etcd.Offline;
 /// <param name="Wal">The log.</param>
 public sealed record MemberFolders(string Snap, string Wal)
 {
-    public string Database => Path.Combine(Snap, "db");
+    public string Database => Path.Combine(Snap, MemberLayout.Database);
 
     /// <param name="dataDirectory"><c>--data-dir</c>.</param>
     /// <param name="walDirectory"><c>--wal-dir</c>; empty if the log is in the data directory.</param>
     public static MemberFolders Of(string dataDirectory, string walDirectory = "")
     {
-        string member = Path.Combine(dataDirectory, "member");
-        return new MemberFolders(Path.Combine(member, "snap"), walDirectory.Length > 0 ? walDirectory : Path.Combine(member, "wal"));
+        string member = Path.Combine(dataDirectory, MemberLayout.Member);
+        return new MemberFolders(
+            Path.Combine(member, MemberLayout.Snap), walDirectory.Length > 0 ? walDirectory : Path.Combine(member, MemberLayout.Wal));
     }
 }

@@ -181,19 +181,19 @@ public sealed record MemberOptions
 
     public int ElectionTicks => (int)(ElectionTimeout / HeartbeatInterval);
 
-    public string MemberDirectory => Path.Combine(DataDirectory, "member");
+    public string MemberDirectory => Path.Combine(DataDirectory, MemberLayout.Member);
 
-    public string SnapDirectory => Path.Combine(MemberDirectory, "snap");
+    public string SnapDirectory => Path.Combine(MemberDirectory, MemberLayout.Snap);
 
-    public string DatabasePath => Path.Combine(SnapDirectory, "db");
+    public string DatabasePath => Path.Combine(SnapDirectory, MemberLayout.Database);
 
     // These two are not in the folder of the database, where Go's etcd warns of files that it does not know.
-    public string ChecksumPath => Path.Combine(MemberDirectory, MemberFileNames.Checksums);
+    public string ChecksumPath => Path.Combine(MemberDirectory, MemberLayout.Checksums);
 
-    public string DamagedDatabasePath => Path.Combine(MemberDirectory, MemberFileNames.DamagedDatabase);
+    public string DamagedDatabasePath => Path.Combine(MemberDirectory, MemberLayout.DamagedDatabase);
 
     /// <summary>Has the audit log's signing key and last checkpoint.</summary>
-    public string AuditDirectory => Path.Combine(DataDirectory, Boot.DataDirectory.AuditFolder);
+    public string AuditDirectory => Path.Combine(DataDirectory, MemberLayout.Audit);
 
-    public string LogDirectory => WalDirectory.Length > 0 ? WalDirectory : Path.Combine(MemberDirectory, "wal");
+    public string LogDirectory => WalDirectory.Length > 0 ? WalDirectory : Path.Combine(MemberDirectory, MemberLayout.Wal);
 }

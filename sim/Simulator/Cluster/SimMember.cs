@@ -289,7 +289,10 @@ internal sealed class SimMember
             var log = new Logger(new SimLogSink(process), LogLevel.Info, _clock);
             var links = new PeerLinks(Port, new PeerLine(_network, this, process));
             MemberOptions options = _options with { Executor = _executor, Keys = new Keyring(KeySources(), random: _keyChance.Bytes) };
-            var files = new ForgetfulDisk(_disk) { ReportedFreeBytes = () => ReportedFreeBytes };
+            var files = new ForgetfulDisk(_disk, new LayoutChecker(options, _findings).Check)
+            {
+                ReportedFreeBytes = () => ReportedFreeBytes,
+            };
             Running = await Member.StartAsync(files, options, links, _observer, _clock, log, CancellationToken.None);
             (_hasStarted, MemberId, BootFailure) = (true, Running.MemberId, null);
             SlowDisk(_diskLatency);

@@ -5,10 +5,12 @@ using Etcd.Simulation.Mutations;
 namespace Etcd.Simulation.Disks;
 
 /// <summary>Plants the bugs that are a forgotten sync: the call is made by the member and goes nowhere.</summary>
-internal sealed class ForgetfulDisk(IFileSystem disk) : IFileSystem
+/// <param name="used">Is told each path that the member opens or creates.</param>
+internal sealed class ForgetfulDisk(IFileSystem disk, Action<string> used) : IFileSystem
 {
     public IFile OpenFile(string path, FileOpenMode mode, UnixFileMode permissions = FilePermissions.Private)
     {
+        used(path);
         IFile file = disk.OpenFile(path, mode, permissions);
         bool forgets = (Planted.Has(nameof(PlantedBug.LogWithoutSync)) && path.Contains("/wal/", StringComparison.Ordinal))
             || (Planted.Has(nameof(PlantedBug.DefragmentationWithoutSync)) && path.EndsWith(".defrag", StringComparison.Ordinal));
@@ -24,7 +26,11 @@ internal sealed class ForgetfulDisk(IFileSystem disk) : IFileSystem
 
     public bool DirectoryExists(string path) => disk.DirectoryExists(path);
 
-    public void CreateDirectory(string path, UnixFileMode permissions = FilePermissions.PrivateDirectory) => disk.CreateDirectory(path, permissions);
+    public void CreateDirectory(string path, UnixFileMode permissions = FilePermissions.PrivateDirectory)
+    {
+        used(path);
+        disk.CreateDirectory(path, permissions);
+    }
 
     public IReadOnlyList<string> List(string directory) => disk.List(directory);
 
@@ -32,7 +38,11 @@ internal sealed class ForgetfulDisk(IFileSystem disk) : IFileSystem
 
     public void DeleteDirectory(string path) => disk.DeleteDirectory(path);
 
-    public void Rename(string from, string to) => disk.Rename(from, to);
+    public void Rename(string from, string to)
+    {
+        used(to);
+        disk.Rename(from, to);
+    }
 
     public void SyncDirectory(string path)
     {

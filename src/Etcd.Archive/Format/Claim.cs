@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Etcd.Foundation.Files;
+using Etcd.Store.AtRest;
 
 namespace Etcd.Archive.Format;
 
@@ -11,7 +12,7 @@ namespace Etcd.Archive.Format;
 public sealed record Claim(int Version, TimelineName? Timeline, TimelineName? Former = null)
 {
     /// <summary>In the folder <c>member</c> of the data directory.</summary>
-    public const string FileName = "archive.json";
+    public const string FileName = MemberLayout.ArchiveClaim;
 
     private const int MostBytes = 1024;
 

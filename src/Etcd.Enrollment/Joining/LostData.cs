@@ -12,18 +12,18 @@ internal sealed class LostData(MemberOptions options, TimeProvider clock)
 
     /// <summary>There is neither a log nor a database, nor a restore that was interrupted.</summary>
     public bool IsWiped => !Member.HasBegun(RealFileSystem.Instance, options) && !File.Exists(options.DatabasePath)
-        && !Directory.Exists(Path.Combine(options.DataDirectory, MemberFileNames.RestoreDraft))
+        && !Directory.Exists(Path.Combine(options.DataDirectory, MemberLayout.RestoreDraft))
         && !IsClosed(options.LogDirectory) && !IsClosed(options.SnapDirectory);
 
     public bool HasRecurred => Directory.Exists(options.DataDirectory)
-        && Directory.GetDirectories(options.DataDirectory, $"{MemberFileNames.LostPrefix}{clock.GetUtcNow():yyyyMMdd}T*").Length
+        && Directory.GetDirectories(options.DataDirectory, $"{MemberLayout.LostPrefix}{clock.GetUtcNow():yyyyMMdd}T*").Length
             >= MaxPerDay;
 
     /// <returns>Where it is afterwards.</returns>
     /// <exception cref="IOException">The disk refused.</exception>
     public string[] SetAside()
     {
-        string name = $"{MemberFileNames.LostPrefix}{clock.GetUtcNow():yyyyMMdd'T'HHmmss.fff'Z'}";
+        string name = $"{MemberLayout.LostPrefix}{clock.GetUtcNow():yyyyMMdd'T'HHmmss.fff'Z'}";
         List<string> kept = [];
         // A folder of its own may be a mount point, so its files move into a folder inside it.
         if (Directory.Exists(options.WalDirectory) && Directory.GetFiles(options.WalDirectory) is [_, ..] segments)

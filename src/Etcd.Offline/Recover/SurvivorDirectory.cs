@@ -67,7 +67,7 @@ public sealed class SurvivorDirectory
         {
             directory.Damage = damage.Message;
         }
-        if (directory.Survivor is { } survivor && files.FileExists(directory.InMember(MemberFileNames.LostEntries)))
+        if (directory.Survivor is { } survivor && files.FileExists(directory.InMember(MemberLayout.LostEntries)))
             directory.Survivor = survivor with { HasLostEntries = true };
         return directory;
     }
@@ -128,7 +128,7 @@ public sealed class SurvivorDirectory
         };
     }
 
-    private string InMember(string name) => Path.Combine(DataDirectory, "member", name);
+    private string InMember(string name) => Path.Combine(DataDirectory, MemberLayout.Member, name);
 
     private void CheckThatItIsAMember()
     {
@@ -160,12 +160,12 @@ public sealed class SurvivorDirectory
         {
             throw new CorruptException(Path.Combine(Folders.Snap, snapshot), -1, "the snapshot file cannot be read");
         }
-        if (_files.FileExists(InMember(MemberFileNames.NeedsRepair)))
+        if (_files.FileExists(InMember(MemberLayout.NeedsRepair)))
             throw new CorruptException(Database, -1, "the member has found its database damaged, and has not repaired it yet");
         Database = log.FindDatabase(_files, Folders);
         StoredPosition applied = StoredPosition.Read(_files, Database);
         CheckBelonging(log, applied);
-        if (MemberChecksums.FindMismatch(_files, Database, InMember(MemberFileNames.Checksums), cancellationToken) is { } mismatch)
+        if (MemberChecksums.FindMismatch(_files, Database, InMember(MemberLayout.Checksums), cancellationToken) is { } mismatch)
             throw new CorruptException(Database, -1, mismatch.Message);
         var options = new BoltOptions { ReadOnly = true, InitialMapBytes = 0 };
         using BoltDatabase database = BoltDatabase.Open(_files, Database, options, cancellationToken);

@@ -18,7 +18,7 @@ internal sealed class DraftFolder : IDisposable
     {
         _files = files;
         _dataDirectory = Path.GetFullPath(dataDirectory);
-        Member = Path.Combine(_dataDirectory, MemberFileNames.RestoreDraft);
+        Member = Path.Combine(_dataDirectory, MemberLayout.RestoreDraft);
         try
         {
             MakeDirectory(Folders.Snap);
@@ -32,12 +32,12 @@ internal sealed class DraftFolder : IDisposable
 
     public string Member { get; }
 
-    public MemberFolders Folders => new(Path.Combine(Member, "snap"), Path.Combine(Member, "wal"));
+    public MemberFolders Folders => new(Path.Combine(Member, MemberLayout.Snap), Path.Combine(Member, MemberLayout.Wal));
 
     /// <summary>The directories that were made for it, outermost first.</summary>
     public IReadOnlyList<string> Made => _made;
 
-    private string FinalMember => Path.Combine(_dataDirectory, "member");
+    private string FinalMember => Path.Combine(_dataDirectory, MemberLayout.Member);
 
     /// <summary>Gives the folder its name; durable when this returns.</summary>
     public void Complete()

@@ -16,8 +16,8 @@ namespace Etcd.Offline.Restore;
 /// Every rename stays inside DATA or WAL, because both may be mount points. After a crash at any step, a repeat finishes the job.</remarks>
 public sealed class MemberReplacement : IDisposable
 {
-    private const string AsidePrefix = MemberFileNames.LogBeforeRestorePrefix;
-    private const string MemberAsidePrefix = MemberFileNames.MemberBeforeRestorePrefix;
+    private const string AsidePrefix = MemberLayout.LogBeforeRestorePrefix;
+    private const string MemberAsidePrefix = MemberLayout.MemberBeforeRestorePrefix;
     private const string LockName = "lock";
 
     private readonly IFileSystem _files;
@@ -71,7 +71,7 @@ public sealed class MemberReplacement : IDisposable
         : _interruptedStamp is null ? null
         : Path.Combine(_dataDirectory, MemberAsidePrefix + _interruptedStamp);
 
-    private string Member => Path.Combine(_dataDirectory, "member");
+    private string Member => Path.Combine(_dataDirectory, MemberLayout.Member);
 
     /// <summary>Whether a replacement has moved the old data aside, and has not put the new data in its place.</summary>
     public static bool IsInterrupted(IFileSystem files, string dataDirectory) => FindInterruptedStamp(files, dataDirectory) is not null;
@@ -153,8 +153,8 @@ public sealed class MemberReplacement : IDisposable
     }
 
     private static string? FindInterruptedStamp(IFileSystem files, string dataDirectory) =>
-        files.DirectoryExists(Path.Combine(dataDirectory, "member"))
-        || !files.DirectoryExists(Path.Combine(dataDirectory, MemberFileNames.RestoreDraft))
+        files.DirectoryExists(Path.Combine(dataDirectory, MemberLayout.Member))
+        || !files.DirectoryExists(Path.Combine(dataDirectory, MemberLayout.RestoreDraft))
             ? null
             : files.List(dataDirectory)
                 .LastOrDefault(static name => name.StartsWith(MemberAsidePrefix, StringComparison.Ordinal))?[MemberAsidePrefix.Length..];
@@ -210,11 +210,9 @@ public sealed class MemberReplacement : IDisposable
         "stop all members first (systemctl stop etcd). To undo changes of keys without a stop, use `etcdctl archive revert`");
 
     /// <summary>Only these: the folder may be the data directory, or hold other things.</summary>
-    private string[] OldLogFiles() => !_files.DirectoryExists(_old.Wal) ? [] :
-    [
-        .. _files.List(_old.Wal).Where(static name =>
-            name.EndsWith(".wal", StringComparison.Ordinal) || name.EndsWith(".wal.broken", StringComparison.Ordinal)),
-    ];
+    private string[] OldLogFiles() => _files.DirectoryExists(_old.Wal)
+        ? [.. _files.List(_old.Wal).Where(static name => MemberLayout.Find(Place.Wal, name)?.Content == Content.Log)]
+        : [];
 
     private void EmptyDraft()
     {

@@ -64,7 +64,7 @@ public sealed class SnapshotRestore(IFileSystem files, RestoreRequest request, T
         string[] content = files.DirectoryExists(target) ? [.. files.List(target).Where(static name => name != FileSystemsOwn)] : [];
         if (files.FileExists(target) || content.Length > 0)
         {
-            bool isLeftover = content is [MemberFileNames.RestoreDraft];
+            bool isLeftover = content is [MemberLayout.RestoreDraft];
             throw new OfflineException(
                 $"data-dir \"{target}\" not empty or could not be read",
                 isLeftover ? "it holds only what an interrupted restore left: unless one is still running, remove it and try again" : "restore into a new directory, or move this one away first; nothing in it was touched");
@@ -111,7 +111,7 @@ public sealed class SnapshotRestore(IFileSystem files, RestoreRequest request, T
 
     private void Finish(DraftFolder draft, IReadOnlyList<StoredMember> members, SnapshotMetadata position)
     {
-        string member = files.ResolvePath(Path.Combine(request.DataDirectory, "member"));
+        string member = files.ResolvePath(Path.Combine(request.DataDirectory, MemberLayout.Member));
         string wanted = files.ResolvePath(MemberFolders.Of(request.DataDirectory, request.WalDirectory).Wal);
         bool isInMember = (wanted + Path.DirectorySeparatorChar).StartsWith(member + Path.DirectorySeparatorChar, StringComparison.Ordinal);
         string directory = isInMember ? draft.Member + wanted[member.Length..] : wanted;

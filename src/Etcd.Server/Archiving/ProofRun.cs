@@ -7,6 +7,7 @@ using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Memory;
 using Etcd.Store;
+using Etcd.Store.AtRest;
 using Etcd.Store.Mvcc;
 
 namespace Etcd.Server.Archiving;
@@ -20,9 +21,6 @@ internal sealed class ProofRun(
     IObjectStore store, ArchiveSource source, Func<SegmentHeader> head, MemoryAccountant memory, IFileSystem files, MemberOptions options,
     long bufferBytes, TimeProvider clock, Logger log, CancellationToken stopping)
 {
-    /// <summary>Both this program and Go's etcd remove files that begin with <c>db.tmp</c> when they start.</summary>
-    private const string ScratchName = "db.tmp.proof";
-
     private const long DiskMarginBytes = 128 << 20;
 
     /// <summary>These keep a proof within the size of a header.</summary>
@@ -33,7 +31,7 @@ internal sealed class ProofRun(
     private long _chargedBytes, _shiftBegan;
     private Replay? _replay;
 
-    private string ScratchPath => Path.Combine(options.SnapDirectory, ScratchName);
+    private string ScratchPath => Path.Combine(options.SnapDirectory, MemberLayout.ProofDatabase);
 
     private string Elsewhere => $"or run `etcdutl archive verify {store.Url}` on another machine and set --archive-proof-interval=0";
 

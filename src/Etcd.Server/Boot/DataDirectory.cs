@@ -4,13 +4,10 @@ using Etcd.Store.AtRest;
 
 namespace Etcd.Server.Boot;
 
-/// <summary>Checks and creates the folders of a member (docs/formats/disk.md#data-directory). Checking writes nothing: a start that fails
+/// <summary>Checks and creates the folders of a member (docs/data-directory.md). Checking writes nothing: a start that fails
 /// leaves no trace that the next one would take for a member.</summary>
 internal static class DataDirectory
 {
-    /// <summary>Beside <c>member</c>, so that the chain continues after a restore (docs/formats/audit.md#in-the-data-directory).</summary>
-    public const string AuditFolder = "audit";
-
     /// <summary>What a new member writes besides its first log segment.</summary>
     private const long FirstDatabaseBytes = 1024 * 1024;
 
@@ -149,28 +146,25 @@ internal static class DataDirectory
 
     private static void CheckLayout(IFileSystem files, string dataDirectory, Logger log)
     {
-        bool member = false, proxy = false, draft = false, aside = false;
-        foreach (string name in files.List(dataDirectory))
-        {
-            member |= name == "member";
-            proxy |= name == "proxy";
-            draft |= name == MemberFileNames.RestoreDraft;
-            bool isAside = name.StartsWith(MemberFileNames.MemberBeforeRestorePrefix, StringComparison.Ordinal);
-            aside |= isAside;
-            if (!isAside && !name.StartsWith(MemberFileNames.LostPrefix, StringComparison.Ordinal)
-                && name is not ("member" or "proxy" or "fixtures" or AuditFolder or RecoveryFolder))
-                log.Warn("found invalid file under data directory", ("filename", name), ("data-dir", dataDirectory));
-        }
+        IReadOnlyList<string> names = files.List(dataDirectory);
+        foreach (string name in names.Where(IsUnexpected))
+            log.Warn("found invalid file under data directory", ("filename", name), ("data-dir", dataDirectory));
         // Without its folder the member would begin again, empty.
-        if (draft && aside && !member)
+        if (names.Contains(MemberLayout.RestoreDraft) && !names.Contains(MemberLayout.Member)
+            && names.Any(static name => name.StartsWith(MemberLayout.MemberBeforeRestorePrefix, StringComparison.Ordinal)))
+        {
             throw new BootException($"a restore into {dataDirectory} was interrupted", "run the same `etcdutl restore` again");
-        if (member && proxy)
+        }
+        if (names.Contains(MemberLayout.Member) && names.Contains(MemberLayout.Proxy))
         {
             throw new BootException(
                 "invalid datadir; both member and proxy directories exist",
                 $"{dataDirectory} was used by a member and by a v2 proxy; move one of {dataDirectory}/member and {dataDirectory}/proxy away");
         }
     }
+
+    private static bool IsUnexpected(string name) =>
+        name == MemberLayout.RestoreDraft || (name != RecoveryFolder && MemberLayout.Find(Place.Data, name) is null);
 
     private static BootException MayNotUse(AccessProblem problem, MemberOptions options)
     {

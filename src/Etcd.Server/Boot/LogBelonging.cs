@@ -2,6 +2,7 @@ using System.Globalization;
 using Etcd.Foundation.Files;
 using Etcd.Protocol.Raft;
 using Etcd.Store;
+using Etcd.Store.AtRest;
 using Etcd.Store.Backend;
 using Etcd.Wal;
 
@@ -16,7 +17,7 @@ internal static class LogBelonging
     public static void CheckThatNoneIsMissing(IFileSystem files, MemberOptions options)
     {
         StoredPosition position = StoredPosition.Read(files, options.DatabasePath);
-        string usual = Path.Combine(options.MemberDirectory, "wal");
+        string usual = Path.Combine(options.MemberDirectory, MemberLayout.Wal);
         bool isInUsualPlace = options.WalDirectory.Length > 0 && WriteAheadLog.Exists(files, usual);
         if (position.Index == 0 && !isInUsualPlace)
             return;

@@ -17,7 +17,7 @@ internal sealed class RestoredLog(IFileSystem files, MemberOptions options, Logg
     /// <exception cref="BootException">The log directory has an older log.</exception>
     public void PutInPlace()
     {
-        string wanted = options.LogDirectory, usual = Path.Combine(options.MemberDirectory, "wal");
+        string wanted = options.LogDirectory, usual = Path.Combine(options.MemberDirectory, MemberLayout.Wal);
         bool hasLog = WriteAheadLog.Exists(files, wanted);
         if (files.ResolvePath(wanted) != files.ResolvePath(usual) && ReadUnused(usual) is { } restored
             && StoredPosition.Read(files, options.DatabasePath).Index <= restored.Index)
@@ -41,7 +41,7 @@ internal sealed class RestoredLog(IFileSystem files, MemberOptions options, Logg
     public static BootException OldLog(MemberOptions options, string then)
     {
         string folder = Path.TrimEndingDirectorySeparator(options.LogDirectory);
-        string aside = Path.Combine(folder, MemberFileNames.BeforeRestore);
+        string aside = Path.Combine(folder, MemberLayout.BeforeRestore);
         return new BootException(
             $"{options.DatabasePath} was restored from a snapshot, and {folder} holds a write-ahead log from before that; "
             + "it would undo the restore",

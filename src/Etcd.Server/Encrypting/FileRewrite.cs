@@ -30,13 +30,13 @@ internal sealed class FileRewrite(OutdatedFiles files, DatabaseRewrite database,
             Outdated = files.Find(key);
             // Plain segments outlast a plain database, so a repair can tell by the log whether a database without a header was encrypted.
             if (Outdated is not [{ Kind: FileKind.Database, IsPlain: true }, ..]
-                && Outdated.Exists(static file => file.Kind is not (FileKind.Database or FileKind.BeforeRestore))
+                && Outdated.Exists(static file => file.Kind is not (FileKind.Database or FileKind.KeptForOperator))
                 && snapshot.Advance(stopping) is { } startIndex)
             {
                 files.Delete(Outdated, startIndex);
                 Outdated = files.Find(key);
             }
-            Problem = Outdated is [{ Kind: FileKind.Database }, ..] ? database.Advance() : BeforeRestoreProblem();
+            Problem = Outdated is [{ Kind: FileKind.Database }, ..] ? database.Advance() : KeptDataProblem();
         }
         catch (FileNotFoundException gone)
         {
@@ -49,7 +49,7 @@ internal sealed class FileRewrite(OutdatedFiles files, DatabaseRewrite database,
         }
     }
 
-    private EncryptionProblem? BeforeRestoreProblem() => Outdated is [{ Kind: FileKind.BeforeRestore, Path: var path }, ..]
+    private EncryptionProblem? KeptDataProblem() => Outdated is [{ Kind: FileKind.KeptForOperator, Path: var path }, ..]
         ? new($"{path} was kept by a restore or a repair, and may hold plain data", $"when you no longer need it: rm -r {path}")
         : null;
 }

@@ -20,9 +20,8 @@ internal enum FileKind
     /// <summary>A database from the leader. It is either installed or deleted with the next snapshot.</summary>
     Received,
 
-    /// <summary>A folder in which a restore has kept the member's earlier data, or left its draft, or a damaged database that
-    /// a repair has kept. Only the operator deletes it.</summary>
-    BeforeRestore,
+    /// <summary>Earlier data that a restore, a rejoin or a repair has kept. Only the operator deletes it.</summary>
+    KeptForOperator,
 }
 
 /// <param name="IsPlain">It may hold readable data; otherwise it has another data key.</param>
@@ -39,33 +38,16 @@ internal sealed class OutdatedFiles(IFileSystem files, MemberOptions options, Ba
         List<OutdatedFile> found = [];
         if (backend.Key is var ofDatabase && ofDatabase != current)
             found.Add(new OutdatedFile(options.DatabasePath, FileKind.Database, IsPlain: ofDatabase is null));
-        foreach (string path in PathsIn(options.LogDirectory))
-        {
-            if (path.EndsWith(".wal", StringComparison.Ordinal))
-                AddUnlessCurrent(path, FileKind.Segment, WalReader.ReadKeyHeader);
-            else if (path.EndsWith(".wal.broken", StringComparison.Ordinal))
-                AddUnlessCurrent(path, FileKind.Expendable, WalReader.ReadKeyHeader);
-        }
-        foreach (string path in PathsIn(options.SnapDirectory))
-        {
-            if (path.EndsWith(".snap", StringComparison.Ordinal) || path.EndsWith(".snap.broken", StringComparison.Ordinal))
-                AddUnlessCurrent(path, FileKind.Expendable, SnapshotDirectory.ReadKeyHeader);
-            else if (path.EndsWith(".snap.db", StringComparison.Ordinal))
-                found.Add(new OutdatedFile(path, FileKind.Received, IsPlain: true));
-        }
-        found.AddRange(PathsIn(options.DataDirectory).Concat(PathsIn(options.LogDirectory)).Distinct()
-            .Where(static path => IsFromRestore(Path.GetFileName(path)))
-            .Concat(PathsIn(options.MemberDirectory)
-                .Where(path => path == options.DamagedDatabasePath && !new DamageMarks(files, options).IsDamagedCopyEncrypted))
-            .Where(MayHoldPlainData)
-            .Select(static path => new OutdatedFile(path, FileKind.BeforeRestore, IsPlain: true)));
-        return found;
-
-        void AddUnlessCurrent(string path, FileKind kind, Func<IFileSystem, string, byte[]?> readHeader)
-        {
-            if (KeyIdOf(path, readHeader) is var id && id != current.Id)
-                found.Add(new OutdatedFile(path, kind, IsPlain: id is null));
-        }
+        (Place Place, string Folder)[] folders =
+        [
+            (Place.Wal, options.LogDirectory), (Place.Snap, options.SnapDirectory),
+            (Place.Data, options.DataDirectory), (Place.Member, options.MemberDirectory),
+        ];
+        IEnumerable<OutdatedFile?> others =
+            from each in folders
+            from path in PathsIn(each.Folder)
+            select Judge(path, MemberLayout.Find(each.Place, Path.GetFileName(path)), current);
+        return [.. found, .. others.OfType<OutdatedFile>().Distinct().OrderBy(static file => file.Kind == FileKind.KeptForOperator)];
     }
 
     /// <summary>Deletes those that a start does not need. Segments that the log still holds stay.</summary>
@@ -88,21 +70,26 @@ internal sealed class OutdatedFiles(IFileSystem files, MemberOptions options, Ba
 
     private IEnumerable<string> PathsIn(string folder) => files.List(folder).Select(name => Path.Combine(folder, name));
 
-    private static bool IsFromRestore(string name) =>
-        name.Contains(MemberFileNames.BeforeRestore, StringComparison.Ordinal) || name == MemberFileNames.RestoreDraft
-        || name.Contains(MemberFileNames.LostPrefix, StringComparison.Ordinal);
+    /// <returns>Null if it has no data, or has the current key, or was made since the start, which had a key.</returns>
+    private OutdatedFile? Judge(string path, LayoutRow? row, DataKey current) => row switch
+    {
+        null or { Content: Content.None } or { DeletedBy: Deleter.Nobody or Deleter.NextStart } => null,
+        { DeletedBy: Deleter.Operator } => MayHoldPlainData(path) ? new(path, FileKind.KeptForOperator, IsPlain: true) : null,
+        { Content: Content.Database } => new(path, FileKind.Received, IsPlain: true),
+        _ when KeyIdOf(path, row.Content) is var id && id != current.Id =>
+            new(path, row is { Content: Content.Log, DeletedBy: Deleter.Member } ? FileKind.Segment : FileKind.Expendable, id is null),
+        _ => null,
+    };
 
     private bool MayHoldPlainData(string path)
     {
         try
         {
-            return files.DirectoryExists(path) ? PathsIn(path).Any(MayHoldPlainData) : Path.GetFileName(path).Split('.') switch
-            {
-                [.., "db"] or ["db", "tmp", "defrag" or "proof"] => KeyIdOf(path, DatabasePeek.ReadKeyHeader) is null,
-                [_, "wal", ..] => KeyIdOf(path, WalReader.ReadKeyHeader) is null,
-                [_, "snap", ..] => KeyIdOf(path, SnapshotDirectory.ReadKeyHeader) is null,
-                _ => false,
-            };
+            if (path == options.DamagedDatabasePath && new DamageMarks(files, options).IsDamagedCopyEncrypted)
+                return false;
+            return files.DirectoryExists(path)
+                ? PathsIn(path).Any(MayHoldPlainData)
+                : MemberLayout.ContentOf(Path.GetFileName(path)) is not Content.None and var content && KeyIdOf(path, content) is null;
         }
         catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException or BackendLockedException)
         {
@@ -111,11 +98,18 @@ internal sealed class OutdatedFiles(IFileSystem files, MemberOptions options, Ba
     }
 
     /// <returns>Null if the file is plain or damaged.</returns>
-    private string? KeyIdOf(string path, Func<IFileSystem, string, byte[]?> readHeader)
+    private string? KeyIdOf(string path, Content content)
     {
         try
         {
-            return readHeader(files, path) is { } header ? Envelope.Parse(header, path).Id : null;
+            byte[]? header = content switch
+            {
+                Content.Database => DatabasePeek.ReadKeyHeader(files, path),
+                Content.Log => WalReader.ReadKeyHeader(files, path),
+                Content.Snapshot => SnapshotDirectory.ReadKeyHeader(files, path),
+                _ => null,
+            };
+            return header is null ? null : Envelope.Parse(header, path).Id;
         }
         catch (CorruptException)
         {

@@ -3,7 +3,7 @@ using Etcd.Store.AtRest;
 
 namespace Etcd.Server.Repairing;
 
-/// <summary>Empty files by which a member tells its next start what that cannot see for itself (docs/formats/checksums.md#files).</summary>
+/// <summary>Empty files by which a member tells its next start what that cannot see for itself (docs/data-directory.md).</summary>
 internal sealed class DamageMarks(IFileSystem files, MemberOptions options)
 {
     /// <summary>The database is damaged, perhaps by a page that would end the process that reads it.</summary>
@@ -15,11 +15,11 @@ internal sealed class DamageMarks(IFileSystem files, MemberOptions options)
     /// <summary>The damaged database that a repair has kept was encrypted. Its own header may be among what is damaged.</summary>
     public bool IsDamagedCopyEncrypted { get => files.FileExists(EncryptedCopyPath); set => Set(EncryptedCopyPath, value); }
 
-    public string LostEntriesPath => PathOf(MemberFileNames.LostEntries);
+    public string LostEntriesPath => PathOf(MemberLayout.LostEntries);
 
-    private string NeedsRepairPath => PathOf(MemberFileNames.NeedsRepair);
+    private string NeedsRepairPath => PathOf(MemberLayout.NeedsRepair);
 
-    private string EncryptedCopyPath => options.DamagedDatabasePath + ".encrypted";
+    private string EncryptedCopyPath => PathOf(MemberLayout.DamagedDatabaseIsEncrypted);
 
     private string PathOf(string name) => Path.Combine(options.MemberDirectory, name);
 

@@ -46,7 +46,7 @@ internal sealed class DamageWatch(
         Volatile.Read(ref _localRepairs) + (files.FileExists(options.DamagedDatabasePath) ? 1 : 0))
     {
         HasLostItsLog = files.DirectoryExists(options.DataDirectory) && files.List(options.DataDirectory)
-            .Any(static name => Path.GetFileName(name).StartsWith(MemberFileNames.LostPrefix, StringComparison.Ordinal)),
+            .Any(static name => Path.GetFileName(name).StartsWith(MemberLayout.LostPrefix, StringComparison.Ordinal)),
     };
 
     private IReadOnlyList<StoredMember> Members => booted.Rooms.Cluster.Current.Members;

@@ -1,5 +1,6 @@
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
+using Etcd.Store.AtRest;
 
 namespace Etcd.Server.Storage;
 
@@ -9,7 +10,7 @@ namespace Etcd.Server.Storage;
 internal sealed class DiskReserve(IFileSystem files, MemberOptions options, Logger log) : IDisposable
 {
     // Every etcd, in Go too, deletes files with this prefix at its start.
-    private readonly string _path = Path.Combine(options.SnapDirectory, "db.tmp.reserve");
+    private readonly string _path = Path.Combine(options.SnapDirectory, MemberLayout.Reserve);
     private readonly long _bytes = options.WalSegmentBytes / 2;
     private readonly Lock _lock = new();
     private volatile State _state;

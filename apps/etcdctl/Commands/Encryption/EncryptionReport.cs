@@ -29,6 +29,10 @@ internal sealed class EncryptionReport(IReadOnlyList<MemberEncryption> members)
                 yield return "the archive holds readable data from before encryption, until --archive-retention deletes it; "
                     + "a bucket with versioning keeps it even then";
             }
+            else if (encrypting.Any(static status => status.ArchiveIsUnread))
+            {
+                yield return "not checked yet: whether the archive holds readable data from before encryption";
+            }
         }
     }
 
@@ -55,12 +59,9 @@ internal sealed class EncryptionReport(IReadOnlyList<MemberEncryption> members)
 
     private static IEnumerable<string> Describe(MemberEncryption member, DateTimeOffset now)
     {
-        yield return member.Summary + member switch
-        {
-            { State: EncryptionState.Done, Status.ArchiveHasPlainData: true } => ", except for the archive",
-            { State: EncryptionState.Done, Status.ArchiveIsUnread: true } => "; it has not read the archive yet",
-            _ => "",
-        };
+        yield return member.Summary + (member is { State: EncryptionState.Done, Status.ArchiveHasPlainData: true }
+            ? ", except for the archive"
+            : "");
         if (member.Status is not { Location.Length: > 0 } status)
             yield break;
         yield return $"  key           {status.KeyName}{(status.Location == status.KeyName ? "" : $" from {status.Location}")}";

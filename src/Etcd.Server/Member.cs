@@ -103,7 +103,8 @@ public sealed class Member : IMember, IAsyncDisposable
     private readonly Archiver? _archiver;
     private readonly KeyRotation? _rotation;
     private readonly DamageWatch _damage;
-    private IDisposable? _ticker;
+    private readonly MemberParts _parts;
+    private readonly Lifetime _lifetime;
 
     private Member(BootedMember booted, IFileSystem files, DiskReserve reserve, MemberOptions options, PeerLinks peers, TokenProvider tokens, MemoryAccountant memory, IMemberObserver observer, TimeProvider clock, Logger log)
     {
@@ -112,6 +113,12 @@ public sealed class Member : IMember, IAsyncDisposable
         CancellationToken stopping = _stopping.Token;
         _log = log.For("server");
         _end = new MemberEnd(_log);
+        _lifetime = new Lifetime(_log);
+        _lifetime.OnStop(_end.Complete);
+        _lifetime.Own(booted.Log);
+        _lifetime.Own(_rooms.Backend);
+        _lifetime.Own(_rooms.Mvcc);
+        _lifetime.Own(reserve);
         (Kv, Leases, Auth, V2) = (new(_rooms.Mvcc), new(_rooms.Leases), new(_rooms.Auth), new(_rooms.V2));
         (Cluster, Alarms, Backend) = (new(cluster), new(_rooms.Alarms), new(_rooms.Backend));
         var meter = new WorkMeter(observer, clock);
@@ -192,7 +199,7 @@ public sealed class Member : IMember, IAsyncDisposable
         (Memory, _memory) = (memory, new DataMemory(_rooms, memory));
         memory.Follow(MemoryUse.Log, () => LogBytes);
         _v2Calls = new V2Calls(_rooms.V2, _memory, capabilities, _proposer, _ids, _inbox, clock);
-        _logins = new Logins(_rooms.Auth, _proposer, tokens, ReadBarrierAsync, options.BcryptCost, log.For("auth"));
+        _logins = _lifetime.Own(new Logins(_rooms.Auth, _proposer, tokens, ReadBarrierAsync, options.BcryptCost, log.For("auth")));
         Tokens = tokens.CreateDirectory(() => _rooms.Auth.Current, () => _applied.Index, options.RequestTimeout);
         _damage = new DamageWatch(booted, files, questions, _leadership, options, _end, clock, log.For("server/repair"), stopping);
         var repairs = new RepairSource(_rooms, applyInbox, _applied, connections, _damage, ReadBarrierAsync, clock,
@@ -220,26 +227,27 @@ public sealed class Member : IMember, IAsyncDisposable
             : null;
         _upkeep.ScheduleLeaderJobs(_view, _v2Calls, versions, leaseWorker, corruption, autoCompactor, autopilot);
 
-        if (options.Archive.Store is { } store)
+        // Features.
+        _parts = new MemberParts(booted, options, files, _end, clock, log, stopping)
         {
-            var unarchived = new UnarchivedEntries(Feed, booted.Storage);
-            var source = new ArchiveSource(MemberId, ClusterId, _rooms, applyInbox, _applied, _view, _memory, ReadBarrierAsync, clock);
-            _archiver = new Archiver(store, source, unarchived, memory, files, options, _end, clock, log.For("server/archive"));
-            _snapshots.DelayWhile(unarchived.AreNeededUpTo);
-        }
-
-        if (!options.Keys.IsEmpty)
-        {
-            Logger lines = log.For("server/encryption");
-            var database = new DatabaseRewrite(_rooms.Backend, _upkeep.Defragmenter, reserve, options);
-            var snapshot = new FreshSnapshot(booted.Log, _snapshots, applyInbox, _applied, _proposer, lines);
-            var peerKeys = new PeerKeys(options.Keys, questions);
-            _rotation = new KeyRotation(
-                booted.Log, _rooms.Backend, database, snapshot, peerKeys, files, options, _end, clock, lines, stopping);
-            _upkeep.ScheduleEncryption(_rotation, peerKeys, () => cluster.Current.Members.Where(other => other.Id != MemberId));
+            Health = Health,
+            Memory = memory,
+            DataMemory = _memory,
+            Reserve = reserve,
+            Upkeep = _upkeep,
+            View = _view,
+            Proposer = _proposer,
+            ReadBarrierAsync = ReadBarrierAsync,
+            Apply = applyInbox,
+            Applied = _applied,
+            Feed = Feed,
+            Snapshots = _snapshots,
+            Peers = questions,
+        };
+        _archiver = Archiver.Attach(_parts);
+        _rotation = EncryptionFeature.Attach(_parts, () => Encryption!);
+        if (_rotation is not null)
             _damage.HasKeyAsync = _rotation.CouldStartAsync;
-            EncryptionChecks.Declare(Health, _rotation, peerKeys, () => Encryption!);
-        }
 
         _end.Failing += RefuseRequests;
         _end.Failing += _rooms.Backend.Abandon;
@@ -263,8 +271,18 @@ public sealed class Member : IMember, IAsyncDisposable
         BootedMember booted = await boot.RunAsync(cancellationToken);
         var member = new Member(booted, files, reserve, options, peers, tokens, memory, observer, clock, log);
         commits.OnFailure(member._end.Fail);
-        await member.CheckCorruptionAsync(cancellationToken);
-        member.StartAudit(files, clock, log.For("server/audit"));
+        try
+        {
+            // A restarted member whose content differs from the others' must not join them again.
+            if (await member._startCheck.BeforeJoiningAsync(cancellationToken) is { } refusal)
+                throw refusal;
+            member.Audit = member._lifetime.Own(EntryAudit.Attach(member._parts, member._applyLoop));
+        }
+        catch
+        {
+            await member._lifetime.DisposeAsync();
+            throw;
+        }
         member.Start(clock);
         return member;
     }
@@ -443,25 +461,7 @@ public sealed class Member : IMember, IAsyncDisposable
         // A refusal resumes its caller on the thread that found out: one of those that are about to be stopped, and waited for.
         if (_options.Executor.HasThreads)
             await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        if (_archiver is not null)
-            await _archiver.StopAsync(flushes: !_end.Task.IsCompleted);
-        _stopping.Cancel(); // Whoever waits for it continues on this thread: CancelAsync would take one of the pool's.
-        RefuseRequests();
-        _rotation?.Dispose();
-        _ticker?.Dispose();
-        _upkeep.Dispose();
-        _damage.Dispose();
-        await _network.StopAsync();
-        _raftThread.Stop();
-        _applyThread.Stop();
-        _snapshots.Finish();
-        _logThread.Stop(); // Last: a snapshot that ended just now needs its record.
-        _proposer.Stop(); // What slipped in while the threads ended.
-        _retirement.Dispose();
-        Audit?.Dispose();
-        CloseFiles();
-        _logins.Dispose();
-        _end.Complete();
+        await _lifetime.DisposeAsync();
     }
 
     private static int CostOf(int bcryptCost, Logger log)
@@ -499,31 +499,7 @@ public sealed class Member : IMember, IAsyncDisposable
         return raft;
     }
 
-    /// <summary>A restarted member whose content differs from the others' must not join them again.</summary>
-    private async Task CheckCorruptionAsync(CancellationToken cancellationToken)
-    {
-        if (await _startCheck.BeforeJoiningAsync(cancellationToken) is not { } refusal)
-            return;
-        CloseFiles();
-        throw refusal;
-    }
-
-    private void StartAudit(IFileSystem files, TimeProvider clock, Logger log)
-    {
-        try
-        {
-            Audit = EntryAudit.Open(_booted, files, _options, Memory, clock, log);
-            _applyLoop.Audit = Audit is null ? null : new EntryAudit(Audit, _booted);
-            if (Audit is not null)
-                AuditHealth.Declare(Health, Audit);
-        }
-        catch (BootException)
-        {
-            CloseFiles();
-            throw;
-        }
-    }
-
+    /// <summary>A stop undoes these steps from the last to the first.</summary>
     private void Start(TimeProvider clock)
     {
         _applied.Publish(_booted.Start.Index);
@@ -532,19 +508,35 @@ public sealed class Member : IMember, IAsyncDisposable
         _roster.Expect(_booted.Remotes);
         _effects.StateReplaced(_booted.Start.Index);
         _rooms.Backend.StartCommitLoop(_options.Executor);
-        _applyThread.Start(_applyLoop.Step);
-        _logThread.Start(_logWriter.Step);
-        _raftThread.Start(_memberLoop.Step);
-        _ticker = _options.Executor.StartTicker("etcd-tick", _options.HeartbeatInterval, clock, () => _inbox.Tell(LoopEvent.Tick.Instance));
-        _upkeep.Start();
-        _archiver?.Start();
-        _rotation?.Start();
+        _lifetime.Own(_retirement);
+        _lifetime.OnStop(_proposer.Stop); // For what slips in while the loops end.
+        Run(_logThread, _logWriter.Step);
+        _lifetime.OnStop(_snapshots.Finish); // The log still has to record it.
+        Run(_applyThread, _applyLoop.Step);
+        Run(_raftThread, _memberLoop.Step);
+        _lifetime.AwaitOnStop(() => new ValueTask(_network.StopAsync()));
+        _lifetime.Own(_damage);
+        _upkeep.Start(_lifetime);
+        _lifetime.Own(_options.Executor.StartTicker("etcd-tick", _options.HeartbeatInterval, clock, Tick));
+        Lifetime running = _lifetime.Nest();
+        _lifetime.OnStop(RefuseRequests);
+        _lifetime.OnStop(_stopping.Cancel); // Whoever waits for it continues on this thread: CancelAsync would take one of the pool's.
+        var lifetimes = new FeatureLifetimes(_lifetime.Nest(), running);
+        _parts.OnStart.ForEach(start => start(lifetimes));
         Ready = EnterAsync();
         if (!_options.InitialElectionTickAdvance)
             return;
         _inbox.Tell(new LoopEvent.Campaign());
         _firstElection.WaitForPeersAsync(_stopping.Token).ReportFailure("first election", _end, _log);
     }
+
+    private void Run(IOwnerLoop loop, Action step)
+    {
+        loop.Start(step);
+        _lifetime.OnStop(loop.Stop);
+    }
+
+    private void Tick() => _inbox.Tell(LoopEvent.Tick.Instance);
 
     // Once the cluster knows this member, everything that was decided before its start is applied.
     private async Task EnterAsync()
@@ -559,13 +551,5 @@ public sealed class Member : IMember, IAsyncDisposable
         Feed.Stop();
         _proposer.Stop();
         _barrier.Fail(EtcdError.Stopped);
-    }
-
-    private void CloseFiles()
-    {
-        _reserve.Dispose();
-        _rooms.Mvcc.Dispose();
-        _rooms.Backend.Dispose();
-        _booted.Log.Dispose();
     }
 }

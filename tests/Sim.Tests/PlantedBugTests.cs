@@ -14,7 +14,7 @@ public sealed class PlantedBugTests
 
     [Theory]
     [InlineData(nameof(PlantedBug.IndexApartFromEffects), 3, "divergence")]
-    [InlineData(nameof(PlantedBug.IndexAheadOfEffects), 3, "divergence")]
+    [InlineData(nameof(PlantedBug.IndexAheadOfEffects), 3, "local read went back")]
     [InlineData(nameof(PlantedBug.DefragmentationDropsPending), 3, "call failed")]
     [InlineData(nameof(PlantedBug.LogWithoutSync), 3, "boot")]
     [InlineData(nameof(PlantedBug.CutWithoutDirectorySync), 3, "boot")]

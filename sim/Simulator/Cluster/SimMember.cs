@@ -20,7 +20,7 @@ namespace Etcd.Simulation.Cluster;
 internal sealed class SimMember
 {
     private static readonly TimeSpan s_supervisorPause = TimeSpan.FromMilliseconds(500);
-    private static readonly TimeSpan s_laterBoot = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_laterBoot = TimeSpan.FromSeconds(1), s_longestStop = TimeSpan.FromSeconds(1);
 
     private readonly Scheduler _scheduler;
     private readonly MemberOptions _options;
@@ -253,13 +253,13 @@ internal sealed class SimMember
         if (_stopping == process)
             return;
         _stopping = process;
-        // Nothing in it waits for a thread when the executor has none. Only the archive's last segment takes time.
-        Task stopping = member.DisposeAsync().AsTask();
-        if (!stopping.IsCompleted && member.Archive is null)
-            _findings.Add("simulator", "an orderly stop waits for something");
+        // Only the archive's last segment may take time. Jobs that the stop cancels need a turn to end.
+        TimeSpan began = _scheduler.Now;
         try
         {
-            await stopping;
+            await member.DisposeAsync();
+            if (member.Archive is null && _scheduler.Now - (began > process.PausedUntil ? began : process.PausedUntil) > s_longestStop)
+                _findings.Add("slow stop", $"{Name} took {_scheduler.Now - began} to stop");
         }
         catch (Exception exception)
         {

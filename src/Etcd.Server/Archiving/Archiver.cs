@@ -48,7 +48,7 @@ internal sealed class Archiver
     private volatile bool _isFlushing;
     private volatile Position _position;
 
-    public Archiver(
+    private Archiver(
         IObjectStore store, ArchiveSource source, UnarchivedEntries entries, MemoryAccountant memory, IFileSystem files,
         MemberOptions options, MemberEnd end, TimeProvider clock, Logger log)
     {
@@ -108,6 +108,26 @@ internal sealed class Archiver
     /// <summary>Of a segment or a part. Their four buffers fit the eighth of the log's budget that is left for buffers.</summary>
     private int ObjectBytes => (int)Math.Clamp(_options.LogBudget() / 32, 1 << 10, 8 << 20);
 
+    /// <returns>Null without <c>--archive-url</c>.</returns>
+    public static Archiver? Attach(MemberParts member)
+    {
+        if (member.Options.Archive.Store is not { } store)
+            return null;
+        var entries = new UnarchivedEntries(member.Feed, member.Booted.Storage);
+        var source = new ArchiveSource(
+            member.Booted.MemberId, member.Booted.ClusterId, member.Booted.Rooms, member.Apply, member.Applied, member.View,
+            member.DataMemory, member.ReadBarrierAsync, member.Clock);
+        var archiver = new Archiver(
+            store, source, entries, member.Memory, member.Files, member.Options, member.End, member.Clock, member.Log.For("server/archive"));
+        member.Snapshots.DelayWhile(entries.AreNeededUpTo);
+        member.OnStart.Add(lifetimes =>
+        {
+            archiver.Start();
+            lifetimes.Serving.AwaitOnStop(archiver.StopAsync);
+        });
+        return archiver;
+    }
+
     /// <summary>Adds what the archive means for the member's encryption. Any thread.</summary>
     public EncryptionStatus AddTo(EncryptionStatus own) => own with
     {
@@ -117,7 +137,7 @@ internal sealed class Archiver
             : null),
     };
 
-    public void Start()
+    private void Start()
     {
         _log.Info("archiving", ("url", _store.Url), ("retention", _options.Archive.Retention));
         _claim.Load();
@@ -130,10 +150,9 @@ internal sealed class Archiver
     }
 
     /// <summary>A job that computes for longer than the limit ends by itself later; what it reads stays mapped until then.</summary>
-    /// <param name="flushes">The member's loops still run: the last entries are stored first, if the store responds.</param>
-    public async Task StopAsync(bool flushes)
+    private async ValueTask StopAsync()
     {
-        _isFlushing = flushes && _writing.Problem is null;
+        _isFlushing = !_end.Task.IsCompleted && _writing.Problem is null;
         if (_isFlushing)
             await WaitBrieflyAsync(_writingJob);
         _stopping.Cancel();

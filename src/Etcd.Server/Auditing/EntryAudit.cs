@@ -3,8 +3,6 @@ using Etcd.Audit;
 using Etcd.Audit.Format;
 using Etcd.Audit.Records;
 using Etcd.Audit.Writing;
-using Etcd.Foundation.Files;
-using Etcd.Foundation.Logging;
 using Etcd.Foundation.Memory;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Raft;
@@ -12,6 +10,7 @@ using Etcd.Protocol.Requests;
 using Etcd.Protocol.Rpc;
 using Etcd.Protocol.Wire;
 using Etcd.Raft;
+using Etcd.Server.Applying;
 using Etcd.Server.Boot;
 using Etcd.Server.Proposals;
 using Etcd.Store.Apply;
@@ -56,9 +55,9 @@ internal sealed class EntryAudit : IDeletionListener
 
     /// <returns>Null without <c>--audit-log-path</c>.</returns>
     /// <exception cref="BootException">It cannot be opened.</exception>
-    public static AuditLog? Open(
-        BootedMember booted, IFileSystem files, MemberOptions options, MemoryAccountant memory, TimeProvider clock, Logger log)
+    public static AuditLog? Attach(MemberParts parts, ApplyLoop applyLoop)
     {
+        (BootedMember booted, MemberOptions options, MemoryAccountant memory) = (parts.Booted, parts.Options, parts.Memory);
         if (options.Audit.Path.Length == 0)
             return null;
         ulong committed = Math.Max(booted.Storage.InitialState().HardState.Commit, booted.Rooms.Backend.ConsistentIndex);
@@ -72,8 +71,10 @@ internal sealed class EntryAudit : IDeletionListener
         };
         try
         {
-            var audit = AuditLog.Open(files, options.Audit, member, options.Executor, clock, log);
+            var audit = AuditLog.Open(parts.Files, options.Audit, member, options.Executor, parts.Clock, parts.Log.For("server/audit"));
             memory.Follow(MemoryUse.Backlog, () => audit.Bytes);
+            applyLoop.Audit = new EntryAudit(audit, booted);
+            AuditHealth.Declare(parts.Health, audit);
             return audit;
         }
         catch (AuditException problem)

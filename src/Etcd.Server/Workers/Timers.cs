@@ -6,7 +6,7 @@ namespace Etcd.Server.Workers;
 /// interval, unless an invariant has failed.</summary>
 /// <remarks>Everything with the same interval shares a timer: each timer that fires wakes a thread, which is most of what a member without
 /// clients costs. A job that hangs is skipped until it returns, and the other jobs of its timer go on.</remarks>
-internal sealed class Timers(MemberEnd end, TimeProvider clock, Logger log) : IDisposable
+internal sealed class Timers(MemberEnd end, TimeProvider clock, Logger log)
 {
     private readonly List<Job> _jobs = [];
     private readonly List<ITimer> _timers = [];
@@ -35,10 +35,13 @@ internal sealed class Timers(MemberEnd end, TimeProvider clock, Logger log) : ID
             _timers.Add(clock.CreateTimer(static jobs => RunAll((Job[])jobs!), shared.ToArray(), shared.Key, shared.Key));
     }
 
-    public void Dispose()
+    /// <summary>Returns when no job runs, and none will.</summary>
+    public async ValueTask StopAsync()
     {
         foreach (ITimer timer in _timers)
             timer.Dispose();
+        foreach (Job job in _jobs)
+            await job.StopAsync();
     }
 
     private static void RunAll(Job[] jobs)
@@ -49,14 +52,30 @@ internal sealed class Timers(MemberEnd end, TimeProvider clock, Logger log) : ID
 
     private sealed class Job(TimeSpan interval, string name, Func<Task> work, MemberEnd end, Logger log)
     {
-        private int _isRunning;
+        private readonly Lock _lock = new();
+        private bool _isRunning;
+        private TaskCompletionSource? _stopped;
 
         public TimeSpan Interval => interval;
 
         public void Run()
         {
-            if (Interlocked.Exchange(ref _isRunning, 1) == 0)
-                RunAsync().ReportFailure(name, end, log);
+            lock (_lock)
+            {
+                if (_isRunning || _stopped is not null)
+                    return;
+                _isRunning = true;
+            }
+            RunAsync().ReportFailure(name, end, log);
+        }
+
+        public Task StopAsync()
+        {
+            lock (_lock)
+            {
+                _stopped ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+                return _isRunning ? _stopped.Task : Task.CompletedTask;
+            }
         }
 
         private async Task RunAsync()
@@ -67,7 +86,11 @@ internal sealed class Timers(MemberEnd end, TimeProvider clock, Logger log) : ID
             }
             finally
             {
-                Volatile.Write(ref _isRunning, 0);
+                lock (_lock)
+                {
+                    _isRunning = false;
+                    _stopped?.TrySetResult();
+                }
             }
         }
     }

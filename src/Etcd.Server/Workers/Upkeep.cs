@@ -1,12 +1,12 @@
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Memory;
+using Etcd.Foundation.Threading;
 using Etcd.Protocol.Errors;
 using Etcd.Server.Applying;
 using Etcd.Server.Autopilot;
 using Etcd.Server.Capabilities;
 using Etcd.Server.Corruption;
-using Etcd.Server.Encrypting;
 using Etcd.Server.Leading;
 using Etcd.Server.Leases;
 using Etcd.Server.Loop;
@@ -18,13 +18,12 @@ using Etcd.Server.Tokens;
 using Etcd.Server.V2;
 using Etcd.Server.Versions;
 using Etcd.Store;
-using Etcd.Store.Membership;
 
 namespace Etcd.Server.Workers;
 
-/// <summary>Everything that a member does by the clock: which job runs how often, and the background loops that those jobs wake.</summary>
+/// <summary>What every member does by the clock: which job runs how often, and the background loops that those jobs wake.</summary>
 /// <remarks>All jobs are scheduled before <see cref="Start"/>.</remarks>
-internal sealed class Upkeep : IDisposable
+internal sealed class Upkeep
 {
     private static readonly TimeSpan s_sweepInterval = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan s_lookInterval = TimeSpan.FromMilliseconds(100);
@@ -61,21 +60,14 @@ internal sealed class Upkeep : IDisposable
 
     public Defragmenter Defragmenter => _defragmenter;
 
+    /// <summary>For the jobs of features.</summary>
+    public Timers Timers => _timers;
+
     public void ScheduleCluster(StallWatch stalls, QuorumWatch quorum, ClusterCapabilities capabilities)
     {
         _timers.Every(_options.HeartbeatInterval, "disk stalls", stalls.Look);
         _timers.Every(_options.ElectionTimeout, "quorum", quorum.Look);
         _timers.Every(ClusterCapabilities.RefreshInterval, "capabilities", () => capabilities.RefreshAsync(_stopping));
-    }
-
-    public void ScheduleEncryption(KeyRotation rotation, PeerKeys peers, Func<IEnumerable<StoredMember>> others)
-    {
-        _timers.Every(KeyRotation.Interval, "encryption", rotation.Look);
-        _timers.Every(ClusterCapabilities.Interval, "keys of other members", async () =>
-        {
-            if (await peers.AskAsync(others(), _stopping))
-                _ = rotation.CheckKeyAsync();
-        });
     }
 
     public void ScheduleRepair(DamageWatch damage)
@@ -117,25 +109,16 @@ internal sealed class Upkeep : IDisposable
             jobs.Every(autopilot.Interval, "autopilot", autopilot.StepAsync);
     }
 
-    public void Start()
+    public void Start(Lifetime lifetime)
     {
-        _watchers.Start();
-        _compaction.Start();
-        _defragmenter.Start();
-        _purger.Start();
+        lifetime.Own(_watchers).Start();
+        lifetime.Own(_purger).Start();
+        lifetime.Own(_defragmenter).Start();
+        lifetime.Own(_compaction).Start();
         _timers.Start();
+        lifetime.AwaitOnStop(_timers.StopAsync);
     }
 
     /// <inheritdoc cref="IMember.DefragmentAsync"/>
     public Task DefragmentAsync(CancellationToken cancellationToken) => _defragmenter.RunAsync(cancellationToken);
-
-    /// <summary>Returns when the background loops have ended.</summary>
-    public void Dispose()
-    {
-        _timers.Dispose();
-        _compaction.Dispose();
-        _defragmenter.Dispose();
-        _purger.Dispose();
-        _watchers.Dispose();
-    }
 }

@@ -29,7 +29,6 @@ public sealed class LeaderJobsTests : IDisposable, IExecutor
 
     public void Dispose()
     {
-        _timers.Dispose();
         _stopping.Dispose();
     }
 

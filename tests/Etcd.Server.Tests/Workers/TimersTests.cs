@@ -4,7 +4,7 @@ using Etcd.Server.Workers;
 
 namespace Etcd.Server.Tests.Workers;
 
-public sealed class TimersTests : IDisposable
+public sealed class TimersTests
 {
     private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(1);
 
@@ -15,7 +15,23 @@ public sealed class TimersTests : IDisposable
 
     public TimersTests() => _timers = new Timers(_end, _clock, _lines.Log);
 
-    public void Dispose() => _timers.Dispose();
+    [Fact]
+    public async Task Stop_WaitsForAJobThatRuns_AndNoneRunsAfterwards()
+    {
+        int runs = 0;
+        var work = new TaskCompletionSource();
+        Action run = _timers.Every(s_interval, "survey", () => ++runs == 1 ? work.Task : Task.CompletedTask);
+        _timers.Start();
+        _clock.Fire();
+
+        Task stop = _timers.StopAsync().AsTask();
+
+        Assert.False(stop.IsCompleted);
+        work.SetResult();
+        await stop;
+        run();
+        Assert.Equal(1, runs);
+    }
 
     [Fact]
     public void Job_ThatThrows_IsLoggedWithNameAndStackAndRunsAgain()

@@ -1,0 +1,35 @@
+using Etcd.Encryption;
+using Etcd.Foundation.Logging;
+using Etcd.Server.Capabilities;
+using Etcd.Store;
+
+namespace Etcd.Server.Encrypting;
+
+/// <summary>Connects encryption at rest to a running member.</summary>
+internal static class EncryptionFeature
+{
+    /// <param name="status">The member's, which also covers its archive.</param>
+    /// <returns>Null without <c>--encryption-key</c>.</returns>
+    public static KeyRotation? Attach(MemberParts member, Func<EncryptionStatus> status)
+    {
+        (MemberOptions options, StoreRooms rooms) = (member.Options, member.Booted.Rooms);
+        if (options.Keys.IsEmpty)
+            return null;
+        Logger log = member.Log.For("server/encryption");
+        var database = new DatabaseRewrite(rooms.Backend, member.Upkeep.Defragmenter, member.Reserve, options);
+        var snapshot = new FreshSnapshot(member.Booted.Log, member.Snapshots, member.Apply, member.Applied, member.Proposer, log);
+        var peers = new PeerKeys(options.Keys, member.Peers);
+        var rotation = new KeyRotation(
+            member.Booted.Log, rooms.Backend, database, snapshot, peers, member.Files, options, member.End, member.Clock, log,
+            member.Stopping);
+        member.Upkeep.Timers.Every(KeyRotation.Interval, "encryption", rotation.Look);
+        member.Upkeep.Timers.Every(ClusterCapabilities.Interval, "keys of other members", async () =>
+        {
+            if (await peers.AskAsync(rooms.Cluster.Current.Members.Where(other => other.Id != member.Booted.MemberId), member.Stopping))
+                _ = rotation.CheckKeyAsync();
+        });
+        EncryptionChecks.Declare(member.Health, rotation, peers, status);
+        member.OnStart.Add(lifetimes => lifetimes.Running.Own(rotation).Start());
+        return rotation;
+    }
+}

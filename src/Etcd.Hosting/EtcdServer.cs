@@ -55,6 +55,8 @@ public sealed class EtcdServer : IRunningServer
     /// <summary>Completes when the member stopped by itself: null, or what broke.</summary>
     public Task<Exception?> Stopped => _member.Stopped;
 
+    internal (MetricRegistry Open, MetricRegistry ForRoot) Metrics { get; private init; }
+
     /// <summary>Starts the member and its listeners, and waits until it is part of a cluster that has a leader. Until then it answers only
     /// what is asked of itself: metrics, health, status, the list of members.</summary>
     /// <exception cref="BootException">The server cannot start; says why and what to do.</exception>
@@ -165,7 +167,7 @@ public sealed class EtcdServer : IRunningServer
         api.Health.Set(isServing: true);
         lifetime.OnStop(() => api.Health.Set(isServing: false)); // Load balancers that ask go elsewhere.
         ReportReady(options, log.For("hosting"));
-        return new EtcdServer(lifetime, member, host, health, log);
+        return new EtcdServer(lifetime, member, host, health, log) { Metrics = (registry, api.Http.AdminMetrics) };
     }
 
     private static void ReportReady(ServerOptions options, Logger log)

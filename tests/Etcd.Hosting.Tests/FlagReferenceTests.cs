@@ -3,18 +3,14 @@ using Etcd.TestKit;
 
 namespace Etcd.Hosting.Tests;
 
-/// <summary>docs/flags.md is what the flag table says. Set ETCD_FLAGS_REWRITE=1 to write it anew.</summary>
+/// <summary>docs/flags.md is what the flag table says.</summary>
 public sealed class FlagReferenceTests
 {
-    private static readonly string s_document = Path.GetFullPath(Path.Combine(Golden.Root, "..", "..", "docs", "flags.md"));
-
     [Fact]
     public void Document_Always_EqualsTheTable()
     {
         string table = FlagReference.Print();
-        if (Environment.GetEnvironmentVariable("ETCD_FLAGS_REWRITE") == "1")
-            File.WriteAllText(s_document, table);
-        Assert.Equal(table, File.ReadAllText(s_document));
+        Assert.Equal(table, GeneratedPage.Read("flags.md", table));
     }
 
     /// <summary>Whatever a real server's help names, this one takes.</summary>

@@ -9,15 +9,12 @@ public sealed class MetricFamily<TMetric> : IMetricFamily
 {
     // Key: the label part of the exposition line, which is unique per combination and ready to be written.
     private readonly ConcurrentDictionary<string, TMetric> _series = new(StringComparer.Ordinal);
-    private readonly string[] _labelNames;
     private readonly Func<TMetric> _create;
     private readonly Action<ExpositionWriter, string, string, TMetric> _write;
 
-    internal MetricFamily(
-        MetricDescription description, string[] labelNames, Func<TMetric> create, Action<ExpositionWriter, string, string, TMetric> write)
+    internal MetricFamily(MetricDescription description, Func<TMetric> create, Action<ExpositionWriter, string, string, TMetric> write)
     {
         Description = description;
-        _labelNames = labelNames;
         _create = create;
         _write = write;
     }
@@ -46,9 +43,11 @@ public sealed class MetricFamily<TMetric> : IMetricFamily
 
     private string LabelText(ReadOnlySpan<string> labelValues)
     {
-        if (labelValues.Length != _labelNames.Length)
-            throw new ArgumentException($"{Description.Name} has {_labelNames.Length} labels, {labelValues.Length} values were given", nameof(labelValues));
-        return ExpositionWriter.Labels(_labelNames, labelValues);
+        string[] names = Description.Labels;
+        return labelValues.Length == names.Length
+            ? ExpositionWriter.Labels(names, labelValues)
+            : throw new ArgumentException(
+                $"{Description.Name} has {names.Length} labels, {labelValues.Length} values were given", nameof(labelValues));
     }
 }
 
@@ -56,7 +55,7 @@ public sealed class MetricFamily<TMetric> : IMetricFamily
 /// <param name="Name">Contract; dashboards and alerts name it.</param>
 /// <param name="Type"><c>counter</c>, <c>gauge</c> or <c>histogram</c>.</param>
 /// <param name="Help">One line.</param>
-public sealed record MetricDescription(string Name, string Type, string Help);
+public sealed record MetricDescription(string Name, string Type, string Help, params string[] Labels);
 
 /// <summary>Something that a scrape writes out.</summary>
 internal interface IMetricFamily

@@ -12,19 +12,23 @@ public sealed class MetricRegistry
     /// <summary>The <c>Content-Type</c> of <see cref="WriteText"/>.</summary>
     public const string TextContentType = "text/plain; version=0.0.4; charset=utf-8";
 
+    /// <summary>In the order of their names, also those that have no value yet.</summary>
+    public IEnumerable<MetricDescription> Descriptions =>
+        _families.Values.Select(static family => family.Description).OrderBy(static metric => metric.Name, StringComparer.Ordinal);
+
     /// <exception cref="ArgumentException">The name is taken; so for all methods that add a metric.</exception>
     public Counter AddCounter(string name, string help) => AddCounterFamily(name, help).With();
 
     public MetricFamily<Counter> AddCounterFamily(string name, string help, params string[] labelNames) =>
         Register(new MetricFamily<Counter>(
-            new MetricDescription(name, "counter", help), labelNames, static () => new Counter(),
+            new MetricDescription(name, "counter", help, labelNames), static () => new Counter(),
             static (output, name, labels, counter) => output.WriteSample(name, labels, counter.Value)));
 
     public Gauge AddGauge(string name, string help) => AddGaugeFamily(name, help).With();
 
     public MetricFamily<Gauge> AddGaugeFamily(string name, string help, params string[] labelNames) =>
         Register(new MetricFamily<Gauge>(
-            new MetricDescription(name, "gauge", help), labelNames, static () => new Gauge(),
+            new MetricDescription(name, "gauge", help, labelNames), static () => new Gauge(),
             static (output, name, labels, gauge) => output.WriteSample(name, labels, gauge.Value)));
 
     /// <param name="upperBounds">Ascending; see <see cref="Buckets"/>.</param>
@@ -33,7 +37,7 @@ public sealed class MetricRegistry
     /// <inheritdoc cref="AddHistogram"/>
     public MetricFamily<Histogram> AddHistogramFamily(string name, string help, double[] upperBounds, params string[] labelNames) =>
         Register(new MetricFamily<Histogram>(
-            new MetricDescription(name, "histogram", help), labelNames, () => new Histogram(upperBounds),
+            new MetricDescription(name, "histogram", help, labelNames), () => new Histogram(upperBounds),
             static (output, name, labels, histogram) => output.WriteHistogram(name, labels, histogram)));
 
     /// <summary>As <see cref="AddHistogramFamily"/>, but the same family for everybody who asks for the name.</summary>
@@ -53,18 +57,18 @@ public sealed class MetricRegistry
     /// <summary>Counters with one label whose values somebody else already knows.</summary>
     /// <inheritdoc cref="AddSampledGauge"/>
     public void AddSampledCounters(string name, string help, string labelName, Func<IEnumerable<(string Label, double Value)>> sample) =>
-        Register(new SampledCounters(new MetricDescription(name, "counter", help), labelName, sample));
+        Register(new SampledCounters(new MetricDescription(name, "counter", help, labelName), sample));
 
     /// <summary>The same for gauges.</summary>
     /// <inheritdoc cref="AddSampledGauge"/>
     public void AddSampledGauges(string name, string help, string labelName, Func<IEnumerable<(string Label, double Value)>> sample) =>
-        Register(new SampledCounters(new MetricDescription(name, "gauge", help), labelName, sample));
+        Register(new SampledCounters(new MetricDescription(name, "gauge", help, labelName), sample));
 
     /// <summary>A gauge that is 1 and says something in its labels.</summary>
     /// <param name="labelNames">Of every row.</param>
     /// <param name="sample">The rows of the moment, each with a value per label. As for <see cref="AddSampledGauge"/>.</param>
     public void AddSampledInfo(string name, string help, string[] labelNames, Func<IEnumerable<string[]>> sample) =>
-        Register(new SampledInfo(new MetricDescription(name, "gauge", help), labelNames, sample));
+        Register(new SampledInfo(new MetricDescription(name, "gauge", help, labelNames), sample));
 
     /// <summary>Writes everything in the Prometheus text format 0.0.4, families in the order of their names.</summary>
     public void WriteText(IBufferWriter<byte> output)

@@ -1,8 +1,7 @@
 namespace Etcd.Foundation.Metrics;
 
 /// <summary>Counters or gauges with one label, whose values are asked for at each scrape.</summary>
-internal sealed class SampledCounters(MetricDescription description, string labelName, Func<IEnumerable<(string, double)>> sample)
-    : IMetricFamily
+internal sealed class SampledCounters(MetricDescription description, Func<IEnumerable<(string, double)>> sample) : IMetricFamily
 {
     public MetricDescription Description => description;
 
@@ -10,6 +9,6 @@ internal sealed class SampledCounters(MetricDescription description, string labe
     {
         output.WriteFamily(description);
         foreach ((string label, double value) in sample())
-            output.WriteSample(description.Name, ExpositionWriter.Labels([labelName], [label]), value);
+            output.WriteSample(description.Name, ExpositionWriter.Labels(description.Labels, [label]), value);
     }
 }

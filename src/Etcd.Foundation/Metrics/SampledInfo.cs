@@ -1,7 +1,7 @@
 namespace Etcd.Foundation.Metrics;
 
 /// <summary>Gauges whose value is always 1 and whose labels carry the information, asked for at each scrape. No line while there is nothing to say.</summary>
-internal sealed class SampledInfo(MetricDescription description, string[] labelNames, Func<IEnumerable<string[]>> sample) : IMetricFamily
+internal sealed class SampledInfo(MetricDescription description, Func<IEnumerable<string[]>> sample) : IMetricFamily
 {
     public MetricDescription Description => description;
 
@@ -12,6 +12,6 @@ internal sealed class SampledInfo(MetricDescription description, string[] labelN
             return;
         output.WriteFamily(description);
         foreach (string[] values in rows)
-            output.WriteSample(description.Name, ExpositionWriter.Labels(labelNames, values), 1);
+            output.WriteSample(description.Name, ExpositionWriter.Labels(description.Labels, values), 1);
     }
 }

@@ -81,6 +81,8 @@ internal sealed class ManagedCluster : IAsyncDisposable, ILogSink
         _running[folder] = await ServerStart.RunAsync(options, log, cancellation ?? Cancellation);
     }
 
+    public EtcdServer ServerOf(string folder) => (EtcdServer)_running[folder];
+
     public async Task StopAsync(string folder)
     {
         Assert.True(_running.TryRemove(folder, out IRunningServer? server));

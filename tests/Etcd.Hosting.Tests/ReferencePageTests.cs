@@ -1,0 +1,58 @@
+using System.Security.Cryptography;
+using Etcd.Foundation.Metrics;
+using Etcd.Hosting.Joining;
+using Etcd.Hosting.Tests.Joining;
+using Etcd.TestKit;
+
+namespace Etcd.Hosting.Tests;
+
+public sealed class ReferencePageTests
+{
+    private const string MetricsIntroduction = """
+        # Metrics
+
+        What a member serves at `/metrics` with every feature on. Those that Go's etcd has keep its names and meaning. A metric with labels appears
+        when it first has a value, and that of a feature only while the feature is on.
+        [Monitoring](install.md#monitoring) has alerts and a dashboard.
+
+        """;
+
+    [Fact]
+    public async Task Metrics_OfAMemberWithEveryFeature_AreThoseOnThePage()
+    {
+        using var folder = new TempDirectory();
+        string key = folder.Combine("key");
+        await File.WriteAllTextAsync(key, RandomNumberGenerator.GetHexString(64), TestContext.Current.CancellationToken);
+        await using ManagedCluster cluster = await ManagedCluster.StartNewAsync(
+            $"--archive-url=file://{Directory.CreateDirectory(folder.Combine("archive"))}", $"--encryption-key=file:{key}");
+        await cluster.StopAsync("a");
+        cluster.Adjust = static options => options.Metrics = "extensive";
+        await cluster.StartAsync("a");
+        (MetricRegistry open, MetricRegistry forRoot) = cluster.ServerOf("a").Metrics;
+
+        string page = $"{MetricsIntroduction}\n## For everybody\n\n{Table(open)}\n## For root\n\n"
+            + "These name callers or files. They are served only on client URLs, and with authentication on only to root.\n\n"
+            + Table(forRoot);
+
+        Assert.Equal(page, GeneratedPage.Read("metrics.md", page));
+    }
+
+    [Fact]
+    public async Task InitAndJoin_HelpTexts_AreThoseOnThePage()
+    {
+        await using var page = new StringWriter();
+        await page.WriteAsync("# etcd\n\nThe commands that set up a member, as `--help` describes them. The server has [its flags](../flags.md).\n");
+        foreach (string command in new[] { "init", "join" })
+        {
+            await page.WriteAsync($"\n## etcd {command}\n\n```\n");
+            await SetupCommand.RunAsync([command, "--help"], page, page, TestContext.Current.CancellationToken);
+            await page.WriteAsync("```\n");
+        }
+
+        Assert.Equal(page.ToString(), GeneratedPage.Read("commands/etcd.md", page.ToString()));
+    }
+
+    private static string Table(MetricRegistry registry) => "| Metric | Type | Labels | Meaning |\n|---|---|---|---|\n" + string.Concat(
+        registry.Descriptions.Select(static metric =>
+            $"| `{metric.Name}` | {metric.Type} | {string.Join(", ", metric.Labels)} | {metric.Help.Replace('|', '/')} |\n"));
+}

@@ -1,0 +1,34 @@
+using Etcd.Cli;
+
+namespace Etcdutl.Tests;
+
+/// <summary>Makes a page of the manual from the help texts of a program.</summary>
+internal static class CommandReference
+{
+    /// <param name="paths">Commands, without the program's name. Each stands for those below it, too.</param>
+    public static string Print<TRun>(Command<TRun> root, string introduction, params string[] paths)
+        where TRun : CommandRun
+    {
+        Command<TRun>[] chosen = [.. paths.Select(path => path.Split(' ').Aggregate(root, ChildOf)).SelectMany(Runnable)];
+        IEnumerable<string> index = chosen.Select(static each => $"| [`{each.Path}`](#{each.Path.Replace(' ', '-')}) | {each.Short} |\n");
+        return $"# {root.Name}\n\n{introduction}\n\n| Command | What it does |\n|---|---|\n"
+            + string.Concat(index.Concat(chosen.Select(Describe)));
+
+        static Command<TRun> ChildOf(Command<TRun> parent, string name) => parent.Children.Single(child => child.Name == name);
+    }
+
+    private static IEnumerable<Command<TRun>> Runnable<TRun>(Command<TRun> command)
+        where TRun : CommandRun =>
+        command.IsHidden ? [] : [.. command.Run is null ? [] : new[] { command }, .. command.Children.SelectMany(Runnable)];
+
+    private static string Describe<TRun>(Command<TRun> command)
+        where TRun : CommandRun
+    {
+        IEnumerable<Flag> flags = [];
+        for (Command<TRun> above = command; above.Parent is not null; above = above.Parent)
+            flags = flags.Concat(above.PersistentFlags.All);
+        string table = HelpText.Flags(flags.Concat(command.Flags.All).OrderBy(static flag => flag.Name, StringComparer.Ordinal));
+        string text = $"{command.Parent!.Path} {command.Use}\n\n{(command.Long ?? command.Short).TrimEnd()}\n\n{table}";
+        return $"\n## {command.Path}\n\n```\n{text.TrimEnd()}\n```\n";
+    }
+}

@@ -177,7 +177,6 @@ public sealed class Member : IMember, IAsyncDisposable
         _view.LeaderReplaced += () => _barrier.FailUnanswered(EtcdError.LeaderChanged);
         _memberLoop = new MemberLoop(raft, booted.Storage, _inbox, logInbox, applyInbox, peerSender, _view, _barrier, _clients,
             id => capabilities.Supports(id, Feature.ProposalTerm) == true, Feed, limits, options, observer, log.For("server/raft"));
-        _memberLoop.LogIsShort += () => new DamageMarks(files, options).HasLostEntries = true;
         _logWriter = new LogWriter(booted.Log, booted.Snapshots, logInbox, _inbox, _stalls, log.For("wal"));
         _snapshots = new SnapshotKeeper(_rooms, booted.Storage, booted.Snapshots, logInbox, _inbox, limits, options, _end, log.For("server/snapshots"));
         var quota = new Quota(_rooms.Backend);
@@ -201,11 +200,6 @@ public sealed class Member : IMember, IAsyncDisposable
         _v2Calls = new V2Calls(_rooms.V2, _memory, capabilities, _proposer, _ids, _inbox, clock);
         _logins = _lifetime.Own(new Logins(_rooms.Auth, _proposer, tokens, ReadBarrierAsync, options.BcryptCost, log.For("auth")));
         Tokens = tokens.CreateDirectory(() => _rooms.Auth.Current, () => _applied.Index, options.RequestTimeout);
-        _damage = new DamageWatch(booted, files, questions, _leadership, options, _end, clock, log.For("server/repair"), stopping);
-        var repairs = new RepairSource(_rooms, applyInbox, _applied, connections, _damage, ReadBarrierAsync, clock,
-            log.For("server/repair"));
-        PeerAnswers = new PeerAnswers(ClusterId, _rooms, _view, _applied, _leaseCalls, _membership, Tokens, repairs, ReadBarrierAsync,
-            options.Keys, clock);
 
         // What happens by the clock.
         var leaseWorker = new LeaseWorker(_rooms.Leases, _proposer, uptime, _end, clock, log.For("server/leases"));
@@ -220,7 +214,6 @@ public sealed class Member : IMember, IAsyncDisposable
         var quorum = new QuorumWatch(MemberId, cluster, _view, connections, options, clock, log.For("server/quorum"));
         _upkeep.ScheduleCluster(_stalls, quorum, capabilities);
         _upkeep.ScheduleMemory(memory);
-        _upkeep.ScheduleRepair(_damage);
         _upkeep.ScheduleTimeouts(_proposer, _barrier, tokens);
         AutopilotJob? autopilot = options.Autopilot.IsOn
             ? new AutopilotJob(_rooms, _view, _membership, connections, questions, options, observer, clock, log.For("server/autopilot"))
@@ -236,6 +229,9 @@ public sealed class Member : IMember, IAsyncDisposable
             Reserve = reserve,
             Upkeep = _upkeep,
             View = _view,
+            Raft = _memberLoop,
+            Leadership = _leadership,
+            Connections = connections,
             Proposer = _proposer,
             ReadBarrierAsync = ReadBarrierAsync,
             Apply = applyInbox,
@@ -246,8 +242,9 @@ public sealed class Member : IMember, IAsyncDisposable
         };
         _archiver = Archiver.Attach(_parts);
         _rotation = EncryptionFeature.Attach(_parts, () => Encryption!);
-        if (_rotation is not null)
-            _damage.HasKeyAsync = _rotation.CouldStartAsync;
+        (_damage, RepairSource repairs) = RepairFeature.Attach(_parts, _rotation is null ? null : _rotation.CouldStartAsync);
+        PeerAnswers = new PeerAnswers(ClusterId, _rooms, _view, _applied, _leaseCalls, _membership, Tokens, repairs, ReadBarrierAsync,
+            options.Keys, clock);
 
         _end.Failing += RefuseRequests;
         _end.Failing += _rooms.Backend.Abandon;
@@ -515,7 +512,6 @@ public sealed class Member : IMember, IAsyncDisposable
         Run(_applyThread, _applyLoop.Step);
         Run(_raftThread, _memberLoop.Step);
         _lifetime.AwaitOnStop(() => new ValueTask(_network.StopAsync()));
-        _lifetime.Own(_damage);
         _upkeep.Start(_lifetime);
         _lifetime.Own(_options.Executor.StartTicker("etcd-tick", _options.HeartbeatInterval, clock, Tick));
         Lifetime running = _lifetime.Nest();

@@ -7,6 +7,7 @@ using Etcd.Server.Applying;
 using Etcd.Server.Boot;
 using Etcd.Server.Feed;
 using Etcd.Server.Loop;
+using Etcd.Server.Membership;
 using Etcd.Server.Peers;
 using Etcd.Server.Proposals;
 using Etcd.Server.Snapshots;
@@ -15,7 +16,7 @@ using Etcd.Server.Workers;
 
 namespace Etcd.Server;
 
-/// <summary>What a feature may use when it attaches to a member that has not started yet (docs/architecture.md#start-and-stop).</summary>
+/// <summary>What a feature may use when it attaches to a member that has not started yet (docs/development/start.md).</summary>
 /// <param name="Stopping">Is canceled when the member begins to reject requests.</param>
 internal sealed record MemberParts(
     BootedMember Booted, MemberOptions Options, IFileSystem Files, MemberEnd End, TimeProvider Clock, Logger Log,
@@ -32,6 +33,12 @@ internal sealed record MemberParts(
     public required Upkeep Upkeep { get; init; }
 
     public required RaftView View { get; init; }
+
+    public required MemberLoop Raft { get; init; }
+
+    public required LeadershipCalls Leadership { get; init; }
+
+    public required Connections Connections { get; init; }
 
     public required Proposer Proposer { get; init; }
 

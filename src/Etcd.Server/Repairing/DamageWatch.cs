@@ -15,8 +15,8 @@ namespace Etcd.Server.Repairing;
 /// <remarks>The member stops for a repair only if the others are a healthy quorum. Until then it votes, and serves what it can
 /// verify.</remarks>
 internal sealed class DamageWatch(
-    BootedMember booted, IFileSystem files, PeerQuestions questions, LeadershipCalls leadership, MemberOptions options, MemberEnd end,
-    TimeProvider clock, Logger log, CancellationToken stopping) : IDisposable
+    BootedMember booted, IFileSystem files, PeerQuestions questions, LeadershipCalls leadership, Func<Task<bool>>? hasKeyAsync,
+    MemberOptions options, MemberEnd end, TimeProvider clock, Logger log, CancellationToken stopping) : IDisposable
 {
     public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
 
@@ -33,9 +33,6 @@ internal sealed class DamageWatch(
     private int _localRepairs = booted.HasCorrectedBits ? 1 : 0;
     private long? _reportedAt;
     private string _reportedObstacle = "";
-
-    /// <summary>Asks the source of the encryption key whether it would open the files again. Set before the first look.</summary>
-    public Func<Task<bool>> HasKeyAsync { get; set; } = static () => Task.FromResult(true);
 
     public bool IsDamaged => booted.Damage.First is not null || HasQuarantine;
 
@@ -91,7 +88,8 @@ internal sealed class DamageWatch(
         Members.Count == 1 ? new RepairPlan(null, "more is damaged than the values of keys")
         : !options.RepairsItself ? new RepairPlan(null, "--auto-repair is off")
         : DatabaseFetch.FindLackOfRoom(files, options, booted.Rooms.Backend.SizeBytes) is { } lack ? new RepairPlan(null, lack)
-        : !await HasKeyAsync() ? new RepairPlan(null, "its encryption key is missing or out of reach, so it could not start again")
+        : hasKeyAsync is not null && !await hasKeyAsync()
+            ? new RepairPlan(null, "its encryption key is missing or out of reach, so it could not start again")
         : await RepairPlan.MakeAsync(booted.MemberId, Members, isRunning: true, questions, options.RequestTimeout, stopping);
 
     private async Task StopForRepairAsync(CorruptException damage)

@@ -12,7 +12,6 @@ using Etcd.Server.Leases;
 using Etcd.Server.Loop;
 using Etcd.Server.Proposals;
 using Etcd.Server.Reads;
-using Etcd.Server.Repairing;
 using Etcd.Server.Storage;
 using Etcd.Server.Tokens;
 using Etcd.Server.V2;
@@ -68,13 +67,6 @@ internal sealed class Upkeep
         _timers.Every(_options.HeartbeatInterval, "disk stalls", stalls.Look);
         _timers.Every(_options.ElectionTimeout, "quorum", quorum.Look);
         _timers.Every(ClusterCapabilities.RefreshInterval, "capabilities", () => capabilities.RefreshAsync(_stopping));
-    }
-
-    public void ScheduleRepair(DamageWatch damage)
-    {
-        _timers.Every(DamageWatch.Interval, "damage", damage.LookAsync);
-        if (_options.KeepsChecksums && _options.ScrubInterval > TimeSpan.Zero)
-            _timers.Every(_options.ScrubInterval, "scrubber", damage.Scrub);
     }
 
     public void ScheduleMemory(MemoryAccountant memory) => _timers.Every(TimeSpan.FromSeconds(1), "memory", memory.Tick);

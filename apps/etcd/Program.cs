@@ -87,15 +87,7 @@ internal static class Program
             return parsed.ExitCode;
         }
         parsed.Options.OwnsProcess = true;
-        return await RunLoggedAsync(StartMemberAsync, log);
-
-        async Task<IRunningServer> StartMemberAsync(CancellationToken stopping)
-        {
-            IRunningServer server = await ServerStart.RunAsync(parsed.Options, log, stopping);
-            // A restart for a repair must not remove the members that have joined since.
-            parsed.Options.Member.ForceNewCluster = false;
-            return server;
-        }
+        return await RunLoggedAsync(stopping => ServerStart.RunAsync(parsed.Options, log, stopping), log);
     }
 
     /// <summary><c>etcd discovery</c>: the service that <c>--discovery</c> names.</summary>
@@ -165,41 +157,32 @@ internal static class Program
 
         using PosixSignalRegistration interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, OnSignal);
         using PosixSignalRegistration terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, OnSignal);
-        for (var restarts = new RestartLimit(TimeProvider.System); ;)
+        try
         {
-            try
-            {
-                Exception? broke = await ServeAsync(await StartServerAsync(isAgain: restarts.HasAny), systemd, signalled.Task, log);
-                if (broke is DamageException && MayRestart(restarts))
-                    continue;
-                // Without a signal: removed from its cluster.
-                return broke is not null ? ProcessEnd.BrokenStatus : signalled.Task.IsCompleted ? EndBy(await signalled.Task) : 0;
-            }
-            catch (DamageException) when (MayRestart(restarts))
-            {
-                // It stopped before it was ready.
-            }
-            catch (OperationCanceledException) when (stopping.IsCancellationRequested)
-            {
-                return EndBy(await signalled.Task);
-            }
-            catch (Exception problem)
-            {
-                systemd.Starting($"cannot start: {StartFailure.Explain(problem).Message.ReplaceLineEndings(" ")}");
-                throw;
-            }
+            Exception? broke = await ServeAsync(await StartServerAsync(), systemd, signalled.Task, log);
+            if (broke is BootException and not DamageException)
+                throw broke; // It could not start again.
+            // Without a signal: removed from its cluster.
+            return broke is not null ? ProcessEnd.BrokenStatus : signalled.Task.IsCompleted ? EndBy(await signalled.Task) : 0;
+        }
+        catch (OperationCanceledException) when (stopping.IsCancellationRequested)
+        {
+            return EndBy(await signalled.Task);
+        }
+        catch (Exception problem)
+        {
+            systemd.Starting($"cannot start: {StartFailure.Explain(problem).Message.ReplaceLineEndings(" ")}");
+            throw;
         }
 
         // Whatever a start waits for, a key or a quorum, it says so in a warning.
-        async Task<IRunningServer> StartServerAsync(bool isAgain)
+        async Task<IRunningServer> StartServerAsync()
         {
             using var started = new CancellationTokenSource();
-            (string doing, string? earlier) = (isAgain ? "repairing the member" : "starting", log.LastWarning);
+            string? earlier = log.LastWarning;
             Task status = systemd.FollowAsync(
-                () => log.LastWarning is { } warning && warning != earlier ? $"{doing}; its last warning: {warning}" : doing,
+                () => log.LastWarning is { } warning && warning != earlier ? $"starting; its last warning: {warning}" : "starting",
                 started.Token);
-            // systemd goes on watching a service that has been ready, and a repair may take longer than its patience.
-            Task watchdog = isAgain ? systemd.WatchAsync(static () => Environment.TickCount64, started.Token) : Task.CompletedTask;
             try
             {
                 return await startAsync(stopping.Token);
@@ -207,17 +190,8 @@ internal static class Program
             finally
             {
                 await started.CancelAsync();
-                await Task.WhenAll(status, watchdog).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await status.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
-        }
-
-        bool MayRestart(RestartLimit restarts)
-        {
-            if (signalled.Task.IsCompleted || !restarts.TryTake())
-                return false;
-            ProcessEnd.Cancel();
-            log.Warn("starting the member again");
-            return true;
         }
     }
 
@@ -236,11 +210,10 @@ internal static class Program
         await serving.CancelAsync();
         await status.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         Exception? broke = server.Stopped.IsCompleted ? await server.Stopped : null;
-        if (broke is not DamageException)
-            systemd.Stopping();
+        systemd.Stopping();
         if (signalled.IsCompleted)
             log.Info("received signal; shutting down", ("signal", await signalled == PosixSignal.SIGINT ? "interrupt" : "terminated"));
-        if (broke is not (null or DamageException))
+        if (broke is not null)
             ProcessEnd.Begin(broke);
         await server.DisposeAsync();
         await stopped.CancelAsync();

@@ -1,261 +1,95 @@
 using System.Net;
-using Etcd.Api;
-using Etcd.Archive;
-using Etcd.Archive.Stores;
-using Etcd.Console;
-using Etcd.Console.Live;
-using Etcd.Encryption;
-using Etcd.Enrollment.Renewing;
-using Etcd.Foundation;
-using Etcd.Foundation.Files;
+using System.Runtime.ExceptionServices;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Metrics;
-using Etcd.Foundation.Threading;
-using Etcd.Grpc.Server;
-using Etcd.Hosting.Auditing;
-using Etcd.Hosting.Certificates;
 using Etcd.Hosting.Configuration;
-using Etcd.Hosting.Discovery;
-using Etcd.Hosting.Health;
 using Etcd.Hosting.Joining;
-using Etcd.Hosting.Listening;
-using Etcd.Hosting.Security;
-using Etcd.Hosting.Tracing;
-using Etcd.Networking.Sockets;
-using Etcd.Protocol.Errors;
 using Etcd.Server;
 using Etcd.Server.Boot;
-using Etcd.Tls;
 
 namespace Etcd.Hosting;
 
-/// <summary>One etcd server in this process: a member and its listeners.</summary>
+/// <summary>One etcd server in this process: a member and its listeners. It starts them again by itself to repair damage.</summary>
 public sealed class EtcdServer : IRunningServer
 {
-    private static readonly TimeSpan s_stopPatience = TimeSpan.FromSeconds(5);
-
-    private readonly Lifetime _lifetime;
-    private readonly Member _member;
-    private readonly GrpcHost _host;
-    private readonly HealthMonitor _health;
+    private readonly CancellationTokenSource _stopping = new();
+    private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly ServerOptions _options;
     private readonly Logger _log;
+    private volatile ServerRun? _run;
 
-    private EtcdServer(Lifetime lifetime, Member member, GrpcHost host, HealthMonitor health, Logger log) =>
-        (_lifetime, _member, _host, _health, _log) = (lifetime, member, host, health, log.For("hosting"));
+    private EtcdServer(ServerOptions options, Logger log) => (_options, _log) = (options, log);
 
     /// <summary>Where clients are really served, in the order of the listen URLs, each address once; port 0 has become a number.</summary>
-    public IReadOnlyList<EndPoint> ClientEndPoints => [.. _host.EndPoints];
+    public IReadOnlyList<EndPoint> ClientEndPoints => LastRun.ClientEndPoints;
 
     /// <inheritdoc/>
-    public long Pulse => _member.Ticks;
+    /// <remarks>A repair may take longer than a watchdog's patience, so it counts as progress.</remarks>
+    public long Pulse => IsRepairing ? Environment.TickCount64 : LastRun.Member.Ticks;
 
     /// <inheritdoc/>
-    public string Status => _health.Status;
+    public string Status => !IsRepairing ? LastRun.Status
+        : _log.LastWarning is { } warning ? $"repairing the member; its last warning: {warning}"
+        : "repairing the member";
 
-    /// <summary>Completes when the member stopped by itself: null, or what broke.</summary>
-    public Task<Exception?> Stopped => _member.Stopped;
+    /// <summary>Completes when the server has stopped for good: null, what broke, or why it could not start again.</summary>
+    public Task<Exception?> Stopped { get; private set; } = Task.FromResult<Exception?>(null);
 
-    internal (MetricRegistry Open, MetricRegistry ForRoot) Metrics { get; private init; }
+    internal (MetricRegistry Open, MetricRegistry ForRoot) Metrics => LastRun.Metrics;
+
+    // There is one as soon as anybody has this server.
+    private ServerRun LastRun => _run!;
+
+    private bool IsRepairing => LastRun.Member.Stopped is { IsCompleted: true, Result: BootException } && !Stopped.IsCompleted;
 
     /// <summary>Starts the member and its listeners, and waits until it is part of a cluster that has a leader. Until then it answers only
     /// what is asked of itself: metrics, health, status, the list of members.</summary>
     /// <exception cref="BootException">The server cannot start; says why and what to do.</exception>
     public static async Task<EtcdServer> StartAsync(ServerOptions options, Logger log, CancellationToken cancellationToken)
     {
-        var lifetime = new Lifetime(log.For("hosting"));
-        try
+        var server = new EtcdServer(options, log);
+        using (cancellationToken.Register(server._stopping.Cancel))
         {
-            return await StartPartsAsync(lifetime, options, log, cancellationToken);
+            server.Stopped = server.RunAsync();
+            await await Task.WhenAny(server._ready.Task, server.Stopped);
         }
-        catch
-        {
-            await StopAsync(lifetime);
-            throw;
-        }
+        return server;
     }
 
     public async ValueTask DisposeAsync()
     {
-        await StopAsync(_lifetime);
-        _log.Info("closed etcd server");
+        await _stopping.CancelAsync();
+        await Stopped;
+        await LastRun.DisposeAsync(); // It has stopped. This throws what went wrong with that.
+        _log.For("hosting").Info("closed etcd server");
     }
 
-    // Not on a socket thread, as in WaitUntilReadyAsync.
-    private static async Task StopAsync(Lifetime lifetime) =>
-        await lifetime.DisposeAsync().AsTask().ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-
-    /// <summary>A stop undoes these steps from the last to the first.</summary>
-    private static async Task<EtcdServer> StartPartsAsync(
-        Lifetime lifetime, ServerOptions options, Logger log, CancellationToken cancellationToken)
+    /// <summary>Throws only what keeps the first start from getting ready.</summary>
+    private async Task<Exception?> RunAsync()
     {
-        // Settings, files and addresses: whatever is wrong with them shows before the data directory is touched.
-        StartReport.Write(options, log);
-        Keyring keys = EncryptionSetup.OpenKeys(options, log);
-        HeapLimit.Apply(options);
-        if (options.MemoryLock)
-            LockMemory();
-        LimitsFile? limits = options.LimitsFile.Length > 0 ? new LimitsFile(options.LimitsFile, log.For("hosting")) : null;
-        if (options.Member.Audit.Path.Length > 0 && options.AuditPolicyFile.Length > 0)
-            options.Member.Audit.Policy = PolicyFile.Read(options.AuditPolicyFile);
-        using ListenSockets sockets = ReservedListeners.Take(options);
-        CertificateKeeper? keeper = KeeperSetup.Start(options, TimeProvider.System, log);
-        TransportPolicies policies = lifetime.Own(TransportPolicies.Load(options, log, TimeProvider.System));
-        CallTraces? traces = lifetime.Own(CallTraces.Start(options.Tracing, log));
-        var registry = new MetricRegistry();
-
-        // The member and its peer port.
-        var peers = new PeerSide(options, policies.Peer, sockets, registry, log);
-        lifetime.AwaitOnStop(peers.DisposeAsync);
-        (MemberOptions setup, IRegistry? found) = await DiscoverySetup.PrepareAsync(options, log, cancellationToken);
-        using IRegistry? registryOfMembers = found;
-        IObjectStore? archive = lifetime.Own(options.ArchiveUrl.Length > 0 ? ObjectStores.Open(options.ArchiveUrl) : null);
-        setup = setup with { Archive = setup.Archive with { Store = archive }, Keys = keys };
-        Lifetime beyondMember = lifetime.Nest();
-        Member member = await Member.StartAsync(
-            RealFileSystem.Instance, setup, peers.Links, new MemberMetrics(registry), TimeProvider.System, log, cancellationToken);
-        lifetime.AwaitOnStop(member.DisposeAsync);
-        lifetime.OnStop(peers.FlushRejections);
-        if (member.Audit is { PublicKey: var publicKey })
-            log.For("server/audit").Info("writing the audit log", ("path", setup.Audit.Path), ("public-key", publicKey));
-        CheckpointCopier.Attach(beyondMember, member, archive, log);
-        ManagedCertificates? certificates = keeper is null ? null : ManagedCertificates.Attach(lifetime, keeper, member, peers, log);
-        policies.Client.Registry = certificates;
-        JoinSide? joins = keeper is null ? null : new JoinSide(options, member, log);
-        await peers.ListenAsync(member, options.ListenPeerUrls, joins, cancellationToken);
-
-        // The client port.
-        ProcessMetrics.Register(registry);
-        FeatureGates.Measure(registry, options);
-        MemberMetrics.Sample(registry, member);
-        var expiry = new CertificateExpiry([policies.Client, policies.Peer], registry, log, TimeProvider.System)
+        try
         {
-            IsManaged = certificates is not null,
-        };
-        EtcdApi api = lifetime.Own(NewApi(member, options, policies, expiry, certificates, joins, registry, log));
-        certificates?.Measure(registry, api.Http.AdminMetrics);
-        CallerMetrics.Register([policies.Client, policies.Peer], api.Http.AdminMetrics);
-        CallerHealth.Declare([policies.Client, policies.Peer], member.Health);
-        WebConsole? console = options.Console.IsEnabled ? NewConsole(member, api, registry, policies.Client) : null;
-        api.Http.Add(console?.Routes ?? []);
-        GrpcHost host = NewHost(api, member, options, sockets, policies.Client, traces, registry, log);
-        lifetime.AwaitOnStop(() => StopClientsAsync(host, api, console));
-        lifetime.AwaitOnStop(member.ResignAsync); // While clients are still served.
-        lifetime.Run("streams that need a leader", stopping => api.WatchLeaderAsync(host, stopping));
-        lifetime.Run("certificate expiry", expiry.RunAsync);
-        if (limits is not null)
-            lifetime.Run("limits file", stopping => limits.FollowAsync(api.Limits, stopping));
-        api.Health.Set(isServing: false);
-        if (joins is { Record.IsFounding: true })
-        {
-            await WaitUntilReadyAsync(member, setup, cancellationToken);
-            await joins.Record.FoundAsync(cancellationToken);
+            var runner = new MemberRunner(JoinSide.StartOf(_options, _log), TimeProvider.System, _log);
+            await runner.RunAsync(_options.Member, ServeAsync, _stopping.Token);
+            return null;
         }
-        await host.StartAsync(cancellationToken);
-        await WaitUntilReadyAsync(member, setup, cancellationToken);
-
-        // What runs while it serves.
-        if (joins is not null)
-            lifetime.Run("member record", joins.Record.FollowAsync);
-        if (options.OwnsProcess)
-            HeapLimit.Check(log.For("hosting"));
-        lifetime.Run("heap limit", stopping => HeapLimit.FollowAsync(options, member.Memory, log.For("hosting"), stopping));
-        var startFiles = new StartFiles(options, policies.Peer, member);
-        startFiles.Declare();
-        lifetime.Run("files of the next start", startFiles.RunAsync);
-        var health = new HealthMonitor(member.Health, TimeProvider.System, log.For("health"));
-        lifetime.Run("health checks", health.RunAsync);
-        api.Health.Set(isServing: true);
-        lifetime.OnStop(() => api.Health.Set(isServing: false)); // Load balancers that ask go elsewhere.
-        ReportReady(options, log.For("hosting"));
-        return new EtcdServer(lifetime, member, host, health, log) { Metrics = (registry, api.Http.AdminMetrics) };
-    }
-
-    private static void ReportReady(ServerOptions options, Logger log)
-    {
-        log.Info("ready to serve client requests");
-        foreach (Uri url in options.ListenClientUrls)
+        catch (Exception problem) when (_run is not null)
         {
-            string how = TransportPolicies.IsSecure(url)
-                ? "serving client traffic securely"
-                : "serving client traffic insecurely; this is strongly discouraged!";
-            log.Info(how, ("traffic", "grpc+http"), ("address", ListenAddress.Print(url)));
+            return problem is OperationCanceledException && _stopping.IsCancellationRequested ? null
+                : problem == await LastRun.Member.Stopped ? problem
+                : StartFailure.Explain(problem);
         }
     }
 
-    /// <summary>Responses that never end by themselves go first, or the listeners would wait for them.</summary>
-    private static async ValueTask StopClientsAsync(GrpcHost host, EtcdApi api, WebConsole? console)
+    private async Task ServeAsync(MemberOptions setup)
     {
-        await api.EndHttpWatchesAsync();
-        if (console is not null)
-            await console.DisposeAsync();
-        using var patience = new CancellationTokenSource(s_stopPatience);
-        await host.StopAsync(EtcdError.Stopped, patience.Token);
-        await host.DisposeAsync();
-    }
-
-    private static void LockMemory()
-    {
-        if (ProcessMemory.TryLock() is { } reason)
-            throw new BootException($"cannot lock the memory of the process: {reason}", "set LimitMEMLOCK=infinity in the unit file (ulimit -l unlimited), or start without --memory-mlock");
-    }
-
-    /// <summary>A member that breaks while it replays its log will never be ready.</summary>
-    private static async Task WaitUntilReadyAsync(Member member, MemberOptions setup, CancellationToken cancellationToken)
-    {
-        await Task.WhenAny(member.Ready, member.Stopped).WaitAsync(cancellationToken);
-        // A member that breaks first refuses its requests, also the one that would have made it ready, and then says what broke.
-        if (member.Stopped.IsCompleted || member.Ready.IsFaulted)
-        {
-            Exception? cause = await member.Stopped.WaitAsync(cancellationToken);
-            if (cause is not (null or Server.Repairing.DamageException))
-                ProcessEnd.Begin(cause);
-            if (cause is BootException explained)
-                throw explained;
-            throw cause is { } broke
-                ? new BootException(broke.Message, Replacement.CureFor(setup, member.MemberId, member.Cluster.Current.Members, hasData: true), ProcessEnd.BrokenStatus, broke)
-                : new BootException("the member has been permanently removed from the cluster", Replacement.CureForRemoved(setup, member.MemberId, member.Cluster.Current.Members), exitCode: 0);
-        }
-        // Not on the socket thread that has made it ready: a host may block the thread on which its start returns.
-        await member.Ready.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-    }
-
-    private static EtcdApi NewApi(
-        Member member, ServerOptions options, TransportPolicies policies, CertificateExpiry expiry, ManagedCertificates? certificates,
-        JoinSide? joins, MetricRegistry registry, Logger log)
-    {
-        ApiOptions setup = options.Api with
-        {
-            Log = log.For("api"),
-            Inviter = joins?.Inviter,
-            IsV2Explicit = options.Explicit.Contains("enable-v2"),
-            Forecast = certificates is null ? expiry.Warnings : certificates.PublicWarnings,
-            Certificates = certificates?.Services,
-            AddHostFacts = new HostFacts(options, policies).AddTo,
-            CommandLine = CommandLine.WithoutSecrets(Environment.GetCommandLineArgs()),
-        };
-        return new EtcdApi(member, setup, registry, TimeProvider.System);
-    }
-
-    private static WebConsole NewConsole(Member member, EtcdApi api, MetricRegistry registry, TlsPolicy tls) =>
-        new(member, api, new ClusterAsker(member, registry, tls.Settings.HasCertificate ? tls.ClientOptions : () => null, TimeProvider.System), TimeProvider.System);
-
-    private static GrpcHost NewHost(
-        EtcdApi api, Member member, ServerOptions options, ListenSockets sockets, TlsPolicy tls, CallTraces? traces,
-        MetricRegistry registry, Logger log)
-    {
-        GrpcServerOptions grpc = options.Grpc with
-        {
-            Sockets = sockets,
-            Memory = member.Memory,
-            Recorder = api.Recorder,
-            InvariantFailed = member.Stop,
-        };
-        if (traces is not null)
-            api.Recorder.Add(traces);
-        var metrics = new GrpcServerMetrics(registry, api.Methods, options.Metrics == "extensive");
-        api.CountGatewayCallsIn(metrics);
-        var host = new GrpcHost(api.Methods, api.Gate, metrics, grpc, log.For("grpc/server"));
-        ClientListeners.AddTo(host, api, options, tls);
-        return host;
+        // A restart for a repair must not remove the members that have joined since.
+        setup = setup with { ForceNewCluster = setup.ForceNewCluster && _run is null };
+        await using ServerRun run = await ServerRun.StartAsync(_options, setup, _log, _stopping.Token);
+        _run = run;
+        _ready.TrySetResult();
+        await ((Task)run.Member.Stopped).WaitAsync(_stopping.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (run.Member.Stopped is { IsCompleted: true, Result: { } broke })
+            ExceptionDispatchInfo.Throw(broke);
     }
 }

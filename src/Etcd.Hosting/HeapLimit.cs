@@ -20,8 +20,9 @@ internal static class HeapLimit
     private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(5);
 
     /// <summary>Sets the limit, before the member is made.</summary>
+    /// <returns>The bytes that the member may use.</returns>
     /// <exception cref="BootException">The limit is too small for any server.</exception>
-    public static void Apply(ServerOptions options)
+    public static long Apply(ServerOptions options)
     {
         if (options.MemoryLimitBytes is > 0 and < LeastBytes or < 0)
             throw new BootException($"--memory-limit={options.MemoryLimitBytes} is less than a server needs", $"set at least {LeastBytes} bytes, or 0 for what the machine or container allows");
@@ -32,7 +33,7 @@ internal static class HeapLimit
             ProcessEnd.ReadHeapLimit();
         }
         // A member inside another program bounds only itself, and leaves that program room.
-        options.Member.HeapBytes = options.MemoryLimitBytes > 0 ? Math.Min((long)(options.MemoryLimitBytes * HeapShare), HeapBytes)
+        return options.MemoryLimitBytes > 0 ? Math.Min((long)(options.MemoryLimitBytes * HeapShare), HeapBytes)
             : options.OwnsProcess ? HeapBytes : HeapBytes / 2;
     }
 

@@ -1,7 +1,6 @@
 using Etcd.Foundation.Logging;
 using Etcd.Hosting.Configuration;
 using Etcd.Hosting.Discovery;
-using Etcd.Hosting.Joining;
 using Etcd.Hosting.V2Proxying;
 using Etcd.Server.Boot;
 
@@ -26,7 +25,7 @@ public static class ServerStart
             own.Warn("--proxy is ignored: the data directory belongs to a member", ("data-dir", options.DataDir));
         try
         {
-            return await JoinSide.StartMemberAsync(options, log, cancellationToken);
+            return await EtcdServer.StartAsync(options, log, cancellationToken);
         }
         catch (ClusterFullException) when (options.Discovery.Fallback == "proxy")
         {

@@ -10,9 +10,8 @@ namespace Etcd.Hosting;
 /// <summary>The line with which a member's log begins: what it was started with, under etcd's names.</summary>
 internal static class StartReport
 {
-    public static void Write(ServerOptions options, Logger log)
+    public static void Write(ServerOptions options, MemberOptions member, Logger log)
     {
-        MemberOptions member = options.Member;
         bool isInitialized = Member.HasBegun(RealFileSystem.Instance, member);
         log.For("hosting").Info(
             "starting an etcd server",
@@ -26,7 +25,7 @@ internal static class StartReport
             ("wal-dir", options.WalDir),
             ("wal-dir-dedicated", options.WalDir),
             ("member-dir", member.MemberDirectory),
-            ("force-new-cluster", options.ForceNewCluster),
+            ("force-new-cluster", member.ForceNewCluster),
             ("heartbeat-interval", options.HeartbeatInterval),
             ("election-timeout", options.ElectionTimeout),
             ("initial-election-tick-advance", options.InitialElectionTickAdvance),
@@ -42,8 +41,8 @@ internal static class StartReport
             ("cors", options.Cors.Order(StringComparer.Ordinal)),
             ("host-whitelist", options.HostWhitelist.Order(StringComparer.Ordinal)),
             // Compat: of an initialized member these are empty, since it does not read them.
-            ("initial-cluster", isInitialized ? "" : options.InitialCluster),
-            ("initial-cluster-state", options.InitialClusterState),
+            ("initial-cluster", isInitialized ? "" : member.InitialCluster),
+            ("initial-cluster-state", member.JoinExisting ? "existing" : "new"),
             ("initial-cluster-token", isInitialized ? "" : options.InitialClusterToken),
             ("quota-backend-bytes", member.Backend.EffectiveQuotaBytes),
             ("max-request-bytes", options.MaxRequestBytes),

@@ -50,6 +50,12 @@ public sealed record MemberOptions
     /// <see cref="InitialCluster"/> need not be complete: it only says whom to ask.</summary>
     public ulong AssignedId { get; set; }
 
+    /// <summary><c>etcd init</c> or <c>etcd join</c> has set the member up, so other commands replace it.</summary>
+    public bool IsManaged { get; init; }
+
+    /// <summary>A record outside the data directory says that the member has served: an empty directory is a loss.</summary>
+    public bool HasServed { get; init; }
+
     /// <summary>Make this member the only one of a new cluster that has its data.</summary>
     public bool ForceNewCluster { get; set; }
 

@@ -20,10 +20,10 @@ public sealed class HeapLimitTests
     {
         long heap = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
         var options = new ServerOptions { MemoryLimitBytes = 128 << 20 };
-        HeapLimit.Apply(options);
+        long allowed = HeapLimit.Apply(options);
         GC.Collect(0);
         Assert.Equal(heap, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
-        Assert.Equal(96 << 20, options.Member.HeapBytes);
+        Assert.Equal(96 << 20, allowed);
     }
 
     [Theory]
@@ -32,7 +32,6 @@ public sealed class HeapLimitTests
     public void NoLimit_GivesAnEmbeddedMemberHalfOfTheHeap(bool ownsProcess, int parts)
     {
         var options = new ServerOptions { OwnsProcess = ownsProcess };
-        HeapLimit.Apply(options);
-        Assert.Equal(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / parts, options.Member.HeapBytes);
+        Assert.Equal(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / parts, HeapLimit.Apply(options));
     }
 }

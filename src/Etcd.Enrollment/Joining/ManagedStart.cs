@@ -1,6 +1,5 @@
 using Etcd.Enrollment.Authority;
 using Etcd.Enrollment.Renewing;
-using Etcd.Foundation;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Pki.Errors;
@@ -17,14 +16,14 @@ namespace Etcd.Enrollment.Joining;
 /// <remarks><code>
 /// log lost → ask for a token → record it → the others replace the id → set the data aside → record the new id → start
 /// </code>Each step can be repeated after a crash. Nothing is moved before a quorum has accepted.</remarks>
-/// <param name="options">Gets the id and the peers with which the member joins.</param>
 public sealed class ManagedStart(
-    MemberOptions options, string caDirectory, TimeSpan lifetime, MemberCertificates certificates, TimeProvider clock, Logger log)
+    IFileSystem files, MemberOptions options, string caDirectory, TimeSpan lifetime, MemberCertificates certificates, TimeProvider clock,
+    Logger log) : IManagedStart
 {
     private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(1), s_reminder = TimeSpan.FromSeconds(30);
 
     private readonly string _recordFile = MemberRecord.PathBeside(certificates.Peer.CertificateFile);
-    private readonly LostData _data = new(options, clock);
+    private readonly LostData _data = new(files, options, clock);
 
     /// <summary>Where the connections of a rejoin come from.</summary>
     public PeerSource Source { get; init; } = new();
@@ -33,32 +32,31 @@ public sealed class ManagedStart(
         $"run `etcdctl member replace {options.Name}` on another member, move {options.MemberDirectory} away if "
         + "it exists, and run the `etcd join` command that it prints on this machine";
 
-    /// <param name="startAsync">Starts the member with the options as they are then.</param>
-    /// <exception cref="BootException">It cannot start.</exception>
+    /// <inheritdoc/>
     /// <exception cref="PkiException">A certificate or the record cannot be written.</exception>
-    public async Task<T> RunAsync<T>(Func<Task<T>> startAsync, CancellationToken cancellationToken)
+    public async Task<MemberOptions> PrepareAsync(LostLogException? loss, CancellationToken cancellationToken)
     {
-        if (ReadRecord() is not { } record)
-            return await startAsync();
+        MemberRecord? record = ReadRecord();
+        if (record is null or { Stage: MemberStage.Founding })
+            return loss is null ? options with { IsManaged = record is not null } : throw loss;
         if (record.Stage == MemberStage.Preparing)
             throw new BootException("the set-up of this member did not finish", "repeat the `etcd init` or `etcd join` command");
-        if (record.Stage == MemberStage.Rejoining)
+        if (loss is not null)
+            record = await RejoinAsync(record, loss.Message, cancellationToken);
+        else if (record.Stage == MemberStage.Rejoining)
             record = (options.RepairsItself ? await UseTokenAsync(record, cancellationToken) : null) ?? record.WithoutToken();
-        string? loss = record.Stage == MemberStage.Running && _data.IsWiped
-            ? $"this member has run, and {options.DataDirectory} is empty"
-            : null;
-        try
+        if (record.Stage == MemberStage.Joining && !Member.HasBegun(files, options))
+            Certify(record.Id);
+        IEnumerable<string> others = record.Peers.Except(options.PeerUrls).Select((url, i) => $"{options.Name}-peer{i}={url}");
+        return options with
         {
-            if (loss is null)
-                return await StartAsAsync(record, startAsync);
-        }
-        catch (LostLogException lost) when (record.Stage != MemberStage.Founding && !cancellationToken.IsCancellationRequested)
-        {
-            // A member that stops before it is ready has set a deadline for the process.
-            ProcessEnd.Cancel();
-            loss = lost.Message;
-        }
-        return await StartAsAsync(await RejoinAsync(record, loss, cancellationToken), startAsync);
+            IsManaged = true,
+            HasServed = record.Stage == MemberStage.Running,
+            // These matter only if there is no log. The ones in the settings are as old as the member.
+            InitialCluster = string.Join(',', others.Concat(options.PeerUrls.Select(url => $"{options.Name}={url}"))),
+            JoinExisting = true,
+            AssignedId = record.Id,
+        };
     }
 
     private MemberRecord? ReadRecord()
@@ -71,31 +69,6 @@ public sealed class ManagedStart(
         {
             log.Warn("cannot read this member's record; it is written anew when the member serves", LogField.Error(damage));
             return new MemberRecord(MemberStage.Running, 0, []);
-        }
-    }
-
-    private async Task<T> StartAsAsync<T>(MemberRecord record, Func<Task<T>> startAsync)
-    {
-        // These settings matter only if there is no log. The ones in the file are as old as the member.
-        if (record.Stage != MemberStage.Founding)
-        {
-            IEnumerable<string> others = record.Peers.Except(options.PeerUrls).Select((url, i) => $"{options.Name}-peer{i}={url}");
-            options.InitialCluster = string.Join(',', others.Concat(options.PeerUrls.Select(url => $"{options.Name}={url}")));
-            (options.JoinExisting, options.AssignedId) = (true, record.Id);
-        }
-        if (record.Stage == MemberStage.Joining && !Member.HasBegun(RealFileSystem.Instance, options))
-            Certify(record.Id);
-        try
-        {
-            return await startAsync();
-        }
-        catch (BootException removed) when (removed.ExitCode == 0)
-        {
-            throw new BootException(
-                removed.Message,
-                $"to let it return: move {options.MemberDirectory} away, run `etcdctl member invite {options.Name}` on another member, "
-                    + "and run the `etcd join` command that it prints on this machine",
-                exitCode: 0);
         }
     }
 

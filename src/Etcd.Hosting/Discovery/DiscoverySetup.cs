@@ -15,9 +15,9 @@ internal static class DiscoverySetup
     /// <summary>Completes the settings of a member that starts for the first time.</summary>
     /// <returns>Also the registry, to be disposed after the start; null if there is none.</returns>
     /// <exception cref="BootException">The flags cannot work, or DNS has no answer.</exception>
-    public static async Task<(MemberOptions Member, IRegistry? Registry)> PrepareAsync(ServerOptions options, Logger log, CancellationToken cancellationToken)
+    public static async Task<(MemberOptions Member, IRegistry? Registry)> PrepareAsync(
+        ServerOptions options, MemberOptions member, Logger log, CancellationToken cancellationToken)
     {
-        MemberOptions member = options.Member with { ClientToolFlags = options.ClientToolFlags };
         DiscoverySettings flags = options.Discovery;
         if (flags.Ways == 0)
             return (member, null);

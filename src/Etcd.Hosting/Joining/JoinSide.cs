@@ -4,6 +4,7 @@ using System.Net;
 using Etcd.Enrollment.Joining;
 using Etcd.Enrollment.Renewing;
 using Etcd.Foundation;
+using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Hosting.Certificates;
 using Etcd.Hosting.Configuration;
@@ -42,18 +43,13 @@ internal sealed class JoinSide
 
     public RecordKeeper Record { get; }
 
-    /// <summary>Starts a member. One that <c>etcd init</c> or <c>etcd join</c> has set up rejoins first if it has lost its log.</summary>
-    /// <inheritdoc cref="EtcdServer.StartAsync"/>
-    public static Task<EtcdServer> StartMemberAsync(ServerOptions options, Logger log, CancellationToken cancellationToken)
+    /// <returns>Null without <c>--ca-dir</c>.</returns>
+    public static ManagedStart? StartOf(ServerOptions options, Logger log) => options.CaDir.Length == 0 ? null : new(
+        RealFileSystem.Instance, options.Member, options.CaDir, options.CertificateLifetime, FilesOf(options), TimeProvider.System,
+        log.For("enrollment"))
     {
-        return options.CaDir.Length == 0 ? StartAsync() : new ManagedStart(
-            options.Member, options.CaDir, options.CertificateLifetime, FilesOf(options), TimeProvider.System, log.For("enrollment"))
-        {
-            Source = PeerSide.SourceOf(options),
-        }.RunAsync(StartAsync, cancellationToken);
-
-        Task<EtcdServer> StartAsync() => EtcdServer.StartAsync(options, log, cancellationToken);
-    }
+        Source = PeerSide.SourceOf(options),
+    };
 
     /// <summary>Makes the layer that goes under the TLS of the peer listeners. A join connection ends there.</summary>
     /// <param name="tls">Of those listeners. A certificate counts in a join only if they would accept it.</param>

@@ -52,7 +52,7 @@ public sealed class ServiceNotifier
     public void Stopping() => Send("STOPPING=1\nSTATUS=stopping");
 
     /// <summary>Reports twice per watchdog interval, as long as the service's pulse moves.</summary>
-    /// <param name="pulse">A number that grows while the service works.</param>
+    /// <param name="pulse">A number that changes while the service works.</param>
     public async Task WatchAsync(Func<long> pulse, CancellationToken cancellationToken)
     {
         if (_watchdog <= TimeSpan.Zero)

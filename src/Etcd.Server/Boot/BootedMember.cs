@@ -46,4 +46,12 @@ internal sealed record BootedMember
 
     /// <summary>Members of the cluster that this one joins, which the log has yet to confirm; empty otherwise.</summary>
     public IReadOnlyList<StoredMember> Remotes { get; init; } = [];
+
+    /// <summary>For a member that will not run.</summary>
+    public void Close()
+    {
+        Log.Dispose();
+        Rooms.Mvcc.Dispose();
+        Rooms.Backend.Dispose();
+    }
 }

@@ -18,9 +18,15 @@ internal static class FirstStart
             && (state.Term <= BootstrapTerm || state.Vote == memberId);
     }
 
+    /// <summary>The first start reached nobody, and it either wrote no entry or had other settings. Nobody relies on this member then, so
+    /// it may become another. Without its first entries, it would wait for a leader for ever.</summary>
+    public static bool MustBeRepeated(BootedMember restarted, MemberOptions options) =>
+        !options.JoinExisting && MetNobody(restarted) && (restarted.Storage.LastIndex == 0
+            || (options.ClusterDiscovery is null && NewMember.Identify(options) is { } wanted && !wanted.IsSameAs(restarted)));
+
     /// <summary>Whether a log holds nothing but what its first start wrote for itself: no vote was given, no entry was taken from or sent to
     /// anybody, so that no other member relies on it.</summary>
-    public static bool MetNobody(BootedMember restarted)
+    private static bool MetNobody(BootedMember restarted)
     {
         if (restarted.Start.Index > 0 || restarted.Rooms.Backend.ConsistentIndex > restarted.Storage.LastIndex)
             return false;

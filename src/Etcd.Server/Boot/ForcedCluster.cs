@@ -6,7 +6,7 @@ using Etcd.Wal;
 namespace Etcd.Server.Boot;
 
 /// <summary><c>--force-new-cluster</c>: makes one member of a lost cluster the only member of a new one by forging the membership
-/// changes that the lost members cannot vote for (docs/formats/disk.md#start-decisions).</summary>
+/// changes that the lost members cannot vote for (docs/formats/disk.md#restart).</summary>
 internal sealed class ForcedCluster(Logger log)
 {
     /// <summary>Of a member that nobody gave one.</summary>

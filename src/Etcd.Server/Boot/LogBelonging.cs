@@ -1,8 +1,6 @@
 using System.Globalization;
-using Etcd.Foundation.Files;
 using Etcd.Protocol.Raft;
 using Etcd.Store;
-using Etcd.Store.AtRest;
 using Etcd.Store.Backend;
 using Etcd.Wal;
 
@@ -12,27 +10,6 @@ namespace Etcd.Server.Boot;
 /// refuses the right log, too.</summary>
 internal static class LogBelonging
 {
-    /// <summary>There is no log; is there a database that has one?</summary>
-    /// <exception cref="BootException">There is, and its log is elsewhere.</exception>
-    public static void CheckThatNoneIsMissing(IFileSystem files, MemberOptions options)
-    {
-        StoredPosition position = StoredPosition.Read(files, options.DatabasePath);
-        string usual = Path.Combine(options.MemberDirectory, MemberLayout.Wal);
-        bool isInUsualPlace = options.WalDirectory.Length > 0 && WriteAheadLog.Exists(files, usual);
-        if (position.Index == 0 && !isInUsualPlace)
-            return;
-        string cure = isInUsualPlace
-            ? $"its log is in {usual}: start without --wal-dir, or move it "
-                + $"(mkdir -p {options.WalDirectory} && mv {usual}/*.wal {options.WalDirectory})"
-            : options.WalDirectory.Length > 0 ? "name the folder that holds this member's *.wal files in --wal-dir"
-            : "start it with the --wal-dir (or ETCD_WAL_DIR) of its earlier starts, or of its restore";
-        string message =
-            $"{options.DatabasePath} belongs to a member that has run before, and {options.LogDirectory} has no write-ahead log";
-        throw isInUsualPlace
-            ? new BootException(message, cure)
-            : new LostLogException(message, $"{cure}; if the log is lost, {Replacement.GeneralCure(options)}");
-    }
-
     /// <summary>The log and the database must tell one history: the entry that the database applied last has the same term in both, and both
     /// name members of one cluster.</summary>
     /// <exception cref="BootException">They do not.</exception>

@@ -21,6 +21,8 @@ internal sealed record NewMember(ulong MemberId, ulong ClusterId)
         .Concat(Peers.Select(static peer => MemberJson.Decode(peer.Context.Span, new StoredMember(peer.Id))))
         .Where(member => member.Id != MemberId);
 
+    public bool IsSameAs(BootedMember other) => MemberId == other.MemberId && ClusterId == other.ClusterId;
+
     /// <exception cref="BootException">The settings contradict each other, or the answers of the other members.</exception>
     public static async Task<NewMember> DecideAsync(MemberOptions options, IPeerCalls calls, TimeProvider clock, Logger log, CancellationToken cancellationToken)
     {

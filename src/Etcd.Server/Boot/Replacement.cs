@@ -37,8 +37,11 @@ public static class Replacement
 
     /// <summary>For a member that its cluster has removed.</summary>
     /// <inheritdoc cref="CureFor"/>
-    public static string CureForRemoved(MemberOptions options, ulong memberId, IEnumerable<StoredMember> members) =>
-        "to let it return as a new member: " + Number(StepsToAdd(options, [.. members.Where(member => member.Id != memberId)], hasData: true));
+    public static string CureForRemoved(MemberOptions options, ulong memberId, IEnumerable<StoredMember> members) => options.IsManaged
+        ? $"to let it return: move {options.MemberDirectory} away, run `etcdctl member invite {options.Name}` on another member, "
+            + "and run the `etcd join` command that it prints on this machine"
+        : "to let it return as a new member: "
+            + Number(StepsToAdd(options, [.. members.Where(member => member.Id != memberId)], hasData: true));
 
     private static string Restore(MemberOptions options) => "restore this member from a backup "
         + (options.Archive.Store is { } archive ? $"(etcdutl restore {archive.Url})" : "(etcdutl snapshot restore)");

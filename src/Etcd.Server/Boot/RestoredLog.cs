@@ -17,7 +17,7 @@ internal sealed class RestoredLog(IFileSystem files, MemberOptions options, Logg
     /// <exception cref="BootException">The log directory has an older log.</exception>
     public void PutInPlace()
     {
-        string wanted = options.LogDirectory, usual = Path.Combine(options.MemberDirectory, MemberLayout.Wal);
+        string wanted = options.LogDirectory, usual = StartSurvey.UsualLogDirectory(options);
         bool hasLog = WriteAheadLog.Exists(files, wanted);
         if (files.ResolvePath(wanted) != files.ResolvePath(usual) && ReadUnused(usual) is { } restored
             && StoredPosition.Read(files, options.DatabasePath).Index <= restored.Index)

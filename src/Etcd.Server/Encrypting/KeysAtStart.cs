@@ -13,31 +13,7 @@ namespace Etcd.Server.Encrypting;
 /// <summary>Opens the data keys of a starting member, and decides which one it writes with.</summary>
 internal sealed class KeysAtStart(IFileSystem files, MemberOptions options, IPeerCalls calls, TimeProvider clock, Logger log)
 {
-    private static readonly TimeSpan s_firstWait = TimeSpan.FromMilliseconds(250), s_longestWait = TimeSpan.FromSeconds(8);
-
     private readonly Keyring _keys = options.Keys;
-
-    /// <summary>Repeats a step while a key's source is unavailable: after a power cut, Vault may well start later than etcd.</summary>
-    /// <exception cref="BootException">The key is missing, wrong or unusable.</exception>
-    public async Task<T> RetryAsync<T>(Func<Task<T>> step, CancellationToken cancellationToken)
-    {
-        for (TimeSpan wait = s_firstWait; ; wait = wait < s_longestWait ? 2 * wait : wait)
-        {
-            try
-            {
-                return await step();
-            }
-            catch (KeyException failure) when (failure.Error == KeyError.Unavailable)
-            {
-                log.Warn("waiting for the encryption key", LogField.Error(failure), ("fix", failure.Fix));
-            }
-            catch (KeyException failure)
-            {
-                throw new BootException(failure.Message, failure.Fix, cause: failure);
-            }
-            await Task.Delay(wait, clock, cancellationToken);
-        }
-    }
 
     /// <summary>Before any file is changed. The key of the last segment is the one that the member wrote with; a restored directory has one
     /// only in its database.</summary>

@@ -5,7 +5,6 @@ using Etcd.Server.Boot;
 using Etcd.Store.Membership;
 using Etcd.Store.V2;
 using Etcd.Wal;
-using Etcd.Wal.Snapshots;
 
 namespace Etcd.Server.Repairing;
 
@@ -23,25 +22,11 @@ internal sealed record OwnLog(SnapshotMetadata Start, ReadOnlyMemory<byte> Docum
     /// <summary>The damage is in the log, which no other member can repair.</summary>
     public static bool IsHitBy(CorruptException damage) => Path.GetExtension(damage.File) == ".wal";
 
-    public static OwnLog Read(IFileSystem files, MemberOptions options, SnapshotDirectory snapshots)
-    {
-        IReadOnlyList<WalSnapshot> valid = WalReader.ValidSnapshots(files, options.LogDirectory);
-        Snapshot? snapshot = null;
-        try
-        {
-            snapshot = snapshots.LoadNewest(valid).Snapshot;
-        }
-        catch (CorruptException)
-        {
-            // The repair brings a newer one.
-        }
-        SnapshotMetadata start = LogStart.Of(LogStart.LacksNewest(snapshot, valid) ? null : snapshot, valid);
-        WalContents contents = WalReader.Read(files, options.LogDirectory, new WalSnapshot(start.Index, start.Term), options.Keys);
-        return new OwnLog(start, snapshot?.Data ?? default, contents);
-    }
+    public static OwnLog Read(IFileSystem files, MemberOptions options, SnapshotMetadata start, ReadOnlyMemory<byte> document) =>
+        new(start, document, WalReader.Read(files, options.LogDirectory, new WalSnapshot(start.Index, start.Term), options.Keys));
 
     /// <summary>Where other members are or were, newest first.</summary>
-    public IReadOnlyList<string> PeerUrls(MemberOptions options)
+    public IReadOnlyList<string> PeerUrls(MemberOptions options, IEnumerable<StoredMember> inDatabase)
     {
         IEnumerable<StoredMember> changed = Contents.Entries.Where(static entry => entry.Type == EntryType.ConfChange).Reverse()
             .Select(static entry => ConfChangeCodec.Read(entry.Data)).Where(static change => !change.Context.IsEmpty)
@@ -49,8 +34,8 @@ internal sealed record OwnLog(SnapshotMetadata Start, ReadOnlyMemory<byte> Docum
         IEnumerable<string> first = InitialCluster.TryParse(options.InitialCluster, out InitialCluster? initial, out _)
             ? initial.PeerUrlsByName.Values.SelectMany(static urls => urls)
             : [];
-        return [.. changed.Concat(MembersAtStart()).Where(member => member.Id != MemberId).SelectMany(static member => member.PeerUrls)
-            .Concat(first).Except(options.PeerUrls)];
+        return [.. changed.Concat(inDatabase).Concat(MembersAtStart()).Where(member => member.Id != MemberId)
+            .SelectMany(static member => member.PeerUrls).Concat(first).Except(options.PeerUrls)];
     }
 
     private IReadOnlyList<StoredMember> MembersAtStart()

@@ -5,7 +5,7 @@ using Etcd.Store.V2;
 
 namespace Etcd.Store.Membership;
 
-/// <summary>Where the members come from at start (docs/formats/disk.md#start-decisions).</summary>
+/// <summary>Where the members come from at start (docs/formats/disk.md#restart).</summary>
 public enum MembershipSource
 {
     /// <summary>Written by etcd up to 3.5: the v2 store is right, the buckets may hold leftovers.</summary>
@@ -40,6 +40,8 @@ public sealed class Cluster
 
     /// <summary>The members that a v2 store lists, for a caller that has no database.</summary>
     public static IReadOnlyList<StoredMember> ReadMembers(V2Store store) => MembershipV2.Load(store).Members;
+
+    public static IReadOnlyList<StoredMember> ReadMembers(IBackend backend) => MembershipBuckets.Load(backend).Members;
 
     /// <summary>Which source to trust in a database that was just opened.</summary>
     public static MembershipSource ChooseSource(IBackend backend) =>

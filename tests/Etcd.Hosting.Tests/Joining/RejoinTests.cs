@@ -1,8 +1,10 @@
 using System.Net;
+using System.Text;
 using Etcd.Client;
 using Etcd.Enrollment.Authority;
 using Etcd.Enrollment.Joining;
 using Etcd.Enrollment.Renewing;
+using Etcd.Foundation.Files;
 using Etcd.Pki.Cluster;
 using Etcd.Protocol.Joining;
 using Etcd.Protocol.Rpc;
@@ -76,6 +78,37 @@ public sealed class RejoinTests
         string aside = Directory.GetDirectories(cluster.PathOf("b", "data"), "member.lost-*").Single();
         Assert.Equal(damaged, await File.ReadAllBytesAsync(Path.Combine(aside, "wal", Path.GetFileName(segment)), Cancellation));
         await cluster.UntilLoggedAsync("health check failed: this member has rejoined because its write-ahead log was damaged");
+    }
+
+    [Fact]
+    public async Task EmbeddedMember_ThatFindsDamage_RepairsItselfWithoutItsHost()
+    {
+        await using var cluster = new ManagedCluster();
+        cluster.Adjust = static options => options.Member.ScrubInterval = TimeSpan.FromMilliseconds(50);
+        await cluster.InitAsync("a");
+        await cluster.StartAsync("a");
+        await cluster.AddAsync("b");
+        await ManagedCluster.UntilAsync(async () => !(await cluster.MembersAsync()).Any(static member => member.IsLearner));
+        await cluster.AddAsync("c");
+        using EtcdClient root = cluster.RootOf("c");
+        string value = new('x', 20_000);
+        await ManagedCluster.UntilSuccessAsync(() => root.Kv.PutAsync("key", value, Cancellation));
+        string path = cluster.PathOf("c", "data/member/snap/db");
+        using IFile database = RealFileSystem.Instance.OpenFile(path, FileOpenMode.ReadWrite);
+        await ManagedCluster.UntilAsync(() =>
+        {
+            byte[] content = new byte[database.Length];
+            database.Read(0, content);
+            int at = content.AsSpan().IndexOf(Encoding.ASCII.GetBytes(value));
+            if (at >= 0)
+                database.Write(at + 10_000, "damage"u8);
+            return Task.FromResult(cluster.Log.Contains("starting the member again", StringComparison.Ordinal));
+        });
+
+        await ManagedCluster.UntilSuccessAsync(async () => Assert.Equal(value, await root.Kv.GetStringAsync("key", Cancellation)));
+
+        Assert.True(File.Exists(cluster.PathOf("c", "data/member/damaged.db")));
+        Assert.False(cluster.ServerOf("c").Stopped.IsCompleted);
     }
 
     [Fact]

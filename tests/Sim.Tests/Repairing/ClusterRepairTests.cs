@@ -236,6 +236,21 @@ public sealed class ClusterRepairTests
     }
 
     [Fact]
+    public void LostSnapFiles_OfAMemberWhoseFlagsNameOnlyItself_AreFetchedFromTheMembersInItsDatabase()
+    {
+        var cluster = new DamagedCluster();
+        SimMember hit = cluster.Follower;
+        cluster.Cluster.Write(2);
+        hit.Kill();
+        (hit.HasDamage, hit.Options.InitialCluster) = (true, $"{hit.Name}={hit.Options.PeerUrls[0]}");
+        foreach (string name in hit.Disk.List(hit.Options.SnapDirectory).Where(static name => Path.GetExtension(name) == ".snap"))
+            hit.Disk.DeleteFile(Path.Combine(hit.Options.SnapDirectory, name));
+        cluster.Restart(hit, seconds: 2);
+        Assert.True(WasRepaired(hit));
+        cluster.AssertAllSound();
+    }
+
+    [Fact]
     public void Database_IsSentOnlyToAMemberThatHasStopped()
     {
         var cluster = new DamagedCluster();

@@ -1,0 +1,191 @@
+using Etcd.Foundation.Files;
+using Etcd.Foundation.Logging;
+using Etcd.Foundation.Memory;
+using Etcd.Protocol.Raft;
+using Etcd.Raft;
+using Etcd.Store;
+using Etcd.Store.Auth;
+using Etcd.Store.Backend;
+using Etcd.Store.Lease;
+using Etcd.Store.Membership;
+using Etcd.Store.Mvcc;
+using Etcd.Store.V2;
+using Etcd.Wal;
+using Etcd.Wal.Snapshots;
+
+namespace Etcd.Server.Boot;
+
+/// <summary>Creates a member's log and database, or loads its state from them (docs/formats/disk.md#restart).</summary>
+internal sealed class StateLoader(
+    IFileSystem files, MemberOptions options, SnapshotDirectory snapshots, StorageOpener storage, IMemberObserver observer,
+    IAuthTokens tokens, MemoryAccountant memory, TimeProvider clock, Logger log)
+{
+    public BootedMember Create(NewMember self)
+    {
+        DataDirectory.CheckForNewMember(files, options);
+        DataDirectory.Create(files, options);
+        snapshots.RemoveLeftovers();
+        BatchingBackend backend = storage.OpenBackend();
+        try
+        {
+            StoreRooms rooms = OpenRooms(backend, v2Json: null, MembershipSource.Database);
+            WriteAheadLog wal = storage.CreateLog(new MemberMetadata(self.MemberId, self.ClusterId));
+            return new BootedMember
+            {
+                MemberId = self.MemberId,
+                ClusterId = self.ClusterId,
+                Log = wal,
+                Snapshots = snapshots,
+                Storage = new MemoryStorage(),
+                Rooms = rooms,
+                Damage = storage.Damage,
+                Start = new SnapshotMetadata(ConfState.Empty, 0, 0),
+                HadNoLeader = true,
+                Bootstrap = self.Peers,
+                Remotes = self.Remotes,
+            };
+        }
+        catch
+        {
+            backend.Dispose();
+            throw;
+        }
+    }
+
+    public BootedMember Load(StartSurvey survey)
+    {
+        (Snapshot? snapshot, SnapshotMetadata start) = (survey.Snapshot, survey.Start);
+        if (survey.AppliedIndex < start.Index)
+        {
+            files.Rename(snapshots.DatabasePath(start.Index), options.DatabasePath);
+            files.SyncDirectory(options.SnapDirectory);
+        }
+        storage.Damage.Clear();
+        BatchingBackend backend = storage.OpenBackend();
+        try
+        {
+            RestartChecks.CheckLayout(backend);
+            DefragmentIfWorthwhile(backend);
+            bool fromV2 = snapshot is { Data.IsEmpty: false };
+            // Without the document only the database knows the members that joined before the start; etcd 3.5 keeps both.
+            MembershipSource source = fromV2 || start.Index == 0 ? Cluster.ChooseSource(backend) : MembershipSource.Database;
+            StoreRooms rooms = OpenRooms(backend, fromV2 ? snapshot!.Data : (ReadOnlyMemory<byte>?)null, source);
+            if (fromV2 && LogBelonging.IsAsRestored(start, backend)
+                && !rooms.Cluster.Current.Members.Select(static member => member.Id).ToHashSet().SetEquals(start.ConfState.Voters))
+            {
+                rooms.Cluster.Load(MembershipSource.V2Store);
+            }
+            if (!fromV2 && start.Index > 0)
+            {
+                // The database's members are the truth then, and the changes that led to them come back without effect.
+                rooms.Cluster.RebuildV2Store();
+                start = start with { ConfState = rooms.Cluster.Current.ConfState };
+            }
+            RestartChecks.CheckVersion(rooms.Cluster.Current.Version);
+            WalRecovery recovery = storage.OpenLog(start, rooms.Cluster.Current.Version);
+            LogRecovery(recovery);
+            LogBelonging.CheckSameHistory(recovery, start, rooms, options);
+            RestartChecks.CheckOwner(recovery, rooms.Cluster.Current, options);
+            if (options.ForceNewCluster)
+                recovery = new ForcedCluster(log).Take(recovery, start, backend.ConsistentIndex);
+            RestartChecks.CheckNotBehind(recovery, start, backend.ConsistentIndex, options);
+            recovery = CommitUpTo(backend.ConsistentIndex, recovery);
+            MemoryStorage entries = FillStorage(snapshot?.Metadata ?? start, recovery);
+            return new BootedMember
+            {
+                MemberId = recovery.Metadata.NodeId,
+                ClusterId = recovery.Metadata.ClusterId,
+                Log = recovery.Log,
+                Snapshots = snapshots,
+                Storage = entries,
+                Rooms = rooms,
+                Damage = storage.Damage,
+                Start = start,
+                HadNoLeader = FirstStart.HadNoLeader(entries, recovery.Metadata.NodeId),
+            };
+        }
+        catch
+        {
+            backend.Abandon(); // A refused start leaves the file as it was.
+            backend.Dispose();
+            throw;
+        }
+    }
+
+    private void DefragmentIfWorthwhile(BatchingBackend backend)
+    {
+        long free = backend.SizeBytes - backend.SizeInUseBytes;
+        if (options.BootDefragmentationBytes == 0 || free < options.BootDefragmentationBytes)
+            return;
+        long before = backend.SizeBytes, started = clock.GetTimestamp();
+        try
+        {
+            backend.Defragment();
+        }
+        catch (IOException problem) when (backend.Health != BackendHealth.Failed)
+        {
+            log.Warn("failed to defragment the database; the member starts with it as it is", LogField.Error(problem));
+            return;
+        }
+        log.Info(
+            "defragmented the database", ("bytes-before", before), ("bytes-after", backend.SizeBytes), ("took", clock.GetElapsedTime(started)));
+    }
+
+    private StoreRooms OpenRooms(BatchingBackend backend, ReadOnlyMemory<byte>? v2Json, MembershipSource source)
+    {
+        var v2 = new V2Store(memory);
+        if (v2Json is { } json)
+            v2.Recover(json);
+        var leases = new LessorOptions
+        {
+            MinimumTtlSeconds = options.MinimumLeaseSeconds,
+            ExpiredRetryInterval = options.RequestTimeout,
+            Granted = observer.LeaseGranted,
+        };
+        var keys = new MvccOptions { CompactionBatchLimit = options.CompactionBatchLimit, Memory = memory };
+        var rooms = StoreRooms.Open(backend, v2, leases, keys, tokens, options.BcryptCost, options.MaxLearners);
+        rooms.Cluster.Load(source);
+        return rooms;
+    }
+
+    private void LogRecovery(WalRecovery recovery)
+    {
+        foreach (string name in recovery.Contents.IgnoredFiles)
+            log.Warn("ignored file in WAL directory", ("path", name));
+        if (recovery.Discarded is { } discarded)
+        {
+            log.Warn(
+                "cleared leftover bytes after the last WAL record; no acknowledged write is affected",
+                ("path", discarded.Path), ("offset", discarded.Offset), ("bytes", discarded.Bytes));
+        }
+        if (recovery.Repair is not { } repair)
+            return;
+        log.Info("repairing", ("path", repair.Tail.Path));
+        log.Info(
+            "repaired", ("path", repair.Tail.Path), ("error", "unexpected EOF"),
+            ("broken-path", repair.BrokenPath), ("bytes-dropped", repair.BytesDropped));
+        log.Info("repaired WAL", ("error", repair.Tail.Error));
+    }
+
+    /// <summary>The saved commit index lags after a crash, and what the database has applied was committed. A leader that had not
+    /// applied that much again could send no snapshot, and so never commit it, if its only follower needs one.</summary>
+    private static WalRecovery CommitUpTo(ulong consistentIndex, WalRecovery recovery)
+    {
+        if (consistentIndex <= recovery.HardState.Commit)
+            return recovery;
+        HardState state = recovery.HardState with { Commit = consistentIndex };
+        recovery.Log.Save(state, []);
+        return recovery with { Contents = recovery.Contents with { HardState = state } };
+    }
+
+    private static MemoryStorage FillStorage(SnapshotMetadata start, WalRecovery recovery)
+    {
+        var entries = new MemoryStorage();
+        // Without the v2 document: a snapshot for another member is made of the state at that time.
+        if (start.Index > 0)
+            entries.ApplySnapshot(new Snapshot(start, default));
+        entries.SetHardState(recovery.HardState);
+        entries.Append([.. recovery.Entries]);
+        return entries;
+    }
+}

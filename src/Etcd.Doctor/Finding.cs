@@ -24,7 +24,7 @@ public sealed record Finding(string Check, Severity Severity, string What)
     /// <summary>A healthy cluster shows this for a moment, too. It counts only if a later look finds it again.</summary>
     public bool MayPass { get; init; }
 
-    /// <summary>A command for a POSIX shell that mends it, or that names the cause where no single command can mend it.</summary>
+    /// <summary>A command for a POSIX shell that fixes it, or that names the cause where no single command can.</summary>
     public required string Cure { get; init; }
 
     /// <summary>What to do, in the member's own words; empty if the command says it all.</summary>

@@ -6,7 +6,7 @@ using Etcd.Pki.Text;
 
 namespace Etcd.Pki.Checking;
 
-/// <summary>The commands that mend what a check finds. They can be pasted as they are where the authority's key is at hand.</summary>
+/// <summary>The commands that fix what a check finds. They can be pasted as they are where the authority's key is at hand.</summary>
 internal sealed class Cures
 {
     private readonly string _authority;

@@ -17,7 +17,7 @@ public enum FindingLevel
 /// <summary>One thing that a check has to say.</summary>
 /// <param name="Subject">The file or the endpoint.</param>
 /// <param name="Text">The fact and its consequence, in plain words.</param>
-/// <param name="Cure">The command or step that mends it; empty if there is nothing to mend.</param>
+/// <param name="Cure">The command or step that fixes it; empty if there is nothing to fix.</param>
 public sealed record Finding(FindingLevel Level, string Subject, string Text, string Cure = "")
 {
     private string LevelName => Level switch
@@ -47,5 +47,5 @@ public sealed record Finding(FindingLevel Level, string Subject, string Text, st
 
     /// <summary>For people: one line, and a second one with the cure.</summary>
     public override string ToString() =>
-        $"{LevelName,-8}{Subject}: {Text}\n" + (Cure.Length > 0 ? $"        mend: {Cure}\n" : "");
+        $"{LevelName,-8}{Subject}: {Text}\n" + (Cure.Length > 0 ? $"        fix: {Cure}\n" : "");
 }

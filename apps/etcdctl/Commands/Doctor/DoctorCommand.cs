@@ -11,7 +11,7 @@ using static Etcdctl.Commands.Doctor.ClusterView;
 
 namespace Etcdctl.Commands.Doctor;
 
-/// <summary><c>doctor</c>: what is wrong with the cluster, and the command that mends it.</summary>
+/// <summary><c>doctor</c>: what is wrong with the cluster, and the command that fixes it.</summary>
 internal static class DoctorCommand
 {
     private const int WarningCode = 1, ErrorCode = 2, FailedCode = 1, IncompleteCode = 2;

@@ -7,7 +7,7 @@ using Etcd.TestKit;
 namespace Etcd.Encryption.Sources.Tests;
 
 /// <summary>Vault in its development mode: in memory, on loopback, with TLS.</summary>
-internal sealed class RealVault(Process process, string address, string authority) : IDisposable
+internal sealed class RealVault(Process process, string address, string authority, string unsealKey) : IDisposable
 {
     public const string RootToken = "s3cret-root";
 
@@ -15,6 +15,8 @@ internal sealed class RealVault(Process process, string address, string authorit
 
     /// <summary>The file with its CA's certificate.</summary>
     public string Authority => authority;
+
+    public string UnsealKey => unsealKey;
 
     public static async Task<RealVault> StartAsync(TempDirectory folder)
     {
@@ -29,10 +31,13 @@ internal sealed class RealVault(Process process, string address, string authorit
         (start.Environment["HOME"], start.Environment["VAULT_ADDR"]) = (folder.Path, $"https://{host}");
         (start.Environment["CHECKPOINT_DISABLE"], start.Environment["AWS_EC2_METADATA_DISABLED"]) = ("1", "true");
         Process process = Process.Start(start)!;
+        string unsealKey = "";
         while (await process.StandardOutput.ReadLineAsync() is { } line)
         {
+            if (line.StartsWith("Unseal Key", StringComparison.Ordinal))
+                unsealKey = line.Split(' ')[^1];
             if (line.StartsWith("Root Token", StringComparison.Ordinal))
-                return new RealVault(process, $"https://{host}", folder.Combine("vault-ca.pem"));
+                return new RealVault(process, $"https://{host}", folder.Combine("vault-ca.pem"), unsealKey);
         }
         throw new InvalidOperationException("Vault has exited");
     }

@@ -30,9 +30,9 @@ public static class RealTool
     public static string RequireEtcd35(string name) =>
         FindPeer($"etcd-3.5/usr/bin/{name}") ?? throw Missing($"{name} 3.5 is not unpacked in .peers (./dev setup)");
 
-    /// <summary>The path of a program that <c>./dev setup</c> installs from conda-forge beside the tree.</summary>
-    public static string RequireFromConda(string name, string package) =>
-        FindPeer($"{package}/bin/{name}") ?? throw Missing($"{package} is not installed in .peers (./dev setup, which needs micromamba)");
+    /// <summary>The path of a program that <paramref name="installer"/> installs from conda-forge beside the tree.</summary>
+    public static string RequireFromConda(string name, string package, string installer = "./dev setup") =>
+        FindPeer($"{package}/bin/{name}") ?? throw Missing($"{package} is not installed in .peers ({installer}, which needs micromamba)");
 
     /// <summary>For a test that listens on a wildcard address: it runs only where no other machine can connect.</summary>
     public static void RequirePrivateNetwork()

@@ -1,0 +1,68 @@
+using System.Text.RegularExpressions;
+using Etcd.TestKit;
+
+namespace Year;
+
+/// <summary>Three members of <c>etcd init</c> and <c>etcd join</c>, which turn on TLS, authentication and the audit log.</summary>
+internal sealed partial class Cluster(Shell shell) : IDisposable
+{
+    /// <summary>In place of 90 days, which makes twelve minutes a year.</summary>
+    private const string CertificateLifetime = "3m";
+
+    public static string ArchiveUrl { get; } = RealS3.Url("etcd");
+
+    public IReadOnlyList<Member> Members { get; } =
+        [new(shell, "a", "127.0.0.11"), new(shell, "b", "127.0.0.12"), new(shell, "c", "127.0.0.13")];
+
+    public async Task CreateAsync(string encryptionKey)
+    {
+        await shell.RunAsync("openssl genpkey -quiet -algorithm RSA -pkeyopt rsa_keygen_bits:4096 -out recovery.pem");
+        await shell.RunAsync("openssl pkey -in recovery.pem -pubout -out recovery-public.pem");
+        await Members[0].SetUpAsync(
+            "init",
+            $"--certificate-lifetime {CertificateLifetime} --archive-url {ArchiveUrl} --encryption-key '{encryptionKey}' "
+                + $"--encryption-recovery-key file:{shell.PathOf("recovery-public.pem")}");
+        foreach (Member member in Members.Skip(1))
+            await JoinAsync(member, await RunAsync($"etcdctl member invite {member.Name}"));
+    }
+
+    /// <param name="invitation">What <c>member invite</c> or <c>member replace</c> has printed.</param>
+    public static Task JoinAsync(Member member, string invitation) => member.SetUpAsync("join", Token().Match(invitation).Value);
+
+    /// <summary>As root on the first machine.</summary>
+    public Task<string> RunAsync(string command) => shell.RunAsync(Members[0].AsRoot(command));
+
+    /// <inheritdoc cref="Shell.RepeatAsync"/>
+    public Task RepeatAsync(string command, Func<ToolResult, bool>? until = null) => shell.RepeatAsync(Members[0].AsRoot(command), until);
+
+    public async Task WaitUntilHealthyAsync()
+    {
+        foreach (Member member in Members)
+            member.Server.MustRun();
+        await RepeatAsync("etcdctl doctor");
+    }
+
+    public async Task<Member> LeaderAsync()
+    {
+        Member? leader = null;
+        await Wait.UntilAsync(async () =>
+        {
+            foreach (Member member in Members)
+            {
+                if (await member.StatusAsync() is var status && status.Id == status.Leader)
+                    leader = member;
+            }
+            return leader is null ? "a member leads" : null;
+        });
+        return leader!;
+    }
+
+    public void Dispose()
+    {
+        foreach (Member member in Members)
+            member.Dispose();
+    }
+
+    [GeneratedRegex("etcd1-[A-Za-z0-9_-]+")]
+    private static partial Regex Token();
+}

@@ -114,6 +114,17 @@ internal sealed class ProposalTable(Func<long, EtcdError> reasonOfTimeout, IMemb
     /// <summary>Refuses everything that waits.</summary>
     public void RefuseAll(EtcdError reason) => RefuseStartedBefore(EndOfTime, (_, _) => reason);
 
+    /// <summary>Refuses the waiting requests that have a <see cref="RequestKind"/>: not v2 writes, and not membership changes.</summary>
+    public void RefuseV3(EtcdError reason)
+    {
+        foreach (PendingRequest request in All())
+        {
+            // The id first: if the object serves another request by now, the claim fails.
+            if (request.WaitingId is not 0 and var id && request.Kind is not null)
+                Refuse(id, reason);
+        }
+    }
+
     /// <summary>Ends the wait of every request that started before the moment.</summary>
     /// <remarks>Clients repeat a write that ended with "deadline exceeded", so only writes that were never proposed end with it.</remarks>
     public void TimeOutStartedBefore(long moment) =>

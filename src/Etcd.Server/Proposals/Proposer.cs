@@ -104,6 +104,14 @@ internal sealed class Proposer(
         table.RefuseAll(EtcdError.Stopped);
     }
 
+    /// <summary>As <see cref="Stop"/>, but a membership change that waits keeps waiting: the request that has removed this member must
+    /// still get its response. So does a v2 write.</summary>
+    public void StopExceptForMembership()
+    {
+        _stopped = true;
+        table.RefuseV3(EtcdError.Stopped);
+    }
+
     private ValueTask<ApplyResult> Enter(ulong id, RequestKind? kind, byte[] data, IRequestSource? source, CancellationToken cancellationToken)
     {
         ValueTask<ApplyResult> answer = table.Wait(id, kind, clock.GetTimestamp(), cancellationToken, source, data);

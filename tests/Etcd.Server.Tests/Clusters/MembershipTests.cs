@@ -63,6 +63,43 @@ public sealed class MembershipTests
         await cluster.AssertSameStateAsync();
     }
 
+    /// <summary>Nobody sends it entries any more, so these requests would wait until they time out.</summary>
+    [Fact]
+    public async Task Remove_Member_RejectsItsOpenAndLaterRequests()
+    {
+        await using var cluster = new TestCluster();
+        await cluster.StartAsync("a", "b", "c");
+        Member leader = await cluster.WaitForLeaderAsync();
+        Member removed = cluster.Running.Values.First(member => member != leader);
+        Task[] clients =
+        [
+            RepeatAsync(() => removed.PutAsync("k")),
+            RepeatAsync(() => removed.ReadBarrierAsync(CancellationToken.None).AsTask()),
+        ];
+
+        await ChangeAsync(leader, MembershipAction.Remove, removed.MemberId);
+
+        foreach (Task request in clients)
+            Assert.Same(EtcdError.Stopped, (await Assert.ThrowsAsync<EtcdException>(() => request)).Error);
+        Assert.Same(EtcdError.Stopped, (await Assert.ThrowsAsync<EtcdException>(() => removed.PutAsync("k"))).Error);
+
+        static async Task RepeatAsync(Func<Task> request)
+        {
+            while (true)
+            {
+                try
+                {
+                    await request();
+                }
+                catch (EtcdException failure) when (failure.Error == EtcdError.LeaderChanged)
+                {
+                    // A busy machine has elections.
+                }
+                await Task.Yield();
+            }
+        }
+    }
+
     [Fact]
     public async Task Remove_LastVoterWithoutStrictChecks_IsRefusedAndTheMemberGoesOn()
     {

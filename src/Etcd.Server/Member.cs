@@ -145,7 +145,7 @@ public sealed class Member : IMember, IAsyncDisposable
         // The other members.
         AppendTraffic = new AppendTraffic(clock);
         _roster = new PeerRoster(MemberId, ClusterId, _network, log.For("server/membership"));
-        _retirement = new Retirement(MemberId, options, _end, clock, log.For("server/membership"));
+        _retirement = new Retirement(MemberId, _proposer, _barrier, options, _end, clock, log.For("server/membership"));
         var heartbeats = new HeartbeatPace(options.HeartbeatInterval, clock, log.For("server/raft"));
         var questions = new PeerQuestions(peers.Calls, clock, log.For("server/peers"));
         var capabilities = new ClusterCapabilities(MemberId, Feature.Own, cluster, connections, questions, clock, log.For("server/versions"));
@@ -505,7 +505,6 @@ public sealed class Member : IMember, IAsyncDisposable
         _roster.Expect(_booted.Remotes);
         _effects.StateReplaced(_booted.Start.Index);
         _rooms.Backend.StartCommitLoop(_options.Executor);
-        _lifetime.Own(_retirement);
         _lifetime.OnStop(_proposer.Stop); // For what slips in while the loops end.
         Run(_logThread, _logWriter.Step);
         _lifetime.OnStop(_snapshots.Finish); // The log still has to record it.
@@ -517,6 +516,7 @@ public sealed class Member : IMember, IAsyncDisposable
         Lifetime running = _lifetime.Nest();
         _lifetime.OnStop(RefuseRequests);
         _lifetime.OnStop(_stopping.Cancel); // Whoever waits for it continues on this thread: CancelAsync would take one of the pool's.
+        _lifetime.AwaitOnStop(_retirement.WaitForLastMessagesAsync);
         var lifetimes = new FeatureLifetimes(_lifetime.Nest(), running);
         _parts.OnStart.ForEach(start => start(lifetimes));
         Ready = EnterAsync();

@@ -1,8 +1,10 @@
 using System.Collections.Concurrent;
 using System.Globalization;
+using System.Net;
 using System.Net.Sockets;
 using Etcd.Foundation.Logging;
 using Etcd.Hosting.Configuration;
+using Etcd.Http.Tests.Support;
 using Etcd.Networking.Sockets;
 using Etcd.TestKit;
 
@@ -34,13 +36,20 @@ public sealed class EffectTests : IDisposable
     public async Task KeepAliveTimeoutOfZero_SwitchesPingsOff()
     {
         await using EtcdServer server = await StartAsync("--grpc-keepalive-interval=100ms", "--grpc-keepalive-timeout=0");
-        using var client = new Socket(SocketType.Stream, ProtocolType.Tcp);
-        await client.ConnectAsync(server.ClientEndPoints[0], TestContext.Current.CancellationToken);
-        client.Send([.. "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8, 0, 0, 0, 4, 0, 0, 0, 0, 0]); // An empty SETTINGS frame.
-        await Task.Delay(600, TestContext.Current.CancellationToken);
-        var received = new byte[1024];
-        _ = client.Receive(received);
-        Assert.False(client.Poll(0, SelectMode.SelectRead), "the server closed the connection");
+        await using EtcdServer pinging = await StartAsync(
+            $"--data-dir={_folder.Combine("pinging")}", "--grpc-keepalive-interval=300ms", "--grpc-keepalive-timeout=100ms");
+        using RawHttp2 silent = await RawHttp2.ConnectAsync((IPEndPoint)server.ClientEndPoints[0]);
+        using RawHttp2 later = await RawHttp2.ConnectAsync((IPEndPoint)pinging.ClientEndPoints[0]);
+
+        // Once the other server has pinged and cut off a later client, this one's ping would be long overdue.
+        Assert.NotNull(await NextPingAsync(later));
+        Assert.Null(await NextPingAsync(later));
+
+        await silent.SendAsync(RawHttp2.Ping, flags: 0, stream: 0, [.. "our ping"u8]);
+        Assert.Equal("our ping"u8.ToArray(), await NextPingAsync(silent));
+
+        static Task<byte[]?> NextPingAsync(RawHttp2 client) =>
+            client.ReceiveUntilAsync(RawHttp2.Ping).WaitAsync(TimeSpan.FromSeconds(30), TestContext.Current.CancellationToken);
     }
 
     [Fact]

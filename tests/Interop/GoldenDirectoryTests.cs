@@ -77,12 +77,22 @@ public sealed class GoldenDirectoryTests : IDisposable
         Assert.Equal("k9\nv99\n", server.Ctl.Run("get", "k9"));
     }
 
+    /// <summary>Alone, because the recorded ports of its peers may be taken here.</summary>
     [Theory]
-    [InlineData("v34-cluster3")]
-    [InlineData("v35-cluster3")]
-    [InlineData("v34-restored")]
-    public void Directory_OfAClusterOfSeveral_NeedsPeers(string set) =>
-        Assert.Skip($"{set} belongs to a cluster of {GoldenServer.Expected(set)["members"]!.AsArray().Count} members on ports of its own, which may be taken here: start it by hand");
+    [InlineData("v34-cluster3", "m1", "m1")]
+    [InlineData("v35-cluster3", "m2", "m2")]
+    [InlineData("v34-restored", "", "r1")]
+    public async Task Directory_OfOneMemberOfSeveral_ForcedIntoANewCluster_HoldsTheKeys(string set, string folder, string name)
+    {
+        string data = Path.Combine(Golden.Unpack(set, _folder.Path), folder);
+        using var server = new EtcdProcess(EtcdProgram.Ours, data, name, "--force-new-cluster");
+        server.Start();
+        var golden = new GoldenServer(server, GoldenServer.Expected(set));
+        using EtcdClient client = golden.NewClient();
+        await golden.CheckKeysAsync(client);
+        await golden.CheckHashesAsync(client);
+        Assert.Equal(name, Assert.Single((await client.Cluster.ListAsync(isSerializable: false, CancellationToken.None)).Members).Name);
+    }
 
     public void Dispose() => _folder.Dispose();
 

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Diagnostics;
 using Etcd.Peer.Wire;
 using Etcd.Protocol.Raft;
 using Etcd.TestKit;
@@ -240,10 +241,11 @@ public sealed class FaultTests
         Task writes = SendAsync(node, sending.Token);
         await TestNode.Eventually(() => closing.Accepted >= 10);
         await Task.Delay(TimeSpan.FromSeconds(2.5));
+        long started = Stopwatch.GetTimestamp();
         int before = closing.Accepted;
-        await Task.Delay(TimeSpan.FromSeconds(1));
-        // Five times by each of two streams and the posted messages, and a probe of each of two clients.
-        Assert.InRange(closing.Accepted - before, 0, 20);
+        await TestNode.Eventually(() => closing.Accepted > before + 20);
+        // In a second it tries five times for each of two streams and the posted messages, and probes with each of two clients.
+        Assert.True(Stopwatch.GetElapsedTime(started) > TimeSpan.FromSeconds(1), "it tried more than 20 times in a second");
         using (await RawStream.OpenAsync(node, StreamKind.General, from: 7))
         {
             int silent = closing.Accepted;

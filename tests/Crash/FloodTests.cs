@@ -6,14 +6,27 @@ namespace Crash;
 /// <summary>A few seconds of <c>benchmarks/Load/floods</c>, which has the rules and makes the long runs.</summary>
 public sealed class FloodTests
 {
-    /// <summary>Each pair presses on two uses of memory at once.</summary>
+    /// <summary>Longer than the five seconds after which a member cuts off a client that has stalled.</summary>
+    private const string Seconds = "8";
+
+    /// <summary>Each pair presses on two uses of memory at once. The first has once run a member out of memory.</summary>
     [Theory]
-    [InlineData("follower", "large-puts+unfinished-json-bodies")]
-    [InlineData("leader", "long-grpc-headers+v2-reads")]
-    [InlineData("leader", "short-lists+websockets-that-stall")]
+    [InlineData("leader", "watched-deletion-of-many-keys+unfinished-json-bodies")]
     [InlineData("follower", "unread-watch-responses+txns-of-many-reads")]
+    [InlineData("follower", "large-puts+unfinished-json-bodies", Explicit = true)]
+    [InlineData("leader", "long-grpc-headers+v2-reads", Explicit = true)]
+    [InlineData("leader", "short-lists+websockets-that-stall", Explicit = true)]
     public void TwoFloods_OnThreeMembersWith256Megabytes_OrdinaryRequestsAreServed(string member, string floods) =>
-        Assert.EndsWith("| ok |\n", Flood("--members", "3", "--at", member, "--seconds", "2", floods).Succeeded().Output);
+        AssertServed(member, floods);
+
+    [Fact(Explicit = true)]
+    public void EveryFlood_WithItsNeighbourInTheList_OrdinaryRequestsAreServed()
+    {
+        string[] names = Run("--list").Succeeded().Output.Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        Assert.NotEmpty(names);
+        Assert.All(
+            names, (name, place) => AssertServed(place % 2 == 0 ? "leader" : "follower", $"{name}+{names[(place + 1) % names.Length]}"));
+    }
 
     [Fact]
     public void Verdict_OrdinaryRequestsAreRejected_Fails()
@@ -33,11 +46,16 @@ public sealed class FloodTests
         Assert.Contains("sends a wrong request: HTTP status 404", result.Output);
     }
 
+    private static void AssertServed(string member, string floods) =>
+        Assert.EndsWith("| ok |\n", Flood("--members", "3", "--at", member, "--seconds", Seconds, floods).Succeeded().Output);
+
     /// <summary>The patience is that of a busy machine: these tests look for starvation, not for speed.</summary>
-    private static ToolResult Flood(params string[] arguments)
+    private static ToolResult Flood(params string[] arguments) => Run(["--server", Programs.Ours, "--patience", "25", .. arguments]);
+
+    private static ToolResult Run(params string[] arguments)
     {
         string output = Path.GetRelativePath(Path.Combine(Golden.Root, "../Crash"), AppContext.BaseDirectory);
         string load = Path.Combine(Golden.Root, "../../benchmarks/Load", output, "Load");
-        return RealTool.Run(load, ["floods", "--server", Programs.Ours, "--patience", "25", .. arguments]);
+        return RealTool.Run(load, ["floods", .. arguments]);
     }
 }

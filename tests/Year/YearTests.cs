@@ -55,7 +55,7 @@ public sealed class YearTests(ITestOutputHelper output)
         ("a disk is wiped, and the member rejoins", mishaps.WipeDiskAsync, InFlight),
         ("a page of the leader is damaged and repaired", mishaps.DamagePageAsync, InFlight),
         ("a machine is lost and replaced", mishaps.LoseMachineAsync, InFlight),
-        // Planned, yet not free of failures: a removed member accepts requests for another second, and cannot finish them.
+        // Planned, yet not free of failures: the removed member cannot finish the requests that it has accepted.
         ("a running member is removed, another joins", work.ExchangeMachineAsync, InFlight),
         ("the CAs are rotated again", work.RotateCasAsync, 0),
         ("the encryption keys are rotated again", work.RotateEncryptionKeysAsync, 0),

@@ -1,34 +1,41 @@
 # Runs test projects and adds up their results; part of ./dev.
 #
-# Tests wait more than they compute: for elections, leases, processes. So two projects run side by side (TEST_JOBS), except those that
-# take several servers and measure how fast these react.
-projects_that_run_alone=" Crash Interop Documents "
+# Two projects run side by side (TEST_JOBS), except those that take several servers and measure how fast these react.
+projects_that_run_alone=" Crash Interop Documents Year "
 
-# The longest come first, so that no worker is left alone with one at the end. The first four need no published server: they run while
-# it is published.
-projects_that_start_first="DotnetSamples Sim.Tests Cfssl.Tests Etcd.Server.Tests Etcdctl.Tests Etcd.Console.Tests Twin Packaging"
+# These wait for timeouts, and use a third to a half of a core. One more worker runs them beside the others.
+projects_that_mostly_wait=" Etcd.Server.Tests Etcd.Grpc.Server.Tests Etcd.Archive.Stores.Tests Etcd.Client.Extensions.Tests "
+projects_that_mostly_wait+="Etcd.Client.Tests Etcd.Peer.Tests "
+
+# The longest come first, so that no worker is left alone with one at the end. Those of the first line need no published server: they run
+# while it is published.
+projects_that_start_first="DotnetSamples Sim.Tests Cfssl.Tests Etcd.Store.Tests Etcd.Tls.Tests Etcd.Api.Tests Etcd.Bolt.Tests Etcd.Wal.Tests"
+projects_that_start_first+=" Etcd.Console.Tests Etcdctl.Tests Twin Packaging Etcd.Hosting.Tests Etcdutl.Tests"
 
 # These listen on wildcard addresses or run other makers' servers, so they get a network namespace that has only loopback.
-projects_with_a_private_network=" Twin Etcd.Archive.Stores.Tests Etcd.Encryption.Sources.Tests Etcd.Hosting.Tests "
+projects_with_a_private_network=" Twin Etcd.Archive.Stores.Tests Etcd.Encryption.Sources.Tests Etcd.Hosting.Tests Year "
 
-# run_tests LINES on|off [COMMAND]: each line is "PROJECT [FILTER]". "on" adds the long tests, which xunit calls explicit. The first worker
-# runs COMMAND before any project. Ends with "N passed, N failed, N skipped" alone on a line.
+# run_tests LINES quick|normal|long [COMMAND]: each line is "PROJECT [FILTER]". The long tests are those that xunit calls explicit. The first
+# worker runs COMMAND before any project. Ends with "N passed, N failed, N skipped" alone on a line.
 run_tests() {
-  local selected=$1 long_tests=$2 first_job=${3:-true} projects side_by_side= alone= project
+  local selected=$1 size=$2 first_job=${3:-true} projects side_by_side= waiting= alone= project
   work=$(mktemp -d)
   projects=$(cut -d' ' -f1 <<<"$selected" | uniq)
   # No test runs long enough to gain from profile-guided compilation, which costs a quarter of their processor time.
-  export DOTNET_TieredPGO=0
-  for project in $projects_that_start_first $projects; do
+  export DOTNET_TieredPGO=0 ETCD_TEST_SIZE=$size
+  for project in $projects_that_mostly_wait $projects_that_start_first $projects; do
     if ! grep -qxF "$project" <<<"$projects"; then continue; fi
-    case $projects_that_run_alone in *" $project "*) alone+=" $project" ;; *) side_by_side+=" $project" ;; esac
+    if [[ $projects_that_run_alone == *" $project "* ]]; then alone+=" $project"
+    elif [[ $projects_that_mostly_wait == *" $project "* ]]; then waiting+=" $project"
+    else side_by_side+=" $project"; fi
   done
   trap 'stop_tests; exit 130' INT TERM
   # Job control: without it, background processes would ignore SIGINT, and so would the servers that tests stop by it.
   set -m
   local worker
-  { $first_job || touch "$work/first-job-failed"; run_each "$side_by_side"; } &
-  for ((worker = 1; worker < ${TEST_JOBS:-2}; worker++)); do run_each "$side_by_side" & done
+  { $first_job || touch "$work/first-job-failed"; run_each "$side_by_side $waiting"; } &
+  for ((worker = 1; worker < ${TEST_JOBS:-2}; worker++)); do run_each "$side_by_side $waiting" & done
+  if [ "${TEST_JOBS:-2}" -gt 1 ]; then run_each "$waiting" & fi
   wait
   run_each "$alone" &
   wait
@@ -66,13 +73,20 @@ run_each() {
 
 run_project() {
   local name=$1 folder="$work/$1" program="tests/$1/bin/Release/net10.0/$1" status=0 summary filter limit=()
-  local filters=() seconds=900
-  if [ "$long_tests" = on ]; then seconds=3600; fi
+  local filters=() seconds=900 explicit=off left_out
+  if [ "$size" = long ]; then seconds=3600 explicit=on; fi
   while read -r project filter; do
     if [ "$project" != "$name" ]; then continue; fi
     if [ -z "$filter" ]; then filters=(); break; fi
     filters+=(-filter "$filter")
   done <<<"$selected"
+  if [ "$size" = quick ]; then
+    program="tests/$name/bin/quick/Release/net10.0/$name"
+    while read -r project left_out _; do
+      if [ "$project" != "$name" ]; then continue; fi
+      case $left_out in *.*) filters+=(-method- "*.$left_out") ;; ?*) filters+=(-class- "*.$left_out") ;; esac
+    done <tests/quick.txt
+  fi
   if command -v timeout >/dev/null; then limit=(timeout --kill-after 10 $seconds); fi
   case $projects_with_a_private_network in *" $name "*)
     local private=(unshare --net)
@@ -82,7 +96,7 @@ run_project() {
   esac
   say "testing $name"
   sh -c 'echo $$ >"$0"; exec "$@"' "$folder/pid" ${limit[@]+"${limit[@]}"} "$program" -noLogo -noColor -longRunning 60 \
-    -explicit "$long_tests" ${filters[@]+"${filters[@]}"} >"$folder/log" 2>&1 </dev/null || status=$?
+    -explicit $explicit ${filters[@]+"${filters[@]}"} >"$folder/log" 2>&1 </dev/null || status=$?
   rm -f "$folder/pid"
   summary=$(grep -aE '^ *[A-Za-z0-9.]+ +Total: [0-9]+' "$folder/log" | tail -n 1 || true)
   {
@@ -93,7 +107,7 @@ run_project() {
     if [ "$(wc -l <<<"$selected")" -eq 1 ]; then grep -aE '^\| ' "$folder/log" || true; fi
     printf '%s\n' "${summary:-   $name: no summary, exit $status}"
     if [[ $summary == *"Total: 0" ]]; then say "$name: no test ran"; fi
-    if [ "$(number 'Not Run' "$summary")" -gt 0 ]; then say "$name: ./dev test --long runs the rest"; fi
+    if [ "$size" = normal ] && [ "$(number 'Not Run' "$summary")" -gt 0 ]; then say "$name: ./dev test --long runs the rest"; fi
   } >"$folder/report" 2>&1
   cat "$folder/report" >&2
   local total errors bad skip

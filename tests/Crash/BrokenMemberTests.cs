@@ -11,7 +11,7 @@ public sealed class BrokenMemberTests
     private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(5);
 
     /// <summary>Entries that fail to be applied, alone and while another part of the member does not answer.</summary>
-    [Theory]
+    [Theory(Explicit = true)]
     [InlineData("")]
     [InlineData("beforeCommit")]
     [InlineData("walBeforeSync")]

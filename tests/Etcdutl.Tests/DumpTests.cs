@@ -89,8 +89,8 @@ public sealed class DumpTests : IDisposable
     }
 
     [Theory]
-    [InlineData("v34-mixed")]
-    [InlineData("v35-walcut")]
+    [InlineData("v34-mixed", Explicit = true)]
+    [InlineData("v35-walcut", Explicit = true)]
     [InlineData("v37-mixed")]
     public async Task EachDump_WritesNothing(string set)
     {

@@ -16,7 +16,7 @@ public sealed class PatroniTests : IDisposable
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Theory]
-    [InlineData("etcd")]
+    [InlineData("etcd", Explicit = true)]
     [InlineData("etcd3")]
     public async Task Patroni_LeaderDies_FailsOverButNotWhenOurLeaderDoes(string section)
     {

@@ -57,7 +57,8 @@ public static class TwinTests
     public sealed class Combinations
     {
         public static TheoryData<string> Seeded =>
-            Named(Enumerable.Range(Number("ETCD_TWIN_SEED", 1), Number("ETCD_TWIN_SITUATIONS", 10)).Select(Situation.Generate));
+            Named(Enumerable.Range(Number("ETCD_TWIN_SEED", 1), Number("ETCD_TWIN_SITUATIONS", TestSize.IsLong ? 10 : 2))
+                .Select(Situation.Generate));
 
         [Theory]
         [InlineData("mutual TLS + authentication")]

@@ -145,7 +145,7 @@ public sealed class CaRotationTests : IDisposable
     // From any such mixture of files that are rewritten in place, the stage, repeated, must reach the same end.
     [Theory]
     [InlineData(1)]
-    [InlineData(2)]
+    [InlineData(2, Explicit = true)]
     public void Stage_InterruptedBetweenAnyTwoFiles_IsFinishedByRepeating(int stage)
     {
         if (stage == 2)

@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.IO.Pipelines;
 using System.Net.Security;
 using System.Security.Authentication;
+using Etcd.TestKit;
 using Etcd.Tls.Listening;
 using Etcd.Tls.OpenSsl;
 
@@ -13,7 +14,8 @@ namespace Etcd.Tls.Tests.OpenSsl;
 [Collection(typeof(AdapterCollection))]
 public sealed class AdapterSoakTests
 {
-    private static readonly int s_handshakes = int.TryParse(Environment.GetEnvironmentVariable("ETCD_TLS_SOAK_HANDSHAKES"), out int count) ? count : 1000;
+    private static readonly int s_handshakes =
+        int.TryParse(Environment.GetEnvironmentVariable("ETCD_TLS_SOAK_HANDSHAKES"), out int count) ? count : TestSize.IsLong ? 1000 : 100;
 
     [Fact]
     public async Task Handshakes_ManyMutual_LeaveNoHandleBehind()

@@ -13,21 +13,23 @@ public sealed partial class ChainVerifierTests : IDisposable
 {
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(10);
 
-    private readonly ChainCases _cases = new();
+    // Made once, because their RSA keys take seconds.
+    private static readonly ChainCases s_cases = new();
+
     private readonly TempDirectory _folder = new();
     private readonly string _bundle;
 
     public ChainVerifierTests()
     {
-        _bundle = Write("trusted.pem", string.Concat(_cases.All.SelectMany(static chain => chain.Trusted).Select(static anchor => anchor.ExportCertificatePem() + "\n").Distinct(StringComparer.Ordinal)));
-        Write("key.pem", _cases.LeafKeyPem);
+        _bundle = Write("trusted.pem", string.Concat(s_cases.All.SelectMany(static chain => chain.Trusted).Select(static anchor => anchor.ExportCertificatePem() + "\n").Distinct(StringComparer.Ordinal)));
+        Write("key.pem", s_cases.LeafKeyPem);
     }
 
     [Fact]
     public void Verify_EveryCase_IsAcceptedOrRefusedAsItSays()
     {
         foreach (string usage in (string[])[ChainVerifier.ServerUsage, ChainVerifier.ClientUsage])
-            Assert.Empty(_cases.All.Where(chain => (Judge(chain, usage) is null) != chain.IsAcceptedFor(usage)).Select(chain => $"{chain.Name}: {Judge(chain, usage) ?? "accepted"}"));
+            Assert.Empty(s_cases.All.Where(chain => (Judge(chain, usage) is null) != chain.IsAcceptedFor(usage)).Select(chain => $"{chain.Name}: {Judge(chain, usage) ?? "accepted"}"));
     }
 
     /// <summary>Not in the matrix: with such a certificate in its bundle Go's server does not start.</summary>
@@ -65,9 +67,9 @@ public sealed partial class ChainVerifierTests : IDisposable
     public async Task PkiCheck_EveryCase_AgreesWithTheVerifier()
     {
         var differences = new List<string>();
-        foreach (ChainCase chain in _cases.All)
+        foreach (ChainCase chain in s_cases.All)
         {
-            string server = Write("server.pem", chain.Pem), trusted = Write("ca.pem", string.Concat(chain.Trusted.DefaultIfEmpty(_cases.All[0].Trusted[0]).Select(static anchor => anchor.ExportCertificatePem() + "\n")));
+            string server = Write("server.pem", chain.Pem), trusted = Write("ca.pem", string.Concat(chain.Trusted.DefaultIfEmpty(s_cases.All[0].Trusted[0]).Select(static anchor => anchor.ExportCertificatePem() + "\n")));
             IReadOnlyList<Finding> findings = await new PkiCheck(TimeProvider.System).RunAsync(
                 new CheckRequest { Files = [server, trusted], Role = EtcdRole.Server, Hosts = [chain.Host] }, TestContext.Current.CancellationToken);
             if (findings.Any(static finding => finding.Level == FindingLevel.Error) == chain.IsAccepted)
@@ -80,12 +82,12 @@ public sealed partial class ChainVerifierTests : IDisposable
     [Fact]
     public async Task Verify_ServerCertificates_JudgedAsByDebiansEtcdctl()
     {
-        ChainCase good = _cases.All[0];
+        ChainCase good = s_cases.All[0];
         string certificate = Write("served.pem", good.Pem);
         await using RealEtcd server = await RealEtcd.StartAsync(RealTool.RequireEtcd35("etcd"), _ => ["--cert-file", certificate, "--key-file", _folder.Combine("key.pem"), "--enable-v2"]);
         var differences = new List<string>();
         // Only root can give a process another hosts file.
-        foreach (ChainCase chain in _cases.All.Where(static chain => Environment.IsPrivilegedProcess || chain.Host is "127.0.0.1" or "localhost"))
+        foreach (ChainCase chain in s_cases.All.Where(static chain => Environment.IsPrivilegedProcess || chain.Host is "127.0.0.1" or "localhost"))
         {
             Write("served.pem", chain.Pem);
             ToolResult answer = Ask(server, chain.Host, "--ca-file", _bundle);
@@ -97,12 +99,12 @@ public sealed partial class ChainVerifierTests : IDisposable
     [Fact]
     public async Task Verify_ClientCertificates_JudgedAsByDebiansServer()
     {
-        ChainCase good = _cases.All[0];
+        ChainCase good = s_cases.All[0];
         string certificate = Write("served.pem", good.Pem), key = _folder.Combine("key.pem");
         await using RealEtcd server = await RealEtcd.StartAsync(
             RealTool.RequireEtcd35("etcd"), _ => ["--cert-file", certificate, "--key-file", key, "--client-cert-auth", "--trusted-ca-file", _bundle, "--enable-v2"]);
         var differences = new List<string>();
-        foreach (ChainCase chain in _cases.All)
+        foreach (ChainCase chain in s_cases.All)
         {
             int refusals = Refusals(server).Length;
             ToolResult answer = Ask(server, good.Host, "--ca-file", _bundle, "--cert-file", Write("client.pem", chain.Pem), "--key-file", key);
@@ -112,16 +114,12 @@ public sealed partial class ChainVerifierTests : IDisposable
         Assert.True(differences.Count == 0, string.Join('\n', differences));
     }
 
-    public void Dispose()
-    {
-        _folder.Dispose();
-        _cases.Dispose();
-    }
+    public void Dispose() => _folder.Dispose();
 
     /// <returns>The refusal, or null.</returns>
-    private string? Judge(ChainCase chain, string usage)
+    private static string? Judge(ChainCase chain, string usage)
     {
-        var trusted = new CertificatePool(_cases.All.SelectMany(static each => each.Trusted));
+        var trusted = new CertificatePool(s_cases.All.SelectMany(static each => each.Trusted));
         return ChainVerifier.Verify(chain.Leaf.RawDataMemory, new CertificatePool(chain.Sent), trusted, usage, usage == ChainVerifier.ServerUsage ? chain.Host : null, DateTime.UtcNow).Refusal?.Error;
     }
 
@@ -141,7 +139,7 @@ public sealed partial class ChainVerifierTests : IDisposable
         string[] command = [RealTool.RequireEtcd35("etcdctl"), "--endpoints", $"https://{host}:{server.ClientPort}", "--no-sync", .. flags, "ls"];
         if (host is not ("127.0.0.1" or "localhost"))
         {
-            string names = Write("hosts", $"127.0.0.1 localhost {string.Join(' ', _cases.All.Select(static chain => chain.Host.TrimEnd('.')).Distinct(StringComparer.Ordinal))}\n");
+            string names = Write("hosts", $"127.0.0.1 localhost {string.Join(' ', s_cases.All.Select(static chain => chain.Host.TrimEnd('.')).Distinct(StringComparer.Ordinal))}\n");
             command = [RealTool.Require("unshare", "util-linux"), "-m", "sh", "-c", $"mount --bind {names} /etc/hosts && exec \"$@\"", "sh", .. command];
         }
         return RealTool.Run(command[0], command[1..], environment: new Dictionary<string, string>(StringComparer.Ordinal) { ["ETCDCTL_API"] = "2" });

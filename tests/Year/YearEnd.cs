@@ -29,7 +29,8 @@ internal sealed class YearEnd(Site site, Ledger ledger)
     public async Task CheckAuditLogsAsync()
     {
         await site.Shell.RunAsync($"etcdutl audit verify {AuditLogs} --archive-url {Cluster.ArchiveUrl}");
-        string lines = await site.Shell.RunAsync($"etcdutl audit search {AuditLogs} --user kube --prefix {Load.KeyPrefix} -w json");
+        string lines = await site.Shell.RunAsync(
+            $"etcdutl audit search {AuditLogs} --user kube --prefix {Load.KeyPrefix} --limit 0 -w json");
         Assert.Empty(ledger.Names.Select(static name => Load.KeyPrefix + name).Except(lines.Split('"')));
     }
 

@@ -67,6 +67,8 @@ internal sealed class Shell(string folder, IReadOnlyDictionary<string, string> v
         foreach ((string name, string value) in variables)
             start.Environment[name] = value;
         start.Environment["HOME"] = start.Environment["TMPDIR"] = folder;
+        // Otherwise the shell would find Debian's program of that name.
+        Assert.All(s_programs.Select(OurProgram.Path), static path => Assert.True(File.Exists(path), $"{path} is not built"));
         start.Environment["PATH"] =
             string.Join(':', s_programs.Select(static name => Path.GetDirectoryName(OurProgram.Path(name)))) + ":/usr/bin:/bin";
         return Process.Start(start)!;

@@ -5,8 +5,9 @@ public sealed class QuickListTests
 {
     [Fact]
     public void EachName_IsThatOfAProjectClassOrTest() =>
-        Assert.Empty(File.ReadLines(Repository.Combine("tests/quick.txt"))
-            .Where(static line => line is [not '#', ..] && !Exists(line.Split(' ', StringSplitOptions.RemoveEmptyEntries))));
+        Assert.DoesNotContain(
+            File.ReadLines(Repository.Combine("tests/quick.txt")),
+            static line => line is [not '#', ..] && !Exists(line.Split(' ', StringSplitOptions.RemoveEmptyEntries)));
 
     private static bool Exists(string[] words)
     {

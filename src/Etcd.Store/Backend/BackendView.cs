@@ -27,10 +27,20 @@ internal sealed class BackendView
     public PendingBatch[] Batches { get; }
 
     /// <summary>Records in quarantine are handed out as they are, where any other view throws. For one thread.</summary>
-    public bool IsLenient { get; init; }
+    public bool IsLenient { get; private init; }
 
     /// <summary>A lenient view has handed out a record in quarantine.</summary>
     public bool HasReadDamage { get; private set; }
+
+    /// <summary>Trades this pinned view for one that <see cref="IsLenient"/>, for a reader that cannot stop half-way.</summary>
+    public BackendView ToLenient()
+    {
+        if (_pages.Format.Quarantine is null)
+            return this;
+        var own = new BackendView(_pages, Batches) { IsLenient = true };
+        Unpin();
+        return own;
+    }
 
     public bool IsQuarantined(Revision revision) => _pages.Format.Quarantine?.Contains(revision) == true;
 

@@ -74,7 +74,7 @@ public sealed class DatabaseDamage(BatchingBackend backend)
             foreach ((byte[] key, byte[] value) in records)
             {
                 if (Name(format, key, value) is var record && !isKnown(record))
-                    throw new CorruptException(backend.Location.Path, -1, $"the record of revision {record.Revision} has a damaged key");
+                    throw new CorruptException(backend.File.Path, -1, $"the record of revision {record.Revision} has a damaged key");
             }
             if (Backend.Quarantine.Of(records.Select(static record => record.Key).Concat(format.Quarantine?.Keys ?? [])) is not { } all)
                 return;
@@ -102,6 +102,13 @@ public sealed class DatabaseDamage(BatchingBackend backend)
         }));
     }
 
+    /// <summary>The receiver of a snapshot would take a damaged record for a sound one.</summary>
+    internal void RejectSnapshotIfQuarantined()
+    {
+        if (ListQuarantined() is [var first, ..])
+            throw new CorruptException(backend.File.Path, -1, $"a snapshot would have the damaged record of revision {first.Revision}");
+    }
+
     /// <exception cref="CorruptException">It cannot be read, or is not the record of its revision.</exception>
     private KeyAtRevision Name(DatabaseFormat format, ReadOnlySpan<byte> key, ReadOnlySpan<byte> stored)
     {
@@ -116,7 +123,7 @@ public sealed class DatabaseDamage(BatchingBackend backend)
         {
             // Reported below.
         }
-        throw new CorruptException(backend.Location.Path, -1, $"the record of revision {revision} is damaged beyond its value");
+        throw new CorruptException(backend.File.Path, -1, $"the record of revision {revision} is damaged beyond its value");
     }
 
     private T Read<T>(Func<BoltReadTransaction, DatabaseFormat, T> read)

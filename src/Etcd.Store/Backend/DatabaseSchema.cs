@@ -47,22 +47,6 @@ internal static class DatabaseSchema
         }
     }
 
-    /// <summary>For a file that has just replaced another. They would otherwise be saved with the next write, which may be long.</summary>
-    public static void SaveChecksums(BoltDatabase database)
-    {
-        if (database.Checksums is null)
-            return;
-        try
-        {
-            using BoltWriteTransaction empty = database.BeginWrite();
-            empty.Commit();
-        }
-        catch (IOException full) when (DiskErrors.IsNoSpace(full))
-        {
-            // The next commit saves them.
-        }
-    }
-
     private static BoltDatabase OpenFile(IFileSystem files, string path, BoltOptions options)
     {
         try

@@ -60,7 +60,7 @@ public static class FileCleaning
     private static IEnumerable<long> Rewrite(BatchingBackend backend, long stepBytes, Func<DataKey?> newKey)
     {
         // Every etcd, in Go too, deletes files with the prefix db.tmp at its start.
-        string path = backend.Location.Path + ".tmp.defrag";
+        string path = backend.File.Path + ".tmp.defrag";
         try
         {
             // Again if a snapshot from the leader replaces the database meanwhile.
@@ -68,7 +68,7 @@ public static class FileCleaning
             {
                 Commit(backend);
                 (BoltDatabase source, DatabaseFormat format) = KeepRecords(backend, keeps: true);
-                backend.Location.Files.DeleteFile(path);
+                backend.File.Files.DeleteFile(path);
                 using BoltRewrite copy = source.BeginRewrite(path, BucketNames.Of(Bucket.Key));
                 if (newKey() is var key && key != format.Key)
                     copy.Converter = new KeyChange(format, key);
@@ -82,7 +82,7 @@ public static class FileCleaning
         finally
         {
             KeepRecords(backend, keeps: false);
-            backend.Location.Files.DeleteFile(path);
+            backend.File.Files.DeleteFile(path);
         }
     }
 

@@ -137,7 +137,7 @@ public sealed class MvccStore : IDisposable
             _writer.Put(put.Key, put.Value, put.Lease);
             return Finish(ReadOnlyMemory<byte>.Empty);
         }
-        BackendView records = _backend.PinLenient();
+        BackendView records = _backend.Pin().ToLenient();
         try
         {
             if ((put.IgnoreValue || put.IgnoreLease) && _writer.TryFind(put.Key, out KeyEntry kept) && records.IsQuarantined(kept.Mod))
@@ -155,7 +155,7 @@ public sealed class MvccStore : IDisposable
     /// <param name="request">An encoded DeleteRangeRequest that passed <see cref="RequestValidation.DeleteRange"/>.</param>
     public ApplyResult DeleteRange(ReadOnlyMemory<byte> request)
     {
-        BackendView records = _backend.PinLenient();
+        BackendView records = _backend.Pin().ToLenient();
         try
         {
             _response.Clear();
@@ -172,7 +172,7 @@ public sealed class MvccStore : IDisposable
     /// <param name="request">An encoded TxnRequest that passed <see cref="RequestValidation.Txn"/>.</param>
     public ApplyResult Txn(ReadOnlyMemory<byte> request)
     {
-        BackendView records = _backend.PinLenient();
+        BackendView records = _backend.Pin().ToLenient();
         try
         {
             _writer.Begin();
@@ -197,7 +197,7 @@ public sealed class MvccStore : IDisposable
     /// <param name="request">An encoded RangeRequest that passed <see cref="RequestValidation.Range"/>.</param>
     public ApplyResult ApplyRange(ReadOnlyMemory<byte> request)
     {
-        BackendView records = _backend.PinLenient();
+        BackendView records = _backend.Pin().ToLenient();
         try
         {
             Counts.Range();
@@ -344,7 +344,7 @@ public sealed class MvccStore : IDisposable
     public int PairBytes(ReadOnlySpan<byte> key)
     {
         IndexSnapshot index = PinIndex();
-        BackendView records = _backend.PinLenient();
+        BackendView records = _backend.Pin().ToLenient();
         try
         {
             return index.View.TryFind(key, out KeyEntry entry) && records.TryGetRecord(entry.Mod, out ReadOnlySpan<byte> record) ? record.Length : 0;
@@ -429,7 +429,7 @@ public sealed class MvccStore : IDisposable
         var index = new KeyIndex();
         var writer = new StoreWriter(_backend, index, _leases, _changes, Counts);
         var compactor = new Compactor(_backend, index, _options.CompactionBatchLimit, Counts);
-        BackendView records = _backend.PinLenient();
+        BackendView records = _backend.Pin().ToLenient();
         try
         {
             writer.Restore(new StoreLoader(index, records, _leases).Load(Math.Max(finished, scheduled)));

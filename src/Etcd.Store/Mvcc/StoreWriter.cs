@@ -158,7 +158,7 @@ internal sealed class StoreWriter(BatchingBackend backend, KeyIndex index, ILeas
 
     private long LeaseOf(Revision revision)
     {
-        BackendView view = backend.PinLenient();
+        BackendView view = backend.Pin().ToLenient();
         try
         {
             return StoreLoader.LeaseOf(view, revision);

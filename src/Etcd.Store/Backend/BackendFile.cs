@@ -1,0 +1,54 @@
+using Etcd.Bolt;
+using Etcd.Foundation.Files;
+
+namespace Etcd.Store.Backend;
+
+/// <summary>The open database file, which a defragmentation or a snapshot from the leader replaces by another.</summary>
+internal sealed class BackendFile : IDisposable
+{
+    private readonly BackendOptions _options;
+    private volatile BoltDatabase _database;
+
+    public BackendFile(IFileSystem files, string path, BackendOptions options, out CommittedPages pages)
+    {
+        (Files, Path, _options) = (files, path, options);
+        (_database, pages) = DatabaseSchema.Open(files, path, options);
+    }
+
+    public IFileSystem Files { get; }
+
+    public string Path { get; }
+
+    public BoltDatabase Database => _database;
+
+    /// <summary>Only between commits. After a failure it is unknown which of the two files has the name.</summary>
+    /// <param name="newFile">A complete database file in the same directory; renamed.</param>
+    public CommittedPages Replace(string newFile)
+    {
+        Files.Rename(newFile, Path);
+        Files.SyncDirectory(System.IO.Path.GetDirectoryName(Path)!);
+        BoltDatabase old = _database;
+        (_database, CommittedPages pages) = DatabaseSchema.Open(Files, Path, _options);
+        old.Dispose();
+        SaveChecksums();
+        return pages;
+    }
+
+    public void Dispose() => _database.Dispose();
+
+    // They would otherwise be saved with the next write, which may be long.
+    private void SaveChecksums()
+    {
+        if (_database.Checksums is null)
+            return;
+        try
+        {
+            using BoltWriteTransaction empty = _database.BeginWrite();
+            empty.Commit();
+        }
+        catch (IOException full) when (DiskErrors.IsNoSpace(full))
+        {
+            // The next commit saves them.
+        }
+    }
+}

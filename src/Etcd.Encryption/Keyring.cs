@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Etcd.Cryptography;
 using Etcd.Foundation;
+using Etcd.Foundation.Threading;
 
 namespace Etcd.Encryption;
 
@@ -84,6 +85,7 @@ public sealed class Keyring(IReadOnlyList<IKeySource> sources, IKeySource? recov
 
     private byte[] Unwrap(Envelope envelope, string path, CancellationToken cancellationToken)
     {
+        ThreadRules.AssertMayBlock("a key source is asked");
         string needed = string.Join(" or ", envelope.Keys.Select(static wrapped => wrapped.KeyName));
         if (IsEmpty)
         {

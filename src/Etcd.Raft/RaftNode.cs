@@ -124,13 +124,14 @@ public sealed class RaftNode
     public ConfState ApplyConfChange(ConfChange change)
     {
         ArgumentNullException.ThrowIfNull(change);
-        return _raft.Membership.Apply(change.AsV2());
+        return ApplyConfChange(change.AsV2());
     }
 
     /// <inheritdoc cref="ApplyConfChange(ConfChange)"/>
     public ConfState ApplyConfChange(ConfChangeV2 change)
     {
         ArgumentNullException.ThrowIfNull(change);
+        _raft.Owner.Assert();
         return _raft.Membership.Apply(change);
     }
 
@@ -157,6 +158,7 @@ public sealed class RaftNode
     /// <summary>Takes the work that waits. Without async writes each must be followed by <see cref="Advance"/>.</summary>
     public Ready Ready()
     {
+        _raft.Owner.Assert();
         Ready ready = Collect();
         Accept(ready);
         return ready;

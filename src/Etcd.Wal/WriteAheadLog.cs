@@ -2,6 +2,7 @@ using Etcd.Encryption;
 using Etcd.Foundation;
 using Etcd.Foundation.FailPoints;
 using Etcd.Foundation.Files;
+using Etcd.Foundation.Threading;
 using Etcd.Protocol.Raft;
 using Etcd.Wal.Records;
 using Etcd.Wal.Segments;
@@ -25,6 +26,7 @@ public sealed class WriteAheadLog : IDisposable
     private static readonly byte[] s_zeros = new byte[256 * 1024];
 
     private readonly Lock _gate = new();
+    private readonly StateOwner _owner = new(ThreadRole.Log, "the write-ahead log");
     private readonly IFileSystem _files;
     private readonly string _directory;
     private readonly WalOptions _options;
@@ -191,6 +193,7 @@ public sealed class WriteAheadLog : IDisposable
     /// <exception cref="WalFailedException">The disk failed, now or earlier.</exception>
     public void Save(in HardState state, ReadOnlySpan<Entry> entries)
     {
+        _owner.Assert();
         lock (_gate)
         {
             ThrowIfUnusable();
@@ -217,6 +220,7 @@ public sealed class WriteAheadLog : IDisposable
     /// <exception cref="WalFailedException">The disk failed, now or earlier.</exception>
     public void SaveSnapshot(in WalSnapshot snapshot)
     {
+        _owner.Assert();
         lock (_gate)
         {
             ThrowIfUnusable();
@@ -289,6 +293,7 @@ public sealed class WriteAheadLog : IDisposable
     /// <see cref="FilePurge"/> may delete them.</summary>
     public void ReleaseLockTo(ulong index)
     {
+        _owner.Assert();
         lock (_gate)
         {
             ObjectDisposedException.ThrowIf(_isDisposed, this);
@@ -496,6 +501,7 @@ public sealed class WriteAheadLog : IDisposable
 
     private void ThrowIfUnusable()
     {
+        ThreadRules.AssertMayBlock("the write-ahead log is written");
         ObjectDisposedException.ThrowIf(_isDisposed, this);
         if (_failure is not null)
             throw new WalFailedException(_failure.Message, _failure.IsNoSpace, _failure);

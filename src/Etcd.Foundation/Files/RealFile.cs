@@ -1,3 +1,4 @@
+using Etcd.Foundation.Threading;
 using Microsoft.Win32.SafeHandles;
 
 namespace Etcd.Foundation.Files;
@@ -58,13 +59,18 @@ internal sealed class RealFile(string path, SafeFileHandle handle) : IFile
 
     public void SyncData()
     {
+        ThreadRules.AssertMayBlock("a file is synced");
         if (OperatingSystem.IsLinux())
             Posix.SyncData(_handle, Path);
         else
             RandomAccess.FlushToDisk(_handle);
     }
 
-    public void Sync() => RandomAccess.FlushToDisk(_handle);
+    public void Sync()
+    {
+        ThreadRules.AssertMayBlock("a file is synced");
+        RandomAccess.FlushToDisk(_handle);
+    }
 
     public bool TryLock(FileLockKind kind)
     {

@@ -1,3 +1,5 @@
+using Etcd.Foundation.Threading;
+
 namespace Etcd.Foundation.Files;
 
 /// <summary>The machine's own disk.</summary>
@@ -110,6 +112,7 @@ public sealed class RealFileSystem : IFileSystem
 
     public void SyncDirectory(string path)
     {
+        ThreadRules.AssertMayBlock("a directory is synced");
         if (OperatingSystem.IsWindows())
             return; // NTFS journals directory changes; there is no handle to flush.
         Posix.SyncDirectory(path);

@@ -8,9 +8,10 @@ public static class Carrier
     [ThreadStatic]
     private static Kept? t_kept;
 
-    /// <summary>Runs the work, then what it leaves, and so on. For threads that nobody needs in the meantime.</summary>
+    /// <summary>Runs the work, then what it leaves, and so on. For socket threads.</summary>
     public static void Run(IThreadPoolWorkItem work)
     {
+        using ThreadRules.Scope role = ThreadRules.Enter(ThreadRole.Socket);
         Kept kept = Begin(mayBlock: true);
         work.Execute();
         End(kept);

@@ -46,6 +46,7 @@ public sealed class OwnerThread : IOwnerLoop, IThreadPoolWorkItem
     /// <summary>Runs a last step for what still waits, then ends the thread and waits for its end.</summary>
     public void Stop()
     {
+        ThreadRules.AssertMayJoin("a loop is stopped");
         _stopping = true;
         Wake();
         if (_thread.IsAlive && Thread.CurrentThread != _thread)

@@ -24,6 +24,10 @@ public sealed class ThreadExecutor : IExecutor
     {
         public bool IsFinished => task.IsCompleted;
 
-        public void Finish() => task.Wait();
+        public void Finish()
+        {
+            ThreadRules.AssertMayJoin("a job is awaited");
+            task.Wait();
+        }
     }
 }

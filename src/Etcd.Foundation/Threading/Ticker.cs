@@ -17,12 +17,14 @@ internal sealed class Ticker : IDisposable
     /// <summary>Returns when the last tick has ended.</summary>
     public void Dispose()
     {
+        ThreadRules.AssertMayJoin("a ticker is stopped");
         _stopping.Set();
         _thread.Join();
     }
 
     private void Run(TimeSpan interval, Action tick)
     {
+        using ThreadRules.Scope role = ThreadRules.Enter(ThreadRole.Tick);
         long started = Stopwatch.GetTimestamp();
         for (TimeSpan due = interval; !_stopping.Wait(MillisecondsUntil(due));)
         {

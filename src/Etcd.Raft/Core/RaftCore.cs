@@ -1,5 +1,6 @@
 using System.Text;
 using Etcd.Foundation;
+using Etcd.Foundation.Threading;
 using Etcd.Protocol.Raft;
 
 namespace Etcd.Raft;
@@ -40,6 +41,8 @@ internal sealed class RaftCore
     }
 
     public RaftConfig Config { get; }
+
+    public StateOwner Owner { get; } = new(ThreadRole.Raft, "raft");
 
     public ulong Id => Config.Id;
 
@@ -95,6 +98,7 @@ internal sealed class RaftCore
 
     public void Tick()
     {
+        Owner.Assert();
         if (Role == RaftRole.Leader)
             TickHeartbeat();
         else
@@ -103,6 +107,7 @@ internal sealed class RaftCore
 
     public RaftError? Step(Message message)
     {
+        Owner.Assert();
         if (message.Term != 0 && message.Term != Term && !AgreeOnTerm(message))
             return null;
         switch (message.Type)

@@ -1,4 +1,5 @@
 using Etcd.Foundation;
+using Etcd.Foundation.Threading;
 using Etcd.Protocol.Raft;
 
 namespace Etcd.Raft;
@@ -7,6 +8,7 @@ namespace Etcd.Raft;
 /// <remarks>Not thread-safe: reads and writes belong to the owner of the <see cref="RaftNode"/>. Slices it returns stay valid.</remarks>
 public sealed class MemoryStorage : IRaftStorage
 {
+    private readonly StateOwner _owner = new(ThreadRole.Raft, "the log in memory");
     // Entry i has index _snapshot.Index + 1 + i.
     private readonly EntryBuffer _entries = new();
     private HardState _hardState;
@@ -65,6 +67,7 @@ public sealed class MemoryStorage : IRaftStorage
     /// <returns><see cref="RaftError.SnapshotOutOfDate"/> if the one there is as new; else null.</returns>
     public RaftError? ApplySnapshot(Snapshot snapshot)
     {
+        _owner.Assert();
         ArgumentNullException.ThrowIfNull(snapshot);
         if (_snapshot.Metadata.Index >= snapshot.Metadata.Index)
             return RaftError.SnapshotOutOfDate;
@@ -81,6 +84,7 @@ public sealed class MemoryStorage : IRaftStorage
     /// <returns><see cref="RaftError.SnapshotOutOfDate"/>, or null.</returns>
     public RaftError? CreateSnapshot(ulong index, ConfState? confState, ReadOnlyMemory<byte> data, out Snapshot snapshot)
     {
+        _owner.Assert();
         snapshot = _snapshot;
         if (index <= _snapshot.Metadata.Index)
             return RaftError.SnapshotOutOfDate;
@@ -94,6 +98,7 @@ public sealed class MemoryStorage : IRaftStorage
     /// <returns><see cref="RaftError.Compacted"/> if that was done before; else null.</returns>
     public RaftError? Compact(ulong index)
     {
+        _owner.Assert();
         if (index <= _compactedIndex)
             return RaftError.Compacted;
         Invariant.Holds(index <= LastIndex, $"compact {index} is out of bound lastindex({LastIndex})");
@@ -108,6 +113,7 @@ public sealed class MemoryStorage : IRaftStorage
     /// <remarks>The first may not leave a gap to <see cref="LastIndex"/>. Entries before <see cref="FirstIndex"/> are skipped.</remarks>
     public void Append(ReadOnlySpan<Entry> entries)
     {
+        _owner.Assert();
         if (entries.IsEmpty || entries[^1].Index < FirstIndex)
             return;
         if (entries[0].Index < FirstIndex)

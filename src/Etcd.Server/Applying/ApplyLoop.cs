@@ -42,6 +42,7 @@ internal sealed class ApplyLoop(
     /// <summary>Applies everything that waits.</summary>
     public void Step()
     {
+        using ThreadRules.Scope role = ThreadRules.Enter(ThreadRole.Apply);
         stalls.ApplyBegins();
         List<Message> batches = inbox.Committed.TakeAll();
         if (batches.Count > 0)

@@ -7,7 +7,7 @@ using Etcd.Store.Apply;
 
 namespace Etcd.Server.Leading;
 
-/// <summary>Keeps what was proposed for one <see cref="LeaderTerm"/> out of any other. Member loop.</summary>
+/// <summary>Keeps what was proposed for one <see cref="LeaderTerm"/> out of any other.</summary>
 internal sealed class TermFence(RaftNode raft, ProposalTable clients, Answers answers)
 {
     /// <summary>Whether raft may get the request now. If not, its caller is told that this member does not lead.</summary>

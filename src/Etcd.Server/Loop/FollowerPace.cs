@@ -2,7 +2,7 @@ using Etcd.Raft;
 
 namespace Etcd.Server.Loop;
 
-/// <summary>Whether a leader with little memory waits for a voter that is behind. Member loop.</summary>
+/// <summary>Whether a leader with little memory waits for a voter that is behind.</summary>
 /// <remarks>Its log holds a few large entries. A follower that falls out of it needs a snapshot, during which it falls out again, so a
 /// short pause of a healthy follower would keep it from serving for as long as the writes go on. But a slow minority must not set the pace
 /// of the cluster. So waiting costs credit, one account for all voters, which the leader earns while it does not wait.</remarks>

@@ -5,7 +5,7 @@ using Etcd.Server.Feed;
 namespace Etcd.Server.Loop;
 
 /// <summary>Which applied entries stay in memory: some for slow followers, and those that subscribers of the feed have not read. Both are
-/// bounded in bytes. Member loop.</summary>
+/// bounded in bytes.</summary>
 internal sealed class LogRetention(MemoryStorage storage, AppliedFeed feed, LogLimits limits, ulong catchUpEntries)
 {
     /// <summary>A snapshot is on disk: the usual moment to let entries go.</summary>

@@ -118,6 +118,7 @@ internal sealed class MemberLoop
     /// <summary>Does all the work that waits.</summary>
     public void Step()
     {
+        using ThreadRules.Scope role = ThreadRules.Enter(ThreadRole.Raft);
         WorkBatch.Begin(); // One send to each peer.
         try
         {
@@ -279,7 +280,8 @@ internal sealed class MemberLoop
     {
         if (heartbeat.Term < _raft.BasicStatus().HardState.Term)
             return;
-        LogIsShort?.Invoke();
+        using (ThreadRules.Enter(ThreadRole.Other)) // Raft ends here, so it may wait for the disk.
+            LogIsShort?.Invoke();
         throw new Repairing.DamageException(
             $"tocommit({heartbeat.Commit}) is out of range [lastIndex({_storage.LastIndex})]. Was the raft log corrupted, truncated, or lost?");
     }

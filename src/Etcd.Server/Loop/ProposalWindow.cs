@@ -3,7 +3,7 @@ using Etcd.Server.Proposals;
 
 namespace Etcd.Server.Loop;
 
-/// <summary>How many bytes of proposals raft may get now; the others wait with their clients. Member loop.</summary>
+/// <summary>How many bytes of proposals raft may get now; the others wait with their clients.</summary>
 /// <remarks>A leader can only drop a forwarded proposal that it has no room for, and its client then waits for the timeout. So each
 /// follower keeps within a window, and the leader keeps room for all windows.</remarks>
 /// <param name="ticksToKeep">After which a forwarded batch no longer counts: it may have been lost.</param>

@@ -6,7 +6,7 @@ using Etcd.Raft;
 namespace Etcd.Server.Loop;
 
 /// <summary>Transfers leadership away from a leader whose disk is stuck, if other members have shown that theirs are not. Such a leader still
-/// sends heartbeats, so nobody would replace it. Member loop.</summary>
+/// sends heartbeats, so nobody would replace it.</summary>
 /// <remarks>All voters write the same entries, and the leader sees when each is done. A voter's lag is the age, in ticks, of the oldest entry
 /// that it has not written. A voter is fast if its lag has stayed within a fifth of an election timeout for ten of them. The leader transfers
 /// when its own lag is three times that, and a quorum without it is fast; when all disks are slow, it stays. Its successor is told why it

@@ -10,7 +10,7 @@ using Etcd.Wal.Snapshots;
 
 namespace Etcd.Server.Snapshots;
 
-/// <summary>Puts a received snapshot in the place of this member's state. Apply thread.</summary>
+/// <summary>Puts a received snapshot in the place of this member's state.</summary>
 /// <remarks>Order (docs/formats/disk.md#order-of-durable-writes): the database file arrived before raft heard of the snapshot; the .snap
 /// file, its record in the log and the hard state are durable (<see cref="Storage.LogWriter"/>); only then the file takes the database's
 /// name here. A crash in between is finished by the next boot, which finds the record and the file.</remarks>

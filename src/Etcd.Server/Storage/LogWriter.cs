@@ -31,6 +31,7 @@ internal sealed class LogWriter(WriteAheadLog log, SnapshotDirectory directory, 
     /// <summary>Makes everything that waits durable.</summary>
     public void Step()
     {
+        using ThreadRules.Scope role = ThreadRules.Enter(ThreadRole.Log);
         stalls.LogBegins();
         List<Message> appends = inbox.Appends.TakeAll(); // First: no commit is added while an append is under way.
         SaveAppends(inbox.Commits.TakeAll(), appends);

@@ -3,7 +3,6 @@ using System.Text;
 namespace Etcd.Store.Apply;
 
 /// <summary>Decodes user names. A busy client's requests follow each other, so the last few names are kept as strings.</summary>
-/// <remarks>Apply thread only.</remarks>
 public sealed class UserNames
 {
     // Few enough to look through one by one, a power of two.

@@ -57,6 +57,8 @@ public sealed class BatchingBackend : IBackend, IDisposable
 
     internal BackendFile File { get; }
 
+    internal StateOwner Owner => _pending.Owner;
+
     /// <summary>What a rewrite gives the file. One that is encrypted never becomes plain by itself.</summary>
     internal DataKey? NextKey => _options.Keys.Current ?? Key;
 
@@ -117,10 +119,10 @@ public sealed class BatchingBackend : IBackend, IDisposable
         _pending.CommitBy(_commits, mayWait: executor.HasThreads);
     }
 
-    /// <summary>Apply thread: the writes until <see cref="EndApply"/> belong to this raft entry.</summary>
+    /// <summary>The writes until <see cref="EndApply"/> belong to this raft entry.</summary>
     public void BeginApply(ulong index, ulong term) => _pending.BeginEntry(new LogPosition(index, term));
 
-    /// <summary>Apply thread: the entry is complete; its writes and its index may be committed from now on. Waits for
+    /// <summary>The entry is complete; its writes and its index may be committed from now on. Waits for
     /// the disk if too much is pending.</summary>
     public void EndApply() => _pending.EndEntry();
 
@@ -159,11 +161,12 @@ public sealed class BatchingBackend : IBackend, IDisposable
     }
 
     /// <summary>Puts another database file in the place of this one, as received from the leader. Everything that is pending
-    /// is dropped. The rooms above have to read their state again. Apply thread, between entries.</summary>
+    /// is dropped. The rooms above have to read their state again. Between entries.</summary>
     /// <param name="newFile">A complete database file in the same directory; renamed.</param>
     public void ReplaceDatabase(string newFile)
     {
-        lock (_committing)
+        Owner.Assert();
+        using (LockCommits())
         {
             Invariant.Holds(!_pending.IsInEntry, "the database cannot be replaced inside an entry");
             _pending.Drop();
@@ -176,7 +179,7 @@ public sealed class BatchingBackend : IBackend, IDisposable
     /// <exception cref="IOException">The disk has no room for that commit.</exception>
     public BackendSnapshot OpenSnapshot()
     {
-        lock (_committing)
+        using (LockCommits())
         {
             new DatabaseDamage(this).RejectSnapshotIfQuarantined();
             if (!CommitLocked(force: true))
@@ -218,7 +221,7 @@ public sealed class BatchingBackend : IBackend, IDisposable
     public void Dispose()
     {
         _commits?.Dispose();
-        lock (_committing)
+        using (LockCommits())
         {
             try
             {
@@ -237,13 +240,13 @@ public sealed class BatchingBackend : IBackend, IDisposable
 
     // ---- for Mvcc ----
 
-    /// <summary>Apply thread: grows with each write within one entry.</summary>
+    /// <summary>Grows with each write within one entry.</summary>
     internal int ActiveOperations => _pending.Active.Operations;
 
-    /// <summary>Apply thread: memory for one record's value, to be filled and then appended.</summary>
+    /// <summary>Memory for one record's value, to be filled and then appended.</summary>
     internal Memory<byte> TakeRecordMemory(int bytes) => _recordMemory.Take(bytes);
 
-    /// <summary>Apply thread: adds a record that is newer than all others.</summary>
+    /// <summary>Adds a record that is newer than all others.</summary>
     internal void AppendRecord(Revision revision, bool tombstone, ReadOnlyMemory<byte> value) =>
         _pending.Active.AppendRecord(new Record(revision, tombstone, value));
 
@@ -255,7 +258,7 @@ public sealed class BatchingBackend : IBackend, IDisposable
     /// <returns>False if the disk has no room, or a defragmentation is copying the records: nothing was deleted.</returns>
     internal bool Sweep(RecordSweep sweep, IRecordJudge judge)
     {
-        lock (_committing)
+        using (LockCommits())
             return !KeepsRecords && CommitLocked(force: true, Delete, sweep.LastMain);
 
         int Delete(BoltWriteTransaction transaction)
@@ -280,7 +283,7 @@ public sealed class BatchingBackend : IBackend, IDisposable
     /// <exception cref="IOException">The disk has no room for a commit, or refuses.</exception>
     internal void MovePages(BoltPacker packer)
     {
-        lock (_committing)
+        using (LockCommits())
         {
             Planted.Bug("DefragmentationDropsPending", DropPending);
             bool isCommitted = CommitLocked(force: true, transaction =>
@@ -296,14 +299,14 @@ public sealed class BatchingBackend : IBackend, IDisposable
     /// <inheritdoc cref="BoltDatabase.CutFile"/>
     internal bool CutFile(long maxBytes)
     {
-        lock (_committing)
+        using (LockCommits())
             return File.Database.CutFile(maxBytes);
     }
 
     /// <summary>Runs something while no other thread commits or replaces the database.</summary>
     internal T BetweenCommits<T>(Func<BoltDatabase, T> work)
     {
-        lock (_committing)
+        using (LockCommits())
             return work(File.Database);
     }
 
@@ -341,9 +344,15 @@ public sealed class BatchingBackend : IBackend, IDisposable
 
     // ---- committing ----
 
+    private Lock.Scope LockCommits()
+    {
+        ThreadRules.AssertMayBlock("a commit is awaited");
+        return _committing.EnterScope();
+    }
+
     private bool Commit(bool force)
     {
-        lock (_committing)
+        using (LockCommits())
             return CommitLocked(force);
     }
 

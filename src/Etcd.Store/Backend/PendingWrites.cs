@@ -1,5 +1,6 @@
 using Etcd.Foundation;
 using Etcd.Foundation.FailPoints;
+using Etcd.Foundation.Threading;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Raft;
 
@@ -30,6 +31,9 @@ internal sealed class PendingWrites
     private volatile bool _isAbandoned;
 
     public PendingWrites(CommittedPages pages, BackendOptions options) => (_view, _options) = (new BackendView(pages, [Active]), options);
+
+    /// <summary>Of all stores that write to this database.</summary>
+    public StateOwner Owner { get; } = new(ThreadRole.Apply, "the store");
 
     public PendingBatch Active { get; private set; } = new();
 
@@ -77,6 +81,7 @@ internal sealed class PendingWrites
 
     public void BeginEntry(LogPosition entry)
     {
+        Owner.Assert();
         lock (_gate)
         {
             Invariant.Holds(!IsInEntry, $"entry {entry.Index} begins inside entry {_entry.Index}");
@@ -108,6 +113,7 @@ internal sealed class PendingWrites
 
     public void SetConfState(ConfState state)
     {
+        Owner.Assert();
         lock (_gate)
         {
             (_confState, _confStateIsNew) = (state, true);
@@ -118,6 +124,7 @@ internal sealed class PendingWrites
     /// <param name="value">Null deletes.</param>
     public void Change(Bucket bucket, ReadOnlyMemory<byte> key, ReadOnlyMemory<byte>? value)
     {
+        Owner.Assert();
         Invariant.Holds(bucket != Bucket.Key, "records of bucket key are only appended");
         if (IsInEntry)
         {

@@ -1,6 +1,6 @@
 namespace Etcd.Store.Backend;
 
-/// <summary>Memory for records, cut from larger pieces so that a small record costs no object of its own. Apply thread only.</summary>
+/// <summary>Memory for records, cut from larger pieces so that a small record costs no object of its own.</summary>
 /// <remarks>A piece lives as long as anything cut from it is in use: until the commit, or until the last watcher got it.</remarks>
 internal sealed class RecordMemory
 {

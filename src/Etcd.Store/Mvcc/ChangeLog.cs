@@ -10,7 +10,7 @@ namespace Etcd.Store.Mvcc;
 /// <param name="Previous">Revision of the pair that it replaced; main part 0 if there was none.</param>
 internal readonly record struct Change(Revision Revision, bool IsDelete, ReadOnlyMemory<byte> Record, Revision Previous);
 
-/// <summary>Changes since the last publication, in revision order. Apply thread only.</summary>
+/// <summary>Changes since the last publication, in revision order.</summary>
 /// <remarks>Bounded: a request that deletes a million keys is not listed one by one; watchers then read what they missed from
 /// the database.</remarks>
 /// <param name="maxBytes">Of the records, which a commit cannot free while they are listed. A small put can write a large one, with <c>ignore_value</c>.</param>

@@ -51,10 +51,10 @@ internal sealed class Compactor(BatchingBackend backend, KeyIndex index, int bat
         }
     }
 
-    /// <summary>Apply thread: the job may run from the next publication on, when the index that it needs is there to pin.</summary>
+    /// <summary>The job may run from the next publication on, when the index that it needs is there to pin.</summary>
     public void Schedule(CompactionJob job) => _unpublished.Add(job);
 
-    /// <summary>Apply thread, after a publication.</summary>
+    /// <summary>After a publication.</summary>
     public void Release()
     {
         if (_unpublished.Count == 0)
@@ -67,7 +67,7 @@ internal sealed class Compactor(BatchingBackend backend, KeyIndex index, int bat
         _unpublished.Clear();
     }
 
-    /// <summary>Apply thread: compacts some index entries.</summary>
+    /// <summary>Compacts some index entries.</summary>
     public void CompactIndex()
     {
         for (int left = Math.Clamp(IndexBacklog / 4, LeastSliceKeys, MostSliceKeys); left > 0; left--)

@@ -96,7 +96,7 @@ public sealed class MvccStore : IDisposable
     /// <summary>Set before the first entry is applied.</summary>
     public IDeletionListener? Deletions { get => _changes.Deletions; set => _changes.Deletions = value; }
 
-    /// <summary>The next <see cref="Publish"/> also compacts the index. Apply thread.</summary>
+    /// <summary>The next <see cref="Publish"/> also compacts the index.</summary>
     public bool HasIndexWork => _compactor.IndexBacklog > 0;
 
     /// <summary>Builds the key index from the database, attaches keys to their leases, and schedules again a compaction that a
@@ -115,6 +115,7 @@ public sealed class MvccStore : IDisposable
     /// <summary>As <see cref="Open"/>, after the database was replaced by another one. Watchers stay, and get the events that they missed.</summary>
     public void Reload()
     {
+        _backend.Owner.Assert();
         (KeyIndex index, StoreWriter writer, Compactor compactor) = Load();
         _changes.Clear();
         _writer = writer;
@@ -255,6 +256,7 @@ public sealed class MvccStore : IDisposable
     /// each batch of entries, before waking those who wait for their results.</summary>
     public void Publish()
     {
+        _backend.Owner.Assert();
         if (!_isDirty && _compactor.IndexBacklog == 0)
             return;
         _isDirty = false;

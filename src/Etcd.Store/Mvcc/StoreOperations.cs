@@ -6,7 +6,7 @@ using Etcd.Store.Mvcc.Index;
 
 namespace Etcd.Store.Mvcc;
 
-/// <summary>Put and DeleteRange as requests mean them, inside a transaction or alone. Apply thread only.</summary>
+/// <summary>Put and DeleteRange as requests mean them, inside a transaction or alone.</summary>
 /// <param name="writer">Makes the changes.</param>
 /// <param name="index">For reads of the same request.</param>
 /// <param name="records">Pinned by the caller for as long as this is used.</param>

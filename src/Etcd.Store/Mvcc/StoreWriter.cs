@@ -6,7 +6,7 @@ using Etcd.Store.Mvcc.Index;
 namespace Etcd.Store.Mvcc;
 
 /// <summary>Changes the store on behalf of one write request at a time: all its changes share one main revision.</summary>
-/// <remarks>Apply thread only. Between <see cref="Begin"/> and <see cref="End"/> reads of the same request see its changes.</remarks>
+/// <remarks>Between <see cref="Begin"/> and <see cref="End"/> reads of the same request see its changes.</remarks>
 internal sealed class StoreWriter(BatchingBackend backend, KeyIndex index, ILeaseKeys leases, ChangeLog changes, StoreCounts counts)
 {
     private const int DeleteChunkKeys = 1024, DeleteChunkBytes = 256 << 10;
@@ -30,6 +30,7 @@ internal sealed class StoreWriter(BatchingBackend backend, KeyIndex index, ILeas
 
     public void Begin()
     {
+        backend.Owner.Assert();
         _main = CurrentRevision + 1;
         _sub = 0;
     }

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Globalization;
 using Etcd.Foundation.Memory;
+using Etcd.Foundation.Threading;
 using Etcd.Store.Apply;
 
 namespace Etcd.Store.V2;
@@ -16,6 +17,7 @@ public sealed class V2Store(MemoryAccountant? memory = null)
     private const long EarliestExpiration = 946_684_800_000_000_000;
 
     private readonly Lock _lock = new();
+    private readonly StateOwner _owner = new(ThreadRole.Apply, "the v2 store");
     private readonly V2UnreadEvents _unread = new(memory ?? new MemoryAccountant());
     private V2StoreState _state = new();
 
@@ -122,6 +124,7 @@ public sealed class V2Store(MemoryAccountant? memory = null)
     /// <param name="inOrder">Make a new name below the path: the new index with 20 digits.</param>
     public V2Result Create(string path, bool directory, V2Text value, bool inOrder, V2Expiry expiry, long now)
     {
+        _owner.Assert();
         lock (_lock)
         {
             if (inOrder)
@@ -138,6 +141,7 @@ public sealed class V2Store(MemoryAccountant? memory = null)
     /// <summary>Creates a node or replaces a value.</summary>
     public V2Result Set(string path, bool directory, V2Text value, V2Expiry expiry, long now)
     {
+        _owner.Assert();
         lock (_lock)
         {
             V2Error? missing = _state.Find(path, out V2Node? previous);
@@ -156,6 +160,7 @@ public sealed class V2Store(MemoryAccountant? memory = null)
     /// <summary>Changes a value and its TTL, or the TTL of a directory.</summary>
     public V2Result Update(string path, V2Text value, V2Expiry expiry, long now)
     {
+        _owner.Assert();
         path = V2Path.Clean(path);
         lock (_lock)
         {
@@ -176,6 +181,7 @@ public sealed class V2Store(MemoryAccountant? memory = null)
     /// <param name="prevIndex">0: any.</param>
     public V2Result CompareAndSwap(string path, string prevValue, ulong prevIndex, V2Text value, V2Expiry expiry, long now)
     {
+        _owner.Assert();
         path = V2Path.Clean(path);
         lock (_lock)
         {
@@ -197,6 +203,7 @@ public sealed class V2Store(MemoryAccountant? memory = null)
     /// <param name="recursive">Allow any directory.</param>
     public V2Result Delete(string path, bool directory, bool recursive, long now)
     {
+        _owner.Assert();
         path = V2Path.Clean(path);
         lock (_lock)
         {
@@ -217,6 +224,7 @@ public sealed class V2Store(MemoryAccountant? memory = null)
     /// <inheritdoc cref="CompareAndSwap"/>
     public V2Result CompareAndDelete(string path, string prevValue, ulong prevIndex, long now)
     {
+        _owner.Assert();
         path = V2Path.Clean(path);
         lock (_lock)
         {
@@ -236,6 +244,7 @@ public sealed class V2Store(MemoryAccountant? memory = null)
     /// <param name="cutoff">Unix nanoseconds, from the leader's SYNC request.</param>
     public void DeleteExpired(long cutoff, long now)
     {
+        _owner.Assert();
         lock (_lock)
         {
             while (_state.Ttls.First is { } node && node.Expiration <= cutoff)
@@ -332,6 +341,7 @@ public sealed class V2Store(MemoryAccountant? memory = null)
     /// <summary>Watches continue in the new state, and get the events in between.</summary>
     private void Replace(V2StoreState state)
     {
+        _owner.Assert();
         lock (_lock)
         {
             V2StoreState old = _state;

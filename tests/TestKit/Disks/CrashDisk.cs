@@ -1,4 +1,5 @@
 using Etcd.Foundation.Files;
+using Etcd.Foundation.Threading;
 
 namespace Etcd.TestKit.Disks;
 
@@ -192,6 +193,7 @@ public sealed class CrashDisk : IFileSystem
 
     public void SyncDirectory(string path)
     {
+        ThreadRules.AssertMayBlock("a directory is synced");
         path = Normalize(path);
         lock (_lock)
         {
@@ -258,6 +260,7 @@ public sealed class CrashDisk : IFileSystem
 
     internal void Sync(string path, DiskContent content)
     {
+        ThreadRules.AssertMayBlock("a file is synced");
         lock (_lock)
         {
             DiskFault fault = Begin(DiskOperationKind.Sync, path, 0, 0);

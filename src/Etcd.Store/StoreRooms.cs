@@ -1,4 +1,7 @@
+using Etcd.Foundation.FailPoints;
+using Etcd.Protocol.Raft;
 using Etcd.Store.Alarms;
+using Etcd.Store.Apply;
 using Etcd.Store.Auth;
 using Etcd.Store.Backend;
 using Etcd.Store.Lease;
@@ -32,5 +35,25 @@ public sealed record StoreRooms(
         return new StoreRooms(
             backend, MvccStore.Open(backend, leases, keyOptions), leases, new AuthStore(backend, tokens, bcryptCost),
             new Cluster(backend, v2, maxLearners), v2, new AlarmStore(backend));
+    }
+
+    /// <summary>Applies an entry so that its writes commit together with its index. Waits for the disk if too much is pending.</summary>
+    /// <param name="inDatabase">The database had it already, so only the v2 store and the members in it may have changed.</param>
+    public AppliedEntry Apply(StateMachine machine, in Entry entry, TimeSpan now, long unixNanoseconds, out bool inDatabase)
+    {
+        inDatabase = entry.Index <= Backend.ConsistentIndex;
+        if (!inDatabase)
+            Backend.BeginApply(entry.Index, entry.Term);
+        FailPoint.Reach(entry.Type == EntryType.Normal ? "beforeApplyOneEntryNormal" : "beforeApplyOneConfChange");
+        FailPoint.FailDisk("applyEntryError");
+        AppliedEntry done = machine.Apply(entry, new ApplyContext(inDatabase, now, unixNanoseconds));
+        if (inDatabase)
+            return done;
+        if (done.ConfChange is not null)
+            Backend.SetConfState(Cluster.Current.ConfState);
+        if (done.Effects.HasFlag(ApplyEffects.ClusterVersionChanged) && Cluster.Current.Version is { } version)
+            StorageVersion.Follow(Backend, version);
+        Backend.EndApply();
+        return done;
     }
 }

@@ -97,20 +97,7 @@ public sealed class ReplayedState : IDisposable
     /// <param name="entry">The stores may keep its data.</param>
     internal void Apply(in Entry entry, long unixNanoseconds)
     {
-        if (entry.Index <= Index)
-        {
-            // The v2 store and the members in it may be older than the database.
-            _machine.Apply(entry, new ApplyContext(InDatabase: true, TimeSpan.Zero, unixNanoseconds));
-            return;
-        }
-        _backend.BeginApply(entry.Index, entry.Term);
-        AppliedEntry done = _machine.Apply(entry, new ApplyContext(InDatabase: false, TimeSpan.Zero, unixNanoseconds));
-        done.Result.Large?.Dispose();
-        if (done.ConfChange is not null)
-            _backend.SetConfState(Cluster.Current.ConfState);
-        if (done.Effects.HasFlag(ApplyEffects.ClusterVersionChanged) && Cluster.Current.Version is { } version)
-            StorageVersion.Follow(_backend, version);
-        _backend.EndApply();
+        _rooms.Apply(_machine, entry, TimeSpan.Zero, unixNanoseconds, out _).Result.Large?.Dispose();
         if (_backend.IsFull)
             Commit();
     }

@@ -1,5 +1,4 @@
 using Etcd.Foundation;
-using Etcd.Foundation.FailPoints;
 using Etcd.Foundation.Threading;
 using Etcd.Protocol.Raft;
 using Etcd.Server.Auditing;
@@ -10,7 +9,6 @@ using Etcd.Server.Snapshots;
 using Etcd.Server.Workers;
 using Etcd.Store;
 using Etcd.Store.Apply;
-using Etcd.Store.Backend;
 using Etcd.Store.Mvcc;
 
 namespace Etcd.Server.Applying;
@@ -112,34 +110,16 @@ internal sealed class ApplyLoop(
     private void ApplyOne(in Entry entry, TimeSpan now, long unixNanoseconds)
     {
         times.EntryBegins(entry);
-        BatchingBackend backend = rooms.Backend;
-        bool inDatabase = entry.Index <= backend.ConsistentIndex;
-        if (!inDatabase)
-            backend.BeginApply(entry.Index, entry.Term);
-        FailPoint.Reach(entry.Type == EntryType.Normal ? "beforeApplyOneEntryNormal" : "beforeApplyOneConfChange");
-        FailPoint.FailDisk("applyEntryError");
-        AppliedEntry done = machine.Apply(entry, new ApplyContext(inDatabase, now, unixNanoseconds));
+        AppliedEntry done = rooms.Apply(machine, entry, now, unixNanoseconds, out bool inDatabase);
         times.Requests.Applied(entry.Data, done.Kind, done.Result.Error is null);
-        if (done.ConfChange is not null || done.Effects != ApplyEffects.None)
-            HandleRare(done, entry, inDatabase);
-        if (!inDatabase)
-            backend.EndApply();
+        if (done.ConfChange is { } change)
+            raft.Tell(new LoopEvent.ConfChanged(change.Change)); // Before the Applied of its batch.
+        if (done.Effects != ApplyEffects.None)
+            effects.Follow(done.Effects, entry.Data, inDatabase);
         if (entry.Type == EntryType.Normal && entry.Data.IsEmpty)
             effects.LeaderEntryApplied(entry.Term);
         PendingRequest? waiting = done.RequestId != 0 ? Answer(done) : null;
         Audit?.Applied(entry, done, waiting, inDatabase, unixNanoseconds);
-    }
-
-    private void HandleRare(in AppliedEntry done, in Entry entry, bool inDatabase)
-    {
-        if (done.ConfChange is { } change)
-        {
-            raft.Tell(new LoopEvent.ConfChanged(change.Change)); // Before the Applied of its batch.
-            if (!inDatabase)
-                rooms.Backend.SetConfState(rooms.Cluster.Current.ConfState);
-        }
-        if (done.Effects != ApplyEffects.None)
-            effects.Follow(done.Effects, entry.Data, inDatabase);
     }
 
     /// <returns>The request that will be resumed with this batch, if there is one.</returns>

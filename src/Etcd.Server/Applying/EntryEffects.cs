@@ -24,7 +24,7 @@ internal sealed class EntryEffects(
         if (effects.HasFlag(ApplyEffects.MembersChanged))
             roster.Follow(cluster.Current);
         if (effects.HasFlag(ApplyEffects.ClusterVersionChanged))
-            dialect.VersionDecided(replayed);
+            dialect.VersionDecided();
         if (effects.HasFlag(ApplyEffects.SnapshotDue))
             snapshots.Force();
         if (effects.HasFlag(ApplyEffects.RemovedSelf))

@@ -15,8 +15,7 @@ namespace Etcd.Store.Apply;
 
 /// <summary>Everything that the replicated log changes. The same entries give the same state and the same answers on
 /// every member.</summary>
-/// <remarks>The owner brackets each call with the backend's BeginApply and EndApply, unless the entry
-/// is in the database already, and publishes Mvcc after a batch.
+/// <remarks>The owner calls it through <see cref="StoreRooms.Apply"/>, and publishes Mvcc after a batch.
 /// <para>A v3 request passes the gates of its row in the <see cref="RequestTable"/> in this order: CORRUPT alarm, NOSPACE alarm, the
 /// caller's right, the work itself. A full quota is reported only after the work was done.</para></remarks>
 public sealed class StateMachine

@@ -185,7 +185,7 @@ public sealed class Member : IMember, IAsyncDisposable
             _rooms.Mvcc, _rooms.Leases, _rooms.Auth, cluster, _rooms.V2, _rooms.Alarms, new StateMachineOptions { LocalMemberId = MemberId, Quota = Quota, V2Index = booted.Start.Index });
         var installer = new SnapshotInstaller(files, _rooms, machine, booted.Snapshots, meter, clock, log.For("server/snapshots"));
         _noSpace = new NoSpaceAlarm(MemberId, _rooms, quota, _proposer, _view, stopping, log.For("server/space"));
-        var dialect = new DialectSwitch(ClusterId, cluster, _rooms.Backend, booted.Log, log.For("server/versions"));
+        var dialect = new DialectSwitch(ClusterId, cluster, booted.Log, log.For("server/versions"));
         var takeover = new LeaderTakeover(_view, _inbox, _rooms.Leases, uptime, options);
         _effects = new EntryEffects(cluster, _roster, _snapshots, _noSpace, dialect, takeover, _retirement, new ChangesInLog(log.For("server/applying")));
         var applyTimes = new ApplyTimes(options, observer, meter, clock, log.For("server/applying"));

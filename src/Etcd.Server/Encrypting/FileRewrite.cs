@@ -38,10 +38,9 @@ internal sealed class FileRewrite(OutdatedFiles files, DatabaseRewrite database,
             }
             Problem = Outdated is [{ Kind: FileKind.Database }, ..] ? database.Advance() : KeptDataProblem();
         }
-        catch (FileNotFoundException gone)
+        catch (FileNotFoundException)
         {
-            // The purge was faster. Nothing is known to be done until the next look.
-            Outdated = [.. Outdated.DefaultIfEmpty(new(gone.FileName ?? options.DatabasePath, FileKind.Expendable, IsPlain: false))];
+            // The purge was faster. The last list stands until the next step.
         }
         catch (Exception failure) when (failure is UnauthorizedAccessException or IOException and not WalFailedException)
         {

@@ -57,7 +57,7 @@ internal sealed class KeyRotation : IDisposable
     {
         get
         {
-            // A database from the leader counts from the moment at which it is installed.
+            // A new key, or a database from the leader, counts at once, also if no step has listed the files since.
             EncryptionStatus status = _status;
             DataKey? key = _backend.Key;
             string[] database = status.IsDone && key?.Id != status.Key.Id ? [_databasePath] : [];
@@ -157,7 +157,7 @@ internal sealed class KeyRotation : IDisposable
             _keyProblem = null;
             _files.BeginAgain();
             Rewrite();
-            request.TrySetResult(_status);
+            request.TrySetResult(Status);
         }
         catch (Exception failure) when (failure is KeyException or UnauthorizedAccessException or IOException and not WalFailedException)
         {

@@ -1,3 +1,5 @@
+using Etcd.Store.Membership;
+
 namespace Etcd.Server.Autopilot;
 
 /// <summary>Decides, round by round, which learner to promote and which dead member to remove
@@ -89,7 +91,7 @@ internal sealed class AutopilotRules(AutopilotOptions options, TimeSpan interval
     private string? ObstacleToChanges(Observation now)
     {
         ObservedMember[] voters = [.. now.Members.Where(static member => !member.IsLearner)];
-        return voters.Count(IsStable) > voters.Length / 2 ? null : "too few voters are healthy";
+        return voters.Count(IsStable) >= ClusterView.QuorumOf(voters.Length) ? null : "too few voters are healthy";
     }
 
     private bool IsStable(ObservedMember member) =>

@@ -36,7 +36,6 @@ public sealed class EtcdApi : IDisposable
         _options = options;
         _clock = clock;
         var metrics = new ApiMetrics(registry);
-        Gate = new MemberGate(member, metrics) { Cures = new RefusalCures(member, options) };
         Limits = new RateLimiter(member, registry, clock);
         MemoryMetrics.Register(registry, member.Memory);
         ArchiveMetrics.Register(registry, member, clock);
@@ -56,9 +55,10 @@ public sealed class EtcdApi : IDisposable
         Security = new SecurityFacts(member, options, clock);
         Traffic = new TrafficCounter(member, clock);
         Records.Add(Traffic);
-        Rpc[] routes = [.. CreateRoutes(callers, metrics, registry)];
-        Records.Know(routes);
-        Methods = new ServerMethodTable(routes.Select(route => route.Through(pipeline)));
+        Routes = [.. CreateRoutes(callers, metrics, registry)];
+        Gate = new MemberGate(member, metrics, Routes) { Cures = new RefusalCures(member, options) };
+        Records.Know(Routes);
+        Methods = new ServerMethodTable(Routes.Select(route => route.Through(pipeline)));
         var access = new AccessPolicy(options.HostWhitelist, options.CorsOrigins);
         var v2Metrics = new V2Metrics(registry, member);
         _v2 = options.EnableV2 ? new V2Endpoints(member, options, access, pipeline, callers, v2Metrics, clock) : null;
@@ -77,6 +77,8 @@ public sealed class EtcdApi : IDisposable
     }
 
     public ICallGate Gate { get; }
+
+    internal Rpc[] Routes { get; }
 
     /// <summary>For routes that others add to <see cref="Http"/>.</summary>
     public Rights Rights { get; }

@@ -108,5 +108,5 @@ public sealed class ArchiveStatusTests
     private static Mark At(double seconds) => new((ulong)seconds, (long)seconds, s_start.AddSeconds(seconds), s_start);
 
     private static Task<ArchiveStatusResponse> AskAsync(ApiServer server) =>
-        server.Client.CallAsync<ArchiveStatusResponse>(ArchiveService.StatusPath, new ArchiveStatusRequest());
+        server.Client.CallAsync<ArchiveStatusResponse>("/archivepb.Archive/Status", new ArchiveStatusRequest());
 }

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text;
+using Etcd.Api.Pipeline;
 using Etcd.Api.Tests.Support;
 using Etcd.Foundation.Metrics;
 using Etcd.Grpc;
@@ -11,7 +12,7 @@ using static Etcd.Api.Tests.Support.Requests;
 
 namespace Etcd.Api.Tests;
 
-public sealed class GateTests
+public sealed class GateTests(GateTests.RealRoutes routes) : IClassFixture<GateTests.RealRoutes>
 {
     private readonly MetricRegistry _registry = new();
 
@@ -29,6 +30,21 @@ public sealed class GateTests
     [InlineData("/grpc.health.v1.Health/Check", MethodKind.Unary, false)]
     public void Enter_Learner_AnswersOnlyForItself(string path, MethodKind kind, bool isAllowed) =>
         Assert.Equal(isAllowed ? GrpcStatus.Ok : EtcdError.NotSupportedForLearner, Enter(new ScriptedMember(isLearner: true), new GateCall(path, kind)));
+
+    [Fact]
+    public void Routes_ThatLearnersOrStartingMembersServe_AreThese()
+    {
+        string Names(Func<Rpc, bool> which) =>
+            string.Join(' ', routes.All.Where(which).Select(static route => route.Path.Split('.')[^1]).Order(StringComparer.Ordinal));
+        Assert.Equal(
+            "Archive/Status Encryption/Rotate Encryption/Status KV/Range Maintenance/Snapshot Maintenance/Status Security/Facts Traffic/Top",
+            Names(static route => route.OnLearners));
+        Assert.Equal("Health/Check Health/List Health/Watch", Names(static route => route.From == Readiness.Starting));
+        Assert.Equal(
+            "Archive/Status Cluster/MemberList Encryption/Status Maintenance/HashKV Maintenance/Snapshot",
+            Names(static route => route.From == Readiness.HasData));
+        Assert.Equal("KV/Range", Names(static route => route.From == Readiness.Readable));
+    }
 
     [Theory]
     [InlineData(true)]
@@ -51,7 +67,7 @@ public sealed class GateTests
     {
         const string Members = "/etcdserverpb.Cluster/MemberList", Maintenance = "/etcdserverpb.Maintenance/";
         IMember member = InterceptedMember.Wrap(new ScriptedMember(), "get_" + nameof(IMember.Readiness), _ => readiness);
-        var gate = new MemberGate(member, new ApiMetrics(_registry));
+        var gate = new MemberGate(member, new ApiMetrics(_registry), routes.All);
         (string Name, GateCall Call)[] calls =
         [
             ("members", new GateCall(Members, MethodKind.Unary, new MemberListRequest())),
@@ -92,7 +108,7 @@ public sealed class GateTests
     [Fact]
     public void Enter_ClientVersions_AreCountedWithABound()
     {
-        var gate = new MemberGate(new ScriptedMember(), new ApiMetrics(_registry));
+        var gate = new MemberGate(new ScriptedMember(), new ApiMetrics(_registry), routes.All);
         gate.Enter(new GateCall(PutPath, MethodKind.Unary));
         gate.Enter(new GateCall(WatchPath, MethodKind.BidiStreaming, null, ("client-api-version", "3.5")));
         for (int i = 0; i < 1_000; i++)
@@ -123,5 +139,19 @@ public sealed class GateTests
         Assert.Null(content.Aborted);
     }
 
-    private GrpcStatus Enter(ScriptedMember member, GateCall call) => new MemberGate(member, new ApiMetrics(_registry)).Enter(call);
+    private GrpcStatus Enter(ScriptedMember member, GateCall call) =>
+        new MemberGate(member, new ApiMetrics(_registry), routes.All).Enter(call);
+
+    public sealed class RealRoutes : IAsyncLifetime
+    {
+        internal Rpc[] All { get; private set; } = [];
+
+        public async ValueTask InitializeAsync()
+        {
+            await using ApiServer server = await ApiServer.StartAsync();
+            All = server.Api.Routes;
+        }
+
+        public ValueTask DisposeAsync() => default;
+    }
 }

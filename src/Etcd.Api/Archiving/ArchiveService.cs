@@ -15,10 +15,13 @@ internal sealed class ArchiveService(IMember member, Rights rights, ResponseHead
 {
     private const string Service = "archivepb.Archive";
 
-    public const string StatusPath = $"/{Service}/Status";
-
     public IEnumerable<Rpc> Routes =>
-        [new(Service, "Status", StatusAsync) { Right = rights.Root, Cost = Costs.Small, Verb = Verbs.Status }];
+    [
+        new(Service, "Status", StatusAsync)
+        {
+            Right = rights.Root, Cost = Costs.Small, Verb = Verbs.Status, From = Readiness.HasData, OnLearners = true,
+        },
+    ];
 
     private ValueTask<GrpcStatus> StatusAsync(ServerCall call)
     {

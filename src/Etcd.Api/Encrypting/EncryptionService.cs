@@ -16,16 +16,15 @@ internal sealed class EncryptionService(IMember member, Rights rights, ResponseH
 {
     private const string Service = "encryptionpb.Encryption";
 
-    public const string StatusPath = $"/{Service}/Status", RotatePath = $"/{Service}/Rotate";
-
     public IEnumerable<Rpc> Routes =>
     [
-        new(Service, "Status", StatusAsync) { Right = rights.Root, Cost = Costs.Small, Verb = Verbs.Status },
+        new(Service, "Status", StatusAsync)
+        {
+            Right = rights.Root, Cost = Costs.Small, Verb = Verbs.Status, From = Readiness.HasData, OnLearners = true,
+        },
         new(Service, "Rotate", RotateAsync)
         {
-            Right = rights.RootAfterCatchingUp,
-            Cost = Costs.Small,
-            Verb = Verbs.RotateEncryptionKey,
+            Right = rights.RootAfterCatchingUp, Cost = Costs.Small, Verb = Verbs.RotateEncryptionKey, OnLearners = true,
         },
     ];
 

@@ -6,6 +6,7 @@ using Etcd.Grpc;
 using Etcd.Grpc.Server;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Wire;
+using Etcd.Server;
 
 namespace Etcd.Api.Health;
 
@@ -20,11 +21,10 @@ internal sealed class HealthService(ServiceHealth health)
     private const int Serving = 1, NotServing = 2, ServiceUnknown = 3;
 
     public IEnumerable<Rpc> Routes =>
-    [
-        new(Service, "Check", CheckAsync) { Right = Rights.Anybody, Cost = Costs.Small, Verb = Verbs.Health },
-        new(Service, "List", ListAsync) { Right = Rights.Anybody, Cost = Costs.Small, Verb = Verbs.Health },
-        new(Service, "Watch", WatchAsync, MethodKind.ServerStreaming) { Right = Rights.Anybody, Cost = Costs.Small, Verb = Verbs.Health },
-    ];
+        [Route("Check", CheckAsync), Route("List", ListAsync), Route("Watch", WatchAsync, MethodKind.ServerStreaming)];
+
+    private static Rpc Route(string name, GrpcHandler handler, MethodKind kind = MethodKind.Unary) =>
+        new(Service, name, handler, kind) { Right = Rights.Anybody, Cost = Costs.Small, Verb = Verbs.Health, From = Readiness.Starting };
 
     private ValueTask<GrpcStatus> CheckAsync(ServerCall call)
     {

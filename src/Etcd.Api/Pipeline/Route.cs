@@ -3,6 +3,7 @@ using Etcd.Grpc;
 using Etcd.Grpc.Server;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Wire;
+using Etcd.Server;
 
 namespace Etcd.Api.Pipeline;
 
@@ -46,6 +47,15 @@ internal sealed class Rpc(string service, string name, GrpcHandler handler, Meth
 {
     /// <inheritdoc cref="ServerMethod.IsQuick"/>
     public RequestTest? IsQuick { get; init; }
+
+    /// <summary>From when a starting member serves it.</summary>
+    public Readiness From { get; init; } = Readiness.Ready;
+
+    /// <summary>A learner's state may be old, so it serves only what is asked of itself.</summary>
+    public bool OnLearners { get; init; }
+
+    /// <summary>Limits <see cref="From"/> and <see cref="OnLearners"/> to the requests that accept old data.</summary>
+    public Func<ServerCall, bool>? AcceptsOldData { get; init; }
 
     /// <summary>The only way from a transport to the handler.</summary>
     public ServerMethod Through(RequestPipeline pipeline) => new(service, name, kind, call => pipeline.RunAsync(this, call)) { IsQuick = IsQuick };

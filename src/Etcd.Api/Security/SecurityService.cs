@@ -10,9 +10,8 @@ internal sealed class SecurityService(SecurityFacts facts, Rights rights)
 {
     private const string Service = "securitypb.Security";
 
-    public const string FactsPath = $"/{Service}/Facts";
-
-    public IEnumerable<Rpc> Routes => [new(Service, "Facts", FactsAsync) { Verb = Verbs.Status, Right = rights.Root, Cost = Costs.Small }];
+    public IEnumerable<Rpc> Routes =>
+        [new(Service, "Facts", FactsAsync) { Verb = Verbs.Status, Right = rights.Root, Cost = Costs.Small, OnLearners = true }];
 
     private ValueTask<GrpcStatus> FactsAsync(ServerCall call)
     {

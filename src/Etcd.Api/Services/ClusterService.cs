@@ -18,7 +18,11 @@ internal sealed class ClusterService(IMember member, Rights rights, Callers call
         new(Service, "MemberAdd", AddAsync) { Right = rights.RootAfterCatchingUp, Cost = Costs.Small, Verb = Verbs.MemberAdd },
         new(Service, "MemberRemove", RemoveAsync) { Right = rights.RootAfterCatchingUp, Cost = Costs.Small, Verb = Verbs.MemberRemove },
         new(Service, "MemberUpdate", UpdateAsync) { Right = rights.RootAfterCatchingUp, Cost = Costs.Small, Verb = Verbs.MemberUpdate },
-        new(Service, "MemberList", ListAsync) { Right = rights.User, Cost = Costs.Small, Verb = Verbs.MemberList },
+        new(Service, "MemberList", ListAsync)
+        {
+            Right = rights.User, Cost = Costs.Small, Verb = Verbs.MemberList, From = Readiness.HasData,
+            AcceptsOldData = static call => !call.Parse(MemberListRequest.Parser).Linearizable,
+        },
         new(Service, "MemberPromote", PromoteAsync) { Right = rights.RootAfterCatchingUp, Cost = Costs.Small, Verb = Verbs.MemberPromote },
     ];
 

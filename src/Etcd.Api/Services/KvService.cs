@@ -59,7 +59,22 @@ internal sealed class KvService(
             RatedAs = kind,
             NeedsLeader = true,
             IsQuick = isQuick,
+            From = kind == RequestOpKind.Range ? Readiness.Readable : Readiness.Ready,
+            OnLearners = kind == RequestOpKind.Range,
+            AcceptsOldData = kind == RequestOpKind.Range ? IsSerializable : null,
         };
+
+    private static bool IsSerializable(ServerCall call)
+    {
+        try
+        {
+            return RangeRequestFields.Parse(call.Message.Span).Serializable;
+        }
+        catch (WireFormatException)
+        {
+            return true; // Let through: the handler reports what is wrong with it.
+        }
+    }
 
     private Cost CostOf(RequestOpKind kind) => call => KeyCosts.Measure(member, call, kind);
 

@@ -34,15 +34,14 @@ internal sealed class MaintenanceService(
             Verb = Verbs.AlarmChange,
             VerbOfRequest = VerbOfAlarm,
         },
-        new(Service, "Status", StatusAsync) { Right = rights.User, Cost = Costs.Small, Verb = Verbs.Status },
+        // Only when ready: kubeadm and scripts take a response for proof that the member has joined.
+        new(Service, "Status", StatusAsync) { Right = rights.User, Cost = Costs.Small, Verb = Verbs.Status, OnLearners = true },
         new(Service, "Defragment", DefragmentAsync) { Right = rights.Root, Cost = Costs.Small, Verb = Verbs.Defragment },
         new(Service, "Hash", HashAsync) { Right = rights.Root, Cost = Costs.Small, Verb = Verbs.Hash },
-        new(Service, "HashKV", HashKvAsync) { Right = rights.Root, Cost = Costs.Small, Verb = Verbs.Hash },
+        new(Service, "HashKV", HashKvAsync) { Right = rights.Root, Cost = Costs.Small, Verb = Verbs.Hash, From = Readiness.HasData },
         new(Service, "Snapshot", SnapshotAsync, MethodKind.ServerStreaming)
         {
-            Right = rights.Root,
-            Cost = Costs.Small,
-            Verb = Verbs.Snapshot,
+            Right = rights.Root, Cost = Costs.Small, Verb = Verbs.Snapshot, From = Readiness.HasData, OnLearners = true,
         },
         new(Service, "MoveLeader", MoveLeaderAsync) { Right = rights.Root, Cost = Costs.Small, Verb = Verbs.MoveLeader },
         new(Service, "Downgrade", DowngradeAsync) { Right = rights.Root, Cost = Costs.Small, Verb = Verbs.Downgrade },

@@ -11,10 +11,8 @@ internal sealed class TrafficService(TrafficCounter counter, Rights rights)
 {
     private const string Service = "trafficpb.Traffic";
 
-    public const string TopPath = $"/{Service}/Top";
-
     public IEnumerable<Rpc> Routes =>
-        [new(Service, "Top", TopAsync) { Verb = Verbs.Debug, Right = rights.Root, Cost = TrafficCounter.Cost }];
+        [new(Service, "Top", TopAsync) { Verb = Verbs.Debug, Right = rights.Root, Cost = TrafficCounter.Cost, OnLearners = true }];
 
     private async ValueTask<GrpcStatus> TopAsync(ServerCall call)
     {

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Etcd.Foundation.Threading;
 using Etcd.Protocol.Raft;
 using Etcd.Server.Peers;
 
@@ -67,7 +68,11 @@ internal sealed class MemoryPeer(MemoryNetwork network) : IPeerNetwork
                 using var database = new MemoryStream();
                 await snapshot.WriteDatabaseAsync(database, CancellationToken.None);
                 database.Position = 0;
-                await target.Member.SaveSnapshotDatabaseAsync(snapshot.Message.Snapshot!.Metadata.Index, database, CancellationToken.None);
+                ulong index = snapshot.Message.Snapshot!.Metadata.Index;
+                Task saving;
+                using (ThreadRules.Enter(ThreadRole.Socket)) // As when a socket thread has read the last bytes.
+                    saving = target.Member.SaveSnapshotDatabaseAsync(index, database, CancellationToken.None);
+                await saving;
                 Snapshot whole = snapshot.Message.Snapshot with { Data = snapshot.Document.ToArray() };
                 arrived = target.Member.Receive(snapshot.Message with { Snapshot = whole }) is null;
                 network.CountSnapshot();

@@ -58,9 +58,18 @@ internal sealed class PeerFront(
         int read;
         while ((read = await database.ReadAsync(buffer, cancellationToken)) > 0)
             incoming.Write(buffer.AsSpan(0, read));
-        OpenKey(incoming.TemporaryPath, cancellationToken);
-        incoming.Complete(index);
+        // The key's source and the sync may take many seconds, and the pool's few threads carry the messages of busy peers.
+        if (options.Executor.HasThreads)
+            await Task.Factory.StartNew(Complete, cancellationToken, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        else
+            Complete();
         return incoming.Length;
+
+        void Complete()
+        {
+            OpenKey(incoming.TemporaryPath, cancellationToken);
+            incoming.Complete(index);
+        }
     }
 
     public void ReportUnreachable(ulong id)

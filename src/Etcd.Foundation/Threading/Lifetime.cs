@@ -68,14 +68,20 @@ public sealed class Lifetime(Logger log) : IAsyncDisposable
         ExceptionDispatchInfo? first = null;
         while (_stops.TryPop(out Func<ValueTask>? stop))
         {
+            bool hasWaited = false;
             try
             {
-                await stop();
+                ValueTask stopping = stop();
+                hasWaited = !stopping.IsCompleted;
+                await stopping;
             }
             catch (Exception failure)
             {
                 first ??= ExceptionDispatchInfo.Capture(failure);
             }
+            // The part may have ended on a socket thread or in a loop's step, where the next one must not wait.
+            if (hasWaited && SynchronizationContext.Current is null)
+                await Task.Yield();
         }
         first?.Throw();
     }

@@ -7,12 +7,15 @@ namespace Etcd.Simulation;
 /// <summary>The command line.</summary>
 internal sealed record Arguments
 {
+    private const int MostSkipped = 100;
+
     private const string Help = """
         ./dev sim --minutes N           runs seeds for so long and reports
         ./dev sim --seeds N             runs so many seeds
         ./dev sim --seed S              runs one seed
           --first S                     seed to begin with (default: from the clock)
           --step N                      every Nth seed; --first 2 --step 4 runs those that damage files
+          --everything                  only the seeds that archive, encrypt, audit, damage files and grow at once
           --members N  --clients N  --seconds N   size of a run
           --faults 1,5,7 | none         only these faults of the seed's plan
           --bug NAME                    with a planted bug
@@ -26,6 +29,8 @@ internal sealed record Arguments
     public ulong FirstSeed { get; init; } = (ulong)DateTimeOffset.UtcNow.ToUnixTimeSeconds() * 100_000;
 
     public ulong Step { get; init; } = 1;
+
+    public bool WantsEverything { get; init; }
 
     public double Minutes { get; init; } = 1;
 
@@ -62,6 +67,7 @@ internal sealed record Arguments
                     "--seed" => parsed with { Seed = ulong.Parse(words[++i], CultureInfo.InvariantCulture) },
                     "--first" => parsed with { FirstSeed = ulong.Parse(words[++i], CultureInfo.InvariantCulture) },
                     "--step" => parsed with { Step = Math.Max(ulong.Parse(words[++i], CultureInfo.InvariantCulture), 1) },
+                    "--everything" => parsed with { WantsEverything = true },
                     "--members" => parsed with { Members = int.Parse(words[++i], CultureInfo.InvariantCulture) },
                     "--clients" => parsed with { Clients = int.Parse(words[++i], CultureInfo.InvariantCulture) },
                     "--seconds" => parsed with { Load = TimeSpan.FromSeconds(int.Parse(words[++i], CultureInfo.InvariantCulture)) },
@@ -73,6 +79,8 @@ internal sealed record Arguments
                     _ => throw new FormatException($"unknown word {words[i]}"),
                 };
             }
+            if (parsed.WantsEverything && !parsed.Candidates().Take(MostSkipped).Any(seed => parsed.PlanFor(seed).HasEverything))
+                throw new FormatException("--everything leaves no seed with this --bug or --step");
             return parsed;
         }
         catch (Exception exception) when (exception is FormatException or IndexOutOfRangeException or ArgumentException or OverflowException)
@@ -82,12 +90,20 @@ internal sealed record Arguments
         }
     }
 
-    public bool Goes(ulong seed, TimeSpan elapsed) =>
-        Seeds is { } count ? seed < FirstSeed + (count * Step) : elapsed < TimeSpan.FromMinutes(Minutes);
+    /// <summary>Without end.</summary>
+    public IEnumerable<RunPlan> Plans() => Candidates().Select(PlanFor).Where(plan => !WantsEverything || plan.HasEverything);
+
+    public bool Goes(ulong done, TimeSpan elapsed) => Seeds is { } count ? done < count : elapsed < TimeSpan.FromMinutes(Minutes);
 
     public RunPlan PlanFor(ulong seed)
     {
         var plan = RunPlan.For(seed, Members, Clients, Load, Bug);
         return Faults is { } only ? plan with { Faults = [.. plan.Faults.Where(fault => only.Contains(fault.Number))] } : plan;
+    }
+
+    private IEnumerable<ulong> Candidates()
+    {
+        for (ulong seed = FirstSeed; ; seed += Step)
+            yield return seed;
     }
 }

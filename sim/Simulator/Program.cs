@@ -40,15 +40,16 @@ internal static class Program
     {
         var report = new BatchReport();
         var watch = Stopwatch.StartNew();
-        for (ulong seed = arguments.FirstSeed; arguments.Goes(seed, watch.Elapsed); seed += arguments.Step)
+        ulong done = 0;
+        foreach (RunPlan plan in arguments.Plans().TakeWhile(_ => arguments.Goes(done, watch.Elapsed)))
         {
-            RunResult result = ClusterRun.Run(arguments.PlanFor(seed));
+            RunResult result = ClusterRun.Run(plan);
             report.Add(result);
-            if (seed / arguments.Step % SeedsPerCollection == 0)
+            if (++done % SeedsPerCollection == 0)
                 GC.Collect(); // Maps of killed members are memory that the collector does not count, gigabytes of addresses each.
             if (result.Findings.Count == 0)
                 continue;
-            Console.WriteLine($"seed {seed} FOUND {result.Findings[0].Check}: {result.Findings[0].Words}");
+            Console.WriteLine($"seed {plan.Seed} FOUND {result.Findings[0].Check}: {result.Findings[0].Words}");
             Console.WriteLine($"  replay: {result.Plan.Command}");
             if (arguments.Shrinks)
                 Console.WriteLine($"  shrunk: {Shrinker.Shrink(result).Command}");

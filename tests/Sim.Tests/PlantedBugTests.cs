@@ -38,6 +38,7 @@ public sealed class PlantedBugTests
     [InlineData(nameof(PlantedBug.TransferWithoutEvidence), 3, "leadership does not settle")]
     [InlineData(nameof(PlantedBug.ArchiveIgnoresLostRace), 3, "archive: damaged")]
     [InlineData(nameof(PlantedBug.OldFilesGoTooEarly), 3, "encryption: not done")]
+    [InlineData(nameof(PlantedBug.ReadsAloneDuringPromotion), 3, "revision went back")]
     public void Bug_BoundedNumberOfSeeds_IsFoundByItsCheck(string bug, int members, string check)
     {
         List<string> others = [];

@@ -31,6 +31,7 @@ internal sealed class ClientNetwork(SimRandom chance, Findings findings)
         EtcdError.DeadlineExceeded,
         EtcdError.TooManyRequests, EtcdError.RequestTooLarge, EtcdError.NoSpace, EtcdError.NotLeader, EtcdError.Compacted, EtcdError.FutureRevision,
         EtcdError.LeaseNotFound, EtcdError.MemberNotFound, EtcdError.MemberNotLearner, EtcdError.LearnerNotReady,
+        EtcdError.NotSupportedForLearner,
     ];
 
     /// <summary>Messages in 10 000 that get lost together with their connection.</summary>

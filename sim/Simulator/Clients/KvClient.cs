@@ -131,6 +131,7 @@ internal sealed class KvClient(int number, World world)
 
     private static async Task<KvResponse> ReadAsync(Member member, KvRequest request)
     {
+        RejectAtLearner(member);
         await member.ReadBarrierAsync(CancellationToken.None);
         if (request is { Then: [{ } only] })
         {
@@ -154,10 +155,18 @@ internal sealed class KvClient(int number, World world)
     /// <summary>As the API does it: a full disk refuses the write before it is proposed.</summary>
     private static async Task<ApplyResult> ProposeAsync(Member member, RequestKind kind, byte[] bytes)
     {
+        RejectAtLearner(member);
         if (member.Alarms.HasNoSpace || member.Backend.Health == BackendHealth.OutOfSpace)
             throw new EtcdException(EtcdError.NoSpace);
         ApplyResult result = await member.ProposeAsync(kind, bytes, Identity.None, CancellationToken.None);
         return result.Error is { } refusal ? throw new EtcdException(refusal) : result;
+    }
+
+    /// <summary>As the API does it.</summary>
+    private static void RejectAtLearner(Member member)
+    {
+        if (member.Cluster.Current.Find(member.MemberId) is { IsLearner: true })
+            throw new EtcdException(EtcdError.NotSupportedForLearner);
     }
 
     private async Task ReadPastAsync(SimMember target, bool serializable, long revision)

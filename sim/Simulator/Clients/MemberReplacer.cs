@@ -6,7 +6,7 @@ using Etcd.Store.Membership;
 
 namespace Etcd.Simulation.Clients;
 
-/// <summary>Takes a machine out of the cluster and lets a new one join, as the operations guide says: remove, add, start, promote.</summary>
+/// <summary>Replaces machines and adds new ones, as the operations guide says: remove, add, start, promote.</summary>
 /// <remarks>One at a time. An answer may get lost, so what happened is read from the cluster and not from answers.</remarks>
 internal sealed class MemberReplacer(World world)
 {
@@ -30,6 +30,13 @@ internal sealed class MemberReplacer(World world)
             return;
         IsBusy = true;
         _process.Soon("replace", () => _ = ReplaceAsync(old));
+    }
+
+    /// <summary>Adds learners and has them promoted, one after the other, until the cluster has the members of the plan.</summary>
+    public void Grow()
+    {
+        IsBusy = true;
+        _process.Soon("grow", () => _ = GrowAsync());
     }
 
     /// <summary>Starts a machine for every member of the cluster that has none: an addition whose answer never came.</summary>
@@ -68,17 +75,45 @@ internal sealed class MemberReplacer(World world)
             world.Members.Remove(old);
             string url = World.PeerUrl(world.NextMachine);
             bool asLearner = _chance.Chance(5000) || world.Plan.PromotesLearners;
-            var add = new MembershipRequest(asLearner ? MembershipAction.AddLearner : MembershipAction.Add, 0, [url]);
-            if (await TryAsync(() => add, view => Lists(view, url)) && FindMemberThatKnows(url) is { } knowing)
-            {
-                if (world.Network.At(url) is null) // The end of the load may have started it already.
-                    Join(knowing);
-                if (asLearner)
-                    await PromoteAsync(url);
-            }
+            if (await AddAsync(url, asLearner) && asLearner)
+                await PromoteAsync(url);
         }
         IsBusy = false;
     }
+
+    private async Task GrowAsync()
+    {
+        while (!world.LoadIsOver && world.Members.Count < world.Plan.Members)
+        {
+            string url = World.PeerUrl(world.NextMachine);
+            do
+                await world.PauseAsync(_process, _chance.Between(s_pause / 10, s_pause * 3));
+            while (!world.LoadIsOver && !await AddAsync(url, asLearner: true));
+            while (!world.LoadIsOver && !IsVoter(url))
+            {
+                await world.PauseAsync(_process, _chance.Between(s_pause / 10, s_pause * 2));
+                // The worst moment: the learner applies its promotion before the leader does.
+                if (!world.LoadIsOver && _chance.Chance(5000))
+                    world.Leader?.StallApply(_chance.Between(s_pause / 10, s_pause * 2));
+                await PromoteAsync(url);
+            }
+            if (IsVoter(url))
+                world.Reached.Add($"grown to {world.Members.Count} voters");
+        }
+        IsBusy = false;
+    }
+
+    private async Task<bool> AddAsync(string url, bool asLearner)
+    {
+        var add = new MembershipRequest(asLearner ? MembershipAction.AddLearner : MembershipAction.Add, 0, [url]);
+        if (!await TryAsync(() => add, view => Lists(view, url)) || FindMemberThatKnows(url) is not { } knowing)
+            return false;
+        if (world.Network.At(url) is null) // The end of the load may have started it already.
+            Join(knowing);
+        return true;
+    }
+
+    private bool IsVoter(string url) => world.Leader?.Running?.Cluster.Current.Voters.Any(voter => voter.PeerUrls.Contains(url)) == true;
 
     private static Func<MembershipRequest> Remove(SimMember old, ulong id) => () =>
     {
@@ -90,7 +125,7 @@ internal sealed class MemberReplacer(World world)
     {
         if (world.Plan.PromotesLearners)
         {
-            while (!world.LoadIsOver && world.Leader?.Running?.Cluster.Current.Voters.Any(voter => voter.PeerUrls.Contains(url)) != true)
+            while (!world.LoadIsOver && !IsVoter(url))
                 await world.PauseAsync(_process, s_pause);
             return;
         }

@@ -160,6 +160,8 @@ internal sealed class SimMember
         _executor?.Stall("-commit", _scheduler.Now + time);
     }
 
+    public void StallApply(TimeSpan time) => _executor?.Stall("-apply", _scheduler.Now + time);
+
     /// <summary>Every sync takes so long, also after a restart.</summary>
     public void SlowDisk(TimeSpan latency)
     {

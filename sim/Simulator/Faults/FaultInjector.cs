@@ -25,7 +25,8 @@ internal sealed class FaultInjector(World world)
             return;
         SimMember target = fault.HitsLeader && world.Leader is { } leader ? leader : world.Members[fault.Member % world.Members.Count];
         var chance = new SimRandom(fault.Seed);
-        if (fault.Kind >= FaultKind.FlippedBit && !new FileDamage(world, target, fault.Kind, chance).TryBegin())
+        bool isDamage = fault.Kind is >= FaultKind.FlippedBit and <= FaultKind.LostFile;
+        if (isDamage && !new FileDamage(world, target, fault.Kind, chance).TryBegin())
             return;
         world.Scheduler.Trace.Event(world.Scheduler.Now, target.Name, fault.Kind.ToString());
         _injected[fault.Kind] = _injected.GetValueOrDefault(fault.Kind) + 1;
@@ -97,7 +98,10 @@ internal sealed class FaultInjector(World world)
             case FaultKind.WipedDisk:
                 new DiskWipe(world, target, chance).Begin(fault.Lasts);
                 break;
-            case >= FaultKind.FlippedBit:
+            case FaultKind.ApplyStall:
+                target.StallApply(fault.Lasts);
+                break;
+            case >= FaultKind.FlippedBit and <= FaultKind.LostFile:
                 break;
             default:
                 throw new InvalidOperationException($"unknown fault {fault.Kind}");

@@ -1,3 +1,4 @@
+using Etcd.Simulation.Runs;
 using Etcd.Simulation.Scheduling;
 
 namespace Etcd.Simulation.Faults;
@@ -5,21 +6,40 @@ namespace Etcd.Simulation.Faults;
 /// <summary>Draws what goes wrong in a run. Each seed uses only some kinds of faults, so that rare combinations come up, too.</summary>
 internal static class FaultPlan
 {
+    /// <summary>Each series has its own numbers, so that a fault keeps its number in a shorter run.</summary>
+    private const int FirstDamage = 10_000, FirstApplyStall = 20_000;
+
     private static readonly TimeSpan s_quietStart = TimeSpan.FromSeconds(3);
 
-    public static IReadOnlyList<PlannedFault> Draw(ulong seed, int members, TimeSpan load)
+    public static IReadOnlyList<PlannedFault> Draw(RunPlan plan) =>
+    [
+        .. DrawTrouble(plan.Seed, plan.Members, plan.Load),
+        .. plan.DamagesFiles ? DrawDamage(plan.Seed, plan.Members, plan.Load) : [],
+        .. plan.Grows ? DrawApplyStalls(plan.Seed, plan.Members, plan.Load) : [],
+    ];
+
+    /// <summary>Many, because each waits until the one before is repaired and all members are up.</summary>
+    private static IEnumerable<PlannedFault> DrawDamage(ulong seed, int members, TimeSpan load)
     {
-        List<PlannedFault> faults = DrawTrouble(seed, members, load);
-        if (members < 3 || seed % 4 != 2)
-            return faults;
-        // Many, because each waits until the one before is repaired and all members are up.
         var chance = SimRandom.For(seed, "damage");
+        int number = FirstDamage;
         for (TimeSpan at = s_quietStart; at < load; at += chance.Between(TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(2)))
         {
             var kind = (FaultKind)chance.Between((int)FaultKind.FlippedBit, (int)FaultKind.LostFile + 1);
-            faults.Add(new PlannedFault(faults.Count, at, kind, chance.Below(members), chance.Chance(3000), TimeSpan.Zero, chance.Next()));
+            yield return new PlannedFault(number++, at, kind, chance.Below(members), chance.Chance(3000), TimeSpan.Zero, chance.Next());
         }
-        return faults;
+    }
+
+    /// <summary>A change of membership takes effect when it is applied, so members that apply late disagree about the voters.</summary>
+    private static IEnumerable<PlannedFault> DrawApplyStalls(ulong seed, int members, TimeSpan load)
+    {
+        var chance = SimRandom.For(seed, "apply stalls");
+        int number = FirstApplyStall;
+        for (TimeSpan at = s_quietStart; at < load; at += chance.Between(TimeSpan.FromMilliseconds(500), TimeSpan.FromSeconds(8)))
+        {
+            TimeSpan lasts = chance.Between(TimeSpan.FromMilliseconds(50), TimeSpan.FromSeconds(2));
+            yield return new PlannedFault(number++, at, FaultKind.ApplyStall, chance.Below(members), chance.Chance(3000), lasts, Seed: 0);
+        }
     }
 
     private static List<PlannedFault> DrawTrouble(ulong seed, int members, TimeSpan load)

@@ -1,7 +1,7 @@
 namespace Etcd.Simulation.Faults;
 
 /// <summary>One thing that goes wrong.</summary>
-/// <param name="Number">Position in the full plan of the seed, by which a replay names it.</param>
+/// <param name="Number">By which a replay names it.</param>
 /// <param name="At">Virtual time.</param>
 /// <param name="Member">Whom it hits; ignored where it hits all.</param>
 /// <param name="HitsLeader">Whoever leads at that time, instead.</param>
@@ -84,4 +84,7 @@ internal enum FaultKind
     /// <summary>A page has other content than was written.</summary>
     LostPage,
     LostFile,
+
+    /// <summary>Where the cluster grows: one member applies nothing for a while, and its raft goes on.</summary>
+    ApplyStall,
 }

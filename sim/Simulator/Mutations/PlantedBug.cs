@@ -92,4 +92,7 @@ internal enum PlantedBug
 
     /// <summary>In a cluster that encrypts: files with a former key are deleted before a snapshot has replaced them.</summary>
     OldFilesGoTooEarly,
+
+    /// <summary>In a cluster that grows: the only voter skips the read barrier until it has applied the promotion of its learner.</summary>
+    ReadsAloneDuringPromotion,
 }

@@ -7,7 +7,7 @@ namespace Etcd.Simulation.Runs;
 internal sealed class BatchReport
 {
     private readonly SortedDictionary<FaultKind, int> _faults = [];
-    private readonly SortedDictionary<string, int> _findings = new(StringComparer.Ordinal);
+    private readonly SortedDictionary<string, int> _findings = new(StringComparer.Ordinal), _reached = new(StringComparer.Ordinal);
     private int _seeds, _undecided;
     private TimeSpan _time;
     private long _turns, _calls, _revisions, _hashes;
@@ -25,6 +25,8 @@ internal sealed class BatchReport
         _undecided += result.Undecided ? 1 : 0;
         foreach ((FaultKind kind, int count) in result.Faults)
             _faults[kind] = _faults.GetValueOrDefault(kind) + count;
+        foreach (string what in result.Reached)
+            _reached[what] = _reached.GetValueOrDefault(what) + 1;
         foreach (Finding finding in result.Findings)
             _findings[finding.Check] = _findings.GetValueOrDefault(finding.Check) + 1;
         FailedSeeds += result.Findings.Count > 0 ? 1 : 0;
@@ -34,6 +36,8 @@ internal sealed class BatchReport
     {
         output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{_seeds} seeds, {_time.TotalHours:F2} simulated hours in {elapsed.TotalMinutes:F1} minutes, {_turns} turns, {_calls} calls, {_revisions} revisions, {_hashes} hashes compared, {_undecided} histories undecided"));
         output.WriteLine($"faults: {string.Join(", ", _faults.Select(static f => $"{f.Key} {f.Value}"))}");
+        if (_reached.Count > 0)
+            output.WriteLine($"reached: {string.Join(", ", _reached.Select(static each => $"{each.Key}: {each.Value}"))}");
         output.WriteLine(FailedSeeds == 0 ? "findings: none" : $"findings in {FailedSeeds} seeds: {string.Join(", ", _findings.Select(static f => $"{f.Key} {f.Value}"))}");
     }
 }

@@ -80,6 +80,7 @@ internal sealed class ClusterRun
             _world.Log.Last,
             _world.Hashes.Compared,
             _faults.Injected,
+            _world.Reached,
             undecided);
     }
 
@@ -88,12 +89,13 @@ internal sealed class ClusterRun
     private void Begin()
     {
         var chance = SimRandom.For(_plan.Seed, "settings");
-        _world.Settings = Settings(chance, World.InitialCluster(_plan.Members));
+        int founders = _plan.Grows ? 1 : _plan.Members;
+        _world.Settings = Settings(chance, World.InitialCluster(founders));
         _world.Settings.Autopilot.PromotesLearners = _plan.PromotesLearners;
         _world.Settings.Autopilot.StableAfter = TimeSpan.FromSeconds(2);
         _archive?.Begin();
         _encryption?.Begin();
-        for (int i = 0; i < _plan.Members; i++)
+        for (int i = 0; i < founders; i++)
             _world.Add().Boot(chance.Between(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(500)));
         for (int i = 0; i < _plan.Clients; i++)
             new KvClient(i, _world).Start();
@@ -108,6 +110,8 @@ internal sealed class ClusterRun
         for (int i = 0; i < HastyWriters; i++)
             new HastyWriter(i, _world).Start();
         _operator.Start();
+        if (_plan.Grows)
+            _world.Replacer.Grow();
         _faults.Plan();
     }
 

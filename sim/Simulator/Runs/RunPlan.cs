@@ -5,7 +5,7 @@ namespace Etcd.Simulation.Runs;
 
 /// <summary>Everything that decides a run: the same plan on the same commit is the same run, byte for byte.</summary>
 /// <param name="Seed">Of every random stream.</param>
-/// <param name="Members">Members that the cluster starts with.</param>
+/// <param name="Members">Members that the cluster starts with, or grows to.</param>
 /// <param name="Clients">Key-value clients; watchers and lease holders come on top.</param>
 /// <param name="Load">How long clients and faults go on; then the faults end and the cluster must recover.</param>
 /// <param name="Faults">What goes wrong, and when.</param>
@@ -17,17 +17,29 @@ internal sealed record RunPlan(ulong Seed, int Members, int Clients, TimeSpan Lo
     public static readonly TimeSpan DefaultLoad = TimeSpan.FromSeconds(40);
 
     /// <summary>The full run of a seed.</summary>
-    public static RunPlan For(ulong seed, int members, int clients, TimeSpan load, PlantedBug bug) =>
-        new(seed, members, clients, load, FaultPlan.Draw(seed, members, load), bug);
+    public static RunPlan For(ulong seed, int members, int clients, TimeSpan load, PlantedBug bug)
+    {
+        var plan = new RunPlan(seed, members, clients, load, [], bug);
+        return plan with { Faults = FaultPlan.Draw(plan) };
+    }
+
+    /// <summary>Every seventh seed archives, encrypts, audits, damages files and grows, all at once.</summary>
+    public bool HasEverything => Bug == PlantedBug.None && Seed % 7 == 5;
 
     /// <summary>Every third seed archives. A planted bug elsewhere is looked for without that cost.</summary>
-    public bool Archives => Bug == PlantedBug.None ? Seed % 3 == 0 : Bug == PlantedBug.ArchiveIgnoresLostRace;
+    public bool Archives => Bug == PlantedBug.None ? Seed % 3 == 0 || HasEverything : Bug == PlantedBug.ArchiveIgnoresLostRace;
 
     /// <summary>Two seeds of five encrypt, and rotate their keys.</summary>
-    public bool Encrypts => Bug == PlantedBug.None ? Seed % 5 is 1 or 3 : Bug == PlantedBug.OldFilesGoTooEarly;
+    public bool Encrypts => Bug == PlantedBug.None ? Seed % 5 is 1 or 3 || HasEverything : Bug == PlantedBug.OldFilesGoTooEarly;
 
     /// <summary>Another third writes audit logs.</summary>
-    public bool Audits => Bug == PlantedBug.None && Seed % 3 == 1;
+    public bool Audits => (Bug == PlantedBug.None && Seed % 3 == 1) || HasEverything;
+
+    /// <summary>Every fourth seed damages files. A repair needs a quorum of other members.</summary>
+    public bool DamagesFiles => Members >= 3 && (Seed % 4 == 2 || HasEverything);
+
+    /// <summary>In another seventh the cluster starts with one member, and the others join as learners.</summary>
+    public bool Grows => Bug == PlantedBug.None ? Seed % 7 == 1 || HasEverything : Bug == PlantedBug.ReadsAloneDuringPromotion;
 
     /// <summary>In every fourth seed the leader promotes learners by itself.</summary>
     public bool PromotesLearners => Bug == PlantedBug.None && Seed % 4 == 2;
@@ -37,7 +49,7 @@ internal sealed record RunPlan(ulong Seed, int Members, int Clients, TimeSpan Lo
     {
         get
         {
-            string faults = Faults.Count == FaultPlan.Draw(Seed, Members, Load).Count ? "" : $" --faults {(Faults.Count == 0 ? "none" : string.Join(',', Faults.Select(static f => f.Number)))}";
+            string faults = Faults.Count == FaultPlan.Draw(this).Count ? "" : $" --faults {(Faults.Count == 0 ? "none" : string.Join(',', Faults.Select(static f => f.Number)))}";
             string bug = Bug == PlantedBug.None ? "" : $" --bug {Bug}";
             return $"./dev sim --seed {Seed} --members {Members} --clients {Clients} --seconds {Load.TotalSeconds:0}{faults}{bug}";
         }

@@ -5,6 +5,7 @@ namespace Etcd.Simulation.Runs;
 /// <summary>What a run was.</summary>
 /// <param name="TraceHash">Equal for two runs that did the same.</param>
 /// <param name="Time">Virtual time.</param>
+/// <param name="Reached">What the run got to, of the things that faults may prevent.</param>
 /// <param name="Undecided">The history had too many orders to try all.</param>
 internal sealed record RunResult(
     RunPlan Plan,
@@ -16,4 +17,5 @@ internal sealed record RunResult(
     long Revisions,
     int HashesCompared,
     IReadOnlyDictionary<FaultKind, int> Faults,
+    IReadOnlyList<string> Reached,
     bool Undecided);

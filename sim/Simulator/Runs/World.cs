@@ -75,6 +75,9 @@ internal sealed class World
     /// <summary>What members get at their next start; empty while they do not encrypt.</summary>
     public IReadOnlyList<IKeySource> KeySources { get; set; } = [];
 
+    /// <summary>What the run got to, of the things that faults may prevent.</summary>
+    public List<string> Reached { get; } = [];
+
     public bool LoadIsOver { get; set; }
 
     /// <summary>Highest revision at which anybody asked for a compaction.</summary>

@@ -76,6 +76,7 @@ internal sealed class RaftView(TimeProvider clock)
             bool needNone = _readsNeedNoQuorum;
             Planted.Bug("StaleReadAfterStart", ref needNone, needNone || _soleVoter);
             Planted.Bug("LeaderReadsWithoutQuorum", ref needNone, needNone || _isLeader);
+            Planted.Bug("ReadsAloneDuringPromotion", ref needNone, needNone || (_soleVoter && LeadsUpToDate));
             return needNone;
         }
     }

@@ -50,7 +50,7 @@ internal sealed class ClientNetwork(SimRandom chance, Findings findings)
             return answer.Task;
         }
         if (!chance.Chance(LossPerTenThousand))
-            server.After(Latency(), "call", () => _ = ServeAsync(client, target, call, answer));
+            server.Receive(Latency(), "call", () => _ = ServeAsync(client, target, call, answer));
         return answer.Task;
     }
 

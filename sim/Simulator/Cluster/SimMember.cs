@@ -66,6 +66,9 @@ internal sealed class SimMember
     /// <summary>The operator's keys for the next start; none leaves the member's files plain.</summary>
     public Func<IReadOnlyList<IKeySource>> KeySources { get; set; } = static () => [];
 
+    /// <inheritdoc cref="SimProcess.Carrier"/>
+    public SimCarrier? Carrier { get; init; }
+
     /// <inheritdoc cref="ForgetfulDisk.ReportedFreeBytes"/>
     public long? ReportedFreeBytes { get; set; }
 
@@ -274,7 +277,7 @@ internal sealed class SimMember
 
     private void StartLife()
     {
-        var process = new SimProcess(_scheduler, $"{Name}.{++_lives}") { Crashed = OnCrash, AfterTurn = LookAfter };
+        var process = new SimProcess(_scheduler, $"{Name}.{++_lives}") { Crashed = OnCrash, AfterTurn = LookAfter, Carrier = Carrier };
         Process = process;
         LifeBegan = _scheduler.Now;
         process.Soon("start", () => _ = StartAsync(process));

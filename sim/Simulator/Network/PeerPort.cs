@@ -36,7 +36,7 @@ internal sealed class PeerPort(VirtualNetwork network, SimMember self, SimProces
         // A forwarded proposal has no number by which raft would know it again; the peer room sends it over one connection, once.
         bool isDoubled = message.Type != MessageType.Prop && network.Duplicates();
         for (int copies = isDoubled ? 2 : 1; copies > 0; copies--)
-            life.After(network.Delay(self, target), message.Type.ToString(), () => Deliver(target, bytes));
+            life.Receive(network.Delay(self, target), message.Type.ToString(), () => Deliver(target, bytes));
     }
 
     public void SendSnapshot(OutgoingSnapshot snapshot) => _ = SendSnapshotAsync(snapshot);

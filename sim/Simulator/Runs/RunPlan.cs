@@ -1,5 +1,6 @@
 using Etcd.Simulation.Faults;
 using Etcd.Simulation.Mutations;
+using Etcd.Simulation.Scheduling;
 
 namespace Etcd.Simulation.Runs;
 
@@ -43,6 +44,9 @@ internal sealed record RunPlan(ulong Seed, int Members, int Clients, TimeSpan Lo
 
     /// <summary>In every fourth seed the leader promotes learners by itself.</summary>
     public bool PromotesLearners => Bug == PlantedBug.None && Seed % 4 == 2;
+
+    /// <summary>In half of the seeds the turn that has a message also runs the steps of idle loops, as threads do on Linux.</summary>
+    public bool CarriesSteps => Bug == PlantedBug.None && SimRandom.For(Seed, "carrying").Chance(5000);
 
     /// <summary>The command that repeats this run.</summary>
     public string Command

@@ -132,7 +132,11 @@ internal sealed class World
         MemberOptions options = For(number, Settings!) with { JoinExisting = joins, InitialCluster = joins ? initialCluster : Settings!.InitialCluster };
         options = options with { Archive = options.Archive with { Store = Bucket?.For(number) } };
         options = Audit is null ? options : options with { Audit = AuditChecker.Options };
-        var member = new SimMember(Scheduler, Network, number, options, Findings, Plan.Seed) { KeySources = () => KeySources };
+        var member = new SimMember(Scheduler, Network, number, options, Findings, Plan.Seed)
+        {
+            KeySources = () => KeySources,
+            Carrier = Plan.CarriesSteps ? new SimCarrier(SimRandom.For(Plan.Seed, $"carrier {number}")) : null,
+        };
         Members.Add(member);
         member.Started += _feeds.Follow;
         Chroniclers.Add(new Chronicler(member, Log, Scheduler));

@@ -2,7 +2,7 @@ namespace Etcd.Simulation.Scheduling;
 
 /// <summary>The one thread of a run: gives turns in the order of virtual time, and in an order drawn from the seed where times agree.</summary>
 /// <remarks>A turn runs to its end; virtual time stands still meanwhile. Whatever would run later in a real process (a loop that was
-/// woken, a timer, a message, the rest of an async method) is another turn.</remarks>
+/// woken, a timer, a message, the rest of an async method) is another turn. Only what a <see cref="SimCarrier"/> keeps follows at once.</remarks>
 internal sealed class Scheduler
 {
     private readonly PriorityQueue<Turn, (long At, ulong Order)> _turns = new();
@@ -62,6 +62,17 @@ internal sealed class Scheduler
             Add(turn, process.PausedUntil - Now);
             return;
         }
+        Run(turn);
+        while (process.Carrier?.TakeNext() is { } kept)
+        {
+            if (!process.IsDead)
+                Run(new Turn(process, kept.What, kept.Run));
+        }
+    }
+
+    private void Run(in Turn turn)
+    {
+        SimProcess process = turn.Process;
         Turns++;
         Trace.Event(Now, process.Name, turn.What);
         // A context of its own for each turn: a continuation is then never run inside the turn that completed its task.

@@ -18,6 +18,12 @@ internal sealed class SimExecutor(SimProcess process) : IExecutor
 
     public void Post(IThreadPoolWorkItem work) => process.Soon("pool", work.Execute);
 
+    public void PostOrCarry(IThreadPoolWorkItem work)
+    {
+        if (process.Carrier?.TryKeep(new KeptWork(work, "carried work", work.Execute, () => Post(work)), isBrief: false) != true)
+            Post(work);
+    }
+
     public IBackgroundJob Start(Action work)
     {
         var job = new SimJob(work);

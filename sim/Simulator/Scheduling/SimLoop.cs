@@ -2,11 +2,12 @@ using Etcd.Foundation.Threading;
 
 namespace Etcd.Simulation.Scheduling;
 
-/// <summary>A loop that gets a turn some time after it was woken.</summary>
+/// <summary>A loop that gets a turn some time after it was woken, unless the waker carries its step.</summary>
 internal sealed class SimLoop(SimProcess process, string name, Action<Exception> failed) : IOwnerLoop
 {
     private Action? _step;
     private bool _isWoken;
+    private bool _isInStep;
     private bool _hasEnded;
 
     public string Name => name;
@@ -15,6 +16,8 @@ internal sealed class SimLoop(SimProcess process, string name, Action<Exception>
 
     /// <summary>How long each turn takes, before its effects show.</summary>
     public TimeSpan Latency { get; set; }
+
+    private bool IsAsleep => _step is not null && !_isWoken && !_isInStep && !_hasEnded;
 
     public void Start(Action step)
     {
@@ -32,8 +35,16 @@ internal sealed class SimLoop(SimProcess process, string name, Action<Exception>
             Plan();
     }
 
+    public void WakeOrCarry(bool isBrief)
+    {
+        if (!IsAsleep || process.Carrier?.TryKeep(new KeptWork(this, $"carried {name}", Carry, Wake), isBrief) != true)
+            Wake();
+    }
+
     public void Stop()
     {
+        if (_isInStep && !_hasEnded)
+            throw new InvalidOperationException($"{name} is stopped inside its own step; a thread that carries the step would wait for itself");
         if (!_hasEnded && _step is not null)
             Step();
         _hasEnded = true;
@@ -61,11 +72,24 @@ internal sealed class SimLoop(SimProcess process, string name, Action<Exception>
             return;
         }
         _isWoken = false;
+        process.Carrier?.BeginAtLoop();
         Step();
+        if (_isWoken)
+            process.Carrier?.HandOver(); // This loop has work of its own.
+    }
+
+    /// <summary>A step that waits for its disk takes virtual time, so it needs a turn of its own.</summary>
+    private void Carry()
+    {
+        if (IsAsleep && Latency == TimeSpan.Zero && StalledUntil <= process.Scheduler.Now)
+            Step();
+        else
+            Wake();
     }
 
     private void Step()
     {
+        _isInStep = true;
         try
         {
             _step!();
@@ -74,6 +98,10 @@ internal sealed class SimLoop(SimProcess process, string name, Action<Exception>
         {
             _hasEnded = true;
             failed(exception);
+        }
+        finally
+        {
+            _isInStep = false;
         }
     }
 }

@@ -23,6 +23,9 @@ internal sealed class SimProcess(Scheduler scheduler, string name)
     /// <summary>Called with an exception that nothing in the process caught.</summary>
     public required Action<Exception> Crashed { get; init; }
 
+    /// <summary>Null if every step is a turn of its own.</summary>
+    public SimCarrier? Carrier { get; init; }
+
     public void Die() => IsDead = true;
 
     /// <summary>As soon as the machine gets to it: some microseconds, now and then a few milliseconds.</summary>
@@ -30,6 +33,13 @@ internal sealed class SimProcess(Scheduler scheduler, string name)
         After(scheduler.Chance.Between(s_shortest, scheduler.Chance.Chance(50) ? s_slow : s_usual), what, run);
 
     public void After(TimeSpan delay, string what, Action run) => scheduler.Add(new Turn(this, what, run), delay);
+
+    /// <summary>As <see cref="After"/>, for a message that arrives at a socket.</summary>
+    public void Receive(TimeSpan delay, string what, Action run) => After(delay, what, () =>
+    {
+        Carrier?.BeginAtSocket();
+        run();
+    });
 }
 
 /// <param name="What">For the trace.</param>

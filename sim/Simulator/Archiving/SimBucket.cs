@@ -11,7 +11,7 @@ internal sealed class SimBucket(SimProcess service, SimRandom chance)
     private static readonly TimeSpan s_timeLimit = TimeSpan.FromSeconds(5);
 
     /// <summary>Responds at once and never fails; for checks.</summary>
-    public MemoryObjectStore Objects { get; } = new();
+    public MemoryObjectStore Objects { get; init; } = new();
 
     /// <summary>Of 10,000 requests, so many fail: half of them after their effect.</summary>
     public int FailuresPer10000 { get; set; }

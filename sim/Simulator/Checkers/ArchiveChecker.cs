@@ -3,7 +3,6 @@ using Etcd.Archive.Format;
 using Etcd.Archive.Reading;
 using Etcd.Archive.Recovery;
 using Etcd.Encryption;
-using Etcd.Protocol.Kv;
 using Etcd.Simulation.Archiving;
 using Etcd.Simulation.Runs;
 using Etcd.Simulation.Scheduling;
@@ -11,7 +10,7 @@ using Etcd.Simulation.Scheduling;
 namespace Etcd.Simulation.Checkers;
 
 /// <summary>Lets the members archive to a bucket that fails and stalls. When all is calm the archive must be whole and current, no proof
-/// may have failed, and the revisions that it offers must be those that the cluster had.</summary>
+/// may have failed, and the revisions that it offers must be those that the cluster had. A rebuilt cluster must have begun timeline 2.</summary>
 internal sealed class ArchiveChecker(World world)
 {
     private const int RevisionsPerSpan = 3;
@@ -19,7 +18,12 @@ internal sealed class ArchiveChecker(World world)
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(120);
 
     private readonly SimRandom _chance = SimRandom.For(world.Plan.Seed, "archive");
-    private readonly SimBucket _bucket = new(world.NewClientProcess("bucket"), SimRandom.For(world.Plan.Seed, "bucket"));
+    private readonly SimBucket _bucket = new(world.NewClientProcess("bucket"), SimRandom.For(world.Plan.Seed, "bucket"))
+    {
+        Objects = world.Former?.Bucket?.Objects ?? new(),
+    };
+
+    private int OwnTimeline => world.Former is null ? 1 : 2;
 
     /// <summary>Before the first member is added.</summary>
     public void Begin()
@@ -52,10 +56,13 @@ internal sealed class ArchiveChecker(World world)
             }
             world.Scheduler.RunUntil(world.Scheduler.Now + TimeSpan.FromSeconds(1));
         }
-        var check = new ArchiveCheck(timelines[0], progress: null) { Keys = new Keyring(world.KeySources) };
-        foreach (ArchiveException damage in check.RunAsync(default).GetAwaiter().GetResult())
-            world.Findings.Add("archive: damaged", damage.Message);
-        foreach (RecoverableSpan span in timelines[0].Spans)
+        foreach (Timeline timeline in timelines)
+        {
+            var check = new ArchiveCheck(timeline, progress: null) { Keys = new Keyring(world.KeySources) };
+            foreach (ArchiveException damage in check.RunAsync(default).GetAwaiter().GetResult())
+                world.Findings.Add("archive: damaged", damage.Message);
+        }
+        foreach (RecoverableSpan span in timelines[^1].Spans)
         {
             for (int i = 0; i < RevisionsPerSpan; i++)
                 CheckRevision(i == 0 ? span.To.Revision : _chance.Between((int)span.From.Revision, (int)span.To.Revision + 1));
@@ -63,7 +70,7 @@ internal sealed class ArchiveChecker(World world)
     }
 
     private bool IsCurrent(IReadOnlyList<Timeline> timelines) =>
-        timelines is [{ Spans: [.., var last] }] && last.To.Revision >= world.Log.Last;
+        timelines is [.., { Spans: [.., var last] } own] && own.Name.Number == OwnTimeline && last.To.Revision >= world.Log.Last;
 
     private void Heal()
     {
@@ -104,7 +111,8 @@ internal sealed class ArchiveChecker(World world)
         Restored restored;
         try
         {
-            restored = Restored.From(_bucket.Objects, new RecoveryTarget { Revision = revision }, new Keyring(world.KeySources));
+            var target = new RecoveryTarget { Timeline = OwnTimeline, Revision = revision };
+            restored = Restored.From(_bucket.Objects, target, new Keyring(world.KeySources));
         }
         catch (ArchiveException failure)
         {
@@ -113,14 +121,7 @@ internal sealed class ArchiveChecker(World world)
         }
         if (restored.Revision != revision)
             world.Findings.Add("archive: wrong data", $"revision {revision} was asked for, and {restored.Revision} restored");
-        var keys = restored.Keys.Select(static kv => RevisionLog.ToChange(new Event { Kv = kv })).ToDictionary(static each => each.Key);
-        foreach (string key in world.Log.Keys.Union(keys.Keys))
-        {
-            (long Revision, LoggedChange Change)? logged = world.Log.At(key, revision);
-            LoggedChange expected = logged?.Change.Value is null ? default : logged.Value.Change;
-            // The log may lack changes up to MissingUpTo.
-            if ((world.Log.MissingUpTo == 1 || logged?.Revision > world.Log.MissingUpTo) && keys.GetValueOrDefault(key) != expected)
-                world.Findings.Add("archive: wrong data", $"at {revision}, {key} was {expected}, not {keys.GetValueOrDefault(key)}");
-        }
+        foreach ((string key, LoggedChange expected, LoggedChange actual) in world.Log.Differences(restored.Keys, revision))
+            world.Findings.Add("archive: wrong data", $"at {revision}, {key} was {expected}, not {actual}");
     }
 }

@@ -17,7 +17,7 @@ internal sealed class EncryptionChecker(World world)
     private static readonly byte[][] s_plainBytes = ["\n\u0003w/0\u0010"u8.ToArray(), "\n\u0003w/0\u0012"u8.ToArray()];
 
     private readonly SimRandom _chance = SimRandom.For(world.Plan.Seed, "encryption");
-    private readonly MemoryKeySource _source = new();
+    private readonly MemoryKeySource _source = world.KeySources is [MemoryKeySource inherited] ? inherited : new();
 
     /// <summary>Before the first member is added.</summary>
     public void Begin()

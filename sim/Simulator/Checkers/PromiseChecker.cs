@@ -9,7 +9,8 @@ namespace Etcd.Simulation.Checkers;
 internal sealed class PromiseChecker(string name, Findings findings)
 {
     private (ulong Term, ulong Candidate) _vote;
-    private long _shown;
+
+    public long HighestShown { get; private set; }
 
     public void Sent(Message message)
     {
@@ -20,9 +21,9 @@ internal sealed class PromiseChecker(string name, Findings findings)
     /// <summary>A serializable read would see this revision now.</summary>
     public void Shown(long revision)
     {
-        if (revision < _shown)
-            findings.Add("local read went back", $"{name} shows revision {revision}, and has shown {_shown}");
-        _shown = revision;
+        if (revision < HighestShown)
+            findings.Add("local read went back", $"{name} shows revision {revision}, and has shown {HighestShown}");
+        HighestShown = revision;
     }
 
     public async Task StartedAsync(Member member)

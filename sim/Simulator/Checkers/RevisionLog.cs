@@ -16,6 +16,7 @@ internal sealed class RevisionLog(Findings findings)
 {
     private readonly SortedDictionary<long, LoggedRevision> _revisions = [];
     private readonly Dictionary<string, List<(long Revision, LoggedChange Change)>> _byKey = [];
+    private long _ignoredUpTo;
 
     public long Last { get; private set; } = 1;
 
@@ -26,9 +27,17 @@ internal sealed class RevisionLog(Findings findings)
 
     public LoggedRevision? Find(long revision) => _revisions.GetValueOrDefault(revision);
 
+    /// <summary>Ignores all revisions until <see cref="BeginAfter"/>.</summary>
+    public void Suspend() => _ignoredUpTo = long.MaxValue;
+
+    /// <summary>For a cluster that has a past.</summary>
+    public void BeginAfter(long revision) => _ignoredUpTo = Last = MissingUpTo = revision;
+
     /// <summary>A member shows all events of one revision.</summary>
     public void Add(string member, long revision, IReadOnlyList<Event> events, TimeSpan now)
     {
+        if (revision <= _ignoredUpTo)
+            return;
         LoggedChange[] changes = [.. events.Select(ToChange)];
         if (_revisions.TryGetValue(revision, out LoggedRevision? known))
         {
@@ -71,6 +80,20 @@ internal sealed class RevisionLog(Findings findings)
                 high = middle;
         }
         return low == 0 ? null : history[low - 1];
+    }
+
+    /// <summary>The keys in which a whole store differs from the revision. A key that does not exist is <c>default</c>.</summary>
+    public IEnumerable<(string Key, LoggedChange Expected, LoggedChange Actual)> Differences(IEnumerable<KeyValue> store, long revision)
+    {
+        var keys = store.Select(static kv => ToChange(new Event { Kv = kv })).ToDictionary(static each => each.Key);
+        foreach (string key in Keys.Union(keys.Keys))
+        {
+            (long Revision, LoggedChange Change)? logged = At(key, revision);
+            LoggedChange expected = logged?.Change.Value is null ? default : logged.Value.Change;
+            // The log may lack changes up to MissingUpTo.
+            if ((MissingUpTo == 1 || logged?.Revision > MissingUpTo) && keys.GetValueOrDefault(key) != expected)
+                yield return (key, expected, keys.GetValueOrDefault(key));
+        }
     }
 
     /// <summary>Every key that ever was.</summary>

@@ -98,7 +98,7 @@ internal sealed class MemberReplacer(World world)
                 await PromoteAsync(url);
             }
             if (IsVoter(url))
-                world.Reached.Add($"grown to {world.Members.Count} voters");
+                world.Reached.Add($"{(world.Former is null ? "grown" : "regrown")} to {world.Members.Count} voters");
         }
         IsBusy = false;
     }

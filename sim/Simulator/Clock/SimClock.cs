@@ -5,7 +5,7 @@ namespace Etcd.Simulation.Clock;
 /// <summary>A process's clock: monotonic time is the scheduler's, the time of day is off by as much as somebody says.</summary>
 internal sealed class SimClock(SimProcess process) : TimeProvider
 {
-    private static readonly DateTimeOffset s_start = new(2026, 1, 1, 0, 0, 0, TimeSpan.Zero);
+    public static readonly DateTimeOffset Start = new(2026, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
     /// <summary>How far the time of day is off. May jump while the process runs.</summary>
     public TimeSpan Skew { get; set; }
@@ -20,7 +20,7 @@ internal sealed class SimClock(SimProcess process) : TimeProvider
         return process.Scheduler.Now.Ticks;
     }
 
-    public override DateTimeOffset GetUtcNow() => s_start + process.Scheduler.Now + Skew;
+    public override DateTimeOffset GetUtcNow() => Start + process.Scheduler.Now + Skew;
 
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
     {

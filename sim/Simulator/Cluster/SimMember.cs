@@ -66,6 +66,9 @@ internal sealed class SimMember
     /// <summary>The operator's keys for the next start; none leaves the member's files plain.</summary>
     public Func<IReadOnlyList<IKeySource>> KeySources { get; set; } = static () => [];
 
+    /// <summary>The next start has <c>--force-new-cluster</c>.</summary>
+    public bool ForcesNewCluster { get; set; }
+
     /// <inheritdoc cref="SimProcess.Carrier"/>
     public SimCarrier? Carrier { get; init; }
 
@@ -181,6 +184,9 @@ internal sealed class SimMember
         (HasWrongData, Promises) = (true, new PromiseChecker(Name, _findings));
     }
 
+    /// <summary>Before the first start: this is the same machine as one of an earlier run.</summary>
+    public void TakeOver(SimMember old) => (_disk, Skew, _hasStarted) = (old._disk, old.Skew, true);
+
     /// <summary><c>etcdutl snapshot restore</c>, before the first start.</summary>
     public void Restore(byte[] database)
     {
@@ -294,6 +300,7 @@ internal sealed class SimMember
             var log = new Logger(new SimLogSink(process), LogLevel.Info, _clock);
             var links = new PeerLinks(Port, new PeerLine(_network, this, process));
             MemberOptions options = _options with { Executor = _executor, Keys = new Keyring(KeySources(), random: _keyChance.Bytes) };
+            options.ForceNewCluster |= ForcesNewCluster;
             var files = new ForgetfulDisk(_disk, new LayoutChecker(options, _findings).Check)
             {
                 ReportedFreeBytes = () => ReportedFreeBytes,

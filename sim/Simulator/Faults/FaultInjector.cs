@@ -16,7 +16,7 @@ internal sealed class FaultInjector(World world)
     public void Plan()
     {
         foreach (PlannedFault fault in world.Plan.Faults)
-            world.At(fault.At, $"fault {fault.Number}: {fault.Kind}", () => Inject(fault));
+            world.At(world.Scheduler.Now + fault.At, $"fault {fault.Number}: {fault.Kind}", () => Inject(fault));
     }
 
     private void Inject(PlannedFault fault)

@@ -95,4 +95,7 @@ internal enum PlantedBug
 
     /// <summary>In a cluster that grows: the only voter skips the read barrier until it has applied the promotion of its learner.</summary>
     ReadsAloneDuringPromotion,
+
+    /// <summary>A lost cluster is recovered from the first survivor, whatever the others have.</summary>
+    RecoveryTakesAnySurvivor,
 }

@@ -4,6 +4,7 @@ using Etcd.Simulation.Checkers;
 using Etcd.Simulation.Clients;
 using Etcd.Simulation.Cluster;
 using Etcd.Simulation.Faults;
+using Etcd.Simulation.Rebuilding;
 using Etcd.Simulation.Scheduling;
 using Etcd.Store.Backend;
 using Etcd.TestKit.Histories;
@@ -11,12 +12,14 @@ using Etcd.TestKit.Histories;
 namespace Etcd.Simulation.Runs;
 
 /// <summary>One run: a cluster, clients, faults; then calm; then the checks.</summary>
+/// <remarks>A cluster that is rebuilt after a disaster gets a second, shorter run of its own.</remarks>
 internal sealed class ClusterRun
 {
     private const int Watchers = 4, Lessees = 4, HastyWriters = 3;
 
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan s_calm = TimeSpan.FromSeconds(14);
+    private static readonly TimeSpan s_rebuiltLoad = TimeSpan.FromSeconds(25);
 
     private readonly RunPlan _plan;
     private readonly Scheduler _scheduler;
@@ -27,11 +30,11 @@ internal sealed class ClusterRun
     private readonly ArchiveChecker? _archive;
     private readonly EncryptionChecker? _encryption;
 
-    private ClusterRun(RunPlan plan, TextWriter? text)
+    private ClusterRun(RunPlan plan, TextWriter? text, World? former = null)
     {
         _plan = plan;
         _scheduler = new Scheduler(plan.Seed, new Trace(text));
-        _world = new World(plan, _scheduler);
+        _world = new World(plan, _scheduler, former);
         _faults = new FaultInjector(_world);
         _operator = new Operator(_world);
         _archive = plan.Archives ? new ArchiveChecker(_world) : null;
@@ -44,7 +47,11 @@ internal sealed class ClusterRun
         Planted.Choose(plan.Bug.ToString());
         try
         {
-            RunResult result = new ClusterRun(plan, text).Run();
+            var first = new ClusterRun(plan, text);
+            first.Begin();
+            RunResult result = first.Finish();
+            if (result.Findings.Count == 0 && plan.Rebuild != RebuildKind.None)
+                result = result.Then(first.LoseAndRebuild(text));
             return result.Findings.Count > 0 || plan.Members < 2 ? result : result with { Findings = new RestoreRun(plan, text).Run() };
         }
         finally
@@ -53,9 +60,38 @@ internal sealed class ClusterRun
         }
     }
 
-    private RunResult Run()
+    private RunResult LoseAndRebuild(TextWriter? text)
     {
-        Begin();
+        var disaster = new Disaster(_world);
+        disaster.Happen();
+        if (Failed())
+            return Result(undecided: false);
+        text?.WriteLine($"the cluster is lost; virtual time begins again for {_plan.Rebuild}");
+        return new ClusterRun(_plan with { Load = s_rebuiltLoad }, text, _world).RunRebuilt(disaster);
+    }
+
+    /// <remarks>Without watchers and lease holders, whose checks need the history from its first revision.</remarks>
+    private RunResult RunRebuilt(Disaster disaster)
+    {
+        Configure(founders: 1);
+        _world.Log.Suspend();
+        var checker = new RebuildChecker(disaster, _world);
+        if (new Rebuild(disaster, _world).Run() is { } promise)
+            checker.CheckStart(promise);
+        if (Failed())
+            return Result(undecided: false);
+        _world.Reached.Add($"rebuilt by {_plan.Rebuild}");
+        StartClients(watchers: 0, lessees: 0);
+        _world.Replacer.Grow();
+        _faults.Plan();
+        RunResult result = Finish();
+        if (!Failed())
+            checker.CheckEnd();
+        return result with { Findings = _world.Findings.All };
+    }
+
+    private RunResult Finish()
+    {
         _scheduler.RunUntil(_plan.Load, Failed);
         _world.LoadIsOver = true;
         TimeSpan calmSince = Recover();
@@ -70,49 +106,63 @@ internal sealed class ClusterRun
             _world.Audit?.Check(_world.Members);
         if (!Failed())
             new LeadershipChecker(_world).Check();
-        return new RunResult(
+        return Result(undecided);
+    }
+
+    private RunResult Result(bool undecided) =>
+        new(
             _plan,
             _world.Findings.All,
             _scheduler.Trace.Hash,
             _scheduler.Now,
             _scheduler.Turns,
             _world.History.Calls.Count + _world.History.Reads.Count,
-            _world.Log.Last,
+            _world.Log.Revisions.Count(),
             _world.Hashes.Compared,
             _faults.Injected,
             _world.Reached,
             undecided);
-    }
 
     private bool Failed() => _world.Findings.All.Count > 0;
 
     private void Begin()
     {
-        var chance = SimRandom.For(_plan.Seed, "settings");
         int founders = _plan.Grows ? 1 : _plan.Members;
+        SimRandom chance = Configure(founders);
+        for (int i = 0; i < founders; i++)
+            _world.Add().Boot(chance.Between(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(500)));
+        StartClients(Watchers, Lessees);
+        if (_plan.Grows)
+            _world.Replacer.Grow();
+        _faults.Plan();
+    }
+
+    private SimRandom Configure(int founders)
+    {
+        var chance = SimRandom.For(_plan.Seed, "settings");
         _world.Settings = Settings(chance, World.InitialCluster(founders));
         _world.Settings.Autopilot.PromotesLearners = _plan.PromotesLearners;
         _world.Settings.Autopilot.StableAfter = TimeSpan.FromSeconds(2);
         _archive?.Begin();
         _encryption?.Begin();
-        for (int i = 0; i < founders; i++)
-            _world.Add().Boot(chance.Between(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(500)));
+        return chance;
+    }
+
+    private void StartClients(int watchers, int lessees)
+    {
         for (int i = 0; i < _plan.Clients; i++)
             new KvClient(i, _world).Start();
-        for (int i = 0; i < Watchers; i++)
+        for (int i = 0; i < watchers; i++)
         {
             var watcher = new WatchClient(i, _world);
             _watchers.Add(watcher);
             watcher.Start();
         }
-        for (int i = 0; i < Lessees; i++)
+        for (int i = 0; i < lessees; i++)
             new LeaseClient(i, _world).Start();
         for (int i = 0; i < HastyWriters; i++)
             new HastyWriter(i, _world).Start();
         _operator.Start();
-        if (_plan.Grows)
-            _world.Replacer.Grow();
-        _faults.Plan();
     }
 
     /// <summary>Small limits, different in each run, so that segments are cut, snapshots taken and batches filled all the time.</summary>

@@ -1,5 +1,6 @@
 using Etcd.Simulation.Faults;
 using Etcd.Simulation.Mutations;
+using Etcd.Simulation.Rebuilding;
 using Etcd.Simulation.Scheduling;
 
 namespace Etcd.Simulation.Runs;
@@ -47,6 +48,13 @@ internal sealed record RunPlan(ulong Seed, int Members, int Clients, TimeSpan Lo
 
     /// <summary>In half of the seeds the turn that has a message also runs the steps of idle loops, as threads do on Linux.</summary>
     public bool CarriesSteps => Bug == PlantedBug.None && SimRandom.For(Seed, "carrying").Chance(5000);
+
+    /// <summary>With everything on, and in another seventh, the cluster is lost at the end, rebuilt, and runs on.</summary>
+    public RebuildKind Rebuild =>
+        Bug == PlantedBug.RecoveryTakesAnySurvivor ? RebuildKind.Recover
+        : Bug != PlantedBug.None || (Seed % 7 != 3 && !HasEverything) ? RebuildKind.None
+        : SimRandom.For(Seed, "way of rebuilding").Pick<RebuildKind>(
+            [RebuildKind.Recover, RebuildKind.ForceNewCluster, Archives ? RebuildKind.Restore : RebuildKind.Recover]);
 
     /// <summary>The command that repeats this run.</summary>
     public string Command

@@ -18,4 +18,19 @@ internal sealed record RunResult(
     int HashesCompared,
     IReadOnlyDictionary<FaultKind, int> Faults,
     IReadOnlyList<string> Reached,
-    bool Undecided);
+    bool Undecided)
+{
+    /// <summary>This run, which found nothing, and that of the cluster that was rebuilt after it.</summary>
+    public RunResult Then(RunResult rebuilt) => new(
+        Plan,
+        [.. rebuilt.Findings.Select(finding => finding with { Words = $"with {Plan.Rebuild}: {finding.Words}" })],
+        TraceHash ^ ulong.RotateLeft(rebuilt.TraceHash, 1),
+        Time + rebuilt.Time,
+        Turns + rebuilt.Turns,
+        Calls + rebuilt.Calls,
+        Revisions + rebuilt.Revisions,
+        HashesCompared + rebuilt.HashesCompared,
+        Faults.Concat(rebuilt.Faults).AggregateBy(static each => each.Key, 0, static (sum, each) => sum + each.Value).ToDictionary(),
+        [.. Reached, .. rebuilt.Reached],
+        Undecided || rebuilt.Undecided);
+}

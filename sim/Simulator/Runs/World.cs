@@ -3,6 +3,7 @@ using Etcd.Server;
 using Etcd.Simulation.Archiving;
 using Etcd.Simulation.Checkers;
 using Etcd.Simulation.Clients;
+using Etcd.Simulation.Clock;
 using Etcd.Simulation.Cluster;
 using Etcd.Simulation.Network;
 using Etcd.Simulation.Scheduling;
@@ -15,11 +16,14 @@ internal sealed class World
 {
     private readonly SimProcess _world;
     private readonly FeedChecker _feeds;
+    private readonly TimeSpan _past;
     private int _machines;
 
-    public World(RunPlan plan, Scheduler scheduler)
+    public World(RunPlan plan, Scheduler scheduler, World? former = null)
     {
-        (Plan, Scheduler) = (plan, scheduler);
+        (Plan, Scheduler, Former) = (plan, scheduler, former);
+        if (former is not null)
+            (_machines, _past, KeySources) = (former._machines, former.Scheduler.Now, former.KeySources);
         Findings = new Findings();
         ClientNetwork = new ClientNetwork(SimRandom.For(plan.Seed, "client network"), Findings);
         Network = new VirtualNetwork(scheduler, SimRandom.For(plan.Seed, "network"));
@@ -35,6 +39,12 @@ internal sealed class World
     public RunPlan Plan { get; }
 
     public Scheduler Scheduler { get; }
+
+    /// <summary>That of the lost cluster, if this one is rebuilt from it.</summary>
+    public World? Former { get; }
+
+    /// <summary>The time of day at virtual time zero.</summary>
+    public DateTimeOffset Began => SimClock.Start + _past;
 
     public Findings Findings { get; }
 
@@ -126,17 +136,25 @@ internal sealed class World
     public int NextMachine => _machines;
 
     /// <summary>Adds a machine and a chronicler for it.</summary>
-    public SimMember Add(bool joins = false, string initialCluster = "")
+    public SimMember Add(bool joins = false, string initialCluster = "") => Add(_machines++, joins, initialCluster, old: null);
+
+    /// <summary>Adds a machine of <see cref="Former"/>, with its disk and its clock.</summary>
+    public SimMember TakeOver(SimMember old) => Add(old.Number, old.Options.JoinExisting, old.Options.InitialCluster, old);
+
+    private SimMember Add(int number, bool joins, string initialCluster, SimMember? old)
     {
-        int number = _machines++;
         MemberOptions options = For(number, Settings!) with { JoinExisting = joins, InitialCluster = joins ? initialCluster : Settings!.InitialCluster };
         options = options with { Archive = options.Archive with { Store = Bucket?.For(number) } };
         options = Audit is null ? options : options with { Audit = AuditChecker.Options };
-        var member = new SimMember(Scheduler, Network, number, options, Findings, Plan.Seed)
+        ulong seed = Plan.Seed + (ulong)_past.Ticks; // A machine that is taken over must not draw the same data keys again.
+        var member = new SimMember(Scheduler, Network, number, options, Findings, seed)
         {
             KeySources = () => KeySources,
             Carrier = Plan.CarriesSteps ? new SimCarrier(SimRandom.For(Plan.Seed, $"carrier {number}")) : null,
         };
+        if (old is not null)
+            member.TakeOver(old);
+        member.JumpClock(_past);
         Members.Add(member);
         member.Started += _feeds.Follow;
         Chroniclers.Add(new Chronicler(member, Log, Scheduler));

@@ -1,3 +1,4 @@
+using Etcd.Foundation.FailPoints;
 using Etcd.Store.Membership;
 
 namespace Etcd.Offline.Recover;
@@ -16,6 +17,7 @@ public static class SurvivorChoice
                 $"{survivors[0].Title} is of cluster {survivors[0].ClusterId:x}, and {other.Title} is of cluster {other.ClusterId:x}",
                 "give only members of the lost cluster. If one of the two has been recovered or restored already, start that one");
         }
+        Planted.Bug("RecoveryTakesAnySurvivor", ref survivors, [survivors[0]]);
         return survivors.Where(static each => !each.IsDamaged)
             .OrderByDescending(each => survivors.Count(each.HasCommittedOf))
             .ThenByDescending(static each => (each.LastTerm, each.LastIndex))

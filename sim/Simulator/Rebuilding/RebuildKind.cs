@@ -1,0 +1,16 @@
+namespace Etcd.Simulation.Rebuilding;
+
+/// <summary>How the operator gets a cluster back that is lost for good (docs/backup.md).</summary>
+internal enum RebuildKind
+{
+    None,
+
+    /// <summary><c>etcdutl recover</c> with the directories of some survivors.</summary>
+    Recover,
+
+    /// <summary>One survivor starts once with <c>--force-new-cluster</c>.</summary>
+    ForceNewCluster,
+
+    /// <summary><c>etcdutl restore</c> from the archive, on every machine.</summary>
+    Restore,
+}

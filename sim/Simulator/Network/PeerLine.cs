@@ -37,6 +37,9 @@ internal sealed class PeerLine(VirtualNetwork network, SimMember self, SimProces
     public Task<byte[]> WrappedKeyAsync(string peerUrl, CancellationToken cancellationToken) =>
         AskAsync(peerUrl, static answers => Task.FromResult(answers.WrappedKey.ToArray()), cancellationToken);
 
+    public Task<byte[]> ArchiveClaimAsync(string peerUrl, ulong clusterId, CancellationToken cancellationToken) =>
+        AskAsync(peerUrl, each => Task.FromResult(each.ClusterId == clusterId ? each.ArchiveClaim.ToArray() : []), cancellationToken);
+
     public Task<Stream> OpenDatabaseAsync(string peerUrl, ulong clusterId, ulong memberId, CancellationToken cancellationToken) =>
         AskAsync<Stream>(peerUrl, async answers =>
         {

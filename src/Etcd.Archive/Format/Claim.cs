@@ -35,21 +35,36 @@ public sealed record Claim(int Version, TimelineName? Timeline, TimelineName? Fo
         {
             using IFile file = files.OpenFile(Path.Combine(memberDirectory, FileName), FileOpenMode.Read);
             byte[] json = new byte[MostBytes];
-            Claim? claim = JsonSerializer.Deserialize(json.AsSpan(0, file.Read(0, json)), HeaderJson.Default.Claim);
-            return claim?.Version == ArchiveObject.Version ? claim : null;
+            return Parse(json.AsSpan(0, file.Read(0, json)));
         }
-        catch (Exception unreadable) when (unreadable is JsonException or IOException or UnauthorizedAccessException)
+        catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
         {
             return null;
         }
     }
+
+    /// <returns>Null if that is not a claim of this version.</returns>
+    public static Claim? Parse(ReadOnlySpan<byte> json)
+    {
+        try
+        {
+            Claim? claim = json.Length is 0 or > MostBytes ? null : JsonSerializer.Deserialize(json, HeaderJson.Default.Claim);
+            return claim?.Version == ArchiveObject.Version ? claim : null;
+        }
+        catch (JsonException)
+        {
+            return null;
+        }
+    }
+
+    public byte[] ToJson() => JsonSerializer.SerializeToUtf8Bytes(this, HeaderJson.Default.Claim);
 
     public void Write(IFileSystem files, string memberDirectory)
     {
         string path = Path.Combine(memberDirectory, FileName), draft = path + ".tmp";
         using (IFile file = files.OpenFile(draft, FileOpenMode.Truncate))
         {
-            file.Write(0, JsonSerializer.SerializeToUtf8Bytes(this, HeaderJson.Default.Claim));
+            file.Write(0, ToJson());
             file.Sync();
         }
         files.Rename(draft, path);

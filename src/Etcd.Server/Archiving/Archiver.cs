@@ -5,6 +5,7 @@ using Etcd.Encryption;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Memory;
+using Etcd.Server.Peers;
 using Etcd.Server.Workers;
 
 namespace Etcd.Server.Archiving;
@@ -49,13 +50,13 @@ internal sealed class Archiver
     private volatile Position _position;
 
     private Archiver(
-        IObjectStore store, ArchiveSource source, UnarchivedEntries entries, MemoryAccountant memory, IFileSystem files,
-        MemberOptions options, MemberEnd end, TimeProvider clock, Logger log)
+        IObjectStore store, ArchiveSource source, UnarchivedEntries entries, PeerQuestions peers, MemoryAccountant memory,
+        IFileSystem files, MemberOptions options, MemberEnd end, TimeProvider clock, Logger log)
     {
         (_store, _entries, _options, _end, _clock, _log) = (store, entries, options, end, clock, log);
         _position = new Position(null, null, clock.GetTimestamp());
         _marks = new PendingMarks(source, clock);
-        _claim = new TimelineClaim(source, entries, files, options, log);
+        _claim = new TimelineClaim(source, entries, peers, files, options, log);
         _chain = new ChainFollower(store, _claim, clock);
         _segments = new SegmentWriter(store, source, _chain, _marks, entries, () => ObjectBytes, options.Keys, clock, log);
         _bases = new BaseUpload(store, source, files, options, () => ObjectBytes, clock, log);
@@ -105,6 +106,9 @@ internal sealed class Archiver
         }
     }
 
+    /// <summary>For the other members. Any thread.</summary>
+    public byte[]? OwnClaim => _claim.Current?.ToJson();
+
     /// <summary>Of a segment or a part. Their four buffers fit the eighth of the log's budget that is left for buffers.</summary>
     private int ObjectBytes => (int)Math.Clamp(_options.LogBudget() / 32, 1 << 10, 8 << 20);
 
@@ -118,7 +122,8 @@ internal sealed class Archiver
             member.Booted.MemberId, member.Booted.ClusterId, member.Booted.Rooms, member.Apply, member.Applied, member.View,
             member.DataMemory, member.ReadBarrierAsync, member.Clock);
         var archiver = new Archiver(
-            store, source, entries, member.Memory, member.Files, member.Options, member.End, member.Clock, member.Log.For("server/archive"));
+            store, source, entries, member.Peers, member.Memory, member.Files, member.Options, member.End, member.Clock,
+            member.Log.For("server/archive"));
         member.Snapshots.DelayWhile(entries.AreNeededUpTo);
         member.OnStart.Add(lifetimes =>
         {
@@ -144,7 +149,7 @@ internal sealed class Archiver
         var written = new TaskCompletionSource();
         _writingJob = written.Task;
         _allJobs = Task.WhenAll(
-            Run("etcd-archive", () => Task.WhenAll(TakeMarksAsync(), WriteSegmentsAsync(written))),
+            Run("etcd-archive", () => Task.WhenAll(TakeMarksAsync(), InheritClaimAsync(), WriteSegmentsAsync(written))),
             Run("etcd-archive-base", _upkeep.KeepBasesAsync),
             Run("etcd-archive-proof", _upkeep.ProveAsync));
     }
@@ -194,6 +199,16 @@ internal sealed class Archiver
             _entries.ReleaseIfBroken();
             Publish();
             await second;
+        }
+    }
+
+    /// <summary>Also while the store is down.</summary>
+    private async Task InheritClaimAsync()
+    {
+        while (true)
+        {
+            await _claim.InheritAsync(_stopping.Token);
+            await Task.Delay(PendingMarks.Interval, _clock, _stopping.Token);
         }
     }
 

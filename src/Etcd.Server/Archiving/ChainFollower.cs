@@ -38,6 +38,9 @@ internal sealed class ChainFollower(IObjectStore store, TimelineClaim claim, Tim
     /// <summary>After a failure: a segment may have been created, or the retention may have passed.</summary>
     public void Forget() => _mustList = true;
 
+    /// <inheritdoc cref="TimelineClaim.Intend"/>
+    public void Intend(TimelineName timeline) => claim.Intend([timeline]);
+
     public void Wrote(Hashed<SegmentHeader> segment)
     {
         if (_reader?.Number != segment.Header.Timeline.Number)

@@ -170,6 +170,8 @@ internal sealed class SegmentWriter(
         SegmentHeader header = timeline is { } number
             ? SegmentChain.Begin(number, source.ClusterId, source.MemberId, mark, fingerprint) with { Lost = chain.Missing }
             : SegmentChain.AfterGap(end!.Head, end.NextSequence, source.MemberId, mark, fingerprint);
+        if (timeline is not null)
+            chain.Intend(header.Timeline);
         if (!await CreateAsync(header, payload: default, cancellationToken))
             return false;
         if (header is { Sequence: 1, Lost: { } lost })

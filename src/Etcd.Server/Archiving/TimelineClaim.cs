@@ -1,6 +1,7 @@
 using Etcd.Archive.Format;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
+using Etcd.Server.Peers;
 
 namespace Etcd.Server.Archiving;
 
@@ -18,12 +19,21 @@ internal enum Ownership
 
 /// <summary>Tells the cluster's own history from any other, and remembers it in the data directory
 /// (docs/adr/0043-the-archive-is-one-chain.md). The archive's thread.</summary>
-internal sealed class TimelineClaim(ArchiveSource source, UnarchivedEntries entries, IFileSystem files, MemberOptions options, Logger log)
+internal sealed class TimelineClaim(
+    ArchiveSource source, UnarchivedEntries entries, PeerQuestions peers, IFileSystem files, MemberOptions options, Logger log)
 {
     private const int MostEarlier = 6;
 
+    /// <summary>In place of a URL's hash, for timelines that may never have been created.</summary>
+    private const string Unseen = "";
+
+    private readonly string _path = Path.Combine(options.MemberDirectory, Claim.FileName);
     private readonly string _urlHash = Claim.HashOf(options.Archive.Store!.Url);
-    private Claim? _claim;
+    private volatile Claim? _claim;
+    private bool _hasFile;
+
+    /// <summary>Any thread.</summary>
+    public Claim? Current => _claim;
 
     public TimelineName? Timeline => _claim?.Timeline;
 
@@ -44,9 +54,43 @@ internal sealed class TimelineClaim(ArchiveSource source, UnarchivedEntries entr
     /// <summary>At the member's start.</summary>
     public void Load()
     {
-        _claim = Claim.Read(files, options.MemberDirectory);
+        (_claim, _hasFile) = (Claim.Read(files, options.MemberDirectory), files.FileExists(_path));
         if (options.ForceNewCluster && !MayBeginTimeline)
             Store(Claim.Restored with { Former = Timeline, UrlHash = _claim?.UrlHash });
+    }
+
+    /// <summary>A member that has joined may never have the chain's last entry in its log, and may outlast all members that do. So it
+    /// takes their claim, unless it has had one for this archive.</summary>
+    public async Task InheritAsync(CancellationToken cancellationToken)
+    {
+        if (!MayInherit())
+            return;
+        byte[]?[] responses = await Task.WhenAll(source.Rooms.Cluster.Current.Members.Where(other => other.Id != source.MemberId)
+            .Select(other => peers.AskAsync(
+                "archive claim", other.Id, other.PeerUrls, PeerQuestions.QuickLimit,
+                (calls, url, token) => calls.ArchiveClaimAsync(url, source.ClusterId, token), cancellationToken)));
+        IEnumerable<Claim> claims = responses.Select(static json => Claim.Parse(json)).OfType<Claim>();
+        foreach (Claim theirs in claims.OrderByDescending(static each => each.Timeline?.Number).TakeWhile(_ => MayInherit()))
+        {
+            if ((theirs.UrlHash ?? _urlHash) == _urlHash)
+                Store(theirs);
+            else if (theirs.UrlHash == Unseen)
+                Intend([.. (theirs.Earlier ?? []).Prepend(theirs.Timeline).OfType<TimelineName>()]);
+        }
+
+        bool MayInherit() => _claim is null ? !_hasFile : !IsOfThisUrl;
+    }
+
+    /// <summary>Before a timeline's first segment is created, because the response may get lost. A member that has a claim for this
+    /// archive needs no note: <see cref="Covers"/> knows the successor of its timeline, and a restored cluster may begin another.</summary>
+    public void Intend(TimelineName[] timelines)
+    {
+        if (timelines.Except(Earlier).Where(each => each != Timeline).ToArray() is not [var first, .. var rest])
+            return;
+        if (_claim is null)
+            Store(new Claim(ArchiveObject.Version, first) { UrlHash = Unseen, Earlier = rest is [] ? null : rest });
+        else if (!IsOfThisUrl)
+            Store(_claim with { Earlier = [.. Earlier.Append(first).Concat(rest).TakeLast(MostEarlier)] });
     }
 
     public async Task<Ownership> JudgeAsync(SegmentHeader head, CancellationToken cancellationToken)
@@ -55,6 +99,10 @@ internal sealed class TimelineClaim(ArchiveSource source, UnarchivedEntries entr
             return Ownership.Foreign;
         if (source.AppliedIndex < head.LastIndex && !await source.ConfirmAsync(cancellationToken))
             return Ownership.Undecided;
+        // The log of a cluster that was forced still matches the timeline that it has left.
+        await InheritAsync(cancellationToken);
+        if (head.Timeline == _claim?.Former)
+            return Ownership.Foreign;
         // Only committed entries are archived, and this member's log has all that its cluster has committed.
         if (source.AppliedIndex < head.LastIndex)
             return entries.LastIndex < head.LastIndex ? Ownership.Foreign : Ownership.Undecided;
@@ -77,10 +125,10 @@ internal sealed class TimelineClaim(ArchiveSource source, UnarchivedEntries entr
     }
 
     /// <summary>The chain went on without this cluster: it was copied, or set back. Later, when its log can no longer show that, the claim
-    /// must not let it in.</summary>
+    /// must not let it in. The file stays, empty, so that the member does not inherit the claim again.</summary>
     public void GiveUp(TimelineName timeline)
     {
-        if (timeline == Timeline)
+        if (timeline == Timeline || (!_hasFile && timeline.ClusterId == source.ClusterId))
             Store(null);
         else if (Earlier.Contains(timeline))
             Store(_claim! with { Earlier = [.. Earlier.Where(each => each != timeline)] });
@@ -88,13 +136,18 @@ internal sealed class TimelineClaim(ArchiveSource source, UnarchivedEntries entr
 
     private void Store(Claim? claim)
     {
-        _claim = claim;
+        (_claim, _hasFile) = (claim, true);
         try
         {
             if (claim is null)
-                files.DeleteFile(Path.Combine(options.MemberDirectory, Claim.FileName));
+            {
+                using IFile emptied = files.OpenFile(_path, FileOpenMode.Truncate);
+                emptied.Sync();
+            }
             else
+            {
                 claim.Write(files, options.MemberDirectory);
+            }
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {

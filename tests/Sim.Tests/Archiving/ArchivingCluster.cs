@@ -27,6 +27,8 @@ internal sealed class ArchivingCluster
     private readonly Scheduler _scheduler;
     private readonly Findings _findings = new();
     private readonly List<ArchivingCluster> _neighbours;
+    private readonly List<SimMember> _members = [];
+    private readonly Func<int, SimMember> _newMember;
     private int _puts;
 
     /// <param name="beside">Shares its clock and bucket, but not its network.</param>
@@ -39,7 +41,7 @@ internal sealed class ArchivingCluster
         var service = new SimProcess(_scheduler, "bucket") { Crashed = exception => _findings.Add("bucket", exception.ToString()) };
         Bucket = beside?.Bucket ?? new SimBucket(service, SimRandom.For(seed, "bucket"));
         var network = new VirtualNetwork(_scheduler, SimRandom.For(seed, "network"));
-        Members = [.. Enumerable.Range(0, members).Select(i =>
+        _newMember = i =>
         {
             MemberOptions options = World.For(i, new MemberOptions
             {
@@ -55,13 +57,14 @@ internal sealed class ArchivingCluster
             member.JumpClock(-member.Skew);
             member.Boot(TimeSpan.FromMilliseconds(i + 1));
             return member;
-        })];
+        };
+        _members.AddRange(Enumerable.Range(0, members).Select(_newMember));
         Idle(5);
     }
 
     public SimBucket Bucket { get; }
 
-    public IReadOnlyList<SimMember> Members { get; }
+    public IReadOnlyList<SimMember> Members => _members;
 
     /// <summary>What <see cref="Restore"/> opens the archive with.</summary>
     public Keyring Keys { get; set; } = Keyring.None;
@@ -107,6 +110,24 @@ internal sealed class ArchivingCluster
         Assert.True(running is { IsCompleted: true }, "the call did not end");
         return running.GetAwaiter().GetResult();
     }
+
+    /// <summary>Adds a learner, and lets it catch up.</summary>
+    public SimMember Join()
+    {
+        int number = _members.Count;
+        Change(_members[0], new MembershipRequest(MembershipAction.AddLearner, 0, [World.PeerUrl(number)]));
+        SimMember learner = _newMember(number);
+        (learner.Options.JoinExisting, learner.Options.InitialCluster) = (true, World.InitialCluster(number + 1));
+        _members.Add(learner);
+        Idle(6);
+        return learner;
+    }
+
+    public void Change(SimMember machine, MembershipRequest request) => Call(machine, async member =>
+    {
+        await member.ChangeMembershipAsync(request, CancellationToken.None);
+        return true;
+    });
 
     public void Kill()
     {

@@ -1,6 +1,7 @@
 using Etcd.Archive;
 using Etcd.Archive.Format;
 using Etcd.Archive.Recovery;
+using Etcd.Server;
 using Etcd.Simulation.Archiving;
 using Etcd.Simulation.Cluster;
 
@@ -99,6 +100,90 @@ public sealed class OwnershipTests
         cluster.Write(30);
         Assert.Equal(last, Restored.Timelines(cluster.Bucket.Objects)[0].Head.Sequence);
         Assert.Equal(2, cluster.Statuses.Single().Timeline);
+    }
+
+    /// <summary>Its log has the last entry of the former timeline, and it has no claim that says that the cluster has left that.</summary>
+    [Fact]
+    public void MemberThatJoinsAForcedCluster_NeverContinuesTheFormerTimeline()
+    {
+        var cluster = new ArchivingCluster(1, static (_, options) => options with { SnapshotCount = 10_000 });
+        cluster.Write(2);
+        cluster.Idle(2);
+        long last = cluster.Timeline.Head.Sequence;
+        cluster.Kill();
+        cluster.Members[0].Options.ForceNewCluster = true;
+        cluster.Boot();
+        cluster.Idle(3);
+        cluster.Join();
+        cluster.Write(45);
+        Assert.Equal(last, Restored.Timelines(cluster.Bucket.Objects)[0].Head.Sequence);
+        Assert.All(cluster.Statuses, static status => Assert.Equal((2, 0), (status.Timeline, status.Problems.Count)));
+    }
+
+    [Fact]
+    public async Task FirstSegment_ResponseLostAndLogCutDuringAnOutage_TimelineIsContinued()
+    {
+        var cluster = new ArchivingCluster(1, SmallLog);
+        SimMember member = cluster.Members[0];
+        cluster.Kill();
+        member.Disk.DeleteFile($"/data/member/{Claim.FileName}");
+        await cluster.Bucket.Objects.DeleteAsync(cluster.Bucket.Objects.Names, TestContext.Current.CancellationToken);
+        cluster.Boot();
+        while (cluster.Bucket.Objects.Names.Count == 0)
+            cluster.Idle(0.0005);
+        cluster.Kill();
+        cluster.Bucket.IsUnreachable = static (_, _) => true;
+        cluster.Boot();
+        cluster.Write(30, valueBytes: 100);
+        AssertContinuedAfterTheOutage(cluster);
+    }
+
+    [Fact]
+    public void AllMembersReplacedDuringAnOutage_TimelineIsContinued()
+    {
+        var cluster = new ArchivingCluster(1, SmallLog);
+        cluster.Bucket.IsUnreachable = static (_, _) => true;
+        cluster.Write(30, valueBytes: 100);
+        SimMember founder = cluster.Members[0], successor = cluster.Join();
+        cluster.Change(founder, new(MembershipAction.Promote, successor.MemberId, []));
+        cluster.Idle(6);
+        founder.IsBeingRemoved = true;
+        cluster.Change(successor, new(MembershipAction.Remove, founder.MemberId, []));
+        founder.IsWanted = false;
+        founder.Kill();
+        AssertContinuedAfterTheOutage(cluster);
+    }
+
+    /// <summary>One member of the copy never reads the archive, so it keeps the claim that the others give up.</summary>
+    [Fact]
+    public void CopyOfACluster_GaveUpItsClaim_DoesNotGetItBackFromAPeer()
+    {
+        var original = new ArchivingCluster();
+        original.Write(1);
+        var copy = new ArchivingCluster(settings: SmallLog, beside: original);
+        copy.Kill();
+        foreach (SimMember member in copy.Members)
+            Claim.Read(original.Members[0].Disk, "/data/member")!.Write(member.Disk, "/data/member");
+        original.Kill();
+        long last = original.Timeline.Head.Sequence;
+        copy.Bucket.IsUnreachable = static (machine, _) => machine == 2;
+        copy.Boot();
+        copy.Write(30, valueBytes: 100);
+        copy.Kill();
+        copy.Boot();
+        copy.Write(45, valueBytes: 100);
+        Assert.Equal(last, original.Timeline.Head.Sequence);
+    }
+
+    private static MemberOptions SmallLog(int machine, MemberOptions options) => options with { LogBudget = static () => 20_000 };
+
+    private static void AssertContinuedAfterTheOutage(ArchivingCluster cluster)
+    {
+        cluster.Bucket.IsUnreachable = static (_, _) => false;
+        cluster.Write(50);
+        cluster.Idle(5);
+        Assert.All(cluster.Statuses, static status => Assert.Equal((1, 0), (status.Timeline, status.Problems.Count)));
+        Assert.Equal(cluster.Revision, cluster.Restore());
     }
 
     private static void AssertRejected(ArchivingCluster cluster)

@@ -120,6 +120,12 @@ public sealed class PeerCalls : IPeerCalls, IDisposable
     public async Task<byte[]> WrappedKeyAsync(string peerUrl, CancellationToken cancellationToken) =>
         (await AskAsync(HttpMethod.Get, peerUrl, QuestionEndpoints.KeyPath, content: null, cancellationToken)).RequireOk().Body;
 
+    public async Task<byte[]> ArchiveClaimAsync(string peerUrl, ulong clusterId, CancellationToken cancellationToken)
+    {
+        PeerAnswer answer = await AskAsync(HttpMethod.Get, peerUrl, QuestionEndpoints.ArchivePath, content: null, cancellationToken);
+        return answer.RequireOk().ClusterId == clusterId ? answer.Body : [];
+    }
+
     public Task<Stream> OpenDatabaseAsync(string peerUrl, ulong clusterId, ulong memberId, CancellationToken cancellationToken) =>
         CallAsync(HttpMethod.Post, peerUrl, RepairEndpoints.DatabasePath, async request =>
         {

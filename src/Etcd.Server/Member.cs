@@ -244,7 +244,7 @@ public sealed class Member : IMember, IAsyncDisposable
         _rotation = EncryptionFeature.Attach(_parts, () => Encryption!);
         (_damage, RepairSource repairs) = RepairFeature.Attach(_parts, _rotation is null ? null : _rotation.CouldStartAsync);
         PeerAnswers = new PeerAnswers(ClusterId, _rooms, _view, _applied, _leaseCalls, _membership, Tokens, repairs, ReadBarrierAsync,
-            options.Keys, clock);
+            options.Keys, () => _archiver?.OwnClaim, clock);
 
         _end.Failing += RefuseRequests;
         _end.Failing += _rooms.Backend.Abandon;

@@ -41,6 +41,9 @@ internal sealed class ScriptedPeer : IPeerCalls
 
     public Task<DatabaseCondition> ConditionAsync(string peerUrl, CancellationToken cancellationToken) => throw new NotSupportedException();
 
+    public Task<byte[]> ArchiveClaimAsync(string peerUrl, ulong clusterId, CancellationToken cancellationToken) =>
+        throw new NotSupportedException();
+
     public Task<byte[]> WrappedKeyAsync(string peerUrl, CancellationToken cancellationToken) => throw new NotSupportedException();
 
     public Task<Stream> OpenDatabaseAsync(string peerUrl, ulong clusterId, ulong memberId, CancellationToken cancellationToken) =>

@@ -46,6 +46,13 @@ internal sealed class MemoryCalls(MemoryNetwork network) : IPeerCalls
         return network.Ask(peerUrl).WrappedKey.ToArray();
     }
 
+    public async Task<byte[]> ArchiveClaimAsync(string peerUrl, ulong clusterId, CancellationToken cancellationToken)
+    {
+        await Task.CompletedTask;
+        IPeerAnswers answers = network.Ask(peerUrl);
+        return answers.ClusterId == clusterId ? answers.ArchiveClaim.ToArray() : [];
+    }
+
     public async Task<Stream> OpenDatabaseAsync(string peerUrl, ulong clusterId, ulong memberId, CancellationToken cancellationToken)
     {
         var database = new MemoryStream();

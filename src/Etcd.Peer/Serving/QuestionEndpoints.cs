@@ -15,7 +15,7 @@ namespace Etcd.Peer.Serving;
 /// <summary>What other members ask about the cluster, the versions and the data (docs/formats/peer.md#questions).</summary>
 internal sealed class QuestionEndpoints(IPeerAnswers answers, TimeProvider clock) : IDisposable
 {
-    public const string KeyPath = "/members/key";
+    public const string KeyPath = "/members/key", ArchivePath = "/members/archive";
 
     private const int MaxQuestionBytes = 4096;
 
@@ -55,6 +55,14 @@ internal sealed class QuestionEndpoints(IPeerAnswers answers, TimeProvider clock
     public Task WrappedKeyAsync(HttpContext http) => HttpMethods.IsGet(http.Request.Method)
         ? PlainReply.BodyAsync(http, "application/octet-stream", answers.WrappedKey)
         : PlainReply.MethodNotAllowedAsync(http, HttpMethods.Get);
+
+    public Task ArchiveClaimAsync(HttpContext http)
+    {
+        if (!HttpMethods.IsGet(http.Request.Method))
+            return PlainReply.MethodNotAllowedAsync(http, HttpMethods.Get);
+        SetClusterId(http);
+        return PlainReply.BodyAsync(http, "application/json", answers.ArchiveClaim);
+    }
 
     /// <param name="idText">The rest of the path.</param>
     public async Task PromoteAsync(HttpContext http, string idText)

@@ -17,6 +17,9 @@ public interface IPeerAnswers
     /// <summary>The envelope of the data key that this member writes with; empty if it does not encrypt.</summary>
     ReadOnlyMemory<byte> WrappedKey => default;
 
+    /// <summary>Which timeline of the archive is this cluster's (docs/formats/archive.md#the-claim); empty if it does not know.</summary>
+    ReadOnlyMemory<byte> ArchiveClaim => default;
+
     /// <summary>Whether a downgrade is enabled, read linearizably.</summary>
     /// <exception cref="EtcdException">There is no quorum.</exception>
     ValueTask<bool> IsDowngradeEnabledAsync(CancellationToken cancellationToken);

@@ -15,7 +15,8 @@ namespace Etcd.Server.Peers;
 /// <inheritdoc/>
 internal sealed class PeerAnswers(
     ulong clusterId, StoreRooms rooms, RaftView view, AppliedPosition applied, LeaseCalls leases, MembershipCalls membership, ITokenDirectory tokens,
-    RepairSource repairs, Func<CancellationToken, ValueTask> readBarrier, Keyring keys, TimeProvider clock) : IPeerAnswers
+    RepairSource repairs, Func<CancellationToken, ValueTask> readBarrier, Keyring keys, Func<byte[]?> archiveClaim,
+    TimeProvider clock) : IPeerAnswers
 {
     /// <summary>How long a question waits until what was committed before it is applied here.</summary>
     private static readonly TimeSpan s_applyPatience = TimeSpan.FromSeconds(1);
@@ -34,6 +35,8 @@ internal sealed class PeerAnswers(
     };
 
     public ReadOnlyMemory<byte> WrappedKey => keys.Current?.Header ?? default;
+
+    public ReadOnlyMemory<byte> ArchiveClaim => archiveClaim();
 
     public async ValueTask<bool> IsDowngradeEnabledAsync(CancellationToken cancellationToken)
     {

@@ -60,6 +60,9 @@ internal sealed class Unconnected : IPeerNetwork, IPeerCalls
 
     public Task<byte[]> WrappedKeyAsync(string peerUrl, CancellationToken cancellationToken) => Unreachable<byte[]>(peerUrl);
 
+    public Task<byte[]> ArchiveClaimAsync(string peerUrl, ulong clusterId, CancellationToken cancellationToken) =>
+        Unreachable<byte[]>(peerUrl);
+
     public Task<Stream> OpenDatabaseAsync(string peerUrl, ulong clusterId, ulong memberId, CancellationToken cancellationToken) =>
         Unreachable<Stream>(peerUrl);
 

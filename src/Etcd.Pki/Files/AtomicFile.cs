@@ -1,3 +1,4 @@
+using System.IO.Enumeration;
 using Etcd.Foundation.Files;
 using Etcd.Pki.Errors;
 
@@ -83,9 +84,14 @@ public static class AtomicFile
     {
         if (!Directory.Exists(folder))
             return;
-        foreach (string leftover in Directory.GetFiles(folder, $"*.????????.???{LeftoverSuffix}"))
+        foreach (string leftover in Directory.GetFiles(folder).Where(IsLeftover))
             File.Delete(leftover);
     }
+
+    /// <summary>A name that nobody can guess, so that no link can be waiting there.</summary>
+    internal static string DraftOf(string path) => $"{path}.{Path.GetRandomFileName()}{LeftoverSuffix}";
+
+    internal static bool IsLeftover(string path) => FileSystemName.MatchesSimpleExpression($"*.????????.???{LeftoverSuffix}", path);
 
     // Pipes and devices cannot be replaced by another file. Opening for writing also refuses a read-only file, as writing in place would.
     private static bool TryWriteDevice(string target, ReadOnlySpan<byte> contents)
@@ -99,7 +105,7 @@ public static class AtomicFile
 
     private static void Replace(string target, ReadOnlySpan<byte> contents, UnixFileMode? keptMode, UnixFileMode mode)
     {
-        string beside = $"{target}.{Path.GetRandomFileName()}{LeftoverSuffix}";
+        string beside = DraftOf(target);
         var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
         if (!OperatingSystem.IsWindows())
             options.UnixCreateMode = keptMode is null ? mode : mode & KeyMode;

@@ -21,7 +21,7 @@ public static class InputFile
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or ArgumentException or NotSupportedException)
         {
-            throw Unreadable(path, error);
+            throw new PkiException($"open {path}: {Reason(error)}", CureFor(path, error));
         }
     }
 
@@ -43,18 +43,13 @@ public static class InputFile
         return bytes.ToArray();
     }
 
-    private static PkiException Unreadable(string path, Exception error)
+    internal static string? CureFor(string path, Exception error) => error switch
     {
-        string reason = Reason(error);
-        string? cure = error switch
-        {
-            _ when path.Length == 0 => null, // The path is empty, and only the caller knows which setting is missing.
-            FileNotFoundException or DirectoryNotFoundException => $"there is no {Path.GetFullPath(path)}: check the path",
-            UnauthorizedAccessException => $"this user may not read {path}: see ls -l {path}",
-            _ => null,
-        };
-        return new PkiException($"open {path}: {reason}", cure);
-    }
+        _ when path.Length == 0 => null, // The path is empty, and only the caller knows which setting is missing.
+        FileNotFoundException or DirectoryNotFoundException => $"there is no {Path.GetFullPath(path)}: check the path",
+        UnauthorizedAccessException => $"this user may not read {path}: see ls -l {path}",
+        _ => null,
+    };
 
     /// <summary>The operating system's words for a failure.</summary>
     internal static string Reason(Exception error) => error switch

@@ -43,8 +43,8 @@ internal sealed record ClientFiles(string CertificateFile, string TrustFile)
                 $"member {issued.MemberId:x} has issued a certificate that is not valid at this machine's time; it was not stored",
                 "on both machines, run: timedatectl set-ntp true");
         }
-        PublicFile.Write(TrustFile, OtherCas(issued.Trusted) + issued.Trusted);
-        PublicFile.Write(CertificateFile, issued.Certificate);
+        ManagedFiles.Real.WritePublic(TrustFile, OtherCas(issued.Trusted) + issued.Trusted);
+        ManagedFiles.Real.WritePublic(CertificateFile, issued.Certificate);
         return certificate.End();
     }
 

@@ -51,8 +51,8 @@ internal sealed class ClientFolder(string folder, string installed)
     public string RequestFor(ClientRole role, IssuedList? list)
     {
         if (Owner is { } owner && (owner.Generation != role.Generation || !IsAllowed(owner, list)))
-            KeyFiles.Create(KeyFile, isReplaced: true);
-        using PrivateKey key = KeyFiles.ReadOrCreate(KeyFile);
+            ManagedFiles.Real.CreateKey(KeyFile);
+        using PrivateKey key = ManagedFiles.Real.ReadOrCreateKey(KeyFile);
         return CsrBuilder.Create(new RequestSpec { CommonName = role.Client }, key, PkiLog.Silent);
     }
 
@@ -63,7 +63,7 @@ internal sealed class ClientFolder(string folder, string installed)
     }
 
     /// <exception cref="PkiException">The file cannot be written.</exception>
-    public void WriteSettings(IEnumerable<string> endpoints) => PublicFile.Write(Path.Combine(folder, Settings), $"""
+    public void WriteSettings(IEnumerable<string> endpoints) => ManagedFiles.Real.WritePublic(Path.Combine(folder, Settings), $"""
         export ETCDCTL_ENDPOINTS={ShellWord.Quote(string.Join(',', endpoints))}
         export ETCDCTL_CACERT={ShellWord.Quote(Path.Combine(installed, Trust))}
         export ETCDCTL_CERT={ShellWord.Quote(Path.Combine(installed, Certificate))}

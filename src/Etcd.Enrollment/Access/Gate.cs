@@ -131,14 +131,16 @@ public sealed class Gate : IDisposable
         foreach (Credential credential in ended.ToArray())
         {
             _open.Remove(credential, out HashSet<Connection>? connections);
-            // The apply thread may be the caller, and closing runs a connection's own code.
-            ThreadPool.QueueUserWorkItem(_ =>
-            {
-                foreach (Connection connection in connections!)
-                    connection.Close();
-                _log.Info("closed connections", ("name", credential.Holder.Name), ("count", connections.Count), ("reason", reason));
-            });
+            _ = CloseAsync(credential, connections!, reason);
         }
+    }
+
+    private async Task CloseAsync(Credential credential, HashSet<Connection> connections, string? reason)
+    {
+        await Task.Yield(); // The apply thread may be the caller, and closing runs a connection's own code.
+        foreach (Connection connection in connections)
+            connection.Close();
+        _log.Info("closed connections", ("name", credential.Holder.Name), ("count", connections.Count), ("reason", reason));
     }
 
     private sealed class Issuers

@@ -1,7 +1,8 @@
-using System.Text;
+using Etcd.Foundation.Files;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Files;
+using Etcd.Pki.Managed;
 using Etcd.Pki.Pem;
 
 namespace Etcd.Enrollment.Authority;
@@ -9,7 +10,7 @@ namespace Etcd.Enrollment.Authority;
 /// <summary>Reads and writes the folder of <c>--ca-dir</c>, which is <c>ca/</c> of <see cref="ClusterLayout"/>.</summary>
 /// <remarks>Several files cannot be replaced at once. So every change first goes to <c>rotation.pem</c>, which counts in their place for as
 /// long as it exists. Thread-safe.</remarks>
-public static class AuthorityFolder
+internal static class AuthorityFolder
 {
     private const string RotationFile = "rotation.pem", CrossFile = "cross.pem";
 
@@ -19,68 +20,65 @@ public static class AuthorityFolder
     public static IEnumerable<string> SecretFiles(string folder) =>
         [ClientPath(folder).Key, PeerPath(folder).Key, KeptPath(folder).Key, Path.Combine(folder, RotationFile)];
 
+    /// <param name="files">Null for the machine's own.</param>
     /// <exception cref="PkiException">A file is missing or damaged.</exception>
-    public static ClusterAuthority Read(string folder)
+    public static ClusterAuthority Read(string folder, ManagedFiles? files = null)
     {
+        files ??= ManagedFiles.Real;
         string rotation = Path.Combine(folder, RotationFile);
         try
         {
             lock (s_lock)
             {
-                return File.Exists(rotation)
-                    ? ClusterAuthority.Parse(InputFile.ReadText(rotation))
-                    : new ClusterAuthority(new CaSet(ReadCa(ClientPath(folder)), ReadCa(PeerPath(folder)))) { Bridge = ReadBridge(folder) };
+                if (files.Exists(rotation))
+                    return ClusterAuthority.Parse(files.ReadText(rotation));
+                var current = new CaSet(ReadCa(files, ClientPath(folder)), ReadCa(files, PeerPath(folder)));
+                return new ClusterAuthority(current) { Bridge = ReadBridge(files, folder) };
             }
         }
         catch (PkiException error)
         {
             throw new PkiException(
-                $"cannot read the CAs in {(File.Exists(rotation) ? rotation : folder)}: {error.Message}",
+                $"cannot read the CAs in {(files.Exists(rotation) ? rotation : folder)}: {error.Message}",
                 $"copy that folder from another member to {folder}, and let the server's user own it");
         }
     }
 
     /// <summary>After a crash, <see cref="Read"/> gives what was there before, or all of this.</summary>
+    /// <param name="files">Null for the machine's own.</param>
     /// <exception cref="PkiException">A file cannot be written.</exception>
-    public static void Write(string folder, ClusterAuthority authority)
+    public static void Write(string folder, ClusterAuthority authority, ManagedFiles? files = null)
     {
-        string rotation = Path.Combine(folder, RotationFile);
+        files ??= ManagedFiles.Real;
+        string rotation = Path.Combine(folder, RotationFile), cross = Path.Combine(folder, CrossFile);
         lock (s_lock)
         {
-            ClusterSetup.CreateFolder(folder, isPrivate: true);
-            AtomicFile.Write(rotation, Encoding.ASCII.GetBytes(authority.ToText()), AtomicFile.KeyMode);
+            files.CreateFolder(folder, FilePermissions.PrivateDirectory);
+            files.Write(rotation, authority.ToText(), AtomicFile.KeyMode);
             if (authority.Next is not null)
                 return;
-            WriteCa(ClientPath(folder), authority.Current.Client);
-            WriteCa(PeerPath(folder), authority.Current.Peer);
-            (string crossSigned, Ca? kept) = authority.Bridge;
-            if (crossSigned.Length > 0)
-                AtomicFile.Write(Path.Combine(folder, CrossFile), Encoding.ASCII.GetBytes(crossSigned), AtomicFile.PublicMode);
-            if (kept is not null)
-                WriteCa(KeptPath(folder), kept);
-            try
-            {
-                AtomicFile.RemoveLeftovers(folder);
-                if (crossSigned.Length == 0)
-                    File.Delete(Path.Combine(folder, CrossFile));
-                if (kept is null)
-                    Array.ForEach([KeptPath(folder).Certificate, KeptPath(folder).Key], File.Delete);
-                File.Delete(rotation);
-            }
-            catch (Exception error) when (error is IOException or UnauthorizedAccessException)
-            {
-                throw new PkiException($"remove a file in {folder}: {InputFile.Reason(error)}");
-            }
+            WriteCa(files, ClientPath(folder), authority.Current.Client);
+            WriteCa(files, PeerPath(folder), authority.Current.Peer);
+            List<string> unused = [];
+            if (authority.Bridge.CrossSigned is { Length: > 0 } crossSigned)
+                files.Write(cross, crossSigned, AtomicFile.PublicMode);
+            else
+                unused.Add(cross);
+            if (authority.Bridge.Kept is { } kept)
+                WriteCa(files, KeptPath(folder), kept);
+            else
+                unused.AddRange([KeptPath(folder).Certificate, KeptPath(folder).Key]);
+            files.Clean(folder, [.. unused, rotation]);
         }
     }
 
     /// <summary>Completes a <see cref="Write"/> that was interrupted, which would leave an old CA's key behind.</summary>
     /// <param name="stored">What <see cref="Read"/> gives.</param>
     /// <exception cref="PkiException">A file cannot be written.</exception>
-    internal static void FinishWrite(string folder, ClusterAuthority stored)
+    public static void FinishWrite(string folder, ClusterAuthority stored, ManagedFiles files)
     {
-        if (stored.Next is null && File.Exists(Path.Combine(folder, RotationFile)))
-            Write(folder, stored);
+        if (stored.Next is null && files.Exists(Path.Combine(folder, RotationFile)))
+            Write(folder, stored, files);
     }
 
     private static PairPath ClientPath(string folder) => new(Path.Combine(folder, "ca"));
@@ -89,25 +87,26 @@ public static class AuthorityFolder
 
     private static PairPath KeptPath(string folder) => new(Path.Combine(folder, "kept-ca"));
 
-    private static Bridge ReadBridge(string folder)
+    private static Bridge ReadBridge(ManagedFiles files, string folder)
     {
         string cross = Path.Combine(folder, CrossFile);
-        IReadOnlyList<PemBlock> blocks = PemBlock.ReadAll(File.Exists(cross) ? InputFile.ReadText(cross) : "");
+        IReadOnlyList<PemBlock> blocks = PemBlock.ReadAll(files.Exists(cross) ? files.ReadText(cross) : "");
         return new Bridge(
             ClusterAuthority.CheckedCertificates(blocks.Select(static block => PemBlock.Write(block.Label, block.Bytes))),
-            File.Exists(KeptPath(folder).Certificate) ? ReadCa(KeptPath(folder)) : null);
+            files.Exists(KeptPath(folder).Certificate) ? ReadCa(files, KeptPath(folder)) : null);
     }
 
-    private static Ca ReadCa(PairPath path) => new Ca(ReadPem(path.Certificate), ReadPem(path.Key)).Checked();
+    private static Ca ReadCa(ManagedFiles files, PairPath path) =>
+        new Ca(ReadPem(files, path.Certificate), ReadPem(files, path.Key)).Checked();
 
     // The last block: OpenSSL puts a curve's parameters before a key.
-    private static string ReadPem(string file) => PemBlock.ReadAll(InputFile.ReadText(file)) is [.., var block]
+    private static string ReadPem(ManagedFiles files, string file) => PemBlock.ReadAll(files.ReadText(file)) is [.., var block]
         ? PemBlock.Write(block.Label, block.Bytes)
         : throw new PkiException($"{file} is not in PEM form");
 
-    private static void WriteCa(PairPath path, Ca ca)
+    private static void WriteCa(ManagedFiles files, PairPath path, Ca ca)
     {
-        AtomicFile.Write(path.Key, Encoding.ASCII.GetBytes(ca.KeyPem), AtomicFile.KeyMode);
-        AtomicFile.Write(path.Certificate, Encoding.ASCII.GetBytes(ca.CertificatePem), AtomicFile.PublicMode);
+        files.Write(path.Key, ca.KeyPem, AtomicFile.KeyMode);
+        files.Write(path.Certificate, ca.CertificatePem, AtomicFile.PublicMode);
     }
 }

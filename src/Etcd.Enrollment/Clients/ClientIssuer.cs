@@ -16,7 +16,8 @@ using Etcd.Store.Auth;
 namespace Etcd.Enrollment.Clients;
 
 /// <summary>Issues and renews the certificates of clients. The name never comes from a CSR.</summary>
-public sealed class ClientIssuer(IMember member, CertificateKeeper keeper, ReplicatedList list, Gate gate, VisitLog visits)
+public sealed class ClientIssuer(
+    IMember member, CertificateKeeper keeper, ReplicatedList list, Gate gate, VisitLog visits, TimeProvider clock)
 {
     private static readonly TimeSpan s_listPatience = TimeSpan.FromSeconds(2);
 
@@ -73,12 +74,12 @@ public sealed class ClientIssuer(IMember member, CertificateKeeper keeper, Repli
     /// <summary>A key that an earlier release has certified gets on the list at its next renewal with a quorum.</summary>
     private async Task TryListAsync(ListEntry entry, CancellationToken cancellationToken)
     {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        patience.CancelAfter(s_listPatience);
+        using var patience = new CancellationTokenSource(s_listPatience, clock);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, cancellationToken);
         try
         {
             if (member.HasLeader)
-                await list.AddAsync(entry, patience.Token);
+                await list.AddAsync(entry, either.Token);
         }
         catch (Exception failure) when (failure is EtcdException or OperationCanceledException)
         {

@@ -22,7 +22,10 @@ namespace Etcd.Enrollment.Joining;
 /// <summary>What a member needs to know to admit others.</summary>
 /// <param name="Settings">By flag: what a new member takes over.</param>
 public sealed record AdmissionOptions(
-    string CaDirectory, TimeSpan CertificateLifetime, int MaxLearners, IReadOnlyDictionary<string, string> Settings);
+    string CaDirectory, TimeSpan CertificateLifetime, int MaxLearners, IReadOnlyDictionary<string, string> Settings)
+{
+    internal ManagedFiles Files { get; init; } = ManagedFiles.Real;
+}
 
 /// <summary>Decides join requests, one at a time (docs/adr/0054-init-and-join.md). Thread-safe.</summary>
 /// <remarks>A decision does not end with its connection, so a caller that is killed finds it complete when it asks again.</remarks>
@@ -34,7 +37,7 @@ public sealed class Admission(IMember member, AdmissionOptions options, TimeProv
 
     private readonly Vacancy _vacancy = new(member);
     private readonly ReplicatedList _list = new(member);
-    private readonly Inviter _inviter = new(member, options.CaDirectory, clock);
+    private readonly Inviter _inviter = new(member, options.CaDirectory, clock) { Files = options.Files };
 
     /// <summary>By member id: the secret of the caller that has used the token here. Nobody else gets the CAs' keys for it.</summary>
     private readonly Dictionary<ulong, byte[]> _attempts = [];
@@ -140,7 +143,7 @@ public sealed class Admission(IMember member, AdmissionOptions options, TimeProv
 
     private void CheckToken(Invitation invitation, JoinRequest request)
     {
-        bool isSigned = AuthorityFolder.Read(options.CaDirectory).Trusted
+        bool isSigned = ReadAuthority().Trusted
             .Any(set => Invitation.IsSigned(request.Token, set.Peer.DeriveKey(Invitation.KeyPurpose)));
         if (!isSigned || invitation.ClusterId != member.ClusterId)
             throw new JoinException("the token is not from this cluster", InviteAgain(request.Name), Outcome.Expired);
@@ -150,7 +153,7 @@ public sealed class Admission(IMember member, AdmissionOptions options, TimeProv
     private async Task<X509Certificate2> CheckCertificateAsync(
         X509Certificate2? shown, IPAddress caller, JoinRequest request, Invitation? invitation)
     {
-        if (shown is null || !AuthorityFolder.Read(options.CaDirectory).Trusted.Any(set => set.Peer.HasIssued(shown)))
+        if (shown is null || !ReadAuthority().Trusted.Any(set => set.Peer.HasIssued(shown)))
             throw new JoinException("the caller has neither a token nor a peer certificate of this cluster", InviteAgain(request.Name));
         DateTimeOffset now = clock.GetUtcNow();
         if (now < new DateTimeOffset(shown.NotBefore) || now > new DateTimeOffset(shown.NotAfter))
@@ -298,11 +301,13 @@ public sealed class Admission(IMember member, AdmissionOptions options, TimeProv
         }
         if (invitation.IsRejoin)
             return response;
-        response.Authority = AuthorityFolder.Read(options.CaDirectory).ToText();
+        response.Authority = ReadAuthority().ToText();
         foreach ((string flag, string value) in options.Settings)
             response.Settings[flag] = value;
         return response;
     }
+
+    private ClusterAuthority ReadAuthority() => AuthorityFolder.Read(options.CaDirectory, options.Files);
 
     private async Task AnnounceAsync(PeerRequest call)
     {

@@ -2,6 +2,7 @@ using Etcd.Cryptography;
 using Etcd.Enrollment.Authority;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Errors;
+using Etcd.Pki.Managed;
 using Etcd.Protocol.Joining;
 using Etcd.Server;
 using Etcd.Store.Membership;
@@ -16,6 +17,8 @@ public sealed class Inviter(IMember member, string caDirectory, TimeProvider clo
     private static readonly TimeSpan s_defaultTtl = TimeSpan.FromMinutes(15), s_longestTtl = TimeSpan.FromHours(24);
 
     private readonly Vacancy _vacancy = new(member);
+
+    internal ManagedFiles Files { get; init; } = ManagedFiles.Real;
 
     /// <exception cref="JoinException">The name is taken or unfit, or the cluster has no quorum.</exception>
     /// <exception cref="PkiException">The CAs cannot be read.</exception>
@@ -58,7 +61,7 @@ public sealed class Inviter(IMember member, string caDirectory, TimeProvider clo
                 "no other member has an https peer URL at which the new one could join",
                 "check the peer URLs in `etcdctl member list`, and correct them with `etcdctl member update`");
         }
-        Ca ca = AuthorityFolder.Read(caDirectory).SignerOf(EtcdRole.Peer);
+        Ca ca = AuthorityFolder.Read(caDirectory, Files).SignerOf(EtcdRole.Peer);
         var invitation = new Invitation(name, expires, member.ClusterId, SecureRandom.GetBytes(Invitation.SecretBytes), ca.Pin, addresses)
         {
             ReplacedId = replacedId,

@@ -1,7 +1,7 @@
 using System.Globalization;
-using System.Text;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Files;
+using Etcd.Pki.Managed;
 
 namespace Etcd.Enrollment.Joining;
 
@@ -40,7 +40,8 @@ internal sealed record MemberRecord(MemberStage Stage, ulong Id, IReadOnlyList<s
 
     /// <returns>Null if there is no such file.</returns>
     /// <exception cref="PkiException">It cannot be read.</exception>
-    public static MemberRecord? Read(string path) => File.Exists(path) ? Parse(InputFile.ReadText(path), path) : null;
+    public static MemberRecord? Read(string path, ManagedFiles? files = null) =>
+        (files ??= ManagedFiles.Real).Exists(path) ? Parse(files.ReadText(path), path) : null;
 
     /// <exception cref="PkiException">It is damaged, or of a later version.</exception>
     public static MemberRecord Parse(string text, string path)
@@ -69,7 +70,7 @@ internal sealed record MemberRecord(MemberStage Stage, ulong Id, IReadOnlyList<s
         + string.Concat(Peers.Select(static url => $"peer {url}\n")) + (Secret.Length > 0 ? $"secret {Secret}\n" : "") + $"{End}\n";
 
     /// <exception cref="PkiException">It cannot be written; nothing has changed.</exception>
-    public void Write(string path) => AtomicFile.Write(path, Encoding.UTF8.GetBytes(ToText()), AtomicFile.KeyMode);
+    public void Write(string path, ManagedFiles? files = null) => (files ?? ManagedFiles.Real).Write(path, ToText(), AtomicFile.KeyMode);
 
     /// <summary>Leaves the secret out.</summary>
     public override string ToString() => $"{Stage} {Id:x}";

@@ -24,7 +24,7 @@ internal sealed class OperatorEndpoints(string clientFolder)
     public static string LineOf(IEnumerable<string> urls) => Assignment + Quote(string.Join(',', urls));
 
     /// <exception cref="PkiException">It cannot be written.</exception>
-    public void WriteList(IEnumerable<string> urls) => PublicFile.Write(ListFile, $"{string.Join(',', urls)}\n");
+    public void WriteList(IEnumerable<string> urls) => ManagedFiles.Real.WritePublic(ListFile, $"{string.Join(',', urls)}\n");
 
     /// <param name="urls">The member's own comes first. A line that begins with another is the operator's, and stays.</param>
     /// <exception cref="PkiException">A file cannot be written.</exception>

@@ -1,6 +1,7 @@
 using Etcd.Foundation.Health;
 using Etcd.Foundation.Logging;
 using Etcd.Pki.Errors;
+using Etcd.Pki.Managed;
 using Etcd.Server;
 using Etcd.Server.Boot;
 using Etcd.Store.Membership;
@@ -22,6 +23,8 @@ public sealed class RecordKeeper(IMember member, string peerCertificateFile, Tim
     /// <summary>Has root's certificate; null if this machine has none.</summary>
     public string? OperatorFolder { get; init; }
 
+    internal ManagedFiles Files { get; init; } = ManagedFiles.Real;
+
     /// <summary>The first member of a cluster, before it has served: <see cref="FoundAsync"/> must come first.</summary>
     public bool IsFounding => ReadStage() == MemberStage.Founding;
 
@@ -38,18 +41,21 @@ public sealed class RecordKeeper(IMember member, string peerCertificateFile, Tim
     /// <summary>For a member that is ready. The first update is done when this returns, and the last one when the task ends.</summary>
     public async Task FollowAsync(CancellationToken stopping)
     {
-        if (!File.Exists(_path))
+        if (!Files.Exists(_path))
             return;
         member.Health.Add("rejoin-record", HealthRisk.Restore, FindProblems);
         for (TryUpdate(); !stopping.IsCancellationRequested; TryUpdate())
-            await Task.Delay(s_interval, clock, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        {
+            await Task.Delay(s_interval, clock, stopping)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        }
     }
 
     private MemberStage? ReadStage()
     {
         try
         {
-            MemberRecord? record = MemberRecord.Read(_path);
+            MemberRecord? record = MemberRecord.Read(_path, Files);
             _written = record?.ToText() ?? "";
             return record?.Stage;
         }
@@ -114,7 +120,7 @@ public sealed class RecordKeeper(IMember member, string peerCertificateFile, Tim
             cluster.Members.Where(other => other.Id != member.MemberId && (other.IsStarted || !other.IsLearner));
         var record = new MemberRecord(MemberStage.Running, member.MemberId, [.. others.SelectMany(static other => other.PeerUrls)]);
         if (record.ToText() != _written)
-            record.Write(_path);
+            record.Write(_path, Files);
         (_seen, _written) = (cluster, record.ToText());
     }
 }

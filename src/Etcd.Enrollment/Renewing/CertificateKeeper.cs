@@ -4,8 +4,8 @@ using Etcd.Enrollment.Access;
 using Etcd.Enrollment.Authority;
 using Etcd.Foundation.Logging;
 using Etcd.Pki.Errors;
-using Etcd.Pki.Files;
 using Etcd.Pki.Managed;
+using Etcd.Pki.Pem;
 
 namespace Etcd.Enrollment.Renewing;
 
@@ -81,17 +81,16 @@ public sealed class CertificateKeeper(string folder, MemberCertificates files, T
                 if (change(stored) is { } changed)
                     Store(changed);
                 else
-                    AuthorityFolder.FinishWrite(folder, stored);
+                    AuthorityFolder.FinishWrite(folder, stored, files.Files);
                 // An operator may take root's key off this machine.
-                bool hasRoot = files.OperatorFolder is not null && File.Exists(files.Pairs[^1].KeyFile);
+                bool hasRoot = files.OperatorFolder is not null && files.Files.Exists(files.Pairs[^1].KeyFile);
                 (hasRoot ? files : files with { OperatorFolder = null })
                     .Ensure(new CertificateIssuer(_authority, lifetime, clock), _memberId, Written);
             }
             catch (PkiException error)
             {
-                // The runtime appends the name of the temporary file, which would make every attempt look like a new failure.
-                string cause = error.Message.Split(" : '")[0];
-                failure = new RenewalFailure(cause, error.Cure ?? "make room on that disk, and let the server's user write to that folder");
+                failure = new RenewalFailure(
+                    error.Message, error.Cure ?? "make room on that disk, and let the server's user write to that folder");
             }
             if (failure is not null && _failure is null)
                 log.Error("cannot renew certificates", ("error", failure.ToString()));
@@ -115,7 +114,7 @@ public sealed class CertificateKeeper(string folder, MemberCertificates files, T
 
     private void Store(ClusterAuthority changed)
     {
-        AuthorityFolder.Write(folder, changed);
+        AuthorityFolder.Write(folder, changed, files.Files);
         _authority = changed;
         log.Info(
             changed.Next is null ? "dropped the old CAs" : "took a step in the rotation of the CAs",
@@ -125,10 +124,10 @@ public sealed class CertificateKeeper(string folder, MemberCertificates files, T
     /// <summary>The CAs of another cluster would replace every file of this member, and cut it off.</summary>
     private ClusterAuthority ReadOwn()
     {
-        ClusterAuthority authority = AuthorityFolder.Read(folder);
-        if (authority == _authority || !File.Exists(files.PeerTrustFile))
+        ClusterAuthority authority = AuthorityFolder.Read(folder, files.Files);
+        if (authority == _authority || !files.Files.Exists(files.PeerTrustFile))
             return authority;
-        byte[][] trusted = [.. Pki.Pem.PemBlock.ReadAll(InputFile.ReadText(files.PeerTrustFile)).Select(static block => block.Bytes)];
+        byte[][] trusted = [.. PemBlock.ReadAll(files.Files.ReadText(files.PeerTrustFile)).Select(static block => block.Bytes)];
         return trusted.Length == 0 || authority.Trusted.Any(set => trusted.Any(set.Peer.Is))
             ? authority
             : throw new PkiException(

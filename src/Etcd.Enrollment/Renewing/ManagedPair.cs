@@ -2,7 +2,7 @@ using System.Security.Cryptography.X509Certificates;
 using Etcd.Enrollment.Authority;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Errors;
-using Etcd.Pki.Files;
+using Etcd.Pki.Inspection;
 using Etcd.Pki.Keys;
 using Etcd.Pki.Managed;
 using Etcd.Pki.Names;
@@ -19,12 +19,14 @@ public sealed record ManagedPair(EtcdRole Role, string CertificateFile, string K
     // Steps of the clock that are smaller than this cause no renewal.
     private static readonly TimeSpan s_clockTolerance = TimeSpan.FromMinutes(1);
 
+    internal ManagedFiles Files { get; init; } = ManagedFiles.Real;
+
     /// <summary>Null if the file is missing or damaged.</summary>
     public X509Certificate2? ReadCertificate()
     {
         try
         {
-            return PairIssuer.ReadLeaf(CertificateFile);
+            return CertificateReader.ReadOne(CrossCertificates.Split(Files.ReadText(CertificateFile)).Leaf);
         }
         catch (PkiException)
         {
@@ -38,14 +40,14 @@ public sealed record ManagedPair(EtcdRole Role, string CertificateFile, string K
     internal string? Ensure(CertificateIssuer issuer, ulong memberId)
     {
         using X509Certificate2? old = ReadCertificate();
-        using PrivateKey key = KeyFiles.ReadOrCreate(KeyFile);
+        using PrivateKey key = Files.ReadOrCreateKey(KeyFile);
         var holder = Holder.Member(Name, memberId == 0 && old is not null ? Holder.Of(old).MemberId : memberId);
         string? reason = old is null ? "it was missing or damaged" : WhyRenew(old, key, holder, issuer);
         if (reason is null)
             return null;
         string[] hosts = [.. Hosts.Union(old is null ? [] : AlternativeNames.Of(old).ToHosts(), StringComparer.OrdinalIgnoreCase)];
         string pem = issuer.Sign(PublicKey.CreateFromSubjectPublicKeyInfo(key.ExportPublicKey(), out _), Role, holder, hosts);
-        PublicFile.Write(CertificateFile, pem + issuer.Authority.ChainOf(Role, issuer.Now));
+        Files.WritePublic(CertificateFile, pem + issuer.Authority.ChainOf(Role, issuer.Now));
         return reason;
     }
 
@@ -57,7 +59,7 @@ public sealed record ManagedPair(EtcdRole Role, string CertificateFile, string K
             : old.End() - RenewalTime.IssuedAt(old) > issuer.Lifetime + s_clockTolerance ? "it lived longer than --certificate-lifetime"
             : RenewalTime.IssuedAt(old) > now + s_clockTolerance ? "the clock has gone back since it was issued"
             : !issuer.Authority.SignerOf(Role, now).HasIssued(old) ? "another CA signs from now on"
-            : CrossCertificates.Split(InputFile.ReadText(CertificateFile)).Chain != issuer.Authority.ChainOf(Role, now)
+            : CrossCertificates.Split(Files.ReadText(CertificateFile)).Chain != issuer.Authority.ChainOf(Role, now)
                 ? "the cross-signed CAs have changed"
             : !key.Matches(old.PublicKey) ? "the key has changed"
             : Holder.Of(old) != holder ? "it did not have this member's name and id"

@@ -15,7 +15,9 @@ public sealed record MemberCertificates(ManagedPair Server, ManagedPair Peer, st
 
     public IReadOnlyList<ManagedPair> Pairs => OperatorFolder is null
         ? [Server, Peer]
-        : [Server, Peer, Pair(EtcdRole.Client, new PairPath(Path.Combine(OperatorFolder, "client")), "root", [])];
+        : [Server, Peer, Pair(EtcdRole.Client, new PairPath(Path.Combine(OperatorFolder, "client")), "root", []) with { Files = Files }];
+
+    internal ManagedFiles Files => Peer.Files;
 
     /// <summary>Where <c>pki up</c> puts them.</summary>
     public static MemberCertificates InLayout(
@@ -43,7 +45,7 @@ public sealed record MemberCertificates(ManagedPair Server, ManagedPair Peer, st
             throw failure;
 
         void EnsureBundle(string file, string text) =>
-            Attempt(file, () => PublicFile.Write(file, text) ? "the trusted CAs have changed" : null);
+            Attempt(file, () => Files.WritePublic(file, text) ? "the trusted CAs have changed" : null);
 
         void Attempt(string file, Func<string?> ensure)
         {

@@ -133,7 +133,10 @@ public sealed class AuthorityExchange(
         {
             // The sender may have applied the entry a moment earlier.
             if (!list.Current.Has(entry))
-                await member.ReadBarrierAsync(either.Token).AsTask().ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+            {
+                await member.ReadBarrierAsync(either.Token).AsTask()
+                    .ConfigureAwait(ConfigureAwaitOptions.ForceYielding | ConfigureAwaitOptions.ContinueOnCapturedContext);
+            }
         }
         catch (Exception failure) when (failure is EtcdException or OperationCanceledException)
         {

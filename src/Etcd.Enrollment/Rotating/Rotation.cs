@@ -3,6 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 using Etcd.Enrollment.Access;
 using Etcd.Enrollment.Authority;
 using Etcd.Enrollment.Renewing;
+using Etcd.Foundation.FailPoints;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Managed;
 using Etcd.Pki.Rotating;
@@ -71,6 +72,7 @@ public sealed class Rotation(IMember member, CertificateKeeper keeper, Replicate
             CanBridge = true,
             EndsOldTrust = request.Retire || response.Stolen,
         });
+        Planted.Bug("RotationDoesNotWaitForClients", ref move, move == RotationMove.WaitForCallers ? RotationMove.DropOldCas : move);
         response.Step = StepOf(own, move, response);
         if (move == RotationMove.Done)
             await FinishAsync(cancellationToken);

@@ -1,10 +1,10 @@
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Enrollment;
 using Etcd.Enrollment.Access;
 using Etcd.Enrollment.Authority;
 using Etcd.Enrollment.Clients;
 using Etcd.Enrollment.Renewing;
-using Etcd.Enrollment.Rotating;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Metrics;
 using Etcd.Foundation.Threading;
@@ -17,40 +17,19 @@ using Etcd.Tls;
 
 namespace Etcd.Hosting.Certificates;
 
-/// <summary>Connects what Etcd.Enrollment does for a member with <c>--ca-dir</c> to its ports, clock, log and metrics.</summary>
-internal sealed class ManagedCertificates : ICallerRegistry, IManagedPeers
+/// <summary>Connects what Etcd.Enrollment does for a member with <c>--ca-dir</c> to its ports and metrics.</summary>
+internal sealed class ManagedCertificates(ManagedMember managed) : ICallerRegistry, IManagedPeers
 {
-    private readonly CertificateKeeper _keeper;
-    private readonly VisitLog _visits;
-    private readonly Gate _gate;
-    private readonly AuthorityExchange _exchange;
-    private readonly TimeProvider _clock;
-    private readonly Logger _log;
+    private readonly CertificateKeeper _keeper = managed.Keeper;
+    private readonly Gate _gate = managed.Gate;
 
-    private ManagedCertificates(Lifetime lifetime, CertificateKeeper keeper, IMember member, PostOffer post, TimeProvider clock, Logger log)
-    {
-        (_keeper, _clock, _log) = (keeper, clock, log.For("pki"));
-        keeper.Check(member.MemberId);
-        var list = new ReplicatedList(member);
-        _visits = new VisitLog(clock);
-        _gate = lifetime.Own(new Gate(member, keeper, list, clock, _log));
-        _exchange = new AuthorityExchange(member, keeper, list, _visits, _gate, post, clock);
-        Services = new CertificateServices(
-            new ClientIssuer(member, keeper, list, _gate, _visits), new Rotation(member, keeper, list, _exchange, clock));
-        var upkeep = new ListUpkeep(member, keeper, list, _gate);
-        CertificateHealth.Declare(
-            member.Health, keeper, () => list.Current, () => upkeep.Failure, () => OverdueClients, () => _gate.Clients);
-        lifetime.Run("certificate renewal", stopping => RepeatAsync(keeper.Interval, CheckFiles, stopping));
-        lifetime.Run("list of certified keys", stopping => RepeatAsync(ListUpkeep.Interval, upkeep.RunOnceAsync, stopping));
-    }
+    public CertificateServices Services => managed.Services;
 
-    public CertificateServices Services { get; }
-
-    private IReadOnlyList<OverdueClient> OverdueClients => _visits.Overdue(_gate.IsRemoved);
+    private IReadOnlyList<OverdueClient> OverdueClients => managed.OverdueClients;
 
     public static ManagedCertificates Attach(Lifetime lifetime, CertificateKeeper keeper, IMember member, PeerSide peers, Logger log)
     {
-        var certificates = new ManagedCertificates(lifetime, keeper, member, peers.PostOffer, TimeProvider.System, log);
+        var certificates = new ManagedCertificates(new ManagedMember(lifetime, keeper, member, peers.PostOffer, TimeProvider.System, log));
         peers.Managed = certificates;
         return certificates;
     }
@@ -91,43 +70,12 @@ internal sealed class ManagedCertificates : ICallerRegistry, IManagedPeers
     public bool HasClient(string name) => _gate.HasClient(name);
 
     public IDisposable? Admit(X509Certificate2 certificate, EndPoint? from, Action drain, Action close) =>
-        _gate.Watch(certificate, close) is { } watch ? new Both(watch, _visits.Begin(certificate, from, drain, close)) : null;
+        managed.Admit(certificate, from, drain, close);
 
     public string? WhyNoPeer(X509Certificate2 certificate) => _gate.WhyNoPeer(certificate);
 
     public ulong RemovedMemberOf(X509Certificate2 certificate) => _gate.RemovedMemberOf(certificate);
 
     public Task<AuthorityReport?> RespondAsync(AuthorityOffer offer, X509Certificate2? caller, CancellationToken cancellationToken) =>
-        _exchange.RespondAsync(offer, caller, cancellationToken);
-
-    private Task CheckFiles(CancellationToken cancellationToken)
-    {
-        _keeper.Check();
-        return Task.CompletedTask;
-    }
-
-    private async Task RepeatAsync(TimeSpan interval, Func<CancellationToken, Task> job, CancellationToken stopping)
-    {
-        using var timer = new PeriodicTimer(interval, _clock);
-        while (await timer.WaitForNextTickAsync(stopping))
-        {
-            try
-            {
-                await job(stopping);
-            }
-            catch (Exception bug) when (!stopping.IsCancellationRequested)
-            {
-                _log.Error("the check of the certificates failed", ("error", bug.ToString()));
-            }
-        }
-    }
-
-    private sealed class Both(IDisposable first, IDisposable second) : IDisposable
-    {
-        public void Dispose()
-        {
-            first.Dispose();
-            second.Dispose();
-        }
-    }
+        managed.Exchange.RespondAsync(offer, caller, cancellationToken);
 }

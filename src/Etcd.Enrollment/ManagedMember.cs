@@ -1,0 +1,87 @@
+using System.Net;
+using System.Security.Cryptography.X509Certificates;
+using Etcd.Enrollment.Access;
+using Etcd.Enrollment.Authority;
+using Etcd.Enrollment.Clients;
+using Etcd.Enrollment.Renewing;
+using Etcd.Enrollment.Rotating;
+using Etcd.Foundation.Logging;
+using Etcd.Foundation.Threading;
+using Etcd.Server;
+
+namespace Etcd.Enrollment;
+
+/// <summary>What runs beside a member with <c>--ca-dir</c>: renewal, the list of keys, the gate, and its part in rotations.</summary>
+/// <remarks>It knows no socket, so a server and the simulator share it. Thread-safe.</remarks>
+internal sealed class ManagedMember
+{
+    private readonly VisitLog _visits;
+    private readonly TimeProvider _clock;
+    private readonly Logger _log;
+
+    /// <summary>Starts the jobs.</summary>
+    public ManagedMember(Lifetime lifetime, CertificateKeeper keeper, IMember member, PostOffer post, TimeProvider clock, Logger log)
+    {
+        (Keeper, _clock, _log) = (keeper, clock, log.For("pki"));
+        keeper.Check(member.MemberId);
+        var list = new ReplicatedList(member);
+        _visits = new VisitLog(clock);
+        Gate = lifetime.Own(new Gate(member, keeper, list, clock, _log));
+        Exchange = new AuthorityExchange(member, keeper, list, _visits, Gate, post, clock);
+        Services = new CertificateServices(
+            new ClientIssuer(member, keeper, list, Gate, _visits, clock), new Rotation(member, keeper, list, Exchange, clock));
+        var upkeep = new ListUpkeep(member, keeper, list, Gate);
+        CertificateHealth.Declare(
+            member.Health, keeper, () => list.Current, () => upkeep.Failure, () => OverdueClients, () => Gate.Clients);
+        lifetime.Run("certificate renewal", stopping => RepeatAsync(keeper.Interval, CheckFiles, stopping));
+        lifetime.Run("list of certified keys", stopping => RepeatAsync(ListUpkeep.Interval, upkeep.RunOnceAsync, stopping));
+    }
+
+    public CertificateKeeper Keeper { get; }
+
+    public Gate Gate { get; }
+
+    public AuthorityExchange Exchange { get; }
+
+    public CertificateServices Services { get; }
+
+    public IReadOnlyList<OverdueClient> OverdueClients => _visits.Overdue(Gate.IsRemoved);
+
+    /// <summary>Registers a connection to the client port, after its handshake.</summary>
+    /// <param name="drain">Makes the connection take no new requests.</param>
+    /// <param name="close">Ends it.</param>
+    /// <returns>To be disposed of when the connection ends; null if the certificate does not count.</returns>
+    public IDisposable? Admit(X509Certificate2 certificate, EndPoint? from, Action drain, Action close) =>
+        Gate.Watch(certificate, close) is { } watch ? new Both(watch, _visits.Begin(certificate, from, drain, close)) : null;
+
+    private Task CheckFiles(CancellationToken cancellationToken)
+    {
+        Keeper.Check();
+        return Task.CompletedTask;
+    }
+
+    private async Task RepeatAsync(TimeSpan interval, Func<CancellationToken, Task> job, CancellationToken stopping)
+    {
+        while (true)
+        {
+            await Task.Delay(interval, _clock, stopping);
+            try
+            {
+                await job(stopping);
+            }
+            catch (Exception bug) when (!stopping.IsCancellationRequested)
+            {
+                _log.Error("the check of the certificates failed", ("error", bug.ToString()));
+            }
+        }
+    }
+
+    private sealed class Both(IDisposable first, IDisposable second) : IDisposable
+    {
+        public void Dispose()
+        {
+            first.Dispose();
+            second.Dispose();
+        }
+    }
+}

@@ -15,7 +15,7 @@ internal sealed record Arguments
         ./dev sim --seed S              runs one seed
           --first S                     seed to begin with (default: from the clock)
           --step N                      every Nth seed; --first 2 --step 4 runs those that damage files
-          --everything                  only the seeds that archive, encrypt, audit, damage files and grow at once
+          --everything                  only the seeds that have every feature on at once
           --members N  --clients N  --seconds N   size of a run
           --faults 1,5,7 | none         only these faults of the seed's plan
           --bug NAME                    with a planted bug

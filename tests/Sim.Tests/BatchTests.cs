@@ -1,4 +1,5 @@
 using Etcd.Simulation.Mutations;
+using Etcd.Simulation.Rebuilding;
 using Etcd.Simulation.Runs;
 
 namespace Etcd.Simulation.Tests;
@@ -6,24 +7,27 @@ namespace Etcd.Simulation.Tests;
 /// <summary>The same seeds each time; <c>./dev sim</c> tries others.</summary>
 public sealed class BatchTests
 {
-    private const int FirstSeeds = 6, AllSeeds = 200;
+    private const int AllSeeds = 200;
+
+    private static readonly int[] s_chosen = [1, 2, 3, 4, 10, 26];
 
     [Fact]
-    public void FirstSeeds_UseEveryFeature_AndFindNothing()
+    public void ChosenSeeds_UseEveryFeature_AndFindNothing()
     {
-        RunPlan[] plans = Plans(1, FirstSeeds);
-        Assert.Contains(plans, static plan => plan is { Archives: true, Encrypts: true });
-        Assert.Contains(plans, static plan => plan is { Audits: true, Encrypts: true });
-        Assert.Contains(plans, static plan => plan.PromotesLearners);
+        RunPlan[] plans = Plans(s_chosen);
+        Assert.Contains(plans, static plan => plan is { HasEverything: true, IsManaged: true, CarriesSteps: true });
+        Assert.Contains(plans, static plan => plan is { Archives: true, Encrypts: true, IsManaged: false });
+        Assert.Contains(plans, static plan => plan is { Audits: true, Encrypts: true, Grows: true, PromotesLearners: false });
+        Assert.Equal(Enum.GetValues<RebuildKind>(), plans.Select(static plan => plan.Rebuild).Distinct().Order());
         Assert.All(plans, AssertNothingIsFound);
     }
 
     [Fact(Explicit = true)]
-    public void FurtherSeeds_FindNothing() => Assert.All(Plans(FirstSeeds + 1, AllSeeds - FirstSeeds), AssertNothingIsFound);
+    public void FurtherSeeds_FindNothing() => Assert.All(Plans(Enumerable.Range(1, AllSeeds).Except(s_chosen)), AssertNothingIsFound);
 
-    private static RunPlan[] Plans(int first, int count) =>
+    private static RunPlan[] Plans(IEnumerable<int> seeds) =>
     [
-        .. Enumerable.Range(first, count).Select(static seed =>
+        .. seeds.Select(static seed =>
             RunPlan.For((ulong)seed, RunPlan.DefaultMembers, RunPlan.DefaultClients, RunPlan.DefaultLoad, PlantedBug.None)),
     ];
 

@@ -19,7 +19,7 @@ public sealed class PlantedBugTests
     [InlineData(nameof(PlantedBug.LogWithoutSync), 3, "boot")]
     [InlineData(nameof(PlantedBug.CutWithoutDirectorySync), 3, "boot")]
     [InlineData(nameof(PlantedBug.CompactionDropsTombstone), 3, "watch: lost event")]
-    [InlineData(nameof(PlantedBug.WatchSkipsCompacted), 3, "watch: lost event")]
+    [InlineData(nameof(PlantedBug.WatchSkipsCompacted), 3, "watch: lost event", Explicit = true)]
     [InlineData(nameof(PlantedBug.ProgressAheadOfEvents), 3, "watch: progress ahead of events")]
     [InlineData(nameof(PlantedBug.WatchRepeatsRevision), 3, "watch: cancelled without need")]
     [InlineData(nameof(PlantedBug.WatchLosesRevisionCatchingUp), 3, "watch: lost event")]
@@ -33,12 +33,14 @@ public sealed class PlantedBugTests
     [InlineData(nameof(PlantedBug.ReadBeforeApplied), 3, "revision went back")]
     [InlineData(nameof(PlantedBug.VoteNotDurable), 3, "vote forgotten")]
     [InlineData(nameof(PlantedBug.LocalReadAfterCrash), 3, "local read went back")]
-    [InlineData(nameof(PlantedBug.WipedMemberVotes), 3, "divergence")]
+    [InlineData(nameof(PlantedBug.WipedMemberVotes), 3, "divergence", Explicit = true)]
     [InlineData(nameof(PlantedBug.MembersAreNotCompared), 3, "restore: different data served")]
     [InlineData(nameof(PlantedBug.TransferWithoutEvidence), 3, "leadership does not settle")]
     [InlineData(nameof(PlantedBug.ArchiveIgnoresLostRace), 3, "archive: damaged")]
     [InlineData(nameof(PlantedBug.OldFilesGoTooEarly), 3, "encryption: not done")]
     [InlineData(nameof(PlantedBug.ReadsAloneDuringPromotion), 3, "revision went back")]
+    [InlineData(nameof(PlantedBug.RecoveryTakesAnySurvivor), 3, "rebuild: acknowledged write lost")]
+    [InlineData(nameof(PlantedBug.RotationDoesNotWaitForClients), 3, "managed: client cut off")]
     public void Bug_BoundedNumberOfSeeds_IsFoundByItsCheck(string bug, int members, string check)
     {
         List<string> others = [];

@@ -7,7 +7,7 @@ public sealed class ReplayTests
 {
     [Theory]
     [InlineData(7)]
-    [InlineData(8)]
+    [InlineData(13)] // A managed cluster, whose keys differ between the runs.
     public void Run_SameSeedTwice_LeavesTheSameTrace(int seed)
     {
         RunPlan plan = RunPlan.For((ulong)seed, RunPlan.DefaultMembers, RunPlan.DefaultClients, RunPlan.DefaultLoad, PlantedBug.None);

@@ -10,7 +10,8 @@ using Etcd.Simulation.Scheduling;
 namespace Etcd.Simulation.Checkers;
 
 /// <summary>Lets the members archive to a bucket that fails and stalls. When all is calm the archive must be whole and current, no proof
-/// may have failed, and the revisions that it offers must be those that the cluster had. A rebuilt cluster must have begun timeline 2.</summary>
+/// may have failed, and the revisions that it offers must be those that the cluster had.
+/// A rebuilt cluster must have begun timeline 2.</summary>
 internal sealed class ArchiveChecker(World world)
 {
     private const int RevisionsPerSpan = 3;

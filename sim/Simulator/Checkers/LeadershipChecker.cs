@@ -3,7 +3,6 @@ using Etcd.Simulation.Cluster;
 using Etcd.Simulation.Runs;
 using Etcd.Simulation.Scheduling;
 using Etcd.Store.Apply;
-using Etcd.Store.Auth;
 using Google.Protobuf;
 
 namespace Etcd.Simulation.Checkers;
@@ -39,7 +38,7 @@ internal sealed class LeadershipChecker(World world)
     {
         SimMember target = world.PickMember(_chance);
         _ = world.ClientNetwork.CallAsync(
-            _process, target, static member => member.ProposeAsync(RequestKind.Alarm, s_request, Identity.None, CancellationToken.None).AsTask(), s_watched);
+            _process, target, member => member.ProposeAsync(RequestKind.Alarm, s_request, world.Caller, default).AsTask(), s_watched);
         _process.After(_chance.Between(TimeSpan.FromMilliseconds(20), TimeSpan.FromMilliseconds(400)), "write", Write);
     }
 }

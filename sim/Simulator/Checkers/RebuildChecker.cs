@@ -7,7 +7,6 @@ using Etcd.Simulation.Rebuilding;
 using Etcd.Simulation.Runs;
 using Etcd.Simulation.Scheduling;
 using Etcd.Store.Apply;
-using Etcd.Store.Auth;
 using Etcd.Store.Mvcc;
 using Google.Protobuf;
 using Member = Etcd.Server.Member;
@@ -23,7 +22,7 @@ internal sealed class RebuildChecker(Disaster lost, World world)
 
     private readonly SimProcess _process = world.NewClientProcess("rebuilder");
 
-    /// <summary>Also removes the clients' keys and begins the log of revisions there, because the other checks expect an empty store.</summary>
+    /// <summary>Also removes the clients' keys and begins the log of revisions there: the other checks expect an empty store.</summary>
     public void CheckStart(Promise promise)
     {
         if (!Await(() => world.Members.TrueForAll(static machine => machine.Running is { IsReady: true }), "not all members are ready"))
@@ -62,14 +61,16 @@ internal sealed class RebuildChecker(Disaster lost, World world)
             world.Findings.Add("rebuild: wrong cluster", $"{name} is of cluster {member.ClusterId:x}; the lost one was {lost.ClusterId:x}");
         ulong[] ids = [.. member.Cluster.Current.Members.Select(static each => each.Id).Order()];
         if (!ids.SequenceEqual(world.Members.Select(static machine => machine.MemberId).Order())
-            || member.Cluster.Current.Members.Any(static each => each.IsLearner) || member.MemberId != (promise.MemberId ?? member.MemberId))
+            || member.Cluster.Current.Members.Any(static each => each.IsLearner)
+            || member.MemberId != (promise.MemberId ?? member.MemberId))
         {
-            world.Findings.Add("rebuild: wrong members", $"{name} is {member.MemberId:x} in {string.Join(", ", member.Cluster.Current.Members)}");
+            world.Findings.Add(
+                "rebuild: wrong members", $"{name} is {member.MemberId:x} in {string.Join(", ", member.Cluster.Current.Members)}");
         }
         if (promise.MemberId is { } kept && lost.Members.Any(old => old.Id != kept && !member.Cluster.Current.IsRemoved(old.Id)))
             world.Findings.Add("rebuild: wrong members", $"{name} does not count all other old members as removed");
         if (!isForced && member.Kv.CompactedRevision < promise.Revision + Billion)
-            world.Findings.Add("rebuild: revision not raised", $"{name} has {promise.Revision}, compacted at {member.Kv.CompactedRevision}");
+            world.Findings.Add("rebuild: revision not raised", $"{name} is compacted at {member.Kv.CompactedRevision}");
     }
 
     private void CheckData(string name, Member member, Promise promise)
@@ -100,14 +101,15 @@ internal sealed class RebuildChecker(Disaster lost, World world)
     {
         foreach (string prefix in (string[])["k", "w"])
         {
-            byte[] request = new DeleteRangeRequest { Key = KvCodec.Bytes($"{prefix}/"), RangeEnd = KvCodec.Bytes($"{prefix}0") }.ToByteArray();
+            byte[] request =
+                new DeleteRangeRequest { Key = KvCodec.Bytes($"{prefix}/"), RangeEnd = KvCodec.Bytes($"{prefix}0") }.ToByteArray();
             CallAnswer<ApplyResult> answer;
             do
-                answer = await world.ClientNetwork.CallAsync(_process, world.Members[0], member => DeleteAsync(member, request), s_patience / 4);
+                answer = await world.ClientNetwork.CallAsync(_process, world.Members[0], one => DeleteAsync(one, request), s_patience / 4);
             while (answer is not { Fate: CallFate.Answered, Value.Error: null });
         }
     }
 
-    private static Task<ApplyResult> DeleteAsync(Member member, byte[] request) =>
-        member.ProposeAsync(RequestKind.DeleteRange, request, Identity.None, CancellationToken.None).AsTask();
+    private Task<ApplyResult> DeleteAsync(Member member, byte[] request) =>
+        member.ProposeAsync(RequestKind.DeleteRange, request, world.Caller, CancellationToken.None).AsTask();
 }

@@ -4,7 +4,6 @@ using Etcd.Simulation.Cluster;
 using Etcd.Simulation.Runs;
 using Etcd.Simulation.Scheduling;
 using Etcd.Store.Apply;
-using Etcd.Store.Auth;
 using Etcd.TestKit.Histories;
 using Google.Protobuf;
 using Member = Etcd.Server.Member;
@@ -63,10 +62,10 @@ internal sealed class HastyWriter(int number, World world)
         }
     }
 
-    private static async Task<ApplyResult> PutAsync(Member member, SimMember target, PutRequest put, TimeSpan timeout)
+    private async Task<ApplyResult> PutAsync(Member member, SimMember target, PutRequest put, TimeSpan timeout)
     {
         using var deadline = new CancellationTokenSource(timeout > TimeSpan.Zero ? timeout : TimeSpan.FromTicks(1), target.Clock!);
-        ApplyResult result = await member.ProposeAsync(RequestKind.Put, put.ToByteArray(), Identity.None, deadline.Token);
+        ApplyResult result = await member.ProposeAsync(RequestKind.Put, put.ToByteArray(), world.Caller, deadline.Token);
         return result.Error is { } refusal ? throw new EtcdException(refusal) : result;
     }
 }

@@ -5,7 +5,6 @@ using Etcd.Simulation.Cluster;
 using Etcd.Simulation.Runs;
 using Etcd.Simulation.Scheduling;
 using Etcd.Store.Apply;
-using Etcd.Store.Auth;
 using Etcd.Store.Backend;
 using Etcd.Store.Mvcc;
 
@@ -120,7 +119,7 @@ internal sealed class KvClient(int number, World world)
         }
     }
 
-    private static async Task<KvResponse> RunAsync(Member member, KvRequest request)
+    private async Task<KvResponse> RunAsync(Member member, KvRequest request)
     {
         if (request.IsReadOnly)
             return await ReadAsync(member, request);
@@ -153,12 +152,12 @@ internal sealed class KvClient(int number, World world)
     }
 
     /// <summary>As the API does it: a full disk refuses the write before it is proposed.</summary>
-    private static async Task<ApplyResult> ProposeAsync(Member member, RequestKind kind, byte[] bytes)
+    private async Task<ApplyResult> ProposeAsync(Member member, RequestKind kind, byte[] bytes)
     {
         RejectAtLearner(member);
         if (member.Alarms.HasNoSpace || member.Backend.Health == BackendHealth.OutOfSpace)
             throw new EtcdException(EtcdError.NoSpace);
-        ApplyResult result = await member.ProposeAsync(kind, bytes, Identity.None, CancellationToken.None);
+        ApplyResult result = await member.ProposeAsync(kind, bytes, world.Caller, CancellationToken.None);
         return result.Error is { } refusal ? throw new EtcdException(refusal) : result;
     }
 

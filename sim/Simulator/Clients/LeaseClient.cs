@@ -5,7 +5,6 @@ using Etcd.Simulation.Cluster;
 using Etcd.Simulation.Runs;
 using Etcd.Simulation.Scheduling;
 using Etcd.Store.Apply;
-using Etcd.Store.Auth;
 using Google.Protobuf;
 using Member = Etcd.Server.Member;
 
@@ -86,9 +85,9 @@ internal sealed class LeaseClient(int number, World world)
         return world.ClientNetwork.CallAsync(_process, target, call, s_patience);
     }
 
-    private static async Task<ApplyResult> ProposeAsync(Member member, RequestKind kind, IMessage request)
+    private async Task<ApplyResult> ProposeAsync(Member member, RequestKind kind, IMessage request)
     {
-        ApplyResult result = await member.ProposeAsync(kind, request.ToByteArray(), Identity.None, CancellationToken.None);
+        ApplyResult result = await member.ProposeAsync(kind, request.ToByteArray(), world.Caller, CancellationToken.None);
         return result.Error is { } refusal ? throw new EtcdException(refusal) : result;
     }
 }

@@ -42,6 +42,8 @@ internal sealed class MemberReplacer(World world)
     /// <summary>Starts a machine for every member of the cluster that has none: an addition whose answer never came.</summary>
     public void BootMissing()
     {
+        if (world.Managed is not null)
+            return; // Without the response it has no certificates.
         if (world.Leader is not { Running: { } leader })
         {
             world.At(world.Scheduler.Now + s_pause, "missing machines", BootMissing);
@@ -49,7 +51,7 @@ internal sealed class MemberReplacer(World world)
         }
         foreach (StoredMember member in leader.Cluster.Current.Members)
         {
-            if (member.PeerUrls.Contains(World.PeerUrl(world.NextMachine)))
+            if (member.PeerUrls.Contains(world.UrlOf(world.NextMachine)))
                 Join(leader);
         }
     }
@@ -73,7 +75,7 @@ internal sealed class MemberReplacer(World world)
         {
             old.IsWanted = false;
             world.Members.Remove(old);
-            string url = World.PeerUrl(world.NextMachine);
+            string url = world.UrlOf(world.NextMachine);
             bool asLearner = _chance.Chance(5000) || world.Plan.PromotesLearners;
             if (await AddAsync(url, asLearner) && asLearner)
                 await PromoteAsync(url);
@@ -85,7 +87,7 @@ internal sealed class MemberReplacer(World world)
     {
         while (!world.LoadIsOver && world.Members.Count < world.Plan.Members)
         {
-            string url = World.PeerUrl(world.NextMachine);
+            string url = world.UrlOf(world.NextMachine);
             do
                 await world.PauseAsync(_process, _chance.Between(s_pause / 10, s_pause * 3));
             while (!world.LoadIsOver && !await AddAsync(url, asLearner: true));
@@ -105,6 +107,8 @@ internal sealed class MemberReplacer(World world)
 
     private async Task<bool> AddAsync(string url, bool asLearner)
     {
+        if (world.Managed is { } managed)
+            return await managed.JoinAsync(_process);
         var add = new MembershipRequest(asLearner ? MembershipAction.AddLearner : MembershipAction.Add, 0, [url]);
         if (!await TryAsync(() => add, view => Lists(view, url)) || FindMemberThatKnows(url) is not { } knowing)
             return false;

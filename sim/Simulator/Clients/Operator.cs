@@ -4,7 +4,6 @@ using Etcd.Simulation.Cluster;
 using Etcd.Simulation.Runs;
 using Etcd.Simulation.Scheduling;
 using Etcd.Store.Apply;
-using Etcd.Store.Auth;
 using Etcd.Store.Mvcc;
 using Google.Protobuf;
 using Member = Etcd.Server.Member;
@@ -72,7 +71,7 @@ internal sealed class Operator(World world)
         byte[] request = new CompactionRequest { Revision = revision, Physical = _chance.Chance(3000) }.ToByteArray();
         await CallAsync(target, async member =>
         {
-            ApplyResult result = await member.ProposeAsync(RequestKind.Compaction, request, Identity.None, CancellationToken.None);
+            ApplyResult result = await member.ProposeAsync(RequestKind.Compaction, request, world.Caller, CancellationToken.None);
             return result.Error is { } refusal ? throw new EtcdException(refusal) : result.Revision;
         });
     }

@@ -2,6 +2,7 @@ using Etcd.Encryption;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Offline.Restore;
+using Etcd.Pki.Errors;
 using Etcd.Server;
 using Etcd.Server.Boot;
 using Etcd.Server.Peers;
@@ -9,6 +10,7 @@ using Etcd.Server.Repairing;
 using Etcd.Simulation.Checkers;
 using Etcd.Simulation.Clock;
 using Etcd.Simulation.Disks;
+using Etcd.Simulation.Managed;
 using Etcd.Simulation.Network;
 using Etcd.Simulation.Runs;
 using Etcd.Simulation.Scheduling;
@@ -68,6 +70,9 @@ internal sealed class SimMember
 
     /// <summary>The next start has <c>--force-new-cluster</c>.</summary>
     public bool ForcesNewCluster { get; set; }
+
+    /// <summary>Null without <c>--ca-dir</c>.</summary>
+    public ManagedMachine? Managed { get; set; }
 
     /// <inheritdoc cref="SimProcess.Carrier"/>
     public SimCarrier? Carrier { get; init; }
@@ -176,11 +181,14 @@ internal sealed class SimMember
         _executor?.Slow("-commit", latency);
     }
 
-    /// <summary>The machine gets an empty disk, and keeps its flags.</summary>
+    /// <summary>The machine gets an empty disk, and keeps its flags and certificates.</summary>
     public void Wipe()
     {
         EndLife();
+        CrashDisk old = _disk;
         _disk = NewDisk(new CrashDisk((int)Chance.Next()));
+        if (Managed is not null)
+            Copy(old, ManagedMachine.Layout.Root);
         (HasWrongData, Promises) = (true, new PromiseChecker(Name, _findings));
     }
 
@@ -243,8 +251,7 @@ internal sealed class SimMember
     public void JumpClock(TimeSpan by)
     {
         Skew += by;
-        if (Running is not null)
-            _clock!.Skew = Skew;
+        _clock?.Skew = Skew;
     }
 
     /// <summary>Every fault ends.</summary>
@@ -297,21 +304,13 @@ internal sealed class SimMember
         Port = new PeerPort(_network, this, process);
         try
         {
-            var log = new Logger(new SimLogSink(process), LogLevel.Info, _clock);
-            var links = new PeerLinks(Port, new PeerLine(_network, this, process));
-            MemberOptions options = _options with { Executor = _executor, Keys = new Keyring(KeySources(), random: _keyChance.Bytes) };
-            options.ForceNewCluster |= ForcesNewCluster;
-            var files = new ForgetfulDisk(_disk, new LayoutChecker(options, _findings).Check)
-            {
-                ReportedFreeBytes = () => ReportedFreeBytes,
-            };
-            Running = await Member.StartAsync(files, options, links, _observer, _clock, log, CancellationToken.None);
+            Running = await StartMemberAsync(process, Port, _clock);
             (_hasStarted, MemberId, BootFailure) = (true, Running.MemberId, null);
             SlowDisk(_diskLatency);
             Started?.Invoke(this);
             await Promises.StartedAsync(Running);
         }
-        catch (Exception exception) when (exception is IOException or BootException)
+        catch (Exception exception) when (exception is IOException or BootException or PkiException)
         {
             BootFailed(exception);
         }
@@ -319,6 +318,21 @@ internal sealed class SimMember
         {
             OnCrash(exception); // Nothing awaits this method.
         }
+    }
+
+    /// <summary>The only place that calls the product's start.</summary>
+    private Task<Member> StartMemberAsync(SimProcess process, PeerPort port, SimClock clock)
+    {
+        var log = new Logger(new SimLogSink(process), LogLevel.Info, clock);
+        var line = new PeerLine(_network, this, process);
+        MemberOptions options = _options with { Executor = _executor!, Keys = new Keyring(KeySources(), random: _keyChance.Bytes) };
+        options.ForceNewCluster |= ForcesNewCluster;
+        Action<string> used = new LayoutChecker(options, _findings).Check;
+        var files = new ForgetfulDisk(_disk, Managed is null ? used : used + Managed.Used) { ReportedFreeBytes = () => ReportedFreeBytes };
+        return Managed?.StartAsync(files, options, line.OfferAsync, clock, log, Start) ?? Start();
+
+        Task<Member> Start() =>
+            Member.StartAsync(files, options, new PeerLinks(port, line), _observer!, clock, log, CancellationToken.None);
     }
 
     private void BootFailed(Exception exception)
@@ -418,6 +432,19 @@ internal sealed class SimMember
     /// which verification must report.</summary>
     private static UnsyncedFates FatesOf(string path) =>
         Path.GetExtension(path) is ".wal" or ".log" ? UnsyncedFates.Dropped | UnsyncedFates.Kept : UnsyncedFates.All;
+
+    private void Copy(CrashDisk from, string folder)
+    {
+        _disk.CreateDirectory(folder);
+        _disk.SyncDirectory(Path.GetDirectoryName(folder)!);
+        foreach (string path in from.List(folder).Select(name => Path.Combine(folder, name)))
+        {
+            if (from.DirectoryExists(path))
+                Copy(from, path);
+            else
+                _disk.Install(path, from.ReadAllBytes(path));
+        }
+    }
 
     private static CrashDisk NewDisk(CrashDisk disk)
     {

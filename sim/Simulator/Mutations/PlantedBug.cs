@@ -98,4 +98,7 @@ internal enum PlantedBug
 
     /// <summary>A lost cluster is recovered from the first survivor, whatever the others have.</summary>
     RecoveryTakesAnySurvivor,
+
+    /// <summary>In a managed cluster: a rotation drops the old CAs while a client still has a certificate of theirs.</summary>
+    RotationDoesNotWaitForClients,
 }

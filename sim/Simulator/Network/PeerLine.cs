@@ -1,6 +1,8 @@
+using Etcd.Protocol.Certificates;
 using Etcd.Protocol.Errors;
 using Etcd.Server.Peers;
 using Etcd.Simulation.Cluster;
+using Etcd.Simulation.Managed;
 using Etcd.Simulation.Scheduling;
 
 namespace Etcd.Simulation.Network;
@@ -50,6 +52,17 @@ internal sealed class PeerLine(VirtualNetwork network, SimMember self, SimProces
             database.Position = 0;
             return database;
         }, cancellationToken);
+
+    public Task<AuthorityReport?> OfferAsync(string peerUrl, AuthorityOffer offer, CancellationToken cancellationToken)
+    {
+        (AuthorityOffer sent, string shown) = (offer.Clone(), self.Managed!.Read(ManagedMachine.Layout.Peer("").Certificate));
+        return AskAsync<AuthorityReport?>(peerUrl, async _ =>
+        {
+            ManagedLife life = network.At(peerUrl)!.Managed!.Life!;
+            return await life.Managed.Exchange.RespondAsync(sent, ParsedOnce.ReadOne(shown), CancellationToken.None)
+                ?? throw new PeerCallException("this needs a certificate of the peers' CA");
+        }, cancellationToken);
+    }
 
     private Task<T> AskAsync<T>(string url, Func<IPeerAnswers, Task<T>> ask, CancellationToken cancellationToken)
     {

@@ -26,6 +26,9 @@ internal sealed class VirtualNetwork(Scheduler scheduler, SimRandom chance)
     /// <summary>Longest way of a message; null: the usual.</summary>
     public TimeSpan? Slowest { get; set; }
 
+    /// <summary>Whether the machines accept each other's certificates.</summary>
+    public Func<SimMember, SimMember, bool> Connects { get; set; } = static (_, _) => true;
+
     public Scheduler Scheduler => scheduler;
 
     public void Add(SimMember machine) => _machines.Add(machine);
@@ -33,7 +36,7 @@ internal sealed class VirtualNetwork(Scheduler scheduler, SimRandom chance)
     /// <summary>The machine behind a peer URL; null if there is none.</summary>
     public SimMember? At(string url) => _machines.Find(machine => machine.Answers(url));
 
-    public bool Reaches(SimMember from, SimMember to) => !_cutSince.ContainsKey((from, to));
+    public bool Reaches(SimMember from, SimMember to) => !_cutSince.ContainsKey((from, to)) && Connects(from, to);
 
     public void Cut(SimMember from, SimMember to) => _cutSince.TryAdd((from, to), scheduler.Now);
 

@@ -5,13 +5,12 @@ using Etcd.Simulation.Cluster;
 using Etcd.Simulation.Runs;
 using Etcd.Simulation.Scheduling;
 using Etcd.Store.Apply;
-using Etcd.Store.Auth;
 using Etcd.Store.Membership;
 using Google.Protobuf;
 
 namespace Etcd.Simulation.Rebuilding;
 
-/// <summary>All members of a settled cluster die in the middle of writes, at once or one after the other. One may have been cut off.</summary>
+/// <summary>All members of a settled cluster die in the middle of writes, at once or one after the other. One may be cut off.</summary>
 internal sealed class Disaster(World world)
 {
     /// <summary>Each of these keys is written once.</summary>
@@ -83,7 +82,7 @@ internal sealed class Disaster(World world)
                 _chance.Pick(Machines),
                 async member =>
                 {
-                    ApplyResult result = await member.ProposeAsync(RequestKind.Put, put, Identity.None, CancellationToken.None);
+                    ApplyResult result = await member.ProposeAsync(RequestKind.Put, put, world.Caller, CancellationToken.None);
                     return result.Error is { } refusal ? throw new EtcdException(refusal) : result.Revision;
                 },
                 TimeSpan.FromMilliseconds(100));

@@ -22,7 +22,7 @@ namespace Etcd.Simulation.Rebuilding;
 /// <param name="MemberId">Of its only member; null after a restore.</param>
 internal sealed record Promise(long Revision, bool HasAllAcknowledged, ulong? MemberId);
 
-/// <summary>Does to the disks of a lost cluster what <c>etcdutl</c> does, in the same steps, and starts the new cluster's members.</summary>
+/// <summary>Does to the disks of a lost cluster what <c>etcdutl</c> does, in the same steps, and starts the new members.</summary>
 internal sealed class Rebuild(Disaster lost, World world)
 {
     private readonly SimRandom _chance = SimRandom.For(world.Plan.Seed, "rebuild");
@@ -70,7 +70,8 @@ internal sealed class Rebuild(Disaster lost, World world)
         using (var replacement = new MemberReplacement(chosen.Disk, chosen.Options.DataDirectory, ""))
         {
             long highest = all.Max(static each => each.Revision);
-            new MemberRecovery(chosen.Disk, directories[freshest], self, keys, _clock) { HighestRevision = highest }.Build(replacement, default);
+            new MemberRecovery(chosen.Disk, directories[freshest], self, keys, _clock) { HighestRevision = highest }
+                .Build(replacement, default);
             replacement.Complete(_clock.GetUtcNow(), static _ => { });
         }
         chosen.CutPower(); // The command has ended, so its result must be durable.
@@ -115,7 +116,7 @@ internal sealed class Rebuild(Disaster lost, World world)
         var point = RestorePoint.After(timelines, name.Number, state.Index, RestorePoint.UsualBump);
         state.Dispose();
 
-        string listed = string.Join(',', lost.Machines.Select(static each => $"{each.Name}={World.PeerUrl(each.Number)}"));
+        string listed = string.Join(',', lost.Machines.Select(static each => $"{each.Name}={each.Options.PeerUrls[0]}"));
         if (!InitialCluster.TryParse(listed, out InitialCluster? cluster, out string? error)
             || !cluster.TryMakeMembers(point.Token(name.Id), out IReadOnlyList<StoredMember>? members, out error))
         {

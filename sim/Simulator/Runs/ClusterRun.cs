@@ -4,6 +4,7 @@ using Etcd.Simulation.Checkers;
 using Etcd.Simulation.Clients;
 using Etcd.Simulation.Cluster;
 using Etcd.Simulation.Faults;
+using Etcd.Simulation.Managed;
 using Etcd.Simulation.Rebuilding;
 using Etcd.Simulation.Scheduling;
 using Etcd.Store.Backend;
@@ -45,6 +46,7 @@ internal sealed class ClusterRun
     public static RunResult Run(RunPlan plan, TextWriter? text = null)
     {
         Planted.Choose(plan.Bug.ToString());
+        SeededSecrets.Begin(plan.Seed);
         try
         {
             var first = new ClusterRun(plan, text);
@@ -57,6 +59,7 @@ internal sealed class ClusterRun
         finally
         {
             Planted.Choose(null);
+            ParsedOnce.Forget();
         }
     }
 
@@ -99,6 +102,8 @@ internal sealed class ClusterRun
             _scheduler.RunUntil(calmSince + s_calm, Failed);
         bool undecided = Check(calmSince);
         if (!Failed())
+            _world.Managed?.Check();
+        if (!Failed())
             _encryption?.Check();
         if (!Failed())
             _archive?.Check();
@@ -131,6 +136,7 @@ internal sealed class ClusterRun
         SimRandom chance = Configure(founders);
         for (int i = 0; i < founders; i++)
             _world.Add().Boot(chance.Between(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(500)));
+        _world.Managed?.Init(_world.Members[0]);
         StartClients(Watchers, Lessees);
         if (_plan.Grows)
             _world.Replacer.Grow();
@@ -140,7 +146,8 @@ internal sealed class ClusterRun
     private SimRandom Configure(int founders)
     {
         var chance = SimRandom.For(_plan.Seed, "settings");
-        _world.Settings = Settings(chance, World.InitialCluster(founders));
+        _world.Settings = Settings(chance, string.Join(',', Enumerable.Range(0, founders).Select(i => $"m{i}={_world.UrlOf(i)}")));
+        _world.Settings.MaxLearners = _plan.IsManaged ? 4 : 1;
         _world.Settings.Autopilot.PromotesLearners = _plan.PromotesLearners;
         _world.Settings.Autopilot.StableAfter = TimeSpan.FromSeconds(2);
         _archive?.Begin();
@@ -163,6 +170,7 @@ internal sealed class ClusterRun
         for (int i = 0; i < HastyWriters; i++)
             new HastyWriter(i, _world).Start();
         _operator.Start();
+        _world.Managed?.Start();
     }
 
     /// <summary>Small limits, different in each run, so that segments are cut, snapshots taken and batches filled all the time.</summary>

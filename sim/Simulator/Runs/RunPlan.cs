@@ -25,7 +25,7 @@ internal sealed record RunPlan(ulong Seed, int Members, int Clients, TimeSpan Lo
         return plan with { Faults = FaultPlan.Draw(plan) };
     }
 
-    /// <summary>Every seventh seed archives, encrypts, audits, damages files and grows, all at once.</summary>
+    /// <summary>Every seventh seed is managed, archives, encrypts, audits, damages files, grows and is rebuilt, all at once.</summary>
     public bool HasEverything => Bug == PlantedBug.None && Seed % 7 == 5;
 
     /// <summary>Every third seed archives. A planted bug elsewhere is looked for without that cost.</summary>
@@ -41,10 +41,13 @@ internal sealed record RunPlan(ulong Seed, int Members, int Clients, TimeSpan Lo
     public bool DamagesFiles => Members >= 3 && (Seed % 4 == 2 || HasEverything);
 
     /// <summary>In another seventh the cluster starts with one member, and the others join as learners.</summary>
-    public bool Grows => Bug == PlantedBug.None ? Seed % 7 == 1 || HasEverything : Bug == PlantedBug.ReadsAloneDuringPromotion;
+    public bool Grows => IsManaged || (Bug == PlantedBug.None ? Seed % 7 == 1 : Bug == PlantedBug.ReadsAloneDuringPromotion);
 
-    /// <summary>In every fourth seed the leader promotes learners by itself.</summary>
-    public bool PromotesLearners => Bug == PlantedBug.None && Seed % 4 == 2;
+    /// <summary>In a third seventh <c>etcd init</c> makes the cluster: members join, and renew and rotate certificates.</summary>
+    public bool IsManaged => Bug == PlantedBug.None ? Seed % 7 == 6 || HasEverything : Bug == PlantedBug.RotationDoesNotWaitForClients;
+
+    /// <summary>In every fourth seed, and in a managed cluster, the leader promotes learners by itself.</summary>
+    public bool PromotesLearners => IsManaged || (Bug == PlantedBug.None && Seed % 4 == 2);
 
     /// <summary>In half of the seeds the turn that has a message also runs the steps of idle loops, as threads do on Linux.</summary>
     public bool CarriesSteps => Bug == PlantedBug.None && SimRandom.For(Seed, "carrying").Chance(5000);

@@ -5,8 +5,10 @@ using Etcd.Simulation.Checkers;
 using Etcd.Simulation.Clients;
 using Etcd.Simulation.Clock;
 using Etcd.Simulation.Cluster;
+using Etcd.Simulation.Managed;
 using Etcd.Simulation.Network;
 using Etcd.Simulation.Scheduling;
+using Etcd.Store.Auth;
 using Etcd.TestKit.Histories;
 
 namespace Etcd.Simulation.Runs;
@@ -34,6 +36,7 @@ internal sealed class World
         _feeds = new FeedChecker(SimRandom.For(plan.Seed, "feeds"), Findings);
         _world = NewClientProcess("world");
         Replacer = new MemberReplacer(this);
+        Managed = plan.IsManaged ? new ManagedCluster(this) : null;
     }
 
     public RunPlan Plan { get; }
@@ -45,6 +48,15 @@ internal sealed class World
 
     /// <summary>The time of day at virtual time zero.</summary>
     public DateTimeOffset Began => SimClock.Start + _past;
+
+    /// <summary>By a clock that is right.</summary>
+    public DateTimeOffset TimeOfDay => Began + Scheduler.Now;
+
+    /// <summary>Null unless <c>etcd init</c> has made the cluster.</summary>
+    public ManagedCluster? Managed { get; }
+
+    /// <summary>Of the clients' writes. A managed cluster has authentication on.</summary>
+    public Identity Caller => Plan.IsManaged ? Identity.Server with { AuthRevision = long.MaxValue } : Identity.None;
 
     public Findings Findings { get; }
 
@@ -125,6 +137,9 @@ internal sealed class World
     /// <summary>An address, not a name: a joining member looks names up when its list differs from the cluster's.</summary>
     public static string PeerUrl(int machine) => $"http://192.0.2.{machine}:2380";
 
+    public string UrlOf(int machine) =>
+        Plan.IsManaged ? PeerUrl(machine).Replace("http", "https", StringComparison.Ordinal) : PeerUrl(machine);
+
     /// <summary><c>--initial-cluster</c> for the first machines.</summary>
     public static string InitialCluster(int members) => string.Join(',', Enumerable.Range(0, members).Select(static i => $"m{i}={PeerUrl(i)}"));
 
@@ -144,7 +159,7 @@ internal sealed class World
     private SimMember Add(int number, bool joins, string initialCluster, SimMember? old)
     {
         MemberOptions options = For(number, Settings!) with { JoinExisting = joins, InitialCluster = joins ? initialCluster : Settings!.InitialCluster };
-        options = options with { Archive = options.Archive with { Store = Bucket?.For(number) } };
+        options = options with { PeerUrls = [UrlOf(number)], Archive = options.Archive with { Store = Bucket?.For(number) } };
         options = Audit is null ? options : options with { Audit = AuditChecker.Options };
         ulong seed = Plan.Seed + (ulong)_past.Ticks; // A machine that is taken over must not draw the same data keys again.
         var member = new SimMember(Scheduler, Network, number, options, Findings, seed)
@@ -155,6 +170,7 @@ internal sealed class World
         if (old is not null)
             member.TakeOver(old);
         member.JumpClock(_past);
+        Managed?.Add(member);
         Members.Add(member);
         member.Started += _feeds.Follow;
         Chroniclers.Add(new Chronicler(member, Log, Scheduler));

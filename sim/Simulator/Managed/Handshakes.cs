@@ -1,0 +1,130 @@
+using System.Net;
+using System.Runtime.CompilerServices;
+using System.Security.Cryptography.X509Certificates;
+using Etcd.Cryptography.Certificates;
+using Etcd.Pki.Errors;
+using Etcd.Pki.Managed;
+using Etcd.Protocol.Errors;
+using Etcd.Server.Boot;
+using Etcd.Simulation.Clients;
+using Etcd.Simulation.Cluster;
+using Etcd.Simulation.Runs;
+using Etcd.Simulation.Scheduling;
+using Etcd.Store.Membership;
+
+namespace Etcd.Simulation.Managed;
+
+/// <summary>Somebody who calls a client port.</summary>
+/// <param name="Files">Its certificate and its CAs, at the moment of a handshake.</param>
+/// <param name="Counts">Whether a rejection of its certificate is a finding.</param>
+/// <param name="ListedAt">The index from which on a member knows its key.</param>
+internal sealed record Caller(
+    string Name, IPEndPoint Address, Func<(string Certificate, string Trusted)> Files, Func<bool> Counts, Func<ulong> ListedAt);
+
+/// <summary>Stands in for TLS: asks the product's chain verifier and gate about the real certificates, for every message.</summary>
+/// <remarks>A certificate may expire while a clock is wrong, a disk is full or a member is frozen, and a member that lags may not know a
+/// newcomer. Every other rejection of a member or client of the cluster is a finding.</remarks>
+internal sealed class Handshakes(World world)
+{
+    private const string Expired = "a certificate has expired";
+
+    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(8);
+    private static readonly string s_peer = ManagedMachine.Layout.Peer("").Certificate, s_peerCas = ManagedMachine.Layout.PeerTrustFile("");
+    private static readonly string s_server = ManagedMachine.Layout.Server("").Certificate;
+    private static readonly string s_cas = ManagedMachine.Layout.MemberTrustFile("");
+
+    private readonly ConditionalWeakTable<string, IReadOnlyList<X509Certificate2>> _parsed = [];
+    private readonly Dictionary<(object Shown, object Trusted, string? Host, bool IsLate), string?> _verified = [];
+
+    /// <summary>The faults are long over, so no rejection has an excuse.</summary>
+    public bool IsStrict { get; set; }
+
+    public static bool Belongs(SimMember machine) => machine is { IsWanted: true, IsBeingRemoved: false, HasWrongData: false };
+
+    public X509Certificate2 PeerCertificateOf(SimMember machine) => Parse(machine.Managed!.Read(s_peer))[0];
+
+    /// <summary>Whether one member can call the peer port of another.</summary>
+    public bool Connects(SimMember from, SimMember to)
+    {
+        if (from is not { Clock: { } fromClock, Managed: { } caller } || to is not { Clock: { } toClock, Managed: { } server })
+            return true;
+        if (caller.Read(s_peer) == "" || caller.Read(s_peerCas) == "" || server.Read(s_peer) == "" || server.Read(s_peerCas) == "")
+            return false;
+        string? refusal = Verify(caller.Read(s_peer), server.Read(s_peerCas), host: null, toClock.GetUtcNow())
+            ?? Verify(server.Read(s_peer), caller.Read(s_peerCas), server.PeerHost, fromClock.GetUtcNow());
+        bool isExcused = refusal == Expired;
+        if (refusal is null && server.Life is { } life)
+        {
+            X509Certificate2 shown = PeerCertificateOf(from);
+            ClusterView cluster = life.Member.Cluster.Current;
+            refusal = life.Managed.Gate.WhyNoPeer(shown);
+            isExcused = refusal is not null && cluster.Find(Holder.Of(shown).MemberId) is null;
+            if (refusal is null && cluster.IsRemoved(from.MemberId))
+                world.Findings.Add("managed: removed member accepted", $"{to.Name} accepts {from.Name} at its peer port");
+            if (refusal is not null && from.MemberId != 0 && life.Managed.Gate.RemovedMemberOf(shown) == from.MemberId)
+                from.Process!.Soon("told of removal", () => from.Port?.Front?.RemovedFromCluster(to.Name));
+        }
+        if (refusal is not null && (IsStrict || !isExcused) && Belongs(from) && Belongs(to))
+            world.Findings.Add("managed: member cut off", $"{from.Name} cannot call {to.Name}: {refusal}");
+        return refusal is null;
+    }
+
+    /// <returns>The caller's certificate; null if there is no connection.</returns>
+    public X509Certificate2? Connect(Caller caller, SimMember to)
+    {
+        (string certificate, string trusted) = caller.Files();
+        if (to is not { Clock: { } clock, Managed: { Life: { IsOpen: true } life } server }
+            || certificate == "" || trusted == "" || server.Read(s_server) == "" || server.Read(s_cas) == "")
+        {
+            return null;
+        }
+        string? refusal = Verify(certificate, server.Read(s_cas), host: null, clock.GetUtcNow())
+            ?? Verify(server.Read(s_server), trusted, to.Name, world.TimeOfDay);
+        bool isExcused = refusal == Expired || (refusal is null && life.Member.AppliedIndex < caller.ListedAt());
+        refusal ??= life.Managed.Gate.WhyRejected(Parse(certificate)[0]);
+        if (refusal is not null && (IsStrict || !isExcused) && caller.Counts() && Belongs(to))
+            world.Findings.Add("managed: client cut off", $"{caller.Name} cannot call {to.Name}: {refusal}");
+        return refusal is null ? Parse(certificate)[0] : null;
+    }
+
+    /// <summary>One call over a connection of its own.</summary>
+    /// <returns>Null if it failed, or its response got lost.</returns>
+    public async Task<T?> CallAsync<T>(SimProcess process, Caller caller, SimMember to, Func<ManagedLife, X509Certificate2, Task<T>> call)
+        where T : class
+    {
+        CallAnswer<T?> answer = await world.ClientNetwork.CallAsync(process, to, _ => ServeAsync(), s_patience);
+        return answer.Value;
+
+        async Task<T?> ServeAsync()
+        {
+            if (Connect(caller, to) is not { } shown)
+                return null;
+            ManagedLife life = to.Managed!.Life!;
+            using IDisposable? connection = life.Managed.Admit(shown, caller.Address, drain: static () => { }, close: static () => { });
+            try
+            {
+                return await call(life, shown);
+            }
+            catch (Exception failure) when (failure is PkiException or BootException or EtcdException)
+            {
+                world.Note(process, $"{to.Name} rejects a call of {caller.Name}: {failure.Message}");
+                return null;
+            }
+        }
+    }
+
+    public IReadOnlyList<X509Certificate2> Parse(string pem) => _parsed.GetValue(pem, ParsedOnce.ReadAll);
+
+    /// <param name="host">Null for a caller.</param>
+    private string? Verify(string shown, string trusted, string? host, DateTimeOffset now)
+    {
+        IReadOnlyList<X509Certificate2> chain = Parse(shown);
+        (object, object, string?, bool) key = (chain, Parse(trusted), host, now > chain[0].End());
+        if (_verified.TryGetValue(key, out string? known))
+            return known;
+        ChainVerdict verdict = ChainVerifier.Verify(
+            chain[0].RawDataMemory, new CertificatePool(chain.Skip(1)), new CertificatePool(Parse(trusted)),
+            host is null ? ChainVerifier.ClientUsage : ChainVerifier.ServerUsage, host, now.UtcDateTime);
+        return _verified[key] = verdict.Refusal is { Rule: CertificateRule.Expired } ? Expired : verdict.Refusal?.Error;
+    }
+}

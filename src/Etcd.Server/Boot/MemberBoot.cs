@@ -76,9 +76,9 @@ internal sealed class MemberBoot
                 }
             }
         }
-        catch (Exception problem) when (StartRejection.Explain(problem, _files, _options) is { } rejection)
+        catch (Exception problem) when (StartRejection.Covers(problem))
         {
-            throw rejection;
+            throw StartRejection.Explain(problem, _files, _options);
         }
         finally
         {

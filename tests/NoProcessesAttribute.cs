@@ -6,7 +6,8 @@ using Xunit.v3;
 
 namespace Etcd.TestKit;
 
-/// <summary>Under <c>./dev test --quick</c>, fails a test during which a child process ends. Every test project compiles this file.</summary>
+/// <summary>Under <c>./dev test --quick</c>, fails a test during which a child process ends. Every test project compiles
+/// this file.</summary>
 /// <remarks>The signal shows every way to start a process, in tests and in the product.</remarks>
 [AttributeUsage(AttributeTargets.Assembly)]
 internal sealed class NoProcessesAttribute : BeforeAfterTestAttribute

@@ -11,6 +11,7 @@ public interface IRunningServer : IAsyncDisposable
     /// <summary>Completes when the server stopped by itself: null, or what broke.</summary>
     Task<Exception?> Stopped { get; }
 
-    /// <summary>A number that changes while the server makes progress. A server without a loop of its own makes progress as long as the process runs.</summary>
+    /// <summary>A number that changes while the server makes progress. A server without a loop of its own makes progress as long as
+    /// the process runs.</summary>
     long Pulse => Environment.TickCount64;
 }

@@ -56,7 +56,8 @@ public sealed class ThreadRulesTests : IDisposable
         AssertBroken(
             ThreadRole.Other, () => _backend.BeginApply(1, 1), () => _backend.SetConfState(new ConfState()),
             () => _backend.ReplaceDatabase("/other"), () => leases.Grant(1, 10, TimeSpan.Zero, out _), keys.Publish, keys.Reload,
-            () => keys.DeleteKeys([]), v2.Clear, () => v2.DeleteExpired(0, 0), () => v2.Delete("/k", directory: false, recursive: false, 0));
+            () => keys.DeleteKeys([]), v2.Clear, () => v2.DeleteExpired(0, 0),
+            () => v2.Delete("/k", directory: false, recursive: false, 0));
     }
 
     [Fact]
@@ -71,5 +72,6 @@ public sealed class ThreadRulesTests : IDisposable
     }
 
     private static void AssertBroken(ThreadRole role, params Action[] actions) => Assert.All(actions, action =>
-        Assert.StartsWith("thread rule broken", Assert.Throws<InvariantException>(() => In(role, action)).Message, StringComparison.Ordinal));
+        Assert.StartsWith(
+            "thread rule broken", Assert.Throws<InvariantException>(() => In(role, action)).Message, StringComparison.Ordinal));
 }

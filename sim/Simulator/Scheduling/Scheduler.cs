@@ -2,7 +2,8 @@ namespace Etcd.Simulation.Scheduling;
 
 /// <summary>The one thread of a run: gives turns in the order of virtual time, and in an order drawn from the seed where times agree.</summary>
 /// <remarks>A turn runs to its end; virtual time stands still meanwhile. Whatever would run later in a real process (a loop that was
-/// woken, a timer, a message, the rest of an async method) is another turn. Only what a <see cref="SimCarrier"/> keeps follows at once.</remarks>
+/// woken, a timer, a message, the rest of an async method) is another turn. Only what a <see cref="SimCarrier"/> keeps
+/// follows at once.</remarks>
 internal sealed class Scheduler
 {
     private readonly PriorityQueue<Turn, (long At, ulong Order)> _turns = new();

@@ -44,7 +44,7 @@ internal sealed class SimLoop(SimProcess process, string name, Action<Exception>
     public void Stop()
     {
         if (_isInStep && !_hasEnded)
-            throw new InvalidOperationException($"{name} is stopped inside its own step; a thread that carries the step would wait for itself");
+            throw new InvalidOperationException($"{name} is stopped inside its own step; its thread would wait for itself");
         if (!_hasEnded && _step is not null)
             Step();
         _hasEnded = true;

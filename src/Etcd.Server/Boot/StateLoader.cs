@@ -128,7 +128,8 @@ internal sealed class StateLoader(
             return;
         }
         log.Info(
-            "defragmented the database", ("bytes-before", before), ("bytes-after", backend.SizeBytes), ("took", clock.GetElapsedTime(started)));
+            "defragmented the database", ("bytes-before", before), ("bytes-after", backend.SizeBytes),
+            ("took", clock.GetElapsedTime(started)));
     }
 
     private StoreRooms OpenRooms(BatchingBackend backend, ReadOnlyMemory<byte>? v2Json, MembershipSource source)

@@ -3,7 +3,8 @@ using Etcd.Server.Proposals;
 
 namespace Etcd.Server.Loop;
 
-/// <summary>Finds the writes of this member's clients that a change of leader has provably lost, so that they can be proposed again.</summary>
+/// <summary>Finds the writes of this member's clients that a change of leader has provably lost, so that they can be proposed
+/// again.</summary>
 /// <remarks>The proof is in docs/formats/peer.md#writes-that-a-leader-change-has-lost. No write is proposed in a new term before those of
 /// the last one are settled. That keeps their order, and means that all unsettled writes have one term.</remarks>
 /// <param name="checksTerm">Whether that other member takes a forwarded proposal only in the term in which it was sent.</param>

@@ -87,7 +87,8 @@ internal sealed class DatabaseRepair(
         return (facts.IsAlone ? replace : $"{obstacle}. If that does not change, {replace}") + asItIs;
     }
 
-    private IReadOnlyList<StoredMember> ReadMembers() => files.FileExists(options.DatabasePath) ? WithDatabase(Cluster.ReadMembers, []) : [];
+    private IReadOnlyList<StoredMember> ReadMembers() =>
+        files.FileExists(options.DatabasePath) ? WithDatabase(Cluster.ReadMembers, []) : [];
 
     private T WithDatabase<T>(Func<BatchingBackend, T> use, T ifDamaged) => IfReadable(
         () =>

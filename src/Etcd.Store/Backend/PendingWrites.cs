@@ -85,7 +85,8 @@ internal sealed class PendingWrites
         lock (_gate)
         {
             Invariant.Holds(!IsInEntry, $"entry {entry.Index} begins inside entry {_entry.Index}");
-            Invariant.Holds(entry.Index > _position.Index, $"entry {entry.Index} is in the database already, which is at {_position.Index}");
+            Invariant.Holds(
+                entry.Index > _position.Index, $"entry {entry.Index} is in the database already, which is at {_position.Index}");
             (_entry, _entryThread, IsInEntry) = (entry, Environment.CurrentManagedThreadId, true);
         }
     }

@@ -44,10 +44,11 @@ public sealed class StartPlanTests
 
     [Theory]
     [MemberData(nameof(Situations))]
-    public void Situation_GetsItsStep(string situation) => Assert.Equal(s_table[situation].Step, StartPlan.Decide(s_table[situation].Facts));
+    public void Situation_GetsItsStep(string situation) =>
+        Assert.Equal(s_table[situation].Step, StartPlan.Decide(s_table[situation].Facts));
 
     [Fact]
-    public void AnyFacts_GetOnlyAStepThatIsSafeForThem() => Assert.All(AllFacts(), static facts => Assert.True(StartPlan.Decide(facts) switch
+    public void AnyFacts_GetOnlyASafeStep() => Assert.All(AllFacts(), static facts => Assert.True(StartPlan.Decide(facts) switch
     {
         StartStep.Found or StartStep.Join => facts is { Log: LogState.Missing, HasRun: false },
         StartStep.Restart => facts is { Log: LogState.Present } or { Log: LogState.Short, ForcesNewCluster: true }

@@ -2,6 +2,7 @@ using Etcd.Archive;
 using Etcd.Archive.Format;
 using Etcd.Archive.Reading;
 using Etcd.Archive.Recovery;
+using Etcd.Foundation.Threading;
 using Etcd.Simulation.Cluster;
 
 namespace Etcd.Simulation.Tests.Archiving;
@@ -152,7 +153,11 @@ public sealed class UpkeepTests
     {
         ArchivingCluster cluster = NewCluster(proofSeconds: 20);
         SimMember machine = cluster.Members[0];
-        machine.Process!.Soon("a lease from nowhere", () => machine.Running!.Rooms.Leases.Grant(7, 1000, TimeSpan.FromDays(1), out _));
+        machine.Process!.Soon("a lease from nowhere", () =>
+        {
+            using ThreadRules.Scope role = ThreadRules.Enter(ThreadRole.Apply);
+            machine.Running!.Rooms.Leases.Grant(7, 1000, TimeSpan.FromDays(1), out _);
+        });
         cluster.Write(25);
         Assert.Matches("the archive gives .*Leases = 0.* the member has .*Leases = 1", cluster.Timeline.LastProof!.Failure);
         cluster.Write(30);

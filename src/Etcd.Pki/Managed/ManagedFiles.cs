@@ -1,5 +1,6 @@
 using System.Text;
 using Etcd.Foundation.Files;
+using Etcd.Foundation.Threading;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Files;
 using Etcd.Pki.Keys;
@@ -112,6 +113,7 @@ internal sealed class ManagedFiles(IFileSystem disk)
     private void Replace(string path, string text, UnixFileMode mode, bool keepsRights)
     {
         string target = disk.ResolvePath(path), draft = AtomicFile.DraftOf(target);
+        using ThreadRules.Scope exemption = ExemptFromThreadRules();
         try
         {
             using (IFile file = disk.OpenFile(draft, FileOpenMode.Truncate, mode))
@@ -138,7 +140,14 @@ internal sealed class ManagedFiles(IFileSystem disk)
     }
 
     // Without it a power cut could undo a rename and keep a later one. Some network file systems cannot sync a folder.
-    private void SyncFolderOf(string path) => Attempt(() => disk.SyncDirectory(FolderOf(path)));
+    private void SyncFolderOf(string path)
+    {
+        using ThreadRules.Scope exemption = ExemptFromThreadRules();
+        Attempt(() => disk.SyncDirectory(FolderOf(path)));
+    }
+
+    // A known breach of rule 3 (docs/architecture.md#threads): joins and rotations write on the thread where their request continues.
+    private static ThreadRules.Scope ExemptFromThreadRules() => ThreadRules.Enter(ThreadRole.Other);
 
     private static void Attempt(Action optional)
     {

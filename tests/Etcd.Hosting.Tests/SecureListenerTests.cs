@@ -141,9 +141,13 @@ public sealed class SecureListenerTests : IDisposable
             new GrpcTarget("127.0.0.1", ((IPEndPoint)server.ClientEndPoints[0]).Port),
             new GrpcChannelOptions { Tls = new SslClientAuthenticationOptions { CertificateChainPolicy = chain, EnabledSslProtocols = protocols } });
         var range = new GrpcMethod<RangeRequest, RangeResponse>("/etcdserverpb.KV/Range", RangeResponse.Parser);
-        NoConnectionException refused = await Assert.ThrowsAsync<NoConnectionException>(
-            () => channel.UnaryAsync(range, new RangeRequest { Key = ByteString.CopyFromUtf8("a") }, new CallOptions(), Cancellation));
-        Assert.Contains(text, refused.Message, StringComparison.Ordinal);
+        // The alert races with the client's first request.
+        for (int attempt = 0; attempt < 200; attempt++)
+        {
+            NoConnectionException refused = await Assert.ThrowsAsync<NoConnectionException>(
+                () => channel.UnaryAsync(range, new RangeRequest { Key = ByteString.CopyFromUtf8("a") }, new CallOptions(), Cancellation));
+            Assert.Contains(text, refused.Message, StringComparison.Ordinal);
+        }
     }
 
     public void Dispose() => _pki.Dispose();

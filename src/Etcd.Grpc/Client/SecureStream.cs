@@ -5,7 +5,8 @@ namespace Etcd.Grpc.Client;
 
 /// <summary>A client's TLS connection that reports why a server closes it.</summary>
 /// <remarks>In TLS 1.3 a client's handshake is done before the server has looked at its certificate, so the refusal comes with the first read.
-/// The HTTP stack closes the stream then, and what the caller would see is a write to a closed stream.</remarks>
+/// The HTTP stack drops the cause if that read fails between its preface and the first request. So the write of the preface waits for the
+/// server's, as in Go's client, and fails with the cause.</remarks>
 internal sealed class SecureStream(Stream transport) : SslStream(transport)
 {
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(1);
@@ -39,10 +40,11 @@ internal sealed class SecureStream(Stream transport) : SslStream(transport)
 
     private async ValueTask<int> ReadFirstAsync(Memory<byte> buffer, CancellationToken cancellationToken)
     {
+        bool hasOnlyWaited = false;
         try
         {
             int count = await base.ReadAsync(buffer, cancellationToken);
-            _isAccepted = count > 0;
+            (_isAccepted, hasOnlyWaited) = (count > 0, buffer.IsEmpty);
             return count;
         }
         catch (IOException problem) when (TlsAlerts.In(problem) is { } alert)
@@ -52,8 +54,7 @@ internal sealed class SecureStream(Stream transport) : SslStream(transport)
         }
         finally
         {
-            // A read without a buffer only waits for bytes.
-            if (!buffer.IsEmpty || _refused is not null)
+            if (!hasOnlyWaited)
                 _firstRead.TrySetResult();
         }
     }
@@ -67,10 +68,16 @@ internal sealed class SecureStream(Stream transport) : SslStream(transport)
         catch (Exception problem) when (problem is IOException or InvalidOperationException)
         {
             // Once the reader has met the server's refusal, writes fail, a moment before the reader can say why.
-            await _firstRead.Task.WaitAsync(s_patience, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (_refused is { } refused)
-                throw refused;
+            await ThrowIfRefusedAsync(cancellationToken);
             throw;
         }
+        await ThrowIfRefusedAsync(cancellationToken);
+    }
+
+    private async Task ThrowIfRefusedAsync(CancellationToken cancellationToken)
+    {
+        await _firstRead.Task.WaitAsync(s_patience, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (_refused is { } refused)
+            throw refused;
     }
 }

@@ -94,7 +94,7 @@ internal sealed class CertifiedClient
     }
 
     private Task<CertificateResponse> RenewAsync(ManagedLife life, X509Certificate2 shown) =>
-        life.Managed.Services.Clients.RenewAsync(shown, Caller.Address, CancellationToken.None);
+        life.Managed.Services.Clients.RenewAsync(shown, CancellationToken.None);
 
     private async Task<X509Certificate2> StayAsync(SimMember target, X509Certificate2 shown)
     {

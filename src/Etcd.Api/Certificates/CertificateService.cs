@@ -47,8 +47,7 @@ internal sealed class CertificateService(CertificateServices? managed, Rights ri
 
     private async Task<IMessage> RenewAsync(CertificateServices services, ServerCall call)
     {
-        CertificateResponse response =
-            await services.Clients.RenewAsync(call.Connection.ClientCertificate, call.Connection.RemoteEndPoint, call.CancellationToken);
+        CertificateResponse response = await services.Clients.RenewAsync(call.Connection.ClientCertificate, call.CancellationToken);
         response.Header = headers.Create();
         return response;
     }

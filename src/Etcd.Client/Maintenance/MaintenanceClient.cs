@@ -67,6 +67,7 @@ public sealed class MaintenanceClient
             MaintenanceMethods.IssueCertificate, new IssueRequest { Name = client, Csr = csr }, Calls.Repeatable, cancellationToken);
 
     /// <summary>Has a managed cluster sign the certificate of this client again, for the same key.</summary>
+    /// <remarks>Store it, and connect with it once: a rotation of the CAs waits for that.</remarks>
     public Task<CertificateResponse> RenewCertificateAsync(CancellationToken cancellationToken = default) =>
         _connection.SendAsync(MaintenanceMethods.RenewCertificate, new RenewRequest(), Calls.Repeatable, cancellationToken);
 

@@ -38,15 +38,19 @@ public sealed class ClientIssuer(
         string pem = issuer.SignRequest(request.Csr, EtcdRole.Client, Holder.Client(role.Client, role.Generation), []);
         using X509Certificate2 certificate = CertificateReader.ReadOne(pem);
         ListEntry entry = EntryOf(certificate);
+        bool isNewKey = !list.Current.Has(entry);
         await list.AddAsync(entry, cancellationToken);
         await list.RemoveAsync(list.Current.Of(entry.Owner).Where(static other => other.Value == IssuedList.NoKey), cancellationToken);
-        visits.Begin(certificate, from).Dispose();
+        // A new key has no earlier certificate that a rotation would have to wait for.
+        if (isNewKey)
+            visits.Begin(certificate, from).Dispose();
         return new CertificateResponse { Certificate = pem, Trusted = issuer.Authority.ClientBundle };
     }
 
+    /// <summary>The client counts as renewed only when it connects with the result, which it may fail to receive or store.</summary>
     /// <param name="shown">The handshake has proven that the caller has its key.</param>
     /// <exception cref="PkiException">It is not a client's certificate, no longer counts, or the CA cannot be used.</exception>
-    public async Task<CertificateResponse> RenewAsync(X509Certificate2? shown, EndPoint? from, CancellationToken cancellationToken)
+    public async Task<CertificateResponse> RenewAsync(X509Certificate2? shown, CancellationToken cancellationToken)
     {
         if (shown is null || Holder.Of(shown) is not { IsClient: true } holder)
         {
@@ -64,7 +68,6 @@ public sealed class ClientIssuer(
         using X509Certificate2 certificate = CertificateReader.ReadOne(pem);
         if (gate.WhyRejected(certificate) is not null)
             throw new PkiException("the key must be listed before the new CA certifies it, and that needs a quorum", "try again later");
-        visits.Begin(certificate, from).Dispose();
         return new CertificateResponse { Certificate = pem, Trusted = issuer.Authority.ClientBundle };
     }
 

@@ -34,7 +34,7 @@ internal static class OldCallers
         }
     }
 
-    /// <summary>The names for which a member has issued or seen a certificate of the new CA.</summary>
+    /// <summary>The names for which a member has seen a certificate of the new CA.</summary>
     public static HashSet<string> Renewed(IEnumerable<CallerVisit> visits) =>
         [.. visits.Where(static visit => visit.HasNewCa).Select(static visit => visit.Name)];
 

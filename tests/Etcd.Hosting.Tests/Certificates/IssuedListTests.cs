@@ -105,6 +105,14 @@ public sealed class IssuedListTests
         File.WriteAllText(key, first.GetECDsaPrivateKey()!.ExportECPrivateKeyPem());
 
         await RotateUntilAsync(static response => response.WaitingFor.Any(static one => one.Name == "app"));
+        // A certificate that the client did not receive or could not store does not count.
+        using (EtcdClient unlucky = Connect())
+            await unlucky.Maintenance.RenewCertificateAsync(Cancellation);
+        using (EtcdClient root = cluster.RootOf("a"))
+        {
+            RotateResponse round = await root.Maintenance.RotateCasAsync(new RotateRequest { Generation = 2 }, Cancellation);
+            Assert.Contains(round.WaitingFor, static one => one.Reason.StartsWith("it has no certificate", StringComparison.Ordinal));
+        }
         await RenewAsync();
         await RotateUntilAsync(static response => response.Step == Rotation.Done);
         await RenewAsync();
@@ -116,11 +124,15 @@ public sealed class IssuedListTests
         var version = new Uri($"https://127.0.0.1:{cluster.PortsOf("a").Client}/version");
         await Assert.ThrowsAsync<HttpRequestException>(() => old.GetAsync(version, Cancellation));
 
+        EtcdClient Connect() =>
+            new(new EtcdClientOptions { Endpoints = [$"https://127.0.0.1:{cluster.PortsOf("a").Client}"] }.UseTls(ca, pem, key));
+
         async Task RenewAsync()
         {
-            using var client = new EtcdClient(
-                new EtcdClientOptions { Endpoints = [$"https://127.0.0.1:{cluster.PortsOf("a").Client}"] }.UseTls(ca, pem, key));
-            File.WriteAllText(pem, (await client.Maintenance.RenewCertificateAsync(Cancellation)).Certificate);
+            using (EtcdClient client = Connect())
+                File.WriteAllText(pem, (await client.Maintenance.RenewCertificateAsync(Cancellation)).Certificate);
+            using EtcdClient renewed = Connect();
+            await renewed.Cluster.ListAsync(isSerializable: true, Cancellation);
         }
 
         Task RotateUntilAsync(Func<RotateResponse, bool> holds) => ManagedCluster.UntilAsync(async () =>

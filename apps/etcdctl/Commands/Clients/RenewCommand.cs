@@ -67,7 +67,7 @@ internal static class RenewCommand
         throw new ExitException(ExitCode.Error, $"the certificate expired at {own.End():u} and cannot be renewed; {fix}");
     }
 
-    /// <summary>A member that has only seen the old certificate would report this client as overdue.</summary>
+    /// <summary>A member that has only seen the old certificate would report this client as overdue, and hold up a rotation.</summary>
     private static async Task ShowAsync(Invocation invocation, ClientSettings settings, string endpoint)
     {
         try

@@ -76,9 +76,11 @@ internal sealed class MemberBoot
                 }
             }
         }
-        catch (Exception problem) when (StartRejection.Covers(problem))
+        catch (Exception problem)
         {
-            throw StartRejection.Explain(problem, _files, _options);
+            if (StartRejection.Explain(problem, _files, _options) is { } explained)
+                throw explained;
+            throw;
         }
         finally
         {

@@ -10,11 +10,8 @@ namespace Etcd.Server.Boot;
 /// <summary>Says why a member does not start on its files, and what to do.</summary>
 internal static class StartRejection
 {
-    /// <summary>Whether the problem comes from the disk or the keys.</summary>
-    public static bool Covers(Exception problem) =>
-        problem is KeyException or CorruptException or BackendLockedException or IOException or UnauthorizedAccessException;
-
-    public static BootException Explain(Exception problem, IFileSystem files, MemberOptions options) => problem switch
+    /// <returns>Null unless the problem comes from the disk or the keys.</returns>
+    public static BootException? Explain(Exception problem, IFileSystem files, MemberOptions options) => problem switch
     {
         KeyException key => new BootException(key.Message, key.Fix, cause: key),
         CorruptException damage when OwnLog.IsHitBy(damage) =>
@@ -25,7 +22,8 @@ internal static class StartRejection
         WalException => new LostLogException(
             problem.Message, $"files of the write-ahead log are missing; put them back, or {Replacement.GeneralCure(options)}",
             cause: problem),
-        _ => DataDirectory.Refused(files, options, problem),
+        IOException or UnauthorizedAccessException => DataDirectory.Refused(files, options, problem),
+        _ => null,
     };
 
     /// <summary>Go's etcd starts without the log, acknowledges writes that have no effect, and then rejects the right log, too.</summary>

@@ -63,9 +63,7 @@ public sealed class ReplicatedList(IMember member)
 
     private async Task ProposeAsync(RequestKind kind, IMessage request, CancellationToken cancellationToken)
     {
-        // Callers go on to write files, which the apply thread must not.
-        ApplyResult result = await member.ProposeAsync(kind, request.ToByteArray(), Identity.Server, cancellationToken)
-            .AsTask().ConfigureAwait(ConfigureAwaitOptions.ForceYielding | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        ApplyResult result = await member.ProposeAsync(kind, request.ToByteArray(), Identity.Server, cancellationToken);
         // Another member was faster.
         if (result.Error is { } error && error != EtcdError.RoleAlreadyExists && error != EtcdError.PermissionNotGranted)
             throw new EtcdException(error);

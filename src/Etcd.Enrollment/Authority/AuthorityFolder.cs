@@ -1,4 +1,5 @@
 using Etcd.Foundation.Files;
+using Etcd.Foundation.Threading;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Files;
@@ -20,12 +21,11 @@ internal static class AuthorityFolder
     public static IEnumerable<string> SecretFiles(string folder) =>
         [ClientPath(folder).Key, PeerPath(folder).Key, KeptPath(folder).Key, Path.Combine(folder, RotationFile)];
 
-    /// <param name="files">Null for the machine's own.</param>
     /// <exception cref="PkiException">A file is missing or damaged.</exception>
-    public static ClusterAuthority Read(string folder, ManagedFiles? files = null)
+    public static ClusterAuthority Read(string folder, ManagedFiles files)
     {
-        files ??= ManagedFiles.Real;
         string rotation = Path.Combine(folder, RotationFile);
+        ThreadRules.AssertMayBlock("reading the CAs"); // A writer holds the lock while it syncs.
         try
         {
             lock (s_lock)
@@ -44,12 +44,18 @@ internal static class AuthorityFolder
         }
     }
 
-    /// <summary>After a crash, <see cref="Read"/> gives what was there before, or all of this.</summary>
-    /// <param name="files">Null for the machine's own.</param>
-    /// <exception cref="PkiException">A file cannot be written.</exception>
-    public static void Write(string folder, ClusterAuthority authority, ManagedFiles? files = null)
+    /// <summary>For requests, which may run on a thread that must not block.</summary>
+    /// <exception cref="PkiException">A file is missing or damaged.</exception>
+    public static async Task<ClusterAuthority> ReadAsync(string folder, ManagedFiles files)
     {
-        files ??= ManagedFiles.Real;
+        await ThreadRules.MoveToPool();
+        return Read(folder, files);
+    }
+
+    /// <summary>After a crash, <see cref="Read"/> gives what was there before, or all of this.</summary>
+    /// <exception cref="PkiException">A file cannot be written.</exception>
+    public static void Write(string folder, ClusterAuthority authority, ManagedFiles files)
+    {
         string rotation = Path.Combine(folder, RotationFile), cross = Path.Combine(folder, CrossFile);
         lock (s_lock)
         {

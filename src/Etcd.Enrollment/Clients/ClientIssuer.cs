@@ -34,7 +34,7 @@ public sealed class ClientIssuer(
             throw new PkiException(invalid);
         if (!auth.Users.TryGetValue(request.Name, out User? user) || ClientRole.Of(request.Name, user.Roles) is not { } role)
             throw new PkiException($"there is no client \"{request.Name}\"", $"run: etcdctl client add {request.Name} --prefix PREFIX");
-        CertificateIssuer issuer = keeper.NewIssuer();
+        CertificateIssuer issuer = await keeper.NewIssuerAsync();
         string pem = issuer.SignRequest(request.Csr, EtcdRole.Client, Holder.Client(role.Client, role.Generation), []);
         using X509Certificate2 certificate = CertificateReader.ReadOne(pem);
         ListEntry entry = EntryOf(certificate);
@@ -59,7 +59,7 @@ public sealed class ClientIssuer(
                 "as root, run: etcdctl client add NAME --out NAME");
         }
         // The CAs first: a member has those of a rotation for stolen keys only after the entry that says so.
-        CertificateIssuer issuer = keeper.NewIssuer();
+        CertificateIssuer issuer = await keeper.NewIssuerAsync();
         CheckNotStolen();
         if (gate.WhyRejected(shown) is { } ended)
             throw new PkiException($"the certificate is not renewed: {ended}");

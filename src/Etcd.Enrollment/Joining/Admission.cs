@@ -64,7 +64,7 @@ public sealed class Admission(IMember member, AdmissionOptions options, TimeProv
             var route = JoinRoute.Of(invitation);
             call = call with { Verb = route.Verb };
             if (route.Rights.HasFlag(JoinRights.Token))
-                CheckToken(invitation!, request);
+                await CheckTokenAsync(invitation!, request);
             if (route.Rights.HasFlag(JoinRights.OwnCertificate))
                 call = call with { Certificate = await CheckCertificateAsync(shown, caller.Address, request, invitation) };
             hasRights = true;
@@ -98,7 +98,7 @@ public sealed class Admission(IMember member, AdmissionOptions options, TimeProv
         CheckRoom(cluster, old, holder.Name, isRejoin: true);
         call = call with { MemberId = old.Id };
         await AnnounceAsync(call);
-        string token = _inviter.InviteBack(holder.Name, old.Id, cluster);
+        string token = await _inviter.InviteBackAsync(holder.Name, old.Id, cluster);
         log.Info(
             "gave a member a token to replace itself", ("name", call.Name), LogField.Hex("member-id", old.Id),
             ("remote-addr", call.Caller?.ToString()));
@@ -128,7 +128,7 @@ public sealed class Admission(IMember member, AdmissionOptions options, TimeProv
                 await AnnounceAsync(call);
                 await AddAsync(invitation, request, urls, cluster);
             }
-            JoinResponse welcome = Welcome(invitation);
+            JoinResponse welcome = await WelcomeAsync(invitation);
             log.Info(
                 "admitted a new member as a learner", ("name", call.Name), LogField.Hex("added-peer-id", call.MemberId),
                 ("remote-addr", call.Caller?.ToString()));
@@ -141,9 +141,9 @@ public sealed class Admission(IMember member, AdmissionOptions options, TimeProv
         }
     }
 
-    private void CheckToken(Invitation invitation, JoinRequest request)
+    private async Task CheckTokenAsync(Invitation invitation, JoinRequest request)
     {
-        bool isSigned = ReadAuthority().Trusted
+        bool isSigned = (await ReadAuthorityAsync()).Trusted
             .Any(set => Invitation.IsSigned(request.Token, set.Peer.DeriveKey(Invitation.KeyPurpose)));
         if (!isSigned || invitation.ClusterId != member.ClusterId)
             throw new JoinException("the token is not from this cluster", InviteAgain(request.Name), Outcome.Expired);
@@ -153,7 +153,7 @@ public sealed class Admission(IMember member, AdmissionOptions options, TimeProv
     private async Task<X509Certificate2> CheckCertificateAsync(
         X509Certificate2? shown, IPAddress caller, JoinRequest request, Invitation? invitation)
     {
-        if (shown is null || !ReadAuthority().Trusted.Any(set => set.Peer.HasIssued(shown)))
+        if (shown is null || !(await ReadAuthorityAsync()).Trusted.Any(set => set.Peer.HasIssued(shown)))
             throw new JoinException("the caller has neither a token nor a peer certificate of this cluster", InviteAgain(request.Name));
         DateTimeOffset now = clock.GetUtcNow();
         if (now < new DateTimeOffset(shown.NotBefore) || now > new DateTimeOffset(shown.NotAfter))
@@ -288,7 +288,7 @@ public sealed class Admission(IMember member, AdmissionOptions options, TimeProv
     }
 
     /// <summary>The CAs are read after the learner was added: a rotation that begins later waits for it.</summary>
-    private JoinResponse Welcome(Invitation invitation)
+    private async Task<JoinResponse> WelcomeAsync(Invitation invitation)
     {
         ClusterView cluster = member.Cluster.Current;
         var response = new JoinResponse { Outcome = Outcome.Accepted, MemberId = invitation.MemberId };
@@ -301,13 +301,13 @@ public sealed class Admission(IMember member, AdmissionOptions options, TimeProv
         }
         if (invitation.IsRejoin)
             return response;
-        response.Authority = ReadAuthority().ToText();
+        response.Authority = (await ReadAuthorityAsync()).ToText();
         foreach ((string flag, string value) in options.Settings)
             response.Settings[flag] = value;
         return response;
     }
 
-    private ClusterAuthority ReadAuthority() => AuthorityFolder.Read(options.CaDirectory, options.Files);
+    internal Task<ClusterAuthority> ReadAuthorityAsync() => AuthorityFolder.ReadAsync(options.CaDirectory, options.Files);
 
     private async Task AnnounceAsync(PeerRequest call)
     {

@@ -35,7 +35,7 @@ public sealed class Inviter(IMember member, string caDirectory, TimeProvider clo
         DateTimeOffset expires = clock.GetUtcNow() + ttl;
         return new InviteResponse
         {
-            Token = Sign(request.Name, expires, cluster, replaced?.Id ?? 0, isRejoin: false),
+            Token = await SignAsync(request.Name, expires, cluster, replaced?.Id ?? 0, isRejoin: false),
             Expires = expires.ToUnixTimeMilliseconds(),
             Replaced = replaced is null ? null : Vacancy.ToMessage(replaced),
         };
@@ -46,10 +46,10 @@ public sealed class Inviter(IMember member, string caDirectory, TimeProvider clo
         .Where(static url => url.StartsWith("https://", StringComparison.Ordinal))
         .Select(static url => url["https://".Length..]);
 
-    internal string InviteBack(string name, ulong oldId, ClusterView cluster) =>
-        Sign(name, clock.GetUtcNow() + s_defaultTtl, cluster, oldId, isRejoin: true);
+    internal Task<string> InviteBackAsync(string name, ulong oldId, ClusterView cluster) =>
+        SignAsync(name, clock.GetUtcNow() + s_defaultTtl, cluster, oldId, isRejoin: true);
 
-    private string Sign(string name, DateTimeOffset expires, ClusterView cluster, ulong replacedId, bool isRejoin)
+    private async Task<string> SignAsync(string name, DateTimeOffset expires, ClusterView cluster, ulong replacedId, bool isRejoin)
     {
         // Joins at the same time should meet at one member, which decides them one after the other.
         IEnumerable<StoredMember> contacts = cluster.Members.Where(other => other.Id != replacedId && other.IsStarted)
@@ -61,7 +61,7 @@ public sealed class Inviter(IMember member, string caDirectory, TimeProvider clo
                 "no other member has an https peer URL at which the new one could join",
                 "check the peer URLs in `etcdctl member list`, and correct them with `etcdctl member update`");
         }
-        Ca ca = AuthorityFolder.Read(caDirectory, Files).SignerOf(EtcdRole.Peer);
+        Ca ca = (await AuthorityFolder.ReadAsync(caDirectory, Files)).SignerOf(EtcdRole.Peer);
         var invitation = new Invitation(name, expires, member.ClusterId, SecureRandom.GetBytes(Invitation.SecretBytes), ca.Pin, addresses)
         {
             ReplacedId = replacedId,

@@ -17,7 +17,7 @@ namespace Etcd.Enrollment.Joining;
 
 /// <summary>Serves join connections: the one thing that a caller without a certificate can reach. Thread-safe.</summary>
 /// <param name="identity">The member's peer certificate.</param>
-public sealed class JoinServer(Admission admission, string caDirectory, ManagedPair identity, TimeProvider clock, Logger log)
+public sealed class JoinServer(Admission admission, ManagedPair identity, TimeProvider clock, Logger log)
 {
     private const int MaxOpen = 32, MaxOpenPerAddress = 4, MaxPerSecond = 20;
 
@@ -68,6 +68,7 @@ public sealed class JoinServer(Admission admission, string caDirectory, ManagedP
     private async Task ExchangeAsync(Stream transport, IPEndPoint caller)
     {
         using var limit = new CancellationTokenSource(s_requestLimit, clock);
+        ClusterAuthority authority = await admission.ReadAuthorityAsync();
         await using var tls = new SslStream(transport);
         var options = new SslServerAuthenticationOptions
         {
@@ -80,7 +81,7 @@ public sealed class JoinServer(Admission admission, string caDirectory, ManagedP
 #pragma warning restore CA5359
         };
         await tls.AuthenticateAsServerAsync(options, limit.Token);
-        await JoinChannel.SendAsync(tls, new JoinGreeting { Authorities = AuthorityFolder.Read(caDirectory).PeerBundle }, limit.Token);
+        await JoinChannel.SendAsync(tls, new JoinGreeting { Authorities = authority.PeerBundle }, limit.Token);
         JoinRequest request = await JoinChannel.ReceiveAsync(tls, JoinRequest.Parser, limit.Token);
         JoinResponse response = await admission.DecideAsync(request, tls.RemoteCertificate as X509Certificate2, caller);
         using var sendLimit = new CancellationTokenSource(s_requestLimit, clock);

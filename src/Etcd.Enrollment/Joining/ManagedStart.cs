@@ -3,6 +3,7 @@ using Etcd.Enrollment.Renewing;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Pki.Errors;
+using Etcd.Pki.Managed;
 using Etcd.Protocol.Joining;
 using Etcd.Server;
 using Etcd.Server.Boot;
@@ -23,6 +24,7 @@ public sealed class ManagedStart(
     private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(1), s_reminder = TimeSpan.FromSeconds(30);
 
     private readonly string _recordFile = MemberRecord.PathBeside(certificates.Peer.CertificateFile);
+    private readonly ManagedFiles _files = new(files);
     private readonly LostData _data = new(files, options, clock);
 
     /// <summary>Where the connections of a rejoin come from.</summary>
@@ -63,7 +65,7 @@ public sealed class ManagedStart(
     {
         try
         {
-            return MemberRecord.Read(_recordFile);
+            return MemberRecord.Read(_recordFile, _files);
         }
         catch (PkiException damage)
         {
@@ -80,7 +82,7 @@ public sealed class ManagedStart(
             ("error", loss), LogField.Hex("local-member-id", record.Id), ("peers", record.Peers));
         JoinResponse invited = await AskAsync(record, token: "", cancellationToken);
         record = record with { Stage = MemberStage.Rejoining, Secret = invited.Token };
-        record.Write(_recordFile);
+        record.Write(_recordFile, _files);
         return await UseTokenAsync(record, cancellationToken)
             ?? throw new BootException($"{loss}, and the other members did not replace it in time", "start it again");
     }
@@ -112,13 +114,13 @@ public sealed class ManagedStart(
         }
         catch (JoinException stale) when (stale.Outcome is Outcome.Expired or Outcome.Used)
         {
-            record.WithoutToken().Write(_recordFile);
+            record.WithoutToken().Write(_recordFile, _files);
             return null;
         }
         string[] aside = _data.SetAside();
         var joining =
             new MemberRecord(MemberStage.Joining, welcome.MemberId, [.. welcome.Members.SelectMany(static other => other.PeerURLs)]);
-        joining.Write(_recordFile);
+        joining.Write(_recordFile, _files);
         log.Warn(
             "this member rejoins as a learner under a new id",
             LogField.Hex("former-member-id", record.Id), LogField.Hex("local-member-id", joining.Id), ("old-data-kept-in", aside));
@@ -160,7 +162,7 @@ public sealed class ManagedStart(
     /// <summary>The member may have been off, or waiting, for longer than its certificates are valid.</summary>
     private ClusterAuthority Certify(ulong memberId)
     {
-        ClusterAuthority authority = AuthorityFolder.Read(caDirectory);
+        ClusterAuthority authority = AuthorityFolder.Read(caDirectory, _files);
         certificates.Ensure(new CertificateIssuer(authority, lifetime, clock), memberId);
         return authority;
     }

@@ -5,6 +5,7 @@ using Etcd.Foundation;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Files;
+using Etcd.Pki.Managed;
 using static Etcd.Pki.Text.ShellWord;
 
 namespace Etcd.Enrollment.Joining;
@@ -73,7 +74,7 @@ internal sealed class MemberFolder
         TimeSpan lifetime = GoDuration.TryParse(settings.GetValueOrDefault(LifetimeFlag, ""), out TimeSpan given)
             ? given
             : CertificateIssuer.DefaultLifetime;
-        AuthorityFolder.Write(Layout.AuthorityFolder, authority);
+        AuthorityFolder.Write(Layout.AuthorityFolder, authority, ManagedFiles.Real);
         var certificates = MemberCertificates.InLayout(Layout, Here, _member.ServerHosts, _member.PeerHosts);
         certificates = certificates with
         {

@@ -40,8 +40,7 @@ internal sealed record MemberRecord(MemberStage Stage, ulong Id, IReadOnlyList<s
 
     /// <returns>Null if there is no such file.</returns>
     /// <exception cref="PkiException">It cannot be read.</exception>
-    public static MemberRecord? Read(string path, ManagedFiles? files = null) =>
-        (files ??= ManagedFiles.Real).Exists(path) ? Parse(files.ReadText(path), path) : null;
+    public static MemberRecord? Read(string path, ManagedFiles files) => files.Exists(path) ? Parse(files.ReadText(path), path) : null;
 
     /// <exception cref="PkiException">It is damaged, or of a later version.</exception>
     public static MemberRecord Parse(string text, string path)
@@ -70,7 +69,7 @@ internal sealed record MemberRecord(MemberStage Stage, ulong Id, IReadOnlyList<s
         + string.Concat(Peers.Select(static url => $"peer {url}\n")) + (Secret.Length > 0 ? $"secret {Secret}\n" : "") + $"{End}\n";
 
     /// <exception cref="PkiException">It cannot be written; nothing has changed.</exception>
-    public void Write(string path, ManagedFiles? files = null) => (files ?? ManagedFiles.Real).Write(path, ToText(), AtomicFile.KeyMode);
+    public void Write(string path, ManagedFiles files) => files.Write(path, ToText(), AtomicFile.KeyMode);
 
     /// <summary>Leaves the secret out.</summary>
     public override string ToString() => $"{Stage} {Id:x}";

@@ -5,6 +5,7 @@ using Etcd.Enrollment.Authority;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Files;
+using Etcd.Pki.Managed;
 using Etcd.Protocol.Joining;
 using Etcd.Server.Peers;
 using Etcd.Store.Membership;
@@ -40,7 +41,7 @@ public sealed class MemberSetup(MemberPlan plan, TextWriter output, TextWriter n
     public void Init()
     {
         using FileStream held = Lock();
-        CheckNoSettings(MemberRecord.Read(_folder.RecordFile), "etcd init");
+        CheckNoSettings(MemberRecord.Read(_folder.RecordFile, ManagedFiles.Real), "etcd init");
         CheckNoData();
         if (!IsLocal(_folder.Address))
             notes.WriteLine($"warning: {_folder.Address} is not an address of this machine, so the member cannot start here yet");
@@ -96,7 +97,7 @@ public sealed class MemberSetup(MemberPlan plan, TextWriter output, TextWriter n
         {
             var client = new JoinClient(invitation.Addresses, [invitation.Pin], identity: null, clock);
             JoinResponse welcome = await AskAsync(client, request, cancellation);
-            (s_preparing with { Secret = attempt }).Write(_folder.RecordFile);
+            (s_preparing with { Secret = attempt }).Write(_folder.RecordFile, ManagedFiles.Real);
             return welcome;
         }
         catch (JoinException rejection) when (record is null && !rejection.IsTemporary)
@@ -157,9 +158,10 @@ public sealed class MemberSetup(MemberPlan plan, TextWriter output, TextWriter n
     /// <summary>A machine whose data is gone may join its own cluster again over its old settings.</summary>
     private MemberRecord? ReadRecordOfJoiner(Invitation invitation)
     {
-        MemberRecord? record = MemberRecord.Read(_folder.RecordFile);
+        MemberRecord? record = MemberRecord.Read(_folder.RecordFile, ManagedFiles.Real);
         bool isSameCluster = record is { Stage: not MemberStage.Preparing }
-            && AuthorityFolder.Read(_folder.Layout.AuthorityFolder).Trusted.Any(set => set.Peer.Pin.AsSpan().SequenceEqual(invitation.Pin));
+            && AuthorityFolder.Read(_folder.Layout.AuthorityFolder, ManagedFiles.Real).Trusted
+                .Any(set => set.Peer.Pin.AsSpan().SequenceEqual(invitation.Pin));
         if (!isSameCluster || !HasSettingsOfThisName())
             CheckNoSettings(record, "etcd join");
         return record;
@@ -230,12 +232,12 @@ public sealed class MemberSetup(MemberPlan plan, TextWriter output, TextWriter n
             PackagedService.Stop();
         ClusterSetup.CreateFolder(_folder.SslFolder);
         _folder.Layout.RemoveLeftovers([""]);
-        record.Write(_folder.RecordFile);
+        record.Write(_folder.RecordFile, ManagedFiles.Real);
     }
 
     private void Finish(MemberRecord record)
     {
-        record.Write(_folder.RecordFile);
+        record.Write(_folder.RecordFile, ManagedFiles.Real);
         if (_folder.IsPackaged)
             PackagedService.Install(_folder);
     }

@@ -1,5 +1,6 @@
 using Etcd.Foundation.Health;
 using Etcd.Foundation.Logging;
+using Etcd.Foundation.Threading;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Managed;
 using Etcd.Server;
@@ -34,6 +35,7 @@ public sealed class RecordKeeper(IMember member, string peerCertificateFile, Tim
     public async Task FoundAsync(CancellationToken cancellationToken)
     {
         await RootAccount.CreateAsync(member, cancellationToken);
+        await ThreadRules.MoveToPool();
         Update();
         log.Info("authentication is on; root is identified by its certificate");
     }

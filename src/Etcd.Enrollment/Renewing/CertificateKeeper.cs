@@ -3,6 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 using Etcd.Enrollment.Access;
 using Etcd.Enrollment.Authority;
 using Etcd.Foundation.Logging;
+using Etcd.Foundation.Threading;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Managed;
 using Etcd.Pki.Pem;
@@ -102,9 +103,17 @@ public sealed class CertificateKeeper(string folder, MemberCertificates files, T
         }
     }
 
-    /// <exception cref="PkiException">The CAs cannot be read.</exception>
-    internal CertificateIssuer NewIssuer()
+    /// <summary><see cref="Change"/> for requests, which may run on a thread that must not block.</summary>
+    internal async Task<(ClusterAuthority? Authority, string? Failure)> ChangeAsync(Func<ClusterAuthority, ClusterAuthority?> change)
     {
+        await ThreadRules.MoveToPool();
+        return Change(change);
+    }
+
+    /// <exception cref="PkiException">The CAs cannot be read.</exception>
+    internal async Task<CertificateIssuer> NewIssuerAsync()
+    {
+        await ThreadRules.MoveToPool();
         lock (_lock)
             return new CertificateIssuer(ReadOwn(), lifetime, clock);
     }

@@ -35,7 +35,7 @@ public sealed class AuthorityExchange(
     public async Task<AuthorityReport?> RespondAsync(AuthorityOffer offer, X509Certificate2? caller, CancellationToken cancellationToken)
     {
         if (keeper.Authority is not { } own)
-            return Report([]);
+            return await ReportAsync([]);
         if (caller is null || !own.Trusted.Any(set => set.Peer.HasIssued(caller)))
             return null;
         if (offer is { Authority.Length: 0, Position: { } position } && Positions.Of(own).IsAfter(position)
@@ -51,17 +51,17 @@ public sealed class AuthorityExchange(
             }
         }
         if (offer.Authority.Length == 0 || await IsAgreedAsync(offer.Authority, cancellationToken))
-            return Report(offer.Renewed, offer.Authority.Length > 0 ? offer.Authority : null);
-        AuthorityReport rejection = Report([]);
+            return await ReportAsync(offer.Renewed, offer.Authority.Length > 0 ? offer.Authority : null);
+        AuthorityReport rejection = await ReportAsync([]);
         rejection.Problem = "it was sent CAs that its log does not have; let it catch up, and run the same release on all members";
         return rejection;
     }
 
     /// <summary>Where this member is, after it has brought its files in line.</summary>
     /// <param name="renewed">See <see cref="AuthorityOffer.Renewed"/>.</param>
-    internal AuthorityReport Report(IReadOnlyCollection<string> renewed, string? offered = null)
+    internal async Task<AuthorityReport> ReportAsync(IReadOnlyCollection<string> renewed, string? offered = null)
     {
-        (ClusterAuthority? authority, string? failure) = keeper.Change(stored =>
+        (ClusterAuthority? authority, string? failure) = await keeper.ChangeAsync(stored =>
             offered is not null && Parse(offered) is var other && Positions.Of(other).IsAfter(Positions.Of(stored)) ? other : null);
         var report = new AuthorityReport
         {
@@ -133,10 +133,7 @@ public sealed class AuthorityExchange(
         {
             // The sender may have applied the entry a moment earlier.
             if (!list.Current.Has(entry))
-            {
-                await member.ReadBarrierAsync(either.Token).AsTask()
-                    .ConfigureAwait(ConfigureAwaitOptions.ForceYielding | ConfigureAwaitOptions.ContinueOnCapturedContext);
-            }
+                await member.ReadBarrierAsync(either.Token);
         }
         catch (Exception failure) when (failure is EtcdException or OperationCanceledException)
         {

@@ -34,8 +34,8 @@ public sealed class Rotation(IMember member, CertificateKeeper keeper, Replicate
         IReadOnlyList<StoredMember> members = member.Cluster.Current.Members;
         if (request.SkipMembers.FirstOrDefault(name => !members.Any(one => IsCalled(one, name))) is { } unknown)
             throw new PkiException($"there is no member \"{unknown}\" to skip", "see: etcdctl member list");
-        ClusterAuthority before = keeper.NewIssuer().Authority;
-        keeper.Check();
+        ClusterAuthority before = (await keeper.NewIssuerAsync()).Authority;
+        await keeper.ChangeAsync(static _ => null);
         Answer[] answers = await AskAsync(members, cancellationToken);
         // A member that was added meanwhile may have got an earlier step with its files.
         await member.ReadBarrierAsync(cancellationToken);
@@ -163,7 +163,7 @@ public sealed class Rotation(IMember member, CertificateKeeper keeper, Replicate
     private async Task MoveAsync(
         ClusterAuthority from, RotationMove move, IReadOnlyList<StoredMember> members, CancellationToken cancellationToken)
     {
-        (ClusterAuthority? stored, string? failure) = keeper.Change(now => now == from ? now.After(move, clock) : null);
+        (ClusterAuthority? stored, string? failure) = await keeper.ChangeAsync(now => now == from ? now.After(move, clock) : null);
         if (stored == from && failure is not null)
             throw new PkiException($"member {NameOf(member.Cluster.Current.Find(member.MemberId)!)} cannot store the CAs: {failure}");
         // The next round would pass it on, too, but the caller may have gone by then.
@@ -190,7 +190,7 @@ public sealed class Rotation(IMember member, CertificateKeeper keeper, Replicate
         long first = long.MaxValue;
         try
         {
-            AuthorityReport report = other.Id == member.MemberId ? exchange.Report(renewed)
+            AuthorityReport report = other.Id == member.MemberId ? await exchange.ReportAsync(renewed)
                 : await exchange.WithAsync(other, renewed, seen => first = seen.Generation, cancellationToken) ?? throw new PkiException(
                     $"member {NameOf(other)} runs Go's etcd, or runs without --ca-dir, so it cannot take new CAs",
                     $"run this server with --ca-dir there, or remove it: etcdctl member remove {other.Id:x}");

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Etcd.Foundation.Threading;
 
 /// <summary>What a thread is doing. A loop's role goes with its step, to whichever thread carries that.</summary>
@@ -41,6 +43,9 @@ public static class ThreadRules
         if (AreOn && t_role is ThreadRole.Socket or ThreadRole.Tick or ThreadRole.Raft)
             throw Broken(what);
     }
+
+    /// <summary>What follows the <c>await</c> may block, until the next one. In the simulator it is a new turn.</summary>
+    public static YieldAwaitable MoveToPool() => Task.Yield();
 
     /// <summary>Before a wait for the end of a loop or a job, which may itself wait for the step that this thread runs.</summary>
     public static void AssertMayJoin(string what)

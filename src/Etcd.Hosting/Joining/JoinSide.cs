@@ -62,7 +62,7 @@ internal sealed class JoinSide
             Audit = audit,
             CheckPeerAsync = async (shown, caller) => await tls.CheckPeerAsync(shown, caller) is { } no ? (no.Error, no.Cure) : null,
         };
-        var server = new JoinServer(admission, _options.CaDir, FilesOf(_options).Peer, clock, _log);
+        var server = new JoinServer(admission, FilesOf(_options).Peer, clock, _log);
         return next => Divert(server, next);
     }
 

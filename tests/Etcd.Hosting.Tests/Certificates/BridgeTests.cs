@@ -54,7 +54,7 @@ public sealed class BridgeTests : IDisposable
 
         ClusterAuthority retired = _keeper.Change(stored => stored.After(RotationMove.RemoveBridge, _clock)).Authority!;
 
-        Assert.Equal(retired, AuthorityFolder.Read(_folder.Combine("ca")));
+        Assert.Equal(retired, AuthorityFolder.Read(_folder.Combine("ca"), ManagedFiles.Real));
         Assert.True(Positions.Of(retired).IsAfter(Positions.Of(bridged)));
         Assert.Equal((false, true), (Accepts(first.ClientBundle), Accepts(bridged.ClientBundle)));
         Assert.Equal(4, Directory.GetFiles(_folder.Combine("ca")).Length);
@@ -102,7 +102,7 @@ public sealed class BridgeTests : IDisposable
 
     private ClusterAuthority Start(ClusterAuthority authority)
     {
-        AuthorityFolder.Write(_folder.Combine("ca"), authority);
+        AuthorityFolder.Write(_folder.Combine("ca"), authority, ManagedFiles.Real);
         _keeper.Check(memberId: 1);
         Assert.Null(_keeper.Failure);
         return authority;

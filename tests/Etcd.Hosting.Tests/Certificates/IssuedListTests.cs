@@ -28,7 +28,7 @@ public sealed class IssuedListTests
         using EtcdClient root = cluster.RootOf("a");
         await ManagedCluster.UntilSuccessAsync(async () => Assert.Equal(4, (await ListAsync(root)).Entries.Count()));
         ulong b = (await cluster.MembersAsync())[1].ID;
-        ClusterAuthority cas = AuthorityFolder.Read(cluster.PathOf("a", "ca"));
+        ClusterAuthority cas = AuthorityFolder.Read(cluster.PathOf("a", "ca"), ManagedFiles.Real);
         (int clientPort, int peerPort) = cluster.PortsOf("a");
         Uri version = new($"https://127.0.0.1:{clientPort}/version"), members = new($"https://127.0.0.1:{peerPort}/members");
 
@@ -48,7 +48,7 @@ public sealed class IssuedListTests
         using HttpResponseMessage response = await peer.PostAsync(new Uri(members, "/authority"), body, Cancellation);
         AuthorityReport report = AuthorityReport.Parser.ParseFrom(await response.Content.ReadAsByteArrayAsync(Cancellation));
         Assert.Contains("its log does not have", report.Problem, StringComparison.Ordinal);
-        Assert.Equal(cas, AuthorityFolder.Read(cluster.PathOf("a", "ca")));
+        Assert.Equal(cas, AuthorityFolder.Read(cluster.PathOf("a", "ca"), ManagedFiles.Real));
 
         // A member with a new peer key is reached at its URL, and lists that key itself.
         string before = (await ListAsync(root)).KeysOf(Holder.Member("b", b)).First();
@@ -87,7 +87,7 @@ public sealed class IssuedListTests
         await using var cluster = new ManagedCluster();
         await cluster.InitAsync("a");
         ClusterAuthority early = Rotations.Early(TimeProvider.System);
-        AuthorityFolder.Write(cluster.PathOf("a", "ca"), early);
+        AuthorityFolder.Write(cluster.PathOf("a", "ca"), early, ManagedFiles.Real);
         File.Delete(cluster.PathOf("a", "ssl/peer-ca.pem"));
         await cluster.StartAsync("a");
         var role = ClientRole.NewFor("app");

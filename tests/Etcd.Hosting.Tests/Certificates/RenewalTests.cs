@@ -29,7 +29,7 @@ public sealed class RenewalTests : IDisposable
     public RenewalTests()
     {
         var authority = ClusterAuthority.Create(_clock);
-        AuthorityFolder.Write(CaFolder, authority);
+        AuthorityFolder.Write(CaFolder, authority, ManagedFiles.Real);
         _files = MemberCertificates.InLayout(new ClusterLayout(_folder.Path), "a", ["10.0.0.1", "a.example"], ["10.0.0.1"]);
         _files.Ensure(new CertificateIssuer(authority, s_life, _clock), Id);
         _keeper = NewKeeper();
@@ -123,7 +123,7 @@ public sealed class RenewalTests : IDisposable
     public void Cas_OfAnotherCluster_ReplaceNothing()
     {
         string trusted = File.ReadAllText(_files.TrustFile);
-        AuthorityFolder.Write(CaFolder, ClusterAuthority.Create(_clock));
+        AuthorityFolder.Write(CaFolder, ClusterAuthority.Create(_clock), ManagedFiles.Real);
         _keeper.Check();
         Assert.Contains("another cluster", _keeper.Failure!.Cause, StringComparison.Ordinal);
         Assert.Equal((0, trusted), (_keeper.Renewals, File.ReadAllText(_files.TrustFile)));
@@ -161,12 +161,12 @@ public sealed class RenewalTests : IDisposable
     [Fact]
     public void Rotation_MembersOneStepApart_TrustEachOthersCertificates()
     {
-        ClusterAuthority earlier = AuthorityFolder.Read(CaFolder);
+        ClusterAuthority earlier = AuthorityFolder.Read(CaFolder, ManagedFiles.Real);
         string oldKey = earlier.Current.Client.KeyPem;
         for (int step = 1; step <= Rotation.Done; step++)
         {
             ClusterAuthority later = _keeper.Change(stored => stored.Step(_clock)).Authority!;
-            Assert.Equal(later, AuthorityFolder.Read(CaFolder));
+            Assert.Equal(later, AuthorityFolder.Read(CaFolder, ManagedFiles.Real));
             Assert.True(Positions.Of(later).IsAfter(Positions.Of(earlier)));
             Assert.All(_files.Pairs, pair =>
             {
@@ -183,7 +183,7 @@ public sealed class RenewalTests : IDisposable
     [Fact]
     public void Rotations_ThatBeganAtOnce_HaveOneWinner_UnlessTheOtherIsFurther()
     {
-        ClusterAuthority start = AuthorityFolder.Read(CaFolder);
+        ClusterAuthority start = AuthorityFolder.Read(CaFolder, ManagedFiles.Real);
         ClusterAuthority one = start.Step(_clock), other = start.Step(_clock);
         Assert.NotEqual(Positions.Of(one).IsAfter(Positions.Of(other)), Positions.Of(other).IsAfter(Positions.Of(one)));
         Assert.True(Positions.Of(one.Step(_clock)).IsAfter(Positions.Of(other)));
@@ -202,7 +202,7 @@ public sealed class RenewalTests : IDisposable
         NewKeeper().Check();
 
         Assert.False(File.Exists(Path.Combine(CaFolder, "rotation.pem")));
-        Assert.Equal(last, AuthorityFolder.Read(CaFolder));
+        Assert.Equal(last, AuthorityFolder.Read(CaFolder, ManagedFiles.Real));
         Assert.Equal(last.PeerBundle, File.ReadAllText(_files.PeerTrustFile));
     }
 

@@ -1,6 +1,7 @@
 using Etcd.Client;
 using Etcd.Enrollment.Joining;
 using Etcd.Hosting.Configuration;
+using Etcd.Pki.Managed;
 using Etcd.Server.Boot;
 
 namespace Etcd.Hosting.Tests.Joining;
@@ -166,7 +167,7 @@ public sealed class InitTests
     {
         await using var cluster = new ManagedCluster();
         await cluster.InitAsync("a");
-        new MemberRecord(MemberStage.Preparing, 0, []).Write(cluster.PathOf("a", "ssl/member.state"));
+        new MemberRecord(MemberStage.Preparing, 0, []).Write(cluster.PathOf("a", "ssl/member.state"), ManagedFiles.Real);
 
         BootException rejection = await Assert.ThrowsAsync<BootException>(() => cluster.StartAsync("a"));
         await cluster.InitAsync("a");

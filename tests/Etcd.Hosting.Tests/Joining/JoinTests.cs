@@ -7,6 +7,7 @@ using Etcd.Client;
 using Etcd.Enrollment.Joining;
 using Etcd.Enrollment.Renewing;
 using Etcd.Pki.Cluster;
+using Etcd.Pki.Managed;
 using Etcd.Protocol.Joining;
 using Etcd.Protocol.Rpc;
 using Etcd.Server.Boot;
@@ -180,7 +181,8 @@ public sealed class JoinTests
         await using ManagedCluster cluster = await ManagedCluster.StartNewAsync();
         string token = await cluster.InviteAsync("b");
         Directory.CreateDirectory(cluster.PathOf("b", "ssl"));
-        new MemberRecord(MemberStage.Preparing, 0, []) { Secret = "mine" }.Write(cluster.PathOf("b", "ssl/member.state"));
+        new MemberRecord(MemberStage.Preparing, 0, []) { Secret = "mine" }
+            .Write(cluster.PathOf("b", "ssl/member.state"), ManagedFiles.Real);
         await AskAsync(token, request =>
             (request.PeerUrls[0], request.Attempt) = ($"https://127.0.0.1:{cluster.PortsOf("b").Peer}", ByteString.CopyFromUtf8("mine")));
 

@@ -6,6 +6,7 @@ using Etcd.Enrollment.Joining;
 using Etcd.Enrollment.Renewing;
 using Etcd.Foundation.Files;
 using Etcd.Pki.Cluster;
+using Etcd.Pki.Managed;
 using Etcd.Protocol.Joining;
 using Etcd.Protocol.Rpc;
 using Etcd.Server.Boot;
@@ -118,10 +119,10 @@ public sealed class RejoinTests
         await cluster.AddAsync("b");
         await cluster.WipeAsync("b");
         string file = cluster.PathOf("b", "ssl/member.state");
-        MemberRecord record = MemberRecord.Read(file)!;
+        MemberRecord record = MemberRecord.Read(file, ManagedFiles.Real)!;
         string token = "";
         await ManagedCluster.UntilSuccessAsync(async () => token = (await AskAsAsync(cluster, "b")).Token);
-        (record with { Stage = MemberStage.Rejoining, Secret = token }).Write(file);
+        (record with { Stage = MemberStage.Rejoining, Secret = token }).Write(file, ManagedFiles.Real);
         using EtcdClient root = cluster.RootOf("a");
         await root.Cluster.RemoveAsync(record.Id, Cancellation);
 
@@ -229,7 +230,7 @@ public sealed class RejoinTests
         ManagedCluster cluster, string name, string token = "", string? url = null, string from = "127.0.0.1")
     {
         var peer = new ManagedPair(EtcdRole.Peer, cluster.PathOf(name, "ssl/peer.pem"), cluster.PathOf(name, "ssl/peer-key.pem"), name, []);
-        byte[] pin = AuthorityFolder.Read(cluster.PathOf(name, "ca")).Current.Peer.Pin;
+        byte[] pin = AuthorityFolder.Read(cluster.PathOf(name, "ca"), ManagedFiles.Real).Current.Peer.Pin;
         var client = new JoinClient([$"127.0.0.1:{cluster.PortsOf("a").Peer}"], [pin], JoinChannel.IdentityOf(peer), TimeProvider.System)
         {
             Source = new PeerSource(IPAddress.Parse(from)),

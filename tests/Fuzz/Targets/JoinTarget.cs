@@ -6,6 +6,7 @@ using Etcd.Enrollment.Authority;
 using Etcd.Enrollment.Joining;
 using Etcd.Foundation;
 using Etcd.Foundation.Logging;
+using Etcd.Pki.Managed;
 using Etcd.Protocol.Joining;
 using Etcd.Server;
 using Etcd.TestKit;
@@ -29,7 +30,7 @@ internal sealed class JoinTarget : FuzzTarget
     public JoinTarget()
     {
         var authority = ClusterAuthority.Create(TimeProvider.System);
-        AuthorityFolder.Write(_folder.Combine("ca"), authority);
+        AuthorityFolder.Write(_folder.Combine("ca"), authority, ManagedFiles.Real);
         var options = new AdmissionOptions(_folder.Combine("ca"), TimeSpan.FromDays(1), 1, new Dictionary<string, string>());
         _admission = new Admission(DispatchProxy.Create<IMember, LeaderlessMember>(), options, TimeProvider.System, Logger.None);
         var invitation = new Invitation("b", DateTimeOffset.UnixEpoch, ClusterId, new byte[Invitation.SecretBytes], new byte[32], ["a:1"]);

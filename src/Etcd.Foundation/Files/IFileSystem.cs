@@ -146,6 +146,9 @@ public enum FileOpenMode
 
     /// <summary>Must exist; read, and write at the end only. Linux opens an append-only file in no other way.</summary>
     Append,
+
+    /// <summary>Read and write; nothing may have that name, not even a symbolic link.</summary>
+    CreateNew,
 }
 
 public enum FileLockKind

@@ -12,7 +12,7 @@ internal static unsafe partial class Posix
     private const int ProtectRead = 1, MapShared = 1, AdviceRandom = 1, AdviceWillNeed = 3, AdviceDontNeed = 4;
     private const long ReadAheadBytes = 128 * 1024, ReleasedAtOnceBytes = 4 << 20;
     private const int OpenReadOnly = 0, OpenReadWrite = 2, OpenCreate = 0x40, OpenTruncate = 0x200, OpenCloseOnExec = 0x80000;
-    private const int OpenAppend = 0x400;
+    private const int OpenAppend = 0x400, OpenExclusive = 0x80;
     private const int NotFound = 2, Interrupted = 4, TryAgain = 11, AccessDenied = 13, NoSpace = 28, NotSupported = 95;
 
     /// <summary>Opens a file and nothing else: .NET would take a shared flock with it, which keeps a Go etcd, and other handles of
@@ -25,6 +25,7 @@ internal static unsafe partial class Posix
             FileOpenMode.ReadWrite => OpenReadWrite,
             FileOpenMode.Append => OpenReadWrite | OpenAppend,
             FileOpenMode.OpenOrCreate => OpenReadWrite | OpenCreate,
+            FileOpenMode.CreateNew => OpenReadWrite | OpenCreate | OpenExclusive,
             _ => OpenReadWrite | OpenCreate | OpenTruncate,
         };
         int descriptor;

@@ -85,8 +85,12 @@ internal sealed class RealFile(string path, SafeFileHandle handle) : IFile
 
     public void CopyRightsOf(IFile other)
     {
-        if (OperatingSystem.IsLinux() && other is RealFile real)
+        if (other is not RealFile real)
+            return;
+        if (OperatingSystem.IsLinux())
             FileRights.Copy(real._handle, _handle);
+        else if (!OperatingSystem.IsWindows())
+            File.SetUnixFileMode(_handle, File.GetUnixFileMode(real._handle));
     }
 
     public void FreeSlowly(CancellationToken hurry)

@@ -11,6 +11,14 @@ public sealed class RealFileSystem : IFileSystem
     {
         if (OperatingSystem.IsLinux())
             return new RealFile(path, Posix.Open(path, mode, permissions));
+        if (mode == FileOpenMode.CreateNew)
+        {
+            // Only a stream can be given permissions.
+            var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.ReadWrite, BufferSize = 0 };
+            if (!OperatingSystem.IsWindows())
+                options.UnixCreateMode = permissions;
+            return new RealFile(path, new FileStream(path, options).SafeFileHandle);
+        }
         FileMode fileMode = mode switch
         {
             FileOpenMode.OpenOrCreate => FileMode.OpenOrCreate,

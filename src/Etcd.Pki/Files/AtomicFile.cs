@@ -1,15 +1,12 @@
-using System.IO.Enumeration;
 using Etcd.Foundation.Files;
 using Etcd.Pki.Errors;
+using static Etcd.Pki.Files.FileReplacement;
 
 namespace Etcd.Pki.Files;
 
 /// <summary>Writes files whole or not at all, with the right mode from the first byte on.</summary>
 public static class AtomicFile
 {
-    // After a random name of eight and three letters.
-    private const string LeftoverSuffix = ".tmp";
-
     /// <summary>0600: private keys.</summary>
     public const UnixFileMode KeyMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
@@ -20,7 +17,7 @@ public static class AtomicFile
     public const UnixFileMode CertificateMode = PublicMode | UnixFileMode.GroupWrite;
 
     /// <summary>Replaces or creates a file: written beside it, synced, renamed over it.</summary>
-    /// <param name="path">A symbolic link is followed; the mode of an existing file stays.</param>
+    /// <param name="path">A symbolic link is followed; an existing file keeps its mode and, if this user may, its owner.</param>
     /// <param name="contents">The whole contents.</param>
     /// <param name="mode">For a new file, before the umask.</param>
     /// <exception cref="PkiException">The file cannot be written; nothing has changed.</exception>
@@ -31,12 +28,11 @@ public static class AtomicFile
             string target = new FileInfo(path).LinkTarget is null ? path : File.ResolveLinkTarget(path, returnFinalTarget: true)!.FullName;
             if (File.Exists(target) && TryWriteDevice(target, contents))
                 return;
-            UnixFileMode? keptMode = !OperatingSystem.IsWindows() && File.Exists(target) ? File.GetUnixFileMode(target) : null;
-            Replace(target, contents, keptMode, mode);
+            Replace(RealFileSystem.Instance, target, contents, mode, keepsRights: true);
         }
-        catch (Exception error) when (error is IOException or UnauthorizedAccessException or ArgumentException or NotSupportedException)
+        catch (Exception error) when (IsOfDisk(error) || error is ArgumentException)
         {
-            throw new PkiException($"open {path}: {InputFile.Reason(error)}");
+            throw new PkiException($"open {path}: {ReasonOf(error)}");
         }
     }
 
@@ -46,11 +42,11 @@ public static class AtomicFile
     {
         try
         {
-            Replace(path, contents, keptMode: null, mode);
+            Replace(RealFileSystem.Instance, Path.GetFullPath(path), contents, mode, keepsRights: false);
         }
-        catch (Exception error) when (error is IOException or UnauthorizedAccessException or ArgumentException or NotSupportedException)
+        catch (Exception error) when (IsOfDisk(error) || error is ArgumentException)
         {
-            throw new PkiException($"open {path}: {InputFile.Reason(error)}");
+            throw new PkiException($"open {path}: {ReasonOf(error)}");
         }
     }
 
@@ -71,7 +67,7 @@ public static class AtomicFile
         try
         {
             File.Move(from, to, overwrite: true);
-            SyncFolderOf(to);
+            SyncFolderOf(RealFileSystem.Instance, to);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
@@ -84,14 +80,9 @@ public static class AtomicFile
     {
         if (!Directory.Exists(folder))
             return;
-        foreach (string leftover in Directory.GetFiles(folder).Where(IsLeftover))
+        foreach (string leftover in Directory.GetFiles(folder).Where(IsDraft))
             File.Delete(leftover);
     }
-
-    /// <summary>A name that nobody can guess, so that no link can be waiting there.</summary>
-    internal static string DraftOf(string path) => $"{path}.{Path.GetRandomFileName()}{LeftoverSuffix}";
-
-    internal static bool IsLeftover(string path) => FileSystemName.MatchesSimpleExpression($"*.????????.???{LeftoverSuffix}", path);
 
     // Pipes and devices cannot be replaced by another file. Opening for writing also refuses a read-only file, as writing in place would.
     private static bool TryWriteDevice(string target, ReadOnlySpan<byte> contents)
@@ -101,43 +92,5 @@ public static class AtomicFile
             return false;
         file.Write(contents);
         return true;
-    }
-
-    private static void Replace(string target, ReadOnlySpan<byte> contents, UnixFileMode? keptMode, UnixFileMode mode)
-    {
-        string beside = DraftOf(target);
-        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
-        if (!OperatingSystem.IsWindows())
-            options.UnixCreateMode = keptMode is null ? mode : mode & KeyMode;
-        try
-        {
-            using (var file = new FileStream(beside, options))
-            {
-                if (keptMode is { } kept && !OperatingSystem.IsWindows())
-                    File.SetUnixFileMode(file.SafeFileHandle, kept);
-                file.Write(contents);
-                file.Flush(flushToDisk: true);
-            }
-            File.Move(beside, target, overwrite: true);
-            SyncFolderOf(target);
-        }
-        catch
-        {
-            File.Delete(beside);
-            throw;
-        }
-    }
-
-    // Without this a power cut could undo a rename and keep a later one: a certificate without its key.
-    private static void SyncFolderOf(string path)
-    {
-        try
-        {
-            RealFileSystem.Instance.SyncDirectory(Path.GetDirectoryName(Path.GetFullPath(path))!);
-        }
-        catch (IOException)
-        {
-            // Some network file systems cannot sync a folder; the file itself is written and synced.
-        }
     }
 }

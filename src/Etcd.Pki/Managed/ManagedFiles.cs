@@ -1,9 +1,9 @@
 using System.Text;
 using Etcd.Foundation.Files;
-using Etcd.Foundation.Threading;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Files;
 using Etcd.Pki.Keys;
+using static Etcd.Pki.Files.FileReplacement;
 
 namespace Etcd.Pki.Managed;
 
@@ -93,7 +93,7 @@ internal sealed class ManagedFiles(IFileSystem disk)
         {
             throw new PkiException($"mkdir {folder}: {ReasonOf(error)}", $"let this user write to {FolderOf(folder)}");
         }
-        SyncFolderOf(folder);
+        SyncFolderOf(disk, folder);
     }
 
     /// <summary>Deletes what interrupted writes have left in a folder, which may be half a key, and then the given files.</summary>
@@ -101,7 +101,7 @@ internal sealed class ManagedFiles(IFileSystem disk)
     {
         try
         {
-            foreach (string path in disk.List(folder).Where(AtomicFile.IsLeftover).Select(name => Path.Combine(folder, name)).Concat(paths))
+            foreach (string path in disk.List(folder).Where(IsDraft).Select(name => Path.Combine(folder, name)).Concat(paths))
                 disk.DeleteFile(path);
         }
         catch (Exception error) when (IsOfDisk(error))
@@ -112,59 +112,13 @@ internal sealed class ManagedFiles(IFileSystem disk)
 
     private void Replace(string path, string text, UnixFileMode mode, bool keepsRights)
     {
-        string target = disk.ResolvePath(path), draft = AtomicFile.DraftOf(target);
-        using ThreadRules.Scope exemption = ExemptFromThreadRules();
         try
         {
-            using (IFile file = disk.OpenFile(draft, FileOpenMode.Truncate, mode))
-            {
-                if (keepsRights)
-                    Attempt(() => CopyRights(target, file));
-                file.Write(0, Encoding.UTF8.GetBytes(text));
-                file.Sync();
-            }
-            disk.Rename(draft, target);
+            FileReplacement.Replace(disk, disk.ResolvePath(path), Encoding.UTF8.GetBytes(text), mode, keepsRights);
         }
         catch (Exception error) when (IsOfDisk(error))
         {
-            Attempt(() => disk.DeleteFile(draft));
             throw new PkiException($"open {path}: {ReasonOf(error)}");
         }
-        SyncFolderOf(target);
     }
-
-    private void CopyRights(string path, IFile successor)
-    {
-        using IFile old = disk.OpenFile(path, FileOpenMode.Read);
-        successor.CopyRightsOf(old);
-    }
-
-    // Without it a power cut could undo a rename and keep a later one. Some network file systems cannot sync a folder.
-    private void SyncFolderOf(string path)
-    {
-        using ThreadRules.Scope exemption = ExemptFromThreadRules();
-        Attempt(() => disk.SyncDirectory(FolderOf(path)));
-    }
-
-    // A known breach of rule 3 (docs/architecture.md#threads): joins and rotations write on the thread where their request continues.
-    private static ThreadRules.Scope ExemptFromThreadRules() => ThreadRules.Enter(ThreadRole.Other);
-
-    private static void Attempt(Action optional)
-    {
-        try
-        {
-            optional();
-        }
-        catch (Exception error) when (IsOfDisk(error))
-        {
-            // The caller can do without it.
-        }
-    }
-
-    private static string FolderOf(string path) => Path.GetDirectoryName(Path.GetFullPath(path))!;
-
-    private static bool IsOfDisk(Exception error) => error is IOException or UnauthorizedAccessException or NotSupportedException;
-
-    // Without the path: that of a draft would make every attempt look like a new failure.
-    private static string ReasonOf(Exception error) => InputFile.Reason(error).Split(" : '")[0].Split(": ")[^1];
 }

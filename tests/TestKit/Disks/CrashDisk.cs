@@ -121,6 +121,10 @@ public sealed class CrashDisk : IFileSystem
                 content = new DiskContent();
                 Change(DiskOperationKind.CreateFile, path, 0, 0, () => _names.Add(path, content));
             }
+            else if (mode == FileOpenMode.CreateNew)
+            {
+                throw new IOException($"open {path}: file exists");
+            }
             else if (mode == FileOpenMode.Truncate && content.Length > 0)
             {
                 Change(DiskOperationKind.SetLength, path, 0, 0, () => content.SetLength(0));

@@ -15,11 +15,12 @@ namespace Etcd.Peer;
 
 /// <summary>Asks other members over HTTP (docs/formats/peer.md#questions, #lease-questions). Accepts the
 /// answers of every version of etcd.</summary>
+/// <remarks>Callers continue in the thread pool, where they may write files.</remarks>
 public sealed class PeerCalls : IPeerCalls, IDisposable
 {
     private readonly PeerDialer _dialer;
 
-    public PeerCalls(PeerOptions options) => _dialer = new PeerDialer(options);
+    public PeerCalls(PeerOptions options) => _dialer = new PeerDialer(options, carriesRaft: false);
 
     public async Task<PeerMembers> MembersAsync(string peerUrl, CancellationToken cancellationToken)
     {

@@ -30,7 +30,7 @@ public sealed class PeerNetwork : IPeerNetwork
     {
         (_options, _clock, _log) = (options, clock, log.For("rafthttp"));
         _metrics = new PeerMetrics(metrics);
-        _dialer = new PeerDialer(options);
+        _dialer = new PeerDialer(options, carriesRaft: true);
     }
 
     internal TimeProvider Clock => _clock;

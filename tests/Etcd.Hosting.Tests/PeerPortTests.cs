@@ -3,6 +3,7 @@ using System.Text.RegularExpressions;
 using Etcd.Client;
 using Etcd.Enrollment.Joining;
 using Etcd.Foundation.Logging;
+using Etcd.Foundation.Threading;
 using Etcd.Hosting.Configuration;
 using Etcd.Hosting.Listening;
 using Etcd.Hosting.Tests.Joining;
@@ -125,7 +126,12 @@ public sealed partial class PeerPortTests
 
         Assert.Equal(DatabaseCondition.Sound, await calls.ConditionAsync(url, Cancellation));
         await using (Stream database = await calls.OpenDatabaseAsync(url, invitation.ClusterId, invitation.MemberId, Cancellation))
-            await database.CopyToAsync(Stream.Null, Cancellation);
+        {
+            // A repair syncs what it has read.
+            do
+                ThreadRules.AssertMayBlock("the database is received");
+            while (await database.ReadAsync(new byte[4096], Cancellation) > 0);
+        }
 
         await cluster.StopAsync("a");
         Assert.Matches(

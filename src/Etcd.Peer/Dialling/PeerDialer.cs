@@ -18,10 +18,11 @@ internal sealed class PeerDialer : IDisposable
     private readonly PeerOptions _options;
     private readonly PeerSource _source;
 
-    public PeerDialer(PeerOptions options)
+    /// <param name="carriesRaft">Socket threads read its streams, and go on with what they have read. That code must not block.</param>
+    public PeerDialer(PeerOptions options, bool carriesRaft)
     {
         (_options, _source) = (options, new PeerSource(options.LocalAddress, options.LocalName));
-        Streams = Client(isForPolling: true);
+        Streams = Client(isForPolling: carriesRaft);
         Requests = Client(isForPolling: false);
     }
 

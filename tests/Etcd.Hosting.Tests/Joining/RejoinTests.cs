@@ -106,10 +106,12 @@ public sealed class RejoinTests
             return Task.FromResult(cluster.Log.Contains("starting the member again", StringComparison.Ordinal));
         });
 
-        await ManagedCluster.UntilSuccessAsync(async () => Assert.Equal(value, await root.Kv.GetStringAsync("key", Cancellation)));
+        Task<Exception?> stopped = cluster.ServerOf("c").Stopped;
+        Task served = ManagedCluster.UntilSuccessAsync(async () => Assert.Equal(value, await root.Kv.GetStringAsync("key", Cancellation)));
+        await await Task.WhenAny(served, stopped);
 
+        Assert.False(stopped.IsCompleted, stopped.IsCompleted ? $"{await stopped}" : null);
         Assert.True(File.Exists(cluster.PathOf("c", "data/member/damaged.db")));
-        Assert.False(cluster.ServerOf("c").Stopped.IsCompleted);
     }
 
     [Fact]

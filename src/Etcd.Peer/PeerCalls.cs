@@ -124,7 +124,7 @@ public sealed class PeerCalls : IPeerCalls, IDisposable
     public async Task<byte[]> ArchiveClaimAsync(string peerUrl, ulong clusterId, CancellationToken cancellationToken)
     {
         PeerAnswer answer = await AskAsync(HttpMethod.Get, peerUrl, QuestionEndpoints.ArchivePath, content: null, cancellationToken);
-        return answer.RequireOk().ClusterId == clusterId ? answer.Body : [];
+        return answer.Status != HttpStatusCode.NotFound && answer.RequireOk().ClusterId == clusterId ? answer.Body : [];
     }
 
     public Task<Stream> OpenDatabaseAsync(string peerUrl, ulong clusterId, ulong memberId, CancellationToken cancellationToken) =>

@@ -171,7 +171,7 @@ internal sealed class ChainFollower(IObjectStore store, TimelineClaim claim, Tim
         IsOwn = false;
         Ownership ownership = await claim.JudgeAsync(head, cancellationToken);
         if (ownership == Ownership.Foreign)
-            claim.GiveUp(head.Timeline);
+            claim.GiveUp(head);
         bool isSilent = Standstill >= s_silence, isClaimed = claim.Covers(head);
         IsOwn = ownership == Ownership.Own || (ownership == Ownership.Unknown && isClaimed && (wasOwn || isSilent));
         if (IsOwn)

@@ -2,13 +2,14 @@ using Etcd.Archive.Format;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Server.Peers;
+using Etcd.Store.Membership;
 
 namespace Etcd.Server.Archiving;
 
 /// <summary>What a member can tell about the end of a chain.</summary>
 internal enum Ownership
 {
-    /// <summary>The member cannot tell yet: it has no quorum, or is about to apply that entry.</summary>
+    /// <summary>The member cannot tell yet: it cannot reach a quorum, or is about to apply that entry.</summary>
     Undecided,
 
     /// <summary>Its log no longer has the chain's last entry.</summary>
@@ -49,6 +50,8 @@ internal sealed class TimelineClaim(
 
     private bool IsOfThisUrl => (_claim?.UrlHash ?? _urlHash) == _urlHash;
 
+    private bool MayInherit => _claim is null ? !_hasFile : !IsOfThisUrl;
+
     private IEnumerable<TimelineName> Earlier => _claim?.Earlier ?? [];
 
     /// <summary>At the member's start.</summary>
@@ -61,31 +64,27 @@ internal sealed class TimelineClaim(
 
     /// <summary>A member that has joined may never have the chain's last entry in its log, and may outlast all members that do. So it
     /// takes their claim, unless it has had one for this archive.</summary>
-    public async Task InheritAsync(CancellationToken cancellationToken)
+    /// <returns>False if the others may have a claim that this member lacks, because too few of them have responded.</returns>
+    public async Task<bool> InheritAsync(CancellationToken cancellationToken)
     {
-        if (!MayInherit())
-            return;
-        byte[]?[] responses = await Task.WhenAll(source.Rooms.Cluster.Current.Members.Where(other => other.Id != source.MemberId)
-            .Select(other => peers.AskAsync(
-                "archive claim", other.Id, other.PeerUrls, PeerQuestions.QuickLimit,
-                (calls, url, token) => calls.ArchiveClaimAsync(url, source.ClusterId, token), cancellationToken)));
-        IEnumerable<Claim> claims = responses.Select(static json => Claim.Parse(json)).OfType<Claim>();
-        foreach (Claim theirs in claims.OrderByDescending(static each => each.Timeline?.Number).TakeWhile(_ => MayInherit()))
-        {
-            if ((theirs.UrlHash ?? _urlHash) == _urlHash)
-                Store(theirs);
-            else if (theirs.UrlHash == Unseen)
-                Intend([.. (theirs.Earlier ?? []).Prepend(theirs.Timeline).OfType<TimelineName>()]);
-        }
+        // An outdated member list of a forced cluster names members of the cluster that it has left, which has the same id.
+        if (!MayInherit || !await source.ConfirmAsync(cancellationToken))
+            return !MayInherit;
+        ClusterView cluster = source.Rooms.Cluster.Current;
+        byte[]?[] responses = await Task.WhenAll(cluster.Members.Select(AskAsync));
+        Inherit([.. responses.Select(static json => Claim.Parse(json)).OfType<Claim>()]);
+        return !MayInherit || cluster.Members.Where((member, i) => !member.IsLearner && responses[i] is not null).Count() >= cluster.Quorum;
 
-        bool MayInherit() => _claim is null ? !_hasFile : !IsOfThisUrl;
+        async Task<byte[]?> AskAsync(StoredMember member) => member.Id == source.MemberId ? [] : await peers.AskAsync(
+            "archive claim", member.Id, member.PeerUrls, PeerQuestions.QuickLimit,
+            (calls, url, token) => calls.ArchiveClaimAsync(url, source.ClusterId, token), cancellationToken);
     }
 
     /// <summary>Before a timeline's first segment is created, because the response may get lost. A member that has a claim for this
     /// archive needs no note: <see cref="Covers"/> knows the successor of its timeline, and a restored cluster may begin another.</summary>
-    public void Intend(TimelineName[] timelines)
+    public void Intend(IEnumerable<TimelineName> timelines)
     {
-        if (timelines.Except(Earlier).Where(each => each != Timeline).ToArray() is not [var first, .. var rest])
+        if (NotNoted(timelines).ToArray() is not [var first, .. var rest])
             return;
         if (_claim is null)
             Store(new Claim(ArchiveObject.Version, first) { UrlHash = Unseen, Earlier = rest is [] ? null : rest });
@@ -100,7 +99,7 @@ internal sealed class TimelineClaim(
         if (source.AppliedIndex < head.LastIndex && !await source.ConfirmAsync(cancellationToken))
             return Ownership.Undecided;
         // The log of a cluster that was forced still matches the timeline that it has left.
-        await InheritAsync(cancellationToken);
+        bool isInformed = await InheritAsync(cancellationToken);
         if (head.Timeline == _claim?.Former)
             return Ownership.Foreign;
         // Only committed entries are archived, and this member's log has all that its cluster has committed.
@@ -108,13 +107,13 @@ internal sealed class TimelineClaim(
             return entries.LastIndex < head.LastIndex ? Ownership.Foreign : Ownership.Undecided;
         string own = await entries.FingerprintAsync(head.LastIndex, cancellationToken);
         return own.Length == 0 || head.Fingerprint.Length == 0 ? Ownership.Unknown
-            : own == head.Fingerprint ? Ownership.Own
-            : Ownership.Foreign;
+            : own != head.Fingerprint ? Ownership.Foreign
+            : isInformed ? Ownership.Own
+            : Ownership.Undecided;
     }
 
     /// <summary>Whether this cluster has written the chain, or began it in the place of the claimed one.</summary>
-    public bool Covers(SegmentHeader head) =>
-        head.Timeline == Timeline || Earlier.Contains(head.Timeline) || (head.Lost is not null && head.Lost == Timeline);
+    public bool Covers(SegmentHeader head) => IsClaimedOrSuccessor(head) || Earlier.Contains(head.Timeline);
 
     public void Take(TimelineName timeline)
     {
@@ -126,12 +125,36 @@ internal sealed class TimelineClaim(
 
     /// <summary>The chain went on without this cluster: it was copied, or set back. Later, when its log can no longer show that, the claim
     /// must not let it in. The file stays, empty, so that the member does not inherit the claim again.</summary>
-    public void GiveUp(TimelineName timeline)
+    public void GiveUp(SegmentHeader head)
     {
-        if (timeline == Timeline || (!_hasFile && timeline.ClusterId == source.ClusterId))
+        if (IsClaimedOrSuccessor(head) || (!_hasFile && head.Timeline.ClusterId == source.ClusterId))
             Store(null);
-        else if (Earlier.Contains(timeline))
-            Store(_claim! with { Earlier = [.. Earlier.Where(each => each != timeline)] });
+        else if (Earlier.Contains(head.Timeline))
+            Store(_claim! with { Earlier = [.. Earlier.Where(each => each != head.Timeline)] });
+    }
+
+    private bool IsClaimedOrSuccessor(SegmentHeader head) => Timeline is { } claimed && (head.Timeline == claimed || head.Lost == claimed);
+
+    private IEnumerable<TimelineName> NotNoted(IEnumerable<TimelineName?> timelines) =>
+        timelines.Except(Earlier.Append(Timeline)).OfType<TimelineName>();
+
+    private void Inherit(Claim[] claims)
+    {
+        TimelineName[] left = [.. claims.Append(_claim).Select(static each => each?.Former).OfType<TimelineName>()];
+        IEnumerable<Claim> valid = claims.Where(each => each.Timeline is null || !left.Contains(each.Timeline));
+        foreach (Claim theirs in valid.OrderByDescending(static each => each.Timeline?.Number).TakeWhile(_ => MayInherit))
+        {
+            // That the cluster has left a timeline holds at every URL.
+            if ((theirs.UrlHash ?? _urlHash) == _urlHash || (_claim is null && theirs.Timeline is null))
+            {
+                Store(theirs);
+            }
+            else if (theirs.UrlHash == Unseen)
+            {
+                // Only into free places, or the members would displace each other's notes every second.
+                Intend(NotNoted((theirs.Earlier ?? []).Prepend(theirs.Timeline)).TakeLast(MostEarlier - Earlier.Count()));
+            }
+        }
     }
 
     private void Store(Claim? claim)
@@ -143,6 +166,7 @@ internal sealed class TimelineClaim(
             {
                 using IFile emptied = files.OpenFile(_path, FileOpenMode.Truncate);
                 emptied.Sync();
+                files.SyncDirectory(options.MemberDirectory);
             }
             else
             {

@@ -40,7 +40,8 @@ public interface IPeerCalls
     /// <summary><c>GET /members/key</c>: see <see cref="IPeerAnswers.WrappedKey"/>.</summary>
     Task<byte[]> WrappedKeyAsync(string peerUrl, CancellationToken cancellationToken);
 
-    /// <summary><c>GET /members/archive</c>: see <see cref="IPeerAnswers.ArchiveClaim"/>. Empty from a member of another cluster.</summary>
+    /// <summary><c>GET /members/archive</c>: see <see cref="IPeerAnswers.ArchiveClaim"/>. Empty from a member of another cluster, and
+    /// from one without this route.</summary>
     Task<byte[]> ArchiveClaimAsync(string peerUrl, ulong clusterId, CancellationToken cancellationToken);
 
     /// <summary><c>POST /members/database</c>: that member's state, for a repair. The token ends only the wait for its beginning.</summary>

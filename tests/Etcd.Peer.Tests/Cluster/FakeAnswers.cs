@@ -11,6 +11,8 @@ internal sealed class FakeAnswers(ulong clusterId) : IPeerAnswers
 
     public IReadOnlyList<StoredMember> Members { get; set; } = [];
 
+    public ReadOnlyMemory<byte> ArchiveClaim { get; set; }
+
     public PeerVersions Versions { get; set; } = new("3.7.1", "3.5.0", "");
 
     public Func<bool> DowngradeEnabled { get; set; } = static () => false;

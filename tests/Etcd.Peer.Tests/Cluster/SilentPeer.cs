@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
+using System.Text;
 
 namespace Etcd.Peer.Tests.Cluster;
 
@@ -9,9 +10,11 @@ internal sealed class SilentPeer : IDisposable
 {
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
     private readonly ConcurrentBag<TcpClient> _clients = [];
+    private readonly byte[] _response;
 
-    public SilentPeer()
+    public SilentPeer(string response = "HTTP/1.1 200 OK\r\nX-Server-Version: 3.5.30\r\nTransfer-Encoding: chunked\r\n\r\n")
     {
+        _response = Encoding.ASCII.GetBytes(response);
         _listener.Start();
         _ = ServeAsync();
     }
@@ -35,7 +38,7 @@ internal sealed class SilentPeer : IDisposable
                 TcpClient client = await _listener.AcceptTcpClientAsync();
                 _clients.Add(client);
                 _ = await client.GetStream().ReadAtLeastAsync(request, 1);
-                await client.GetStream().WriteAsync("HTTP/1.1 200 OK\r\nX-Server-Version: 3.5.30\r\nTransfer-Encoding: chunked\r\n\r\n"u8.ToArray());
+                await client.GetStream().WriteAsync(_response);
             }
             catch (IOException)
             {

@@ -192,6 +192,18 @@ public sealed class EndpointTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task ArchiveClaim_OfAnotherClusterOrWithoutTheRoute_IsEmpty()
+    {
+        byte[] claim = [.. "{}"u8];
+        _node.Answers.ArchiveClaim = claim;
+        using var calls = new PeerCalls(TestNode.QuickOptions);
+        using var withoutRoute = new SilentPeer("HTTP/1.1 404 Not Found\r\nContent-Length: 0\r\n\r\n");
+        Assert.Equal(claim, await calls.ArchiveClaimAsync(_node.Url, TestNode.ClusterId, CancellationToken.None));
+        Assert.Empty(await calls.ArchiveClaimAsync(_node.Url, TestNode.ClusterId + 1, CancellationToken.None));
+        Assert.Empty(await calls.ArchiveClaimAsync(withoutRoute.Url, TestNode.ClusterId, CancellationToken.None));
+    }
+
+    [Fact]
     public async Task Version_HasAllThree()
     {
         _node.Answers.Versions = new PeerVersions("3.7.1", "not_decided");

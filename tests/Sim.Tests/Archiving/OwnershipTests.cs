@@ -103,21 +103,59 @@ public sealed class OwnershipTests
     }
 
     /// <summary>Its log has the last entry of the former timeline, and it has no claim that says that the cluster has left that.</summary>
-    [Fact]
-    public void MemberThatJoinsAForcedCluster_NeverContinuesTheFormerTimeline()
+    [Theory]
+    [InlineData(null)]
+    [InlineData("")]
+    [InlineData("0badcafe")]
+    public void MemberThatJoinsAForcedCluster_NeverContinuesTheFormerTimeline(string? foundersUrlHash)
     {
-        var cluster = new ArchivingCluster(1, static (_, options) => options with { SnapshotCount = 10_000 });
-        cluster.Write(2);
-        cluster.Idle(2);
-        long last = cluster.Timeline.Head.Sequence;
-        cluster.Kill();
-        cluster.Members[0].Options.ForceNewCluster = true;
-        cluster.Boot();
-        cluster.Idle(3);
+        (ArchivingCluster cluster, SegmentHeader left) = Force(foundersUrlHash);
         cluster.Join();
-        cluster.Write(45);
-        Assert.Equal(last, Restored.Timelines(cluster.Bucket.Objects)[0].Head.Sequence);
-        Assert.All(cluster.Statuses, static status => Assert.Equal((2, 0), (status.Timeline, status.Problems.Count)));
+        AssertLeft(cluster, left);
+    }
+
+    [Fact]
+    public void MemberOfAForcedCluster_CannotAskForTheClaim_NeverContinuesTheFormerTimeline()
+    {
+        (ArchivingCluster cluster, SegmentHeader left) = Force();
+        SimMember newcomer = cluster.Join();
+        cluster.Kill();
+        newcomer.Disk.DeleteFile($"/data/member/{Claim.FileName}");
+        newcomer.Boot(TimeSpan.Zero);
+        cluster.Idle(5);
+        cluster.Boot();
+        AssertLeft(cluster, left);
+    }
+
+    [Fact]
+    public void MemberThatJoinsAForcedCluster_APeerClaimsTheFormerTimeline_NeverContinuesIt()
+    {
+        (ArchivingCluster cluster, SegmentHeader left) = Force();
+        cluster.Bucket.IsUnreachable = static (machine, _) => machine == 1;
+        SimMember outdated = cluster.Join();
+        outdated.Kill();
+        new Claim(ArchiveObject.Version, left.Timeline).Write(outdated.Disk, "/data/member");
+        cluster.Boot();
+        cluster.Idle(6);
+        cluster.Join();
+        outdated.Kill();
+        AssertLeft(cluster, left);
+    }
+
+    [Fact]
+    public void ManyAttemptsToBeginATimeline_ThoseOfPeers_DoNotDisplaceAMembersOwn()
+    {
+        var cluster = new ArchivingCluster();
+        TimelineName name = cluster.Timeline.Name;
+        cluster.Kill();
+        cluster.Bucket.IsUnreachable = static (_, _) => true;
+        foreach (SimMember member in cluster.Members)
+            new Claim(ArchiveObject.Version, name) { UrlHash = "", Earlier = AttemptsOf(member) }.Write(member.Disk, "/data/member");
+        cluster.Boot();
+        cluster.Idle(6);
+        Assert.All(cluster.Members, member => Assert.Equal(AttemptsOf(member), Claim.Read(member.Disk, "/data/member")!.Earlier!.Take(5)));
+
+        TimelineName[] AttemptsOf(SimMember member) => [.. Enumerable.Range(0, 5).Select(i => name with { Id = $"{member.Name}-{i}" })];
     }
 
     [Fact]
@@ -173,6 +211,68 @@ public sealed class OwnershipTests
         copy.Boot();
         copy.Write(45, valueBytes: 100);
         Assert.Equal(last, original.Timeline.Head.Sequence);
+    }
+
+    [Fact]
+    public async Task CopyOfACluster_SawThatTheSuccessorOfItsTimelineIsForeign_NeverContinuesIt()
+    {
+        var original = new ArchivingCluster(1);
+        var copy = new ArchivingCluster(1, SmallLog, beside: original);
+        copy.Kill();
+        Claim.Read(original.Members[0].Disk, "/data/member")!.Write(copy.Members[0].Disk, "/data/member");
+        await original.Bucket.Objects.DeleteAsync(original.Bucket.Objects.Names, TestContext.Current.CancellationToken);
+        original.Write(2);
+        original.Idle(45);
+        original.Kill();
+        SegmentHeader last = original.Timeline.Head;
+        Assert.NotNull(last.Lost);
+        copy.Boot();
+        copy.Write(75, valueBytes: 100);
+        Assert.Equal(last, original.Timeline.Head);
+    }
+
+    [Fact]
+    public void ClaimGivenUpBeforeItWasCopied_PowerCut_StaysGivenUp()
+    {
+        var original = new ArchivingCluster(5);
+        original.Write(2);
+        var copy = new ArchivingCluster(5, beside: original);
+        Assert.All(copy.Members, member =>
+        {
+            const string File = $"/data/member/{Claim.FileName}";
+            member.Kill();
+            member.Disk.DeleteFile(File);
+            member.Disk.SyncDirectory("/data/member");
+            copy.Boot();
+            for (int steps = 0; steps < 10_000 && !member.Disk.FileExists(File); steps++)
+                copy.Idle(0.001);
+            member.CutPower();
+            Assert.True(member.Disk.FileExists(File));
+        });
+    }
+
+    /// <returns>A cluster of one just after <c>--force-new-cluster</c>, and the end of the timeline that it has left.</returns>
+    private static (ArchivingCluster Cluster, SegmentHeader Left) Force(string? urlHash = null)
+    {
+        var cluster = new ArchivingCluster(1, static (_, options) => options with { SnapshotCount = 10_000, MaxLearners = 2 });
+        cluster.Write(2);
+        cluster.Idle(2);
+        (SimMember founder, SegmentHeader left) = (cluster.Members[0], cluster.Timeline.Head);
+        cluster.Kill();
+        if (urlHash is not null)
+            new Claim(ArchiveObject.Version, left.Timeline) { UrlHash = urlHash }.Write(founder.Disk, "/data/member");
+        founder.ForcesNewCluster = true;
+        cluster.Boot();
+        cluster.Idle(3);
+        founder.ForcesNewCluster = false;
+        return (cluster, left);
+    }
+
+    private static void AssertLeft(ArchivingCluster cluster, SegmentHeader left)
+    {
+        cluster.Write(45);
+        Assert.Equal(left.Sequence, Restored.Timelines(cluster.Bucket.Objects)[0].Head.Sequence);
+        Assert.All(cluster.Statuses, static status => Assert.Equal((2, 0), (status.Timeline, status.Problems.Count)));
     }
 
     private static MemberOptions SmallLog(int machine, MemberOptions options) => options with { LogBudget = static () => 20_000 };

@@ -80,4 +80,17 @@ public sealed class GoldenTests
         Assert.Equal((first.Timeline, Claim.HashOf("file:///srv/archive")), (claim.Timeline, claim.UrlHash));
         Assert.Equal([first.Lost], claim.Earlier);
     }
+
+    [Theory]
+    [InlineData("attempted", "9f639896bab5f9e1", null, "")]
+    [InlineData("restored", null, "9f639896bab5f9e1", "032de672")]
+    [InlineData("recovered", null, null, null)]
+    [InlineData("given-up", null, null, null)]
+    public void Claim_EachForm_IsReadAndWrittenToTheSameBytes(string form, string? timeline, string? former, string? urlHash)
+    {
+        string folder = Path.Combine(GoldenArchive.Folder, "claims", form);
+        var claim = Claim.Read(RealFileSystem.Instance, folder);
+        Assert.Equal((timeline, former, urlHash), (claim?.Timeline?.Id, claim?.Former?.Id, claim?.UrlHash));
+        Assert.Equal(File.ReadAllBytes(Path.Combine(folder, Claim.FileName)), claim?.ToJson() ?? []);
+    }
 }

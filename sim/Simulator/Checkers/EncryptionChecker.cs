@@ -3,6 +3,7 @@ using Etcd.Protocol.Errors;
 using Etcd.Simulation.Cluster;
 using Etcd.Simulation.Runs;
 using Etcd.Simulation.Scheduling;
+using Etcd.Store.AtRest;
 using Etcd.TestKit.Keys;
 
 namespace Etcd.Simulation.Checkers;
@@ -39,13 +40,12 @@ internal sealed class EncryptionChecker(World world)
                 return;
             }
             RestartOnePlainMember();
+            foreach (SimMember member in Wanted)
+                DeleteListedFolders(member);
             world.Scheduler.RunUntil(world.Scheduler.Now + TimeSpan.FromSeconds(3));
         }
         foreach (SimMember member in Wanted)
-        {
-            foreach (string path in s_plainBytes.SelectMany(bytes => FileSearch.Find(member.Disk, "/data", bytes)))
-                world.Findings.Add("encryption: plain data", $"{member.Name} is done, and {path} holds a key");
-        }
+            Search(member, "/data");
     }
 
     private IEnumerable<SimMember> Wanted => world.Members.Where(static member => member.IsWanted);
@@ -55,6 +55,25 @@ internal sealed class EncryptionChecker(World world)
     private static string Describe(SimMember member) => member.Running?.Encryption is { } status
         ? $"{member.Name}: {string.Join(' ', status.PlainFiles.Concat(status.OldKeyFiles))} {status.Problem}"
         : $"{member.Name}: off";
+
+    private void Search(SimMember member, string folder)
+    {
+        foreach (string path in s_plainBytes.SelectMany(bytes => FileSearch.Find(member.Disk, folder, bytes)))
+            world.Findings.Add("encryption: plain data", $"{member.Name} was done, and {path} holds a key");
+    }
+
+    /// <summary>A restore also keeps files that a power cut has torn. The member cannot check those, and asks the operator to delete the
+    /// folder (docs/encryption.md). The lost cluster was done, so the folder must hold nothing readable.</summary>
+    private void DeleteListedFolders(SimMember member)
+    {
+        foreach (string path in member.Running?.Encryption?.PlainFiles ?? [])
+        {
+            if (!path.Contains(MemberLayout.BeforeRestore, StringComparison.Ordinal) || !member.Disk.DirectoryExists(path))
+                continue;
+            Search(member, path);
+            member.Disk.DeleteDirectory(path);
+        }
+    }
 
     private void Disturb()
     {

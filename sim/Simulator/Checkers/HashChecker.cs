@@ -12,12 +12,12 @@ internal sealed class HashChecker(Findings findings)
     public int Compared { get; private set; }
 
     /// <summary>Members that have settled have compacted alike, too.</summary>
-    public void AddSettled(string member, in KeyValueHash hash)
+    /// <param name="compacted">Not that of a hash: for a compaction's revision, members that ran it name the compaction before.</param>
+    public void AddSettled(string member, long compacted)
     {
-        _settled ??= (hash.CompactRevision, member);
-        if (_settled.Value.Compacted != hash.CompactRevision)
-            findings.Add("compaction differs", $"{_settled.Value.By} is compacted at {_settled.Value.Compacted}, {member} at {hash.CompactRevision}");
-        Add(member, hash);
+        _settled ??= (compacted, member);
+        if (_settled.Value.Compacted != compacted)
+            findings.Add("compaction differs", $"{_settled.Value.By} is compacted at {_settled.Value.Compacted}, {member} at {compacted}");
     }
 
     public void Add(string member, in KeyValueHash hash)

@@ -56,10 +56,9 @@ internal sealed class Operator(World world)
                 member.Kv.HashKv(revision, out KeyValueHash hash) is { } refusal ? throw new EtcdException(refusal) : Task.FromResult(hash));
             if (answer.Fate != CallFate.Answered)
                 continue;
-            if (isSettled)
-                world.Hashes.AddSettled(target.Name, answer.Value);
-            else
-                world.Hashes.Add(target.Name, answer.Value);
+            if (isSettled && target.Running is { } settled)
+                world.Hashes.AddSettled(target.Name, settled.Kv.CompactedRevision);
+            world.Hashes.Add(target.Name, answer.Value);
             revision = answer.Value.Revision;
         }
     }

@@ -10,8 +10,6 @@ namespace Etcd.Http;
 /// <param name="numberNames">Headers whose values differ from answer to answer.</param>
 public sealed class QuickHead(int status, IReadOnlyList<(string Name, string Value)> fields, params IReadOnlyList<string> numberNames)
 {
-    public IReadOnlyList<string> NumberNames => numberNames;
-
     /// <summary>For HTTP/1.1: the status line and what never changes.</summary>
     internal byte[] Start { get; } = Encoding.ASCII.GetBytes(
         $"HTTP/1.1 {status} {ReasonPhrases.GetReasonPhrase(status)}\r\n{string.Concat(fields.Select(static field => $"{field.Name}: {field.Value}\r\n"))}");

@@ -7,7 +7,7 @@ public abstract class QuickReply(ClientConnection connection) : IBufferWriter<by
 {
     public ClientConnection Connection => connection;
 
-    /// <param name="numbers">One for each of the head's <see cref="QuickHead.NumberNames"/>.</param>
+    /// <param name="numbers">One for each of the head's varying headers.</param>
     public abstract void Begin(QuickHead head, params ReadOnlySpan<ulong> numbers);
 
     public abstract Memory<byte> GetMemory(int sizeHint = 0);

@@ -11,30 +11,27 @@ using Etcd.Server;
 
 namespace Etcd.Enrollment;
 
-/// <summary>What runs beside a member with <c>--ca-dir</c>: renewal, the list of keys, the gate, and its part in rotations.</summary>
+/// <summary>What runs beside a member with <c>--ca-dir</c>: the list of keys, the gate, and its part in rotations.</summary>
 /// <remarks>It knows no socket, so a server and the simulator share it. Thread-safe.</remarks>
 internal sealed class ManagedMember
 {
     private readonly VisitLog _visits;
-    private readonly TimeProvider _clock;
-    private readonly Logger _log;
 
-    /// <summary>Starts the jobs.</summary>
+    /// <summary>Starts its job.</summary>
     public ManagedMember(Lifetime lifetime, CertificateKeeper keeper, IMember member, PostOffer post, TimeProvider clock, Logger log)
     {
-        (Keeper, _clock, _log) = (keeper, clock, log.For("pki"));
+        (Keeper, log) = (keeper, log.For("pki"));
         keeper.Check(member.MemberId);
         var list = new ReplicatedList(member);
         _visits = new VisitLog(clock);
-        Gate = lifetime.Own(new Gate(member, keeper, list, clock, _log));
+        Gate = lifetime.Own(new Gate(member, keeper, list, clock, log));
         Exchange = new AuthorityExchange(member, keeper, list, _visits, Gate, post, clock);
         Services = new CertificateServices(
             new ClientIssuer(member, keeper, list, Gate, _visits, clock), new Rotation(member, keeper, list, Exchange, clock));
         var upkeep = new ListUpkeep(member, keeper, list, Gate);
         CertificateHealth.Declare(
             member.Health, keeper, () => list.Current, () => upkeep.Failure, () => OverdueClients, () => Gate.Clients);
-        lifetime.Run("certificate renewal", stopping => RepeatAsync(keeper.Interval, CheckFiles, stopping));
-        lifetime.Run("list of certified keys", stopping => RepeatAsync(ListUpkeep.Interval, upkeep.RunOnceAsync, stopping));
+        lifetime.Run("list of certified keys", new RepeatedJob(ListUpkeep.Interval, upkeep.RunOnceAsync, clock, log).RunAsync);
     }
 
     public CertificateKeeper Keeper { get; }
@@ -53,28 +50,6 @@ internal sealed class ManagedMember
     /// <returns>To be disposed of when the connection ends; null if the certificate does not count.</returns>
     public IDisposable? Admit(X509Certificate2 certificate, EndPoint? from, Action drain, Action close) =>
         Gate.Watch(certificate, close) is { } watch ? new Both(watch, _visits.Begin(certificate, from, drain, close)) : null;
-
-    private Task CheckFiles(CancellationToken cancellationToken)
-    {
-        Keeper.Check();
-        return Task.CompletedTask;
-    }
-
-    private async Task RepeatAsync(TimeSpan interval, Func<CancellationToken, Task> job, CancellationToken stopping)
-    {
-        while (true)
-        {
-            await Task.Delay(interval, _clock, stopping);
-            try
-            {
-                await job(stopping);
-            }
-            catch (Exception bug) when (!stopping.IsCancellationRequested)
-            {
-                _log.Error("the check of the certificates failed", ("error", bug.ToString()));
-            }
-        }
-    }
 
     private sealed class Both(IDisposable first, IDisposable second) : IDisposable
     {

@@ -81,7 +81,7 @@ internal sealed class ServerRun(Lifetime lifetime, Member member, GrpcHost host,
         if (setup.Audit.Path.Length > 0 && options.AuditPolicyFile.Length > 0)
             setup.Audit.Policy = PolicyFile.Read(options.AuditPolicyFile);
         using ListenSockets sockets = ReservedListeners.Take(options);
-        CertificateKeeper? keeper = KeeperSetup.Start(options, TimeProvider.System, log);
+        CertificateKeeper? keeper = KeeperSetup.Start(lifetime, options, TimeProvider.System, log);
         TransportPolicies policies = lifetime.Own(TransportPolicies.Load(options, log, TimeProvider.System));
         CallTraces? traces = lifetime.Own(CallTraces.Start(options.Tracing, log));
         var registry = new MetricRegistry();

@@ -71,13 +71,14 @@ internal sealed class ManagedMachine
         }
         MemberCertificates certificates = CertificatesOn(files);
         var keeper = new CertificateKeeper(Layout.AuthorityFolder, certificates, _lifetime, clock, log);
-        keeper.Check();
+        var jobs = new Lifetime(log);
+        keeper.Start(jobs);
 
         Member member = await startAsync();
         var setup = new AdmissionOptions(Layout.AuthorityFolder, _lifetime, options.MaxLearners, new Dictionary<string, string>());
         Life = new ManagedLife(
             member,
-            new ManagedMember(new Lifetime(log), keeper, member, post, clock, log),
+            new ManagedMember(jobs, keeper, member, post, clock, log),
             new Admission(member, setup with { Files = files }, clock, log),
             new Inviter(member, Layout.AuthorityFolder, clock) { Files = files });
         _ = OpenAsync(Life, new RecordKeeper(member, certificates.Peer.CertificateFile, clock, log) { Files = files });

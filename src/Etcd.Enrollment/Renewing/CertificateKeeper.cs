@@ -55,6 +55,14 @@ public sealed class CertificateKeeper(string folder, MemberCertificates files, T
     /// <summary>The same for the first of the earlier CAs that the server certificates are still good for.</summary>
     public string? BridgeExpiry => _authority is { } authority ? DayIfNear(authority.Bridge.End) : null;
 
+    /// <summary>Checks at once, and at every <see cref="Interval"/>. To be called before the member starts: a start may wait for longer
+    /// than a certificate is valid, and needs one to be repaired.</summary>
+    public void Start(Lifetime owner)
+    {
+        Check();
+        owner.Run("certificate renewal", new RepeatedJob(Interval, _ => CheckAsync(), clock, log).RunAsync);
+    }
+
     /// <summary>Puts the member's id into its certificates from now on.</summary>
     public void Check(ulong memberId)
     {
@@ -109,6 +117,8 @@ public sealed class CertificateKeeper(string folder, MemberCertificates files, T
         await ThreadRules.MoveToPool();
         return Change(change);
     }
+
+    internal Task CheckAsync() => ChangeAsync(static _ => null);
 
     /// <exception cref="PkiException">The CAs cannot be read.</exception>
     internal async Task<CertificateIssuer> NewIssuerAsync()

@@ -35,7 +35,7 @@ public sealed class Rotation(IMember member, CertificateKeeper keeper, Replicate
         if (request.SkipMembers.FirstOrDefault(name => !members.Any(one => IsCalled(one, name))) is { } unknown)
             throw new PkiException($"there is no member \"{unknown}\" to skip", "see: etcdctl member list");
         ClusterAuthority before = (await keeper.NewIssuerAsync()).Authority;
-        await keeper.ChangeAsync(static _ => null);
+        await keeper.CheckAsync();
         Answer[] answers = await AskAsync(members, cancellationToken);
         // A member that was added meanwhile may have got an earlier step with its files.
         await member.ReadBarrierAsync(cancellationToken);

@@ -2,6 +2,7 @@ using System.Net;
 using System.Security.Cryptography.X509Certificates;
 using Etcd.Enrollment.Renewing;
 using Etcd.Foundation.Logging;
+using Etcd.Foundation.Threading;
 using Etcd.Hosting.Configuration;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Managed;
@@ -14,14 +15,14 @@ internal static class KeeperSetup
 {
     /// <returns>Null without <c>--ca-dir</c>.</returns>
     /// <exception cref="BootException">The folder does not exist.</exception>
-    public static CertificateKeeper? Start(ServerOptions options, TimeProvider clock, Logger log)
+    public static CertificateKeeper? Start(Lifetime lifetime, ServerOptions options, TimeProvider clock, Logger log)
     {
         if (options.CaDir.Length == 0)
             return null;
         string folder = FindFolder(options);
         // Any other failure leaves the member running with the certificates that it has.
         var keeper = new CertificateKeeper(folder, FilesOf(options, folder), options.CertificateLifetime, clock, log.For("pki"));
-        keeper.Check();
+        keeper.Start(lifetime);
         return keeper;
     }
 

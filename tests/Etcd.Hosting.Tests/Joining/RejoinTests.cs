@@ -115,6 +115,23 @@ public sealed class RejoinTests
     }
 
     [Fact]
+    public async Task Member_ThatWaitsForItsRepair_KeepsItsCertificatesValid()
+    {
+        await using ManagedCluster cluster = await ManagedCluster.StartNewAsync();
+        await cluster.AddAsync("b");
+        await Task.WhenAll(cluster.StopAsync("a"), cluster.StopAsync("b"));
+        await File.WriteAllTextAsync(cluster.PathOf("b", "data/member/snap/db"), new string('x', 1 << 16), Cancellation);
+        cluster.Adjust = static options => options.CertificateLifetime = TimeSpan.FromMinutes(1);
+        Task start = cluster.StartAsync("b");
+        await cluster.UntilLoggedAsync("no other member responds");
+
+        File.Delete(cluster.PathOf("b", "ssl/peer.pem"));
+
+        await ManagedCluster.UntilAsync(() => Task.FromResult(File.Exists(cluster.PathOf("b", "ssl/peer.pem"))));
+        await Task.WhenAll(cluster.StartAsync("a"), start).WaitAsync(TimeSpan.FromMinutes(1), Cancellation);
+    }
+
+    [Fact]
     public async Task Member_KilledBetweenItsRemovalAndItsReturn_ComesBackWithItsToken()
     {
         await using ManagedCluster cluster = await ManagedCluster.StartNewAsync();

@@ -3,6 +3,7 @@ using Etcd.Archive.Reading;
 using Etcd.Archive.Recovery;
 using Etcd.Cli;
 using Etcd.Cli.Text;
+using Etcd.Encryption;
 
 namespace Etcdutl.Archive;
 
@@ -36,16 +37,32 @@ internal static class VerifyCommand
             if (found.Fix.Contains($"--{OpenArchive.AllowPlain}", StringComparison.Ordinal))
                 fix = found.Fix;
         }
+        KeyException? wrongKey = null;
+        async Task<ArchiveCheck> CheckAsync(Timeline timeline, Keyring keys)
+        {
+            var check = new ArchiveCheck(timeline, archive) { Keys = keys, AllowsPlain = archive.AllowsPlain };
+            try
+            {
+                foreach (ArchiveException found in await check.RunAsync(invocation.Interrupted))
+                    Note(found);
+                return check;
+            }
+            catch (KeyException failure) when (failure.Error == KeyError.Wrong)
+            {
+                // An operator who has lost an earlier key still needs to know whether the newest moment can be restored.
+                wrongKey ??= failure;
+                return await CheckAsync(timeline, Keyring.None);
+            }
+        }
         foreach (Timeline timeline in archive.Timelines)
         {
-            var check = new ArchiveCheck(timeline, archive) { Keys = archive.Keys, AllowsPlain = archive.AllowsPlain };
-            foreach (ArchiveException found in await check.RunAsync(invocation.Interrupted))
-                Note(found);
+            ArchiveCheck check = await CheckAsync(timeline, archive.Keys);
             archive.Progress.Print($"timeline {timeline.Name.Number}: read {Plural.Of(timeline.Bases.Count, "base")} and "
                 + $"{Plural.Of(check.Segments, "segment")}, {ByteCount.Format((ulong)check.Bytes)}, "
                 + $"and {Plural.Of(check.Proofs, "proof")}");
+            string lacking = wrongKey is null ? "--encryption-key" : "all their keys";
             if (check.Undecrypted > 0)
-                archive.Progress.Warn($"without --encryption-key, only the hashes of {check.Undecrypted} encrypted objects are checked");
+                archive.Progress.Warn($"without {lacking}, only the hashes of {check.Undecrypted} encrypted objects are checked");
             foreach (string doubt in DoubtsAbout(timeline, check, archive))
                 archive.Progress.Print($"not vouched for: {doubt}");
         }
@@ -64,6 +81,8 @@ internal static class VerifyCommand
         }
         if (damage.Count > 0)
             throw new ArchiveException(ArchiveError.Damaged, $"the archive is damaged in {Plural.Of(damage.Count, "place")}", fix);
+        if (wrongKey is not null)
+            throw wrongKey;
         archive.Progress.Print("no damage found");
     }
 

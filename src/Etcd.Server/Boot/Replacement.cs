@@ -1,3 +1,4 @@
+using Etcd.Store.AtRest;
 using Etcd.Store.Membership;
 
 namespace Etcd.Server.Boot;
@@ -31,9 +32,9 @@ public static class Replacement
 
     /// <summary>For a member whose data cannot say who the others are.</summary>
     public static string GeneralCure(MemberOptions options) =>
-        $"{Restore(options)}; or, in a cluster of several, find its id with etcdctl member list and replace it: etcdctl member remove ID, "
-        + $"etcdctl member add {options.Name} --peer-urls={string.Join(',', options.PeerUrls)}, then start it with an empty data directory "
-        + $"and --initial-cluster-state=existing. In a cluster of etcd init, etcdctl member replace {options.Name} does that";
+        $"replace it: run `etcdctl member replace {options.Name}` against the other members, move {options.MemberDirectory} "
+        + $"{(options.WalDirectory.Length > 0 ? $"and the files in {options.WalDirectory} " : "")}away, and follow what that command "
+        + $"prints. Only if there is no other member, {Restore(options)}";
 
     /// <summary>For a member that its cluster has removed.</summary>
     /// <inheritdoc cref="CureFor"/>
@@ -53,7 +54,10 @@ public static class Replacement
     {
         yield return $"{Etcdctl(options, others)} member add {options.Name} --peer-urls={string.Join(',', options.PeerUrls)}";
         if (hasData)
-            yield return string.Join(" && ", new[] { options.MemberDirectory, options.WalDirectory }.Where(static folder => folder.Length > 0).Select(static folder => $"mv {folder} {folder}.old"));
+        {
+            yield return string.Join(" && ", new[] { options.MemberDirectory, Path.TrimEndingDirectorySeparator(options.WalDirectory) }
+                .Where(static folder => folder.Length > 0).Select(static folder => $"mv {folder} {folder}{MemberLayout.ReplacedSuffix}"));
+        }
         IEnumerable<string> cluster = others
             .SelectMany(static member => member.PeerUrls.Select(url => $"{(member.Name.Length > 0 ? member.Name : member.Id.ToString("x"))}={url}"))
             .Concat(options.PeerUrls.Select(url => $"{options.Name}={url}"));

@@ -20,7 +20,7 @@ internal enum FileKind
     /// <summary>A database from the leader. It is either installed or deleted with the next snapshot.</summary>
     Received,
 
-    /// <summary>Earlier data that a restore, a rejoin or a repair has kept. Only the operator deletes it.</summary>
+    /// <summary>Earlier data that a restore, a rejoin, a repair or the operator has kept. Only the operator deletes it.</summary>
     KeptForOperator,
 }
 
@@ -47,6 +47,7 @@ internal sealed class OutdatedFiles(IFileSystem files, MemberOptions options, Ba
             from each in folders
             from path in PathsIn(each.Folder)
             select Judge(path, MemberLayout.Find(each.Place, Path.GetFileName(path)), current);
+        others = others.Concat(FormerLogs().Select(JudgeKept));
         return [.. found, .. others.OfType<OutdatedFile>().Distinct().OrderBy(static file => file.Kind == FileKind.KeptForOperator)];
     }
 
@@ -74,12 +75,28 @@ internal sealed class OutdatedFiles(IFileSystem files, MemberOptions options, Ba
     private OutdatedFile? Judge(string path, LayoutRow? row, DataKey current) => row switch
     {
         null or { Content: Content.None } or { DeletedBy: Deleter.Nobody or Deleter.NextStart } => null,
-        { DeletedBy: Deleter.Operator } => MayHoldPlainData(path) ? new(path, FileKind.KeptForOperator, IsPlain: true) : null,
+        { DeletedBy: Deleter.Operator } => JudgeKept(path),
         { Content: Content.Database } => new(path, FileKind.Received, IsPlain: true),
         _ when KeyIdOf(path, row.Content) is var id && id != current.Id =>
             new(path, row is { Content: Content.Log, DeletedBy: Deleter.Member } ? FileKind.Segment : FileKind.Expendable, id is null),
         _ => null,
     };
+
+    /// <summary>The log that was copied to <c>--wal-dir</c>, and the one that a replacement has moved away from there.</summary>
+    private IEnumerable<string> FormerLogs() => options.WalDirectory.Length == 0 ? [] : new[]
+    {
+        Path.Combine(options.MemberDirectory, MemberLayout.Wal),
+        Path.TrimEndingDirectorySeparator(options.WalDirectory) + MemberLayout.ReplacedSuffix,
+    }.Where(files.DirectoryExists);
+
+    /// <summary>The operator is told to delete it, so it must not be a folder that is in use under another name.</summary>
+    private OutdatedFile? JudgeKept(string path) =>
+        !Contains(path, options.LogDirectory) && !Contains(path, options.SnapDirectory) && MayHoldPlainData(path)
+            ? new(path, FileKind.KeptForOperator, IsPlain: true)
+            : null;
+
+    private bool Contains(string folder, string path) => (files.ResolvePath(path) + Path.DirectorySeparatorChar)
+        .StartsWith(files.ResolvePath(folder) + Path.DirectorySeparatorChar, StringComparison.Ordinal);
 
     private bool MayHoldPlainData(string path)
     {

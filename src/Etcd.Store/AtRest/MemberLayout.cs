@@ -30,6 +30,9 @@ public static class MemberLayout
     /// <summary>With a time: where a member that has rejoined keeps its earlier <see cref="Member"/> and log.</summary>
     public const string LostPrefix = "member.lost-";
 
+    /// <summary>What the printed steps of a replacement append to <see cref="Member"/> and to <c>--wal-dir</c>.</summary>
+    public const string ReplacedSuffix = ".old";
+
     /// <summary>The first row that matches a name counts.</summary>
     public static IReadOnlyList<LayoutRow> Rows { get; } =
     [
@@ -40,6 +43,7 @@ public static class MemberLayout
         new(Place.Data, RestoreDraft, Content.Files, Deleter.Operator),
         new(Place.Data, MemberBeforeRestorePrefix + "*", Content.Files, Deleter.Operator),
         new(Place.Data, LostPrefix + "*", Content.Files, Deleter.Operator),
+        new(Place.Data, Member + ".*", Content.Files, Deleter.Operator),
 
         new(Place.Member, Snap, Content.Files, Deleter.Nobody),
         new(Place.Member, Wal, Content.Files, Deleter.Nobody),

@@ -152,6 +152,7 @@ public sealed class RewriteTests
     [InlineData("/data/member.before-restore-1", "db")]
     [InlineData("/data/member.before-restore-1", "1-2.snap")]
     [InlineData("/data/member.restoring", "2.snap.db")]
+    [InlineData("/data/member.old", "db")]
     public void Status_ARestoreHasLeftPlainData_IsNotDone(string folder, string file)
     {
         var secrets = new SecretCluster(members: 1);
@@ -161,6 +162,19 @@ public sealed class RewriteTests
         secrets.Restart(member, secrets.Source);
         Assert.Equal([folder], member.Running!.Encryption!.PlainFiles);
         Assert.EndsWith($"rm -r {folder}", member.Running.Encryption.Problem?.Fix);
+    }
+
+    [Theory]
+    [InlineData("/data/member/wal")]
+    [InlineData("/data/log.old")]
+    public void Status_APlainLogIsLeftBesideTheWalDir_IsNotDone(string folder)
+    {
+        var secrets = new SecretCluster(1, archives: false, static options => options with { WalDirectory = "/data/log" });
+        SimMember member = secrets.Members[0];
+        member.Disk.CreateDirectory(folder);
+        member.Disk.OpenFile($"{folder}/0-0.wal", FileOpenMode.Truncate).Dispose();
+        secrets.Restart(member, secrets.Source);
+        Assert.Equal([folder], member.Running!.Encryption!.PlainFiles);
     }
 
     [Fact]

@@ -8,21 +8,27 @@ public sealed class RetentionTests
 {
     /// <summary>A member that has just lost the chain to another may still take a base, and does not know the newest segments.</summary>
     [Fact]
-    public async Task Base_WithALaterIndexAndAnEarlierAnchor_GoesWithItsSegments()
+    public async Task Base_WithALaterIndexAndAnEarlierAnchor_StaysUntilALaterOneExpires()
     {
         var archive = new GoldenArchive();
         Timeline timeline = (await Timeline.ReadAllAsync(archive.Store, default)).Single();
         (BaseHeader first, BaseHeader second) = (timeline.Bases[0], timeline.Bases[1]);
+        (string late, string next) = ($"{second.Name}e", $"{second.Name}f");
         using var objects = new ObjectWriter(archive.Store);
-        BaseHeader header = first with { Name = $"{second.Name}f", Mark = second.Mark, DatabaseBytes = 1, V2Bytes = 0 };
-        var late = new BaseWriter(objects, header, partBytes: 1);
-        await late.AppendAsync(new byte[1], default);
-        await late.CompleteAsync(default);
+        await objects.CreateAsync(GoldenArchive.Names.Proof(7), timeline.LastProof! with { Base = late }, default, default);
 
-        timeline = (await Timeline.ReadAllAsync(archive.Store, default)).Single();
-        await new Retention(timeline, TimeSpan.FromSeconds(1)).RunAsync(null, default);
+        Assert.Equal([second.Name, late], await AddAndExpireAsync(first with { Name = late, Mark = second.Mark }));
+        Assert.Equal([next], await AddAndExpireAsync(second with { Name = next }));
 
-        Assert.Empty(await archive.CheckAsync());
-        Assert.Equal([second.Name], await archive.Store.ListAsync(GoldenArchive.Names.Bases, default));
+        async Task<IReadOnlyList<string>> AddAndExpireAsync(BaseHeader header)
+        {
+            var writer = new BaseWriter(objects, header with { DatabaseBytes = 1, V2Bytes = 0 }, partBytes: 1);
+            await writer.AppendAsync(new byte[1], default);
+            await writer.CompleteAsync(default);
+            await new Retention((await Timeline.ReadAllAsync(archive.Store, default)).Single(), TimeSpan.FromSeconds(1))
+                .RunAsync(null, default);
+            Assert.Empty(await archive.CheckAsync());
+            return await archive.Store.ListAsync(GoldenArchive.Names.Bases, default);
+        }
     }
 }

@@ -12,8 +12,11 @@ public sealed class Retention(Timeline timeline, TimeSpan period)
     private readonly ObjectNames _names = timeline.Reader.Names;
 
     /// <summary>The newest base that is older than the period, if any: the first moment of the period is replayed from it.</summary>
-    private BaseHeader? OldestNeeded =>
-        timeline.Bases.LastOrDefault(each => timeline.Head.AgeMilliseconds - each.Anchor.AgeMilliseconds >= period.TotalMilliseconds);
+    /// <remarks>Of two bases that overlapped, the later name may have the earlier anchor. Both then stay, because
+    /// <see cref="ArchiveCheck"/> takes a missing base for damage if its name is above the oldest one's.</remarks>
+    private BaseHeader? OldestNeeded => timeline.Bases.LastOrDefault(each =>
+        timeline.Head.AgeMilliseconds - each.Anchor.AgeMilliseconds >= period.TotalMilliseconds
+        && timeline.Bases.TakeWhile(earlier => earlier != each).All(earlier => IsBefore(earlier.Name, each)));
 
     /// <summary>Deletes a base, complete or not.</summary>
     public static async Task DeleteBaseAsync(IObjectStore store, ObjectNames names, string name, CancellationToken cancellationToken)
@@ -32,9 +35,7 @@ public sealed class Retention(Timeline timeline, TimeSpan period)
         if (timeline.LastProof is { Failure.Length: > 0 } failed && failed.AgeMilliseconds >= oldest.Anchor.AgeMilliseconds)
             return done;
         HashSet<string> kept = [.. timeline.Bases.SkipWhile(each => each != oldest).Select(static each => each.Name)];
-        // Names ascend with the index, and of two bases that overlapped, the later may have the earlier anchor.
-        bool IsEarlier(string name) => string.CompareOrdinal(name, oldest.Name) < 0 || timeline.Bases.Any(each => each.Name == name);
-        await DeleteBasesAsync(_names, name => !kept.Contains(name) && IsEarlier(name), cancellationToken);
+        await DeleteBasesAsync(_names, name => !kept.Contains(name) && IsBefore(name, oldest), cancellationToken);
         await DeleteSegmentsAsync(timeline.Reader, oldest.Anchor.Sequence, cancellationToken);
         long lastProof = (await timeline.Reader.ListNumbersAsync(_names.Proofs, cancellationToken)).LastOrDefault();
         await DeleteInAsync(_store, _names.Proofs, Below(Math.Min(lastProof, oldest.Anchor.Sequence)), cancellationToken);
@@ -45,6 +46,8 @@ public sealed class Retention(Timeline timeline, TimeSpan period)
         }
         return oldest.Name;
     }
+
+    private static bool IsBefore(string name, BaseHeader other) => string.CompareOrdinal(name, other.Name) < 0;
 
     private static Func<string, bool> Below(long sequence) => name => ObjectNames.NumbersIn([name]).Any(number => number < sequence);
 

@@ -53,6 +53,13 @@ public static class WalReader
         return snapshots;
     }
 
+    /// <summary>The indexes at which the first and the last segment begin; null if a segment between them is missing.</summary>
+    public static (ulong First, ulong Last)? SegmentRange(IFileSystem files, string directory)
+    {
+        SegmentName[] names = new SegmentDirectory(files, directory).List().Names;
+        return names[^1].Sequence - names[0].Sequence == (ulong)names.Length - 1 ? (names[0].FirstIndex, names[^1].FirstIndex) : null;
+    }
+
     /// <summary>The paths of the segments, oldest first.</summary>
     public static IReadOnlyList<string> Segments(IFileSystem files, string directory) =>
         [.. new SegmentDirectory(files, directory).List().Names.Select(name => Path.Combine(directory, name.ToString()))];

@@ -70,6 +70,9 @@ public sealed class WriteAheadLog : IDisposable
     /// <summary>Of the entry that was saved last, or of a newer snapshot.</summary>
     public ulong LastIndex => Volatile.Read(ref _lastIndex);
 
+    /// <summary>Of the last snapshot that was saved since the log was opened; 0 if there is none.</summary>
+    public ulong SnapshotIndex => Volatile.Read(ref _snapshotIndex);
+
     /// <summary>The index in the name of the last segment.</summary>
     public ulong TailFirstIndex
     {

@@ -149,7 +149,7 @@ internal sealed class MemberBoot
                 _repair.Peers = PeerHelp.NotAsked;
                 break;
             case StartStep.PostponeRepair:
-                _repair.Postpone();
+                _repair.Postpone(damage!);
                 break;
             case StartStep.CorrectBits:
                 isRepaired = _repair.TryCorrectBits();

@@ -44,7 +44,7 @@ public static class Replacement
         : "to let it return as a new member: "
             + Number(StepsToAdd(options, [.. members.Where(member => member.Id != memberId)], hasData: true));
 
-    private static string Restore(MemberOptions options) => "restore this member from a backup "
+    internal static string Restore(MemberOptions options) => "restore this member from a backup "
         + (options.Archive.Store is { } archive ? $"(etcdutl restore {archive.Url})" : "(etcdutl snapshot restore)");
 
     /// <summary>A restored database has forgotten where the others serve clients.</summary>

@@ -50,6 +50,8 @@ internal sealed class StartSurvey(IFileSystem files, MemberOptions options, Snap
         var marks = new DamageMarks(files, options);
         Log = marks.HasLostEntries ? LogState.Short : LogState.Present;
         _valid = WalReader.ValidSnapshots(files, options.LogDirectory);
+        if (!files.FileExists(options.DatabasePath))
+            log.Warn("the database is missing; it is rebuilt from the log if that reaches back far enough", ("path", options.DatabasePath));
         try
         {
             Snapshot = LoadSnapshot();
@@ -74,7 +76,9 @@ internal sealed class StartSurvey(IFileSystem files, MemberOptions options, Snap
                 ? $"{options.DatabasePath} is older than the snapshot at index {Start.Index} and {received} is missing"
                 : $"{options.DatabasePath} is missing");
         }
-        // Without the file, this member would lose the v2 keys that the others have, or need entries that it never had.
+        if (LacksSnapshot && Snapshot is null && marks.HasV2Keys)
+            return FoundDamage.OfLostV2Keys(options, marks);
+        // Without the file, this member may need entries that it never had.
         return LacksSnapshot ? new FoundDamage(DamageKind.Suspected, $"the .snap file of index {_valid[^1].Index} is lost or damaged")
             : marks.NeedsRepair ? new FoundDamage(DamageKind.Suspected, "damage was found before this start")
             : null;

@@ -1,6 +1,7 @@
 using Etcd.Encryption;
 using Etcd.Foundation.Logging;
 using Etcd.Server.Capabilities;
+using Etcd.Server.Snapshots;
 using Etcd.Store;
 
 namespace Etcd.Server.Encrypting;

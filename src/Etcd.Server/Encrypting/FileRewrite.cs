@@ -1,4 +1,5 @@
 using Etcd.Encryption;
+using Etcd.Server.Snapshots;
 using Etcd.Wal;
 
 namespace Etcd.Server.Encrypting;

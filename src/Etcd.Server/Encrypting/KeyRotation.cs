@@ -4,6 +4,7 @@ using Etcd.Foundation.Health;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Threading;
 using Etcd.Protocol.Errors;
+using Etcd.Server.Snapshots;
 using Etcd.Store.Backend;
 using Etcd.Wal;
 

@@ -15,6 +15,11 @@ internal sealed class DamageMarks(IFileSystem files, MemberOptions options)
     /// <summary>The damaged database that a repair has kept was encrypted. Its own header may be among what is damaged.</summary>
     public bool IsDamagedCopyEncrypted { get => files.FileExists(EncryptedCopyPath); set => Set(EncryptedCopyPath, value); }
 
+    /// <summary>The .snap files may hold keys or accounts of the v2 API, of which the database has no copy.</summary>
+    public bool HasV2Keys { get => files.FileExists(V2KeysPath); set => Set(V2KeysPath, value); }
+
+    public string V2KeysPath => PathOf(MemberLayout.HasV2Keys);
+
     public string LostEntriesPath => PathOf(MemberLayout.LostEntries);
 
     private string NeedsRepairPath => PathOf(MemberLayout.NeedsRepair);

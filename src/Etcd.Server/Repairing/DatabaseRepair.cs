@@ -48,7 +48,11 @@ internal sealed class DatabaseRepair(
     }
 
     /// <summary>A member that has stopped for this repair does not owe it, or it would stop again and again.</summary>
-    public void Postpone() => (_owesRepair, _marks.NeedsRepair) = (Peers == PeerHelp.Later && !_marks.NeedsRepair, false);
+    public void Postpone(FoundDamage damage)
+    {
+        log.Warn("starting without a repair", ("error", damage.Error));
+        (_owesRepair, _marks.NeedsRepair) = (Peers == PeerHelp.Later && !_marks.NeedsRepair, false);
+    }
 
     public bool TryCorrectBits()
     {
@@ -70,7 +74,8 @@ internal sealed class DatabaseRepair(
         if (Peers != PeerHelp.Later)
             return;
         log.Error(
-            "the database is damaged; waiting until it can be repaired", ("error", damage.Error), ("cure", DescribeFix(survey, facts)));
+            "the database is damaged; waiting until it can be repaired", ("error", damage.Error),
+            ("cure", damage.BeforeFix + DescribeFix(survey, facts)));
     }
 
     /// <summary>Why there was no repair, and what the operator can do.</summary>
@@ -83,8 +88,9 @@ internal sealed class DatabaseRepair(
         if (_members.Count > 0 && _members.All(member => member.Id != id))
             return $"{obstacle}; {Replacement.CureForRemoved(options, id, _members)}";
         string replace = _members.Count > 0 ? Replacement.CureFor(options, id, _members, hasData: true) : Replacement.GeneralCure(options);
-        string asItIs = options.KeepsChecksums ? ". --checksums=false takes the file as it is, and may serve wrong data" : "";
-        return (facts.IsAlone ? replace : $"{obstacle}. If that does not change, {replace}") + asItIs;
+        string asItIs = facts.HasChecksums ? ". --checksums=false takes the file as it is, and may serve wrong data" : "";
+        const string WithoutQuorum = "That needs a quorum: if too few members can run, stop all, and run etcdutl recover on them";
+        return (facts.IsAlone ? Replacement.Restore(options) : $"{obstacle}. If that does not change, {replace}. {WithoutQuorum}") + asItIs;
     }
 
     private IReadOnlyList<StoredMember> ReadMembers() =>

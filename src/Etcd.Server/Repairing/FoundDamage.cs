@@ -22,5 +22,10 @@ internal sealed record FoundDamage(DamageKind Kind, string Error, string BeforeF
         "failed to recover v3 backend from snapshot: failed to find database snapshot file (snap: snapshot file doesn't exist)",
         $"{reason}, and the log begins at index {startIndex}; put the file back, or: ", ExitCode: 2);
 
+    public static FoundDamage OfLostV2Keys(MemberOptions options, DamageMarks marks) => new(
+        DamageKind.Certain,
+        $"the .snap files in {options.SnapDirectory} are lost or damaged, and with them the keys of the v2 API",
+        $"put them back; or, if no member needs those keys, delete {marks.V2KeysPath}; or: ");
+
     public BootException Reject(string fix) => new(Error, BeforeFix + fix, ExitCode, Cause);
 }

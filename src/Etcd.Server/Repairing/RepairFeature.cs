@@ -15,6 +15,7 @@ internal static class RepairFeature
         member.Upkeep.Timers.Every(DamageWatch.Interval, "damage", damage.LookAsync);
         if (options.KeepsChecksums && options.ScrubInterval > TimeSpan.Zero)
             member.Upkeep.Timers.Every(options.ScrubInterval, "scrubber", damage.Scrub);
+        ReplayFiles.Attach(member, log);
         member.Raft.LogIsShort += () => new DamageMarks(member.Files, options).HasLostEntries = true;
         member.OnStart.Add(lifetimes => lifetimes.Running.Own(damage));
         return (damage, new RepairSource(

@@ -9,7 +9,7 @@ public static class MemberLayout
     /// <summary>Beside <see cref="Member"/>, so that the audit log's chain continues after a restore.</summary>
     public const string Audit = "audit";
 
-    public const string Checksums = "checksums", NeedsRepair = "needs-repair", LostEntries = "lost-entries";
+    public const string Checksums = "checksums", NeedsRepair = "needs-repair", LostEntries = "lost-entries", HasV2Keys = "has-v2-keys";
 
     public const string DamagedDatabase = "damaged.db", DamagedDatabaseIsEncrypted = DamagedDatabase + ".encrypted";
 
@@ -50,6 +50,7 @@ public static class MemberLayout
         new(Place.Member, Checksums, Content.None, Deleter.Member),
         new(Place.Member, NeedsRepair, Content.None, Deleter.Member),
         new(Place.Member, LostEntries, Content.None, Deleter.Operator),
+        new(Place.Member, HasV2Keys, Content.None, Deleter.Operator),
         new(Place.Member, DamagedDatabase, Content.Database, Deleter.Operator),
         new(Place.Member, DamagedDatabaseIsEncrypted, Content.None, Deleter.Member),
         new(Place.Member, ArchiveClaim + "*", Content.None, Deleter.Nobody),

@@ -47,6 +47,9 @@ public sealed class V2Store(MemoryAccountant? memory = null)
     /// <summary>Whether clients have stored anything.</summary>
     public bool HasKeys => CountChildren(V2Path.KeysRoot) > 0;
 
+    /// <summary>Keys or accounts of the v2 API. Unlike the members, they are not in the database.</summary>
+    public bool HasUserData => HasKeys || CountChildren(V2Path.AuthRoot) > 0;
+
     /// <summary>Members of the cluster: each of them may need a copy of this store.</summary>
     public int MemberCount => CountChildren(V2Path.MembersRoot);
 

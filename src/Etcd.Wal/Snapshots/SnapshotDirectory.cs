@@ -154,6 +154,24 @@ public sealed class SnapshotDirectory(IFileSystem files, string directory, Snaps
         return new SnapshotLoad(null, broken, unexpected);
     }
 
+    /// <summary>Whether the .snap file of an index exists and matches its checksum.</summary>
+    /// <param name="mostBytes">A longer file is not read.</param>
+    public bool IsSound(ulong index, long mostBytes)
+    {
+        if (files.List(directory).LastOrDefault(name => IndexOf(name) == index) is not { } found)
+            return false;
+        string path = Path.Combine(directory, found);
+        try
+        {
+            using IFile file = files.OpenFile(path, FileOpenMode.Read);
+            return file.Length > mostBytes || SnapshotFileCodec.Read(path, ReadFile(path, content: null)).Metadata.Index == index;
+        }
+        catch (Exception failure) when (failure is CorruptException or FileNotFoundException)
+        {
+            return false;
+        }
+    }
+
     /// <summary>Where the database that belongs to a received snapshot is.</summary>
     public string DatabasePath(ulong index) => Path.Combine(directory, $"{index:x16}{DatabaseSuffix}");
 

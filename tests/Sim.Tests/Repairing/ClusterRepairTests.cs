@@ -229,10 +229,10 @@ public sealed class ClusterRepairTests
             hit.Disk.DeleteFile(Path.Combine(hit.Options.SnapDirectory, name));
         secrets.Restart(hit);
         secrets.Cluster.Idle(3);
-        Assert.NotNull(hit.Running);
+        Assert.True(hit.Running is null, "it serves without its v2 keys");
         secrets.Cluster.Boot();
         secrets.Cluster.Idle(10);
-        Assert.Equal(("SECRET1", false), (hit.Running.V2.ValueOf("/1/SECRET1"), hit.Running.Damage.IsDamaged));
+        Assert.Equal(("SECRET1", false), (hit.Running!.V2.ValueOf("/1/SECRET1"), hit.Running.Damage.IsDamaged));
     }
 
     [Fact]

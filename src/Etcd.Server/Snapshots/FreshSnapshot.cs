@@ -4,11 +4,10 @@ using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
 using Etcd.Server.Applying;
 using Etcd.Server.Proposals;
-using Etcd.Server.Snapshots;
 using Etcd.Store.Apply;
 using Etcd.Wal;
 
-namespace Etcd.Server.Encrypting;
+namespace Etcd.Server.Snapshots;
 
 /// <summary>Brings about a snapshot after which a start needs no file from before the request. One thread at a time.</summary>
 internal sealed class FreshSnapshot(

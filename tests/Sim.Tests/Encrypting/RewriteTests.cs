@@ -166,10 +166,10 @@ public sealed class RewriteTests
 
     [Theory]
     [InlineData("/data/member/wal")]
-    [InlineData("/data/log.old")]
+    [InlineData("/log.old")]
     public void Status_APlainLogIsLeftBesideTheWalDir_IsNotDone(string folder)
     {
-        var secrets = new SecretCluster(1, archives: false, static options => options with { WalDirectory = "/data/log" });
+        var secrets = new SecretCluster(1, archives: false, static options => options with { WalDirectory = "/log" });
         SimMember member = secrets.Members[0];
         member.Disk.CreateDirectory(folder);
         member.Disk.OpenFile($"{folder}/0-0.wal", FileOpenMode.Truncate).Dispose();

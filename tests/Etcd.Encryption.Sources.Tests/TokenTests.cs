@@ -22,6 +22,8 @@ public sealed partial class TokenTests : SourceTests
             void Run(params string[] arguments) => RealTool.Run(
                 tool, [.. arguments, "--pin", Pin], environment: new Dictionary<string, string> { ["SOFTHSM2_CONF"] = s_settings })
                 .Succeeded();
+            const string Absent = "pkcs11:object=etcd?module-path=/usr/lib/softhsm/libsofthsm2.so";
+            AssertFails(KeyError.Unavailable, "sees no token", () => Create(Absent));
             Run("--init-token", "--free", "--label", "our token", "--so-pin", "0815");
             foreach ((string label, string id) in new[] { ("etcd", "f1"), ("other", "02") })
             {

@@ -105,7 +105,12 @@ internal sealed class TokenSource(TokenUri uri) : IOperatorSource
     {
         List<(nuint Slot, string Label, string Serial)> all = library.ListTokens();
         string labels = string.Join(", ", all.Select(static token => token.Label).Order(StringComparer.Ordinal));
-        return all.FindAll(token => (uri.Token ?? token.Label) == token.Label && (uri.Serial ?? token.Serial) == token.Serial) switch
+        List<(nuint Slot, string Label, string Serial)> matching =
+            all.FindAll(token => (uri.Token ?? token.Label) == token.Label && (uri.Serial ?? token.Serial) == token.Serial);
+        // Some libraries look for tokens only when they are initialized.
+        if (matching.Count == 0)
+            library.Reset();
+        return matching switch
         {
             [var only] => (only.Slot, only.Label),
             [] when all.Count == 0 => throw new KeyException(

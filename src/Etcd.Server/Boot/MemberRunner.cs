@@ -37,8 +37,9 @@ public sealed class MemberRunner(IManagedStart? managed, TimeProvider clock, Log
                 log.Warn("starting the member again");
                 loss = null;
             }
-            catch (LostLogException lost) when (!stopping.IsCancellationRequested && managed is not null && loss is null)
+            catch (LostLogException lost) when (managed is not null && loss is null)
             {
+                stopping.ThrowIfCancellationRequested(); // The next start rejoins, so this is a stop like any other.
                 loss = lost;
             }
             ProcessEnd.Cancel(); // A member that breaks sets a deadline for its process.

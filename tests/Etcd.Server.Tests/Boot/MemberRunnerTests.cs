@@ -45,6 +45,10 @@ public sealed class MemberRunnerTests : IManagedStart
     }
 
     [Fact]
+    public async Task LostLog_OfAManagedMemberThatIsStopping_IsNoFailure() =>
+        Assert.IsType<OperationCanceledException>(await RunAsync(this, static () => new LostLogException("lost", ""), isStopping: true));
+
+    [Fact]
     public async Task Damage_AfterARejoin_KeepsTheNewId()
     {
         Queue<Exception?> ends = new([new LostLogException("lost", ""), new DamageException("bad page"), null]);

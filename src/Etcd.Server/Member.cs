@@ -299,7 +299,7 @@ public sealed class Member : IMember, IAsyncDisposable
 
     /// <summary>Checks, as a start does, that this user may use the data directory and its files. It changes nothing.</summary>
     /// <exception cref="BootException">It may not.</exception>
-    public static void CheckAccess(IFileSystem files, MemberOptions options) => DataDirectory.CheckAccess(files, options);
+    public static void CheckAccess(IFileSystem files, MemberOptions options) => DataDirectory.Check(files, options, Logger.None);
 
     /// <summary>Completes when the member serves every call; fails if the member stops before.</summary>
     public Task Ready { get; private set; } = Task.CompletedTask;

@@ -64,6 +64,15 @@ public sealed class HealthTests : IDisposable
     }
 
     [Fact]
+    public async Task ProxyFolder_BesideTheMember_IsAnError()
+    {
+        await using EtcdServer server = await StartAsync();
+        Directory.CreateDirectory(_folder.Combine("data/proxy"));
+
+        await AssertErrorAsync(server, "start", "both member and proxy");
+    }
+
+    [Fact]
     public async Task ListenAddress_AddedToTheConfigFileAndTaken_IsAnError()
     {
         await using EtcdServer server = await StartAsync();

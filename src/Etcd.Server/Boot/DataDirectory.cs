@@ -25,8 +25,7 @@ internal static class DataDirectory
             WarnIfOpen(files, folder, log);
     }
 
-    /// <exception cref="BootException">This user may not use the folders or a file in them.</exception>
-    public static void CheckAccess(IFileSystem files, MemberOptions options)
+    private static void CheckAccess(IFileSystem files, MemberOptions options)
     {
         string[] folders = [options.DataDirectory, options.MemberDirectory, options.SnapDirectory, options.LogDirectory];
         foreach (string folder in folders.Distinct(StringComparer.Ordinal))
@@ -104,7 +103,8 @@ internal static class DataDirectory
     private static bool IsOurs(string path)
     {
         string name = Path.GetFileName(path);
-        return name is "member" or "snap" or "wal" or "db" || Path.GetExtension(name) is ".wal" or ".snap" or ".db" or ".tmp";
+        return name is MemberLayout.Member or MemberLayout.Snap or MemberLayout.Wal or MemberLayout.Database or MemberLayout.Checksums
+            || Path.GetExtension(name) is ".wal" or ".snap" or ".db" or ".tmp";
     }
 
     /// <summary>A folder, and what is directly in it. The folder comes first: whoever may not use it cannot list it either.</summary>

@@ -29,6 +29,7 @@ internal static class VerifyCommand
         [
             .. found.Chains.SelectMany(Describe),
             .. found.Notes.Select(static note => $"note: {note}"),
+            .. files.Where(static file => !file.Read().Any()).Select(static file => $"note: {file.Name} has no line"),
             .. found.Gaps.Select(static gap => $"gap: {AuditCommands.DescribeGap(gap)}"),
             .. found.Absent.Select(static kept =>
                 $"not given: chain {kept.Chain} of {kept.Text("member")}, signed up to seq {kept.Sequence}, {kept.Text("time")}"),

@@ -97,6 +97,15 @@ public sealed class AuditCommandTests
     }
 
     [Fact]
+    public async Task Verify_AnEmptyFileAmongOthers_IsNamed()
+    {
+        using var folder = new TempDirectory();
+        File.WriteAllText(folder.Combine("empty.log"), "");
+        ToolResult found = await Tool.RunAsync("audit", "verify", GoldenLog("audit.log"), folder.Combine("empty.log"));
+        Assert.Contains("empty.log has no line", found.Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Search_InAnEmptyFile_Warns()
     {
         using var folder = new TempDirectory();

@@ -70,7 +70,7 @@ internal static class RecoveryText
         if (others.Count == 0)
             yield break;
         yield return "Keep the other members stopped: a quorum of them would go on as a second cluster.";
-        yield return "Then add them one at a time, after moving each one's DATA-DIR/member away:";
+        yield return "Then add them one at a time, after moving each one's DATA-DIR/member away, and the files in its --wal-dir:";
         foreach (StoredMember other in others)
         {
             string name = ShellWord.Quote(TitleOf(other));

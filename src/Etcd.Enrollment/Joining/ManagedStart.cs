@@ -30,9 +30,7 @@ public sealed class ManagedStart(
     /// <summary>Where the connections of a rejoin come from.</summary>
     public PeerSource Source { get; init; } = new();
 
-    private string ReplaceByHand =>
-        $"run `etcdctl member replace {options.Name}` on another member, move {options.MemberDirectory} away if "
-        + "it exists, and run the `etcd join` command that it prints on this machine";
+    private string ReplaceByHand => Replacement.ByCommand(options);
 
     /// <inheritdoc/>
     /// <exception cref="PkiException">A certificate or the record cannot be written.</exception>
@@ -93,9 +91,11 @@ public sealed class ManagedStart(
             throw new BootException(loss, $"put its data back; or {ReplaceByHand}; a lone member is restored from a backup");
         if (record.Peers.Count == 0)
         {
+            string database = !files.FileExists(options.DatabasePath) ? ""
+                : $" (its database has all but the last writes: etcdutl restore {options.DatabasePath} --skip-hash-check)";
             throw new BootException(
                 $"{loss}; it is the only member, and does not start without its data",
-                $"put the data back, or restore it from a backup with `etcdutl restore`; to begin an empty cluster, move "
+                $"put the data back, or restore it from a backup with `etcdutl restore`{database}; to begin an empty cluster, move "
                     + $"{Path.GetDirectoryName(Path.GetFullPath(caDirectory))} and the data directory away and run `etcd init`");
         }
         if (!options.RepairsItself)

@@ -166,7 +166,7 @@ public sealed class SurvivorDirectory
         StoredPosition applied = StoredPosition.Read(_files, Database);
         CheckBelonging(log, applied);
         if (MemberChecksums.FindMismatch(_files, Database, InMember(MemberLayout.Checksums), cancellationToken) is { } mismatch)
-            throw new CorruptException(Database, -1, mismatch.Message);
+            throw mismatch;
         var options = new BoltOptions { ReadOnly = true, InitialMapBytes = 0 };
         using BoltDatabase database = BoltDatabase.Open(_files, Database, options, cancellationToken);
         if (database.Check(cancellationToken) is [var fault, ..])

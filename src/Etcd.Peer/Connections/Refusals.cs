@@ -63,7 +63,8 @@ internal sealed class Refusals(ulong peerId, NetworkContext context)
                 ("local-member-id", context.LocalId),
                 ("remote-peer-id", _peer),
                 ("error", text),
-                ("cure", "a member runs on the data directory of another one, or a peer URL is wrong: compare `etcdctl member list` with where the members run"),
+                ("cure", "nothing, if that peer was replaced and this member is catching up. Otherwise a member runs on the data directory "
+                    + "of another one, or a peer URL is wrong: compare `etcdctl member list` with where the members run"),
                 ("held-back", held));
         }
         else

@@ -27,7 +27,7 @@ internal sealed record BootedMember
 
     public required DamageReports Damage { get; init; }
 
-    public bool HasCorrectedBits { get; init; }
+    public bool WasRepairedInPlace { get; init; }
 
     /// <summary>Of the log that a repair at this start has skipped; null without one.</summary>
     public OwnChanges? BeforeRepair { get; init; }

@@ -135,9 +135,10 @@ internal sealed class MemberBoot
                 await _keys.ChooseAsync(_self.Others, cancellationToken);
                 return _loader.Create(_self);
             case StartStep.Restart:
+                bool hadDatabase = survey.Start.Index > 0 || _files.FileExists(_options.DatabasePath);
                 BootedMember? restarted = Load(survey) is { } loaded ? await KeepOrDiscardAsync(loaded, cancellationToken) : null;
                 ForgetSurvey();
-                return restarted is null ? null : _repair.Report(restarted);
+                return restarted is null ? null : _repair.Report(restarted, hadDatabase);
             case StartStep.FetchDatabase:
                 isRepaired = await _repair.TryFetchAsync(survey, damage!, cancellationToken);
                 if (!isRepaired)

@@ -25,27 +25,32 @@ public static class Replacement
     public static string CureFor(MemberOptions options, ulong memberId, IEnumerable<StoredMember> members, bool hasData)
     {
         StoredMember[] others = [.. members.Where(member => member.Id != memberId)];
-        return others.Length == 0
-            ? Restore(options)
+        return others.Length == 0 ? Restore(options)
+            : options.IsManaged ? $"replace this member: stop it, {ByCommand(options)}"
             : $"replace this member{Where(others)}: " + Number([$"{Etcdctl(options, others)} member remove {memberId:x}", .. StepsToAdd(options, others, hasData)]);
     }
 
     /// <summary>For a member whose data cannot say who the others are.</summary>
     public static string GeneralCure(MemberOptions options) =>
-        $"replace it: run `etcdctl member replace {options.Name}` against the other members, move {options.MemberDirectory} "
-        + $"{(options.WalDirectory.Length > 0 ? $"and the files in {options.WalDirectory} " : "")}away, and follow what that command "
-        + $"prints. Only if there is no other member, {Restore(options)}";
+        $"replace it: {ByCommand(options)}. Only if there is no other member, {Restore(options)}";
+
+    /// <summary>With the one command that works in managed clusters and in others.</summary>
+    public static string ByCommand(MemberOptions options) =>
+        $"run `etcdctl member replace {options.Name}` on another member, {MoveAway(options)}, and follow what that command prints";
 
     /// <summary>For a member that its cluster has removed.</summary>
     /// <inheritdoc cref="CureFor"/>
     public static string CureForRemoved(MemberOptions options, ulong memberId, IEnumerable<StoredMember> members) => options.IsManaged
-        ? $"to let it return: move {options.MemberDirectory} away, run `etcdctl member invite {options.Name}` on another member, "
+        ? $"to let it return: {MoveAway(options)}, run `etcdctl member invite {options.Name}` on another member, "
             + "and run the `etcd join` command that it prints on this machine"
         : "to let it return as a new member: "
             + Number(StepsToAdd(options, [.. members.Where(member => member.Id != memberId)], hasData: true));
 
     internal static string Restore(MemberOptions options) => "restore this member from a backup "
         + (options.Archive.Store is { } archive ? $"(etcdutl restore {archive.Url})" : "(etcdutl snapshot restore)");
+
+    private static string MoveAway(MemberOptions options) =>
+        $"move {options.MemberDirectory} {(options.WalDirectory.Length > 0 ? $"and the files in {options.WalDirectory} " : "")}away";
 
     /// <summary>A restored database has forgotten where the others serve clients.</summary>
     private static string Where(StoredMember[] others) => others.Any(static member => member.ClientUrls.Count > 0) ? "" : " (run etcdctl with --endpoints of a running member)";

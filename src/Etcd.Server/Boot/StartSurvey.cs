@@ -50,8 +50,6 @@ internal sealed class StartSurvey(IFileSystem files, MemberOptions options, Snap
         var marks = new DamageMarks(files, options);
         Log = marks.HasLostEntries ? LogState.Short : LogState.Present;
         _valid = WalReader.ValidSnapshots(files, options.LogDirectory);
-        if (!files.FileExists(options.DatabasePath))
-            log.Warn("the database is missing; it is rebuilt from the log if that reaches back far enough", ("path", options.DatabasePath));
         try
         {
             Snapshot = LoadSnapshot();

@@ -30,7 +30,7 @@ internal sealed class DamageWatch(
     private IBackgroundJob? _job;
     private volatile CorruptException? _beyondLocalRepair;
     private long _scrubOffset, _scrubPasses;
-    private int _localRepairs = booted.HasCorrectedBits ? 1 : 0;
+    private int _localRepairs = booted.WasRepairedInPlace ? 1 : 0;
     private long? _reportedAt;
     private string _reportedObstacle = "";
 

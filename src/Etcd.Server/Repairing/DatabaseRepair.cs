@@ -63,10 +63,18 @@ internal sealed class DatabaseRepair(
     public bool TryQuarantine() => WithDatabase(backend => new LocalRepair(backend, options, log).TryQuarantine(static _ => true), false);
 
     /// <summary>Tells the operator, and the member, what this start has repaired.</summary>
-    public BootedMember Report(BootedMember restarted)
+    /// <param name="hadDatabase">False if the replay of the whole log makes a new one.</param>
+    public BootedMember Report(BootedMember restarted, bool hadDatabase)
     {
+        if (!hadDatabase)
+        {
+            log.Error(
+                "the database was missing, and is rebuilt from the log", ("path", options.DatabasePath),
+                ("fix", "check that its disk is mounted and sound"));
+        }
         new LocalRepair(restarted.Rooms.Backend, options, log).ReportCorrected(_corrected);
-        return restarted with { BeforeRepair = _beforeRepair, HasCorrectedBits = _corrected.Count > 0, OwesRepair = _owesRepair };
+        bool isInPlace = _corrected.Count > 0 || !hadDatabase;
+        return restarted with { BeforeRepair = _beforeRepair, WasRepairedInPlace = isInPlace, OwesRepair = _owesRepair };
     }
 
     public void ReportWait(StartSurvey survey, FoundDamage damage, StartFacts facts)
@@ -133,7 +141,11 @@ internal sealed class DatabaseRepair(
         IReadOnlyList<StoredMember>[] known =
             [.. lists.Where(list => list?.ClusterId == own.ClusterId).Select(static list => list!.Members)];
         if (known.Length == 0)
-            return new RepairPlan(null, "no other member responds");
+        {
+            return new RepairPlan(null, lists.All(static list => list is null)
+                ? "no other member responds"
+                : $"the log in {options.LogDirectory} is of another cluster than the members that respond, as after their restore");
+        }
         if (known.FirstOrDefault(members => members.Any(member => member.Id == own.MemberId)) is not { } listed)
         {
             _members = known[0];

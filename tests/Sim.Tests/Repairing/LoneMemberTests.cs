@@ -98,6 +98,18 @@ public sealed class LoneMemberTests
     }
 
     [Fact]
+    public void Database_LostBeforeTheFirstSnapshot_IsRebuiltAndCountsAsARepair()
+    {
+        var young = new DamagedCluster(members: 1, static options => options with { SnapshotCount = 1000 });
+        SimMember lone = young.Members[0];
+        lone.Kill();
+        lone.Disk.DeleteFile(lone.Options.DatabasePath);
+        young.Restart(lone);
+        young.AssertAllSound();
+        Assert.Equal(1, lone.Running!.Damage.RecentRepairs);
+    }
+
+    [Fact]
     public void Defragmentation_ThenNoWriteUntilACrash_KeepsTheChecksums()
     {
         _cluster.Cluster.Call(Lone, static async member =>

@@ -77,7 +77,8 @@ internal sealed class RunningCluster(MemberOptions options, PeerQuestions questi
         }
         throw first ?? new BootException(
             "cannot fetch cluster info from peer urls: could not retrieve cluster information from the given URLs",
-            "start a member of the running cluster first, and check its peer URLs in --initial-cluster");
+            "start a member of the running cluster first, and check its peer URLs in --initial-cluster. If a member of "
+                + "`etcd join` has lost its certificates as well as its data, invite it again: etcdctl member invite NAME");
     }
 
     private async Task<PeerMembers?> TryFetchAsync(string url, TimeSpan patience, CancellationToken cancellationToken)

@@ -160,6 +160,8 @@ public sealed class SurvivorDirectory
         {
             throw new CorruptException(Path.Combine(Folders.Snap, snapshot), -1, "the snapshot file cannot be read");
         }
+        if (log is { Snapshot: null, Start.Index: > 0 } && InMember(MemberLayout.HasV2Keys) is var mark && _files.FileExists(mark))
+            throw new CorruptException(Folders.Snap, -1, $"the .snap files with the v2 keys are lost; to give them up, delete {mark}");
         if (_files.FileExists(InMember(MemberLayout.NeedsRepair)))
             throw new CorruptException(Database, -1, "the member has found its database damaged, and has not repaired it yet");
         Database = log.FindDatabase(_files, Folders);

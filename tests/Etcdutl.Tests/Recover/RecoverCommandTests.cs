@@ -170,6 +170,18 @@ public sealed class RecoverCommandTests : IDisposable
     }
 
     [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Survivor_WithoutSnapFiles_IsDamagedIfItHasHeldV2Keys(bool hasV2Keys)
+    {
+        (string m1, _, _) = Cluster();
+        Array.ForEach(Directory.GetFiles(Path.Combine(m1, "member", "snap"), "*.snap"), File.Delete);
+        if (hasV2Keys)
+            File.WriteAllText(Path.Combine(m1, "member", "has-v2-keys"), "");
+        Assert.Equal(hasV2Keys, Read(m1).Survivor!.IsDamaged);
+    }
+
+    [Theory]
     [InlineData("needs-repair", "warning: ")]
     [InlineData("lost-entries", "uncertain  ")]
     public async Task Recover_AMemberHasMarkedItsDamage_IsNotTrusted(string mark, string said)

@@ -43,7 +43,6 @@ public sealed class ReplayFilesTests
         SecretCluster secrets = StartAndLose("snap files", repairsItself: true);
         SimMember lone = secrets.Members[0];
         lone.HasWrongData = true;
-        lone.Kill();
         secrets.Restart(lone);
         Assert.Contains($"delete {Mark}", Assert.IsType<BootException>(lone.BootFailure).Cure, StringComparison.Ordinal);
 
@@ -79,6 +78,7 @@ public sealed class ReplayFilesTests
             else
                 lone.Disk.DeleteFile(path);
         }
+        lone.Disk.SyncDirectory(Path.GetDirectoryName(files[0])!);
         return secrets;
     }
 

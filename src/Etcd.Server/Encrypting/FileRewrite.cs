@@ -50,6 +50,6 @@ internal sealed class FileRewrite(OutdatedFiles files, DatabaseRewrite database,
     }
 
     private EncryptionProblem? KeptDataProblem() => Outdated is [{ Kind: FileKind.KeptForOperator, Path: var path }, ..]
-        ? new($"{path} was kept by a restore, a repair or an operator, and may hold plain data", $"when you no longer need it: rm -r {path}")
+        ? new($"{path} is left from a restore, a repair or a move, and may hold plain data", $"when you no longer need it: rm -r {path}")
         : null;
 }

@@ -14,7 +14,8 @@ internal sealed class ReplayFiles(MemberParts member, Logger log)
     private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(30);
 
     private readonly FreshSnapshot _snapshot = new(member.Booted.Log, member.Snapshots, member.Apply, member.Applied, member.Proposer, log);
-    private readonly Lock _lock = new();
+    private readonly Lock _lock = new(), _refreshLock = new();
+    private Task _refresh = Task.CompletedTask;
     private volatile Loss? _loss;
     private long? _lookedAt;
     private bool _hasMarkedV2Keys;
@@ -25,7 +26,14 @@ internal sealed class ReplayFiles(MemberParts member, Logger log)
     {
         var files = new ReplayFiles(member, log);
         member.Upkeep.Timers.Every(DamageWatch.Interval, "files of the replay", files.Step);
-        member.Health.Add("start-log", HealthRisk.Restart, files.FindProblems, () => Task.Run(() => files.Look(HealthChecks.RefreshPause)));
+        member.Health.Add("start-log", HealthRisk.Restart, files.FindProblems, files.RefreshAsync);
+    }
+
+    /// <summary>Callers share one look, so that a disk that hangs does not take a thread for each.</summary>
+    private Task RefreshAsync()
+    {
+        lock (_refreshLock)
+            return _refresh.IsCompleted ? _refresh = Task.Run(() => Look(HealthChecks.RefreshPause)) : _refresh;
     }
 
     private void Step()
@@ -75,6 +83,10 @@ internal sealed class ReplayFiles(MemberParts member, Logger log)
             return start == 0 || member.Booted.Snapshots.IsSound(start, MostVerifiedBytes)
                 ? null
                 : new Loss($"the .snap file of index {start} in {options.SnapDirectory} is lost or damaged", SnapshotHelps: true);
+        }
+        catch (WalException)
+        {
+            return null; // The whole log is gone, which the check start-files reports.
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {

@@ -36,7 +36,7 @@ public sealed class PlantedBugTests
     [InlineData(nameof(PlantedBug.WipedMemberVotes), 3, "divergence", Explicit = true)]
     [InlineData(nameof(PlantedBug.MembersAreNotCompared), 3, "restore: different data served")]
     [InlineData(nameof(PlantedBug.TransferWithoutEvidence), 3, "leadership does not settle")]
-    [InlineData(nameof(PlantedBug.ArchiveIgnoresLostRace), 3, "archive: damaged", Explicit = true)]
+    [InlineData(nameof(PlantedBug.ArchiveIgnoresLostRace), 3, "archive: proof failed", Explicit = true)]
     [InlineData(nameof(PlantedBug.OldFilesGoTooEarly), 3, "encryption: not done")]
     [InlineData(nameof(PlantedBug.ReadsAloneDuringPromotion), 3, "revision went back")]
     [InlineData(nameof(PlantedBug.RecoveryTakesAnySurvivor), 3, "rebuild: acknowledged write lost")]

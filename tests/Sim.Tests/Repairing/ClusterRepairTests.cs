@@ -178,7 +178,7 @@ public sealed class ClusterRepairTests
         hit.HasWrongData = true;
         cluster.Restart(hit);
         string cure = Assert.IsType<BootException>(hit.BootFailure).Cure;
-        Assert.Matches("--auto-repair is off.*member remove.*--checksums=false", cure);
+        Assert.Matches("--auto-repair is off.*member replace.*--checksums=false", cure);
     }
 
     [Fact(Explicit = true)]

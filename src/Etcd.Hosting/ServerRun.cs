@@ -82,7 +82,7 @@ internal sealed class ServerRun(Lifetime lifetime, Member member, GrpcHost host,
             setup.Audit.Policy = PolicyFile.Read(options.AuditPolicyFile);
         using ListenSockets sockets = ReservedListeners.Take(options);
         CertificateKeeper? keeper = KeeperSetup.Start(lifetime, options, TimeProvider.System, log);
-        TransportPolicies policies = lifetime.Own(TransportPolicies.Load(options, log, TimeProvider.System));
+        TransportPolicies policies = lifetime.Own(LoadPolicies(options, keeper, log));
         CallTraces? traces = lifetime.Own(CallTraces.Start(options.Tracing, log));
         var registry = new MetricRegistry();
 
@@ -151,6 +151,19 @@ internal sealed class ServerRun(Lifetime lifetime, Member member, GrpcHost host,
         lifetime.OnStop(() => api.Health.Set(isServing: false)); // Load balancers that ask go elsewhere.
         ReportReady(options, log.For("hosting"));
         return new ServerRun(lifetime, member, host, health) { Metrics = (registry, api.Http.AdminMetrics) };
+    }
+
+    private static TransportPolicies LoadPolicies(ServerOptions options, CertificateKeeper? keeper, Logger log)
+    {
+        try
+        {
+            return TransportPolicies.Load(options, log, TimeProvider.System);
+        }
+        catch (BootException unusable) when (keeper?.Failure is { } failure)
+        {
+            // The member makes these files itself, so the fix is for what has kept it from that.
+            throw new BootException(unusable.Message, failure.ToString(), cause: unusable);
+        }
     }
 
     private static void ReportReady(ServerOptions options, Logger log)

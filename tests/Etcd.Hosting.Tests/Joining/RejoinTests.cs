@@ -43,6 +43,19 @@ public sealed class RejoinTests
     }
 
     [Fact]
+    public async Task Member_WithAnEmptyKey_SaysHowItGetsANewOne()
+    {
+        await using var cluster = new ManagedCluster();
+        await cluster.InitAsync("a");
+        string key = cluster.PathOf("a", "ssl/peer-key.pem");
+        await File.WriteAllTextAsync(key, "", Cancellation);
+
+        BootException rejection = await Assert.ThrowsAsync<BootException>(() => cluster.StartAsync("a"));
+
+        Assert.EndsWith($"rm {key}", rejection.Cure, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task RemovedMember_Wiped_DoesNotComeBack()
     {
         await using ManagedCluster cluster = await ManagedCluster.StartNewAsync();

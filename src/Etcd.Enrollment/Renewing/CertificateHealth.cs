@@ -11,7 +11,7 @@ internal static class CertificateHealth
         HealthChecks health, CertificateKeeper keeper, Func<IssuedList> list, Func<string?> listFailure,
         Func<IReadOnlyList<OverdueClient>> overdue, Func<IEnumerable<ClientRole>> clients)
     {
-        health.Add("certificates-renewal", HealthRisk.Clients, () => Renewal(keeper));
+        health.Add("certificates-renewal", HealthRisk.Clients, () => Renewal(keeper), new SharedRefresh(keeper.Check).RunAsync);
         health.Add("certificates-rotation", HealthRisk.Security, () => Rotation(keeper, list()));
         health.Add("certificates-ca", HealthRisk.Clients, () => Expiry(keeper));
         health.Add("certificates-clients", HealthRisk.Clients, () => Clients(overdue(), list()));

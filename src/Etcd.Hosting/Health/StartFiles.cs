@@ -33,34 +33,18 @@ internal sealed class StartFiles(ServerOptions started, TlsPolicy peerTls, IMemb
     // Members may each have a CA or an allowed name of their own; then nothing is known.
     private readonly bool _acceptedItself = peerTls.CheckOwnCertificate() is null;
     private readonly (ulong, ulong)?[] _folders = FoldersOf(started);
-    private readonly Lock _lock = new();
-    private Task _looking = Task.CompletedTask;
-    private long _lookedAt;
     private volatile HealthProblem? _problem;
 
+    private SharedRefresh Refresh => field ??= new SharedRefresh(() => _problem = FindProblem());
+
     public void Declare() =>
-        member.Health.Add("start-files", HealthRisk.Restart, () => _problem is { } problem ? [problem] : [], RefreshAsync);
+        member.Health.Add("start-files", HealthRisk.Restart, () => _problem is { } problem ? [problem] : [], Refresh.RunAsync);
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         using var timer = new PeriodicTimer(s_interval);
         while (await timer.WaitForNextTickAsync(cancellationToken))
-            await RefreshAsync().WaitAsync(cancellationToken);
-    }
-
-    private Task RefreshAsync()
-    {
-        lock (_lock)
-        {
-            // Anybody who can read the metrics can ask for this.
-            if (_looking.IsCompleted && Environment.TickCount64 - _lookedAt >= HealthChecks.RefreshPause.TotalMilliseconds)
-            {
-                _lookedAt = Environment.TickCount64;
-                _looking = Task.Factory.StartNew(
-                    () => _problem = FindProblem(), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
-            }
-            return _looking;
-        }
+            await Refresh.RunAsync().WaitAsync(cancellationToken);
     }
 
     private HealthProblem? FindProblem()

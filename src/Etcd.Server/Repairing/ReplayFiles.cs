@@ -14,8 +14,7 @@ internal sealed class ReplayFiles(MemberParts member, Logger log)
     private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(30);
 
     private readonly FreshSnapshot _snapshot = new(member.Booted.Log, member.Snapshots, member.Apply, member.Applied, member.Proposer, log);
-    private readonly Lock _lock = new(), _refreshLock = new();
-    private Task _refresh = Task.CompletedTask;
+    private readonly Lock _lock = new();
     private volatile Loss? _loss;
     private long? _lookedAt;
     private bool _hasMarkedV2Keys;
@@ -26,14 +25,7 @@ internal sealed class ReplayFiles(MemberParts member, Logger log)
     {
         var files = new ReplayFiles(member, log);
         member.Upkeep.Timers.Every(DamageWatch.Interval, "files of the replay", files.Step);
-        member.Health.Add("start-log", HealthRisk.Restart, files.FindProblems, files.RefreshAsync);
-    }
-
-    /// <summary>Callers share one look, so that a disk that hangs does not take a thread for each.</summary>
-    private Task RefreshAsync()
-    {
-        lock (_refreshLock)
-            return _refresh.IsCompleted ? _refresh = Task.Run(() => Look(HealthChecks.RefreshPause)) : _refresh;
+        member.Health.Add("start-log", HealthRisk.Restart, files.FindProblems, new SharedRefresh(() => files.Look(TimeSpan.Zero)).RunAsync);
     }
 
     private void Step()

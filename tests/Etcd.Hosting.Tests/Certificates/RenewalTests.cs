@@ -159,6 +159,19 @@ public sealed class RenewalTests : IDisposable
     }
 
     [Fact]
+    public async Task Health_Refreshed_SeesAnEmptiedCaKeyAtOnce()
+    {
+        var health = new HealthChecks();
+        CertificateHealth.Declare(health, _keeper, static () => new IssuedList([]), static () => null, static () => [], static () => []);
+        _keeper.Check();
+        File.WriteAllText(Path.Combine(CaFolder, "ca-key.pem"), "");
+
+        await health.RefreshAsync(TimeSpan.FromMinutes(1), TimeProvider.System);
+
+        Assert.Equal(HealthLevel.Error, health.Run().Single(static result => result.Check == "certificates-renewal").Level);
+    }
+
+    [Fact]
     public void Rotation_MembersOneStepApart_TrustEachOthersCertificates()
     {
         ClusterAuthority earlier = AuthorityFolder.Read(CaFolder, ManagedFiles.Real);

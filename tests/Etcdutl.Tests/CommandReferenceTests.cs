@@ -10,7 +10,7 @@ public sealed class CommandReferenceTests
     {
         string page = CommandReference.Print(
             RootCommand.Create(),
-            "The commands that Go's etcdutl does not have, as `--help` describes them. `etcdutl --help` lists the others.",
+            "The commands that Go's etcdutl does not have, with their `--help`. `etcdutl --help` lists the others.",
             "restore", "recover", "archive", "audit", "decrypt");
         Assert.Equal(page, GeneratedPage.Read("commands/etcdutl.md", page));
     }

@@ -112,7 +112,8 @@ public sealed class KeyTroubleTests
         secrets.Cluster.Idle(61);
         secrets.WriteSecrets();
         Assert.Equal("unseal it", member.Running!.Encryption!.Problem?.Fix);
-        Assert.Equal(HealthLevel.Error, member.Running.Health.Run().Single(static result => result.Risk == HealthRisk.Restart).Level);
+        HealthResult key = member.Running.Health.Run().Single(static result => result.Check == "encryption-key");
+        Assert.Equal((HealthRisk.Restart, HealthLevel.Error), (key.Risk, key.Level));
         Assert.Equal(KeyError.Unavailable, Assert.Throws<KeyException>(() => secrets.Rotate(member)).Error);
         Assert.True(member.Running.Encryption.IsDone);
 

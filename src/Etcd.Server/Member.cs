@@ -154,7 +154,8 @@ public sealed class Member : IMember, IAsyncDisposable
             _rooms, _network, applyInbox, _applied, Feed, _inbox, capabilities, clock, log.For("server/snapshots"));
         var peerSender = new PeerSender(cluster, _network, snapshotSender, AppendTraffic, heartbeats, observer);
         var guard = new EmptyLogGuard(
-            booted, _applied, _view, _network, questions, _inbox, options, _end, clock, log.For("server/peers"), stopping);
+            booted, _applied, _view, _network, questions, _inbox, new DamageMarks(files, options), options, _end, clock,
+            log.For("server/peers"), stopping);
         _front = new PeerFront(MemberId, ClusterId, options, cluster, _inbox, guard, limits, AppendTraffic, snapshotSender, booted.Snapshots, _retirement, files, log.For("server/peers"));
         var versionProposals = new VersionProposals(_proposer, _ids);
         var versions = new VersionMonitor(MemberId, options, cluster, questions, versionProposals, clock, log.For("server/versions"));

@@ -1,10 +1,12 @@
 using Etcd.Foundation.FailPoints;
 using Etcd.Foundation.Logging;
+using Etcd.Foundation.Threading;
 using Etcd.Protocol.Raft;
 using Etcd.Server.Applying;
 using Etcd.Server.Boot;
 using Etcd.Server.Loop;
 using Etcd.Server.Peers;
+using Etcd.Server.Repairing;
 using Etcd.Server.Workers;
 using Etcd.Store.Membership;
 
@@ -19,7 +21,7 @@ namespace Etcd.Server.Joining;
 /// its mistake only when a member that it has never heard of calls. That caller is asked in the same way.</para> Thread-safe.</remarks>
 internal sealed class EmptyLogGuard(
     BootedMember booted, AppliedPosition applied, RaftView view, IPeerNetwork network, PeerQuestions questions, LoopInbox inbox,
-    MemberOptions options, MemberEnd end, TimeProvider clock, Logger log, CancellationToken stopping)
+    DamageMarks marks, MemberOptions options, MemberEnd end, TimeProvider clock, Logger log, CancellationToken stopping)
 {
     /// <summary>Failed questions after which the operator is told.</summary>
     private const int MaxFailures = 10;
@@ -104,11 +106,28 @@ internal sealed class EmptyLogGuard(
         // Decided after the response: a member that has met a leader meanwhile has published its client URLs itself, and one that was
         // replaying its log knows its peers.
         if (IsActive ? isKnown || CountsOnLostEntries(held) : isKnown && view.LeadsUpToDate && IsFromAFormerLife(held))
-            end.Fail(HasRun(listed?.Members ?? booted.Rooms.Cluster.Current.Members));
+            await StopAsync(HasRun(listed?.Members ?? booted.Rooms.Cluster.Current.Members));
         else if (responded && !isKnown)
             inbox.Receive(held);
         else if (failures == MaxFailures)
             WarnOfSilence(id, urls);
+    }
+
+    private async Task StopAsync(BootException cause)
+    {
+        try
+        {
+            // One that has elected itself would do so again at each start, and acknowledge writes until the next caller.
+            if (cause is LostLogException && !IsActive)
+            {
+                await ThreadRules.MoveToPool();
+                marks.HasLostEntries = true;
+            }
+        }
+        finally
+        {
+            end.Fail(cause);
+        }
     }
 
     private BootException HasRun(IReadOnlyList<StoredMember> members)

@@ -61,7 +61,7 @@ public sealed class WipedMemberTests
     }
 
     [Fact]
-    public async Task FirstMember_OfAClusterThatGrew_ExitsWhenAFormerPeerCalls()
+    public async Task FirstMember_OfAClusterThatGrew_ExitsWhenAFormerPeerCalls_AndDoesNotServeAgain()
     {
         await using var cluster = new TestCluster();
         await cluster.StartAsync("a");
@@ -73,12 +73,11 @@ public sealed class WipedMemberTests
         Directory.Delete(cluster.DataDirectory("a"), recursive: true);
         await cluster.StartAsync("a");
         await cluster.StartOneAsync("b", "");
-        for (int start = 0; start < 2; start++)
-        {
-            Assert.EndsWith("has already been bootstrapped", (await cluster["a"].RefusalAsync()).Message, StringComparison.Ordinal);
-            await cluster.StopAsync("a");
-            await cluster.StartOneAsync("a", "");
-        }
+        Assert.EndsWith("has already been bootstrapped", (await cluster["a"].RefusalAsync()).Message, StringComparison.Ordinal);
+        await cluster.StopAsync("a");
+        await cluster.StopAsync("b");
+
+        await Assert.ThrowsAsync<LostLogException>(() => cluster.StartOneAsync("a", ""));
     }
 
     [Fact]

@@ -56,6 +56,7 @@ public sealed class FloodTests
     {
         string output = Path.GetRelativePath(Path.Combine(Golden.Root, "../Crash"), AppContext.BaseDirectory);
         string load = Path.Combine(Golden.Root, "../../benchmarks/Load", output, "Load");
-        return RealTool.Run(load, ["floods", .. arguments]);
+        // A run has limits of its own, which add up to more than a tool's usual minute.
+        return RealTool.Run(load, ["floods", .. arguments], limit: TimeSpan.FromMinutes(4));
     }
 }

@@ -64,13 +64,14 @@ public static class RealTool
     /// <param name="input">Standard input.</param>
     /// <param name="directory">Working directory; null for the test's own.</param>
     /// <param name="environment">Added to the test's own.</param>
-    /// <exception cref="TimeoutException">It ran for more than a minute and was killed.</exception>
+    /// <exception cref="TimeoutException">It ran for longer than the limit, by default a minute, and was killed.</exception>
     public static ToolResult Run(
         string path,
         IEnumerable<string> arguments,
         string input = "",
         string? directory = null,
-        IReadOnlyDictionary<string, string>? environment = null)
+        IReadOnlyDictionary<string, string>? environment = null,
+        TimeSpan? limit = null)
     {
         var start = new ProcessStartInfo(path, arguments)
         {
@@ -95,7 +96,7 @@ public static class RealTool
         {
             // It ended without reading its input, which is its right.
         }
-        if (!process.WaitForExit(s_limit))
+        if (!process.WaitForExit(limit ?? s_limit))
         {
             process.Kill(entireProcessTree: true);
             throw new TimeoutException($"{path} {string.Join(' ', start.ArgumentList)} did not end");

@@ -24,6 +24,7 @@ using Etcd.Hosting.Tracing;
 using Etcd.Networking.Sockets;
 using Etcd.Protocol.Errors;
 using Etcd.Server;
+using Etcd.Server.Archiving;
 using Etcd.Server.Boot;
 using Etcd.Store.Membership;
 using Etcd.Tls;
@@ -92,7 +93,12 @@ internal sealed class ServerRun(Lifetime lifetime, Member member, GrpcHost host,
         (setup, IRegistry? found) = await DiscoverySetup.PrepareAsync(options, setup, log, cancellationToken);
         using IRegistry? registryOfMembers = found;
         IObjectStore? archive = lifetime.Own(options.ArchiveUrl.Length > 0 ? ObjectStores.Open(options.ArchiveUrl) : null);
-        setup = setup with { Archive = setup.Archive with { Store = archive }, Keys = keys };
+        ArchiveOptions archiving = setup.Archive with
+        {
+            Store = archive,
+            IdentifyFolder = static path => FileStatus.IdentityOf(path)?.Inode ?? 0,
+        };
+        setup = setup with { Archive = archiving, Keys = keys };
         Lifetime beyondMember = lifetime.Nest();
         Member member = await Member.StartAsync(
             RealFileSystem.Instance, setup, peers.Links, new MemberMetrics(registry), TimeProvider.System, log, cancellationToken);

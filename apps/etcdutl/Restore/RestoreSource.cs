@@ -64,8 +64,7 @@ internal sealed record RestoreSource(StoredContent Content, V2Store V2, string M
         string pin = $" --{Point} {point.Print(name.Id)}" + (archive.AllowsPlain ? $" --{OpenArchive.AllowPlain}" : "");
         return new RestoreSource(content, state.V2, archive.Describe(plan, revision), point.Revision, point.Token(name.Id), pin)
         {
-            // If the archive looks empty at the first start, the new timeline must not take the number of the restored one.
-            Claim = Claim.Restored with { Former = name, UrlHash = Claim.HashOf(archive.Store.Url) },
+            Claim = Claim.RestoredFrom(archive.Store.Url, name, archive.Timelines[^1].End.Head),
         };
     }
 
@@ -88,7 +87,7 @@ internal sealed record RestoreSource(StoredContent Content, V2Store V2, string M
         {
             age = age > TimeSpan.Zero ? age : TimeSpan.Zero; // The writer's clock is ahead.
             archive.Progress.Warn($"timeline {last.Name.Number} was written {age.TotalSeconds:0} s ago. If a member of the old cluster "
-                + "still runs, stop it: its later writes are not restored, and the restored cluster cannot archive until it is silent");
+                + "still runs, stop it and repeat this: its later writes are not restored, and keep the restored cluster from archiving");
         }
     }
 }

@@ -125,7 +125,7 @@ internal sealed class Rebuild(Disaster lost, World world)
         var restore = new MemberRestore(machine.Disk, replacement.Draft, default) { Keys = keys, Removed = state.Cluster.Current.Removed };
         restore.ReadContent(); // Takes the database's data key.
         restore.Write(members, machine.Name, point.Revision, state.V2, state.Cluster.Current.Version);
-        (Claim.Restored with { Former = name, UrlHash = Claim.HashOf(url) }).Write(machine.Disk, replacement.DraftMember);
+        Claim.RestoredFrom(url, name, timelines[^1].End.Head).Write(machine.Disk, replacement.DraftMember);
         replacement.Complete(_clock.GetUtcNow(), static _ => { });
         return point;
     }

@@ -26,6 +26,24 @@ public sealed record Claim(int Version, TimelineName? Timeline, TimelineName? Fo
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<TimelineName>? Earlier { get; init; }
 
+    /// <summary>A hash of where the member ran when it wrote this; null if unknown. At another place the file is a copy's.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Place { get; init; }
+
+    /// <summary>Where the archive ended when this cluster was restored, as <see cref="CodeOf"/> gives it; null if it has not looked yet.
+    /// If the archive has grown since, the original is alive.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? After { get; init; }
+
+    /// <summary>For a cluster that was restored from <paramref name="former"/>.</summary>
+    /// <param name="end">Of the archive's newest timeline.</param>
+    /// <remarks>If the archive looks empty at the first start, the new timeline must not take the number of the restored one.</remarks>
+    public static Claim RestoredFrom(string url, TimelineName former, Hashed<SegmentHeader> end) =>
+        Restored with { Former = former, UrlHash = HashOf(url), After = CodeOf(end) };
+
+    /// <summary>Names the last segment of an archive. It is outdated as soon as anybody writes there.</summary>
+    public static string CodeOf(Hashed<SegmentHeader> end) => $"{end.Header.Timeline.Number}-{end.Header.Sequence}-{end.Hash[..8]}";
+
     public static string HashOf(string url) => ArchiveObject.HashOf(Encoding.UTF8.GetBytes(url.TrimEnd('/')))[..8];
 
     /// <returns>Null if there is none, or it is unreadable: such a member only continues what it can compare with its log.</returns>

@@ -87,6 +87,10 @@ public sealed class Timeline
         };
     }
 
+    /// <summary>Whether an earlier timeline was still written after this one began.</summary>
+    public bool IsForkOf(Timeline other) =>
+        other.Name.Number < Name.Number && other.Head.Mark.Time > (Runs is [var first, ..] ? first.From : Head.Mark).Time;
+
     /// <summary>The spans, with the segments that were written since this was read.</summary>
     public IReadOnlyList<RecoverableSpan> SpansUpTo(SegmentHeader head) =>
         Runs is [.., var last] && last.ChainStart == head.ChainStart && head.Mark.Index >= last.To.Index

@@ -33,6 +33,8 @@ public sealed class RecoveryPlanner(IObjectStore store, IReadOnlyList<Timeline> 
         if (target is { Revision: null, Time: null, Index: null })
             return Newest(chosen);
         (Timeline timeline, Run[] having) = Choose(runs, target);
+        if (timeline.Head.Lost is null)
+            CheckNoFork(timeline, chosen);
         if (having.Length > 1 && target.Time is not null)
             return await PlanAfterClockStepAsync(timeline, having, target, cancellationToken);
         BaseHeader? copy = timeline.Bases.FirstOrDefault(each => each.Mark.Revision == target.Revision);
@@ -43,6 +45,22 @@ public sealed class RecoveryPlanner(IObjectStore store, IReadOnlyList<Timeline> 
         catch (ArchiveException failure) when (failure.Error == ArchiveError.Damaged && copy is not null)
         {
             return new RecoveryPlan(timeline, [copy], copy.Anchor.Sequence, copy.Mark.Index, Revision: null, copy.Mark.Time);
+        }
+    }
+
+    /// <summary>Shows two histories, of which only the operator knows the right one.</summary>
+    public static ArchiveException Fork(string cause, Timeline earlier, Timeline later) => Rejected(
+        cause + string.Concat(new[] { earlier, later }.Select(static each =>
+            $"\n  timeline {each.Name.Number}: cluster {each.Name.ClusterId:x}, up to {Print(each.Head.Mark)}")),
+        $"choose one with --timeline {earlier.Name.Number} or --timeline {later.Name.Number}");
+
+    private static void CheckNoFork(Timeline wanted, Timeline[] all)
+    {
+        if (all.FirstOrDefault(wanted.IsForkOf) is { } rival)
+        {
+            throw Fork(
+                $"timeline {rival.Name.Number} was still written after timeline {wanted.Name.Number} began: two clusters used this archive",
+                rival, wanted);
         }
     }
 
@@ -89,12 +107,7 @@ public sealed class RecoveryPlanner(IObjectStore store, IReadOnlyList<Timeline> 
         Timeline newest = chosen[^1];
         if (newest.Runs.Count == 0)
             throw Rejected($"timeline {newest.Name.Number} has no complete base yet", $"choose another with --timeline; {ListCommand}");
-        if (chosen.FirstOrDefault(each => each.Head.Mark.Time > newest.Runs[0].From.Time && each != newest) is { } rival)
-        {
-            throw Rejected(
-                $"timeline {rival.Name.Number} was still written after timeline {newest.Name.Number} began: two clusters used this archive",
-                $"choose one with --timeline; {ListCommand}");
-        }
+        CheckNoFork(newest, chosen);
         Run run = newest.Runs[^1];
         if (newest.End.Damage is { } damage)
         {

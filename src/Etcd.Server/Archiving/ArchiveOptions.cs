@@ -15,4 +15,10 @@ public sealed record ArchiveOptions
 
     /// <summary>Zero is never.</summary>
     public TimeSpan ProofInterval { get; set; } = TimeSpan.FromDays(1);
+
+    /// <summary>The code of the archive's end, with which an operator lets a copy succeed its original; empty for none.</summary>
+    public string TakeOver { get; set; } = "";
+
+    /// <summary>Gives what tells a folder from its copies, and stays when it is renamed or its disk is mounted elsewhere.</summary>
+    public Func<string, ulong> IdentifyFolder { get; set; } = static _ => 0;
 }

@@ -15,7 +15,7 @@ internal sealed class ChainFollower(IObjectStore store, TimelineClaim claim, Tim
 
     private TimelineReader? _reader;
     private long _changedAt;
-    private bool _mustList = true, _hasSeenGrowth;
+    private bool _mustList = true;
 
     /// <summary>Null if the archive is empty, or has not been read yet.</summary>
     public ChainEnd? End { get; private set; }
@@ -81,14 +81,13 @@ internal sealed class ChainFollower(IObjectStore store, TimelineClaim claim, Tim
         if (found is not null && found.Head.Header.Timeline == End?.Head.Header.Timeline)
             found = await _reader!.ExtendAsync(found, End.NextSequence - 1, cancellationToken);
         bool hasChanged = found?.Head.Hash != End?.Head.Hash || found?.NextSequence != End?.NextSequence;
-        _hasSeenGrowth |= hasChanged && End is not null;
         if (hasChanged || _mustList)
             _changedAt = clock.GetTimestamp();
         (End, FreeTimeline, Missing, _mustList) = (found, null, null, false);
         if (found is null)
             OfferTimeline(newest);
         else if (hasChanged || !IsOwn)
-            await JudgeAsync(found.Head.Header, newest, cancellationToken);
+            await JudgeAsync(found.Head, newest, cancellationToken);
     }
 
     // A share that is mounted late costs no gap: the entries wait in the log meanwhile.
@@ -165,8 +164,9 @@ internal sealed class ChainFollower(IObjectStore store, TimelineClaim claim, Tim
         }
     }
 
-    private async Task JudgeAsync(SegmentHeader head, int newest, CancellationToken cancellationToken)
+    private async Task JudgeAsync(Hashed<SegmentHeader> end, int newest, CancellationToken cancellationToken)
     {
+        SegmentHeader head = end.Header;
         bool wasOwn = IsOwn;
         IsOwn = false;
         Ownership ownership = await claim.JudgeAsync(head, cancellationToken);
@@ -176,28 +176,29 @@ internal sealed class ChainFollower(IObjectStore store, TimelineClaim claim, Tim
         IsOwn = ownership == Ownership.Own || (ownership == Ownership.Unknown && isClaimed && (wasOwn || isSilent));
         if (IsOwn)
             claim.Take(head.Timeline);
-        else if (ownership == Ownership.Undecided)
+        if (IsOwn || ownership == Ownership.Undecided)
             return;
-        else if ((claim.MayBeginTimeline && isSilent) || (ownership == Ownership.Foreign && head.Timeline.Number < claim.Expected?.Number))
+        bool maySucceed = claim.MaySucceed(end);
+        if ((maySucceed && isSilent) || (ownership == Ownership.Foreign && head.Timeline.Number < claim.Expected?.Number))
             OfferTimeline(newest);
-        else if (claim.MayBeginTimeline && ownership == Ownership.Foreign && _hasSeenGrowth)
-            throw StillWritten(head);
-        else if (claim.MayBeginTimeline)
-            return;
-        else if (ownership == Ownership.Foreign || isSilent)
-            throw NotOurs(head);
+        else if (!maySucceed && (ownership == Ownership.Foreign || isSilent))
+            throw Reject(end);
     }
 
-    private ArchiveException StillWritten(SegmentHeader head) => new(
-        ArchiveError.Rejected,
-        $"another cluster still writes to {store.Url} (timeline {head.Timeline.Number}, cluster {head.Timeline.ClusterId:x}); "
-        + "this restored one is not archived",
-        $"stop the old members, and this cluster takes over after {s_silence.TotalSeconds} s; if it is a trial, remove its --archive-url");
-
-    private ArchiveException NotOurs(SegmentHeader head) => new(
-        ArchiveError.Rejected,
-        $"{store.Url} holds the history of another cluster, or of this one before its data was replaced "
-        + $"(timeline {head.Timeline.Number}, cluster {head.Timeline.ClusterId:x}); nothing is archived",
-        $"to get that data back, stop all members and run `etcdutl restore {store.Url}` on each; "
-        + "to keep this cluster's data, give it an --archive-url of its own");
+    private ArchiveException Reject(Hashed<SegmentHeader> end)
+    {
+        string whose = $"(timeline {end.Header.Timeline.Number}, cluster {end.Header.Timeline.ClusterId:x})";
+        string forCopy = "if this is a trial, remove its --archive-url. If it replaces that cluster, stop that one for good, and then "
+            + $"restart one member of this one with --archive-take-over={Claim.CodeOf(end)}; the code changes with each write there";
+        (string message, string fix) =
+            claim.IsCopy ? ($"this member's data was copied or moved, or its peer URL has changed, so {store.Url} may belong to its "
+                + $"original {whose}; nothing is archived", forCopy)
+            : claim.MayBeginTimeline ? ($"another cluster still writes to {store.Url} {whose}, or has since this one was restored; "
+                + "this restored one is not archived", forCopy)
+            : ($"{store.Url} holds the history of another cluster, or of this one before its data was replaced {whose}; "
+                + "nothing is archived",
+                $"to get that data back, stop all members and run `etcdutl restore {store.Url}` on each; "
+                + "to keep this cluster's data, give it an --archive-url of its own");
+        return new ArchiveException(ArchiveError.Rejected, message, fix);
+    }
 }

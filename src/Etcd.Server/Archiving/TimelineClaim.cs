@@ -32,6 +32,10 @@ internal sealed class TimelineClaim(
     private readonly string _urlHash = Claim.HashOf(options.Archive.Store!.Url);
     private volatile Claim? _claim;
     private bool _hasFile;
+    private string _place = "";
+
+    /// <summary>The claim in the data directory, if it was made at another place and nothing has replaced it.</summary>
+    private Claim? _copied;
 
     /// <summary>Any thread.</summary>
     public Claim? Current => _claim;
@@ -48,9 +52,12 @@ internal sealed class TimelineClaim(
     /// <summary>An operator has replaced this cluster's history, and it has no timeline since.</summary>
     public bool MayBeginTimeline => _claim is { Timeline: null };
 
+    /// <summary>The data was copied or moved here, and no other member has vouched for it.</summary>
+    public bool IsCopy => _copied is not null;
+
     private bool IsOfThisUrl => (_claim?.UrlHash ?? _urlHash) == _urlHash;
 
-    private bool MayInherit => _claim is null ? !_hasFile : !IsOfThisUrl;
+    private bool MayInherit => _claim is null ? !_hasFile || IsCopy : !IsOfThisUrl;
 
     private IEnumerable<TimelineName> Earlier => _claim?.Earlier ?? [];
 
@@ -58,8 +65,25 @@ internal sealed class TimelineClaim(
     public void Load()
     {
         (_claim, _hasFile) = (Claim.Read(files, options.MemberDirectory), files.FileExists(_path));
-        if (options.ForceNewCluster && !MayBeginTimeline)
+        _place = Claim.HashOf($"{options.Archive.IdentifyFolder(options.MemberDirectory)} {string.Join(',', options.PeerUrls)}");
+        if ((_claim?.Place ?? _place) != _place)
+            (_copied, _claim) = (_claim, null);
+        else if (options.ForceNewCluster && !MayBeginTimeline)
             Store(Claim.Restored with { Former = Timeline, UrlHash = _claim?.UrlHash });
+        else if (_claim is { Place: null })
+            Store(_claim);
+    }
+
+    /// <summary>Whether this cluster may begin a timeline after a chain that is not its own: the chain must end where the restore, or
+    /// the operator, saw it end.</summary>
+    public bool MaySucceed(Hashed<SegmentHeader> end)
+    {
+        string code = Claim.CodeOf(end);
+        if (options.Archive.TakeOver == code && _claim?.After != code)
+            Store(Claim.RestoredFrom(options.Archive.Store!.Url, end.Header.Timeline, end));
+        else if (_claim is { Timeline: null, After: null })
+            Store(_claim with { After = code });
+        return MayBeginTimeline && _claim!.After == code;
     }
 
     /// <summary>A member that has joined may never have the chain's last entry in its log, and may outlast all members that do. So it
@@ -87,7 +111,7 @@ internal sealed class TimelineClaim(
         if (NotNoted(timelines).ToArray() is not [var first, .. var rest])
             return;
         if (_claim is null)
-            Store(new Claim(ArchiveObject.Version, first) { UrlHash = Unseen, Earlier = rest is [] ? null : rest });
+            Store(new Claim(ArchiveObject.Version, first, _copied?.Timeline) { UrlHash = Unseen, Earlier = rest is [] ? null : rest });
         else if (!IsOfThisUrl)
             Store(_claim with { Earlier = [.. Earlier.Append(first).Concat(rest).TakeLast(MostEarlier)] });
     }
@@ -102,6 +126,8 @@ internal sealed class TimelineClaim(
         bool isInformed = await InheritAsync(cancellationToken);
         if (head.Timeline == _claim?.Former)
             return Ownership.Foreign;
+        if (IsCopy)
+            return isInformed ? Ownership.Foreign : Ownership.Undecided;
         // Only committed entries are archived, and this member's log has all that its cluster has committed.
         if (source.AppliedIndex < head.LastIndex)
             return entries.LastIndex < head.LastIndex ? Ownership.Foreign : Ownership.Undecided;
@@ -159,7 +185,8 @@ internal sealed class TimelineClaim(
 
     private void Store(Claim? claim)
     {
-        (_claim, _hasFile) = (claim, true);
+        claim = claim is null ? null : claim with { Place = _place };
+        (_claim, _copied, _hasFile) = (claim, null, true);
         try
         {
             if (claim is null)

@@ -43,7 +43,7 @@ public sealed class OwnershipTests
     }
 
     [Fact]
-    public void RestoredCluster_BeginsATimeline_OnlyWhenTheOldOneHasEnded()
+    public void RestoredCluster_WhoseOriginalLivedOn_BeginsATimelineOnlyWithTheCode()
     {
         var old = new ArchivingCluster();
         old.Write(2);
@@ -56,7 +56,10 @@ public sealed class OwnershipTests
         Assert.Single(Restored.Timelines(old.Bucket.Objects));
         Assert.All(restored.Statuses, static status => Assert.Matches("another cluster still writes", status.Problems[0].Message));
         old.Kill();
-        restored.Write(40);
+        restored.Write(60);
+        Assert.Single(Restored.Timelines(old.Bucket.Objects));
+
+        TakeOver(restored);
         restored.Idle(2);
         Assert.All(restored.Statuses, static status => Assert.Equal((2, 0), (status.Timeline, status.Problems.Count)));
         Assert.Equal((restored.Revision, old.Revision), (restored.Restore(), restored.Restore(new RecoveryTarget { Timeline = 1 })));
@@ -66,6 +69,54 @@ public sealed class OwnershipTests
         old.Idle(2);
         Assert.Equal(old.Revision, old.Restore(new RecoveryTarget { Timeline = 1 }));
         Assert.Contains("two clusters", Assert.Throws<ArchiveException>(() => old.Restore()).Message, StringComparison.Ordinal);
+    }
+
+    /// <summary>It has the claim and the chain's last entry, and the original is silent.</summary>
+    [Theory]
+    [InlineData(1, false)]
+    [InlineData(1, true)]
+    [InlineData(3, false)]
+    public void CopiedFolders_WriteNothing_UntilTheOperatorGivesTheCode(int members, bool isForced)
+    {
+        ulong folder = 1;
+        var cluster = new ArchivingCluster(members, (_, options) =>
+            options with { Archive = options.Archive with { IdentifyFolder = _ => folder } });
+        cluster.Write(2);
+        cluster.Idle(2);
+        cluster.Kill();
+        cluster.Idle(2);
+        (IReadOnlyList<string> objects, long last) = (cluster.Bucket.Objects.Names, cluster.Timeline.Head.Sequence);
+
+        (folder, cluster.Members[0].ForcesNewCluster) = (2, isForced);
+        cluster.Boot();
+        cluster.Write(60);
+
+        Assert.Equal(objects, cluster.Bucket.Objects.Names);
+        Assert.All(cluster.Statuses, static status => Assert.Matches("copied or moved", Assert.Single(status.Problems).Message));
+        TakeOver(cluster);
+        cluster.Idle(2);
+        Assert.Equal(last, Restored.Timelines(cluster.Bucket.Objects)[0].Head.Sequence);
+        Assert.All(cluster.Statuses, static status => Assert.Equal((2, 0), (status.Timeline, status.Problems.Count)));
+        Assert.Equal(cluster.Revision, cluster.Restore());
+    }
+
+    [Fact]
+    public void Folders_MovedOneAfterTheOther_ContinueTheTimeline()
+    {
+        ulong[] folders = [1, 1, 1];
+        var cluster = new ArchivingCluster(settings: (i, options) =>
+            options with { Archive = options.Archive with { IdentifyFolder = _ => folders[i] } });
+
+        foreach (SimMember member in cluster.Members)
+        {
+            member.Kill();
+            folders[member.Number] = 2;
+            cluster.Boot();
+            cluster.Idle(5);
+            cluster.Write(5);
+        }
+
+        cluster.AssertWholeAndCurrent();
     }
 
     [Fact]
@@ -266,6 +317,18 @@ public sealed class OwnershipTests
         cluster.Idle(3);
         founder.ForcesNewCluster = false;
         return (cluster, left);
+    }
+
+    /// <summary>Restarts one member with the code that it prints.</summary>
+    private static void TakeOver(ArchivingCluster cluster)
+    {
+        SimMember member = cluster.Members[0];
+        string fix = member.Running!.Archive!.Problems[0].Fix;
+        member.Kill();
+        (member.Options.Archive.TakeOver, member.ForcesNewCluster) = (fix.Split("--archive-take-over=")[1].Split(';')[0], false);
+        cluster.Boot();
+        cluster.Idle(5);
+        cluster.Write(40);
     }
 
     private static void AssertLeft(ArchivingCluster cluster, SegmentHeader left)

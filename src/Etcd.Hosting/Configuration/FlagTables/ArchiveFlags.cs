@@ -24,6 +24,9 @@ internal static class ArchiveFlags
         Duration("archive-proof-interval", Archive, "24h",
             "Time between two trial restores of the archive, which a member compares with its own data (0 is off).",
             static (o, v) => o.Member.Archive.ProofInterval = v) with { Since = Setting.OnlyHere },
+        Text("archive-take-over", Archive, "",
+            "Let a copied, moved or restored cluster take its original's place in the archive. `etcdctl archive status` prints the code.",
+            static (o, v) => o.Member.Archive.TakeOver = v) with { Since = Setting.OnlyHere },
     ];
 
     /// <returns>Why the server must not start, or null.</returns>

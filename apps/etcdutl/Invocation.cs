@@ -3,6 +3,7 @@ using Etcd.Encryption;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Offline;
+using Etcd.Restoring;
 
 namespace Etcdutl;
 

@@ -1,4 +1,5 @@
 using Etcd.Archive.Recovery;
+using Etcd.Restoring;
 
 namespace Etcdutl.Archive;
 

@@ -5,6 +5,7 @@ using Etcd.Archive.Format;
 using Etcd.Archive.Reading;
 using Etcd.Cli;
 using Etcd.Cli.Text;
+using Etcd.Restoring;
 
 namespace Etcdutl.Archive;
 

@@ -4,7 +4,7 @@ using Etcd.Audit.Reading;
 using Etcd.Cli;
 using Etcd.Cli.Text;
 using Etcd.Cryptography;
-using Etcdutl.Archive;
+using Etcd.Restoring;
 
 namespace Etcdutl.Audit;
 

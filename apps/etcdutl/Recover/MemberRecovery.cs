@@ -5,10 +5,10 @@ using Etcd.Foundation.Files;
 using Etcd.Offline;
 using Etcd.Offline.Recover;
 using Etcd.Offline.Restore;
+using Etcd.Restoring;
 using Etcd.Store.AtRest;
 using Etcd.Store.Membership;
 using Etcd.Store.V2;
-using Etcdutl.Restore;
 
 namespace Etcdutl.Recover;
 

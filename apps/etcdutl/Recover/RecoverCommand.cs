@@ -3,8 +3,8 @@ using Etcd.Foundation.Files;
 using Etcd.Offline;
 using Etcd.Offline.Recover;
 using Etcd.Offline.Restore;
+using Etcd.Restoring;
 using Etcd.Store.Membership;
-using Etcdutl.Archive;
 using Etcdutl.Restore;
 
 namespace Etcdutl.Recover;

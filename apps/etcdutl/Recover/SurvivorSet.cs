@@ -3,6 +3,7 @@ using Etcd.Encryption;
 using Etcd.Foundation.Files;
 using Etcd.Offline;
 using Etcd.Offline.Recover;
+using Etcd.Restoring;
 using Etcd.Settings;
 using Etcdutl.Restore;
 

@@ -6,9 +6,9 @@ using Etcd.Offline;
 using Etcd.Offline.Restore;
 using Etcd.Pki.Text;
 using Etcd.Protocol.Raft;
+using Etcd.Restoring;
 using Etcd.Settings;
 using Etcd.Store.Membership;
-using Etcdutl.Archive;
 
 namespace Etcdutl.Restore;
 

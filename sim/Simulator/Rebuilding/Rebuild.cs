@@ -6,13 +6,13 @@ using Etcd.Encryption;
 using Etcd.Offline;
 using Etcd.Offline.Recover;
 using Etcd.Offline.Restore;
+using Etcd.Restoring;
 using Etcd.Simulation.Archiving;
 using Etcd.Simulation.Cluster;
 using Etcd.Simulation.Runs;
 using Etcd.Simulation.Scheduling;
 using Etcd.Store.Membership;
 using Etcdutl.Recover;
-using Etcdutl.Restore;
 
 namespace Etcd.Simulation.Rebuilding;
 

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Etcdutl.Archive;
+using Etcd.Restoring;
 
 namespace Etcdutl.Tests.Archive;
 

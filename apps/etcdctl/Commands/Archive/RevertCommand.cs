@@ -8,6 +8,7 @@ using Etcd.Client;
 using Etcd.Pki.Text;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
+using Etcd.Restoring;
 using Etcdctl.Cli;
 using Etcdctl.Globals;
 using Etcdutl.Archive;
@@ -42,7 +43,7 @@ internal sealed class RevertCommand(Invocation invocation, EtcdClient client, Op
         Flag.Number(Since, 0, "Skip keys that have changed after this revision (default: the revision when the comparison begins)"),
         Flag.Bool(Regrant, value: false, "Grant leases that have ended again, instead of skipping their keys"),
         ScratchFolder.Flag("$TMPDIR"),
-        Etcdutl.KeyFlag.Create(),
+        KeyFlag.Create(),
         OpenArchive.PlainFlag(),
     ]);
 

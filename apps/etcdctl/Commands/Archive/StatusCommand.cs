@@ -3,8 +3,8 @@ using Etcd.Client;
 using Etcd.Protocol.Archiving;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
+using Etcd.Restoring;
 using Etcdctl.Cli;
-using Etcdutl.Archive;
 
 namespace Etcdctl.Commands.Archive;
 

@@ -3,7 +3,7 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using Etcd.Foundation;
 using Etcd.Protocol.Archiving;
-using Etcdutl.Archive;
+using Etcd.Restoring;
 
 namespace Etcdctl.Commands.Archive;
 

@@ -4,6 +4,7 @@ using Etcd.Encryption;
 using Etcd.Foundation.Files;
 using Etcd.Offline;
 using Etcd.Offline.Backup;
+using Etcd.Restoring;
 using Etcdctl.V2.Cli;
 
 namespace Etcdctl.V2.Commands;
@@ -36,12 +37,12 @@ internal static class BackupCommand
         }
         try
         {
-            Keyring keys = Etcdutl.KeyFlag.Open(run.Terminal, given: "");
+            Keyring keys = KeyFlag.Open(run.Terminal, given: "");
             new MemberBackup(RealFileSystem.Instance, from, to, keys, Report).Run(run.Flags.IsOn("with-v3"));
         }
         catch (KeyException noKey)
         {
-            throw V2Run.Refused($"{noKey.Message}; this command takes the key from {Etcdutl.KeyFlag.Variable}");
+            throw V2Run.Refused($"{noKey.Message}; this command takes the key from {KeyFlag.Variable}");
         }
         catch (Exception problem) when (problem is IOException or UnauthorizedAccessException or BoltException)
         {

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 
-namespace Etcdutl.Archive;
+namespace Etcd.Restoring;
 
 /// <summary>Reads a time as people type it, and as <c>date</c>, logs and this program print it. It guesses at nothing that has two
 /// meanings.</summary>

@@ -1,4 +1,4 @@
-namespace Etcdutl.Archive;
+namespace Etcd.Restoring;
 
 /// <summary>The abbreviations that <c>date</c> and systemd print. The tz database gives all other zones as offsets.</summary>
 internal static class ZoneAbbreviations

@@ -2,7 +2,7 @@ using Etcd.Archive.Recovery;
 using Etcd.Cli;
 using Etcd.Cli.Text;
 
-namespace Etcdutl.Archive;
+namespace Etcd.Restoring;
 
 /// <summary>The flags that choose a moment of an archive.</summary>
 internal static class MomentFlags

@@ -3,7 +3,7 @@ using Etcd.Encryption;
 using Etcd.Encryption.Sources;
 using Etcd.Pki.Text;
 
-namespace Etcdutl;
+namespace Etcd.Restoring;
 
 /// <summary><c>--encryption-key</c>, and the server's variable for it.</summary>
 internal static class KeyFlag

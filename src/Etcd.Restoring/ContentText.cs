@@ -2,7 +2,7 @@ using Etcd.Protocol.Rpc;
 using Etcd.Store.AtRest;
 using Etcd.Store.V2;
 
-namespace Etcdutl.Restore;
+namespace Etcd.Restoring;
 
 /// <summary>Tells the operator what a new cluster begins with.</summary>
 internal static class ContentText

@@ -2,7 +2,7 @@ using System.Globalization;
 using Etcd.Archive.Format;
 using Etcd.Cli;
 
-namespace Etcdutl.Archive;
+namespace Etcd.Restoring;
 
 /// <summary>Times in the user's zone, in a form that <c>--at</c> reads.</summary>
 internal sealed class LocalTime(Terminal terminal)

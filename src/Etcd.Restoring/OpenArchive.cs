@@ -5,8 +5,9 @@ using Etcd.Archive.Stores;
 using Etcd.Cli;
 using Etcd.Cli.Text;
 using Etcd.Encryption;
+using Etcd.Foundation.Files;
 
-namespace Etcdutl.Archive;
+namespace Etcd.Restoring;
 
 /// <summary>An archive as one command sees it: its timelines at the time of opening, and replays that show their progress.</summary>
 internal sealed class OpenArchive : IDisposable, IProgress<ArchiveProgress>
@@ -70,7 +71,7 @@ internal sealed class OpenArchive : IDisposable, IProgress<ArchiveProgress>
         // Encrypted segments may follow a plain base, and what they hold must not reach the disk as plain text.
         if (!Keys.IsEmpty && plan.Timeline.Head.EncryptedSince is not null && plan.Bases.Any(static start => start.KeyNames is null))
             Keys.Use(Keys.Create(TimeProvider.System.GetUtcNow(), _run.Interrupted));
-        var replay = new Replay(plan, Invocation.Files, path, TimeProvider.System)
+        var replay = new Replay(plan, RealFileSystem.Instance, path, TimeProvider.System)
         {
             Keys = Keys,
             AllowsPlain = AllowsPlain,

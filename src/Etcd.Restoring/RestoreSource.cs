@@ -3,14 +3,14 @@ using Etcd.Archive.Format;
 using Etcd.Archive.Reading;
 using Etcd.Archive.Recovery;
 using Etcd.Cli;
+using Etcd.Foundation.Files;
 using Etcd.Offline;
 using Etcd.Offline.Restore;
 using Etcd.Store.AtRest;
 using Etcd.Store.Membership;
 using Etcd.Store.V2;
-using Etcdutl.Archive;
 
-namespace Etcdutl.Restore;
+namespace Etcd.Restoring;
 
 /// <summary>A backup whose database has been put into the draft of a member.</summary>
 /// <param name="Moment">For people.</param>
@@ -33,7 +33,7 @@ internal sealed record RestoreSource(StoredContent Content, V2Store V2, string M
         string path = run.Arguments[0];
         using var progress = new ProgressLine(run.Terminal, TimeProvider.System);
         progress.Show(static () => "copying the snapshot");
-        using SnapshotFile snapshot = SnapshotFile.Open(Invocation.Files, path, run.Terminal.In);
+        using SnapshotFile snapshot = SnapshotFile.Open(RealFileSystem.Instance, path, run.Terminal.In);
         string hash = Convert.ToHexStringLower(restore.Copy(snapshot, path, run.Flags.IsOn(SkipHashCheck)));
         StoredContent content = restore.ReadContent(path);
         long revision = RestorePoint.Raise(content.Revision, bump);

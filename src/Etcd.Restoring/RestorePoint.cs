@@ -4,7 +4,7 @@ using Etcd.Cli;
 using Etcd.Cli.Text;
 using Etcd.Foundation;
 
-namespace Etcdutl.Restore;
+namespace Etcd.Restoring;
 
 /// <summary>All that members must agree on to restore one cluster from an archive. Given with <c>--point</c>, it does not depend on what
 /// the archive has gained since the first member was restored.</summary>

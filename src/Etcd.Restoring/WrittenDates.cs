@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 
-namespace Etcdutl.Archive;
+namespace Etcd.Restoring;
 
 /// <summary>Rewrites dates with names of months, and those in the names of our files, as <c>2026-12-26 14:05:00 ZONE</c>.</summary>
 internal static partial class WrittenDates

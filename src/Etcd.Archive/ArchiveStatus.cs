@@ -51,11 +51,21 @@ public sealed record ArchiveStatus
     /// <summary>The bucket keeps what the retention deletes, or it could not be checked whether it does.</summary>
     public ArchiveProblem? Versioning { get; init; }
 
+    /// <summary>What this member, as the writer, has stored of its cluster's present set-up.</summary>
+    public KeptSetup Setup { get; init; }
+
     /// <summary>Since the member started.</summary>
     public long WrittenBytes { get; init; }
 
     /// <summary>Failed attempts of any kind since the member started.</summary>
     public long Failures { get; init; }
+}
+
+public enum KeptSetup
+{
+    None,
+    Settings,
+    SettingsAndCas,
 }
 
 public sealed record ArchiveProblem(string Message, string Fix);

@@ -84,6 +84,7 @@ public sealed class GoldenTests
     [Theory]
     [InlineData("attempted", "9f639896bab5f9e1", null, "")]
     [InlineData("restored", null, "9f639896bab5f9e1", "032de672")]
+    [InlineData("placed", null, "9f639896bab5f9e1", "032de672")]
     [InlineData("recovered", null, null, null)]
     [InlineData("given-up", null, null, null)]
     public void Claim_EachForm_IsReadAndWrittenToTheSameBytes(string form, string? timeline, string? former, string? urlHash)

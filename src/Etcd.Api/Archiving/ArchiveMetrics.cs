@@ -36,6 +36,9 @@ internal static class ArchiveMetrics
         Gauge(
             "proof_overdue", "1 if no proof has passed for two intervals and an hour, 0 otherwise.",
             now => ArchiveHealth.IsProofOverdue(now, clock.GetUtcNow()) ? 1 : 0);
+        Gauge(
+            "keeps_cas", "1 if the member, as the writer, has stored the cluster's CAs in the archive, 0 otherwise.",
+            static now => now.Setup == KeptSetup.SettingsAndCas ? 1 : 0);
         Gauge("failing_jobs", "The member's archive jobs whose last attempt failed.", static now => now.Problems.Count);
         registry.AddSampledCounter(
             "etcd_archive_written_bytes_total", "Bytes that the member has stored in the archive.", () => member.Archive!.WrittenBytes);

@@ -60,6 +60,7 @@ internal sealed class ArchiveService(IMember member, Rights rights, ResponseHead
             LastPassedTime = proof.LastPassed?.ToUnixTimeMilliseconds() ?? 0,
         };
         response.BeginsWithGap = status.Spans is [{ FollowsGap: true }, ..];
+        (response.KeepsSettings, response.KeepsCas) = (status.Setup != KeptSetup.None, status.Setup == KeptSetup.SettingsAndCas);
         response.Starting = ArchiveHealth.IsStarting(status);
         response.Problems.AddRange(ArchiveHealth.ProblemsOf(status, clock.GetUtcNow())
             .Select(static problem => new ArchiveFault { Message = problem.Message, Fix = problem.Fix }));

@@ -139,11 +139,26 @@ public sealed record Proof : IHeader<Proof>
 /// <param name="Before">The last mark that can.</param>
 public sealed record Hole(long Sequence, Mark Before);
 
+/// <summary>What a managed cluster needs beside its data. The payload is Etcd.Enrollment's.</summary>
+/// <param name="Index">Its writer had applied the log at least up to here.</param>
+public sealed record SetupHeader(TimelineName Timeline, long Number, ulong Index) : IHeader<SetupHeader>
+{
+    public static JsonTypeInfo<SetupHeader> Json => HeaderJson.Default.SetupHeader;
+}
+
+/// <summary>Tells a second <c>etcd init --from</c> where the first has brought the cluster back.</summary>
+public sealed record Reservation(string Name, string PeerUrl, string Machine) : IHeader<Reservation>
+{
+    public static JsonTypeInfo<Reservation> Json => HeaderJson.Default.Reservation;
+}
+
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true)]
 [JsonSerializable(typeof(SegmentHeader))]
 [JsonSerializable(typeof(BaseHeader))]
 [JsonSerializable(typeof(PartHeader))]
 [JsonSerializable(typeof(Proof))]
+[JsonSerializable(typeof(SetupHeader))]
+[JsonSerializable(typeof(Reservation))]
 [JsonSerializable(typeof(Claim))]
 internal sealed partial class HeaderJson : JsonSerializerContext;

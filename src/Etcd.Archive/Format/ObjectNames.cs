@@ -20,6 +20,10 @@ public sealed class ObjectNames(int timeline)
 
     public string Proofs => $"{Timeline}/proofs";
 
+    public string Setups => $"{Timeline}/setup";
+
+    public string Reservations => $"{Timeline}/restores";
+
     /// <summary>Ascending. Names that are not ours are ignored.</summary>
     public static IReadOnlyList<int> TimelinesIn(IEnumerable<string> names) =>
     [
@@ -53,4 +57,9 @@ public sealed class ObjectNames(int timeline)
 
     /// <param name="sequence">Of the last segment when the proof ended.</param>
     public string Proof(long sequence) => string.Create(CultureInfo.InvariantCulture, $"{Proofs}/{sequence:D12}");
+
+    public string Setup(long number) => string.Create(CultureInfo.InvariantCulture, $"{Setups}/{number:D12}");
+
+    /// <param name="sequence">Of the last segment when the restore began.</param>
+    public string Reservation(long sequence) => string.Create(CultureInfo.InvariantCulture, $"{Reservations}/{sequence:D12}");
 }

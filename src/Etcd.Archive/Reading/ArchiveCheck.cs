@@ -47,6 +47,7 @@ public sealed class ArchiveCheck(Timeline timeline, IProgress<ArchiveProgress>? 
         foreach (BaseHeader each in timeline.Bases)
             await NoteDamageAsync(() => CheckBaseAsync(each, total, cancellationToken));
         await CheckSegmentsAsync(cancellationToken);
+        await NoteDamageAsync(() => CheckSetupAsync(cancellationToken));
         foreach (long sequence in await _reader.ListNumbersAsync(_reader.Names.Proofs, cancellationToken))
             await NoteDamageAsync(() => CheckProofAsync(_reader.Names.Proof(sequence), cancellationToken));
         foreach (string name in await _reader.Store.ListAsync(_reader.Names.Parts, cancellationToken))
@@ -161,6 +162,15 @@ public sealed class ArchiveCheck(Timeline timeline, IProgress<ArchiveProgress>? 
             string name = _reader.Names.Segment(header.Anchor.Sequence);
             throw ArchiveException.Damaged(_reader.Store, name, $"is not the segment that base {header.Name} follows");
         }
+    }
+
+    private async Task CheckSetupAsync(CancellationToken cancellationToken)
+    {
+        if (await StoredSetup.ReadAsync(timeline, cancellationToken) is not var (name, setup))
+            return;
+        if (setup.Context is null && timeline.Head.EncryptedSince is not null)
+            _doubts.Add($"{name} is not encrypted, so a restore takes neither CAs nor settings from it");
+        Unpack(name, setup);
     }
 
     private async Task CheckProofAsync(string name, CancellationToken cancellationToken)

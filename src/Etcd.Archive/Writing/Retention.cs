@@ -65,7 +65,8 @@ public sealed class Retention(Timeline timeline, TimeSpan period)
         if (await earlier.FindEndAsync(id: null, long.MaxValue, cancellationToken) is not { } end || end.Head.Header.Mark.Time >= before)
             return;
         await DeleteBasesAsync(earlier.Names, static _ => true, cancellationToken);
-        await DeleteInAsync(_store, earlier.Names.Proofs, Below(long.MaxValue), cancellationToken);
+        foreach (string folder in new[] { earlier.Names.Proofs, earlier.Names.Setups, earlier.Names.Reservations })
+            await DeleteInAsync(_store, folder, Below(long.MaxValue), cancellationToken);
         await DeleteSegmentsAsync(earlier, end.NextSequence, cancellationToken);
     }
 

@@ -1,4 +1,5 @@
 using Etcd.Archive;
+using Etcd.Store.Auth;
 
 namespace Etcd.Server.Archiving;
 
@@ -21,4 +22,11 @@ public sealed record ArchiveOptions
 
     /// <summary>Gives what tells a folder from its copies, and stays when it is renamed or its disk is mounted elsewhere.</summary>
     public Func<string, ulong> IdentifyFolder { get; set; } = static _ => 0;
+
+    /// <summary>Null unless the cluster is managed.</summary>
+    public DescribeSetup? Setup { get; set; }
 }
+
+/// <summary>What a bare machine needs beside the data. It gives the same array until something changes, and may block.</summary>
+/// <exception cref="IOException">A file cannot be read.</exception>
+public delegate byte[] DescribeSetup(AuthView auth, bool withPrivateKeys);

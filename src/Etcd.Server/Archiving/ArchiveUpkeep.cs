@@ -22,10 +22,11 @@ internal sealed class ArchiveUpkeep(
     private readonly JobHealth _basing = new("archive a base", TimeSpan.FromMinutes(5), clock, log);
     private readonly JobHealth _pruning = new("delete old objects of the archive", TimeSpan.FromHours(1), clock, log);
     private readonly JobHealth _proving = new("run the archive's proof", TimeSpan.FromHours(1), clock, log);
+    private readonly JobHealth _settingUp = new("archive the CAs and settings", TimeSpan.FromSeconds(5), clock, log);
     private int _proofs;
     private string? _prunedUpTo;
 
-    public JobHealth[] Jobs => [_reading, _basing, _pruning, _proving];
+    public JobHealth[] Jobs => [_reading, _basing, _pruning, _proving, _settingUp];
 
     // Reads less and less often while nothing changes: each read is several listings, which a bucket charges for.
     public async Task KeepBasesAsync()
@@ -49,6 +50,23 @@ internal sealed class ArchiveUpkeep(
             if (await TakeBaseIfDueAsync())
                 interval = TimeSpan.Zero;
             await PruneAsync();
+        }
+    }
+
+    public async Task KeepSetupAsync(SetupUpload? setup)
+    {
+        while (setup is not null)
+        {
+            await Task.Delay(s_jobInterval, clock, stopping);
+            if (readHead() is not { Header: var head } || head.WriterId != source.MemberId)
+            {
+                setup.Forget();
+                _settingUp.Clear();
+            }
+            else if (segments.IsWriter && !_settingUp.IsResting)
+            {
+                await _settingUp.TryAsync(() => setup.RunAsync(head.Timeline, stopping), stopping);
+            }
         }
     }
 

@@ -13,7 +13,7 @@ namespace Etcd.Server.Archiving;
 /// <summary>A member's part in the continuous backup: runs its jobs, and says how they are.</summary>
 /// <remarks><code>
 /// etcd-archive         a mark every second (PendingMarks); follows or extends the chain (SegmentWriter)
-/// etcd-archive-base    reads what the archive holds; in the writer: bases and retention (ArchiveSurvey, ArchiveUpkeep)
+/// etcd-archive-base    reads what the archive holds; in the writer: set-up, bases and retention (ArchiveSurvey, ArchiveUpkeep)
 /// etcd-archive-proof   in the writer: proofs (ArchiveUpkeep)
 /// </code>
 /// Each is a thread, so that a long job holds up no other. They share only immutable values.</remarks>
@@ -42,6 +42,7 @@ internal sealed class Archiver
     private readonly ChainFollower _chain;
     private readonly SegmentWriter _segments;
     private readonly BaseUpload _bases;
+    private readonly SetupUpload? _setup;
     private readonly ArchiveSurvey _survey;
     private readonly ArchiveUpkeep _upkeep;
     private readonly JobHealth _writing;
@@ -60,6 +61,7 @@ internal sealed class Archiver
         _chain = new ChainFollower(store, _claim, clock);
         _segments = new SegmentWriter(store, source, _chain, _marks, entries, () => ObjectBytes, options.Keys, clock, log);
         _bases = new BaseUpload(store, source, files, options, () => ObjectBytes, clock, log);
+        _setup = options.Archive.Setup is { } describe ? new SetupUpload(store, source, describe, options.Keys, clock) : null;
         _survey = new ArchiveSurvey(store, source.MemberId, options, clock);
         _upkeep = new ArchiveUpkeep(
             _survey, source, _segments, _bases, NewProof, () => _position.Head, options, clock, log, _stopping.Token);
@@ -100,6 +102,7 @@ internal sealed class Archiver
                 Loss = DescribeLoss(missing ?? lost, timeline),
                 MissingKey = _survey.MissingKey,
                 Versioning = _survey.Versioning,
+                Setup = _setup?.Kept ?? KeptSetup.None,
                 WrittenBytes = _segments.WrittenBytes + _bases.WrittenBytes,
                 Failures = jobs.Sum(static job => job.Failures),
             };
@@ -150,7 +153,7 @@ internal sealed class Archiver
         _writingJob = written.Task;
         _allJobs = Task.WhenAll(
             Run("etcd-archive", () => Task.WhenAll(TakeMarksAsync(), InheritClaimAsync(), WriteSegmentsAsync(written))),
-            Run("etcd-archive-base", _upkeep.KeepBasesAsync),
+            Run("etcd-archive-base", () => Task.WhenAll(_upkeep.KeepSetupAsync(_setup), _upkeep.KeepBasesAsync())),
             Run("etcd-archive-proof", _upkeep.ProveAsync));
     }
 

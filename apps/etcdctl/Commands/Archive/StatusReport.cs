@@ -12,7 +12,7 @@ internal sealed class StatusReport
 {
     private readonly ArchiveStatusResponse _status;
     private readonly Problem[] _problems;
-    private readonly bool _isStarting, _hasAskedWriter;
+    private readonly bool _isStarting, _hasAskedWriter, _keepsSettings, _keepsCas;
 
     /// <param name="statuses">At least one has a URL.</param>
     public StatusReport(IReadOnlyList<ArchiveStatusResponse> statuses)
@@ -21,6 +21,7 @@ internal sealed class StatusReport
             .MaxBy(static one => (one.Spans.LastOrDefault()?.ToRevision ?? 0, one.WriterId == one.Header.MemberId))!;
         _isStarting = _status.Spans.Count == 0 && statuses.All(static one => one.Starting || one.Problems.Count == 0);
         _hasAskedWriter = _status.WriterId == 0 || statuses.Any(one => one.Header.MemberId == _status.WriterId);
+        (_keepsSettings, _keepsCas) = (statuses.Any(static one => one.KeepsSettings), statuses.Any(static one => one.KeepsCas));
         _problems = [.. statuses.SelectMany(one => one.Problems.Concat(OtherSettingsOf(one)).Select(fault => (fault, one.Member)))
             .GroupBy(static each => each.fault, static each => each.Member)
             .Select(static same => new Problem([.. same.Order(StringComparer.Ordinal)], same.Key.Message, same.Key.Fix))];
@@ -30,6 +31,8 @@ internal sealed class StatusReport
 
     /// <summary>The endpoints that did not respond.</summary>
     public IReadOnlyList<string> Silent { get; init; } = [];
+
+    private long? RestoreSeconds => _status.LastProof is { Failure: "" } proof ? (proof.TookMs / 1000) + 1 : null;
 
     /// <summary>An empty span stands for history that has vanished.</summary>
     private IEnumerable<(ArchiveSpan Before, ArchiveSpan After)> Gaps =>
@@ -59,6 +62,10 @@ internal sealed class StatusReport
         }
         Line("lag", Duration(_status.LagMs));
         Line("proof", ProofText());
+        if (RestoreSeconds is { } seconds)
+            Line("restore", $"takes about {Duration(seconds * 1000)} on a machine like {_status.LastProof.Member}, going by that proof");
+        if (_keepsSettings)
+            Line("CAs", _keepsCas ? "in the archive, encrypted" : "not in the archive, which is not encrypted: keep a copy of --ca-dir");
         Line("writer", _status.Writer.Length > 0 ? _status.Writer : "none yet");
         if (!_hasAskedWriter)
             Line("unknown", "the writer did not respond; only it reports missing objects and problems with bases, proofs and retention");
@@ -105,6 +112,10 @@ internal sealed class StatusReport
             json.WriteNumber("bases", _status.Bases);
             WriteTime(json, "lastBase", _status.LastBaseTime);
             WriteProof(json);
+            if (RestoreSeconds is { } seconds)
+                json.WriteNumber("restoreSeconds", seconds);
+            if (_keepsSettings)
+                json.WriteBoolean("keepsCas", _keepsCas);
             WriteProblems(json);
             json.WriteEndObject();
         }

@@ -1,0 +1,82 @@
+using Etcd.Archive;
+using Etcd.Archive.Format;
+using Etcd.Encryption;
+
+namespace Etcd.Server.Archiving;
+
+/// <summary>Keeps the newest set-up of a managed cluster in the archive (docs/formats/archive.md#the-set-up). One thread.</summary>
+internal sealed class SetupUpload(IObjectStore store, ArchiveSource source, DescribeSetup describe, Keyring keys, TimeProvider clock)
+{
+    private static readonly TimeSpan s_checkInterval = TimeSpan.FromMinutes(1);
+
+    private volatile Stored? _stored;
+    private long _checkedAt;
+
+    /// <summary>Any thread.</summary>
+    public KeptSetup Kept => _stored switch
+    {
+        null => KeptSetup.None,
+        { Key: null } => KeptSetup.Settings,
+        _ => KeptSetup.SettingsAndCas,
+    };
+
+    /// <summary>Another member writes, and replaces what this one has stored.</summary>
+    public void Forget() => _stored = null;
+
+    public async Task RunAsync(TimelineName timeline, CancellationToken cancellationToken)
+    {
+        var names = new ObjectNames(timeline.Number);
+        DataKey? key = keys.Current;
+        if (_stored is { } last && last.Object.Header.Timeline == timeline && last.Key == key && last.Payload == Describe(key)
+            && await IsInPlaceAsync(names, last.Object, cancellationToken))
+        {
+            return;
+        }
+        Forget();
+        // Listed first: a member that is cut off, or pauses here, must not put an outdated set-up after a newer one.
+        long[] older = await ListAsync(names, cancellationToken);
+        if (!await source.ConfirmAsync(cancellationToken))
+            return;
+        var header = new SetupHeader(timeline, older.LastOrDefault() + 1, source.AppliedIndex);
+        byte[] payload = Describe(key);
+        using var objects = new ObjectWriter(store);
+        if (await objects.CreateAsync(names.Setup(header.Number), header, payload, key, cancellationToken) is not (var created, true))
+            return;
+        (_stored, _checkedAt) = (new Stored(created, payload, key), clock.GetTimestamp());
+        if (older.Length > 0)
+            await store.DeleteAsync([.. older.Select(names.Setup)], cancellationToken);
+    }
+
+    private byte[] Describe(DataKey? key)
+    {
+        try
+        {
+            return describe(source.Rooms.Auth.Current, withPrivateKeys: key is not null);
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            throw new ArchiveException(ArchiveError.Rejected, failure.Message, "let the server's user read that", failure);
+        }
+    }
+
+    private async Task<long[]> ListAsync(ObjectNames names, CancellationToken cancellationToken) =>
+        [.. ObjectNames.NumbersIn(await store.ListAsync(names.Setups, cancellationToken))];
+
+    private async Task<bool> IsInPlaceAsync(ObjectNames names, Hashed<SetupHeader> own, CancellationToken cancellationToken)
+    {
+        if (clock.GetElapsedTime(_checkedAt) < s_checkInterval)
+            return true;
+        _checkedAt = clock.GetTimestamp();
+        try
+        {
+            string newest = names.Setup((await ListAsync(names, cancellationToken)).LastOrDefault());
+            return (await ArchiveObject.ReadAsync<SetupHeader>(store, newest, cancellationToken)).Hash == own.Hash;
+        }
+        catch (ArchiveException failure) when (failure.Error == ArchiveError.Damaged)
+        {
+            return false;
+        }
+    }
+
+    private sealed record Stored(Hashed<SetupHeader> Object, byte[] Payload, DataKey? Key);
+}

@@ -2,6 +2,7 @@ using Etcd.Cli;
 using Etcd.Encryption;
 using Etcd.Encryption.Sources;
 using Etcd.Pki.Text;
+using Etcd.Settings;
 
 namespace Etcd.Restoring;
 
@@ -21,6 +22,20 @@ internal static class KeyFlag
     /// <param name="memberVariables">Count for those of Vault and systemd that the caller has not set.</param>
     public static Keyring Read(CommandRun run, string? ofMember = null, IReadOnlyDictionary<string, string>? memberVariables = null) =>
         Open(run.Terminal, run.Flags.Text(Name), ofMember, memberVariables);
+
+    /// <summary>Falls back on the key of a member that the caller has not named. The data may be plain, so that key need not be
+    /// usable.</summary>
+    public static Keyring ReadOrBorrow(CommandRun run, MemberSettings? member)
+    {
+        try
+        {
+            return Read(run, member?[MemberSettings.EncryptionKey], member?.Variables);
+        }
+        catch (KeyException) when (member is not null)
+        {
+            return Read(run, ofMember: null, member.Variables);
+        }
+    }
 
     /// <inheritdoc cref="Read"/>
     public static Keyring Open(

@@ -6,6 +6,7 @@ using Etcd.Cli;
 using Etcd.Cli.Text;
 using Etcd.Encryption;
 using Etcd.Foundation.Files;
+using Etcd.Settings;
 
 namespace Etcd.Restoring;
 
@@ -14,11 +15,16 @@ internal sealed class OpenArchive : IDisposable, IProgress<ArchiveProgress>
 {
     public const string AllowPlain = "allow-plain";
 
+    /// <summary>Between the segments of a cluster that runs. An idle one writes every 10 s.</summary>
+    public static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(15);
+
     private readonly CommandRun _run;
+    private readonly MemberSettings? _writer;
 
     private OpenArchive(CommandRun run, string url)
     {
-        _run = run;
+        (_run, _writer) = (run, LocalMember.FindWriterOf(url, run.Terminal));
+        LocalMember.UseVariables(_writer?.Variables, run.Terminal);
         Store = ObjectStores.Open(url);
         Time = new LocalTime(run.Terminal);
         Progress = new ProgressLine(run.Terminal, TimeProvider.System);
@@ -29,8 +35,8 @@ internal sealed class OpenArchive : IDisposable, IProgress<ArchiveProgress>
     /// <summary>Oldest first; at least one.</summary>
     public IReadOnlyList<Timeline> Timelines { get; private set; } = [];
 
-    /// <summary>Those of the flag, unless others are set.</summary>
-    public Keyring Keys { get => field ??= KeyFlag.Read(_run); set; }
+    /// <summary>Those of the flag or of this machine's member, unless others are set.</summary>
+    public Keyring Keys { get => field ??= KeyFlag.ReadOrBorrow(_run, _writer); set; }
 
     public LocalTime Time { get; }
 

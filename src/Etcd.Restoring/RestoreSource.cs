@@ -1,6 +1,4 @@
-using Etcd.Archive;
 using Etcd.Archive.Format;
-using Etcd.Archive.Reading;
 using Etcd.Archive.Recovery;
 using Etcd.Cli;
 using Etcd.Foundation.Files;
@@ -21,16 +19,41 @@ internal sealed record RestoreSource(StoredContent Content, V2Store V2, string M
 {
     public const string Point = "point", Bump = "bump-revision", SkipHashCheck = "skip-hash-check";
 
-    /// <summary>An idle cluster writes every 10 s.</summary>
-    private static readonly TimeSpan s_stillWritten = TimeSpan.FromSeconds(15);
-
     public Claim Claim { get; private init; } = Claim.Restored;
 
     public static bool IsArchive(string source) => source.Contains("://", StringComparison.Ordinal);
 
-    public static RestoreSource FromSnapshot(CommandRun run, MemberRestore restore, long bump)
+    public static Flag[] Flags() =>
+    [
+        Flag.Number(Bump, RestorePoint.UsualBump, "Raise the revision by at least this much"),
+        Flag.Bool(SkipHashCheck, value: false, "Accept a snapshot file without a checksum, such as a copied database"),
+    ];
+
+    public static long ReadBump(FlagSet flags) => MomentFlags.Positive(flags, Bump, long.MaxValue / 4) ?? RestorePoint.UsualBump;
+
+    /// <exception cref="ExitException">A flag does not go with this kind of source.</exception>
+    public static void CheckFlags(FlagSet flags, string source)
     {
-        string path = run.Arguments[0];
+        if (Directory.Exists(source))
+            throw CommandRun.BadArguments($"{source} is a directory; if it is an archive, write file://{Path.GetFullPath(source)}");
+        if (IsArchive(source))
+            Reject([SkipHashCheck], "with an archive");
+        else
+            Reject([.. MomentFlags.Names, Point], "with a snapshot file, which has only one moment");
+        if (IsGiven(Point))
+            Reject([.. MomentFlags.Names, Bump], "with --point, which includes it");
+
+        bool IsGiven(string name) => flags.Find(name) is { IsChanged: true };
+
+        void Reject(IEnumerable<string> names, string reason)
+        {
+            if (names.FirstOrDefault(IsGiven) is { } name)
+                throw CommandRun.BadArguments($"--{name} cannot be used {reason}");
+        }
+    }
+
+    public static RestoreSource FromSnapshot(CommandRun run, string path, MemberRestore restore, long bump)
+    {
         using var progress = new ProgressLine(run.Terminal, TimeProvider.System);
         progress.Show(static () => "copying the snapshot");
         using SnapshotFile snapshot = SnapshotFile.Open(RealFileSystem.Instance, path, run.Terminal.In);
@@ -42,18 +65,11 @@ internal sealed record RestoreSource(StoredContent Content, V2Store V2, string M
             content, new V2Store(), $"revision {content.Revision} of snapshot {hash[..12]}", revision, $"restore {hash} {revision}", pin);
     }
 
-    public static async Task<RestoreSource> FromArchiveAsync(
-        CommandRun run, RecoveryTarget moment, RestorePoint? pinned, MemberRestore restore, string database, long bump)
+    /// <param name="state">Is disposed of.</param>
+    public static RestoreSource FromReplay(
+        OpenArchive archive, RecoveryPlan plan, ReplayedState state, MemberRestore restore, RestorePoint? pinned, long bump)
     {
-        using OpenArchive archive = await OpenArchive.OpenAsync(run, run.Arguments[0]);
-        archive.Keys = restore.Keys;
-        if (pinned is not null)
-            CheckPoint(archive, pinned, run.Flags.Text(Point));
-        WarnIfWritten(archive, pinned);
-        RecoveryPlan plan =
-            await archive.PlanAsync(pinned is null ? moment : new RecoveryTarget { Timeline = pinned.Timeline, Index = pinned.Index });
         TimelineName name = plan.Timeline.Name;
-        ReplayedState state = await archive.ReplayAsync(plan, database);
         (ulong index, long revision) = (state.Index, state.Kv.CurrentRevision);
         state.Dispose();
         RestorePoint point = pinned ?? RestorePoint.After(archive.Timelines, name.Number, index, bump);
@@ -66,28 +82,5 @@ internal sealed record RestoreSource(StoredContent Content, V2Store V2, string M
         {
             Claim = Claim.RestoredFrom(archive.Store.Url, name, archive.Timelines[^1].End.Head),
         };
-    }
-
-    private static void CheckPoint(OpenArchive archive, RestorePoint point, string typed)
-    {
-        if (archive.Timelines.FirstOrDefault(each => each.Name.Number == point.Timeline) is not { } timeline
-            || point.Print(timeline.Name.Id) != typed)
-        {
-            throw new ArchiveException(
-                ArchiveError.Rejected, $"--{Point} {typed} is not a point of {archive.Store.Url}",
-                "copy the whole command from the output of the first member's restore");
-        }
-    }
-
-    private static void WarnIfWritten(OpenArchive archive, RestorePoint? pinned)
-    {
-        // The timeline that the other members have begun is written, as it should be.
-        Timeline? last = archive.Timelines.LastOrDefault(each => each.Name.Number != pinned?.NextTimeline);
-        if (last is not null && TimeProvider.System.GetUtcNow() - last.Head.Mark.Time is var age && age < s_stillWritten)
-        {
-            age = age > TimeSpan.Zero ? age : TimeSpan.Zero; // The writer's clock is ahead.
-            archive.Progress.Warn($"timeline {last.Name.Number} was written {age.TotalSeconds:0} s ago. If a member of the old cluster "
-                + "still runs, stop it and repeat this: its later writes are not restored, and keep the restored cluster from archiving");
-        }
     }
 }

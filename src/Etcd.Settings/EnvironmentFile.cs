@@ -10,9 +10,12 @@ public static class EnvironmentFile
     /// <param name="variables">Gets the values; of two for one name the last counts.</param>
     /// <param name="skipsOtherLines">As systemd does; otherwise they are errors.</param>
     /// <exception cref="SettingsException">It is unreadable, or not an environment file.</exception>
-    public static void Read(string path, IDictionary<string, string> variables, bool skipsOtherLines)
+    public static void Read(string path, IDictionary<string, string> variables, bool skipsOtherLines) =>
+        Parse(ReadText(path), path, variables, skipsOtherLines);
+
+    /// <inheritdoc cref="Read"/>
+    public static void Parse(string text, string path, IDictionary<string, string> variables, bool skipsOtherLines)
     {
-        string text = ReadText(path);
         for (int at = 0; at < text.Length; at++)
         {
             int start = at, end = text.IndexOf('\n', at) is >= 0 and var found ? found : text.Length;
@@ -32,7 +35,8 @@ public static class EnvironmentFile
         }
     }
 
-    internal static string ReadText(string path)
+    /// <exception cref="SettingsException">It is unreadable.</exception>
+    public static string ReadText(string path)
     {
         try
         {

@@ -6,23 +6,28 @@ public sealed class MemberSettings
 {
     public const string Name = "name", DataDirectory = "data-dir", WalDirectory = "wal-dir", PeerUrls = "initial-advertise-peer-urls";
     public const string InitialCluster = "initial-cluster", ClusterState = "initial-cluster-state", ConfigFile = "config-file";
-    public const string EncryptionKey = "encryption-key", CaDirectory = "ca-dir";
+    public const string EncryptionKey = "encryption-key", CaDirectory = "ca-dir", ManagedDirectory = "managed-dir";
+    public const string ArchiveUrl = "archive-url";
 
     private static readonly string[] s_discovery = ["discovery", "discovery-srv", "discovery-token"];
     private static readonly string[] s_names =
-        [Name, DataDirectory, WalDirectory, PeerUrls, InitialCluster, ClusterState, EncryptionKey, CaDirectory, .. s_discovery];
+    [
+        Name, DataDirectory, WalDirectory, PeerUrls, InitialCluster, ClusterState, EncryptionKey, CaDirectory, ManagedDirectory, ArchiveUrl,
+        .. s_discovery,
+    ];
 
     private readonly Dictionary<string, string> _values = [];
 
-    private MemberSettings()
-    {
-    }
+    private MemberSettings(IReadOnlyDictionary<string, string> variables) => Variables = variables;
+
+    /// <summary>The server's, with those that its config file adds.</summary>
+    public IReadOnlyDictionary<string, string> Variables { get; private set; }
 
     /// <summary>Of the config file, if the settings are from one.</summary>
     public string? FilePath { get; private set; }
 
-    /// <summary>A key alone does not describe a member: etcdutl reads the same variable.</summary>
-    public bool IsEmpty => _values.Keys.All(static name => name == EncryptionKey);
+    /// <summary>A key or an archive alone does not describe a member: a shell may have them for etcdutl.</summary>
+    public bool IsEmpty => _values.Keys.All(static name => name is EncryptionKey or ArchiveUrl);
 
     public bool UsesDiscovery => s_discovery.Any(_values.ContainsKey);
 
@@ -42,7 +47,7 @@ public sealed class MemberSettings
                 ? VariableValue.Clean(variable, given, isSecret: name == EncryptionKey, warn)
                 : null);
         }
-        var settings = new MemberSettings();
+        var settings = new MemberSettings(variables);
         if (Find(ConfigFile) is { Length: > 0 } file)
             settings.ReadFile(Path.Combine(workingDirectory, file));
         else
@@ -68,6 +73,7 @@ public sealed class MemberSettings
         FilePath = path;
         if (YamlFile.Read(path, out YamlMap? root) is { } problem)
             throw new SettingsException(problem);
+        Variables = Variables.Concat(ServiceVariables.Missing(ServiceVariables.In(root), Variables.ContainsKey)).ToDictionary();
         // As in the server: of two spellings the one in small letters counts, and so does a line that is indented too far.
         foreach ((string key, YamlItem item) in (root?.Pairs ?? []).OrderByDescending(static pair => pair.Key.Any(char.IsAsciiLetterUpper)))
         {

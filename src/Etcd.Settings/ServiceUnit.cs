@@ -14,6 +14,14 @@ public sealed partial record ServiceUnit(
     public static IReadOnlyList<string> Folders { get; } =
         ["/etc/systemd/system", "/run/systemd/system", "/usr/local/lib/systemd/system", "/usr/lib/systemd/system", "/lib/systemd/system"];
 
+    /// <summary>Those that exist. The last one wins.</summary>
+    public IReadOnlyList<string> EnvironmentFiles { get; private init; } = [];
+
+    private IReadOnlyList<string> HiddenFolders { get; init; } = [];
+
+    /// <summary>Whether its sandbox keeps the program from seeing an absolute path.</summary>
+    public bool Hides(string path) => HiddenFolders.Any(folder => path.StartsWith(folder, StringComparison.Ordinal));
+
     /// <returns>Null if no folder has it. A masked unit is passed over: people mask a service to keep it stopped.</returns>
     public static string? Find(string name, IEnumerable<string> folders) => folders.Select(folder => Path.Combine(folder, name))
         .FirstOrDefault(static path => File.Exists(path) && new FileInfo(path).LinkTarget != "/dev/null");
@@ -30,15 +38,23 @@ public sealed partial record ServiceUnit(
             ReadSettings(file, settings);
         IEnumerable<string> All(string key) => settings.GetValueOrDefault(key, []).Select(value => Specify(value, path, hostName));
 
+        string[] IfOn(string key, params string[] paths) => All(key).LastOrDefault() is "yes" or "true" ? paths : [];
+
         Dictionary<string, string> variables = [];
         foreach (string[] pair in All("Environment").SelectMany(Words).Select(static word => word.Split('=', 2)))
             variables[pair[0]] = pair.ElementAtOrDefault(1) ?? "";
-        foreach (string file in All("EnvironmentFile").Where(static file => file[0] != '-' || IsThere(file[1..])))
-            EnvironmentFile.Read(file.TrimStart('-'), variables, skipsOtherLines: true);
+        string[] files =
+            [.. All("EnvironmentFile").Where(static file => file[0] != '-' || IsThere(file[1..])).Select(static one => one.TrimStart('-'))];
+        foreach (string file in files)
+            EnvironmentFile.Read(file, variables, skipsOtherLines: true);
         string start = All("ExecStart").LastOrDefault() ?? throw new SettingsException($"{path} is not a unit with an ExecStart= line");
         return new ServiceUnit(
             Path.GetFileName(path), [.. Words(start).SelectMany(word => Expand(word, variables))], variables,
-            All("WorkingDirectory").LastOrDefault("/").TrimStart('-'), All("User").LastOrDefault(""));
+            All("WorkingDirectory").LastOrDefault("/").TrimStart('-'), All("User").LastOrDefault(""))
+        {
+            EnvironmentFiles = files,
+            HiddenFolders = [.. IfOn("ProtectHome", "/home/", "/root/", "/run/user/"), .. IfOn("PrivateTmp", "/tmp/", "/var/tmp/")],
+        };
     }
 
     /// <summary>Splits at blanks outside quotes, and removes the quotes.</summary>

@@ -17,6 +17,8 @@ internal static class MemberChoice
     {
         if (given is not null)
             return Check(Parse(given), member);
+        if (member.HasNewCas)
+            return With(Parse(""), member);
         InitialCluster voters = Parse(string.Join(',', old.Where(static each => each.IsStarted && !each.IsLearner)
             .SelectMany(static each => each.PeerUrls.Select(url => $"{each.Name}={url}")).Distinct()));
         InitialCluster? listed = member.InitialCluster is { } text ? Parse(text) : null;

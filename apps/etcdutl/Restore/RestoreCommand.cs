@@ -27,8 +27,7 @@ internal static class RestoreCommand
         .. RestoredMember.Flags(),
         OpenArchive.PlainFlag(),
         Flag.Text(RestoreSource.Point, "", "The point that another member was restored to, as its restore printed it"),
-        Flag.Number(RestoreSource.Bump, RestorePoint.UsualBump, "Raise the revision by at least this much"),
-        Flag.Bool(RestoreSource.SkipHashCheck, value: false, "Accept a snapshot file without a checksum, such as a copied database"),
+        .. RestoreSource.Flags(),
     ]);
 
     private static async Task ExplainAsync(Invocation invocation)
@@ -51,11 +50,11 @@ internal static class RestoreCommand
         CheckArguments(invocation);
         RecoveryTarget moment = MomentFlags.Read(invocation);
         RestorePoint? pinned = flags.IsChanged(RestoreSource.Point) ? RestorePoint.Parse(flags.Text(RestoreSource.Point)) : null;
-        long bump = MomentFlags.Positive(flags, RestoreSource.Bump, long.MaxValue / 4) ?? RestorePoint.UsualBump;
+        long bump = RestoreSource.ReadBump(flags);
         string? given = flags.IsChanged(MemberSettings.InitialCluster) ? flags.Text(MemberSettings.InitialCluster) : null;
         var member = RestoredMember.Read(invocation);
         MemberChoice.CheckEarly(member, given);
-        UseCredentialsOf(member, invocation.Terminal);
+        LocalMember.UseVariables(member.Variables, invocation.Terminal);
 
         Keyring keys = KeyFlag.Read(invocation, member.EncryptionKey, member.Variables);
         FileOwner? placeOwner = DataOwner.OfPlace(member.DataDirectory);
@@ -63,8 +62,8 @@ internal static class RestoreCommand
         FileOwner? owner = DataOwner.Choose(member.Unit, replacement, placeOwner);
         var restore = new MemberRestore(Invocation.Files, replacement.Draft, invocation.Interrupted) { Keys = keys };
         RestoreSource source = RestoreSource.IsArchive(invocation.Arguments[0])
-            ? await RestoreSource.FromArchiveAsync(invocation, moment, pinned, restore, replacement.Draft.Database, bump)
-            : RestoreSource.FromSnapshot(invocation, restore, bump);
+            ? await FromArchiveAsync(invocation, moment, pinned, restore, replacement, bump)
+            : RestoreSource.FromSnapshot(invocation, invocation.Arguments[0], restore, bump);
         CheckRevision(replacement.OldRevision, source, isPinned: pinned is not null);
         InitialCluster cluster = MemberChoice.Choose(member, given, source.Content.Members);
         if (!cluster.TryMakeMembers(source.Token, out IReadOnlyList<StoredMember>? members, out string? error))
@@ -91,41 +90,28 @@ internal static class RestoreCommand
             output.WriteLine(line);
     }
 
+    private static async Task<RestoreSource> FromArchiveAsync(
+        Invocation invocation, RecoveryTarget moment, RestorePoint? pinned, MemberRestore restore, MemberReplacement replacement, long bump)
+    {
+        using OpenArchive archive = await OpenArchive.OpenAsync(invocation, invocation.Arguments[0]);
+        archive.Keys = restore.Keys;
+        if (pinned is not null)
+        {
+            ArchiveGuards.CheckPoint(archive, pinned, invocation.Flags.Text(RestoreSource.Point));
+            moment = new RecoveryTarget { Timeline = pinned.Timeline, Index = pinned.Index };
+        }
+        ArchiveGuards.WarnIfWritten(archive, pinned);
+        RecoveryPlan plan = await archive.PlanAsync(moment);
+        if (moment.Timeline is null && replacement.OldMember is { } old)
+            ArchiveGuards.CheckIsOwn(archive, plan.Timeline, old);
+        return RestoreSource.FromReplay(archive, plan, await archive.ReplayAsync(plan, replacement.Draft.Database), restore, pinned, bump);
+    }
+
     private static void CheckArguments(Invocation invocation)
     {
         MomentFlags.RequireArguments(invocation, 1, "etcdutl restore (ARCHIVE-URL | SNAPSHOT-FILE) [--rev N | --at TIME]");
         invocation.RequireSimpleFormat();
-        string source = invocation.Arguments[0];
-        if (Directory.Exists(source))
-            throw CommandRun.BadArguments($"{source} is a directory; if it is an archive, write file://{Path.GetFullPath(source)}");
-        void Reject(IEnumerable<string> names, string reason)
-        {
-            if (names.FirstOrDefault(invocation.Flags.IsChanged) is { } name)
-                throw CommandRun.BadArguments($"--{name} cannot be used {reason}");
-        }
-        if (RestoreSource.IsArchive(source))
-            Reject([RestoreSource.SkipHashCheck], "with an archive");
-        else
-            Reject([.. MomentFlags.Names, RestoreSource.Point], "with a snapshot file, which has only one moment");
-        if (invocation.Flags.IsChanged(RestoreSource.Point))
-            Reject([.. MomentFlags.Names, RestoreSource.Bump], "with --point, which includes it");
-    }
-
-    /// <summary>The bucket's credentials are often only in the member's environment file. The caller's own win, as a whole.</summary>
-    private static void UseCredentialsOf(RestoredMember member, Terminal terminal)
-    {
-        if (!terminal.IsConsole)
-            return;
-        string[] login = ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN", "AWS_PROFILE", "AWS_DEFAULT_PROFILE"];
-        bool hasOwnLogin = login.Any(terminal.Environment.ContainsKey);
-        foreach ((string name, string value) in member.Variables)
-        {
-            if (name.StartsWith("AWS_", StringComparison.Ordinal) && !terminal.Environment.ContainsKey(name)
-                && !(hasOwnLogin && login.Contains(name)))
-            {
-                Environment.SetEnvironmentVariable(name, value);
-            }
-        }
+        RestoreSource.CheckFlags(invocation.Flags, invocation.Arguments[0]);
     }
 
     /// <summary>Clients that saw a higher revision would miss every change up to it.</summary>

@@ -1,5 +1,5 @@
-using System.Net;
 using Etcd.Cli;
+using Etcd.Foundation.Files;
 using Etcd.Offline;
 using Etcd.Settings;
 
@@ -16,14 +16,17 @@ internal sealed record RestoredMember(
     string Name, string DataDirectory, string WalDirectory, string? PeerUrls, string? InitialCluster, bool JoinsOthers, string Origin,
     ServiceUnit? Unit, IReadOnlyDictionary<string, string> Variables, string? EncryptionKey = null)
 {
-    private const string EnvFile = "env-file", UnitFlag = "unit", UsualUnit = "etcd.service";
+    private const string EnvFile = "env-file", UnitFlag = "unit", UsualUnit = ServerLaunch.UsualUnit;
     private const string Fix = "name the member's settings with --config-file, --env-file or --unit, or give --name and --data-dir";
 
     /// <summary>The YAML file that its settings are from, if they are.</summary>
     public string? ConfigFile { get; init; }
 
-    /// <summary>Its cluster was made by <c>etcd init</c>.</summary>
+    /// <summary>Its cluster is a managed one.</summary>
     public bool ManagesCertificates { get; init; }
+
+    /// <summary><c>etcd init</c> has just set it up, so no member of the backup has a certificate that it accepts.</summary>
+    public bool HasNewCas { get; init; }
 
     public static Flag[] Flags() =>
     [
@@ -60,47 +63,27 @@ internal sealed record RestoredMember(
     private static Source FindSource(CommandRun run)
     {
         FlagSet flags = run.Flags;
-        Source From(string origin, IReadOnlyList<string> arguments, IReadOnlyDictionary<string, string> variables, ServiceUnit? unit = null)
+        Source From(ServerLaunch launch)
         {
-            MemberSettings settings = MemberSettings.Read(
-                arguments, variables, unit?.WorkingDirectory ?? "", warning => run.Terminal.Error.WriteLine($"warning: {warning}"));
-            return new Source(settings.FilePath ?? origin, settings, variables, unit);
+            MemberSettings settings = launch.ReadSettings(warning => run.Terminal.Error.WriteLine($"warning: {warning}"));
+            return new Source(settings.FilePath ?? launch.Origin, settings, launch.Unit);
         }
         Source Required(Source source) =>
             source.Settings.IsEmpty ? throw new SettingsException($"{source.Origin} has no settings of an etcd member") : source;
 
         if (flags.IsChanged(MemberSettings.ConfigFile))
-            return Required(From("", ["--config-file", flags.Text(MemberSettings.ConfigFile)], run.Terminal.Environment));
+            return Required(From(ServerLaunch.FromConfigFile(flags.Text(MemberSettings.ConfigFile), run.Terminal.Environment)));
         if (flags.IsChanged(EnvFile))
-        {
-            Dictionary<string, string> variables = [];
-            EnvironmentFile.Read(flags.Text(EnvFile), variables, skipsOtherLines: false);
-            return Required(From(flags.Text(EnvFile), [.. ServiceUnit.Words(variables.GetValueOrDefault("DAEMON_ARGS", ""))], variables));
-        }
+            return Required(From(ServerLaunch.FromEnvironmentFile(flags.Text(EnvFile))));
         if (!flags.IsChanged(UnitFlag))
         {
-            Source environment = From("the ETCD_* variables", [], run.Terminal.Environment);
+            Source environment = From(new ServerLaunch("the ETCD_* variables", [], run.Terminal.Environment));
             if (!environment.Settings.IsEmpty)
                 return environment;
             if (flags.IsChanged(MemberSettings.DataDirectory))
                 return environment with { Origin = "the flags" };
         }
-        (string path, ServiceUnit unit) = ReadUnit(flags.IsChanged(UnitFlag) ? flags.Text(UnitFlag) : UsualUnit);
-        return From(path, [.. unit.Command.Skip(1)], unit.Variables, unit);
-    }
-
-    private static (string Path, ServiceUnit Unit) ReadUnit(string name)
-    {
-        bool isPath = name.Contains('/', StringComparison.Ordinal);
-        string path = isPath ? Path.GetFullPath(name)
-            : ServiceUnit.Find(Path.ChangeExtension(name, "service"), ServiceUnit.Folders)
-            ?? throw new SettingsException($"found no settings of a member: this machine has no unit {name}");
-        string folder = Path.GetDirectoryName(path)!;
-        ServiceUnit unit = ServiceUnit.Read(path, ServiceUnit.Folders.Contains(folder) ? ServiceUnit.Folders : [folder], Dns.GetHostName());
-        // A shell or a container engine may give the server any other settings.
-        return Path.GetFileName(unit.Command[0].TrimStart('-', '+', '!', ':')).StartsWith("etcd", StringComparison.Ordinal)
-            ? (path, unit)
-            : throw new SettingsException($"{path} starts {unit.Command[0]}, so the settings of its etcd are unknown");
+        return From(ServerLaunch.FromUnit(flags.IsChanged(UnitFlag) ? flags.Text(UnitFlag) : UsualUnit));
     }
 
     private static RestoredMember Combine(FlagSet flags, Source source, ByteWriter warnings)
@@ -125,12 +108,17 @@ internal sealed record RestoredMember(
             name, data, wal,
             flags.IsChanged(MemberSettings.PeerUrls) ? flags.Text(MemberSettings.PeerUrls) : settings[MemberSettings.PeerUrls],
             settings[MemberSettings.InitialCluster], settings.UsesDiscovery || settings[MemberSettings.ClusterState] == "existing",
-            source.Origin, isOwnData ? source.Unit : null, source.Variables, settings[MemberSettings.EncryptionKey])
+            source.Origin, isOwnData ? source.Unit : null, settings.Variables, settings[MemberSettings.EncryptionKey])
         {
             ConfigFile = isOwnData ? settings.FilePath : null,
-            ManagesCertificates = settings[MemberSettings.CaDirectory] is not null,
+            ManagesCertificates = (settings[MemberSettings.CaDirectory] ?? settings[MemberSettings.ManagedDirectory]) is not null,
+            HasNewCas = settings[MemberSettings.CaDirectory] is { } cas && IsFounding(InServer(Path.Combine(cas, "../ssl/member.state"))),
         };
     }
 
-    private sealed record Source(string Origin, MemberSettings Settings, IReadOnlyDictionary<string, string> Variables, ServiceUnit? Unit);
+    // The format is in docs/formats/joining.md#memberstate.
+    private static bool IsFounding(string record) =>
+        File.Exists(record) && AccessProblem.FindForReading(record) is null && File.ReadLines(record).Contains("stage founding");
+
+    private sealed record Source(string Origin, MemberSettings Settings, ServiceUnit? Unit);
 }

@@ -12,7 +12,7 @@ public sealed record Diagnosis(string Praise, IReadOnlyList<Finding> Findings)
     [
         QuorumCheck.Of, DataCheck.Of, AlarmCheck.Of,
         MemberCheck.Of, DiskCheck.Of, SpaceCheck.Of, MemoryCheck.Of, CertificateCheck.Of,
-        ClockCheck.Of, LeaseCheck.Of, WatcherCheck.Of, VersionCheck.Of, ArchiveCheck.Of,
+        ClockCheck.Of, LeaseCheck.Of, WatcherCheck.Of, VersionCheck.Of, ArchiveCheck.Of, SettingsCheck.Of,
         ReportedCheck.Of, RefusalOf,
     ];
 

@@ -26,6 +26,12 @@ internal static class ReportedCheck
             yield return "whether the cluster could be restored: no member has --archive-url, and doctor cannot see your snapshots";
         else if (facts.Answering.Any())
             yield return "the contents of the archive's objects since its last proof; etcdutl archive verify reads them";
+        if (facts.Answering.Any(static member => member.RenewsCertificates)
+            && !facts.Answering.Any(static member => member.Metrics.Sum("etcd_archive_keeps_cas") > 0))
+        {
+            yield return "whether you have a copy of the CAs: only an encrypted archive keeps them. Copy a member's --ca-dir to a safe "
+                + "place, again after each rotation, or all clients need new files when all machines are lost";
+        }
     }
 
     private static Finding Describe(string check, HealthProblem problem, MemberFacts[] members, Cures cures) => new(

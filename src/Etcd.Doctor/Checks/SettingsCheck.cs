@@ -1,0 +1,35 @@
+using Etcd.Doctor.Facts;
+
+namespace Etcd.Doctor.Checks;
+
+/// <summary>Settings by which the cluster would behave differently depending on which member leads or takes a request.</summary>
+internal static class SettingsCheck
+{
+    private const string Name = "settings", Info = "etcd_server_shared_setting_info";
+
+    public static IEnumerable<Finding> Of(ClusterFacts facts, Cures cures)
+    {
+        var settings = facts.Answering
+            .SelectMany(static member => member.Metrics.All(Info), static (member, sample) => (Member: member, Sample: sample))
+            .GroupBy(static each => each.Sample.Label("flag"), StringComparer.Ordinal);
+        foreach (var setting in settings)
+        {
+            IGrouping<string, MemberFacts>[] values = [.. setting
+                .GroupBy(static each => each.Sample.Label("value"), static each => each.Member, StringComparer.Ordinal)
+                .OrderBy(static same => same.Count())];
+            if (values.Length == 1)
+                continue;
+            MemberFacts odd = values[0].First();
+            string where = string.Join("; ", values.Select(static same => $"{same.Key} on {Names(same)}"));
+            yield return new Finding(Name, Severity.Warning, $"the members differ in --{setting.Key}: {where}")
+            {
+                Member = values[0].Count() == 1 ? odd.Title : "",
+                Fix = "give all members the same, and restart those that you change one at a time",
+                Cure = cures.Anywhere("member", "ok-to-stop", odd.Title),
+            };
+        }
+    }
+
+    private static string Names(IEnumerable<MemberFacts> members) =>
+        string.Join(", ", members.Select(static member => member.Title).Order(StringComparer.Ordinal));
+}

@@ -10,10 +10,10 @@ projects_that_mostly_wait+="Etcd.Client.Tests Etcd.Peer.Tests "
 # The longest come first, so that no worker is left alone with one at the end. Those of the first line need no published server: they run
 # while it is published.
 projects_that_start_first="DotnetSamples Sim.Tests Cfssl.Tests Etcd.Store.Tests Etcd.Tls.Tests Etcd.Api.Tests Etcd.Bolt.Tests Etcd.Wal.Tests"
-projects_that_start_first+=" Etcd.Console.Tests Etcdctl.Tests Twin Packaging Etcd.Hosting.Tests Etcdutl.Tests"
+projects_that_start_first+=" Etcd.Console.Tests Etcdctl.Tests Twin Packaging Setup Etcd.Hosting.Tests Etcdutl.Tests"
 
 # These listen on wildcard addresses or run other makers' servers, so they get a network namespace that has only loopback.
-projects_with_a_private_network=" Twin Etcd.Archive.Stores.Tests Etcd.Encryption.Sources.Tests Etcd.Hosting.Tests Year "
+projects_with_a_private_network=" Twin Etcd.Archive.Stores.Tests Etcd.Encryption.Sources.Tests Etcd.Hosting.Tests Setup Year "
 
 # run_tests LINES quick|normal|long [COMMAND]: each line is "PROJECT [FILTER]". The long tests are those that xunit calls explicit. The first
 # worker runs COMMAND before any project. Ends with "N passed, N failed, N skipped" alone on a line.

@@ -11,7 +11,7 @@ using Etcd.Hosting.Configuration;
 using Etcd.Hosting.DiscoveryServing;
 using Etcd.Hosting.Gateway;
 using Etcd.Hosting.GrpcProxying;
-using Etcd.Hosting.Joining;
+using Etcd.Hosting.Setup;
 using Etcd.Hosting.Systemd;
 using Etcd.Server;
 using Etcd.Server.Boot;
@@ -46,12 +46,10 @@ internal static class Program
 
     private static async Task<int> RunAsync(string[] arguments)
     {
-        if (arguments is ["init" or "join", ..])
+        if (arguments is ["init" or "join" or "adopt" or "check", ..])
         {
-            await using StreamWriter output = new(StandardStream.OpenOutput()) { AutoFlush = true };
-            await using StreamWriter notes = new(StandardStream.OpenError()) { AutoFlush = true };
-            await SetupCommand.RunAsync(arguments, output, notes, CancellationToken.None);
-            return 0;
+            return await Cli.ConsoleProgram.RunAsync(
+                arguments, static (words, terminal, _) => SetupCommand.RunAsync(words, terminal, default));
         }
         if (arguments is ["discovery", .. var flags])
             return await ServeDiscoveryAsync(flags);

@@ -5,6 +5,7 @@ using Etcd.Archive.Stores;
 using Etcd.Console;
 using Etcd.Console.Live;
 using Etcd.Encryption;
+using Etcd.Enrollment.Archiving;
 using Etcd.Enrollment.Renewing;
 using Etcd.Foundation;
 using Etcd.Foundation.Files;
@@ -26,6 +27,7 @@ using Etcd.Protocol.Errors;
 using Etcd.Server;
 using Etcd.Server.Archiving;
 using Etcd.Server.Boot;
+using Etcd.Settings;
 using Etcd.Store.Membership;
 using Etcd.Tls;
 
@@ -74,6 +76,7 @@ internal sealed class ServerRun(Lifetime lifetime, Member member, GrpcHost host,
     {
         // Settings, files and addresses: whatever is wrong with them shows before the data directory is touched.
         StartReport.Write(options, setup, log);
+        ServiceVariables.Export(options.Variables);
         Keyring keys = EncryptionSetup.OpenKeys(options, log);
         setup = setup with { HeapBytes = HeapLimit.Apply(options), ClientToolFlags = options.ClientToolFlags };
         if (options.MemoryLock)
@@ -97,6 +100,7 @@ internal sealed class ServerRun(Lifetime lifetime, Member member, GrpcHost host,
         {
             Store = archive,
             IdentifyFolder = static path => FileStatus.IdentityOf(path)?.Inode ?? 0,
+            Setup = keeper is null ? null : new SetupSource(keeper, () => SharedSettings.Read(options)).Describe,
         };
         setup = setup with { Archive = archiving, Keys = keys };
         Lifetime beyondMember = lifetime.Nest();
@@ -109,12 +113,13 @@ internal sealed class ServerRun(Lifetime lifetime, Member member, GrpcHost host,
         CheckpointCopier.Attach(beyondMember, member, archive, log);
         ManagedCertificates? certificates = keeper is null ? null : ManagedCertificates.Attach(lifetime, keeper, member, peers, log);
         policies.Client.Registry = certificates;
-        JoinSide? joins = keeper is null ? null : new JoinSide(options, member, log);
+        JoinSide? joins = keeper is null ? null : new JoinSide(options, member, keys, log);
         await peers.ListenAsync(member, options.ListenPeerUrls, joins, cancellationToken);
 
         // The client port.
         ProcessMetrics.Register(registry);
         FeatureGates.Measure(registry, options);
+        SharedSettings.Measure(registry, options);
         MemberMetrics.Sample(registry, member);
         var expiry = new CertificateExpiry([policies.Client, policies.Peer], registry, log, TimeProvider.System)
         {

@@ -1,4 +1,6 @@
 using System.Net.Sockets;
+using Etcd.Archive;
+using Etcd.Encryption;
 using Etcd.Foundation;
 using Etcd.Pki.Errors;
 using Etcd.Server.Boot;
@@ -15,6 +17,8 @@ public static class StartFailure
         BootException known => known,
         TlsConfigException settings => new BootException(settings.Message, settings.Cure, cause: settings),
         PkiException files => new BootException(files.Message, files.Cure ?? "check the file that the message names", cause: files),
+        KeyException key => new BootException(key.Message, key.Fix, cause: key),
+        ArchiveException archive => new BootException(archive.Message, archive.Fix, cause: archive),
         SocketException or IOException or UnauthorizedAccessException => new BootException(problem.Message, "check the file or address that the message names", cause: problem),
         OutOfMemoryException => new BootException("out of memory", "give the process more memory (MemoryMax= in the unit file, the container's limit)", ProcessEnd.BrokenStatus, problem),
         _ => new BootException(

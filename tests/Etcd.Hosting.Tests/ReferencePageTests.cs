@@ -1,6 +1,5 @@
 using System.Security.Cryptography;
 using Etcd.Foundation.Metrics;
-using Etcd.Hosting.Joining;
 using Etcd.Hosting.Tests.Joining;
 using Etcd.TestKit;
 
@@ -38,14 +37,14 @@ public sealed class ReferencePageTests
     }
 
     [Fact]
-    public async Task InitAndJoin_HelpTexts_AreThoseOnThePage()
+    public async Task SetupCommands_HelpTexts_AreThoseOnThePage()
     {
         await using var page = new StringWriter();
         await page.WriteAsync("# etcd\n\nThe commands that set up a member, as `--help` describes them. The server has [its flags](../flags.md).\n");
-        foreach (string command in new[] { "init", "join" })
+        foreach (string command in new[] { "init", "join", "adopt", "check" })
         {
             await page.WriteAsync($"\n## etcd {command}\n\n```\n");
-            await SetupCommand.RunAsync([command, "--help"], page, page, TestContext.Current.CancellationToken);
+            await page.WriteAsync(await Joining.ManagedCluster.RunAsync(command, "--help"));
             await page.WriteAsync("```\n");
         }
 

@@ -1,4 +1,5 @@
 using Etcd.Enrollment;
+using Etcd.Enrollment.Archiving;
 using Etcd.Enrollment.Authority;
 using Etcd.Enrollment.Joining;
 using Etcd.Enrollment.Renewing;
@@ -73,9 +74,10 @@ internal sealed class ManagedMachine
         var keeper = new CertificateKeeper(Layout.AuthorityFolder, certificates, _lifetime, clock, log);
         var jobs = new Lifetime(log);
         keeper.Start(jobs);
+        options.Archive.Setup = new SetupSource(keeper, static () => new ClusterSettings()).Describe;
 
         Member member = await startAsync();
-        var setup = new AdmissionOptions(Layout.AuthorityFolder, _lifetime, options.MaxLearners, new Dictionary<string, string>());
+        var setup = new AdmissionOptions(Layout.AuthorityFolder, _lifetime, options.MaxLearners);
         Life = new ManagedLife(
             member,
             new ManagedMember(jobs, keeper, member, post, clock, log),

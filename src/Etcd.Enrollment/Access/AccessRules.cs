@@ -47,6 +47,9 @@ internal sealed record AccessRules(IssuedList List, ClusterView Cluster, Func<Ho
         Holder holder = shown.Holder;
         if (holder.MemberId != 0 && Cluster.IsRemoved(holder.MemberId))
             return Absent(holder);
+        // An adopted CA may sign for clients and peers alike.
+        if (holder.IsClient)
+            return "it is the certificate of a client";
         // Also with the id or the CA that its certificate had when the connection began.
         if (Cluster.Members.Any(member => KeysOf(member.Id).Contains(shown.Key)))
             return null;

@@ -35,8 +35,7 @@ public sealed class Gate : IDisposable
         _timer = clock.CreateTimer(_ => Look(), null, s_look, s_look);
     }
 
-    internal IEnumerable<ClientRole> Clients =>
-        _member.Auth.Current.Users.Select(static user => ClientRole.Of(user.Key, user.Value.Roles)).OfType<ClientRole>();
+    internal IEnumerable<ClientRole> Clients => ReplicatedList.ClientsIn(_member.Auth.Current);
 
     private AccessRules Rules => new(_list.Current, _member.Cluster.Current, HasClient)
     {

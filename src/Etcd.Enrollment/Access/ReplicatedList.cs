@@ -20,13 +20,20 @@ public sealed class ReplicatedList(IMember member)
     {
         get
         {
-            Role? role = member.Auth.Current.Roles.GetValueOrDefault(IssuedList.RoleName);
+            AuthView auth = member.Auth.Current;
+            Role? role = auth.Roles.GetValueOrDefault(IssuedList.RoleName);
             Parsed last = _last;
             if (!ReferenceEquals(last.Role, role))
-                _last = last = new Parsed(role, IssuedList.From(role?.KeyPermission.Select(static one => one.Key.ToStringUtf8()) ?? []));
+                _last = last = new Parsed(role, IssuedList.From(LinesIn(auth)));
             return last.List;
         }
     }
+
+    internal static IEnumerable<ClientRole> ClientsIn(AuthView auth) =>
+        auth.Users.Select(static user => ClientRole.Of(user.Key, user.Value.Roles)).OfType<ClientRole>();
+
+    internal static IEnumerable<string> LinesIn(AuthView auth) =>
+        auth.Roles.GetValueOrDefault(IssuedList.RoleName)?.KeyPermission.Select(static line => line.Key.ToStringUtf8()) ?? [];
 
     /// <exception cref="EtcdException">There is no quorum.</exception>
     internal async Task AddAsync(ListEntry entry, CancellationToken cancellationToken)

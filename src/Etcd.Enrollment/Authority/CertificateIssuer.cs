@@ -49,7 +49,8 @@ public sealed class CertificateIssuer(ClusterAuthority authority, TimeSpan lifet
         {
             throw new PkiException(
                 $"the CA is valid from {ca.Start():u} to {ca.End():u}, and the clock is outside that",
-                "set the clock of this machine: timedatectl set-ntp true");
+                "set the clock of this machine: timedatectl set-ntp true. If it is right, the cluster needs new CAs: stop it, move its "
+                    + "files away and repeat `etcd init`; to keep its data, add --from OLD/member/snap/db --skip-hash-check --new-cas");
         }
         using PrivateKey caKey = PrivateKeyReader.Read(signer.KeyPem);
         var leaf = new ClusterCertificates.Leaf(key, role, holder.ToSubject(), AlternativeNames.FromHosts(hosts));

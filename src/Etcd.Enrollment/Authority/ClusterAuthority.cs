@@ -44,7 +44,8 @@ public sealed record ClusterAuthority
     public string PeerBundle => string.Concat(Trusted.Select(static set => set.Peer.CertificatePem));
 
     /// <summary>For <c>--trusted-ca-file</c>: members call each other's client ports with their peer certificates.</summary>
-    public string MemberBundle => ClientBundle + PeerBundle;
+    public string MemberBundle =>
+        ClientBundle + string.Concat(Trusted.Where(static set => set.Peer != set.Client).Select(static set => set.Peer.CertificatePem));
 
     /// <summary>The CAs of a new cluster.</summary>
     public static ClusterAuthority Create(TimeProvider clock) => new(CaSet.Create(predecessor: null, clock));

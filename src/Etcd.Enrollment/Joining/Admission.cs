@@ -20,10 +20,11 @@ using Outcome = Etcd.Protocol.Joining.JoinResponse.Types.Outcome;
 namespace Etcd.Enrollment.Joining;
 
 /// <summary>What a member needs to know to admit others.</summary>
-/// <param name="Settings">By flag: what a new member takes over.</param>
-public sealed record AdmissionOptions(
-    string CaDirectory, TimeSpan CertificateLifetime, int MaxLearners, IReadOnlyDictionary<string, string> Settings)
+public sealed record AdmissionOptions(string CaDirectory, TimeSpan CertificateLifetime, int MaxLearners)
 {
+    /// <summary>What a new member takes over. It may block, and throws if a file cannot be read.</summary>
+    public Func<ClusterSettings> ReadSettings { get; init; } = static () => new();
+
     internal ManagedFiles Files { get; init; } = ManagedFiles.Real;
 }
 
@@ -128,7 +129,7 @@ public sealed class Admission(IMember member, AdmissionOptions options, TimeProv
                 await AnnounceAsync(call);
                 await AddAsync(invitation, request, urls, cluster);
             }
-            JoinResponse welcome = await WelcomeAsync(invitation);
+            JoinResponse welcome = await WelcomeAsync(invitation, request.TakesFiles);
             log.Info(
                 "admitted a new member as a learner", ("name", call.Name), LogField.Hex("added-peer-id", call.MemberId),
                 ("remote-addr", call.Caller?.ToString()));
@@ -288,7 +289,7 @@ public sealed class Admission(IMember member, AdmissionOptions options, TimeProv
     }
 
     /// <summary>The CAs are read after the learner was added: a rotation that begins later waits for it.</summary>
-    private async Task<JoinResponse> WelcomeAsync(Invitation invitation)
+    private async Task<JoinResponse> WelcomeAsync(Invitation invitation, bool withFiles)
     {
         ClusterView cluster = member.Cluster.Current;
         var response = new JoinResponse { Outcome = Outcome.Accepted, MemberId = invitation.MemberId };
@@ -302,9 +303,25 @@ public sealed class Admission(IMember member, AdmissionOptions options, TimeProv
         if (invitation.IsRejoin)
             return response;
         response.Authority = (await ReadAuthorityAsync()).ToText();
-        foreach ((string flag, string value) in options.Settings)
-            response.Settings[flag] = value;
+        ClusterSettings shared = ReadSettings();
+        response.Settings.Add(shared.Flags);
+        response.Variables.Add(shared.Variables);
+        response.WrappedKey = shared.WrappedKey;
+        if (withFiles)
+            response.Files.Add(shared.Files);
         return response;
+    }
+
+    private ClusterSettings ReadSettings()
+    {
+        try
+        {
+            return options.ReadSettings();
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            throw new JoinException($"the member cannot read a file: {failure.Message}", "see: etcdctl doctor", Outcome.Unavailable);
+        }
     }
 
     internal Task<ClusterAuthority> ReadAuthorityAsync() => AuthorityFolder.ReadAsync(options.CaDirectory, options.Files);

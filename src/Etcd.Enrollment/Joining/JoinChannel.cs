@@ -18,6 +18,9 @@ internal static class JoinChannel
 {
     public const string ServerName = "join.etcd.invalid";
 
+    /// <summary>From a member that has proven itself. It may have revocation lists in it.</summary>
+    public const int MaxResponseBytes = 16 << 20;
+
     private const int MaxMessageBytes = 32 * 1024;
 
     /// <summary>Both ends judge the other's certificate after the handshake, so the framework must not look for issuers.</summary>
@@ -46,13 +49,14 @@ internal static class JoinChannel
     }
 
     /// <exception cref="IOException">The connection broke, or what came is not such a message.</exception>
-    public static async Task<T> ReceiveAsync<T>(Stream stream, MessageParser<T> parser, CancellationToken cancellationToken)
+    public static async Task<T> ReceiveAsync<T>(
+        Stream stream, MessageParser<T> parser, CancellationToken cancellationToken, int maxBytes = MaxMessageBytes)
         where T : IMessage<T>
     {
         byte[] head = new byte[sizeof(uint)];
         await stream.ReadExactlyAsync(head, cancellationToken);
         uint length = BinaryPrimitives.ReadUInt32BigEndian(head);
-        byte[] body = length <= MaxMessageBytes ? new byte[length] : throw new IOException($"a message of {length} bytes is too large");
+        byte[] body = length <= maxBytes ? new byte[length] : throw new IOException($"a message of {length} bytes is too large");
         await stream.ReadExactlyAsync(body, cancellationToken);
         return parser.ParseFrom(body);
     }

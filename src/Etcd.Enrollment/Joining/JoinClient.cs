@@ -104,7 +104,7 @@ internal sealed class JoinClient(
         limit.CancelAfter(s_responseLimit);
         request.Time = clock.GetUtcNow().ToUnixTimeMilliseconds();
         await JoinChannel.SendAsync(tls, request, either.Token);
-        return await JoinChannel.ReceiveAsync(tls, JoinResponse.Parser, either.Token);
+        return await JoinChannel.ReceiveAsync(tls, JoinResponse.Parser, either.Token, JoinChannel.MaxResponseBytes);
     }
 
     private SslClientAuthenticationOptions TlsOptions() => new()

@@ -26,6 +26,22 @@ internal sealed class OperatorEndpoints(string clientFolder)
     /// <exception cref="PkiException">It cannot be written.</exception>
     public void WriteList(IEnumerable<string> urls) => ManagedFiles.Real.WritePublic(ListFile, $"{string.Join(',', urls)}\n");
 
+    /// <param name="isWritable">The member may write <see cref="SettingsFile"/>.</param>
+    /// <exception cref="PkiException">A file cannot be written.</exception>
+    public void Create(IReadOnlyList<string> urls, bool isWritable)
+    {
+        WriteList(urls);
+        string text = $"""
+            # Makes etcdctl act as root: . {Quote(SettingsFile)}
+            {LineOf(urls)}
+            export ETCDCTL_CACERT={Quote(Path.Combine(clientFolder, "ca.pem"))}
+            export ETCDCTL_CERT={Quote(Path.Combine(clientFolder, "client.pem"))}
+            export ETCDCTL_KEY={Quote(Path.Combine(clientFolder, "client-key.pem"))}
+
+            """;
+        AtomicFile.WriteReadOnly(SettingsFile, Encoding.UTF8.GetBytes(isWritable ? text : $"{text}{ReadingLine}\n"), AtomicFile.PublicMode);
+    }
+
     /// <param name="urls">The member's own comes first. A line that begins with another is the operator's, and stays.</param>
     /// <exception cref="PkiException">A file cannot be written.</exception>
     public void Update(IReadOnlyList<string> urls)

@@ -13,11 +13,14 @@ namespace Etcd.Enrollment.Renewing;
 /// <summary>A certificate and its key, which a member keeps valid.</summary>
 /// <remarks>The key stays, so a renewal is the rename of one file, and no reader finds a pair that does not match.</remarks>
 /// <param name="Name">The common name.</param>
-/// <param name="Hosts">Names and addresses that it must cover. Further ones that it has are kept.</param>
+/// <param name="Hosts">What it must cover. Further ones that it has are kept, unless <see cref="HasAllHosts"/>.</param>
 public sealed record ManagedPair(EtcdRole Role, string CertificateFile, string KeyFile, string Name, IReadOnlyList<string> Hosts)
 {
     // Steps of the clock that are smaller than this cause no renewal.
     private static readonly TimeSpan s_clockTolerance = TimeSpan.FromMinutes(1);
+
+    /// <summary>The settings list its names, so one that they have lost is removed.</summary>
+    public bool HasAllHosts { get; init; }
 
     internal ManagedFiles Files { get; init; } = ManagedFiles.Real;
 
@@ -45,11 +48,13 @@ public sealed record ManagedPair(EtcdRole Role, string CertificateFile, string K
         string? reason = old is null ? "it was missing or damaged" : WhyRenew(old, key, holder, issuer);
         if (reason is null)
             return null;
-        string[] hosts = [.. Hosts.Union(old is null ? [] : AlternativeNames.Of(old).ToHosts(), StringComparer.OrdinalIgnoreCase)];
-        string pem = issuer.Sign(PublicKey.CreateFromSubjectPublicKeyInfo(key.ExportPublicKey(), out _), Role, holder, hosts);
+        string pem = issuer.Sign(PublicKey.CreateFromSubjectPublicKeyInfo(key.ExportPublicKey(), out _), Role, holder, HostsAfter(old));
         Files.WritePublic(CertificateFile, pem + issuer.Authority.ChainOf(Role, issuer.Now));
         return reason;
     }
+
+    private string[] HostsAfter(X509Certificate2? old) => [.. AlternativeNames.FromHosts(Hosts).ToHosts()
+        .Union(old is null || HasAllHosts ? [] : AlternativeNames.Of(old).ToHosts(), StringComparer.OrdinalIgnoreCase)];
 
     private string? WhyRenew(X509Certificate2 old, PrivateKey key, Holder holder, CertificateIssuer issuer)
     {
@@ -65,6 +70,7 @@ public sealed record ManagedPair(EtcdRole Role, string CertificateFile, string K
             : Holder.Of(old) != holder ? "it did not have this member's name and id"
             : AlternativeNames.FromHosts(Hosts).ToHosts().Except(present, StringComparer.OrdinalIgnoreCase).FirstOrDefault() is { } absent
                 ? $"it did not cover {absent}"
+            : present.Except(HostsAfter(old), StringComparer.OrdinalIgnoreCase).FirstOrDefault() is { } extra ? $"it still covered {extra}"
             : now >= RenewalTime.Of(old) ? "it was due"
             : null;
     }

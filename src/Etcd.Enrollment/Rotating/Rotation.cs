@@ -154,8 +154,7 @@ public sealed class Rotation(IMember member, CertificateKeeper keeper, Replicate
             throw new PkiException("without the skipped members the cluster would have no quorum", "repeat it without --skip-members");
     }
 
-    private IEnumerable<ClientRole> Clients() =>
-        member.Auth.Current.Users.Select(static user => ClientRole.Of(user.Key, user.Value.Roles)).OfType<ClientRole>();
+    private IEnumerable<ClientRole> Clients() => ReplicatedList.ClientsIn(member.Auth.Current);
 
     private string[] KeysOf(ClientRole client) =>
         [.. list.Current.KeysOf(Holder.Client(client.Client, client.Generation)).Where(static key => key != IssuedList.NoKey)];

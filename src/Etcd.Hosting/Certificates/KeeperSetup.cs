@@ -38,11 +38,14 @@ internal static class KeeperSetup
     public static MemberCertificates FilesOf(ServerOptions options, string folder)
     {
         (TransportSecurity client, TransportSecurity peer) = (options.ClientTls, options.PeerTls);
-        string[] serverHosts =
-            [.. HostsOf(options.AdvertiseClientUrls).Union(["127.0.0.1", "localhost"], StringComparer.OrdinalIgnoreCase)];
+        string[] serverHosts = HostsOf(options.AdvertiseClientUrls, [.. options.OtherNames, "127.0.0.1", "localhost"]);
+        string[] peerHosts = HostsOf(options.InitialAdvertisePeerUrls, options.OtherNames);
         var files = new MemberCertificates(
-            new ManagedPair(EtcdRole.Server, client.CertFile, client.KeyFile, options.Name, serverHosts),
-            new ManagedPair(EtcdRole.Peer, peer.CertFile, peer.KeyFile, options.Name, HostsOf(options.InitialAdvertisePeerUrls)),
+            new ManagedPair(EtcdRole.Server, client.CertFile, client.KeyFile, options.Name, serverHosts)
+            {
+                HasAllHosts = options.Explicit.Contains("other-names"),
+            },
+            new ManagedPair(EtcdRole.Peer, peer.CertFile, peer.KeyFile, options.Name, peerHosts),
             client.TrustedCaFile, peer.TrustedCaFile)
         {
             OperatorFolder = new ClusterLayout(Path.GetDirectoryName(folder) ?? folder).ClientFolder,
@@ -52,8 +55,8 @@ internal static class KeeperSetup
         return certificate is null || Holder.Of(certificate).Name == "root" ? files : files with { OperatorFolder = null };
     }
 
-    private static string[] HostsOf(IEnumerable<Uri> urls) => [.. urls.Where(static url => url.Scheme == "https")
+    private static string[] HostsOf(IEnumerable<Uri> urls, IEnumerable<string> more) => [.. urls.Where(static url => url.Scheme == "https")
         .Select(static url => url.IdnHost.Split('%')[0])
         .Where(static host => !IPAddress.TryParse(host, out IPAddress? ip) || !(ip.Equals(IPAddress.Any) || ip.Equals(IPAddress.IPv6Any)))
-        .Distinct(StringComparer.OrdinalIgnoreCase)];
+        .Union(more, StringComparer.OrdinalIgnoreCase)];
 }

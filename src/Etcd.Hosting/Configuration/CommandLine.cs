@@ -78,7 +78,7 @@ public static class CommandLine
             {
                 options.Explicit.Add(setting.Name);
                 Remark(notices, setting, "--" + setting.Name, text);
-                return setting.Set(options, text);
+                return setting.Give(options, text);
             };
             flags.Add(flag);
         }

@@ -41,6 +41,8 @@ internal sealed record ConfigEntry(string Key, Setting? Setting, YamlItem Value)
             }
             foreach ((string inner, YamlItem item) in Leaves(key, section))
             {
+                if (key == ServiceVariables.Section && ServiceVariables.Has(inner))
+                    continue;
                 Setting? setting = Find(key, inner);
                 // A line that is indented too far, or has its whole name inside a section, still says what is meant.
                 yield return setting is not null || FlagTable.FindAnyCase(inner) is not { } misplaced
@@ -49,6 +51,14 @@ internal sealed record ConfigEntry(string Key, Setting? Setting, YamlItem Value)
             }
         }
     }
+
+    /// <summary>Where a setting is written so that Go's etcd finds it, too.</summary>
+    public static (string? Section, string Key) PlaceOf(string flag) => flag switch
+    {
+        "client-crl-file" => ("ClientTLSInfo", "CRLFile"),
+        "peer-crl-file" => ("PeerTLSInfo", "CRLFile"),
+        _ => SectionOf(flag) is { } section ? (section, WithoutPeer(flag)) : (null, flag),
+    };
 
     /// <summary>The value as the flag takes it; null for an empty one, which means the default.</summary>
     public string? Text(Setting setting)

@@ -33,6 +33,7 @@ internal static class ConfigFile
             return null;
         }
         WarnOfRepeated(root, path, notices);
+        options.Variables = ServiceVariables.In(root);
         return ConfigEntry.Of(root).Select(entry => Apply(entry, path, options, notices)).FirstOrDefault(static refusal => refusal is not null);
     }
 
@@ -48,7 +49,7 @@ internal static class ConfigFile
             return Refuse(path, entry.Value, $"{entry.Key} has one value and not settings of its own; put a value that contains braces in single quotes");
         if (entry.Text(setting) is not { } text)
             return null;
-        if (setting.Set(options, text) is { } reason)
+        if (setting.Give(options, text) is { } reason)
             return Refuse(path, entry.Value, $"{entry.Key}: invalid value \"{setting.Show(text)}\": {reason}{Cure(setting)}");
         if (!options.Explicit.Add(setting.Name))
             notices.Add(Notice.Warn($"{where} is set again; this value counts"));

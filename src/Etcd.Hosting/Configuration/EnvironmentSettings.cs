@@ -34,7 +34,7 @@ internal static class EnvironmentSettings
                 continue;
             }
             string value = VariableValue.Clean(variable, given, setting.IsSecret, warning => notices.Add(Notice.Warn(warning)));
-            if (setting.Set(options, value) is { } reason)
+            if (setting.Give(options, value) is { } reason)
             {
                 if (!MayBeAnotherPrograms(setting))
                     return $"invalid value \"{setting.Show(value)}\" for {variable}: {reason}";

@@ -13,10 +13,16 @@ public static class HelpText
             Start an etcd server.
 
           etcd init --name <name> --address <address> [flags]
-            Set up the first member of a secure cluster.
+            Set up the first member of a secure cluster; with --from, bring one back from its backup.
 
           etcd join --name <name> --address <address> [flags] <token>
             Set up a further member, with a token from `etcdctl member invite`.
+
+          etcd adopt [flags]
+            Let a member of an existing cluster manage its certificates, with the CA that it has.
+
+          etcd check [flags]
+            Try the key, the archive and the ports of a member before its start.
 
           etcd discovery [flags]
             Run the service that the first members of a new cluster use to find each other (--discovery).

@@ -4,6 +4,7 @@ using Etcd.Foundation.Logging;
 using Etcd.Grpc.Server;
 using Etcd.Hosting.Tracing;
 using Etcd.Peer;
+using Etcd.Pki.Cluster;
 using Etcd.Server;
 using Etcd.Tls;
 
@@ -156,6 +157,12 @@ public sealed class ServerOptions
     /// <summary>The folder with the cluster's CAs; empty if the operator supplies the certificates.</summary>
     internal string CaDir { get; set; } = "";
 
+    /// <summary>The folder that <c>etcd adopt</c> has made; its files take the place of those that the TLS flags name.</summary>
+    internal string ManagedDir { get; set; } = "";
+
+    /// <summary>Further names for the certificates that are issued with <see cref="CaDir"/>.</summary>
+    internal IReadOnlyList<string> OtherNames { get; set; } = [];
+
     /// <summary>Of the certificates that are issued with <see cref="CaDir"/>.</summary>
     internal TimeSpan CertificateLifetime { get; set; } = Enrollment.Authority.CertificateIssuer.DefaultLifetime;
 
@@ -287,11 +294,20 @@ public sealed class ServerOptions
     /// <summary>What flags, variables or the config file set, by flag name: some defaults depend on it.</summary>
     public ISet<string> Explicit { get; } = new HashSet<string>(StringComparer.Ordinal);
 
+    /// <summary>The same with their values, by the flags' present names.</summary>
+    internal Dictionary<string, string> Given { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>Of the config file, for the bucket and for Vault.</summary>
+    internal IReadOnlyDictionary<string, string> Variables { get; set; } = new Dictionary<string, string>();
+
     /// <summary>Flags with which <c>etcdctl</c> reaches this server.</summary>
     internal string ClientToolFlags
     {
         get
         {
+            // A managed cluster's server certificate stands for no user.
+            if (CaDir.Length > 0 && new ClusterLayout(Path.Combine(CaDir, "..")) is var layout && File.Exists(layout.Client.Key))
+                return $"--cacert={layout.ClientTrustFile} --cert={layout.Client.Certificate} --key={layout.Client.Key}";
             string trust = ClientTls.TrustedCaFile.Length > 0 ? $"--cacert={ClientTls.TrustedCaFile}" : "--insecure-skip-tls-verify";
             return ClientTls.ClientCertAuth ? $"{trust} --cert={ClientTls.CertFile} --key={ClientTls.KeyFile}" : trust;
         }

@@ -80,7 +80,6 @@ internal sealed class StartFiles(ServerOptions started, TlsPolicy peerTls, IMemb
         {
             BootException failure = problem switch
             {
-                KeyException key => new BootException(key.Message, key.Fix),
                 AuditException audit => new BootException(audit.Message, audit.Fix),
                 _ => StartFailure.Explain(problem),
             };

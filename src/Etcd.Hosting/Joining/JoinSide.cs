@@ -1,9 +1,8 @@
-using System.Globalization;
 using System.IO.Pipelines;
 using System.Net;
+using Etcd.Encryption;
 using Etcd.Enrollment.Joining;
 using Etcd.Enrollment.Renewing;
-using Etcd.Foundation;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Hosting.Certificates;
@@ -14,6 +13,7 @@ using Etcd.Server;
 using Etcd.Server.Peers;
 using Etcd.Tls;
 using Etcd.Tls.Framework;
+using Google.Protobuf;
 using Microsoft.AspNetCore.Connections;
 
 namespace Etcd.Hosting.Joining;
@@ -27,11 +27,12 @@ internal sealed class JoinSide
 
     private readonly ServerOptions _options;
     private readonly IMember _member;
+    private readonly Keyring _keys;
     private readonly Logger _log;
 
-    public JoinSide(ServerOptions options, IMember member, Logger log)
+    public JoinSide(ServerOptions options, IMember member, Keyring keys, Logger log)
     {
-        (_options, _member, _log) = (options, member, log.For("enrollment"));
+        (_options, _member, _keys, _log) = (options, member, keys, log.For("enrollment"));
         Inviter = new Inviter(member, options.CaDir, TimeProvider.System);
         Record = new RecordKeeper(member, options.PeerTls.CertFile, TimeProvider.System, _log)
         {
@@ -56,7 +57,11 @@ internal sealed class JoinSide
     public Func<ConnectionDelegate, ConnectionDelegate> Open(TlsPolicy tls, PeerAudit audit)
     {
         TimeProvider clock = TimeProvider.System;
-        var setup = new AdmissionOptions(_options.CaDir, _options.CertificateLifetime, _options.MaxLearners, SharedSettings(_options));
+        var setup = new AdmissionOptions(_options.CaDir, _options.CertificateLifetime, _options.MaxLearners)
+        {
+            ReadSettings = () =>
+                SharedSettings.Read(_options) with { WrappedKey = ByteString.CopyFrom((_keys.Current?.Header ?? default).Span) },
+        };
         var admission = new Admission(_member, setup, clock, _log)
         {
             Audit = audit,
@@ -87,27 +92,4 @@ internal sealed class JoinSide
 
     private static MemberCertificates FilesOf(ServerOptions options) =>
         KeeperSetup.FilesOf(options, Path.TrimEndingDirectorySeparator(Path.GetFullPath(options.CaDir)));
-
-    /// <summary>Settings that should be the same on all members, if this one was given them.</summary>
-    private static Dictionary<string, string> SharedSettings(ServerOptions options)
-    {
-        (string Flag, string Value)[] shared =
-        [
-            ("certificate-lifetime", GoDuration.Format(options.CertificateLifetime)),
-            ("max-learners", Number(options.MaxLearners)),
-            ("heartbeat-interval", Number((long)options.HeartbeatInterval.TotalMilliseconds)),
-            ("election-timeout", Number((long)options.ElectionTimeout.TotalMilliseconds)),
-            ("quota-backend-bytes", Number(options.QuotaBackendBytes)),
-            ("max-request-bytes", Number(options.MaxRequestBytes)),
-            ("auto-compaction-mode", options.AutoCompactionMode),
-            ("auto-compaction-retention", options.AutoCompactionRetention),
-            ("archive-url", options.ArchiveUrl),
-            ("encryption-key", options.EncryptionKey),
-            ("encryption-recovery-key", options.EncryptionRecoveryKey),
-        ];
-        return shared.Where(setting => options.Explicit.Contains(setting.Flag) && setting.Value.Length > 0)
-            .ToDictionary(StringComparer.Ordinal);
-
-        static string Number(long value) => value.ToString(CultureInfo.InvariantCulture);
-    }
 }

@@ -31,12 +31,6 @@ internal sealed class MemberFiles
         _hasPeerAuthority = hasPeerAuthority;
     }
 
-    /// <summary>For a member that manages its certificates, by flag: further settings, and ones that replace the usual. Such a member
-    /// has no revocation list.</summary>
-    public IReadOnlyDictionary<string, string>? Managed { get; init; }
-
-    private bool HasRevocationList => _hasPeerAuthority && Managed is null;
-
     /// <summary>The default never moves a member's data directory, not even with force: the member would start empty.</summary>
     public static string DataDirectoryOf(ClusterPlan plan, string writtenFolder)
     {
@@ -91,10 +85,10 @@ internal sealed class MemberFiles
     {
         var text = new StringBuilder();
         foreach ((string flag, string value) in Settings().Where(static setting => !IsSecuritySetting(setting.Flag)))
-            text.Append(flag).Append(": ").Append(IsNumber(flag, value) ? value : YamlScalar(value)).Append('\n');
+            text.Append(flag).Append(": ").Append(YamlScalar(value)).Append('\n');
         AppendSecurity(text, "client-transport-security", "");
         AppendSecurity(text, "peer-transport-security", "peer-");
-        if (HasRevocationList)
+        if (_hasPeerAuthority)
             text.Append(YamlLists(YamlScalar(Installed("ssl/revoked.crl"))));
         return text.ToString();
     }
@@ -108,15 +102,9 @@ internal sealed class MemberFiles
     private string Installed(string name) => $"{_folder}/{name}";
 
     private IEnumerable<(string Flag, string Value)> RevocationLists() =>
-        HasRevocationList ? [("client-crl-file", Installed("ssl/revoked.crl")), ("peer-crl-file", Installed("ssl/revoked.crl"))] : [];
+        _hasPeerAuthority ? [("client-crl-file", Installed("ssl/revoked.crl")), ("peer-crl-file", Installed("ssl/revoked.crl"))] : [];
 
-    private bool IsNumber(string flag, string value) =>
-        Managed?.ContainsKey(flag) == true && long.TryParse(value, CultureInfo.InvariantCulture, out _);
-
-    private IEnumerable<(string Flag, string Value)> Settings() => Managed is not { } more ? UsualSettings()
-        : UsualSettings().Where(usual => !more.ContainsKey(usual.Flag)).Concat(more.Select(static one => (one.Key, one.Value)));
-
-    private IEnumerable<(string Flag, string Value)> UsualSettings()
+    public IEnumerable<(string Flag, string Value)> Settings()
     {
         string peerUrl = Url(_member.UrlHost, _plan.PeerPort);
         string clientUrl = Url(_member.UrlHost, _plan.ClientPort);

@@ -84,6 +84,10 @@ public sealed class AccessRulesTests
     }
 
     [Fact]
+    public void PeerPort_WithOneCaForAll_RejectsAClientAlsoWithoutALeader() => Assert.NotNull(
+        (s_rules with { IsCurrent = false }).AtPeerPort(new Credential(Holder.Client("app", "g"), "", "app"), CaKind.Adopted));
+
+    [Fact]
     public void List_IsWrittenAsItIsRead_AndSkipsOtherVersions()
     {
         Assert.Equal(s_list, IssuedList.From([.. s_list, "v2/root:1=later", "/a/key"]).Entries.Select(static entry => entry.Text));

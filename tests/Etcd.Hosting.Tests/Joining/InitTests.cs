@@ -63,16 +63,13 @@ public sealed class InitTests
         await using var cluster = new ManagedCluster();
         await cluster.InitAsync("a", "--certificate-lifetime=2m", "--encryption-key=pkcs11:token=t?pin-value=1234");
 
-        Dictionary<string, string> variables = File.ReadLines(cluster.PathOf("a", "etcd.conf"))
-            .Select(static line => line.Split('=', 2)).ToDictionary(static pair => pair[0], static pair => pair[1].Trim('"'));
-        ParsedCommandLine fromEnvironment = CommandLine.Parse([], variables);
+        ParsedCommandLine parsed = CommandLine.Parse(["--config-file", cluster.PathOf("a", "etcd.yaml")], new Dictionary<string, string>());
 
-        Assert.Null(fromEnvironment.Failure);
-        Assert.Equal(cluster.OptionsOf("a").Explicit.Order(), fromEnvironment.Options.Explicit.Order());
+        Assert.DoesNotContain(parsed.Notices, static notice => notice.Level == Foundation.Logging.LogLevel.Warn);
         Assert.Equal(TimeSpan.FromMinutes(2), cluster.OptionsOf("a").CertificateLifetime);
         string[] secret = [.. Directory.GetFiles(cluster.PathOf("a"), "*", SearchOption.AllDirectories)
             .Where(static file => File.ReadAllText(file) is var text && (text.Contains("PRIVATE KEY") || text.Contains("pin-value")))];
-        Assert.Equal(7, secret.Length);
+        Assert.Equal(6, secret.Length);
         Assert.All(secret, static file => Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(file)));
     }
 
@@ -120,6 +117,8 @@ public sealed class InitTests
     [InlineData("--peer-port=70000", "two different ports")]
     [InlineData("--certificate-lifetime=10s", "between 1m and")]
     [InlineData("--archive-url=ftp://host/folder", "invalid --archive-url")]
+    [InlineData("--from=", "--from is empty")]
+    [InlineData("--copy", "--copy needs --from")]
     [InlineData("--dir=", "--dir is empty")]
     [InlineData("--data-dri=x", "unknown flag")]
     [InlineData("etcd1-token", "takes only flags")]
@@ -142,12 +141,12 @@ public sealed class InitTests
     {
         await using var cluster = new ManagedCluster();
         Directory.CreateDirectory(Path.GetDirectoryName(cluster.PathOf("a", file))!);
-        await File.WriteAllTextAsync(cluster.PathOf("a", file), "mine", Cancellation);
+        await File.WriteAllTextAsync(cluster.PathOf("a", file), "name: mine", Cancellation);
 
         JoinException rejection = await Assert.ThrowsAsync<JoinException>(() => cluster.InitAsync("a"));
 
         Assert.Contains(error, rejection.Message, StringComparison.Ordinal);
-        Assert.Equal("mine", File.ReadAllText(Assert.Single(Directory.GetFiles(cluster.PathOf("a"), "*", SearchOption.AllDirectories))));
+        Assert.Equal("name: mine", File.ReadAllText(Assert.Single(Directory.GetFiles(cluster.PathOf("a"), "*", SearchOption.AllDirectories))));
     }
 
     [Fact]

@@ -1,9 +1,10 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using System.Text;
 using Etcd.Client;
 using Etcd.Foundation.Logging;
 using Etcd.Hosting.Configuration;
-using Etcd.Hosting.Joining;
+using Etcd.Hosting.Setup;
 using Etcd.Protocol.Joining;
 using Etcd.Protocol.Rpc;
 using Etcd.TestKit;
@@ -32,6 +33,15 @@ internal sealed class ManagedCluster : IAsyncDisposable, ILogSink
         await cluster.InitAsync("a", flags);
         await cluster.StartAsync("a");
         return cluster;
+    }
+
+    /// <returns>The output and the notes of a command such as <c>init</c>.</returns>
+    public static async Task<string> RunAsync(params string[] arguments)
+    {
+        using var output = new MemoryStream();
+        var writer = new Cli.ByteWriter(output);
+        await SetupCommand.RunAsync(arguments, new(Stream.Null, writer, writer, new Dictionary<string, string>()), Cancellation);
+        return Encoding.UTF8.GetString(output.ToArray());
     }
 
     public static async Task UntilAsync(Func<Task<bool>> holds)
@@ -116,13 +126,11 @@ internal sealed class ManagedCluster : IAsyncDisposable, ILogSink
     void ILogSink.Write(LogLevel level, DateTimeOffset time, string caller, string message, ReadOnlySpan<LogField> fields) =>
         _log.Enqueue($"{message} {string.Join(' ', fields.ToArray().Select(static field => field.Value))}");
 
-    private async Task<string> SetUpAsync(string command, string name, string folder, string[] more)
+    private Task<string> SetUpAsync(string command, string name, string folder, string[] more)
     {
         (int client, int peer) = PortsOf(folder);
-        await using var output = new StringWriter();
         string[] flags =
             [$"--name={name}", "--address=127.0.0.1", $"--dir={PathOf(folder)}", $"--client-port={client}", $"--peer-port={peer}"];
-        await SetupCommand.RunAsync([command, .. flags, .. more], output, output, Cancellation);
-        return output.ToString();
+        return RunAsync([command, .. flags, .. more]);
     }
 }

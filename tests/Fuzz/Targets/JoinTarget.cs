@@ -31,7 +31,7 @@ internal sealed class JoinTarget : FuzzTarget
     {
         var authority = ClusterAuthority.Create(TimeProvider.System);
         AuthorityFolder.Write(_folder.Combine("ca"), authority, ManagedFiles.Real);
-        var options = new AdmissionOptions(_folder.Combine("ca"), TimeSpan.FromDays(1), 1, new Dictionary<string, string>());
+        var options = new AdmissionOptions(_folder.Combine("ca"), TimeSpan.FromDays(1), 1);
         _admission = new Admission(DispatchProxy.Create<IMember, LeaderlessMember>(), options, TimeProvider.System, Logger.None);
         var invitation = new Invitation("b", DateTimeOffset.UnixEpoch, ClusterId, new byte[Invitation.SecretBytes], new byte[32], ["a:1"]);
         byte[] key = authority.Current.Peer.DeriveKey(Invitation.KeyPurpose);

@@ -1,3 +1,5 @@
+using System.Text;
+using Etcd.Pki.Cluster;
 using static Etcd.Hosting.Configuration.FlagTables.FlagValues;
 
 namespace Etcd.Hosting.Configuration.FlagTables;
@@ -12,6 +14,12 @@ internal static class CertificateFlags
         Text("ca-dir", FlagSections.Security, "",
             "Folder with the cluster's CAs and their keys. The member then renews its certificates and issues those of clients.",
             static (o, v) => o.CaDir = v) with { Since = Setting.OnlyHere },
+        Text("managed-dir", FlagSections.Security, "",
+            "Folder that `etcd adopt` has made. It sets --ca-dir, and its certificates, keys and CA files replace those of the TLS flags.",
+            static (o, v) => o.ManagedDir = v) with { Since = Setting.OnlyHere },
+        List("other-names", FlagSections.Security, "",
+            "With --ca-dir: further addresses and host names for the member's certificates, such as that of a load balancer.",
+            static (o, v) => o.OtherNames = [.. v.Select(static host => host.Trim('[', ']'))]) with { Since = Setting.OnlyHere },
         Duration("certificate-lifetime", FlagSections.Security, "2160h",
             "How long the certificates that this member issues with --ca-dir are valid.",
             static (o, v) => o.CertificateLifetime = v) with { Since = Setting.OnlyHere },
@@ -20,14 +28,23 @@ internal static class CertificateFlags
     /// <returns>Why the server must not start, or null.</returns>
     public static string? Check(ServerOptions options, List<Notice> notices)
     {
+        if (options.ManagedDir.Length > 0)
+        {
+            if (options.Given.GetValueOrDefault("ca-dir", "").Length > 0)
+                return "--managed-dir and --ca-dir cannot both be set: remove one of the two";
+            UseManagedFiles(options);
+            notices.Add(Notice.Info($"--managed-dir: the files in {options.ManagedDir} replace those that the TLS flags name"));
+        }
         if (options.CaDir.Length == 0)
         {
-            if (options.Explicit.Contains("certificate-lifetime"))
-                notices.Add(Notice.Warn("--certificate-lifetime has no effect without --ca-dir: this member issues no certificates"));
+            foreach (Setting idle in All.Where(flag => flag.Kind != SettingKind.Text && options.Explicit.Contains(flag.Name)))
+                notices.Add(Notice.Warn($"--{idle.Name} has no effect without --ca-dir: this member issues no certificates"));
             return null;
         }
         if (CheckLifetime(options) is { } unfit)
             return unfit;
+        if (options.OtherNames.FirstOrDefault(static host => !IsHost(host)) is { } wrong)
+            return $"--other-names: \"{wrong}\" is not an IP address or a host name; write it without a scheme or a port";
         if (!options.ClientTls.ReloadsTrustedCa)
             return "--ca-dir needs --trusted-ca-reload: without it a rotation of the CAs would cut this member off";
         return CheckFiles(options.ClientTls) ?? CheckFiles(options.PeerTls)
@@ -41,6 +58,21 @@ internal static class CertificateFlags
         options.CertificateLifetime < s_shortestLifetime || options.CertificateLifetime > s_longestLifetime
             ? "--certificate-lifetime must be between 1m and 87600h"
             : null;
+
+    public static bool IsHost(string host) =>
+        Ascii.IsValid(host) && Uri.CheckHostName(host is ['*', '.', .. var domain] ? domain : host) != UriHostNameType.Unknown;
+
+    private static void UseManagedFiles(ServerOptions options)
+    {
+        var layout = new ClusterLayout(options.ManagedDir);
+        (TransportSecurity client, TransportSecurity peer) = (options.ClientTls, options.PeerTls);
+        options.CaDir = layout.AuthorityFolder;
+        (client.CertFile, client.KeyFile) = (layout.Server("").Certificate, layout.Server("").Key);
+        (peer.CertFile, peer.KeyFile) = (layout.Peer("").Certificate, layout.Peer("").Key);
+        (client.TrustedCaFile, peer.TrustedCaFile) = (layout.MemberTrustFile(""), layout.PeerTrustFile(""));
+        // A member that joins, or has lost its data, would stay a learner.
+        options.Member.Autopilot.PromotesLearners |= !options.Explicit.Contains("auto-promote-learners");
+    }
 
     private static string? CheckFiles(TransportSecurity side) =>
         side.CertFile.Length == 0 || side.KeyFile.Length == 0 || side.TrustedCaFile.Length == 0

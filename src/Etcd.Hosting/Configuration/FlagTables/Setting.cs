@@ -48,6 +48,15 @@ internal sealed record Setting(string Name, string Section, SettingKind Kind, st
     /// <summary>A value may be left out on the command line.</summary>
     public bool IsBool => Kind == SettingKind.Bool;
 
+    /// <summary><see cref="Set"/>, for a value that the operator has given.</summary>
+    public string? Give(ServerOptions options, string value)
+    {
+        string? rejection = Set(options, value);
+        if (rejection is null)
+            options.Given[Twin ?? Name] = value;
+        return rejection;
+    }
+
     /// <summary>Why the value has no effect here; null if it has one, or if it asks for what happens anyway.</summary>
     public string? WhyIdle(string value)
     {

@@ -1,11 +1,12 @@
 using System.ComponentModel;
 using System.Diagnostics;
 using System.Text;
+using Etcd.Enrollment.Joining;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Files;
 using static Etcd.Pki.Text.ShellWord;
 
-namespace Etcd.Enrollment.Joining;
+namespace Etcd.Hosting.Setup;
 
 /// <summary>Makes packaging/etcd.service run the member of a <see cref="MemberFolder"/>.</summary>
 internal static class PackagedService
@@ -42,9 +43,9 @@ internal static class PackagedService
     }
 
     /// <summary>Sets aside the store of the package's first start if nothing was ever written to it.</summary>
+    /// <returns>What it has done, for the operator.</returns>
     /// <exception cref="JoinException">The data directory holds another cluster's data.</exception>
-    public static void SetUnusedStoreAside(MemberFolder folder, TextWriter output) =>
-        output.Write(Run(MachineScript.Text(Folder, folder.DataDirectory, folder.PeerUrl)));
+    public static string SetUnusedStoreAside(MemberFolder folder) => Run(MachineScript.Text(Folder, folder.DataDirectory, folder.PeerUrl));
 
     /// <summary>Stops the service, which must not read half of the files.</summary>
     /// <exception cref="JoinException">A command has failed.</exception>
@@ -59,11 +60,13 @@ internal static class PackagedService
         string paths = string.Concat(folder.ManagedFolders.Select(static path => $"ReadWritePaths=\"-{path}\"\n"));
         string text = $"[Service]\n{paths}LogsDirectory=etcd\nLogsDirectoryMode=0700\n";
         AtomicFile.Write($"{DropIns}/managed.conf", Encoding.UTF8.GetBytes(text), AtomicFile.PublicMode);
+        string data = Path.Combine(folder.DataDirectory, "member");
         Run($"""
             set -e
             getent passwd etcd >/dev/null || useradd --system --user-group etcd
             install -d -m 700 -o etcd -g etcd {Quote(folder.DataDirectory)}
-            chown -hR etcd:etcd {string.Join(' ', folder.ManagedFolders)} {folder.ConfigFile}
+            chown -hR etcd:etcd {string.Join(' ', folder.ManagedFolders.Append(data).Where(Path.Exists).Select(Quote))}
+            [ ! -d {folder.SharedFolder} ] || chmod -R a+rX {folder.SharedFolder}
             systemctl daemon-reload
             """);
     }

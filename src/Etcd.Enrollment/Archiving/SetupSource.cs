@@ -1,0 +1,60 @@
+using Etcd.Enrollment.Access;
+using Etcd.Enrollment.Authority;
+using Etcd.Enrollment.Joining;
+using Etcd.Enrollment.Renewing;
+using Etcd.Protocol.Joining;
+using Etcd.Server.Boot;
+using Etcd.Store.Auth;
+using Google.Protobuf;
+
+namespace Etcd.Enrollment.Archiving;
+
+/// <summary>Describes a managed cluster for its archive (docs/formats/archive.md#the-set-up). One caller at a time.</summary>
+internal sealed class SetupSource(CertificateKeeper keeper, Func<ClusterSettings> readSettings)
+{
+    private const uint Version = 1;
+
+    private AuthView? _auth;
+    private ClusterAuthority? _authority;
+    private bool _withPrivateKeys;
+    private byte[] _payload = [];
+
+    /// <exception cref="BootException">It is of a later version, or forged.</exception>
+    public static ArchivedSetup Parse(ReadOnlySpan<byte> payload)
+    {
+        const string Fix = "use the version of etcd that wrote the archive, or a newer one; `etcdutl restore` reads the data alone";
+        try
+        {
+            ArchivedSetup setup = ArchivedSetup.Parser.ParseFrom(payload);
+            return setup.Version == Version
+                ? setup
+                : throw new BootException($"the archive's set-up has version {setup.Version}, and this program reads {Version}", Fix);
+        }
+        catch (InvalidProtocolBufferException malformed)
+        {
+            throw new BootException("the archive's set-up is malformed", Fix, cause: malformed);
+        }
+    }
+
+    /// <inheritdoc cref="Server.Archiving.DescribeSetup"/>
+    public byte[] Describe(AuthView auth, bool withPrivateKeys)
+    {
+        ClusterAuthority authority = keeper.Authority ?? throw new IOException("this member cannot read its --ca-dir");
+        // The keeper reads the CAs anew at each of its checks, so the files of the settings are read as often.
+        if (ReferenceEquals(auth, _auth) && ReferenceEquals(authority, _authority) && withPrivateKeys == _withPrivateKeys)
+            return _payload;
+        ClusterSettings settings = readSettings();
+        byte[] payload = new ArchivedSetup
+        {
+            Version = Version,
+            Settings = { settings.Flags },
+            Files = { settings.Files },
+            Authority = withPrivateKeys ? authority.ToText() : "",
+            CaPin = ByteString.CopyFrom(authority.Current.Client.Pin),
+            ClientRoles = { ReplicatedList.ClientsIn(auth).Select(static role => role.Name).Order(StringComparer.Ordinal) },
+            List = { ReplicatedList.LinesIn(auth) },
+        }.ToByteArray();
+        (_auth, _authority, _withPrivateKeys) = (auth, authority, withPrivateKeys);
+        return payload.AsSpan().SequenceEqual(_payload) ? _payload : _payload = payload;
+    }
+}

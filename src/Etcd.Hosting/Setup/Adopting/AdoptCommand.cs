@@ -1,0 +1,186 @@
+using System.Security.Cryptography.X509Certificates;
+using Etcd.Cli;
+using Etcd.Enrollment.Authority;
+using Etcd.Enrollment.Joining;
+using Etcd.Enrollment.Renewing;
+using Etcd.Foundation;
+using Etcd.Foundation.Files;
+using Etcd.Hosting.Certificates;
+using Etcd.Hosting.Configuration;
+using Etcd.Hosting.Configuration.FlagTables;
+using Etcd.Pki.Cluster;
+using Etcd.Pki.Files;
+using Etcd.Pki.Keys;
+using Etcd.Pki.Managed;
+using Etcd.Pki.Names;
+using Etcd.Server.Boot;
+using Etcd.Settings;
+using static Etcd.Pki.Text.ShellWord;
+
+namespace Etcd.Hosting.Setup.Adopting;
+
+/// <summary><c>etcd adopt</c> (docs/adr/0063-adopt.md). The setting is written last, so it can be killed and repeated.</summary>
+internal sealed class AdoptCommand(ExistingMember member, CommandRun run)
+{
+    private readonly ServerOptions _options = member.Options;
+
+    public static Command<CommandRun> Create() => new Command<CommandRun>
+    {
+        Use = "adopt [flags]",
+        Short = """
+            Makes a managed member of this machine's running one: it then renews its certificates, admits members and issues for
+            clients. It keeps the CA, so clients keep their files. Run it on one member after the other. Without --yes it only
+            says what would change.
+            """,
+        Run = static run =>
+        {
+            run.RejectEmpty("dir");
+            var member = run.Arguments.Count == 0 ? new ExistingMember(run) : throw new UsageException("etcd adopt takes only flags");
+            if (!run.Flags.IsOn("undo"))
+                return new AdoptCommand(member, run).RunAsync();
+            WayBack.Run(member, run);
+            return Task.CompletedTask;
+        },
+    }.With(
+    [
+        .. ExistingMember.Flags(),
+        Flag.List("ca-key", "", "the keys of the CAs, or folders that have them (default: beside the trusted CA files)"),
+        Flag.Text("dir", "", "the folder for the managed files (default managed-NAME beside the peer certificate)"),
+        Flag.Bool("undo", value: false, "go back to the files that the TLS flags name"),
+        Flag.Bool("yes", value: false, "make the changes"),
+    ]);
+
+    private async Task RunAsync()
+    {
+        ByteWriter output = run.Terminal.Out;
+        if (_options.CaDir.Length > 0)
+        {
+            output.WriteLine($"By its settings {_options.Name} is managed, with {_options.CaDir}. Restart it if you have not done so since.");
+            return;
+        }
+        CheckSettings();
+        ClusterAuthority authority = ExistingCas.Find(_options, run.Flags.List("ca-key"));
+        RunningCluster cluster = await RunningCluster.AskAsync(_options, run.Interrupted);
+        var layout = new ClusterLayout(Path.TrimEndingDirectorySeparator(run.Flags.IsChanged("dir")
+            ? run.Flags.Text("dir")
+            : Path.Combine(Path.GetDirectoryName(_options.PeerTls.CertFile)!, $"managed-{_options.Name}")));
+        CheckFolder(layout, cluster.Self.Id);
+        MemberCertificates old = KeeperSetup.FilesOf(_options, layout.AuthorityFolder);
+        Dictionary<string, string> settings = NewSettings(layout, old.Server);
+        _options.ManagedDir = layout.Root;
+        if (CertificateFlags.Check(_options, []) is { } conflict)
+            throw new BootException($"{_options.Name} cannot be managed with its settings", conflict);
+        member.Prepare(settings);
+
+        output.WriteLine(Describe(authority, layout, settings));
+        if (!run.Flags.IsOn("yes"))
+        {
+            output.WriteLine("Nothing was changed. To adopt it, repeat the command with --yes.");
+            return;
+        }
+        var endpoints = new OperatorEndpoints(layout.ClientFolder);
+        WriteFolder(layout, authority, old, cluster, endpoints);
+        output.WriteLine($"\n{member.Add(settings, layout.Root)}\nAct as root in this shell:\n  . {Quote(endpoints.SettingsFile)}");
+        if (cluster.Others.Count > 0)
+            output.WriteLine("Before you adopt the next member:\n  etcdctl member ok-to-stop NAME");
+    }
+
+    private void CheckSettings()
+    {
+        MemberPlan.CheckName(_options.Name);
+        foreach (TransportSecurity side in new[] { _options.ClientTls, _options.PeerTls })
+        {
+            if (side.CertFile.Length == 0 || side.TrustedCaFile.Length == 0)
+            {
+                throw new BootException(
+                    $"{member.SettingsPath} lacks {side.Settings.Flag("cert-file")} or {side.Settings.Flag("trusted-ca-file")}, "
+                        + "and a managed member takes only callers with certificates",
+                    "turn on mutual TLS for clients and peers first; `etcdctl pki up` makes the files");
+            }
+            if (side.AllowedCommonNames.Count + side.AllowedHostnames.Count > 0)
+            {
+                throw new BootException(
+                    "a --*-cert-allowed-cn or --*-cert-allowed-hostname flag would reject the certificates of managed members and of root",
+                    "remove it on all members first. Once all are adopted, their peer ports accept only the members' own keys");
+            }
+        }
+    }
+
+    private static void CheckFolder(ClusterLayout layout, ulong memberId)
+    {
+        bool isOwn = MemberRecord.Read(MemberRecord.PathBeside(layout.Peer("").Certificate), ManagedFiles.Real)?.Id == memberId;
+        if (!isOwn && Directory.Exists(layout.Root) && Directory.EnumerateFiles(layout.Root, "*", SearchOption.AllDirectories)
+            .Any(static file => Path.GetExtension(file) != ".tmp"))
+        {
+            throw new BootException($"{layout.Root} has other files, which etcd adopt does not overwrite", "choose a new folder with --dir");
+        }
+        if (isOwn && File.Exists(layout.MemberTrustFile(""))
+            && AuthorityFolder.Read(layout.AuthorityFolder, ManagedFiles.Real).Trusted[^1].Kind != CaKind.Adopted)
+        {
+            throw new BootException(
+                $"{layout.Root} has newer CAs than the files that the settings name", $"give the member --managed-dir={layout.Root} again");
+        }
+    }
+
+    private Dictionary<string, string> NewSettings(ClusterLayout layout, ManagedPair server)
+    {
+        Dictionary<string, string> settings = new() { [MemberSettings.ManagedDirectory] = layout.Root };
+        using X509Certificate2 shown = ExistingCas.Read(server.CertificateFile)[0];
+        string[] further = [.. AlternativeNames.Of(shown).ToHosts().Where(CertificateFlags.IsHost)
+            .Except(server.Hosts, StringComparer.OrdinalIgnoreCase).Concat(_options.OtherNames)];
+        if (further.Length > 0)
+            settings["other-names"] = string.Join(',', further);
+        return settings;
+    }
+
+    private string Describe(ClusterAuthority authority, ClusterLayout layout, Dictionary<string, string> settings)
+    {
+        (Ca client, Ca peer) = authority.Current;
+        string cas = client == peer ? $"\"{client.Subject}\" stays, for clients and peers"
+            : $"\"{client.Subject}\" stays for clients, and \"{peer.Subject}\" for peers; the client port accepts both";
+        string unit = member.DropIn is { } dropIn ? $"\n  unit          {dropIn} lets the service write that folder" : "";
+        return $"""
+            Adopting {_options.Name} changes this:
+              CA            {cas}. Clients keep their files, and renew them as before
+              folder        {layout.Root} gets a copy of each CA's key, the member's certificates, and one for root{unit}
+              certificates  have the same keys and names, last {GoDuration.Format(_options.CertificateLifetime)}, and are renewed by the member
+              settings      {member.SettingsPath} gets {string.Join(" and ", settings.Select(static each => $"{each.Key}={each.Value}"))}
+              cluster       gets the role {IssuedList.RoleName}; learners are promoted; a member that loses its data rejoins
+              access        root can invite a member, which gets the CA's key. While authentication is off, every client can
+              way back      etcd adopt --undo; the present files are not touched
+            """;
+    }
+
+    private void WriteFolder(
+        ClusterLayout layout, ClusterAuthority authority, MemberCertificates old, RunningCluster cluster, OperatorEndpoints endpoints)
+    {
+        MemberCertificates managed = KeeperSetup.FilesOf(_options, layout.AuthorityFolder);
+        string ssl = Path.GetDirectoryName(managed.Peer.CertificateFile)!;
+        ManagedFiles files = ManagedFiles.Real;
+        files.CreateFolder(ssl);
+        new MemberRecord(MemberStage.Running, cluster.Self.Id, [.. cluster.Others.SelectMany(static other => other.PeerUrls)])
+            .Write(MemberRecord.PathBeside(managed.Peer.CertificateFile), files);
+        AuthorityFolder.Write(layout.AuthorityFolder, authority, files);
+        // With the same keys, the other members accept the old certificates, too. A renewal keeps the names.
+        foreach ((ManagedPair from, ManagedPair to) in new[] { (old.Server, managed.Server), (old.Peer, managed.Peer) })
+        {
+            using PrivateKey key = ExistingCas.ReadKey(from.KeyFile);
+            files.Write(to.KeyFile, key.ToPem(), AtomicFile.KeyMode);
+            files.WritePublic(to.CertificateFile, ExistingCas.ToPem(ExistingCas.Read(from.CertificateFile)[0]));
+        }
+        managed.Ensure(new CertificateIssuer(authority, _options.CertificateLifetime, TimeProvider.System), cluster.Self.Id);
+        endpoints.Create([.. _options.Member.ClientUrls], isWritable: false);
+        HandOver(layout.Root, [layout.AuthorityFolder, ssl, layout.ClientFolder]);
+    }
+
+    /// <summary>Root keeps the folder itself, because its shell runs the <c>etcdctl.env</c> there.</summary>
+    private void HandOver(string root, string[] folders)
+    {
+        if (OperatingSystem.IsWindows() || !FileOwner.CanBeSet || FileOwner.Of(member.PathOf(_options.Member.SnapDirectory)) is not { } owner)
+            return;
+        File.SetUnixFileMode(root, File.GetUnixFileMode(root) | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute);
+        File.SetUnixFileMode(new OperatorEndpoints(folders[^1]).SettingsFile, AtomicFile.PublicMode);
+        foreach (string path in folders.SelectMany(static folder => Directory.GetFiles(folder).Append(folder)))
+            owner.Take(path);
+    }
+}

@@ -1,0 +1,116 @@
+using System.Text;
+using Etcd.Cli;
+using Etcd.Hosting.Configuration;
+using Etcd.Hosting.Configuration.FlagTables;
+using Etcd.Pki.Cluster;
+using Etcd.Pki.Files;
+using Etcd.Server.Boot;
+using Etcd.Settings;
+using CommandLine = Etcd.Hosting.Configuration.CommandLine;
+
+namespace Etcd.Hosting.Setup.Adopting;
+
+/// <summary>A member that somebody else has set up: its settings, and the place where one more can go.</summary>
+internal sealed class ExistingMember
+{
+    private const string EnvFile = "env-file", Unit = "unit", Manifest = "manifest", KubeadmManifest = "/etc/kubernetes/manifests/etcd.yaml";
+
+    private static readonly string[] s_sources = [MemberSettings.ConfigFile, EnvFile, Unit, Manifest];
+
+    private readonly ServerLaunch _launch;
+    private readonly SettingsFile? _file;
+
+    /// <exception cref="SettingsException">The settings cannot be found or used.</exception>
+    public ExistingMember(CommandRun run)
+    {
+        _launch = FindLaunch(run);
+        string? configFile = _launch.ReadSettings(run.Note).FilePath;
+        ParsedCommandLine parsed = CommandLine.Parse(configFile is null ? _launch.Arguments : ["--config-file", configFile], _launch.Variables);
+        Options = parsed.Failure is null ? parsed.Options : throw new SettingsException($"{_launch.Origin}: {parsed.Failure}");
+        foreach (TransportSecurity side in new[] { Options.ClientTls, Options.PeerTls })
+            (side.CertFile, side.KeyFile, side.TrustedCaFile) = (PathOf(side.CertFile), PathOf(side.KeyFile), PathOf(side.TrustedCaFile));
+        _file = configFile is not null ? new SettingsFile(configFile, isYaml: true)
+            : run.Flags.IsChanged(EnvFile) ? new SettingsFile(_launch.Origin, isYaml: false)
+            : _launch.Unit?.EnvironmentFiles is [.., var last] ? new SettingsFile(last, isYaml: false)
+            : null;
+    }
+
+    public ServerOptions Options { get; }
+
+    /// <summary>The file that gets the new settings.</summary>
+    public string SettingsPath => _file?.Path ?? DropIn ?? _launch.Origin;
+
+    /// <summary>Lets the service write its certificates; null without a unit.</summary>
+    public string? DropIn => _launch.Unit is not { Name: var name } ? null
+        : Path.GetDirectoryName(_launch.Origin) is { } folder && !ServiceUnit.Folders.Contains(folder) ? $"{folder}/{name}.d/adopted.conf"
+        : $"{ServiceUnit.Folders[0]}/{name}.d/adopted.conf";
+
+    /// <summary>The kubelet restarts a pod as soon as its manifest changes, so that is left to the operator.</summary>
+    private bool IsPod => _file is null && _launch.Unit is null;
+
+    public static Flag[] Flags() =>
+    [
+        Flag.Text(MemberSettings.ConfigFile, "", "the member's settings are in this YAML file"),
+        Flag.Text(EnvFile, "", "they are in this file of ETCD_* variables"),
+        Flag.Text(Unit, "", $"they are in this systemd unit, a name or a path (default {ServerLaunch.UsualUnit})"),
+        Flag.Text(Manifest, "", $"they are in this static pod (default {KubeadmManifest}, if it exists)"),
+    ];
+
+    /// <summary>As the member resolves it.</summary>
+    public string PathOf(string path) => path.Length == 0 ? "" : Path.GetFullPath(Path.Combine(_launch.WorkingDirectory, path));
+
+    /// <summary>Tries the change on the text alone.</summary>
+    /// <exception cref="BootException">The file cannot take it.</exception>
+    public void Prepare(IReadOnlyDictionary<string, string> settings)
+    {
+        foreach ((string flag, string value) in settings)
+            _file?.Set(flag, value);
+    }
+
+    /// <returns>What the operator does next.</returns>
+    public string Add(IReadOnlyDictionary<string, string> settings, string folder)
+    {
+        if (DropIn is not null)
+        {
+            IEnumerable<string> variables = _file is not null ? []
+                : settings.Select(static each => $"Environment=\"{FlagTable.Find(each.Key)!.Variable}={each.Value}\"\n");
+            string text = $"[Service]\nReadWritePaths=\"-{folder}\"\n{string.Concat(variables)}".Replace("%", "%%", StringComparison.Ordinal);
+            ClusterSetup.CreateFolder(Path.GetDirectoryName(DropIn)!);
+            AtomicFile.Write(DropIn, Encoding.UTF8.GetBytes(text), AtomicFile.PublicMode);
+        }
+        _file?.Save();
+        return !IsPod ? Restart
+            : $"Add to the command in {SettingsPath}, which restarts the member, and again after each `kubeadm upgrade`:"
+                + string.Concat(settings.Select(static each => $"\n    - --{each.Key}={each.Value}"));
+    }
+
+    /// <inheritdoc cref="Add"/>
+    public string Remove(string[] flags)
+    {
+        if (Options.ConfigFile.Length == 0 && _launch.Arguments.Any(word => word.Contains($"-{flags[0]}", StringComparison.Ordinal)))
+            return $"Remove --{string.Join(" and --", flags)} from the command in {_launch.Origin}, and restart the member.";
+        Array.ForEach(flags, flag => _file?.Set(flag, null));
+        _file?.Save();
+        if (File.Exists(DropIn))
+            File.Delete(DropIn);
+        return Restart;
+    }
+
+    private string Restart => _launch.Unit is { Name: var name }
+        ? $"Restart it:\n  systemctl daemon-reload && systemctl restart {Path.GetFileNameWithoutExtension(name)}"
+        : "Restart it.";
+
+    private static ServerLaunch FindLaunch(CommandRun run)
+    {
+        run.RejectEmpty(s_sources);
+        return s_sources.Where(run.Flags.IsChanged).Select(flag => (flag, run.Flags.Text(flag))).ToArray() switch
+        {
+            [] => File.Exists(KubeadmManifest) ? ServerLaunch.FromManifest(KubeadmManifest) : ServerLaunch.FromUnit(ServerLaunch.UsualUnit),
+            [(MemberSettings.ConfigFile, var path)] => ServerLaunch.FromConfigFile(path, run.Terminal.Environment),
+            [(EnvFile, var path)] => ServerLaunch.FromEnvironmentFile(path),
+            [(Unit, var name)] => ServerLaunch.FromUnit(name),
+            [(_, var path)] => ServerLaunch.FromManifest(path),
+            _ => throw new UsageException("--config-file, --env-file, --unit and --manifest cannot be set at the same time, choose one"),
+        };
+    }
+}

@@ -1,0 +1,62 @@
+using System.Security.Cryptography.X509Certificates;
+using Etcd.Cli;
+using Etcd.Hosting.Configuration;
+using Etcd.Pki.Errors;
+using Etcd.Pki.Managed;
+using Etcd.Server.Boot;
+using Etcd.Settings;
+
+namespace Etcd.Hosting.Setup.Adopting;
+
+/// <summary><c>etcd adopt --undo</c>: the member uses the files of its TLS flags again, if the other members will accept those.</summary>
+internal static class WayBack
+{
+    private static readonly string[] s_settings = [MemberSettings.ManagedDirectory, "other-names"];
+
+    public static void Run(ExistingMember member, CommandRun run)
+    {
+        (ServerOptions options, ByteWriter output) = (member.Options, run.Terminal.Out);
+        if (options.ManagedDir.Length == 0)
+        {
+            output.WriteLine($"By its settings {options.Name} is not adopted. Restart it if you have not done so since.");
+            return;
+        }
+        DateTimeOffset end = new[] { CheckSide(member, options.ClientTls, ""), CheckSide(member, options.PeerTls, "peer-") }.Min();
+        output.WriteLine($"{options.Name} goes back to the files of its TLS flags. Nothing renews them, and they end on {end:yyyy-MM-dd}.");
+        output.WriteLine("It accepts every certificate of its CA again, also those of removed members and clients.");
+        output.WriteLine(run.Flags.IsOn("yes")
+            ? $"{member.Remove(s_settings)}\n{options.ManagedDir} stays, with the CA's key and root's; delete what the flags do not name."
+            : "Nothing was changed. To go back, repeat the command with --yes.");
+    }
+
+    /// <param name="managed">The files in use.</param>
+    /// <returns>When the certificate of the flags ends.</returns>
+    private static DateTimeOffset CheckSide(ExistingMember member, TransportSecurity managed, string prefix)
+    {
+        string Named(string flag) => member.PathOf(member.Options.Given.GetValueOrDefault(prefix + flag, ""));
+        string? problem;
+        try
+        {
+            using X509Certificate2 old = ExistingCas.Read(Named("cert-file"))[0], present = ExistingCas.Read(managed.CertFile)[0];
+            using var key = ExistingCas.ReadKey(Named("key-file"));
+            IEnumerable<X509Certificate2> gained = ExistingCas.Read(managed.TrustedCaFile).Except(ExistingCas.Read(Named("trusted-ca-file")));
+            problem = !old.IsValidAt(TimeProvider.System.GetUtcNow()) ? "its certificate has expired"
+                : old.Issuer != present.Issuer || gained.Any(static ca => CaNames.KindOf(ca) != CaKind.Adopted) ? "the CAs have been rotated"
+                : !key.Matches(old.PublicKey) || !key.Matches(present.PublicKey) ? "its key is not the one that the other members know"
+                : null;
+            if (problem is null)
+                return old.End();
+        }
+        catch (PkiException unreadable)
+        {
+            problem = unreadable.Message;
+        }
+        (TransportSecurity client, TransportSecurity peer) = (member.Options.ClientTls, member.Options.PeerTls);
+        throw new BootException(
+            $"the member cannot go back to {Named("cert-file")}: {problem}",
+            $"give it the managed files, and repeat this command: {FlagsOf(client, "")} {FlagsOf(peer, "peer-")}");
+    }
+
+    private static string FlagsOf(TransportSecurity side, string prefix) =>
+        $"--{prefix}cert-file={side.CertFile} --{prefix}key-file={side.KeyFile} --{prefix}trusted-ca-file={side.TrustedCaFile}";
+}

@@ -1,0 +1,66 @@
+using Etcd.Cli;
+using Etcd.Cryptography;
+using Etcd.Enrollment.Authority;
+using Etcd.Enrollment.Joining;
+using Etcd.Server.Boot;
+using Etcd.Store.Membership;
+
+namespace Etcd.Hosting.Setup;
+
+/// <summary><c>etcd init</c> (docs/adr/0054-init-and-join.md).</summary>
+internal static class InitCommand
+{
+    public static Command<CommandRun> Create()
+    {
+        var plan = new MemberPlan();
+        return new Command<CommandRun>
+        {
+            Use = "init --name NAME --address ADDRESS [flags]",
+            Short = """
+                Creates a cluster with this machine as its first member: CAs for peers and for clients, certificates, settings, and a
+                certificate for root. Authentication is on from the first start. With --from it brings a lost cluster back instead, with
+                its data, CAs, clients and settings. Without --dir it prepares the packaged service, in /etc/etcd.
+                """,
+            Run = run => RunAsync(plan, run),
+        }.With([.. PlanFlags.OfInit(plan), .. BackupFlags.All()]);
+    }
+
+    private static async Task RunAsync(MemberPlan plan, CommandRun run)
+    {
+        // The words are not shown: one may be a token.
+        if (run.Arguments.Count > 0)
+            throw new BootException("etcd init takes only flags", "put a time with spaces in quotes; to use a token, run etcd join");
+        PlanFlags.Check(plan, run);
+        var from = BackupFlags.Read(run);
+        var setup = new MemberSetup(plan, run);
+        MemberFolder folder = setup.Folder;
+        using FileStream held = setup.Lock();
+        MemberRecord? record = setup.ReadRecord();
+        setup.CheckNoSettings(record, "etcd init");
+        // What an interrupted restore has left is moved aside.
+        if (from is null || record is null)
+            setup.CheckNoData();
+        setup.WarnOfHostName();
+
+        // Random, so that two clusters from the same backup differ even at the same address.
+        string token = "etcd-" + Convert.ToHexStringLower(SecureRandom.GetBytes(8));
+        _ = PeerUrls.TryNormalize([folder.PeerUrl], out IReadOnlyList<string>? urls, out _);
+        var self = new StoredMember(ClusterIdentity.InitialMemberId(urls ?? [], token)) { Name = plan.Name, PeerUrls = urls ?? [] };
+        Dictionary<string, string> own = folder.OwnSettings();
+        own["initial-cluster-token"] = token;
+        using ClusterRestore? restore = from is null ? null : new ClusterRestore(from, folder, own, run);
+        (ClusterAuthority authority, ClusterSettings shared) =
+            restore is null ? (ClusterAuthority.Create(TimeProvider.System), new ClusterSettings()) : await restore.PrepareAsync(self);
+        // The four members that make a cluster of five can join before any of them is promoted.
+        shared.Flags.TryAdd("max-learners", folder.Settings.Values.GetValueOrDefault("max-learners", "4"));
+
+        setup.Begin(MemberSetup.Preparing);
+        setup.ChangeSettings(merge => merge.Apply(own, shared));
+        folder.WriteCertificates(authority, self.Id, otherEndpoints: []);
+        string done = restore?.Complete() ?? $"Created a cluster in {folder.Root}, with {plan.Name} as its first member.";
+        setup.Finish(new MemberRecord(restore is null ? MemberStage.Founding : MemberStage.Running, self.Id, []));
+        run.Terminal.Out.WriteLine(done);
+        await setup.PrintNextStepsAsync();
+        run.Terminal.Out.WriteLine("Add a member:\n  etcdctl member invite NAME");
+    }
+}

@@ -1,0 +1,181 @@
+using Etcd.Cli;
+using Etcd.Cryptography;
+using Etcd.Encryption;
+using Etcd.Enrollment.Authority;
+using Etcd.Enrollment.Joining;
+using Etcd.Hosting.Configuration;
+using Etcd.Pki.Managed;
+using Etcd.Protocol.Joining;
+using Etcd.Restoring;
+using Etcd.Server.Boot;
+using Google.Protobuf;
+using Outcome = Etcd.Protocol.Joining.JoinResponse.Types.Outcome;
+
+namespace Etcd.Hosting.Setup;
+
+/// <summary><c>etcd join</c> (docs/adr/0054-init-and-join.md).</summary>
+internal sealed class JoinCommand(MemberPlan plan, CommandRun run)
+{
+    /// <summary>One attempt can take all the time that an outage may last, if the members are slow.</summary>
+    private const int MinAttempts = 3;
+
+    private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(500), s_longestWait = TimeSpan.FromMinutes(1);
+
+    /// <summary>Long enough for an election, or for a member's restart.</summary>
+    private static readonly TimeSpan s_longestOutage = TimeSpan.FromSeconds(10);
+
+    private readonly MemberSetup _setup = new(plan, run);
+    private readonly TimeProvider _clock = TimeProvider.System;
+
+    private MemberFolder Folder => _setup.Folder;
+
+    public static Command<CommandRun> Create()
+    {
+        var plan = new MemberPlan();
+        return new Command<CommandRun>
+        {
+            Use = "join --name NAME --address ADDRESS [flags] TOKEN",
+            Short = """
+                Adds this machine to a managed cluster. TOKEN comes from `etcdctl member invite NAME`. The member starts as a
+                learner, and is promoted when it has caught up. Without --dir it prepares the packaged service, in /etc/etcd.
+                """,
+            Run = run =>
+            {
+                // The words are not shown: one may be a token.
+                string token = PastedToken.From(run.Arguments)
+                    ?? throw new BootException("etcd join takes one token", "copy the last word that `etcdctl member invite NAME` prints");
+                PlanFlags.Check(plan, run);
+                return new JoinCommand(plan, run).RunAsync(token);
+            },
+        }.With(PlanFlags.OfJoin(plan));
+    }
+
+    private async Task RunAsync(string token)
+    {
+        var invitation = Invitation.Parse(token);
+        MemberPlan.CheckInvited(plan.Name, invitation);
+        if (!_setup.IsLocal)
+            throw new JoinException($"{Folder.Address} is not an address of this machine", "give --address one that `ip address` lists");
+        _setup.WarnOfHostName();
+        using FileStream held = _setup.Lock();
+        MemberRecord? record = ReadRecordOfJoiner(invitation);
+        _setup.CheckNoData();
+        JoinResponse? welcome = null;
+        if (record is { Stage: MemberStage.Joining } && record.Id == invitation.MemberId)
+            Repeat();
+        else
+            WriteJoiner(welcome = await EnterAsync(token, invitation, record, run.Interrupted));
+        run.Terminal.Out.WriteLine($"Added {plan.Name} to the cluster as a learner. It becomes a voter when it has started and caught up.");
+        await _setup.PrintNextStepsAsync(welcome is { WrappedKey.IsEmpty: false } ? FindWrongKey(welcome.WrappedKey) : null);
+    }
+
+    /// <summary>The operator may have exported what was missing.</summary>
+    private void Repeat()
+    {
+        if (!Folder.Settings.Has("initial-advertise-peer-urls", Folder.PeerUrl))
+            throw new JoinException("the token has been used, with another address", $"get a new one: etcdctl member invite {plan.Name}");
+        _setup.ChangeSettings(merge => merge.Apply(plan.Settings, new ClusterSettings()));
+    }
+
+    /// <summary>A key that works may still be another than the cluster's.</summary>
+    private BootException? FindWrongKey(ByteString wrapped)
+    {
+        try
+        {
+            IReadOnlyDictionary<string, string> settings = Folder.Settings.Values;
+            using Keyring keys = KeyFlag.Open(run.Terminal, settings.GetValueOrDefault(SharedSettings.Key, ""), memberVariables: settings);
+            keys.Open(wrapped.Span, "the cluster's data", run.Interrupted);
+            return null;
+        }
+        catch (KeyException failure)
+        {
+            // The check of the start reports a key that does not work.
+            return failure.Error is KeyError.Wrong or KeyError.Missing ? new BootException(failure.Message, failure.Fix) : null;
+        }
+    }
+
+    /// <summary>A rejection leaves the folder as it was.</summary>
+    private async Task<JoinResponse> EnterAsync(string token, Invitation invitation, MemberRecord? record, CancellationToken cancellation)
+    {
+        MemberRecord before = record is { Stage: MemberStage.Rejoining } ? record.WithoutToken() : record ?? MemberSetup.Preparing;
+        string attempt = before.Secret.Length > 0 ? before.Secret : Convert.ToHexStringLower(SecureRandom.GetBytes(16));
+        _setup.Begin(before with { Secret = attempt });
+        var request = new JoinRequest
+        {
+            Token = token,
+            Name = plan.Name,
+            PeerUrls = { Folder.PeerUrl },
+            Attempt = ByteString.CopyFromUtf8(attempt),
+            TakesFiles = true,
+        };
+        try
+        {
+            var client = new JoinClient(invitation.Addresses, [invitation.Pin], identity: null, _clock);
+            JoinResponse welcome = await AskAsync(client, request, cancellation);
+            (MemberSetup.Preparing with { Secret = attempt }).Write(Folder.RecordFile, ManagedFiles.Real);
+            return welcome;
+        }
+        catch (JoinException rejection) when (record is null && !rejection.IsTemporary)
+        {
+            File.Delete(Folder.RecordFile);
+            if (!Directory.EnumerateFileSystemEntries(Folder.SslFolder).Any())
+                Directory.Delete(Folder.SslFolder);
+            throw;
+        }
+    }
+
+    private void WriteJoiner(JoinResponse welcome)
+    {
+        IEnumerable<string> members = welcome.Members
+            .SelectMany(static other => other.PeerURLs.Select(url => $"{(other.Name.Length > 0 ? other.Name : $"{other.ID:x}")}={url}"));
+        Dictionary<string, string> own = Folder.OwnSettings();
+        own["initial-cluster"] = string.Join(',', members.Append($"{plan.Name}={Folder.PeerUrl}"));
+        own["initial-cluster-state"] = "existing";
+        var shared = new ClusterSettings { Flags = welcome.Settings, Files = welcome.Files, Variables = welcome.Variables };
+        _setup.ChangeSettings(merge => merge.Apply(own, shared));
+        // The disk of the member that is replaced may have been lost to somebody, so its keys are not certified again.
+        foreach (string key in Directory.GetFiles(Folder.SslFolder, "*.pem").Append(Folder.Layout.Client.Key).Where(File.Exists))
+            File.Delete(key);
+        IEnumerable<string> endpoints =
+            welcome.Members.Where(static other => !other.IsLearner).SelectMany(static other => other.ClientURLs);
+        Folder.WriteCertificates(ClusterAuthority.Parse(welcome.Authority), welcome.MemberId, endpoints);
+        string[] peers = [.. welcome.Members.SelectMany(static other => other.PeerURLs)];
+        _setup.Finish(new MemberRecord(MemberStage.Joining, welcome.MemberId, peers));
+        foreach (string warning in welcome.Warnings)
+            run.Note($"warning: {warning}");
+    }
+
+    private async Task<JoinResponse> AskAsync(JoinClient client, JoinRequest request, CancellationToken cancellationToken)
+    {
+        long started = _clock.GetTimestamp();
+        string? said = null;
+        for (int attempt = 1; ; attempt++)
+        {
+            try
+            {
+                return await client.AskAsync(request, cancellationToken);
+            }
+            catch (JoinException delay) when (delay.IsTemporary)
+            {
+                TimeSpan patience = delay.Outcome == Outcome.Wait ? s_longestWait : s_longestOutage;
+                if (attempt >= MinAttempts && _clock.GetElapsedTime(started) > patience)
+                    throw new JoinException(delay.Message, $"{delay.Cure}; then repeat this command", delay.Outcome);
+                if (said != delay.Message)
+                    run.Note($"waiting: {said = delay.Message}");
+            }
+            await Task.Delay(s_pause, _clock, cancellationToken);
+        }
+    }
+
+    /// <summary>A machine whose data is gone may join its own cluster again over its old settings.</summary>
+    private MemberRecord? ReadRecordOfJoiner(Invitation invitation)
+    {
+        MemberRecord? record = _setup.ReadRecord();
+        bool isSameCluster = record is { Stage: not MemberStage.Preparing }
+            && AuthorityFolder.Read(Folder.Layout.AuthorityFolder, ManagedFiles.Real).Trusted
+                .Any(set => set.Peer.Pin.AsSpan().SequenceEqual(invitation.Pin));
+        if (!isSameCluster || !Folder.Settings.Has("name", plan.Name))
+            _setup.CheckNoSettings(record, "etcd join");
+        return record;
+    }
+}

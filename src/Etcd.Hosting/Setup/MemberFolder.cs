@@ -1,0 +1,118 @@
+using Etcd.Enrollment.Authority;
+using Etcd.Enrollment.Joining;
+using Etcd.Enrollment.Renewing;
+using Etcd.Foundation;
+using Etcd.Pki.Cluster;
+using Etcd.Pki.Errors;
+using Etcd.Pki.Managed;
+
+namespace Etcd.Hosting.Setup;
+
+/// <summary>The files of one member: those that <c>pki up</c> writes for it, with the CAs and root's certificate beside them.</summary>
+/// <remarks><code>
+/// ca/  client/  ssl/  shared/  etcdctl.env  etcd.conf       with --dir: etcd.yaml in its place, data/  log/
+/// </code></remarks>
+internal sealed class MemberFolder
+{
+    /// <summary>The member's folder is the layout's own.</summary>
+    private const string Here = "";
+
+    private readonly MemberPlan _plan;
+    private readonly ClusterMember _member;
+
+    /// <exception cref="JoinException">The plan is incomplete.</exception>
+    public MemberFolder(MemberPlan plan)
+    {
+        (_plan, _member) = (plan, plan.Check());
+        Layout = new ClusterLayout(Path.TrimEndingDirectorySeparator(IsPackaged ? PackagedService.Folder : plan.Directory));
+    }
+
+    public ClusterLayout Layout { get; }
+
+    public bool IsPackaged => _plan.Directory.Length == 0;
+
+    public string Root => Layout.Root;
+
+    public string DataDirectory => Path.TrimEndingDirectorySeparator(
+        _plan.DataDirectory.Length > 0 ? Path.GetFullPath(_plan.DataDirectory)
+        : Settings.Values.TryGetValue("data-dir", out string? kept) && Path.IsPathRooted(kept) ? kept
+        : IsPackaged ? MemberFiles.PackagedDataDirectory
+        : Path.Combine(Root, "data"));
+
+    /// <summary>The file that the member is started with.</summary>
+    public SettingsFile Settings => AllSettings[0];
+
+    /// <summary>Earlier releases wrote both kinds of file, and either may be in use.</summary>
+    public IReadOnlyList<SettingsFile> AllSettings => field ??=
+    [
+        .. (IsPackaged ? new[] { EnvironmentFile, ConfigFile } : [ConfigFile, EnvironmentFile])
+            .Where(static (path, i) => i == 0 || File.Exists(path)).Select(path => new SettingsFile(path, isYaml: path == ConfigFile)),
+    ];
+
+    /// <summary>Has copies of the files that the cluster's settings name.</summary>
+    public string SharedFolder => Path.Combine(Root, "shared");
+
+    public string ConfigFile => Path.Combine(Root, "etcd.yaml");
+
+    public string EnvironmentFile => Path.Combine(Root, "etcd.conf");
+
+    public string ClientFile => Endpoints.SettingsFile;
+
+    public string RecordFile => MemberRecord.PathBeside(Layout.Peer(Here).Certificate);
+
+    public string SslFolder => Path.GetDirectoryName(RecordFile)!;
+
+    /// <summary>The folders whose files the running member replaces.</summary>
+    public string[] ManagedFolders => [Layout.AuthorityFolder, SslFolder, Layout.ClientFolder];
+
+    public string Address => _member.Address;
+
+    public string PeerUrl => $"https://{_member.UrlHost}:{_plan.PeerPort}";
+
+    public string ClientUrl => $"https://{_member.UrlHost}:{_plan.ClientPort}";
+
+    public string LogFolder => IsPackaged ? PackagedService.LogFolder : Path.Combine(Root, "log");
+
+    private OperatorEndpoints Endpoints => new(Layout.ClientFolder);
+
+    /// <summary>By flag: who and where the member is, and what else the command was told.</summary>
+    public Dictionary<string, string> OwnSettings()
+    {
+        var plan = new ClusterPlan
+        {
+            Members = [_member],
+            Directory = Root,
+            InstallDirectory = Root,
+            DataDirectory = DataDirectory,
+            ClientPort = _plan.ClientPort,
+            PeerPort = _plan.PeerPort,
+        };
+        Dictionary<string, string> settings = new MemberFiles(plan, _member, Root, hasPeerAuthority: true).Settings()
+            .Where(static each => each.Flag != "enable-grpc-gateway").ToDictionary(StringComparer.Ordinal);
+        (settings["data-dir"], settings["ca-dir"]) = (DataDirectory, Layout.AuthorityFolder);
+        if (_member.OtherNames.Count > 0)
+            settings["other-names"] = string.Join(',', _member.OtherNames);
+        foreach ((string flag, string value) in _plan.Settings)
+            settings[flag] = value;
+        return settings;
+    }
+
+    /// <summary>Makes keys where there are none, and the certificates and <c>etcdctl.env</c> anew.</summary>
+    /// <param name="otherEndpoints">Client URLs of the other members.</param>
+    /// <exception cref="PkiException">A file cannot be written.</exception>
+    public void WriteCertificates(ClusterAuthority authority, ulong memberId, IEnumerable<string> otherEndpoints)
+    {
+        TimeSpan lifetime = GoDuration.TryParse(Settings.Values.GetValueOrDefault("certificate-lifetime", ""), out TimeSpan given)
+            ? given
+            : CertificateIssuer.DefaultLifetime;
+        AuthorityFolder.Write(Layout.AuthorityFolder, authority, ManagedFiles.Real);
+        var certificates = MemberCertificates.InLayout(Layout, Here, _member.ServerHosts, _member.PeerHosts);
+        certificates = certificates with
+        {
+            Server = certificates.Server with { Name = _member.Name },
+            Peer = certificates.Peer with { Name = _member.Name },
+        };
+        certificates.Ensure(new CertificateIssuer(authority, lifetime, TimeProvider.System), memberId);
+        Endpoints.Create([ClientUrl, .. otherEndpoints], isWritable: !IsPackaged);
+    }
+}

@@ -1,0 +1,151 @@
+using System.Net;
+using System.Net.Sockets;
+using Etcd.Cli;
+using Etcd.Enrollment.Joining;
+using Etcd.Pki.Cluster;
+using Etcd.Pki.Files;
+using Etcd.Pki.Managed;
+using Etcd.Server.Boot;
+using Etcd.Server.Peers;
+using static Etcd.Pki.Text.ShellWord;
+
+namespace Etcd.Hosting.Setup;
+
+/// <summary>The steps that <c>etcd init</c> and <c>etcd join</c> share. Either can be killed at any point and repeated.</summary>
+/// <remarks>The record is written first, as "preparing", and last. A member does not start in between.</remarks>
+internal sealed class MemberSetup(MemberPlan plan, CommandRun run)
+{
+    /// <summary>A file with one of these is a member's. Any other is what an operator has prepared.</summary>
+    private static readonly string[] s_ofMember =
+        ["name", "config-file", "DAEMON_ARGS", "wal-dir", "initial-cluster", "listen-peer-urls", "listen-client-urls", "cert-file"];
+
+    public static MemberRecord Preparing { get; } = new(MemberStage.Preparing, 0, []);
+
+    public MemberFolder Folder { get; } = new(plan);
+
+    /// <summary>A member that is known by a host name listens on every address.</summary>
+    public bool IsLocal => !IPAddress.TryParse(Folder.Address, out IPAddress? address)
+        || PeerSource.IsLocal(address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address);
+
+    public MemberRecord? ReadRecord() => MemberRecord.Read(Folder.RecordFile, ManagedFiles.Real);
+
+    public void CheckNoSettings(MemberRecord? record, string command)
+    {
+        if (record is { Stage: MemberStage.Preparing })
+            return;
+        IEnumerable<SettingsFile> ofMember = Folder.AllSettings.Where(static file => s_ofMember.Any(file.Values.ContainsKey));
+        string[] own = [.. ofMember.Select(static file => file.Path), Folder.ClientFile, .. Folder.ManagedFolders];
+        if (own.FirstOrDefault(HasContent) is { } found)
+        {
+            throw new JoinException(
+                $"{found} exists, and {command} does not overwrite a member's files",
+                Folder.IsPackaged
+                    ? $"if they are no longer needed: systemctl stop etcd && {MoveAside(Folder.Root)}"
+                    : $"choose another --dir; or, if they are no longer needed, stop that member and run: {MoveAside(Folder.Root)}");
+        }
+    }
+
+    public void CheckNoData()
+    {
+        if (Folder.IsPackaged)
+            run.Terminal.Out.Write(PackagedService.SetUnusedStoreAside(Folder));
+        // --dir may name a data directory by mistake.
+        if (new[] { Folder.DataDirectory, Folder.Root }.Select(static path => Path.Combine(path, "member")).FirstOrDefault(HasContent)
+            is { } data)
+        {
+            string stop = Folder.IsPackaged ? "systemctl stop etcd &&" : "stop that member and run:";
+            throw new JoinException(
+                $"{Path.GetDirectoryName(data)} holds the data of a member", $"if it is no longer needed, {stop} {MoveAside(data)}");
+        }
+    }
+
+    /// <summary>Keeps a second command out of the folder until this one exits.</summary>
+    public FileStream Lock()
+    {
+        if (Folder.IsPackaged)
+            PackagedService.Check(Folder);
+        string path = Path.Combine(Folder.Root, ".setup.lock");
+        try
+        {
+            Directory.CreateDirectory(Folder.Root);
+            return new FileStream(path, FileMode.OpenOrCreate, FileAccess.Write, FileShare.None, bufferSize: 0, FileOptions.DeleteOnClose);
+        }
+        catch (IOException) when (File.Exists(path))
+        {
+            throw new JoinException($"another etcd init or etcd join is writing to {Folder.Root}", "wait for it, or choose another --dir");
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            throw new JoinException(
+                $"cannot write to {Folder.Root}: {InputFile.Reason(error)}", "choose a --dir that this user can write");
+        }
+    }
+
+    public void Begin(MemberRecord record)
+    {
+        if (Folder.IsPackaged)
+            PackagedService.Stop();
+        ClusterSetup.CreateFolder(Folder.SslFolder);
+        Folder.Layout.RemoveLeftovers([""]);
+        record.Write(Folder.RecordFile, ManagedFiles.Real);
+    }
+
+    public void ChangeSettings(Action<SettingsMerge> change)
+    {
+        foreach (SettingsFile file in Folder.AllSettings)
+        {
+            change(new SettingsMerge(file, Folder, run));
+            file.Save();
+        }
+    }
+
+    public void Finish(MemberRecord record)
+    {
+        if (Folder.IsPackaged)
+            PackagedService.Install(Folder);
+        else
+            ClusterSetup.CreateFolder(Folder.LogFolder, isPrivate: true);
+        record.Write(Folder.RecordFile, ManagedFiles.Real);
+    }
+
+    /// <summary>Says "Start it" only if the key, the archive and the ports work.</summary>
+    /// <param name="known">What the command itself has found.</param>
+    public async Task PrintNextStepsAsync(BootException? known = null)
+    {
+        string flag = Folder.IsPackaged ? "" : $" --config-file {Quote(Folder.ConfigFile)}";
+        string start = Folder.IsPackaged ? "systemctl enable --now etcd" : $"etcd{flag}";
+        string problems = (known is null ? "" : CheckCommand.Describe(known))
+            + await CheckCommand.FindProblemsAsync(run, Folder.IsPackaged ? "" : Folder.ConfigFile);
+        run.Terminal.Out.WriteLine(problems.Length == 0 ? $"\nStart it:\n  {start}" : $"""
+
+            It is not ready to start. Its settings and variables are in {Folder.Settings.Path}.
+            {problems}When that is corrected:
+              etcd check{flag} && {start}
+            """);
+        run.Terminal.Out.WriteLine($"Act as root in this shell:\n  . {Quote(Folder.ClientFile)}");
+    }
+
+    /// <summary>Only a warning: the name may be published later, or lead to this machine through address translation.</summary>
+    public void WarnOfHostName()
+    {
+        string host = Folder.Address;
+        if (IPAddress.TryParse(host, out _))
+            return;
+        const string Effect = "members and etcdctl reach this one only when the name leads here; correct it in DNS or /etc/hosts";
+        try
+        {
+            if (Dns.GetHostAddresses(host) is var found && !found.Any(PeerSource.IsLocal))
+                run.Note($"warning: {host} is {found.FirstOrDefault()}, which is not an address of this machine: {Effect}");
+        }
+        catch (SocketException)
+        {
+            run.Note($"warning: {host} does not resolve on this machine: {Effect}");
+        }
+    }
+
+    private static string MoveAside(string path) =>
+        $"mv {Quote(path)} {Quote($"{path}.old-{TimeProvider.System.GetUtcNow():yyyyMMdd-HHmmss}")}";
+
+    private static bool HasContent(string path) => File.Exists(path) || (Directory.Exists(path)
+        && Directory.EnumerateFiles(path, "*", SearchOption.AllDirectories).Any(static file => Path.GetExtension(file) != ".tmp"));
+}

@@ -1,0 +1,63 @@
+using System.Security.Cryptography.X509Certificates;
+using Etcd.Enrollment.Authority;
+using Etcd.Pki.Errors;
+using Etcd.Pki.Managed;
+using Etcd.Protocol.Joining;
+using Etcd.Server.Boot;
+
+namespace Etcd.Hosting.Setup;
+
+/// <summary>The CAs of a restored cluster. They are its newest whatever the moment, because the clients' files are.</summary>
+/// <param name="Origin">For the operator.</param>
+internal sealed record RestoredCas(ClusterAuthority Authority, string Origin)
+{
+    private const string NewOnes = "--new-cas, after which every client needs new files";
+
+    /// <param name="setup">Null if the backup has none.</param>
+    /// <exception cref="BootException">There are none that the clients would accept.</exception>
+    public static RestoredCas Choose(BackupFlags from, ArchivedSetup? setup)
+    {
+        if (from.MakesCas)
+            return new(ClusterAuthority.Create(TimeProvider.System), "new; `etcdctl client add NAME` gives a client its new files");
+        RestoredCas kept = from.CaFolder.Length > 0 ? FromCopy(from.CaFolder, setup)
+            : setup is { Authority.Length: > 0 }
+                ? new(ClusterAuthority.Parse(setup.Authority), "from the archive; clients keep their files")
+            : throw new BootException(
+                !from.IsArchive ? "a snapshot has no CAs"
+                : setup is null ? $"{from.Source} has no CAs: its cluster was not a managed one, or ran an earlier release"
+                : $"{from.Source} has no CAs, because it is not encrypted",
+                $"add --ca-from with your copy of a member's ca folder; or {NewOnes}");
+        using X509Certificate2 ca = kept.Authority.Trusted[^1].Client.ReadCertificate();
+        if (TimeProvider.System.GetUtcNow() is var now && !ca.IsValidAt(now))
+        {
+            throw new BootException(
+                $"the cluster's CA is valid from {ca.Start():u} to {ca.End():u}, and this machine's clock says {now:u}",
+                $"set the clock: timedatectl set-ntp true. If it is right, use {NewOnes}");
+        }
+        return kept.Authority.Next is null ? kept : kept with { Origin = $"{kept.Origin}. Complete their rotation: etcdctl pki rotate" };
+    }
+
+    private static RestoredCas FromCopy(string folder, ArchivedSetup? setup)
+    {
+        ClusterAuthority authority = Read(Directory.Exists(Path.Combine(folder, "ca")) ? Path.Combine(folder, "ca") : folder);
+        return setup is null ? new(authority, $"from {folder}; the backup cannot confirm that they are its cluster's newest")
+            : authority.Trusted.Any(set => setup.CaPin.Span.SequenceEqual(set.Client.Pin))
+                ? new(authority, $"from {folder}; clients keep their files")
+            : throw new BootException(
+                $"{folder} does not have the cluster's last CAs: it is from before a rotation, or from another cluster",
+                setup.Authority.Length > 0 ? "leave --ca-from out: the archive has them" : $"use a newer copy; or {NewOnes}");
+    }
+
+    private static ClusterAuthority Read(string folder)
+    {
+        try
+        {
+            return AuthorityFolder.Read(folder, ManagedFiles.Real);
+        }
+        catch (PkiException unreadable)
+        {
+            throw new BootException(
+                unreadable.Message, "give --ca-from a folder with ca.pem, ca-key.pem, peer-ca.pem and peer-ca-key.pem", cause: unreadable);
+        }
+    }
+}

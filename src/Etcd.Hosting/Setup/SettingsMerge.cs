@@ -1,0 +1,113 @@
+using Etcd.Cli;
+using Etcd.Enrollment.Joining;
+using Etcd.Hosting.Configuration;
+using Etcd.Hosting.Configuration.FlagTables;
+using Etcd.Pki.Cluster;
+using Etcd.Pki.Files;
+using Etcd.Settings;
+using Google.Protobuf;
+
+namespace Etcd.Hosting.Setup;
+
+/// <summary>Adds a member's settings to its file. What the command was told replaces what the file has; that counts before the cluster's
+/// settings, and those before the defaults.</summary>
+internal sealed class SettingsMerge(SettingsFile file, MemberFolder folder, CommandRun run)
+{
+    private const string VaultToken = "VAULT_TOKEN", SessionToken = "AWS_SESSION_TOKEN";
+
+    /// <param name="own">By flag.</param>
+    public void Apply(IReadOnlyDictionary<string, string> own, ClusterSettings cluster)
+    {
+        Replace(own);
+        foreach ((string flag, ByteString content) in cluster.Files)
+        {
+            if (SharedSettings.FileFlags.Contains(flag))
+                AddFile(flag, content);
+        }
+        // A later release may share settings that this one lacks.
+        foreach ((string flag, string value) in cluster.Flags.Where(each => FlagTable.Find(each.Key) is not null))
+        {
+            if (!cluster.Files.ContainsKey(flag) && !own.ContainsKey(flag))
+                Offer(flag, value, "the cluster's");
+        }
+        foreach ((string flag, string value) in Defaults().Where(each => !file.Values.ContainsKey(each.Flag)))
+            file.Set(flag, value);
+        AddVariablesOfShell();
+        foreach ((string name, string value) in cluster.Variables.Where(each => IsNeeded(each.Key) && !file.Values.ContainsKey(each.Key)))
+            file.Set(name, value);
+    }
+
+    private void Replace(IReadOnlyDictionary<string, string> own)
+    {
+        string[] replaced = [.. own.Where(each => file.Values.ContainsKey(each.Key) && !file.Has(each.Key, each.Value))
+            .Select(static each => each.Key).Where(static flag => !flag.StartsWith("initial-cluster", StringComparison.Ordinal))];
+        foreach ((string flag, string value) in own)
+            file.Set(flag, value.Length > 0 ? value : null);
+        if (replaced.Length > 0)
+            run.Note($"note: {file.Path} gets another {string.Join(", ", replaced)}; the old lines stay as comments");
+    }
+
+    /// <summary>A service has none of them.</summary>
+    private void AddVariablesOfShell()
+    {
+        IReadOnlyDictionary<string, string> shell = run.Terminal.Environment;
+        bool isTemporary = shell.ContainsKey(SessionToken), hasLogin = ServiceVariables.AwsLogin.Any(file.Values.ContainsKey);
+        if (isTemporary && !hasLogin && IsNeeded(SessionToken))
+            run.Note($"warning: the AWS credentials of this shell expire, so they are not copied to {file.Path}; the member needs its own");
+        List<string> copied = [];
+        string[] names = [.. ServiceVariables.Addresses, .. ServiceVariables.Paths, .. ServiceVariables.AwsLogin, VaultToken];
+        foreach (string name in names.Where(IsNeeded).Except(isTemporary || hasLogin ? ServiceVariables.AwsLogin : []))
+        {
+            if (shell.GetValueOrDefault(name) is { Length: > 0 } value
+                && Offer(name, ServiceVariables.Paths.Contains(name) ? Path.GetFullPath(value) : value, "this shell's"))
+            {
+                copied.Add(name);
+            }
+        }
+        if (copied.Count > 0)
+            run.Note($"note: {file.Path} gets {string.Join(", ", copied)} from this shell");
+    }
+
+    private bool IsNeeded(string variable)
+    {
+        string key = file.Values.GetValueOrDefault(SharedSettings.Key, "");
+        return variable.StartsWith("AWS_", StringComparison.Ordinal)
+            ? file.Values.GetValueOrDefault(SharedSettings.ArchiveUrl, "").StartsWith("s3:", StringComparison.OrdinalIgnoreCase)
+            : ServiceVariables.Has(variable) && key.Contains("vault:", StringComparison.Ordinal)
+                && !(variable == VaultToken && key.Contains("token-file=", StringComparison.Ordinal));
+    }
+
+    /// <returns>False if the file has a value.</returns>
+    private bool Offer(string name, string value, string whose)
+    {
+        bool isNew = !file.Values.ContainsKey(name);
+        if (isNew)
+            file.Set(name, value);
+        else if (!file.Has(name, value))
+            run.Note($"note: {file.Path} keeps its {name}, which differs from {whose}");
+        return isNew;
+    }
+
+    private void AddFile(string flag, ByteString content)
+    {
+        string path = Path.Combine(folder.SharedFolder, flag), value = SharedSettings.ValueFor(flag, path);
+        if (file.Values.ContainsKey(flag) && (!file.Has(flag, value) || File.Exists(path)))
+            return;
+        ClusterSetup.CreateFolder(folder.SharedFolder);
+        AtomicFile.Write(path, content.Span, AtomicFile.PublicMode);
+        file.Set(flag, value);
+    }
+
+    private (string Flag, string Value)[] Defaults() =>
+    [
+        ("auto-promote-learners", "true"),
+        ("auto-compaction-mode", "periodic"), // Compat: Go's etcd 3.5 has no default for it in a config file.
+        ("auto-compaction-retention", "1h"),
+        // Peers accept a call only from an address in the caller's certificate, and a machine may have several.
+        ("feature-gates", "SetMemberLocalAddr=true"),
+        ("enable-grpc-gateway", "true"), // Compat: some releases switch it off when a config file does not name it.
+        ("enable-v2", "false"),
+        ("audit-log-path", Path.Combine(folder.LogFolder, "audit.log")),
+        ("audit-log-maxbackup", "10"),
+    ];
+}

@@ -1,0 +1,73 @@
+using Etcd.Bolt;
+using Etcd.Cli;
+using Etcd.Cryptography;
+using Etcd.Foundation;
+using Etcd.Hosting.Setup.Adopting;
+using Etcd.Offline;
+using Etcd.Server.Boot;
+using Etcd.Settings;
+
+namespace Etcd.Hosting.Setup;
+
+/// <summary>Runs <c>etcd init</c>, <c>join</c>, <c>adopt</c> and <c>check</c>, and gives each failure its fix.</summary>
+internal static class SetupCommand
+{
+    /// <param name="arguments">From the command's name on.</param>
+    /// <returns>The exit code.</returns>
+    /// <exception cref="BootException">Nothing usable was set up.</exception>
+    public static async Task<int> RunAsync(IReadOnlyList<string> arguments, Terminal terminal, CancellationToken cancellationToken)
+    {
+        Command<CommandRun> command = arguments[0] switch
+        {
+            "init" => InitCommand.Create(),
+            "join" => JoinCommand.Create(),
+            "adopt" => AdoptCommand.Create(),
+            _ => CheckCommand.Create(),
+        };
+        new Command<CommandRun> { Use = "etcd", Short = "" }.Add(command);
+        using var run = new CommandRun(command.AllFlags(), terminal, cancellationToken);
+        try
+        {
+            run.Flags.Parse([.. arguments.Skip(1)]);
+            if (!OpenSslLibrary.IsPresent)
+                throw new BootException(OpenSslLibrary.Problem, OpenSslLibrary.Cure);
+            await command.Run!(run);
+        }
+        catch (HelpRequestedException)
+        {
+            terminal.Out.Write($"{command.Short}\n\n{HelpText.Usage(command)}");
+        }
+        catch (Exception problem) when (problem is not (BootException or OperationCanceledException))
+        {
+            throw Explain(problem, $"see '{command.Path} --help'");
+        }
+        finally
+        {
+            terminal.Error.Flush();
+            terminal.Out.Flush();
+        }
+        return run.ExitCode;
+    }
+
+    /// <summary>Writes a line to standard error at once.</summary>
+    public static void Note(this CommandRun run, string line)
+    {
+        run.Terminal.Error.WriteLine(line);
+        run.Terminal.Error.Flush();
+    }
+
+    /// <summary>An empty value is a script's unset variable, and must not count as the default.</summary>
+    public static void RejectEmpty(this CommandRun run, params string[] flags)
+    {
+        if (flags.FirstOrDefault(flag => run.Flags.IsChanged(flag) && run.Flags.Text(flag).Length == 0) is { } empty)
+            throw new BootException($"--{empty} is empty", "give it a value, or leave the flag out");
+    }
+
+    private static BootException Explain(Exception problem, string seeHelp) => problem switch
+    {
+        UsageException or ExitException or SettingsException => new(problem.Message, seeHelp, cause: problem),
+        OfflineException known => new(known.Message, known.Cure.Length > 0 ? known.Cure : seeHelp, cause: known),
+        CorruptException or BoltException => new(problem.Message, "the backup is damaged: use another copy", cause: problem),
+        _ => StartFailure.Explain(problem),
+    };
+}

@@ -1,0 +1,53 @@
+using Etcd.Archive;
+using Etcd.Archive.Reading;
+using Etcd.Archive.Stores;
+using Etcd.Encryption;
+using Etcd.Foundation.Logging;
+using Etcd.Hosting.Configuration;
+using Etcd.Hosting.Listening;
+using Etcd.Server.Boot;
+using static Etcd.Pki.Text.ShellWord;
+
+namespace Etcd.Hosting.Setup;
+
+/// <summary>Tries the key, the archive and the ports of a member, with the user and the variables of this process.</summary>
+internal static class StartCheck
+{
+    public static async Task<IEnumerable<BootException>> RunAsync(ServerOptions options, CancellationToken cancellationToken)
+    {
+        Task[] checks =
+        [
+            Task.Run(() => CheckKey(options, cancellationToken), cancellationToken),
+            CheckArchiveAsync(options, cancellationToken),
+            Task.Run(() => ReservedListeners.Take(options).Dispose(), cancellationToken),
+        ];
+        await Task.WhenAll(checks).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        cancellationToken.ThrowIfCancellationRequested();
+        return checks.Select(static check => check.Exception?.InnerException).OfType<Exception>().Select(StartFailure.Explain);
+    }
+
+    private static void CheckKey(ServerOptions options, CancellationToken cancellationToken)
+    {
+        using Keyring keys = EncryptionSetup.OpenKeys(options, Logger.None);
+        if (!keys.IsEmpty)
+            keys.Create(TimeProvider.System.GetUtcNow(), cancellationToken);
+    }
+
+    private static async Task CheckArchiveAsync(ServerOptions options, CancellationToken cancellationToken)
+    {
+        if (options.ArchiveUrl.Length == 0)
+            return;
+        using IObjectStore store = ObjectStores.Open(options.ArchiveUrl);
+        bool isNewCluster = !options.Member.JoinExisting && !Directory.Exists(options.Member.MemberDirectory);
+        bool isInUse = (await TimelineReader.ListTimelinesAsync(store, cancellationToken)).Count > 0;
+        if (isInUse && isNewCluster && options.InitialCluster.Split(',').Length == 1)
+        {
+            throw new BootException(
+                $"{store.Url} holds the history of another cluster, so this new one would not be backed up",
+                $"give it an archive URL of its own; to bring that cluster back, use etcd init --from {Quote(store.Url)}");
+        }
+        string probe = $"check-{Guid.NewGuid():N}";
+        await store.CreateAsync(probe, "etcd check\n"u8.ToArray(), cancellationToken);
+        await store.DeleteAsync([probe], cancellationToken);
+    }
+}

@@ -1,0 +1,82 @@
+using Etcd.TestKit;
+using static Setup.Machines;
+
+namespace Setup;
+
+public sealed class AdoptTests
+{
+    private const string OldClient = "etcdctl --endpoints https://$NET.1:2379 --cacert pki/ca.crt --cert pki/app.crt --key pki/app.key";
+
+    /// <summary>One RSA CA for everything, and one certificate for both ports of a member.</summary>
+    private const string OneCa = """
+        set -e; mkdir pki
+        openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=etcd-ca -keyout ca.key -out pki/ca.crt
+        for n in 1 2 app; do
+          openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=$n -CA pki/ca.crt -CAkey ca.key -keyout pki/$n.key -out pki/$n.crt \
+            -addext basicConstraints=CA:false -addext subjectAltName=IP:$NET.1,IP:$NET.2,IP:127.0.0.1,DNS:balancer.test
+        done
+        for n in 1 2; do
+          for side in ETCD ETCD_PEER; do
+            printf '%s\n' ${side}_CERT_FILE=pki/$n.crt ${side}_KEY_FILE=pki/$n.key ${side}_TRUSTED_CA_FILE=pki/ca.crt \
+              ${side}_CLIENT_CERT_AUTH=true
+          done >m$n.conf
+          printf '%s\n' ETCD_NAME=m$n ETCD_INITIAL_CLUSTER=m1=https://$NET.1:2380,m2=https://$NET.2:2380 \
+            ETCD_LISTEN_PEER_URLS=https://$NET.$n:2380 ETCD_INITIAL_ADVERTISE_PEER_URLS=https://$NET.$n:2380 \
+            ETCD_LISTEN_CLIENT_URLS=https://$NET.$n:2379 ETCD_ADVERTISE_CLIENT_URLS=https://$NET.$n:2379 >>m$n.conf
+        done
+        """;
+
+    [Fact]
+    public async Task ClusterOfGo_IsAdoptedMemberByMember_AndGoesBack()
+    {
+        const string Adopt = "etcd adopt --ca-key ca.key --env-file";
+        string go = RealTool.RequireEtcd35("etcd");
+        using var site = new Machines();
+        await site.RunAsync(OneCa);
+        await site.FailAsync($"{Adopt} m1.conf", "m1 does not respond");
+        await Task.WhenAll(site.StartAsync("m1", Start("m1", go)), site.StartAsync("m2", Start("m2", go)));
+        await site.RunAsync($"{OldClient} put k from-go");
+        await site.RestartAsync("m1", Start("m1"));
+        await site.FailAsync($"{Adopt} m1.conf --yes", "still runs on m2");
+        await site.RestartAsync("m2", Start("m2"));
+        await site.FailAsync("etcd adopt --env-file m1.conf --yes", "the key of the CA \"CN=etcd-ca\" is not in");
+        await site.FailAsync($"{Adopt} m1.conf --yes --dir pki", "does not overwrite");
+        string files = await site.RunAsync("ls pki; cat pki/*.* m1.conf");
+        await site.RunAsync($"{Adopt} m1.conf", "for clients and peers", "Nothing was changed");
+        Assert.Equal(files, await site.RunAsync("ls pki; cat pki/*.* m1.conf"));
+
+        foreach (string name in new[] { "m1", "m2" })
+        {
+            await site.RunAsync($"{Adopt} {name}.conf --yes", "balancer.test");
+            await site.RestartAsync(name, Start(name));
+            await site.RunAsync($"{OldClient} get k", "from-go");
+        }
+        await site.RunAsync(Join("m3", 3, inviter: "pki/managed-m1"), "Start it");
+        await site.RunAsync("cat m3/etcd.yaml", "auto-compaction-retention: '0'");
+        await site.StartAsync("m3");
+        await site.UntilAsync(As("m3", "endpoint health --cluster"), ".3:2379 is healthy");
+
+        await site.RunAsync("etcd adopt --env-file m1.conf --undo --yes");
+        await site.RestartAsync("m1", Start("m1", go));
+        await site.RunAsync($"{OldClient} put k back");
+    }
+
+    [Fact]
+    public async Task ClusterOfPkiUp_IsAdoptedThroughItsUnit_AndAfterARotationGoesBackOnlyToTheManagedFiles()
+    {
+        using var site = new Machines();
+        await site.RunAsync("etcdctl pki up --members a=$NET.1 --out . --in-place");
+        await site.RunAsync("""printf '[Service]\nExecStart=/usr/bin/etcd --config-file %s/a/etcd.yaml\n' "$PWD" >my.service""");
+        await site.StartAsync("a");
+
+        await site.RunAsync("etcd adopt --unit ./my.service --ca-key ca --dir managed --yes", "systemctl restart my");
+        await site.RestartAsync("a");
+        await site.RunAsync(As("managed", "pki rotate"));
+
+        await site.RunAsync("cat my.service.d/adopted.conf", "ReadWritePaths=");
+        await site.RunAsync(As("managed", "put k v"));
+        await site.FailAsync("etcd adopt --unit ./my.service --undo --yes", "the CAs have been rotated", "managed/ssl/peer.pem");
+    }
+
+    private static string Start(string name, string program = "etcd") => $"sh -ac '. ./{name}.conf; exec {program}'";
+}

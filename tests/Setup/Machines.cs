@@ -1,0 +1,95 @@
+using Etcd.TestKit;
+using Year;
+
+namespace Setup;
+
+/// <summary>Machines as folders of one shell, with the real programs. Each instance has loopback addresses of its own.</summary>
+/// <remarks>In a command, <c>$NET.1</c> is an address, <c>$URL</c> the archive, and <c>$KEY</c> the flag of an encryption key.</remarks>
+internal sealed class Machines : IDisposable
+{
+    private static int s_networks;
+
+    private readonly TempDirectory _folder = new();
+    private readonly Dictionary<string, Daemon> _running = [];
+    private readonly Shell _shell;
+
+    public Machines()
+    {
+        RealTool.RequirePrivateNetwork();
+        RealTool.Require("openssl", "openssl");
+        Directory.CreateDirectory(PathOf("archive"));
+        File.WriteAllText(PathOf("key"), Convert.ToHexString(System.Security.Cryptography.RandomNumberGenerator.GetBytes(32)));
+        _shell = new Shell(_folder.Path, new Dictionary<string, string>
+        {
+            ["NET"] = $"127.0.{Interlocked.Increment(ref s_networks)}",
+            ["URL"] = $"file://{PathOf("archive")}",
+            ["KEY"] = $"--encryption-key=file:{PathOf("key")}",
+            ["AWS_EC2_METADATA_DISABLED"] = "true",
+            ["CHECK_ETCD_THREADS"] = "1",
+            ["ETCDCTL_COMMAND_TIMEOUT"] = "60s",
+        });
+    }
+
+    public string PathOf(string name) => _folder.Combine(name);
+
+    public string Read(string name) => File.ReadAllText(PathOf(name));
+
+    /// <summary>A command line for <c>etcdctl</c> with the files in that folder.</summary>
+    public static string As(string folder, string arguments) => $"(. ./{folder}/etcdctl.env && etcdctl {arguments})";
+
+    /// <returns>Its output and its notes.</returns>
+    public async Task<string> RunAsync(string command, params string[] expected)
+    {
+        string output = await _shell.RunAsync($"exec 2>&1; {command}");
+        Assert.All(expected, text => Assert.True(output.Contains(text, StringComparison.Ordinal), $"no \"{text}\" in\n{output}"));
+        return output;
+    }
+
+    public Task<string> FailAsync(string command, params string[] expected) => RunAsync($"! {command}", expected);
+
+    public Task UntilAsync(string command, string expected) =>
+        _shell.RepeatAsync(command, result => (result.Output + result.Error).Contains(expected, StringComparison.Ordinal));
+
+    /// <summary>Runs <c>etcd init</c>, and starts the member.</summary>
+    public async Task InitAsync(string name, int host, string flags, params string[] expected)
+    {
+        await RunAsync($"etcd init --name {name} --address $NET.{host} --dir {name} {flags}", [.. expected, "Start it"]);
+        await StartAsync(name);
+    }
+
+    public static string Join(string name, int host, string inviter = "a") =>
+        $"etcd join --name {name} --address $NET.{host} --dir {name} $( {As(inviter, $"member invite {name}")} | grep -o 'etcd1-.*')";
+
+    public Task StartAsync(string name, string? command = null)
+    {
+        File.WriteAllText(PathOf($"{name}.log"), "");
+        Daemon server = _running[name] = _shell.StartDaemon(name, command ?? $"etcd --config-file {name}/etcd.yaml");
+        return Wait.UntilAsync(
+            () =>
+            {
+                server.MustRun();
+                return Read($"{name}.log").Contains("ready to serve client requests", StringComparison.Ordinal);
+            },
+            $"{name} serves");
+    }
+
+    public async Task StopAsync(string name)
+    {
+        await _running[name].StopAsync();
+        _running.Remove(name, out Daemon? server);
+        server!.Dispose();
+    }
+
+    public async Task RestartAsync(string name, string? command = null)
+    {
+        await StopAsync(name);
+        await StartAsync(name, command);
+    }
+
+    public void Dispose()
+    {
+        foreach (Daemon server in _running.Values)
+            server.Dispose();
+        _folder.Dispose();
+    }
+}

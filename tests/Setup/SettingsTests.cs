@@ -1,0 +1,57 @@
+using static Setup.Machines;
+
+namespace Setup;
+
+public sealed class SettingsTests
+{
+    [Fact]
+    public async Task Init_WithAKeyAndAnArchiveThatDoNotWork_ListsThemAndKeepsTheVariables()
+    {
+        using var site = new Machines();
+
+        string said = await site.RunAsync(
+            "VAULT_ADDR=https://$NET.7:8200 VAULT_TOKEN=secret AWS_REGION=unused etcd init --name a --address $NET.1 --dir a "
+                + "--encryption-key vault:transit/etcd --archive-url $URL/missing",
+            "not ready to start", ":8200", "archive/missing", "gets VAULT_ADDR, VAULT_TOKEN from");
+
+        Assert.DoesNotContain("Start it", said, StringComparison.Ordinal);
+        Assert.DoesNotContain("secret", said, StringComparison.Ordinal);
+        await site.FailAsync("etcd check --config-file a/etcd.yaml", ".7:8200");
+        await site.RunAsync("sed -i /^encryption-key/d a/etcd.yaml && mkdir archive/missing && etcd check --config-file a/etcd.yaml");
+        await site.StartAsync("a");
+        await site.FailAsync("etcd check --config-file a/etcd.yaml", "already in use");
+    }
+
+    [Fact]
+    public async Task Join_OnAFormerMember_KeepsTheOperatorsLines()
+    {
+        using var site = new Machines();
+        await site.InitAsync("a", 1, "$KEY");
+        await site.RunAsync($"openssl rand -hex 32 >other && {Join("b", 2)} --encryption-key file:other", "wrong encryption key");
+        await site.RunAsync("printf '# mine\\nmax-txn-ops: 7\\n' >>b/etcd.yaml");
+
+        await site.RunAsync($"{Join("b", 3)} $KEY", "the old lines stay as comments", "Start it");
+        await site.StartAsync("b");
+
+        await site.RunAsync("cat b/etcd.yaml", "# mine\nmax-txn-ops: 7\n", "# listen-peer-urls");
+        await site.UntilAsync(As("a", "doctor"), "differ in --max-txn-ops");
+    }
+
+    [Fact]
+    public async Task LoneMember_GetsOtherNamesAndAnotherAddress()
+    {
+        const string Names = "openssl x509 -in a/ssl/server.pem -noout -text";
+        using var site = new Machines();
+        await site.InitAsync("a", 1, "--other-names old.test");
+        await site.RunAsync("rm a/ssl/server.pem");
+        await site.RestartAsync("a");
+        await site.RunAsync(Names, "old.test");
+
+        await site.RunAsync("""sed -i "s/$NET.1:/$NET.2:/g; s/old.test/new.test/; s/^name:.*/name: z/" a/etcd.yaml a/etcdctl.env""");
+        await site.RestartAsync("a");
+        await site.RunAsync("""eval "$(grep -o 'etcdctl [^"]*member update[^"]*' a.log | head -n 1)" """);
+
+        Assert.DoesNotContain("old.test", await site.RunAsync(Names, "new.test"), StringComparison.Ordinal);
+        await site.RunAsync(As("a", "member list"), ".2:2380", " z,");
+    }
+}

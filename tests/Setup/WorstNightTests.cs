@@ -1,0 +1,54 @@
+using static Setup.Machines;
+
+namespace Setup;
+
+/// <summary><c>etcd init --from</c> with an encrypted archive.</summary>
+public sealed class WorstNightTests
+{
+    private const string Restore = "etcd init --name a --address $NET.1 --dir a --from $URL";
+
+    [Fact]
+    public async Task AllIsLost_TheArchiveAndTheKey_BringBackDataClientsAndSettings()
+    {
+        using var site = new Machines();
+        await site.RunAsync("openssl genrsa -out recovery.pem 4096 && openssl pkey -in recovery.pem -pubout -out public.pem");
+        await site.RunAsync("mkdir a && echo 'max-txn-ops: 500' >a/etcd.yaml");
+        await site.InitAsync("a", 1, "--archive-url $URL $KEY --encryption-recovery-key file:public.pem");
+        await site.UntilAsync(As("a", "archive status"), "takes about");
+        await site.RunAsync($"{As("a", "client add app --prefix /app/")} && {As("a", "client add gone --prefix /app/")}");
+        await site.RunAsync(As("app", "put /app/k early"));
+        await ChangeClientsAndCasAsync(site);
+        await site.FailAsync("etcd init --name x --address $NET.9 --dir x --from $URL $KEY", "seems to be alive", "--copy");
+        await site.FailAsync("etcd init --name x --address $NET.9 --dir x --from $URL $KEY --force", "it still writes");
+        await site.RunAsync(As("a", "archive status"), "in the archive, encrypted");
+        await site.StopAsync("a");
+        await site.RunAsync("mv a/client old-root && rm -r a public.pem && openssl rand -hex 32 >other");
+
+        await site.FailAsync(Restore, "no key was given");
+        await site.FailAsync($"{Restore} --encryption-key file:other", "wrong encryption key");
+        Assert.Empty(Directory.GetFileSystemEntries(site.PathOf("a")));
+        await site.RunAsync($"{Restore} $KEY", "Restored revision 3 ");
+        await site.FailAsync("etcd init --name x --address $NET.9 --dir x --from $URL $KEY", "already been restored");
+        await site.FailAsync($"{Restore} $KEY", "does not overwrite");
+        // As a kill just before the end leaves it.
+        await site.RunAsync("sed -i 's/stage running/stage preparing/' a/ssl/member.state");
+        await site.InitAsync("a", 1, "--from $URL $KEY --rev 2", "still removed: gone", "for: late", "old data");
+
+        await site.RunAsync(As("app", "get /app/k"), "early");
+        await site.FailAsync(As("a", "user get gone"), "not found");
+        await site.FailAsync("etcdctl --endpoints https://$NET.1:2379 --cacert app/ca.pem --cert old-root/client.pem "
+            + "--key old-root/client-key.pem get k", "certificate");
+        await site.RunAsync(Join("b", 2), "Start it");
+        await site.StartAsync("b");
+        await site.RunAsync("cat b/etcd.yaml", "max-txn-ops: 500", "b/shared/encryption-recovery-key");
+        await site.UntilAsync(As("b", "archive status"), "timeline 2\nstatus   healthy");
+    }
+
+    private static async Task ChangeClientsAndCasAsync(Machines site)
+    {
+        await site.RunAsync(As("a", "client remove gone"));
+        await site.RunAsync(As("a", "pki rotate --skip-clients"));
+        await site.RunAsync($"rm -r app && {As("a", "client add app")} && {As("a", "client add late --prefix /late/")}");
+        await site.RunAsync(As("app", "put /app/k late"));
+    }
+}

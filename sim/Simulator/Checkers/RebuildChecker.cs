@@ -32,6 +32,8 @@ internal sealed class RebuildChecker(Disaster lost, World world)
             machine.ForcesNewCluster = false;
             CheckIdentity(machine.Name, machine.Running!, promise);
             CheckData(machine.Name, machine.Running!, promise);
+            if (world.Plan.Rebuild == RebuildKind.InitFrom && lost.World.Managed!.FindRejectedClient(machine) is { } reason)
+                world.Findings.Add("rebuild: client cut off", reason);
         }
         Task? clearing = null;
         _process.Soon("clear", () => clearing = ClearAsync());

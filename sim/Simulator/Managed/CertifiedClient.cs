@@ -43,7 +43,7 @@ internal sealed class CertifiedClient
 
     public Caller Caller { get; }
 
-    private X509Certificate2 Certificate => _cluster.Handshakes.Parse(_certificate)[0];
+    public X509Certificate2 Certificate => _cluster.Handshakes.Parse(_certificate)[0];
 
     private bool IsValid => _certificate.Length > 0 && _world.TimeOfDay <= Certificate.End();
 

@@ -3,6 +3,9 @@ using System.Security.Cryptography.X509Certificates;
 using Etcd.Enrollment.Authority;
 using Etcd.Enrollment.Joining;
 using Etcd.Enrollment.Rotating;
+using Etcd.Pki.Cluster;
+using Etcd.Pki.Keys;
+using Etcd.Pki.Names;
 using Etcd.Protocol.Certificates;
 using Etcd.Protocol.Joining;
 using Etcd.Simulation.Clients;
@@ -59,8 +62,15 @@ internal sealed class ManagedCluster
     public void Init(SimMember founder)
     {
         ulong id = ClusterIdentity.InitialMemberId(founder.Options.PeerUrls, founder.Options.InitialClusterToken);
-        founder.Managed!.SetUp(ClusterAuthority.Create(ClockOf(founder)), new MemberRecord(MemberStage.Founding, id, []), ClockOf(founder));
+        bool isAdopted = SimRandom.For(_world.Plan.Seed, "adopted").Chance(3000);
+        ClusterAuthority authority = isAdopted ? AdoptedAuthority() : ClusterAuthority.Create(ClockOf(founder));
+        founder.Managed!.SetUp(authority, new MemberRecord(MemberStage.Founding, id, []), ClockOf(founder));
     }
+
+    /// <summary>Why a member that was restored from this cluster rejects the last certificate of a client that it has; or null.</summary>
+    public string? FindRejectedClient(SimMember restored) => _clients
+        .Where(client => restored.Managed!.Life!.Managed.Gate.HasClient(client.Caller.Name))
+        .Select(client => restored.Managed!.Life!.Managed.Gate.WhyRejected(client.Certificate)).FirstOrDefault(static why => why is not null);
 
     public void Start()
     {
@@ -121,6 +131,16 @@ internal sealed class ManagedCluster
         foreach (SimMember machine in Wanted)
             Check(machine);
         Handshakes.IsStrict = false;
+    }
+
+    /// <summary>One CA for clients and peers, as <c>etcd adopt</c> takes it from kubeadm.</summary>
+    private ClusterAuthority AdoptedAuthority()
+    {
+        using var key = PrivateKey.Generate(KeySpec.Default);
+        (var name, DateTimeOffset now) = (new SubjectName { CommonName = "etcd-ca" }, _world.Began);
+        var ca = new Ca(ClusterCertificates.SelfSign(name, key, signsCas: true, now.AddYears(-1), now.AddYears(9)), key.ToPem());
+        _world.Reached.Add("adopted CA");
+        return new ClusterAuthority(new CaSet(ca, ca));
     }
 
     private void Check(SimMember machine)

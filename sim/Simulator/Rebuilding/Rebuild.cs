@@ -3,12 +3,17 @@ using Etcd.Archive.Format;
 using Etcd.Archive.Reading;
 using Etcd.Archive.Recovery;
 using Etcd.Encryption;
+using Etcd.Enrollment.Archiving;
+using Etcd.Enrollment.Authority;
+using Etcd.Enrollment.Joining;
 using Etcd.Offline;
 using Etcd.Offline.Recover;
 using Etcd.Offline.Restore;
+using Etcd.Pki.Managed;
 using Etcd.Restoring;
 using Etcd.Simulation.Archiving;
 using Etcd.Simulation.Cluster;
+using Etcd.Simulation.Managed;
 using Etcd.Simulation.Runs;
 using Etcd.Simulation.Scheduling;
 using Etcd.Store.Membership;
@@ -37,6 +42,7 @@ internal sealed class Rebuild(Disaster lost, World world)
             {
                 RebuildKind.Recover => Recover(),
                 RebuildKind.ForceNewCluster => Force(),
+                RebuildKind.InitFrom => InitFrom(world.Bucket!.Objects),
                 _ => Restore(world.Bucket!.Objects),
             };
         }
@@ -90,13 +96,12 @@ internal sealed class Rebuild(Disaster lost, World world)
     private Promise Restore(IObjectStore store)
     {
         IReadOnlyList<Timeline> timelines = Restored.Timelines(store);
-        RecoverableSpan span = _chance.Pick(timelines[^1].Spans);
-        long? wanted = _chance.Chance(5000) ? null : _chance.Between((int)span.From.Revision, (int)span.To.Revision + 1);
+        long? wanted = PickRevision(timelines);
         var target = new RecoveryTarget { Revision = wanted };
         foreach (SimMember machine in lost.Machines)
         {
             RecoveryPlan plan = new RecoveryPlanner(store, timelines).PlanAsync(target, default).GetAwaiter().GetResult();
-            RestorePoint point = Restore(machine, plan, timelines, store.Url);
+            RestorePoint point = Restore(machine, lost.Machines, plan, timelines, setup: null).Point;
             target = new RecoveryTarget { Timeline = point.Timeline, Index = point.Index }; // The printed --point.
             machine.CutPower();
             Start(machine);
@@ -104,7 +109,35 @@ internal sealed class Rebuild(Disaster lost, World world)
         return new Promise(wanted ?? timelines[^1].Spans[^1].To.Revision, HasAllAcknowledged: false, MemberId: null);
     }
 
-    private RestorePoint Restore(SimMember machine, RecoveryPlan plan, IReadOnlyList<Timeline> timelines, string url)
+    private Promise InitFrom(IObjectStore store)
+    {
+        IReadOnlyList<Timeline> timelines = Restored.Timelines(store);
+        var target = new RecoveryTarget { Revision = PickRevision(timelines) };
+        RecoveryPlan plan = new RecoveryPlanner(store, timelines).PlanAsync(target, default).GetAwaiter().GetResult();
+        using Keyring keys = NewKeys();
+        StoredSetup setup = StoredSetup.FindAsync(timelines, plan.Timeline, keys, default).GetAwaiter().GetResult()
+            ?? throw new OfflineException("the archive has no set-up");
+        var authority = ClusterAuthority.Parse(SetupSource.Parse(setup.Payload.Span).Authority);
+        SimMember old = _chance.Pick(lost.Machines), machine = world.Reinstall(old);
+        if (authority != AuthorityFolder.Read(ManagedMachine.Layout.AuthorityFolder, new ManagedFiles(old.Disk)))
+            throw new OfflineException($"the archive has other CAs than {old.Name} had");
+
+        ulong id = Restore(machine, [machine], plan, timelines, setup).MemberId;
+        machine.Managed!.SetUp(authority, new MemberRecord(MemberStage.Running, id, []), _clock);
+        machine.CutPower();
+        machine.Boot(TimeSpan.FromMilliseconds(1));
+        return new Promise(target.Revision ?? timelines[^1].Spans[^1].To.Revision, HasAllAcknowledged: false, MemberId: null);
+    }
+
+    /// <returns>Null for the newest.</returns>
+    private long? PickRevision(IReadOnlyList<Timeline> timelines)
+    {
+        RecoverableSpan span = _chance.Pick(timelines[^1].Spans);
+        return _chance.Chance(5000) ? null : _chance.Between((int)span.From.Revision, (int)span.To.Revision + 1);
+    }
+
+    private (RestorePoint Point, ulong MemberId) Restore(
+        SimMember machine, IEnumerable<SimMember> all, RecoveryPlan plan, IReadOnlyList<Timeline> timelines, StoredSetup? setup)
     {
         using Keyring keys = NewKeys();
         using var replacement = new MemberReplacement(machine.Disk, machine.Options.DataDirectory, "");
@@ -114,9 +147,11 @@ internal sealed class Rebuild(Disaster lost, World world)
         ReplayedState state = replay.RunAsync(default).GetAwaiter().GetResult();
         TimelineName name = plan.Timeline.Name;
         var point = RestorePoint.After(timelines, name.Number, state.Index, RestorePoint.UsualBump);
+        if (setup?.IsAfter(name, state.Index) == true)
+            LaterClients.Apply(state.Auth, SetupSource.Parse(setup.Payload.Span));
         state.Dispose();
 
-        string listed = string.Join(',', lost.Machines.Select(static each => $"{each.Name}={each.Options.PeerUrls[0]}"));
+        string listed = string.Join(',', all.Select(static each => $"{each.Name}={each.Options.PeerUrls[0]}"));
         if (!InitialCluster.TryParse(listed, out InitialCluster? cluster, out string? error)
             || !cluster.TryMakeMembers(point.Token(name.Id), out IReadOnlyList<StoredMember>? members, out error))
         {
@@ -124,10 +159,10 @@ internal sealed class Rebuild(Disaster lost, World world)
         }
         var restore = new MemberRestore(machine.Disk, replacement.Draft, default) { Keys = keys, Removed = state.Cluster.Current.Removed };
         restore.ReadContent(); // Takes the database's data key.
-        restore.Write(members, machine.Name, point.Revision, state.V2, state.Cluster.Current.Version);
-        Claim.RestoredFrom(url, name, timelines[^1].End.Head).Write(machine.Disk, replacement.DraftMember);
+        ulong id = restore.Write(members, machine.Name, point.Revision, state.V2, state.Cluster.Current.Version).NodeId;
+        Claim.RestoredFrom(plan.Timeline.Reader.Store.Url, name, timelines[^1].End.Head).Write(machine.Disk, replacement.DraftMember);
         replacement.Complete(_clock.GetUtcNow(), static _ => { });
-        return point;
+        return (point, id);
     }
 
     private Keyring NewKeys() => new(world.KeySources, random: _chance.Bytes);

@@ -13,4 +13,7 @@ internal enum RebuildKind
 
     /// <summary><c>etcdutl restore</c> from the archive, on every machine.</summary>
     Restore,
+
+    /// <summary><c>etcd init --from</c> on a machine with an empty disk.</summary>
+    InitFrom,
 }

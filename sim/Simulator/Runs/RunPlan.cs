@@ -56,6 +56,7 @@ internal sealed record RunPlan(ulong Seed, int Members, int Clients, TimeSpan Lo
     public RebuildKind Rebuild =>
         Bug == PlantedBug.RecoveryTakesAnySurvivor ? RebuildKind.Recover
         : Bug != PlantedBug.None || (Seed % 7 != 3 && !HasEverything) ? RebuildKind.None
+        : HasEverything && SimRandom.For(Seed, "worst night").Chance(5000) ? RebuildKind.InitFrom
         : SimRandom.For(Seed, "way of rebuilding").Pick<RebuildKind>(
             [RebuildKind.Recover, RebuildKind.ForceNewCluster, Archives ? RebuildKind.Restore : RebuildKind.Recover]);
 

@@ -156,6 +156,9 @@ internal sealed class World
     /// <summary>Adds a machine of <see cref="Former"/>, with its disk and its clock.</summary>
     public SimMember TakeOver(SimMember old) => Add(old.Number, old.Options.JoinExisting, old.Options.InitialCluster, old);
 
+    /// <summary>Adds an empty machine at the address of one of <see cref="Former"/>.</summary>
+    public SimMember Reinstall(SimMember old) => Add(old.Number, joins: false, initialCluster: "", old: null);
+
     private SimMember Add(int number, bool joins, string initialCluster, SimMember? old)
     {
         MemberOptions options = For(number, Settings!) with { JoinExisting = joins, InitialCluster = joins ? initialCluster : Settings!.InitialCluster };

@@ -60,6 +60,9 @@ public sealed record ApiOptions
     /// <summary>Null without <c>--ca-dir</c>.</summary>
     public CertificateServices? Certificates { get; init; }
 
+    /// <summary>The member runs with <c>--ca-dir</c>, which no unit file of Go's etcd has.</summary>
+    public bool IsManaged => Certificates is not null;
+
     /// <summary>Further lines of <c>/readyz?verbose</c>, about what will go wrong soon. They do not make it fail.</summary>
     public Func<IReadOnlyList<string>> Forecast { get; init; } = static () => [];
 }

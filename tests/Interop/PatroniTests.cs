@@ -54,6 +54,25 @@ public sealed class PatroniTests : IDisposable
         Assert.Equal("3", first.Sql("SELECT count(*) FROM t"));
     }
 
+    [Fact]
+    public async Task Patroni_WithTheFilesOfClientAdd_Leads()
+    {
+        string control = RealTool.Require("patronictl", "patroni");
+        using var etcd = new InitializedMember(_folder);
+        etcd.Etcdctl("client", "add", "patroni", "--prefix=/service/demo/").Succeeded();
+        var node = new PatroniNode(_folder, "pg1", "etcd3", etcd.Endpoint, _folder.Combine("patroni"));
+        _nodes.Add(node);
+
+        node.Start();
+
+        await WaitForAsync(node.LeadsAsync);
+        await WaitForAsync(Lists(control, node, "pg1 Leader 1"));
+        // It learns of this through its watch.
+        RealTool.Run(control, ["-c", node.Settings, "pause"]).Succeeded();
+        await WaitForAsync(async cancellation => (bool?)(await node.StateAsync(cancellation))?["pause"] == true);
+        Assert.DoesNotContain("permission denied", node.Log, StringComparison.Ordinal);
+    }
+
     public void Dispose()
     {
         foreach (PatroniNode node in _nodes)

@@ -55,14 +55,17 @@ internal sealed class GatewayCall : ServerCall, IDisposable
     /// <summary>What to answer when the call was cut short.</summary>
     public GrpcStatus AbortStatus { get; private set; } = CallStatus.Canceled;
 
+    /// <summary>Whether the client's certificate names the user of a call that has no token.</summary>
+    public bool AcceptsCertificate { get; init; }
+
+    public override Credentials Accepts => AcceptsCertificate ? Credentials.Token | Credentials.Certificate : Credentials.Token;
+
     protected override string Via => "gateway";
 
     /// <summary>Headers with the gateway's prefix, and the token, become metadata.</summary>
     public override string? GetHeader(string name) => name switch
     {
         "authorization" => First("Authorization") ?? First(MetadataPrefix + name),
-        // Always there: it says that no certificate names the user here.
-        "grpcgateway-accept" => First("Accept") ?? "*/*",
         _ => First(MetadataPrefix + name),
     };
 

@@ -29,12 +29,12 @@ internal sealed class GatewaySockets
 
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(5);
 
-    private readonly RequestDelegate _answer;
+    private readonly Func<HttpContext, HttpRequest, Task> _answer;
     private readonly WebSocketMiddleware _handshake;
 
-    /// <param name="answer">Answers a posted request.</param>
+    /// <param name="answer">Answers a posted request. It also gets the request that the client has really sent.</param>
     /// <param name="origins">Origins that a browser may come from; empty for all. Headers cannot keep a page from reading a WebSocket.</param>
-    public GatewaySockets(RequestDelegate answer, IReadOnlyCollection<string> origins)
+    public GatewaySockets(Func<HttpContext, HttpRequest, Task> answer, IReadOnlyCollection<string> origins)
     {
         _answer = answer;
         var options = new WebSocketOptions();
@@ -50,7 +50,7 @@ internal sealed class GatewaySockets
     {
         if (!context.WebSockets.IsWebSocketRequest)
         {
-            await _answer(context);
+            await _answer(context, context.Request);
             return;
         }
         if (HttpCall.Of(context).Memory.TryPark(SocketBytes))
@@ -116,7 +116,7 @@ internal sealed class GatewaySockets
             posted.Request.Headers.Authorization = authorization;
         try
         {
-            await _answer(posted);
+            await _answer(posted, socket.Request);
         }
         catch (Exception gone) when (gone is OperationCanceledException or IOException)
         {

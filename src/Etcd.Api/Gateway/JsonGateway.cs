@@ -18,11 +18,17 @@ namespace Etcd.Api.Gateway;
 public sealed class JsonGateway
 {
     private const string Root = "/v3/", OldRoot = "/v3beta/";
+    private const string NameIsIgnored = "CommonName of client sending a request against gateway will be ignored and not used as expected";
 
     /// <summary>Memory of a stream that was posted. A WebSocket has counted its own.</summary>
     private const int StreamBytes = 12 << 10;
 
+    private static readonly GrpcStatus s_notByHolder = new(
+        StatusCode.PermissionDenied,
+        "a client certificate does not count for a request from a proxy or from a page of another origin; call the member directly");
+
     private readonly IMember _member;
+    private readonly bool _isManaged;
     private readonly ICallGate _gate;
     private readonly int _maxJsonBytes;
     private readonly CallRecorder _recorder;
@@ -33,7 +39,7 @@ public sealed class JsonGateway
 
     public JsonGateway(IMember member, ICallGate gate, CallRecorder recorder, ServerMethodTable methods, ApiOptions options)
     {
-        (_member, _gate, _recorder) = (member, gate, recorder);
+        (_member, _gate, _recorder, _isManaged) = (member, gate, recorder, options.IsManaged);
         _maxJsonBytes = (int)Math.Min(options.WatchFragmentBytes * 4 / 3, int.MaxValue); // Base64 makes four bytes of three.
         _routes = GatewayRoutes.Bind(methods);
         _sockets = new GatewaySockets(HandleAsync, options.CorsOrigins.Contains("*") ? [] : options.CorsOrigins);
@@ -71,12 +77,19 @@ public sealed class JsonGateway
     };
 
     private Task ServeAsync(HttpContext context) => NameIn(context.Request.Path) is null ? PlainReply.NotFoundAsync(context)
-        : context.Request.Headers.Upgrade.Count > 0 ? _sockets.HandleAsync(context) : HandleAsync(context);
+        : context.Request.Headers.Upgrade.Count > 0 ? _sockets.HandleAsync(context) : HandleAsync(context, context.Request);
 
-    private async Task HandleAsync(HttpContext context)
+    /// <param name="sent">The context's own request, or the handshake of its WebSocket.</param>
+    private async Task HandleAsync(HttpContext context, HttpRequest sent)
     {
-        if (_member.Auth.Current.Enabled && context.Features.Get<ClientConnection>() is { CertificateNamesUser: true, CommonName.Length: > 0 })
-            await PlainReply.ErrorAsync(context, StatusCodes.Status400BadRequest, "CommonName of client sending a request against gateway will be ignored and not used as expected");
+        bool namesUser = _member.Auth.Current.Enabled
+            && context.Features.Get<ClientConnection>() is { CertificateNamesUser: true, CommonName.Length: > 0 };
+        bool acceptsCertificate = _isManaged && CertificateUse.IsByHolder(sent);
+        // Compat: operators of Go's etcd rely on such a certificate opening nothing here.
+        if (namesUser && !_isManaged)
+            await PlainReply.ErrorAsync(context, StatusCodes.Status400BadRequest, NameIsIgnored);
+        else if (namesUser && !acceptsCertificate)
+            await RefuseAsync(context, s_notByHolder);
         else if (!_routes.TryGetValue(NameIn(context.Request.Path)!, out GatewayRoute? route))
             await RefuseAsync(context, new GrpcStatus(StatusCode.NotFound, "Not Found"));
         else if (!HttpMethods.IsPost(context.Request.Method))
@@ -84,12 +97,16 @@ public sealed class JsonGateway
         else if (route.Method.IsStreaming && context.Features.Get<HttpCall>()?.Memory.TryPark(StreamBytes) == false)
             await RefuseAsync(context, EtcdError.TooManyCalls);
         else
-            await CallAsync(context, route);
+            await CallAsync(context, route, acceptsCertificate);
     }
 
-    private async Task CallAsync(HttpContext context, GatewayRoute route)
+    private async Task CallAsync(HttpContext context, GatewayRoute route, bool acceptsCertificate)
     {
-        using var call = new GatewayCall(context, route, _maxJsonBytes, _gate) { Metrics = Metrics?.For(route.Method) };
+        using var call = new GatewayCall(context, route, _maxJsonBytes, _gate)
+        {
+            Metrics = Metrics?.For(route.Method),
+            AcceptsCertificate = acceptsCertificate,
+        };
         if (route.Method.IsStreaming)
             _streams.TryAdd(call, true);
         try

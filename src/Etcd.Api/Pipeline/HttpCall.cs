@@ -27,10 +27,8 @@ public sealed class HttpCall : PlainCall
 
     public override int? HttpStatus => Context.Response.StatusCode;
 
-    // A proxy shows its own certificate for all its clients, and a browser shows its user's for any page that asks.
-    public override Credentials Accepts => Context.Request.Headers is var headers && (headers.ContainsKey("X-Forwarded-For") || headers.Origin.Count > 0)
-        ? Served.Accepts & ~Credentials.Certificate
-        : Served.Accepts;
+    public override Credentials Accepts =>
+        CertificateUse.IsByHolder(Context.Request) ? Served.Accepts : Served.Accepts & ~Credentials.Certificate;
 
     internal override HttpRoute Served { get; }
 

@@ -21,7 +21,8 @@ internal sealed class PatroniNode : IDisposable
 
     /// <param name="section">Patroni's section for the cluster state: <c>etcd</c> speaks v2, <c>etcd3</c> the JSON of v3.</param>
     /// <param name="endpoints">All members of etcd.</param>
-    public PatroniNode(TempDirectory folder, string name, string section, string endpoints)
+    /// <param name="clientFiles">The folder of <c>etcdctl client add</c>; null without TLS.</param>
+    public PatroniNode(TempDirectory folder, string name, string section, string endpoints, string? clientFiles = null)
     {
         (Name, _folder) = (name, folder.Combine(name));
         _logFile = folder.Combine($"{name}.log");
@@ -30,7 +31,7 @@ internal sealed class PatroniNode : IDisposable
         Directory.CreateDirectory(_folder);
         File.SetUnixFileMode(_folder, Mode("777"));
         Settings = folder.Combine($"{name}.yml");
-        File.WriteAllText(Settings, SettingsText(section, endpoints));
+        File.WriteAllText(Settings, SettingsText(section, endpoints, clientFiles is null ? "" : TlsSettings(clientFiles)));
     }
 
     public string Name { get; }
@@ -125,14 +126,22 @@ internal sealed class PatroniNode : IDisposable
             ?? Path.GetDirectoryName(RealTool.Require("postgres", "postgresql"))!;
     }
 
+    /// <summary>Also lets the user postgres read the files.</summary>
+    private static string TlsSettings(string files)
+    {
+        foreach (string path in Directory.GetFiles(files).Append(files))
+            File.SetUnixFileMode(path, Mode("755"));
+        return $"protocol: https, cacert: '{files}/ca.pem', cert: '{files}/client.pem', key: '{files}/client-key.pem', ";
+    }
+
     private static UnixFileMode Mode(string octal) => (UnixFileMode)Convert.ToInt32(octal, 8);
 
     /// <remarks>Patroni's rule: ttl ≥ loop_wait + 2 × retry_timeout. Shorter, and an election of etcd could cost the leader its place.</remarks>
-    private string SettingsText(string section, string endpoints) => $$$"""
+    private string SettingsText(string section, string endpoints, string tls) => $$$"""
         scope: demo
         name: {{{Name}}}
         restapi: {listen: '127.0.0.1:{{{_restPort}}}', connect_address: '127.0.0.1:{{{_restPort}}}'}
-        {{{section}}}: {hosts: '{{{endpoints}}}'}
+        {{{section}}}: { {{{tls}}}hosts: '{{{endpoints}}}' }
         bootstrap:
           dcs:
             ttl: 10

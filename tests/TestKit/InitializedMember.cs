@@ -1,0 +1,39 @@
+using System.Diagnostics;
+
+namespace Etcd.TestKit;
+
+/// <summary>The running member of a cluster that <c>etcd init</c> has made. The test's project must build etcd and etcdctl.</summary>
+public sealed class InitializedMember : IDisposable
+{
+    private readonly TempDirectory _folder;
+    private readonly Process _process;
+
+    public InitializedMember(TempDirectory folder)
+    {
+        _folder = folder;
+        int port = Ports.Next();
+        Endpoint = $"127.0.0.1:{port}";
+        string[] ports = [$"--client-port={port}", $"--peer-port={Ports.Next()}"];
+        RealTool.Run(OurProgram.Path("etcd"), ["init", "--name=a", "--address=127.0.0.1", $"--dir={folder.Combine("a")}", .. ports])
+            .Succeeded();
+        _process = Process.Start(
+            "/bin/sh", ["-c", "exec \"$0\" --config-file \"$1/etcd.yaml\" 2>\"$1.log\"", OurProgram.Path("etcd"), folder.Combine("a")]);
+    }
+
+    /// <summary>Host and port.</summary>
+    public string Endpoint { get; }
+
+    /// <summary>Runs etcdctl as root, in the folder. It waits for the member's start.</summary>
+    public ToolResult Etcdctl(params string[] command) => RealTool.Run(
+        "/bin/sh",
+        ["-c", ". a/etcdctl.env && exec \"$0\" --dial-timeout=60s --command-timeout=60s \"$@\"", OurProgram.Path("etcdctl"), .. command],
+        directory: _folder.Path,
+        limit: TimeSpan.FromMinutes(3));
+
+    public void Dispose()
+    {
+        _process.Kill();
+        _process.WaitForExit();
+        _process.Dispose();
+    }
+}

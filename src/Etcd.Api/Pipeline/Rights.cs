@@ -1,4 +1,5 @@
 using Etcd.Grpc.Server;
+using Etcd.Protocol.Auth;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Wire;
 using Etcd.Server;
@@ -22,6 +23,12 @@ public sealed class Rights(IMember member, Callers callers, ApiOptions options)
 
     /// <summary>A user with the role root.</summary>
     public Right Root => call => member.Auth.Current.Enabled ? CheckAsync(call, static (view, who, _) => view.CheckAdmin(who)) : default;
+
+    /// <summary>Root. In a managed cluster also a user who was granted the key by which Kubernetes' API servers agree on compactions.
+    /// No member checks a compaction when it applies it, so members without this rule do not diverge.</summary>
+    public Right Compactor => !options.IsManaged ? Root : call => member.Auth.Current.Enabled
+        ? CheckAsync(call, static (view, who, _) => HasCompactionKey(view, who) ? null : view.CheckAdmin(who))
+        : default;
 
     /// <summary>For what nothing checks when it is applied: a member that lags may not know that authentication is on.</summary>
     public Right RootAfterCatchingUp => async call =>
@@ -54,6 +61,12 @@ public sealed class Rights(IMember member, Callers callers, ApiOptions options)
     };
 
     private static EtcdError? CheckUser(AuthView view, Identity who) => view.Enabled && who.UserName.Length == 0 ? EtcdError.UserEmpty : null;
+
+    /// <summary>A range that happens to include the key does not count: a compaction drops the history of everybody's keys.</summary>
+    private static bool HasCompactionKey(AuthView view, Identity who) => view.Users.TryGetValue(who.UserName, out var user)
+        && user.Roles.Any(name => view.Roles.TryGetValue(name, out Role? role) && role.KeyPermission.Any(static granted =>
+            granted is { RangeEnd.IsEmpty: true, PermType: Permission.Types.Type.Write or Permission.Types.Type.Readwrite }
+            && granted.Key.Span.SequenceEqual("compact_rev_key"u8)));
 
     private async ValueTask<EtcdError?> CheckAsync(Call call, Func<AuthView, Identity, Call, EtcdError?> check)
     {

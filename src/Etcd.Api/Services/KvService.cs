@@ -34,7 +34,7 @@ internal sealed class KvService(
             RatedAs = RequestOpKind.Range,
             NeedsLeader = true,
         },
-        new(Service, "Compact", CompactAsync) { Right = rights.Root, Cost = Costs.Small, Verb = Verbs.Compact },
+        new(Service, "Compact", CompactAsync) { Right = rights.Compactor, Cost = Costs.Small, Verb = Verbs.Compact },
     ];
 
     private static Verb VerbOfTxn(Call call)

@@ -7,7 +7,6 @@ using Etcd.Pki.Requests;
 using Etcd.Pki.Text;
 using Etcd.Protocol.Auth;
 using Etcd.Protocol.Certificates;
-using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
 using Etcdctl.Cli;
 using Etcdctl.Pki;
@@ -15,7 +14,7 @@ using Etcdctl.Pki;
 namespace Etcdctl.Commands.Clients;
 
 /// <summary><c>client add</c>: a user, its role, a key, a certificate and settings.</summary>
-internal sealed class AddCommand(Invocation invocation, EtcdClient client, string name, ClientFolder folder)
+internal sealed class AddCommand(Invocation invocation, EtcdClient client, string name, ClientFolder folder, KubernetesClient? kubernetes)
 {
     private readonly ClientAccounts _accounts = new(client.Auth, invocation.Interrupted);
 
@@ -23,22 +22,27 @@ internal sealed class AddCommand(Invocation invocation, EtcdClient client, strin
 
     private IReadOnlyList<string> Roles => invocation.Flags.Find("role")!.Values;
 
+    private IEnumerable<KeyRange> Keys => kubernetes?.Keys ?? Prefixes.Select(static prefix => KeyRange.Prefix(KvRequests.Bytes(prefix)));
+
+    private bool IsReadOnly => invocation.Flags.IsOn("read-only");
+
     public static Command Create() => new Command
     {
-        Use = "add <name> --prefix <prefix> [--read-only] [--out <dir>]",
+        Use = "add <name> (--prefix <prefix> [--read-only] | --kubernetes) [--out <dir>]",
         Short = "Makes a user with a role, a key, a certificate and ready-made settings",
         Long = """
             Makes a user, a role with the given permissions, and in --out a key, a certificate, the CA and etcdctl.env. Only a CSR is
             sent to the cluster. It needs root.
 
             For a client that exists, it adds the given permissions and issues one more certificate: for another machine, or in place
-            of one that has expired. So a run that failed can be repeated.
+            of one that has expired. So a run that failed can be repeated. It takes no permission away.
             """,
         Run = RunAsync,
         CheckArguments = static arguments => arguments is [var name] ? ClientRole.CheckName(name) : "client add needs the client's name",
     }.With(
         Flag.Text("prefix", "", "keys that the client may read and write; may be repeated"),
         Flag.Bool("read-only", value: false, "the client may only read the keys of --prefix"),
+        Flag.Bool("kubernetes", value: false, "for a kube-apiserver: grant /registry/ (or --prefix) and compaction, and print its flags"),
         Flag.Text("role", "", "an existing role that the client also gets, such as root; may be repeated"),
         Flag.Text("out", "", "folder for its files (default: its name)"),
         Flag.Text("install-dir", "", "where that folder will be on the client's machine, for the paths in etcdctl.env (default: --out)"),
@@ -47,6 +51,7 @@ internal sealed class AddCommand(Invocation invocation, EtcdClient client, strin
     private static async Task RunAsync(Invocation invocation)
     {
         FlagSet flags = invocation.Globals;
+        var kubernetes = KubernetesClient.From(flags);
         if (flags.IsOn("read-only") && !flags.IsChanged("prefix"))
             throw Invocation.BadArguments("--read-only applies to the keys of --prefix, which is not given");
         // A variable that is not set must not open all keys.
@@ -59,18 +64,21 @@ internal sealed class AddCommand(Invocation invocation, EtcdClient client, strin
         {
             folder.CheckIsFreeFor(name);
             string? text = flags.IsChanged("csr") ? InputFile.ReadText(flags.Text("csr")) : null;
+            if (text is not null)
+                folder.CheckIsFreeFor(CsrReader.Read(text).PublicKey);
             // Nothing but the request is sent, also from a file that has the key in it.
             return text is null ? null : Etcd.Pki.Pem.PemBlock.Write("CERTIFICATE REQUEST", CsrReader.Read(text).Der);
         });
-        await new AddCommand(invocation, await invocation.ConnectAsync(), name, folder).AddAsync(csr);
+        await new AddCommand(invocation, await invocation.ConnectAsync(), name, folder, kubernetes).AddAsync(csr);
     }
 
     private async Task AddAsync(string? csr)
     {
         IReadOnlyList<string>? roles = await _accounts.RolesOfAsync(name);
         ClientRole? existing = ClientRole.Of(name, roles ?? []);
-        if (existing is null && Prefixes.Count + Roles.Count == 0)
+        if (existing is null && !Keys.Any() && Roles.Count == 0)
             throw Invocation.BadArguments($"a new client needs permissions: etcdctl client add {name} --prefix /{name}/");
+        await CheckRolesAsync();
         ClientRole role = existing ?? await _accounts.CreateAsync(name, hasUser: roles is not null);
         DateTimeOffset end;
         try
@@ -87,6 +95,8 @@ internal sealed class AddCommand(Invocation invocation, EtcdClient client, strin
         MemberListResponse list = await client.Cluster.ListAsync(isSerializable: true, invocation.Interrupted);
         PkiCommands.Guard(() => folder.WriteSettings(EndpointsOf(list)));
         Report((await _accounts.FindAsync(name))?.Rights, existing is not null, end, hasKey: csr is null);
+        if (kubernetes is not null)
+            invocation.Terminal.Out.Write(kubernetes.DescribeFlags(folder, EndpointsOf(list)));
     }
 
     private async Task<DateTimeOffset> IssueAsync(ClientRole role, string? given)
@@ -99,21 +109,36 @@ internal sealed class AddCommand(Invocation invocation, EtcdClient client, strin
         return ClientCommands.Store(folder.Files, response, key);
     }
 
+    /// <summary>Before anything changes: a user that exists would keep the roles that were granted before the missing one.</summary>
+    private async Task CheckRolesAsync()
+    {
+        if (Roles.Count == 0)
+            return;
+        // The role root can be granted without having been added.
+        IEnumerable<string> known = (await client.Auth.RoleListAsync(invocation.Interrupted)).Roles.Append("root");
+        if (Roles.Except(known, StringComparer.Ordinal).FirstOrDefault() is { } missing)
+            throw new ExitException(ExitCode.Error, $"there is no role \"{missing}\"; see: etcdctl role list");
+    }
+
     private async Task GrantAsync(ClientRole role)
     {
-        Permission.Types.Type type = invocation.Flags.IsOn("read-only") ? Permission.Types.Type.Read : Permission.Types.Type.Readwrite;
-        foreach (string prefix in Prefixes)
-            await client.Auth.RoleGrantPermissionAsync(role.Name, type, KeyRange.Prefix(KvRequests.Bytes(prefix)), invocation.Interrupted);
-        foreach (string other in Roles)
+        IList<Permission> granted = (await client.Auth.RoleGetAsync(role.Name, invocation.Interrupted)).Perm;
+        foreach (KeyRange keys in Keys)
         {
-            try
-            {
-                await client.Auth.UserGrantRoleAsync(name, other, invocation.Interrupted);
-            }
-            catch (EtcdClientException failure) when (failure.Is(EtcdError.RoleNotFound))
-            {
-                throw new ExitException(ExitCode.Error, $"there is no role \"{other}\"; see: etcdctl role list");
-            }
+            // A grant replaces the one for the same range.
+            bool writes = !IsReadOnly || granted.Any(
+                had => had.Key == keys.Key && had.RangeEnd == keys.End && had.PermType != Permission.Types.Type.Read);
+            Permission.Types.Type type = writes ? Permission.Types.Type.Readwrite : Permission.Types.Type.Read;
+            await client.Auth.RoleGrantPermissionAsync(role.Name, type, keys, invocation.Interrupted);
+        }
+        foreach (string other in Roles)
+            await client.Auth.UserGrantRoleAsync(name, other, invocation.Interrupted);
+        if (IsReadOnly && granted.Any(static had => had.PermType != Permission.Types.Type.Read))
+        {
+            string prefixes = string.Concat(Prefixes.Select(static prefix => $" --prefix {ShellWord.Quote(prefix)}"));
+            invocation.Terminal.Error.WriteLine(
+                $"Warning: {name} keeps its write permissions, with the new certificate too. For a client that only reads, run: "
+                + $"etcdctl client add {name}-reader{prefixes} --read-only");
         }
     }
 

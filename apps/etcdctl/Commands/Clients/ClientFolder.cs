@@ -19,6 +19,10 @@ internal sealed class ClientFolder(string folder, string installed)
 
     public string InstalledKey => Path.Combine(installed, Key);
 
+    public string InstalledCertificate => Path.Combine(installed, Certificate);
+
+    public string InstalledTrust => Path.Combine(installed, Trust);
+
     private string KeyFile => Path.Combine(folder, Key);
 
     /// <summary>Whose certificate it has; null for none, or a damaged one.</summary>
@@ -45,6 +49,16 @@ internal sealed class ClientFolder(string folder, string installed)
             throw new PkiException($"{folder} has the certificate of \"{owner.Name}\"", "name another folder with --out");
     }
 
+    /// <exception cref="PkiException">A certificate for that key would replace one that fits the folder's key.</exception>
+    public void CheckIsFreeFor(PublicKey requested)
+    {
+        if (Owner is null || !File.Exists(KeyFile))
+            return;
+        using PrivateKey key = ManagedFiles.Real.ReadOrCreateKey(KeyFile);
+        if (!key.Matches(requested))
+            throw new PkiException($"{KeyFile} is not the CSR's key, and would lose its certificate", "name another folder with --out");
+    }
+
     /// <summary>A CSR for the folder's key. A key that the cluster has ended is replaced: it may have been stolen.</summary>
     /// <param name="list">Null if the cluster keeps none.</param>
     /// <exception cref="PkiException">The key cannot be read or written.</exception>
@@ -65,8 +79,8 @@ internal sealed class ClientFolder(string folder, string installed)
     /// <exception cref="PkiException">The file cannot be written.</exception>
     public void WriteSettings(IEnumerable<string> endpoints) => ManagedFiles.Real.WritePublic(Path.Combine(folder, Settings), $"""
         export ETCDCTL_ENDPOINTS={ShellWord.Quote(string.Join(',', endpoints))}
-        export ETCDCTL_CACERT={ShellWord.Quote(Path.Combine(installed, Trust))}
-        export ETCDCTL_CERT={ShellWord.Quote(Path.Combine(installed, Certificate))}
+        export ETCDCTL_CACERT={ShellWord.Quote(InstalledTrust)}
+        export ETCDCTL_CERT={ShellWord.Quote(InstalledCertificate)}
         export ETCDCTL_KEY={ShellWord.Quote(InstalledKey)}
 
         """);

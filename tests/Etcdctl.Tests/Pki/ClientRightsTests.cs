@@ -1,0 +1,64 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using static Etcdctl.Tests.Pki.ManagedCluster;
+
+namespace Etcdctl.Tests.Pki;
+
+/// <summary>What <c>client add</c> grants, and what it leaves alone.</summary>
+public sealed class ClientRightsTests : IDisposable
+{
+    private readonly ManagedCluster _cluster = new("a");
+
+    private ToolInput Root => _cluster.Root("a");
+
+    public void Dispose() => _cluster.Dispose();
+
+    [Fact]
+    public async Task ClientAdd_Repeated_TakesNothingAway()
+    {
+        await _cluster.StartAsync();
+        await MustAsync(Root, Add("app", "--prefix=/app/"));
+        string role = (await MustAsync(Root, "user", "get", "app")).Split(' ')[^1].Trim();
+        await MustAsync(Root, "role", "grant-permission", role, "write", "/log/", "--prefix");
+
+        ToolResult again = await Tool.RunAsync(Root, Add("app", "--prefix=/app/", "--prefix=/log/", "--read-only"));
+        Assert.Contains("app keeps its write permissions", again.Error, StringComparison.Ordinal);
+        await MustFailAsync(Root, "no role \"missing\"", Add("app", "--prefix=/more/", "--role=root", "--role=missing"));
+        Assert.Equal("app: readwrite prefix \"/app/\", readwrite prefix \"/log/\"\n", await MustAsync(Root, "client", "list"));
+
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        string csr = new CertificateRequest("CN=app", key, HashAlgorithmName.SHA256).CreateSigningRequestPem();
+        await File.WriteAllTextAsync(_cluster.P("far.csr"), csr, TestContext.Current.CancellationToken);
+        await MustFailAsync(Root, "would lose its certificate", Add("app", $"--csr={_cluster.P("far.csr")}"));
+        await MustAsync(_cluster.As("app", "a"), "put", "/app/a", "1");
+    }
+
+    [Fact]
+    public async Task ClientAdd_Kubernetes_MayCompactAndIsNotRoot()
+    {
+        await _cluster.StartAsync();
+        ToolInput kube = _cluster.As("kube", "a");
+
+        Assert.EndsWith(
+            "  --etcd-cafile=/k/ca.pem\n  --etcd-certfile=/k/client.pem\n  --etcd-keyfile=/k/client-key.pem\n"
+                + $"  --etcd-servers={_cluster.ClientUrl("a")}\n",
+            await MustAsync(Root, Add("kube", "--kubernetes", "--install-dir=/k")), StringComparison.Ordinal);
+        await MustAsync(kube, "put", "/registry/pods/a", "1");
+        await MustAsync(kube, "put", "compact_rev_key", "2");
+        await MustAsync(kube, "compaction", "2");
+        await MustFailAsync(kube, "permission denied", "get", "/registry-other");
+        await MustFailAsync(kube, "permission denied", "user", "list");
+
+        await MustAsync(Root, Add("wide", "--prefix=compact_rev_key"));
+        await MustFailAsync(_cluster.As("wide", "a"), "permission denied", "compaction", "3");
+        Assert.EndsWith("--etcd-prefix=/b\n", await MustAsync(Root, Add("b", "--kubernetes", "--prefix=b/")), StringComparison.Ordinal);
+        await MustFailAsync(Root, "must write", Add("c", "--kubernetes", "--read-only"));
+        await MustFailAsync(Root, "one --etcd-prefix", Add("c", "--kubernetes", "--prefix=/"));
+
+        await _cluster.StopAsync("a");
+        _cluster.Launch("a", isManaged: false);
+        await MustFailAsync(kube, "permission denied", "compaction", "3");
+    }
+
+    private string[] Add(string name, params string[] flags) => ["client", "add", name, $"--out={_cluster.P(name)}", .. flags];
+}

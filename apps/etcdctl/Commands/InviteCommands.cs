@@ -149,18 +149,15 @@ internal static class InviteCommands
     private static async Task<Member> FindAsync(Invocation invocation, EtcdClient client, IList<Member> members, InviteRequest request)
     {
         string word = request.Name;
-        Member[] found = [.. members.Where(member => member.Name == word)];
-        if (found.Length == 0)
-            found = [.. members.Where(member => $"{member.ID:x}" == word.TrimStart('0'))];
+        ulong? id = MemberArgument.Find(word, [.. members.Select(static member => (member.ID, member.Name))], ExitCode.Error);
         // One that has joined and never started is not listed by name, but its cluster can tell.
-        if (found.Length == 0 && members.Any(static member => member.Name.Length == 0)
+        if (id is null && members.Any(static member => member.Name.Length == 0)
             && IsManaged(invocation) && await AskAsync(client, request, invocation.Interrupted) is { Replaced: { } unstarted })
         {
-            found = [.. members.Where(member => member.ID == unstarted.ID)];
+            id = unstarted.ID;
         }
-        return found is [var only] ? only : throw new ExitException(ExitCode.Error, found.Length == 0
-            ? $"no member is called {word}; the members are {string.Join(", ", members.Select(NameOf))}"
-            : $"several members are called {word}; give one of their IDs: {string.Join(", ", found.Select(static one => $"{one.ID:x}"))}");
+        return members.FirstOrDefault(member => member.ID == id) ?? throw new ExitException(
+            ExitCode.Error, $"no member is called {word}; the members are {string.Join(", ", members.Select(NameOf))}");
     }
 
     /// <summary>The cluster takes a learner only if the voters that are up would be a quorum with one voter more.</summary>

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using DowngradeAction = Etcd.Protocol.Rpc.DowngradeRequest.Types.DowngradeAction;
 using Etcd.Cli;
-using Etcd.Cli.Text;
 using Etcd.Client;
 using Etcd.Foundation;
 using Etcd.Protocol.Rpc;
@@ -33,7 +32,7 @@ internal static class MaintenanceCommands
         }.WithPersistent(Flag.Bool("cluster", value: false, "use all endpoints from the cluster member list")),
         new Command
         {
-            Use = "move-leader <transferee-member-id>",
+            Use = "move-leader <memberName|memberID>",
             Short = "Transfers leadership to another etcd cluster member.",
             Group = CommandGroup.Maintenance,
             Run = MoveLeaderAsync,
@@ -118,10 +117,9 @@ internal static class MaintenanceCommands
     {
         if (invocation.Arguments.Count != 1)
             throw Invocation.BadArguments("move-leader command needs 1 argument");
-        if (!GoNumber.TryParseUnsignedHex(invocation.Arguments[0], out ulong target, out string problem))
-            throw Invocation.BadArguments(problem);
         ClientSettings settings = ClientSettings.From(invocation);
         EtcdClient client = await invocation.ConnectAsync(settings);
+        ulong target = await MemberArgument.ResolveAsync(invocation, client, static problem => problem);
         // Only the leader can transfer leadership, so it must be one of the endpoints.
         foreach (string endpoint in settings.Endpoints)
         {

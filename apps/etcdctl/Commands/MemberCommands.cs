@@ -22,8 +22,8 @@ internal static class MemberCommands
             .With(
                 Flag.Text("peer-urls", "", "comma separated peer URLs for the new member."),
                 Flag.Bool("learner", value: false, "indicates if the new member is raft learner")),
-        new Command { Use = "remove <memberID>", Short = "Removes a member from the cluster", Run = RemoveAsync },
-        new Command { Use = "update <memberID> [options]", Short = "Updates a member in the cluster", Run = UpdateAsync }
+        new Command { Use = "remove <memberName|memberID>", Short = "Removes a member from the cluster", Run = RemoveAsync },
+        new Command { Use = "update <memberName|memberID> [options]", Short = "Updates a member in the cluster", Run = UpdateAsync }
             .With(Flag.Text("peer-urls", "", "comma separated peer URLs for the updated member.")),
         new Command
         {
@@ -40,7 +40,7 @@ internal static class MemberCommands
         InviteCommands.Replace(),
         new Command
         {
-            Use = "promote <memberID>",
+            Use = "promote <memberName|memberID>",
             Short = "Promotes a non-voting member in the cluster",
             Long = "Gives a learner that has caught up with the leader a vote in the cluster.",
             Run = PromoteAsync,
@@ -84,8 +84,9 @@ internal static class MemberCommands
 
     private static async Task RemoveAsync(Invocation invocation)
     {
-        ulong id = MemberId(invocation.Arguments);
+        RequireMember(invocation);
         EtcdClient client = await invocation.ConnectAsync();
+        ulong id = await MemberIdAsync(invocation, client);
         invocation.Printer.MemberRemove(id, await client.Cluster.RemoveAsync(id, invocation.Interrupted));
         if (InviteCommands.IsManaged(invocation))
             InviteCommands.WarnOfKeys(invocation);
@@ -93,11 +94,12 @@ internal static class MemberCommands
 
     private static async Task UpdateAsync(Invocation invocation)
     {
-        ulong id = MemberId(invocation.Arguments);
+        RequireMember(invocation);
         if (invocation.Flags.Text("peer-urls").Length == 0)
             throw Invocation.BadArguments("member peer urls not provided");
         string[] urls = CheckedUrls(invocation.Flags.Text("peer-urls"));
         EtcdClient client = await invocation.ConnectAsync();
+        ulong id = await MemberIdAsync(invocation, client);
         invocation.Printer.MemberUpdate(id, await client.Cluster.UpdateAsync(id, urls, invocation.Interrupted));
     }
 
@@ -112,19 +114,20 @@ internal static class MemberCommands
 
     private static async Task PromoteAsync(Invocation invocation)
     {
-        ulong id = MemberId(invocation.Arguments);
+        RequireMember(invocation);
         EtcdClient client = await invocation.ConnectAsync();
+        ulong id = await MemberIdAsync(invocation, client);
         invocation.Printer.MemberPromote(id, await client.Cluster.PromoteAsync(id, invocation.Interrupted));
     }
 
-    private static ulong MemberId(IReadOnlyList<string> arguments)
+    private static void RequireMember(Invocation invocation)
     {
-        if (arguments.Count != 1)
+        if (invocation.Arguments.Count != 1)
             throw Invocation.BadArguments("member ID is not provided");
-        return GoNumber.TryParseUnsignedHex(arguments[0], out ulong id, out string problem)
-            ? id
-            : throw Invocation.BadArguments($"bad member ID arg ({problem}), expecting ID in Hex");
     }
+
+    private static Task<ulong> MemberIdAsync(Invocation invocation, EtcdClient client) =>
+        MemberArgument.ResolveAsync(invocation, client, static problem => $"bad member ID arg ({problem}), expecting ID in Hex");
 
     /// <summary>The list, checked as Go's client checks it before it asks the server.</summary>
     internal static string[] CheckedUrls(string text)

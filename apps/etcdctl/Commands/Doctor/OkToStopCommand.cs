@@ -43,13 +43,8 @@ internal static class OkToStopCommand
 
     private static ulong Find(string word, ClusterFacts facts)
     {
-        MemberFacts[] listed = [.. facts.Members.Where(static member => member.PeerUrls.Count > 0)];
-        MemberFacts[] found = [.. listed.Where(member => (word.Length > 0 && member.Name == word) || member.Id == RaftFacts.Hex(word))];
-        if (found is [var only])
-            return only.Id;
-        string members = string.Join(", ", (found.Length > 0 ? found : listed).Select(static each => $"{each.Name} ({each.Id:x})".Trim()));
-        throw Invocation.BadArguments(Printable(found.Length > 0
-            ? $"\"{word}\" means several members; give the ID of one: {members}"
-            : $"there is no member \"{word}\"; the members are {members}"));
+        (ulong, string)[] listed = [.. facts.Members.Where(static one => one.PeerUrls.Count > 0).Select(static one => (one.Id, one.Name))];
+        return MemberArgument.Find(word, listed) ?? throw Invocation.BadArguments(
+            Printable($"there is no member \"{word}\"; the members are {MemberArgument.Describe(listed)}"));
     }
 }

@@ -1,5 +1,6 @@
 using Etcd.Cli.Text;
 using Etcd.Client.V2;
+using Etcdctl.Cli;
 using Etcdctl.V2.Cli;
 
 namespace Etcdctl.V2.Commands;
@@ -62,16 +63,11 @@ internal static class MemberCommands
 
     private static async Task RemoveAsync(V2Run run)
     {
-        if (run.Arguments is not [string id])
+        if (run.Arguments is not [string word])
             throw V2Run.Refused("Provide a single member ID");
         V2Client client = await run.ConnectAsync();
         IReadOnlyList<V2Member> members = await run.LimitedAsync(client.Members.ListAsync);
-        foreach (V2Member member in members.Where(member => member.Name == id))
-        {
-            run.Terminal.Error.Write(
-                $"Found a member named {member.Name}; if this is correct, please use its ID, eg:\n\tetcdctl member remove {member.Id}\n"
-                + "For more details, read the documentation at https://github.com/etcd-io/etcd/blob/master/Documentation/runtime-configuration.md#remove-a-member\n\n");
-        }
+        string id = IdOf(word, members);
         if (members.All(member => member.Id != id))
             throw V2Run.Refused($"Couldn't find a member in the cluster with an ID of {id}.");
         try
@@ -87,10 +83,19 @@ internal static class MemberCommands
 
     private static async Task UpdateAsync(V2Run run)
     {
-        if (run.Arguments is not [string id, string urls])
+        if (run.Arguments is not [string word, string urls])
             throw V2Run.Refused("Provide an ID and a list of comma separated peerURL (0xabcd http://example.com,http://example1.com)");
         V2Client client = await run.ConnectAsync();
+        string id = IdOf(word, await run.LimitedAsync(client.Members.ListAsync));
         await run.LimitedAsync(token => client.Members.UpdateAsync(id, urls.Split(','), token));
         run.Terminal.Out.Write($"Updated member with ID {id} in cluster\n");
+    }
+
+    /// <returns>The word itself if it means no member.</returns>
+    private static string IdOf(string word, IReadOnlyList<V2Member> members)
+    {
+        (ulong, string)[] listed =
+            [.. members.Select(static member => (GoNumber.TryParseUnsignedHex(member.Id, out ulong id, out _) ? id : 0, member.Name))];
+        return MemberArgument.Find(word, listed) is { } found ? $"{found:x}" : word;
     }
 }

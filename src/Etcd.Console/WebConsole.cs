@@ -49,6 +49,7 @@ public sealed class WebConsole : IAsyncDisposable
         Data("/events/raft", Costs.Small, new EventStream(_member, _user, _raft).HandleAsync),
         Data("/data/watches", s_page, new WatchList(_member).HandleAsync),
         Data("/data/limits", Costs.Small, LimitsAsync),
+        Data("/data/user", Costs.Small, UserAsync),
         Data("/data/security", s_page, _security.HandleAsync, _root),
         Data("/data/top", TrafficCounter.Cost, _traffic.HandleAsync, _root),
         Data("/data/scenes", s_page, static call => LearnEndpoint.ScenesAsync(call.Context)),
@@ -101,6 +102,24 @@ public sealed class WebConsole : IAsyncDisposable
         json.WriteNumber("requestBytes", _options.MaxRequestBytes);
     });
 
+    /// <summary>A page that has not logged in by itself does not know its user.</summary>
+    private async Task UserAsync(HttpCall call)
+    {
+        bool isRoot = await _root(call) is null;
+        await JsonAnswer.SendAsync(call.Context, json =>
+        {
+            json.WriteString("name", call.Caller?.Name ?? "");
+            json.WriteBoolean("isRoot", isRoot);
+        });
+    }
+
+    /// <summary>Until the member has caught up, it does not know whether authentication is on. Without a quorum it never does, so root's
+    /// certificate gets in, which could also take a snapshot at this point.</summary>
+    private async ValueTask<EtcdError?> AdmitEarlyAsync(Call call) =>
+        _member.Readiness >= Readiness.HasData && _member.Auth.Current.Enabled && Callers.TokenOf(call) is null && await _root(call) is null
+            ? null
+            : EtcdError.NotReady;
+
     private HttpRoute Data(string path, Cost cost, Func<HttpCall, Task> handler, Right? right = null) => new(
         Root + path, call => OnlyGetAsync(call, handler))
     {
@@ -108,12 +127,12 @@ public sealed class WebConsole : IAsyncDisposable
         {
             IHeaderDictionary headers = ((HttpCall)call).Context.Response.Headers;
             (headers.CacheControl, headers.XContentTypeOptions) = ("no-store", "nosniff");
-            // Until the member has caught up, it does not know whether authentication is on.
-            return _member.IsReady ? (right ?? _user)(call) : new(EtcdError.NotReady);
+            return _member.IsReady ? (right ?? _user)(call) : AdmitEarlyAsync(call);
         },
         Cost = cost,
         Verb = Verbs.Console,
-        Accepts = Credentials.Token,
+        // As in the JSON API, without which most pages would not work.
+        Accepts = _options.IsManaged ? Credentials.Token | Credentials.Certificate : Credentials.Token,
         IsLasting = true,
         Reject = RejectAsync,
     };

@@ -47,6 +47,9 @@ internal sealed class RunningTool
 
     public Task<ToolResult> Result { get; }
 
+    /// <summary>Standard output so far.</summary>
+    public string Output => _output.Text;
+
     /// <summary>Waits until standard output begins with that text.</summary>
     public Task OutputAsync(string text) => UntilAsync(_output, text);
 

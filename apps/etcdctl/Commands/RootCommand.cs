@@ -4,6 +4,7 @@ using Etcdctl.Commands.Checks;
 using Etcdctl.Commands.Clients;
 using Etcdctl.Commands.Doctor;
 using Etcdctl.Commands.Encryption;
+using Etcdctl.Commands.LocalConsole;
 using Etcdctl.Commands.Transactions;
 using Etcdctl.Globals;
 using Etcdctl.Pki;
@@ -25,6 +26,6 @@ internal static class RootCommand
             TxnCommand.Create(), WatchCommand.Create(), LeaseCommands.Create(), MemberCommands.Create(), EndpointCommands.Create(),
             SnapshotCommands.Create(), AuthCommands.Create(), UserCommands.Create(), RoleCommands.Create(), LockCommand.Create(),
             ElectCommand.Create(), CheckCommands.Create(), DoctorCommand.Create(), MakeMirrorCommand.Create(), PkiCommands.Create(),
-            EncryptionCommands.Create(), ArchiveCommands.Create(), TopCommand.Create(), ClientCommands.Create());
+            EncryptionCommands.Create(), ArchiveCommands.Create(), TopCommand.Create(), ClientCommands.Create(), ConsoleCommand.Create());
     }
 }

@@ -125,7 +125,9 @@ public class CommandLineTests
         Assert.Contains(line, (await Tool.RunAsync("completion", shell)).Output, StringComparison.Ordinal);
 
     [Theory]
-    [InlineData("", "alarm\narchive\nauth\ncheck\nclient\ncompaction\ncompletion\ndefrag\ndel\ndoctor\ndowngrade\nelect\nencryption\nendpoint\nget\nhelp\nlease\nlock\nmake-mirror\nmember\nmove-leader\noptions\npki\nput\nrole\nsnapshot\ntop\ntxn\nuser\nversion\nwatch\n")]
+    [InlineData("", "alarm\narchive\nauth\ncheck\nclient\ncompaction\ncompletion\nconsole\ndefrag\ndel\ndoctor\ndowngrade\nelect\n"
+        + "encryption\nendpoint\nget\nhelp\nlease\nlock\nmake-mirror\nmember\nmove-leader\noptions\npki\nput\nrole\nsnapshot\n"
+        + "top\ntxn\nuser\nversion\nwatch\n")]
     [InlineData("user|gr", "grant-role\n")]
     [InlineData("get|--min", "--min-create-rev\n--min-mod-rev\n")]
     [InlineData("get|-w|", "fields\njson\nprotobuf\nsimple\ntable\n")]

@@ -1,4 +1,5 @@
 /** Calls of the API with the user's token: the v3 API as JSON, and the v2 API. */
+import { fetchFromMember } from './relay';
 import { notifier } from './shared';
 
 export class ApiError extends Error {
@@ -39,10 +40,26 @@ const tokenKey = 'etcd-token';
 const userKey = 'etcd-user';
 const changed = notifier();
 
+/** The user of a certificate or of etcdctl, who needs no login. Undefined until the member has said so. */
+let givenUser: string | undefined;
+
 /** Who is logged in, in this tab and until it is closed. */
 export const session = {
   get user(): string {
-    return sessionStorage.getItem(userKey) ?? '';
+    return sessionStorage.getItem(userKey) ?? givenUser ?? '';
+  },
+  get canLogOut(): boolean {
+    return sessionStorage.getItem(userKey) !== null;
+  },
+  async identify(): Promise<void> {
+    if (givenUser !== undefined || session.canLogOut) return;
+    try {
+      const response = await fetchFromMember('/console/data/user', { signal: AbortSignal.timeout(5000) });
+      if (response.ok) givenUser = (await response.json()).name;
+      if (givenUser) changed.notify();
+    } catch {
+      // The events fail too, and the page reports that.
+    }
   },
   get headers(): Record<string, string> {
     const token = sessionStorage.getItem(tokenKey);
@@ -66,7 +83,8 @@ export const session = {
 async function refusal(response: Response): Promise<ApiError> {
   const text = await response.text();
   if (text.startsWith('CommonName of client')) {
-    return new ApiError(response.status, "With authentication on, etcd's JSON API refuses certificates that have a common name. Give this browser one without; docs/console.md has the commands.");
+    const rule = 'With authentication on and without --ca-dir, the JSON API refuses certificates that have a common name.';
+    return new ApiError(response.status, `${rule} Use one without; docs/console.md has the commands.`);
   }
   if (text.startsWith('404 page not found') && new URL(response.url).pathname.startsWith('/v3/')) {
     return new ApiError(response.status, 'This needs the JSON API, which is off on this member. Start it with --enable-grpc-gateway=true.');
@@ -83,7 +101,7 @@ async function refusal(response: Response): Promise<ApiError> {
 /** A request with the token. If that has ended, it is dropped, and the page asks for the password. */
 async function send(url: string, init: RequestInit): Promise<Response> {
   const headers = session.headers;
-  const response = await fetch(url, { ...init, headers }).catch((error) => {
+  const response = await fetchFromMember(url, { ...init, headers }).catch((error) => {
     throw init.signal?.aborted ? error : new Error('the member does not answer');
   });
   if (response.ok) return response;
@@ -160,9 +178,9 @@ export async function* chunks(response: Response, separator: string): AsyncGener
 /** One request of the v2 API, which has users and passwords of its own. */
 export async function callV2<T>(path: string, init?: RequestInit): Promise<T> {
   const url = '/v2/keys' + path.split('/').map(encodeURIComponent).join('/');
-  let response = await fetch(url, init);
+  let response = await fetchFromMember(url, init);
   // Root's token opens v2 under authentication. It is not sent at first, because a caller with credentials is not v2's guest.
-  if (response.status === 401) response = await fetch(url, { ...init, headers: session.headers });
+  if (response.status === 401) response = await fetchFromMember(url, { ...init, headers: session.headers });
   if (!response.ok) throw await refusal(response);
   return response.json();
 }

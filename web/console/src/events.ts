@@ -1,6 +1,7 @@
 /** Server-sent events. The browser's own EventSource cannot send a token. */
 import { useEffect, useState } from 'preact/hooks';
 import { chunks, session } from './api';
+import { fetchFromMember } from './relay';
 
 export interface Events<T> {
   /** The latest event. */
@@ -38,7 +39,7 @@ export function useEvents<T>(path: string): Events<T> {
     listen();
     (async () => {
       try {
-        const response = await fetch('/console/' + path, { headers: session.headers, signal: ending.signal });
+        const response = await fetchFromMember('/console/' + path, { headers: session.headers, signal: ending.signal });
         if (response.status === 401) return lose('login');
         // With Retry-After, the member has not joined its cluster yet.
         if (response.status === 503) return response.headers.has('Retry-After') ? lose('starting') : lose('full');

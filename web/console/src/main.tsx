@@ -5,6 +5,7 @@ import { type Live, useCluster } from './cluster';
 import { conditionOf } from './condition';
 import { ChangesSwitch } from './parts/Changes';
 import { LogIn } from './parts/LogIn';
+import { NeedsTicket } from './parts/NeedsTicket';
 import { Trouble } from './parts/Trouble';
 import { Backup } from './pages/Backup';
 import { Keys } from './pages/Keys';
@@ -14,6 +15,7 @@ import { Overview } from './pages/Overview';
 import { Raft } from './pages/Raft';
 import { Security } from './pages/Security';
 import { Traffic } from './pages/Traffic';
+import { isRelayed, redeemTicket, ticket } from './relay';
 import { Link, href, useAddress } from './router';
 import { useShared } from './shared';
 import './style.css';
@@ -53,6 +55,11 @@ function App() {
   useEffect(() => {
     document.title = `${problem ? '● ' : ''}${page?.title ?? 'Not found'} · etcd`;
   }, [page, problem]);
+  // The member may not have been ready when the page was loaded.
+  useEffect(() => {
+    if (live.state === 'live') session.identify();
+  }, [live.state]);
+  const entrance = isRelayed() ? <NeedsTicket /> : <LogIn />;
 
   return (
     <>
@@ -78,7 +85,8 @@ function App() {
         </nav>
         <div class="tools">
           <ChangesSwitch />
-          {user && (
+          {user && !session.canLogOut && <span class="faint user">{user}</span>}
+          {session.canLogOut && (
             <button type="button" class="quiet" onClick={() => session.logOut()} title={`Log out ${user}`}>
               {user} · log out
             </button>
@@ -87,10 +95,14 @@ function App() {
       </header>
       {!hasVerdict && <Trouble live={live} />}
       <main id="main" tabIndex={-1} class={live.data && conditionOf(live.data).stillServes ? 'serving' : undefined}>
-        {live.state === 'login' ? <LogIn /> : (page?.show(live, address.query) ?? <NotFound />)}
+        {live.state === 'login' ? entrance : (page?.show(live, address.query) ?? <NotFound />)}
       </main>
     </>
   );
 }
 
-render(<App />, document.getElementById('app')!);
+// An address that differs only in its ticket does not load the page again.
+addEventListener('hashchange', () => ticket() && location.reload());
+redeemTicket()
+  .then(session.identify)
+  .then(() => render(<App />, document.getElementById('app')!));

@@ -18,16 +18,17 @@ internal sealed class ClusterView : IDisposable
     private readonly ClusterSurvey _survey;
 
     /// <param name="wait">How long a member takes on purpose before it responds.</param>
-    public ClusterView(Invocation invocation, TimeSpan wait = default)
+    /// <param name="settings">Of a command that has read the global flags itself, and prints no report.</param>
+    public ClusterView(Invocation invocation, TimeSpan wait = default, ClientSettings? settings = null)
     {
         _invocation = invocation;
-        WritesJson = invocation.Globals.Text("write-out") switch
+        WritesJson = settings is null && invocation.Globals.Text("write-out") switch
         {
             "json" => true,
             "simple" => false,
             _ => throw new ExitException(ExitCode.BadFeature, $"{invocation.Command.Name} prints --write-out=simple or json"),
         };
-        Settings = ClientSettings.From(invocation);
+        Settings = settings ?? ClientSettings.From(invocation);
         Limit = Settings.CommandTimeout ?? TimeSpan.FromSeconds(5);
         Tls = Settings.Tls.Load();
         Client = (Settings with { CommandTimeout = Limit + wait }).Create(invocation.Terminal);
@@ -67,6 +68,16 @@ internal sealed class ClusterView : IDisposable
                 throw new ExitException(ExitCode.BadConnection, await Failure.DescribeAsync(failure, Settings, _invocation.Terminal));
         }
         return await _survey.FindMembersAsync(Settings.Endpoints, Tls is not null, _invocation.Interrupted);
+    }
+
+    public async Task<SecurityFacts> AskSecurityAsync()
+    {
+        var survey = new SecuritySurvey(Reader, Tls, Limit, ClientSettings.ProxyOf(_invocation.Terminal))
+        {
+            AskMember = (member, token) => Client.Maintenance.SecurityFactsAsync(member.Endpoint, token),
+            AskAuthSwitch = token => AuthSwitch.IsOnAsync(Client, IsAnonymous, token),
+        };
+        return await survey.AskAsync(await FindMembersAsync(), _invocation.Interrupted);
     }
 
     /// <summary>One object on one line.</summary>

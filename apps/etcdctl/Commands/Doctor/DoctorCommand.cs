@@ -3,10 +3,8 @@ using System.Text;
 using Etcd.Cli;
 using Etcd.Doctor;
 using Etcd.Doctor.Facts;
-using Etcd.Doctor.Reading;
 using Etcd.Doctor.Security;
 using Etcdctl.Cli;
-using Etcdctl.Globals;
 using static Etcdctl.Commands.Doctor.ClusterView;
 
 namespace Etcdctl.Commands.Doctor;
@@ -76,12 +74,7 @@ internal static class DoctorCommand
 
     private static async Task CheckSecurityAsync(Invocation invocation, ClusterView cluster, IReadOnlyList<string> skipped)
     {
-        var survey = new SecuritySurvey(cluster.Reader, cluster.Tls, cluster.Limit, ClientSettings.ProxyOf(invocation.Terminal))
-        {
-            AskMember = (member, token) => cluster.Client.Maintenance.SecurityFactsAsync(member.Endpoint, token),
-            AskAuthSwitch = token => AuthSwitch.IsOnAsync(cluster.Client, cluster.IsAnonymous, token),
-        };
-        SecurityFacts facts = await survey.AskAsync(await cluster.FindMembersAsync(), invocation.Interrupted);
+        SecurityFacts facts = await cluster.AskSecurityAsync();
         var report = SecurityReport.Of(facts, OwnWords(invocation), skipped);
         invocation.Terminal.Out.Write(cluster.WritesJson ? ToJson(report.WriteTo) : SecurityText.Of(report));
         if (report.Count(Outcome.Failed) > 0)

@@ -2,7 +2,7 @@ import { useState } from 'preact/hooks';
 import { session } from '../api';
 
 export function LogIn() {
-  const [problem, setProblem] = useState(session.user ? 'Your log-in has ended. Log in again to continue where you were.' : '');
+  const [problem, setProblem] = useState(session.canLogOut ? 'Your log-in has ended. Log in again to continue where you were.' : '');
   const [busy, setBusy] = useState(false);
   const submit = async (event: SubmitEvent) => {
     event.preventDefault();

@@ -2,6 +2,7 @@ import type { ComponentChildren } from 'preact';
 import type { Live } from '../cluster';
 import { type Condition, conditionOf, lacksLeader } from '../condition';
 import { useReading } from '../reading';
+import { fetchFromMember, isRelayed } from '../relay';
 import { Link, href } from '../router';
 import { capital } from '../words';
 
@@ -9,6 +10,7 @@ const silent = 'This member does not answer.';
 
 /** The line above a page while the cluster is in trouble. */
 export function Trouble({ live: { data: cluster, state } }: { live: Live }) {
+  if (state === 'login' && isRelayed()) return null;
   if (state === 'login' || state === 'starting') return <PublicHealth isStarting={state === 'starting'} />;
   if (state === 'lost') return <Banner level="error" title={silent}>What this page shows may be old.</Banner>;
   if (state === 'full') return <Banner level="warning" title="No live state.">Too many pages are open on this member.</Banner>;
@@ -37,7 +39,7 @@ const noLeader = 'RAFT NO LEADER';
 /** Why `/health` fails; empty if it does not. */
 async function readHealth(signal: AbortSignal): Promise<string> {
   const ask = async (query: string): Promise<string> => {
-    const response = await fetch('/health' + query, { signal: AbortSignal.any([signal, AbortSignal.timeout(10_000)]) });
+    const response = await fetchFromMember('/health' + query, { signal: AbortSignal.any([signal, AbortSignal.timeout(10_000)]) });
     return response.ok ? '' : (await response.json()).reason;
   };
   const reason = await ask('');

@@ -1,0 +1,57 @@
+using System.Collections.Specialized;
+using System.Globalization;
+using System.Net;
+using Etcd.Doctor.Reading;
+using Etcd.Doctor.Security;
+using Etcd.Doctor.Traffic;
+using Etcd.Protocol.Traffic;
+using Etcdctl.Cli;
+using Etcdctl.Commands.Doctor;
+using Etcdctl.Globals;
+
+namespace Etcdctl.Commands.LocalConsole;
+
+/// <summary>The console's data that takes a call to every member as root. A member can pass a token on to the others, but not a
+/// certificate, so etcdctl makes those calls itself.</summary>
+internal sealed class ClusterReports(Invocation invocation, ClientSettings settings)
+{
+    private const int MostRows = 20, LongestMilliseconds = 10_000;
+
+    /// <returns>JSON; null if the member can respond by itself.</returns>
+    public async Task<string?> TryMakeAsync(HttpListenerRequest request, Visit visit)
+    {
+        if (visit is not { IsRoot: true, User.Length: > 0 } || settings is not { Credentials: null, AuthToken: null })
+            return null;
+        return request.Url!.AbsolutePath switch
+        {
+            "/console/data/security" => await CheckSecurityAsync(),
+            "/console/data/top" => await CountAsync(request.QueryString),
+            _ => null,
+        };
+    }
+
+    private async Task<string> CheckSecurityAsync()
+    {
+        using var cluster = new ClusterView(invocation, settings: settings);
+        return ClusterView.ToJson(SecurityReport.Of(await cluster.AskSecurityAsync(), ["etcdctl"], skipped: []).WriteTo);
+    }
+
+    private async Task<string> CountAsync(NameValueCollection query)
+    {
+        var request = new TopRequest
+        {
+            DurationMs = Math.Clamp(NumberOf(query["ms"]), 1, LongestMilliseconds),
+            PrefixDepth = NumberOf(query["depth"]),
+            ByBytes = query["by"] == "bytes",
+        };
+        using var cluster = new ClusterView(invocation, TimeSpan.FromMilliseconds(request.DurationMs), settings);
+        MemberReply<TopResponse>[] replies = await TrafficReport.AskAsync(
+            await cluster.FindMembersAsync(),
+            (member, token) => cluster.Client.Maintenance.TopAsync(member.Endpoint, request, token),
+            invocation.Interrupted);
+        return ClusterView.ToJson(new TrafficReport(request, replies, MostRows).WriteTo);
+    }
+
+    private static int NumberOf(string? text) =>
+        int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int number) ? number : 0;
+}

@@ -25,12 +25,19 @@ public sealed class BrowserRun : IAsyncLifetime
     public async Task<string?> ProblemOfAsync(string part) =>
         (await _problems.Value).TryGetValue(part, out string? problem) ? problem : "the browser did not get to it: " + (await _problems.Value).GetValueOrDefault("");
 
-    private async Task<IReadOnlyDictionary<string, string?>> RunAsync()
+    /// <summary>The path of a file in web/console/test, whose tools must be installed.</summary>
+    internal static string RequireScript(string name)
     {
-        string chromium = RealTool.Require("chromium", "chromium"), node = RealTool.Require("node", "nodejs");
         string page = Path.GetFullPath(Path.Combine(Golden.Root, "..", "..", "web", "console"));
         if (!Directory.Exists(Path.Combine(page, "node_modules", "playwright-core")))
             _ = RealTool.Require("the console's tools", "none: run ./dev page");
+        return Path.Combine(page, "test", name);
+    }
+
+    private async Task<IReadOnlyDictionary<string, string?>> RunAsync()
+    {
+        string chromium = RealTool.Require("chromium", "chromium"), node = RealTool.Require("node", "nodejs");
+        string script = RequireScript("pages.js");
         // A member's name may be anything; it must not become a part of the page.
         Servers.Server[] members = await _servers.StartAsync("ann", "bob", "<script>alert(1)</script>");
         Servers.Server[] guarded = await _servers.StartAsync("guarded");
@@ -43,7 +50,12 @@ public sealed class BrowserRun : IAsyncLifetime
             etcdctl = OurProgram.Path("etcdctl"),
             etcdutl = OurProgram.Path("etcdutl"),
         });
-        using Process browsing = Process.Start(new ProcessStartInfo(node, [Path.Combine(page, "test", "pages.js"), setup]) { UseShellExecute = false, RedirectStandardOutput = true, RedirectStandardError = true })!;
+        using Process browsing = Process.Start(new ProcessStartInfo(node, [script, setup])
+        {
+            UseShellExecute = false,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        })!;
         using var limit = new CancellationTokenSource(s_limit);
         await using CancellationTokenRegistration killing = limit.Token.Register(() => browsing.Kill(entireProcessTree: true));
         Task<string> complaints = browsing.StandardError.ReadToEndAsync(CancellationToken.None);

@@ -21,6 +21,12 @@ internal static class Snapshot
             json.WriteString("asked", Hex(asker.MemberId));
             json.WritePropertyName("diagnosis");
             diagnosis.WriteTo(json);
+            json.WriteObjects("safeguards", Safeguards.Of(facts, diagnosis.Findings), safeguard =>
+            {
+                json.WriteString("name", safeguard.Name);
+                json.WriteString("state", safeguard.State.ToString().ToLowerInvariant());
+                json.WriteString("seen", safeguard.Seen);
+            });
             json.WriteStartArray("members");
             ulong leader = facts.Leader?.Id ?? 0;
             foreach (MemberFacts member in facts.Members)

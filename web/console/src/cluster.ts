@@ -1,5 +1,6 @@
 /** The cluster as the member sees it once a second; src/Etcd.Console/Live/Snapshot.cs writes it. */
 import { type Events, useEvents } from './events';
+import { isRelayed } from './relay';
 
 export interface Finding {
   check: string;
@@ -46,19 +47,29 @@ export interface MemoryUse {
   stateLimitBytes: number;
 }
 
+export interface Safeguard {
+  name: 'backup' | 'encryption' | 'certificates';
+  state: 'ok' | 'off' | 'unknown' | 'warning' | 'error';
+  seen: string;
+}
+
 export interface Cluster {
   at: number;
   cluster: string;
   /** The member that serves this page. */
   asked: string;
   diagnosis: { healthy: boolean; headline: string; findings: Finding[]; notChecked: string[] };
+  safeguards: Safeguard[];
   members: Member[];
   /** Time in seconds, requests per second, latency and disk sync in milliseconds. */
   history: [number, number, number | null, number | null][];
 }
 
 /** A page of the console on another member. Members choose their URLs themselves, so only those for a browser become links. */
-export const pageOf = (member: Member, page = ''): string | undefined => (/^https?:/.test(member.url) ? `${member.url.replace(/\/$/, '')}/console/${page}` : undefined);
+export function pageOf(member: Member, page = ''): string | undefined {
+  // Behind etcdctl, the browser has no credentials for a member.
+  return /^https?:/.test(member.url) && !isRelayed() ? `${member.url.replace(/\/$/, '')}/console/${page}` : undefined;
+}
 
 export type Live = Events<Cluster>;
 

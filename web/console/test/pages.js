@@ -22,6 +22,9 @@ await part('overview: a healthy cluster', {}, async (page) => {
   expect(await page.locator('.members tbody tr').count(), 3, 'members');
   await page.getByRole('rowheader', { name: '<script>alert(1)</script>' }).waitFor();
   expect(await page.locator('.tile.good').count(), 3, 'members with enough memory');
+  await page.locator('.safeguard', { hasText: /Backup ok.*proven/ }).waitFor();
+  await page.locator('.safeguard', { hasText: 'Encryption off' }).waitFor();
+  await page.locator('.safeguard', { hasText: 'Certificates off' }).waitFor();
   const timer = setInterval(() => put('/load', 'x').catch(() => {}), 200);
   await page.locator('.chart', { hasText: /Requests[1-9]/ }).waitFor().finally(() => clearInterval(timer));
   await checkAccess(page);
@@ -372,7 +375,7 @@ await part('overview: a member that is silent, then lies', {}, async (page) => {
     metrics = 'etcd_server_version{server_version="<script>alert(3)</script>"} 1\n' + 'etcd_debugging_mvcc_keys_total 1e308\n'.repeat(2);
     liar.closeAllConnections();
     await page.getByRole('cell', { name: '<script>alert(3)</script>' }).waitFor();
-    expect(await page.locator('.tile', { hasText: 'bob' }).count(), 0, 'memory tiles of a member that does not tell');
+    expect(await page.locator('.tile:not(.safeguard)', { hasText: 'bob' }).count(), 0, 'memory tiles of a member that does not tell');
     const holding = (mebibytes) => `etcd_server_memory_bytes{use="state"} ${mebibytes << 20}\netcd_server_memory_limit_bytes{use="state"} ${100 << 20}\n`;
     metrics = holding(85);
     await page.locator('.tile.warning', { hasText: /bob 85 %.*85 MiB of 100 MiB/ }).waitFor();

@@ -5,6 +5,8 @@ import { conditionOf } from '../condition';
 import { Chart } from '../parts/Chart';
 import { Command } from '../parts/Command';
 import { Memory } from '../parts/Memory';
+import { Safeguards } from '../parts/Safeguards';
+import { isRelayed } from '../relay';
 import { capital, counted } from '../words';
 
 const roles: Record<Member['role'], string> = { leader: 'leader', follower: 'follower', learner: 'learner', down: 'down', new: 'never started' };
@@ -25,6 +27,7 @@ export function Overview({ live }: { live: Live }) {
       {state === 'live' ? <Verdict cluster={cluster} /> : <Lost cluster={cluster} />}
       <div class={state === 'live' ? '' : 'stale'}>
         <Members cluster={cluster} />
+        <Safeguards safeguards={cluster.safeguards} isLive={state === 'live'} />
         <Memory members={cluster.members} />
         <History cluster={cluster} />
       </div>
@@ -82,6 +85,7 @@ function Lost({ cluster }: { cluster: Cluster }) {
       <h2>This member no longer answers</h2>
       <p>
         What you see is from {new Date(cluster.at).toLocaleTimeString([], { hour12: false })}.{' '}
+        {isRelayed() && 'While etcdctl console runs, it tries all of its endpoints.'}
         {others.length > 0 && 'The same page on other members: '}
         {others.map((member, at) => (
           <>

@@ -1,0 +1,28 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Etcd.TestKit;
+
+namespace Etcd.Console.Tests;
+
+/// <summary>The console of a cluster of <c>etcd init</c> in a real browser: web/console/test/managed.js.</summary>
+public sealed class ManagedPageTests
+{
+    [Fact]
+    public void Browser_ThroughEtcdctlOrWithACertificate_GetsIn()
+    {
+        string chromium = RealTool.Require("chromium", "chromium"), node = RealTool.Require("node", "nodejs");
+        string script = BrowserRun.RequireScript("managed.js");
+        using var folder = new TempDirectory();
+        using var member = new InitializedMember(folder);
+        member.Etcdctl("client", "add", "app", "--prefix=/app/").Succeeded();
+        member.Etcdctl("put", "/app/plan", "secret").Succeeded();
+        string setup = JsonSerializer.Serialize(
+            new { chromium, members = new[] { new { Url = $"https://{member.Endpoint}" } }, etcdctl = OurProgram.Path("etcdctl") });
+
+        string[] parts = RealTool.Run(node, [script, setup], directory: folder.Path, limit: TimeSpan.FromMinutes(10))
+            .Succeeded().Output.Split('\n', StringSplitOptions.RemoveEmptyEntries);
+
+        Assert.Equal(3, parts.Length);
+        Assert.All(parts.Select(static part => (string?)JsonNode.Parse(part)!["problem"]), static text => Assert.True(text is null, text));
+    }
+}

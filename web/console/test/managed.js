@@ -1,0 +1,70 @@
+// The console of a cluster of `etcd init`. It runs in the folder that has the member `a` and the client `app`.
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, statSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { dirname } from 'node:path';
+import { createInterface } from 'node:readline';
+import { base64, browser, checkAccess, download, expect, first, open, part, setup } from './browser.js';
+
+// This "browser" prints its command line.
+const command = '. a/etcdctl.env && BROWSER=echo exec "$0" console --command-timeout=60s';
+const etcdctl = spawn('sh', ['-c', command, setup.etcdctl], { stdio: ['ignore', 'pipe', 'inherit'] });
+process.on('exit', () => etcdctl.kill());
+const lines = createInterface(etcdctl.stdout)[Symbol.asyncIterator]();
+
+async function printed(pattern) {
+  for (let line = await lines.next(); !line.done; line = await lines.next()) {
+    if (pattern.test(line.value)) return line.value.trim();
+  }
+  throw new Error(`etcdctl has ended without ${pattern}`);
+}
+
+const address = await printed(/#ticket=/);
+const file = await printed(/open\.html$/);
+
+await part('etcdctl console: the page is root', {}, async (page) => {
+  expect(statSync(dirname(file)).mode & 0o777, 0o700, 'rights on the folder with the ticket');
+  await page.goto(`file://${file}`, { waitUntil: 'commit' });
+  await page.locator('.safeguard', { hasText: /Certificates ok.*renew/ }).waitFor();
+  await page.locator('.safeguard', { hasText: 'Backup off' }).waitFor();
+  expect(await page.locator('.user').innerText(), 'root', 'the user');
+  expect(new URL(page.url()).hash, '', 'what is left of the ticket');
+  await checkAccess(page);
+  await open(page, 'keys?prefix=/app/&key=/app/plan', new URL(address).origin);
+  await page.locator('pre', { hasText: 'secret' }).waitFor();
+  await page.getByRole('link', { name: 'Security' }).click();
+  await page.getByRole('heading', { name: /\d+ passed/ }).waitFor();
+  await page.getByRole('link', { name: 'Backup' }).click();
+  expect(statSync(await download(page, 'Download a snapshot')).size % 512, 32, 'bytes of the checksum');
+});
+
+await part('etcdctl console: an address works once', {}, async (page) => {
+  await page.goto(address);
+  await page.getByRole('heading', { name: 'This tab has no access' }).waitFor();
+  await checkAccess(page);
+  await page.goto(await printed(/#ticket=/));
+  await page.locator('.members').waitFor();
+  etcdctl.kill('SIGINT');
+  expect((await once(etcdctl, 'exit'))[0], 0, 'the exit code');
+  expect(existsSync(file), false, 'the file with the ticket is left');
+  await page.locator('.safeguard', { hasText: 'Certificates not checked' }).waitFor();
+});
+
+const clientCertificates = [{ origin: first.Url, certPath: 'app/client.pem', keyPath: 'app/client-key.pem' }];
+await part('a certificate in the browser counts only for the console', { clientCertificates, ignoreHTTPSErrors: true }, async (page) => {
+  const other = createServer((_, response) => response.end('another site')).listen(0, '127.0.0.1');
+  await once(other, 'listening');
+  await page.goto(`http://127.0.0.1:${other.address().port}/`);
+  const request = { method: 'POST', mode: 'no-cors', credentials: 'include', body: JSON.stringify({ key: base64('/app/plan') }) };
+  await page.evaluate(([url, init]) => fetch(url, init).then(() => {}), [`${first.Url}/v3/kv/deleterange`, request]);
+
+  await open(page, 'keys');
+  await page.getByText('app may not read all keys.').waitFor();
+  await page.getByRole('link', { name: '/app/', exact: true }).click();
+  await page.getByRole('link', { name: 'plan', exact: true }).click();
+  await page.locator('pre', { hasText: 'secret' }).waitFor();
+});
+
+await browser.close();
+process.exit();

@@ -18,10 +18,14 @@ internal sealed partial class Cluster(Shell shell) : IDisposable
     {
         await shell.RunAsync("openssl genpkey -quiet -algorithm RSA -pkeyopt rsa_keygen_bits:4096 -out recovery.pem");
         await shell.RunAsync("openssl pkey -in recovery.pem -pubout -out recovery-public.pem");
-        await Members[0].SetUpAsync(
-            "init",
+        await SetUpAsync(
             $"--certificate-lifetime {CertificateLifetime} --archive-url {ArchiveUrl} --encryption-key '{encryptionKey}' "
                 + $"--encryption-recovery-key file:{shell.PathOf("recovery-public.pem")}");
+    }
+
+    public async Task SetUpAsync(string flagsOfInit)
+    {
+        await Members[0].SetUpAsync("init", flagsOfInit);
         foreach (Member member in Members.Skip(1))
             await JoinAsync(member, await RunAsync($"etcdctl member invite {member.Name}"));
     }

@@ -6,7 +6,7 @@ using Etcd.TestKit;
 
 namespace Year;
 
-/// <summary>A real kube-apiserver that is started once, with the files of <c>etcdctl client add kube</c>.</summary>
+/// <summary>A real kube-apiserver that is started once.</summary>
 internal sealed class KubeApiServer : IDisposable
 {
     private const string Token = "test-token";
@@ -35,15 +35,14 @@ internal sealed class KubeApiServer : IDisposable
 
     public static string RequireProgram() => RealTool.RequireFromConda("kube-apiserver", "kubernetes-server", "./dev test --long");
 
-    public static async Task<KubeApiServer> StartAsync(Shell shell, Cluster cluster)
+    /// <param name="files">Its three flags for TLS to etcd.</param>
+    public static async Task<KubeApiServer> StartAsync(Shell shell, IEnumerable<string> endpoints, string files)
     {
-        await cluster.RunAsync("etcdctl client add kube --role root");
         await shell.RunAsync($"openssl genrsa -out accounts.key 2048 && echo {Token},admin,1,system:masters >tokens.csv");
         int port = Ports.Next();
         string[] command =
         [
-            RequireProgram(), $"--etcd-servers={string.Join(',', cluster.Members.Select(static member => member.ClientUrl))}",
-            "--etcd-cafile=kube/ca.pem --etcd-certfile=kube/client.pem --etcd-keyfile=kube/client-key.pem --etcd-compaction-interval=1m",
+            RequireProgram(), $"--etcd-servers={string.Join(',', endpoints)}", files, "--etcd-compaction-interval=1m",
             $"--bind-address=127.0.0.1 --secure-port={port} --cert-dir=apiserver --token-auth-file=tokens.csv",
             "--advertise-address=127.0.0.1 --endpoint-reconciler-type=none --service-cluster-ip-range=10.96.0.0/24",
             "--service-account-key-file=accounts.key --service-account-signing-key-file=accounts.key",

@@ -97,4 +97,14 @@ internal sealed partial class PlannedWork(Site site)
 
     [GeneratedRegex("data key +[0-9a-f]{16}")]
     private static partial Regex DataKey();
+
+    public async Task DrillAsync()
+    {
+        using var drill = new Member(site.Shell, "drill", "127.0.0.19");
+        await drill.SetUpAsync("init", $"--from {Cluster.ArchiveUrl} --encryption-key '{site.EncryptionKey}' --copy");
+        Assert.NotEmpty(await site.Shell.RunAsync(drill.AsRoot("etcdctl get /registry/namespaces/default --keys-only")));
+        await site.Shell.RunAsync(drill.AsRoot("etcdctl del --prefix /registry/"));
+        await drill.Server.StopAsync();
+        Directory.Delete(drill.PathOf(""), recursive: true);
+    }
 }

@@ -61,4 +61,23 @@ internal sealed class YearEnd(Site site, Ledger ledger)
         await _cluster.WaitUntilHealthyAsync();
         await site.Api.RepeatAsync(HttpMethod.Post, "namespaces/default/configmaps", KubeApiServer.ConfigMap("new-year", "restored"));
     }
+
+    /// <summary>Only the bucket and Vault are left. The API server keeps running, with the files that it has.</summary>
+    public async Task LoseEverythingAsync()
+    {
+        long revision = (await _cluster.Members[0].StatusAsync()).Revision;
+        await _cluster.RepeatAsync($"etcdutl archive export {Cluster.ArchiveUrl} new-year.db --rev {revision}");
+        foreach (Member member in _cluster.Members)
+        {
+            member.Server.Kill();
+            Directory.Delete(member.PathOf(""), recursive: true);
+        }
+        File.Delete(site.Shell.PathOf("recovery-public.pem"));
+
+        await _cluster.SetUpAsync($"--from {Cluster.ArchiveUrl} --encryption-key '{site.EncryptionKey}'");
+
+        await _cluster.WaitUntilHealthyAsync();
+        await site.Api.RepeatAsync(HttpMethod.Get, "namespaces/default/configmaps/new-year");
+        await site.Api.RepeatAsync(HttpMethod.Post, "namespaces/default/configmaps", KubeApiServer.ConfigMap("morning", "restored"));
+    }
 }

@@ -5,10 +5,13 @@ using Etcd.TestKit;
 namespace Year;
 
 /// <summary>A year of one cluster with every feature on, under a real kube-apiserver, MinIO and Vault.</summary>
+[Collection(nameof(KubeApiServer))]
 public sealed class YearTests(ITestOutputHelper output)
 {
     /// <summary>A member that goes without warning fails the requests that it has accepted.</summary>
     private const int InFlight = Load.Clients;
+
+    private const string KubeFiles = "--etcd-cafile=kube/ca.pem --etcd-certfile=kube/client.pem --etcd-keyfile=kube/client-key.pem";
 
     private readonly Report _report = new();
 
@@ -43,6 +46,7 @@ public sealed class YearTests(ITestOutputHelper output)
     private static (string Name, Func<Task> Happen, int MayFail)[] Calendar(PlannedWork work, Mishaps mishaps) =>
     [
         ("a snapshot is saved", work.SaveSnapshotAsync, 0),
+        ("a drill on a spare machine", work.DrillAsync, 0),
         ("a delete is undone from the archive", mishaps.DeleteByAccidentAsync, 0),
         ("MinIO is away", mishaps.LoseMinioAsync, 0),
         ("Vault is sealed", mishaps.SealVaultAsync, 0),
@@ -70,7 +74,9 @@ public sealed class YearTests(ITestOutputHelper output)
         string key = await TransitKey.CreateAsync(vault, folder.Combine("vault-token"));
         using var cluster = new Cluster(shell);
         await cluster.CreateAsync(key);
-        using KubeApiServer api = await KubeApiServer.StartAsync(shell, cluster);
+        await cluster.RunAsync("etcdctl client add kube --kubernetes");
+        using KubeApiServer api =
+            await KubeApiServer.StartAsync(shell, cluster.Members.Select(static one => one.ClientUrl), KubeFiles);
         var site = new Site(shell, cluster, api, minio, vault, key);
         var work = new PlannedWork(site);
         await using var renewals = new RenewalJob(shell);
@@ -92,6 +98,8 @@ public sealed class YearTests(ITestOutputHelper output)
         await end.CheckAuditLogsAsync();
         await end.CheckArchiveAsync();
         await end.RestoreAsync();
+        await end.CheckMembersAsync();
+        await end.LoseEverythingAsync();
         await end.CheckMembersAsync();
     }
 

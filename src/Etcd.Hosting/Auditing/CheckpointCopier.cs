@@ -25,7 +25,9 @@ internal sealed class CheckpointCopier(Func<AuditLine?> newest, IObjectStore sto
     {
         if (archive is null || member.Audit is not { } audit)
             return;
-        var copier = new CheckpointCopier(() => audit.LastCheckpoint, archive, log.For("server/audit"));
+        // A copy of a member has its signing key, and its checkpoints would contradict the original's.
+        AuditLine? Newest() => member.Archive is { Timeline: > 0 } ? audit.LastCheckpoint : null;
+        var copier = new CheckpointCopier(Newest, archive, log.For("server/audit"));
         member.Health.Add("audit-archive", HealthRisk.Security, copier.FindProblems);
         lifetime.AwaitOnStop(copier.CopyLastAsync);
         lifetime.Run("audit checkpoints", copier.RunAsync);

@@ -147,6 +147,7 @@ internal sealed class AdoptCommand(ExistingMember member, CommandRun run)
               settings      {member.SettingsPath} gets {string.Join(" and ", settings.Select(static each => $"{each.Key}={each.Value}"))}
               cluster       gets the role {IssuedList.RoleName}; learners are promoted; a member that loses its data rejoins
               access        root can invite a member, which gets the CA's key. While authentication is off, every client can
+              JSON API      takes a certificate's common name as the user, as gRPC does
               way back      etcd adopt --undo; the present files are not touched
             """;
     }

@@ -8,7 +8,7 @@ public sealed class ObjectNames(int timeline)
     /// <summary>One page of S3's listing, so that the last segment is found with two requests.</summary>
     public const int SegmentsPerFolder = 1000;
 
-    private const string TimelinePrefix = "timeline-";
+    private const string TimelinePrefix = "timeline-", RestorePrefix = "restore-";
 
     public string Timeline { get; } = string.Create(CultureInfo.InvariantCulture, $"{TimelinePrefix}{timeline:D4}");
 
@@ -21,8 +21,6 @@ public sealed class ObjectNames(int timeline)
     public string Proofs => $"{Timeline}/proofs";
 
     public string Setups => $"{Timeline}/setup";
-
-    public string Reservations => $"{Timeline}/restores";
 
     /// <summary>Ascending. Names that are not ours are ignored.</summary>
     public static IReadOnlyList<int> TimelinesIn(IEnumerable<string> names) =>
@@ -61,5 +59,8 @@ public sealed class ObjectNames(int timeline)
     public string Setup(long number) => string.Create(CultureInfo.InvariantCulture, $"{Setups}/{number:D12}");
 
     /// <param name="sequence">Of the last segment when the restore began.</param>
-    public string Reservation(long sequence) => string.Create(CultureInfo.InvariantCulture, $"{Reservations}/{sequence:D12}");
+    /// <remarks>Not in a folder of its own: root would create that, and the members could not empty it.</remarks>
+    public string Reservation(long sequence) => string.Create(CultureInfo.InvariantCulture, $"{Timeline}/{RestorePrefix}{sequence:D12}");
+
+    internal static bool IsReservation(string name) => name.StartsWith(RestorePrefix, StringComparison.Ordinal);
 }

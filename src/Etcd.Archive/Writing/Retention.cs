@@ -65,8 +65,9 @@ public sealed class Retention(Timeline timeline, TimeSpan period)
         if (await earlier.FindEndAsync(id: null, long.MaxValue, cancellationToken) is not { } end || end.Head.Header.Mark.Time >= before)
             return;
         await DeleteBasesAsync(earlier.Names, static _ => true, cancellationToken);
-        foreach (string folder in new[] { earlier.Names.Proofs, earlier.Names.Setups, earlier.Names.Reservations })
-            await DeleteInAsync(_store, folder, Below(long.MaxValue), cancellationToken);
+        await DeleteInAsync(_store, earlier.Names.Proofs, Below(long.MaxValue), cancellationToken);
+        await DeleteInAsync(_store, earlier.Names.Setups, Below(long.MaxValue), cancellationToken);
+        await DeleteInAsync(_store, earlier.Names.Timeline, ObjectNames.IsReservation, cancellationToken);
         await DeleteSegmentsAsync(earlier, end.NextSequence, cancellationToken);
     }
 

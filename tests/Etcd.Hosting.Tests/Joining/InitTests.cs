@@ -146,7 +146,7 @@ public sealed class InitTests
         JoinException rejection = await Assert.ThrowsAsync<JoinException>(() => cluster.InitAsync("a"));
 
         Assert.Contains(error, rejection.Message, StringComparison.Ordinal);
-        Assert.Equal("name: mine", File.ReadAllText(Assert.Single(Directory.GetFiles(cluster.PathOf("a"), "*", SearchOption.AllDirectories))));
+        Assert.Equal(["name: mine"], Directory.GetFiles(cluster.PathOf("a"), "*", SearchOption.AllDirectories).Select(File.ReadAllText));
     }
 
     [Fact]

@@ -70,7 +70,8 @@ internal sealed class ManagedCluster
     /// <summary>Why a member that was restored from this cluster rejects the last certificate of a client that it has; or null.</summary>
     public string? FindRejectedClient(SimMember restored) => _clients
         .Where(client => restored.Managed!.Life!.Managed.Gate.HasClient(client.Caller.Name))
-        .Select(client => restored.Managed!.Life!.Managed.Gate.WhyRejected(client.Certificate)).FirstOrDefault(static why => why is not null);
+        .Select(client => restored.Managed!.Life!.Managed.Gate.WhyRejected(client.Certificate))
+        .FirstOrDefault(static why => why is not null);
 
     public void Start()
     {

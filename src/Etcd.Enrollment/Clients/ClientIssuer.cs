@@ -29,7 +29,13 @@ public sealed class ClientIssuer(
         CheckNotStolen();
         AuthView auth = member.Auth.Current;
         if (!auth.Enabled)
-            throw new PkiException("authentication is off, so the certificate would have every right", "run: etcdctl auth enable");
+        {
+            throw new PkiException(
+                "authentication is off, so the certificate would have every right",
+                auth.Users.ContainsKey("root") ? "run: etcdctl auth enable"
+                    : "give each present client a user, named like its certificate, with a role; then run: "
+                        + "etcdctl user add root --no-password && etcdctl auth enable");
+        }
         if (ClientRole.CheckName(request.Name) is { } invalid)
             throw new PkiException(invalid);
         if (!auth.Users.TryGetValue(request.Name, out User? user) || ClientRole.Of(request.Name, user.Roles) is not { } role)

@@ -36,7 +36,7 @@ internal static class CheckCommand
         string problems = await (run.Flags.ArgumentsBeforeDash >= 0 || run.Arguments.Count > 0
             ? CheckHereAsync(run, run.Arguments)
             : FindProblemsAsync(run, run.Flags.Text(MemberSettings.ConfigFile)));
-        run.Terminal.Out.Write(problems.Length > 0 ? problems : "The ports are free, and the key and the archive work where they are set.\n");
+        run.Terminal.Out.Write(problems.Length > 0 ? problems : "The ports are free, and the key and the archive work if they are set.\n");
         run.ExitCode = problems.Length > 0 ? ExitCode.Error : ExitCode.Success;
     }
 
@@ -85,5 +85,5 @@ internal static class CheckCommand
         .Where(each => (ServiceVariables.Paths.Contains(each.Key) || each.Key.StartsWith("ETCD_", StringComparison.Ordinal))
             && each.Value.Split(',', ':', '=').Any(part => part.StartsWith('/') && service.Unit!.Hides(Path.GetFullPath(part))))
         .Select(static each => Describe(new BootException(
-            $"{each.Key} names a path that the service's sandbox hides", "move it out of /home, /root and /tmp; a key goes in /etc/etcd"))));
+            $"{each.Key} names a path that the service's sandbox hides", "move it out of /home, /root and /tmp"))));
 }

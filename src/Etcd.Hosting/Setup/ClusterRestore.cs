@@ -54,8 +54,12 @@ internal sealed class ClusterRestore(BackupFlags from, MemberFolder folder, Dict
 
     /// <summary>Puts the data in place.</summary>
     /// <returns>What was restored, for the operator.</returns>
-    public string Complete() => string.Join('\n', _report.Concat(
-        _replacement.Complete(TimeProvider.System.GetUtcNow(), own: static _ => { }).Select(static path => $"  old data  {path}")));
+    public string Complete()
+    {
+        FileOwner? owner = folder.IsPackaged ? FileOwner.Find("etcd") : null;
+        IReadOnlyList<string> asides = _replacement.Complete(TimeProvider.System.GetUtcNow(), path => owner?.Take(path));
+        return string.Join('\n', _report.Concat(asides.Select(static path => $"  old data  {path}")));
+    }
 
     public void Dispose() => _replacement.Dispose();
 

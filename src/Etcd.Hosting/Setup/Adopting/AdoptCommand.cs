@@ -55,12 +55,12 @@ internal sealed class AdoptCommand(ExistingMember member, CommandRun run)
         ByteWriter output = run.Terminal.Out;
         if (_options.CaDir.Length > 0)
         {
-            output.WriteLine($"By its settings {_options.Name} is managed, with {_options.CaDir}. Restart it if you have not done so since.");
+            output.WriteLine($"By its settings {_options.Name} is managed. Restart it if you have not done so since.");
             return;
         }
         CheckSettings();
         ClusterAuthority authority = ExistingCas.Find(_options, run.Flags.List("ca-key"));
-        RunningCluster cluster = await RunningCluster.AskAsync(_options, run.Interrupted);
+        ExistingCluster cluster = await ExistingCluster.AskAsync(_options, run.Interrupted);
         var layout = new ClusterLayout(Path.TrimEndingDirectorySeparator(run.Flags.IsChanged("dir")
             ? run.Flags.Text("dir")
             : Path.Combine(Path.GetDirectoryName(_options.PeerTls.CertFile)!, $"managed-{_options.Name}")));
@@ -112,7 +112,7 @@ internal sealed class AdoptCommand(ExistingMember member, CommandRun run)
         if (!isOwn && Directory.Exists(layout.Root) && Directory.EnumerateFiles(layout.Root, "*", SearchOption.AllDirectories)
             .Any(static file => Path.GetExtension(file) != ".tmp"))
         {
-            throw new BootException($"{layout.Root} has other files, which etcd adopt does not overwrite", "choose a new folder with --dir");
+            throw new BootException($"{layout.Root} has other files, which etcd adopt does not overwrite", "choose another --dir");
         }
         if (isOwn && File.Exists(layout.MemberTrustFile(""))
             && AuthorityFolder.Read(layout.AuthorityFolder, ManagedFiles.Real).Trusted[^1].Kind != CaKind.Adopted)
@@ -143,7 +143,7 @@ internal sealed class AdoptCommand(ExistingMember member, CommandRun run)
             Adopting {_options.Name} changes this:
               CA            {cas}. Clients keep their files, and renew them as before
               folder        {layout.Root} gets a copy of each CA's key, the member's certificates, and one for root{unit}
-              certificates  have the same keys and names, last {GoDuration.Format(_options.CertificateLifetime)}, and are renewed by the member
+              certificates  have the same keys and names, last {GoDuration.Format(_options.CertificateLifetime)}, and renew themselves
               settings      {member.SettingsPath} gets {string.Join(" and ", settings.Select(static each => $"{each.Key}={each.Value}"))}
               cluster       gets the role {IssuedList.RoleName}; learners are promoted; a member that loses its data rejoins
               access        root can invite a member, which gets the CA's key. While authentication is off, every client can
@@ -153,7 +153,7 @@ internal sealed class AdoptCommand(ExistingMember member, CommandRun run)
     }
 
     private void WriteFolder(
-        ClusterLayout layout, ClusterAuthority authority, MemberCertificates old, RunningCluster cluster, OperatorEndpoints endpoints)
+        ClusterLayout layout, ClusterAuthority authority, MemberCertificates old, ExistingCluster cluster, OperatorEndpoints endpoints)
     {
         MemberCertificates managed = KeeperSetup.FilesOf(_options, layout.AuthorityFolder);
         string ssl = Path.GetDirectoryName(managed.Peer.CertificateFile)!;
@@ -177,7 +177,8 @@ internal sealed class AdoptCommand(ExistingMember member, CommandRun run)
     /// <summary>Root keeps the folder itself, because its shell runs the <c>etcdctl.env</c> there.</summary>
     private void HandOver(string root, string[] folders)
     {
-        if (OperatingSystem.IsWindows() || !FileOwner.CanBeSet || FileOwner.Of(member.PathOf(_options.Member.SnapDirectory)) is not { } owner)
+        string data = member.PathOf(_options.Member.SnapDirectory);
+        if (OperatingSystem.IsWindows() || !FileOwner.CanBeSet || FileOwner.Of(data) is not { } owner)
             return;
         File.SetUnixFileMode(root, File.GetUnixFileMode(root) | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute);
         File.SetUnixFileMode(new OperatorEndpoints(folders[^1]).SettingsFile, AtomicFile.PublicMode);

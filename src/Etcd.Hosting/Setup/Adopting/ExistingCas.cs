@@ -53,8 +53,8 @@ internal static class ExistingCas
     public static PrivateKey ReadKey(string file)
     {
         string text = InputFile.ReadText(file);
-        int label = text.IndexOf("PRIVATE KEY-----", StringComparison.Ordinal);
-        return PrivateKeyReader.Read(text.AsSpan(Math.Max(text.LastIndexOf("-----BEGIN", Math.Max(label, 0), StringComparison.Ordinal), 0)));
+        int label = Math.Max(text.IndexOf("PRIVATE KEY-----", StringComparison.Ordinal), 0);
+        return PrivateKeyReader.Read(text.AsSpan(Math.Max(text.LastIndexOf("-----BEGIN", label, StringComparison.Ordinal), 0)));
     }
 
     private static X509Certificate2 IssuerOf(TransportSecurity side)
@@ -64,7 +64,7 @@ internal static class ExistingCas
         return Read(side.TrustedCaFile).FirstOrDefault(ca => CertificateSignature.IsSignedBy(own, ca) && ca.IsValidAt(now))
             ?? throw new BootException(
                 $"{side.CertFile} is from \"{own.Issuer}\", which is not a valid CA in {side.TrustedCaFile}",
-                $"if that is an intermediate CA that has issued for all clients and members, make it the file's only one. Otherwise {Unmanaged}");
+                $"if that is an intermediate CA that has issued for everybody, make it the file's only one. Otherwise {Unmanaged}");
     }
 
     private static Ca WithKey(X509Certificate2 ca, string[] places)

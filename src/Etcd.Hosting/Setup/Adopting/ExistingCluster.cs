@@ -12,7 +12,7 @@ using Etcd.Tls;
 namespace Etcd.Hosting.Setup.Adopting;
 
 /// <summary>The cluster of a member that is to be adopted. It is asked at its peer ports, which need no user.</summary>
-internal sealed record RunningCluster(StoredMember Self, IReadOnlyList<StoredMember> Others)
+internal sealed record ExistingCluster(StoredMember Self, IReadOnlyList<StoredMember> Others)
 {
     /// <summary>Go's etcd lacks this route.</summary>
     private const string OwnRoute = "/members/condition";
@@ -20,7 +20,7 @@ internal sealed record RunningCluster(StoredMember Self, IReadOnlyList<StoredMem
     private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(10);
 
     /// <exception cref="BootException">A member is down, or runs Go's etcd.</exception>
-    public static async Task<RunningCluster> AskAsync(ServerOptions options, CancellationToken cancellationToken)
+    public static async Task<ExistingCluster> AskAsync(ServerOptions options, CancellationToken cancellationToken)
     {
         using TlsPolicy tls = TransportPolicies.LoadOne(options.PeerTls.Settings, Logger.None);
         PeerSource source = PeerSide.SourceOf(options);
@@ -44,12 +44,12 @@ internal sealed record RunningCluster(StoredMember Self, IReadOnlyList<StoredMem
                 $"Go's etcd, or an early release of this one, still runs on {string.Join(", ", foreign)}",
                 "first run this server on every member, one at a time, with the settings that it has; then adopt them");
         }
-        return new RunningCluster(self, [.. members.Where(member => member.Id != self.Id)]);
+        return new ExistingCluster(self, [.. members.Where(member => member.Id != self.Id)]);
 
         async Task<string?> GetAsync(string name, string url, string path)
         {
             if (!url.StartsWith("https://", StringComparison.Ordinal))
-                throw new BootException($"member {name} has the peer URL {url}, which is not https", "turn on TLS between the members first");
+                throw new BootException($"member {name} has no TLS at its peer URL {url}", "turn on TLS between the members first");
             try
             {
                 return await http.GetStringAsync(new Uri(url + path), cancellationToken);

@@ -13,7 +13,8 @@ namespace Etcd.Hosting.Setup.Adopting;
 /// <summary>A member that somebody else has set up: its settings, and the place where one more can go.</summary>
 internal sealed class ExistingMember
 {
-    private const string EnvFile = "env-file", Unit = "unit", Manifest = "manifest", KubeadmManifest = "/etc/kubernetes/manifests/etcd.yaml";
+    private const string EnvFile = "env-file", Unit = "unit", Manifest = "manifest";
+    private const string KubeadmManifest = "/etc/kubernetes/manifests/etcd.yaml";
 
     private static readonly string[] s_sources = [MemberSettings.ConfigFile, EnvFile, Unit, Manifest];
 
@@ -25,7 +26,8 @@ internal sealed class ExistingMember
     {
         _launch = FindLaunch(run);
         string? configFile = _launch.ReadSettings(run.Note).FilePath;
-        ParsedCommandLine parsed = CommandLine.Parse(configFile is null ? _launch.Arguments : ["--config-file", configFile], _launch.Variables);
+        ParsedCommandLine parsed =
+            CommandLine.Parse(configFile is null ? _launch.Arguments : ["--config-file", configFile], _launch.Variables);
         Options = parsed.Failure is null ? parsed.Options : throw new SettingsException($"{_launch.Origin}: {parsed.Failure}");
         foreach (TransportSecurity side in new[] { Options.ClientTls, Options.PeerTls })
             (side.CertFile, side.KeyFile, side.TrustedCaFile) = (PathOf(side.CertFile), PathOf(side.KeyFile), PathOf(side.TrustedCaFile));
@@ -74,9 +76,9 @@ internal sealed class ExistingMember
         {
             IEnumerable<string> variables = _file is not null ? []
                 : settings.Select(static each => $"Environment=\"{FlagTable.Find(each.Key)!.Variable}={each.Value}\"\n");
-            string text = $"[Service]\nReadWritePaths=\"-{folder}\"\n{string.Concat(variables)}".Replace("%", "%%", StringComparison.Ordinal);
+            string text = $"[Service]\nReadWritePaths=\"-{folder}\"\n{string.Concat(variables)}";
             ClusterSetup.CreateFolder(Path.GetDirectoryName(DropIn)!);
-            AtomicFile.Write(DropIn, Encoding.UTF8.GetBytes(text), AtomicFile.PublicMode);
+            AtomicFile.Write(DropIn, Encoding.UTF8.GetBytes(text.Replace("%", "%%", StringComparison.Ordinal)), AtomicFile.PublicMode);
         }
         _file?.Save();
         return !IsPod ? Restart

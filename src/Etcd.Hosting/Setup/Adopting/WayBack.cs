@@ -39,9 +39,10 @@ internal static class WayBack
         {
             using X509Certificate2 old = ExistingCas.Read(Named("cert-file"))[0], present = ExistingCas.Read(managed.CertFile)[0];
             using var key = ExistingCas.ReadKey(Named("key-file"));
-            IEnumerable<X509Certificate2> gained = ExistingCas.Read(managed.TrustedCaFile).Except(ExistingCas.Read(Named("trusted-ca-file")));
+            bool lacksCa = ExistingCas.Read(managed.TrustedCaFile).Except(ExistingCas.Read(Named("trusted-ca-file")))
+                .Any(static ca => CaNames.KindOf(ca) != CaKind.Adopted);
             problem = !old.IsValidAt(TimeProvider.System.GetUtcNow()) ? "its certificate has expired"
-                : old.Issuer != present.Issuer || gained.Any(static ca => CaNames.KindOf(ca) != CaKind.Adopted) ? "the CAs have been rotated"
+                : old.Issuer != present.Issuer || lacksCa ? "the CAs have been rotated"
                 : !key.Matches(old.PublicKey) || !key.Matches(present.PublicKey) ? "its key is not the one that the other members know"
                 : null;
             if (problem is null)

@@ -12,7 +12,8 @@ internal sealed class Cures(IReadOnlyList<string> etcdctl, IReadOnlyList<string>
     public const string ReadLog = "journalctl --unit=etcd --lines=50";
 
     /// <summary>Nobody can see from outside that a member has lost its data. It then refuses to start, and its log has the commands that replace it.</summary>
-    public const string StartService = "systemctl start etcd || " + ReadLog;
+    /// <remarks>The start of a member that waits, for a repair or a key, never returns.</remarks>
+    public const string StartService = "timeout 20 systemctl start etcd || " + ReadLog;
 
     public const string StartServiceOrRecover = StartService + " # if most members are lost for good: etcdutl recover --help";
 

@@ -7,7 +7,7 @@ namespace Etcd.Doctor.Tests;
 /// <summary>Each fault alone: what is said, how bad it is, and what mends it.</summary>
 public sealed class FindingTests
 {
-    private const string Start = "systemctl start etcd || journalctl --unit=etcd --lines=50";
+    private const string Start = "timeout 20 systemctl start etcd || journalctl --unit=etcd --lines=50";
     private const string StartOrRecover = Start + " # if most members are lost for good: etcdutl recover --help";
     private const string AtTheOthers = "etcdctl --endpoints=http://10.0.0.1:2379,http://10.0.0.3:2379";
 

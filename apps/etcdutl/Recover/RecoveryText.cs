@@ -14,7 +14,7 @@ internal static class RecoveryText
     {
         IReadOnlyList<string> RowOf(Survivor each) =>
         [
-            Printable(each.Name), $"{each.MemberId:x}", $"{each.Term}",
+            each.Name.Length > 0 ? Printable(each.Name) : "unknown", $"{each.MemberId:x}", $"{each.Term}",
             $"{each.LastIndex} (term {each.LastTerm})", $"{each.CommittedIndex}",
             each.IsDamaged ? "damaged" : $"{each.Revision}" + (each.UnappliedEntries > 0 ? $" + {Entries(each.UnappliedEntries)}" : ""),
             survivors.DirectoryOf(each)?.DataDirectory ?? "summary",
@@ -31,9 +31,12 @@ internal static class RecoveryText
             yield return $"  kept       {Entries(tail)} after its committed index: such a write may have been acknowledged, or timed out";
         }
         Survivor[] fresher = [.. all.Where(each => !chosen.HasCommittedOf(each) || IsAhead(each, chosen))];
-        foreach (Survivor other in all.Where(each => chosen.CountMissingOf(each) > 0))
+        // Logs with the same last entry are equal.
+        foreach (var same in all.Where(each => chosen.CountMissingOf(each) > 0).GroupBy(static each => (each.LastTerm, each.LastIndex)))
         {
-            string entries = $"{Entries(chosen.CountMissingOf(other))} that only {Printable(other.Title)} has";
+            Survivor other = same.MaxBy(fresher.Contains)!;
+            string holders = Printable(string.Join(" and ", same.Select(static each => each.Title)));
+            string entries = $"{Entries(chosen.CountMissingOf(other))} that only {holders} {(same.Count() == 1 ? "has" : "have")}";
             yield return fresher.Contains(other)
                 ? $"  lost       {entries}, whose database is damaged; they may have been acknowledged"
                 : $"  dropped    {entries}: a later leader replaced them, so they were never acknowledged";

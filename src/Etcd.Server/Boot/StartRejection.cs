@@ -34,7 +34,8 @@ internal static class StartRejection
         {
             return new LostLogException(
                 "the write-ahead log lacks entries that this member has acknowledged",
-                $"{replace}. If you have put its newest files back, delete {marks.LostEntriesPath}");
+                $"{replace}. If you have put its newest files back, delete {marks.LostEntriesPath}. "
+                    + "If it is the only survivor, `etcdutl recover` or one start with --force-new-cluster keeps what it has");
         }
         string find = options.WalDirectory.Length > 0
             ? "name the folder that holds this member's *.wal files in --wal-dir"

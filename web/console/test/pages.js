@@ -352,7 +352,7 @@ await part('overview: one member killed', {}, async (page) => {
   await page.getByRole('heading', { name: /^Member bob does not answer at .*: connection refused$/ }).waitFor();
   await page.locator('tr.down', { hasText: 'bob' }).waitFor();
   await page.locator('.verdict.warning', { hasText: 'still serves reads and writes, with 2 of 3 voting members' }).waitFor();
-  await page.getByText('systemctl start etcd || journalctl --unit=etcd --lines=50', { exact: true }).first().waitFor();
+  await page.getByText('timeout 20 systemctl start etcd || journalctl --unit=etcd --lines=50', { exact: true }).first().waitFor();
   await checkAccess(page);
   await open(page, 'raft');
   await page.locator('.node.down', { hasText: 'bob' }).waitFor();

@@ -1,0 +1,154 @@
+#!/usr/bin/env bash
+# try-worst-night.sh [PACKAGES]: three machines from the .deb under a real systemd, with MinIO, Vault, a kube-apiserver and Patroni. After a
+# drill and an outage it destroys all three, and measures the time until the same clients work again. It needs what try-packages.sh needs,
+# `./dev setup` and kubectl. Everything runs in a network namespace of its own.
+set -euo pipefail
+cd "$(dirname "${BASH_SOURCE[0]}")/.."
+
+packages=$(realpath "${1:-out/packages}") peers=$PWD/.peers release=bookworm
+work=${TMPDIR:-/tmp}/etcd-try-packages
+base=$work/$release
+outage_seconds=${OUTAGE_SECONDS:-300}
+net=192.0.2 host=192.0.2.100 archive=s3://backups/etcd key=vault:transit/etcd
+variables=("AWS_ENDPOINT_URL=http://$host:9000" AWS_ACCESS_KEY_ID=backup AWS_SECRET_ACCESS_KEY=backup-secret AWS_EC2_METADATA_DISABLED=true
+  "VAULT_ADDR=https://$host:8200" VAULT_TOKEN=trial VAULT_CACERT=/etc/ssl/vault-ca.pem)
+declare -A numbers=([a]=1 [b]=2 [c]=3 [spare]=4) containers leaders
+servers=()
+
+say() { printf '%s\n' "$*" >&2; }
+source packaging/debian-machine.sh
+make_base
+if [ -z "${IN_OWN_NETWORK:-}" ]; then exec env -i IN_OWN_NETWORK=1 PATH="$PATH" TMPDIR="${TMPDIR:-/tmp}" OUTAGE_SECONDS="$outage_seconds" \
+  unshare --net packaging/try-worst-night.sh "$packages"; fi
+
+await() {
+  local limit=$((SECONDS + 240))
+  until "$@" >await.log 2>&1; do
+    if [ $SECONDS -gt $limit ]; then say "in vain: $*"; cat await.log >&2; exit 1; fi
+    sleep 0.5
+  done
+}
+
+on() { nsenter -t "${leaders[$1]}" -a env -i HOME=/root PATH=/usr/sbin:/usr/bin:/sbin:/bin "${variables[@]}" "${@:2}"; }
+as_root() { on "$1" sh -c '. /etc/etcd/etcdctl.env && etcdctl "$@"' sh "${@:2}"; }
+kube() { kubectl --server https://127.0.0.1:6443 --certificate-authority apiserver/apiserver.crt --token trial --request-timeout 5s "$@"; }
+patroni_leads() { curl -sf http://127.0.0.1:8008/primary; }
+has_booted() { leaders[$1]=$(pgrep -P "${containers[$1]}" -x systemd) && on "$1" systemctl is-active multi-user.target; }
+serve() { "${@:2}" >"$1.log" 2>&1 & servers+=($!); }
+
+# boot NAME: a fresh machine on which the package has just been installed.
+boot() {
+  local link=v$RANDOM
+  cp -a "$base" "$1"
+  cp "$packages"/etcd_*_"$(dpkg --print-architecture)".deb "$1/debs/etcd.deb"
+  install -m 644 vault-ca.pem "$1/etc/ssl/"
+  systemd-nspawn --quiet --directory="$1" --boot --private-network --register=no --keep-unit --machine="$1" >"$1.log" 2>&1 </dev/null &
+  containers[$1]=$!
+  await has_booted "$1"
+  ip link add $link master site up type veth peer eth0 address "02:00:00:00:00:0${numbers[$1]}" netns "${leaders[$1]}"
+  nsenter -t "${leaders[$1]}" -n sh -c "ip address add $net.${numbers[$1]}/24 dev eth0 && ip link set eth0 up"
+  on "$1" dpkg -i /debs/etcd.deb >>"$1.log" 2>&1
+}
+
+destroy() {
+  local name
+  for name in "$@"; do kill -KILL "${leaders[$name]}"; done
+  for name in "$@"; do wait "${containers[$name]}" || true; rm -rf "$name"; unset "leaders[$name]"; done
+}
+
+# set_up NAME init|join ARGUMENT…
+set_up() {
+  on "$1" etcd "$2" --name "$1" --address "$net.${numbers[$1]}" "${@:3}" | tee set-up.log >&2
+  grep -q '^Start it' set-up.log
+  on "$1" systemctl enable --quiet --now etcd
+}
+
+grow() {
+  local name
+  for name in b c; do set_up $name join "$(as_root a member invite $name | grep -o 'etcd1-.*')"; done
+  await as_root a endpoint health --cluster
+}
+
+start_stores() {
+  serve minio env MINIO_ROOT_USER=backup MINIO_ROOT_PASSWORD=backup-secret MINIO_UPDATE=off MINIO_BROWSER=off MINIO_CALLHOME_ENABLE=off \
+    MINIO_CI_CD=on "$peers/minio-server/bin/minio" server --quiet --address $host:9000 minio
+  serve vault env CHECKPOINT_DISABLE=1 AWS_EC2_METADATA_DISABLED=true "$peers/vault/bin/vault" server -dev-tls -dev-tls-cert-dir=. \
+    -dev-listen-address=$host:8200 -dev-root-token-id=trial -dev-no-store-token
+  await curl -sf -X PUT --aws-sigv4 aws:amz:us-east-1:s3 --user backup:backup-secret http://$host:9000/backups
+  local vault=(curl -sSf --cacert vault-ca.pem -H 'X-Vault-Token: trial')
+  await "${vault[@]}" -d '{"type": "transit"}' https://$host:8200/v1/sys/mounts/transit
+  await "${vault[@]}" -d '{}' https://$host:8200/v1/transit/keys/etcd
+}
+
+start_clients() {
+  as_root a client add kube --kubernetes --out /root/kube >&2
+  as_root a client add patroni --prefix /service/ --out /root/patroni >&2
+  cp -r a/root/kube a/root/patroni .
+  openssl genrsa -out accounts.key 2048
+  echo trial,admin,1,system:masters >tokens.csv
+  serve apiserver "$peers/kubernetes-server/bin/kube-apiserver" --etcd-servers=https://$net.{1,2,3}:2379 \
+    --etcd-cafile=kube/ca.pem --etcd-certfile=kube/client.pem --etcd-keyfile=kube/client-key.pem --advertise-address=$host \
+    --bind-address=127.0.0.1 --cert-dir=apiserver --token-auth-file=tokens.csv --service-cluster-ip-range=10.96.0.0/24 \
+    --service-account-{,signing-}key-file=accounts.key --service-account-issuer=https://kubernetes.invalid
+  cat >patroni/settings.yml <<END
+scope: trial
+name: one
+restapi: {listen: '127.0.0.1:8008', connect_address: '$host:8008'}
+etcd3: {hosts: '$net.1:2379,$net.2:2379,$net.3:2379', protocol: https, cacert: ca.pem, cert: client.pem, key: client-key.pem}
+bootstrap: {dcs: {loop_wait: 2}}
+postgresql: {listen: '127.0.0.1:5432', data_dir: $PWD/patroni/data, bin_dir: $(echo /usr/lib/postgresql/*/bin), pgpass: pgpass,
+  parameters: {unix_socket_directories: .}, authentication: {superuser: {username: postgres}, replication: {username: replica}}}
+END
+  chown -R postgres patroni
+  serve patroni env -C patroni setpriv --reuid=postgres --regid=postgres --init-groups patroni settings.yml
+  await kube create configmap first
+  await patroni_leads
+}
+
+finish() {
+  kill "${servers[@]}" || true
+  destroy "${!leaders[@]}"
+  wait
+}
+
+rm -rf "$work/night"; mkdir "$work/night"; cd "$work/night"
+export HOME=$PWD
+trap finish EXIT
+ip link set lo up
+ip link add site address 02:00:00:00:00:64 up type bridge
+ip address add $host/24 dev site
+start_stores
+for name in a b c spare; do boot $name; done
+set_up a init --archive-url $archive --encryption-key $key
+grow
+start_clients
+await as_root a doctor
+
+say "A drill, beside a production that is then stopped for $outage_seconds s"
+set_up spare init --from $archive --encryption-key $key --copy
+as_root spare del --prefix /registry/ >&2
+kube create configmap before-the-outage >&2
+for name in a b c; do on $name systemctl stop etcd; done
+sleep "$outage_seconds"
+on a etcdutl archive export $archive /root/last.db | grep 'timeline 1' >&2
+for name in a b c; do on $name systemctl start --no-block etcd; done
+await kube create configmap last
+await patroni_leads
+await as_root a archive status
+sleep 3 # The archive has a write after about a second.
+
+say "All three machines are lost"
+destroy a b c
+for name in a b c; do boot $name; done
+began=$SECONDS
+set_up a init --from $archive --encryption-key $key
+echo "etcd serves after $((SECONDS - began)) s"
+await kube create configmap morning
+await kube get configmap first before-the-outage last
+echo "kubectl works after $((SECONDS - began)) s"
+await patroni_leads
+echo "Patroni leads after $((SECONDS - began)) s"
+grow
+echo "three members vote after $((SECONDS - began)) s"
+await as_root a doctor
+echo "doctor finds nothing after $((SECONDS - began)) s"

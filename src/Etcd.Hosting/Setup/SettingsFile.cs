@@ -23,7 +23,7 @@ internal sealed class SettingsFile
     {
         (Path, _isYaml, _text) = (path, isYaml, File.Exists(path) ? EnvironmentFile.ReadText(path) : "");
         Values = Parse(_text) ?? throw new BootException(
-            $"{path} does not hold settings as 'key: value' lines, and this command does not overwrite it", "correct it, or move it away");
+            YamlFile.Read(path, out _) ?? $"{path} has no settings", "correct it, or move it away: this command does not overwrite it");
     }
 
     public string Path { get; }

@@ -118,6 +118,7 @@ public sealed partial class RouteTests : IDisposable
         string[] paths = [.. ((string[])["Etcd.Api", "Etcd.Console", "Etcd.Peer", "Etcd.Proxy", "Etcd.Hosting"])
             .SelectMany(project => Directory.EnumerateFiles(Path.Combine(sources, project), "*.cs", SearchOption.AllDirectories))
             .Where(static file => !file.Contains("/obj/", StringComparison.Ordinal))
+            .Where(static file => !file.Contains("/Setup/", StringComparison.Ordinal)) // Those commands name files, and serve nothing.
             .SelectMany(static file => PathLiteral().Matches(File.ReadAllText(file)).Select(static match => match.Groups["path"].Value))];
         Assert.Contains("/v2/members", paths);
         Assert.Empty(paths.Distinct().Where(static path => !s_routes.Any(route => Declares(route.Target, path))).ToList());

@@ -9,7 +9,7 @@ public sealed class BatchTests
 {
     private const int AllSeeds = 200;
 
-    private static readonly int[] s_chosen = [1, 2, 3, 4, 10, 26];
+    private static readonly int[] s_chosen = [1, 2, 3, 4, 10, 19, 26];
 
     [Fact]
     public void ChosenSeeds_UseEveryFeature_AndFindNothing()

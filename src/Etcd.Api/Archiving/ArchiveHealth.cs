@@ -54,7 +54,8 @@ internal static class ArchiveHealth
     private static IEnumerable<ArchiveFinding> OfWriting(ArchiveStatus status)
     {
         const string Wait =
-            "wait if the log says that a base is being written; else check the speed of the store, and that the cluster has a leader";
+            "wait if the cluster was restored in the last minute, or the log says that a base is being written; "
+            + "else check the speed of the store, and that the cluster has a leader";
         bool lags = status.Lag >= s_longestLag;
         // A job that fails has the better explanation.
         if (status.Problems.Count > 0)

@@ -188,8 +188,9 @@ internal sealed class ChainFollower(IObjectStore store, TimelineClaim claim, Tim
     private ArchiveException Reject(Hashed<SegmentHeader> end)
     {
         string whose = $"(timeline {end.Header.Timeline.Number}, cluster {end.Header.Timeline.ClusterId:x})";
-        string forCopy = "if this is a trial, remove its --archive-url. If it replaces that cluster, stop that one for good, and then "
-            + $"restart one member of this one with --archive-take-over={Claim.CodeOf(end)}; the code changes with each write there";
+        string takeOver = "stop that one for good, and then restart one member of this one with "
+            + $"--archive-take-over={Claim.CodeOf(end)}; the code changes with each write there";
+        string forCopy = $"if this is a trial, remove its --archive-url. If it replaces that cluster, {takeOver}";
         (string message, string fix) =
             claim.IsCopy ? ($"this member's data was copied or moved, or its peer URL has changed, so {store.Url} may belong to its "
                 + $"original {whose}; nothing is archived", forCopy)
@@ -198,7 +199,7 @@ internal sealed class ChainFollower(IObjectStore store, TimelineClaim claim, Tim
             : ($"{store.Url} holds the history of another cluster, or of this one before its data was replaced {whose}; "
                 + "nothing is archived",
                 $"to get that data back, stop all members and run `etcdutl restore {store.Url}` on each; "
-                + "to keep this cluster's data, give it an --archive-url of its own");
+                + $"to keep this cluster's data, give it an --archive-url of its own. If a copy has taken its place there, {takeOver}");
         return new ArchiveException(ArchiveError.Rejected, message, fix);
     }
 }

@@ -1,6 +1,7 @@
 using Etcd.Archive.Format;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
+using Etcd.Server.Boot;
 using Etcd.Server.Peers;
 using Etcd.Store.Membership;
 
@@ -66,7 +67,7 @@ internal sealed class TimelineClaim(
     {
         (_claim, _hasFile) = (Claim.Read(files, options.MemberDirectory), files.FileExists(_path));
         _place = Claim.HashOf($"{options.Archive.IdentifyFolder(options.MemberDirectory)} {string.Join(',', options.PeerUrls)}");
-        if ((_claim?.Place ?? _place) != _place)
+        if (_claim is not null && IsFromElsewhere(_claim))
             (_copied, _claim) = (_claim, null);
         else if (options.ForceNewCluster && !MayBeginTimeline)
             Store(Claim.Restored with { Former = Timeline, UrlHash = _claim?.UrlHash });
@@ -158,6 +159,11 @@ internal sealed class TimelineClaim(
         else if (Earlier.Contains(head.Timeline))
             Store(_claim! with { Earlier = [.. Earlier.Where(each => each != head.Timeline)] });
     }
+
+    /// <summary>An earlier release's claim names no place, and only the member list tells where its member ran.</summary>
+    private bool IsFromElsewhere(Claim claim) => claim.Place is not null ? claim.Place != _place
+        : claim.Timeline is not null && source.Rooms.Cluster.Current.Find(source.MemberId)?.PeerUrls is { } listed
+            && listed is not [ForcedCluster.DefaultPeerUrl] && !listed.Intersect(options.PeerUrls).Any();
 
     private bool IsClaimedOrSuccessor(SegmentHeader head) => Timeline is { } claimed && (head.Timeline == claimed || head.Lost == claimed);
 

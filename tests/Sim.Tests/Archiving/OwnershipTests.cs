@@ -100,6 +100,24 @@ public sealed class OwnershipTests
         Assert.Equal(cluster.Revision, cluster.Restore());
     }
 
+    [Theory]
+    [InlineData(0, true)]
+    [InlineData(9, false)]
+    public void ClaimWithoutAPlace_CountsOnlyAtTheListedAddress(int address, bool continues)
+    {
+        var cluster = new ArchivingCluster(1);
+        cluster.Kill();
+        cluster.Idle(2);
+        (SimMember member, SegmentHeader last) = (cluster.Members[0], cluster.Timeline.Head);
+        new Claim(ArchiveObject.Version, last.Timeline).Write(member.Disk, "/data/member");
+        member.Options.PeerUrls = [Runs.World.PeerUrl(address)];
+
+        cluster.Boot();
+        cluster.Idle(45);
+
+        Assert.Equal(continues, cluster.Timeline.Head != last);
+    }
+
     [Fact]
     public void Folders_MovedOneAfterTheOther_ContinueTheTimeline()
     {

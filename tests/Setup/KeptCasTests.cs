@@ -35,6 +35,7 @@ public sealed class KeptCasTests
         await site.RunAsync("rm -r archive/*/setup");
         await site.FailAsync($"{Restore} $URL", "ran an earlier release", "--new-cas");
         await site.InitAsync("a", 1, "--from $URL --new-cas");
+        await site.FailAsync(As("a", "client add app"), "the files of another cluster");
         await site.RunAsync($"rm -r app && {As("a", "client add app")} && {As("app", "get /app/k")}", "kept");
     }
 }

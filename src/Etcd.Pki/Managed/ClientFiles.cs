@@ -23,6 +23,15 @@ internal sealed record ClientFiles(string CertificateFile, string TrustFile)
             .Any(ca => ca.Subject == own.Issuer && CaNames.KindOf(ca) != CaKind.Listed);
     }
 
+    /// <summary>Whether the certificate's CA is known, and no rotation leads from it to a CA in that file.</summary>
+    /// <exception cref="PkiException">A file is damaged.</exception>
+    public bool IsOfAnotherCluster(string clusterTrustFile)
+    {
+        using X509Certificate2? own = ReadCertificate();
+        string[] lineages = [.. CasIn(TrustFile).Where(ca => ca.Subject == own?.Issuer).Select(CaNames.LineageOf)];
+        return lineages.Length > 0 && CasIn(clusterTrustFile) is [_, ..] cas && !cas.Select(CaNames.LineageOf).Intersect(lineages).Any();
+    }
+
     /// <summary>Writes what a member has issued. The bundle goes first: a certificate of a new CA tells the cluster that its holder's
     /// file has that CA.</summary>
     /// <param name="issued">The certificate and the CAs as PEM, and the id of the member.</param>
@@ -51,11 +60,14 @@ internal sealed record ClientFiles(string CertificateFile, string TrustFile)
     /// <summary>A bundle may serve other purposes, too. Only this cluster's CAs are replaced.</summary>
     private string OtherCas(string trusted)
     {
-        if (!File.Exists(TrustFile))
-            return "";
         string lineage = CaNames.LineageOf(CertificateReader.ReadAll(trusted)[0]);
-        return string.Concat(PemBlock.ReadAll(InputFile.ReadText(TrustFile))
-            .Where(block => block.Label == "CERTIFICATE" && CaNames.LineageOf(CertificateReader.ReadDer(block.Bytes)) != lineage)
-            .Select(static block => PemBlock.Write(block.Label, block.Bytes)));
+        return string.Concat(
+            CasIn(TrustFile).Where(ca => CaNames.LineageOf(ca) != lineage).Select(static ca => PemBlock.Write("CERTIFICATE", ca.RawData)));
     }
+
+    private static X509Certificate2[] CasIn(string file) => !File.Exists(file) ? [] :
+    [
+        .. PemBlock.ReadAll(InputFile.ReadText(file))
+            .Where(static block => block.Label == "CERTIFICATE").Select(static block => CertificateReader.ReadDer(block.Bytes)),
+    ];
 }

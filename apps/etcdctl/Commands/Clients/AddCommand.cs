@@ -69,14 +69,16 @@ internal sealed class AddCommand(Invocation invocation, EtcdClient client, strin
             // Nothing but the request is sent, also from a file that has the key in it.
             return text is null ? null : Etcd.Pki.Pem.PemBlock.Write("CERTIFICATE REQUEST", CsrReader.Read(text).Der);
         });
-        await new AddCommand(invocation, await invocation.ConnectAsync(), name, folder, kubernetes).AddAsync(csr);
+        EtcdClient client = await invocation.ConnectAsync();
+        PkiCommands.Guard(() => folder.CheckIsOfCluster(invocation.Settings!.Tls.CaCert));
+        await new AddCommand(invocation, client, name, folder, kubernetes).AddAsync(csr);
     }
 
     private async Task AddAsync(string? csr)
     {
         IReadOnlyList<string>? roles = await _accounts.RolesOfAsync(name);
         ClientRole? existing = ClientRole.Of(name, roles ?? []);
-        if (existing is null && !Keys.Any() && Roles.Count == 0)
+        if (roles is null or [] && !Keys.Any() && Roles.Count == 0)
             throw Invocation.BadArguments($"a new client needs permissions: etcdctl client add {name} --prefix /{name}/");
         await CheckRolesAsync();
         ClientRole role = existing ?? await _accounts.CreateAsync(name, hasUser: roles is not null);

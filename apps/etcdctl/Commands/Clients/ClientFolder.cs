@@ -49,6 +49,14 @@ internal sealed class ClientFolder(string folder, string installed)
             throw new PkiException($"{folder} has the certificate of \"{owner.Name}\"", "name another folder with --out");
     }
 
+    /// <param name="trustFile">With which the caller verifies its cluster.</param>
+    /// <exception cref="PkiException">It has the files of another cluster, such as the original of a drill.</exception>
+    public void CheckIsOfCluster(string trustFile)
+    {
+        if (Owner is not null && File.Exists(trustFile) && Files.IsOfAnotherCluster(trustFile))
+            throw new PkiException($"{folder} has the files of another cluster", "name another folder with --out, or move that one away");
+    }
+
     /// <exception cref="PkiException">A certificate for that key would replace one that fits the folder's key.</exception>
     public void CheckIsFreeFor(PublicKey requested)
     {

@@ -32,7 +32,7 @@ public sealed class KeptCasTests
             await site.RunAsync("rm -r a");
         }
 
-        await site.RunAsync("rm -r archive/*/setup");
+        await site.RunAsync("rm -r archive/*/setup && etcdutl archive verify $URL", "are not in the archive");
         await site.FailAsync($"{Restore} $URL", "ran an earlier release", "--new-cas");
         await site.InitAsync("a", 1, "--from $URL --new-cas");
         await site.FailAsync(As("a", "client add app"), "the files of another cluster");

@@ -16,7 +16,7 @@ public sealed class WorstNightTests
         await site.InitAsync("a", 1, "--archive-url $URL $KEY --encryption-recovery-key file:public.pem");
         await site.UntilAsync(As("a", "archive status"), "takes about");
         await site.RunAsync($"{As("a", "client add app --prefix /app/")} && {As("a", "client add gone --prefix /app/")}");
-        await site.RunAsync(As("app", "put /app/k early"));
+        await site.RunAsync($"{As("a", "user add plain --no-password")} && {As("app", "put /app/k early")}");
         await ChangeClientsAndCasAsync(site);
         await site.FailAsync("etcd init --name x --address $NET.9 --dir x --from $URL $KEY", "seems to be alive", "--copy");
         await site.FailAsync("etcd init --name x --address $NET.9 --dir x --from $URL $KEY --force", "it still writes");
@@ -32,7 +32,7 @@ public sealed class WorstNightTests
         await site.FailAsync($"{Restore} $KEY", "does not overwrite");
         // As a kill just before the end leaves it.
         await site.RunAsync("sed -i 's/stage running/stage preparing/' a/ssl/member.state");
-        await site.InitAsync("a", 1, "--from $URL $KEY --rev 2", "still removed: gone", "for: late", "old data");
+        await site.InitAsync("a", 1, "--from $URL $KEY --rev 2", "still removed: gone, plain", "for: late", "old data");
 
         await site.RunAsync(As("app", "get /app/k"), "early");
         await site.FailAsync(As("a", "user get gone"), "not found");
@@ -46,7 +46,7 @@ public sealed class WorstNightTests
 
     private static async Task ChangeClientsAndCasAsync(Machines site)
     {
-        await site.RunAsync(As("a", "client remove gone"));
+        await site.RunAsync($"{As("a", "client remove gone")} && {As("a", "user delete plain")}");
         await site.RunAsync(As("a", "pki rotate --skip-clients"));
         await site.RunAsync($"rm -r app && {As("a", "client add app")} && {As("a", "client add late --prefix /late/")}");
         await site.RunAsync(As("app", "put /app/k late"));

@@ -4,6 +4,7 @@ using Etcd.Archive.Recovery;
 using Etcd.Cli;
 using Etcd.Cli.Text;
 using Etcd.Encryption;
+using Etcd.Pki.Managed;
 using Etcd.Restoring;
 
 namespace Etcdutl.Archive;
@@ -74,6 +75,11 @@ internal static class VerifyCommand
             {
                 using ReplayedState state = await scratch.ExplainAsync(archive.ReplayAsync(plan, scratch.Database));
                 archive.Progress.Print($"replayed the newest moment: {archive.Describe(plan, state.Kv.CurrentRevision)}");
+                if (state.Auth.Current.Roles.ContainsKey(IssuedList.RoleName)
+                    && (await archive.Store.ListAsync(plan.Timeline.Reader.Names.Setups, invocation.Interrupted)).Count == 0)
+                {
+                    archive.Progress.Print("not vouched for: the CAs and settings of this managed cluster are not in the archive");
+                }
             }
         }
         catch (ArchiveException failure) when (failure.Error == ArchiveError.Damaged || damage.Count > 0)

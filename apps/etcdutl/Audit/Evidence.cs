@@ -7,6 +7,7 @@ using Etcd.Audit.Format;
 using Etcd.Audit.Reading;
 using Etcd.Cli;
 using Etcd.Cryptography;
+using Etcd.Restoring;
 
 namespace Etcdutl.Audit;
 
@@ -46,7 +47,9 @@ internal sealed class Evidence(IReadOnlyList<string> publicKeys, IObjectStore? a
             if (invocation.Flags.List(flag) is [] or [""])
                 throw CommandRun.BadArguments($"--{flag} is empty");
         }
-        var evidence = new Evidence(keys, hasArchive ? ObjectStores.Open(invocation.Flags.Text("archive-url")) : null);
+        string url = hasArchive ? invocation.Flags.Text("archive-url") : "";
+        LocalMember.UseVariables(hasArchive ? LocalMember.FindWriterOf(url, invocation.Terminal)?.Variables : null, invocation.Terminal);
+        var evidence = new Evidence(keys, hasArchive ? ObjectStores.Open(url) : null);
         try
         {
             foreach (string path in files)

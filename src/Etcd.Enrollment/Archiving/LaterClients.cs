@@ -12,17 +12,18 @@ namespace Etcd.Enrollment.Archiving;
 /// <param name="Added">They are not restored: the operator may be going back to get rid of one.</param>
 internal sealed record LaterClients(IReadOnlyList<string> Removed, IReadOnlyList<string> Added)
 {
-    /// <summary>Removes the clients that the cluster has removed since, and gives the others the keys that they had last.</summary>
+    /// <summary>Removes the users that the cluster has removed since, and gives the others the keys that they had last.</summary>
     /// <param name="restored">Of a member that has not started yet.</param>
     public static LaterClients Apply(AuthStore restored, ArchivedSetup newest)
     {
         ClientRole[] then = [.. ReplicatedList.ClientsIn(restored.Current)];
         ClientRole[] last = [.. newest.ClientRoles.Select(ClientRole.Parse).OfType<ClientRole>()];
-        foreach (ClientRole removed in then.Except(last))
-        {
-            restored.DeleteUser(removed.Client);
-            restored.DeleteRole(removed.Name);
-        }
+        // The clients of an adopted CA are plain users.
+        string[] removed = [.. restored.Current.Users.Keys.Except(newest.Users).Except(["root"]).Union(NamesOf(then.Except(last)))];
+        foreach (string user in removed)
+            restored.DeleteUser(user);
+        foreach (ClientRole role in then.Except(last))
+            restored.DeleteRole(role.Name);
         // The first leader removes the lines of members and clients that do not exist.
         restored.DeleteRole(IssuedList.RoleName);
         restored.AddRole(IssuedList.RoleName);
@@ -32,7 +33,7 @@ internal sealed record LaterClients(IReadOnlyList<string> Removed, IReadOnlyList
                 IssuedList.RoleName, new Permission { PermType = Permission.Types.Type.Read, Key = ByteString.CopyFromUtf8(line) });
         }
         string[] added = NamesOf(last.Except(then));
-        return new LaterClients([.. NamesOf(then.Except(last)).Except(added)], added);
+        return new LaterClients([.. removed.Except(added).Order(StringComparer.Ordinal)], added);
     }
 
     private static string[] NamesOf(IEnumerable<ClientRole> clients) =>

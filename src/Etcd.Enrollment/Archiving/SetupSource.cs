@@ -1,7 +1,9 @@
+using System.Security.Cryptography.X509Certificates;
 using Etcd.Enrollment.Access;
 using Etcd.Enrollment.Authority;
 using Etcd.Enrollment.Joining;
 using Etcd.Enrollment.Renewing;
+using Etcd.Pki.Managed;
 using Etcd.Protocol.Joining;
 using Etcd.Server.Boot;
 using Etcd.Store.Auth;
@@ -44,6 +46,7 @@ internal sealed class SetupSource(CertificateKeeper keeper, Func<ClusterSettings
         if (ReferenceEquals(auth, _auth) && ReferenceEquals(authority, _authority) && withPrivateKeys == _withPrivateKeys)
             return _payload;
         ClusterSettings settings = readSettings();
+        using X509Certificate2 ca = authority.Current.Client.ReadCertificate();
         byte[] payload = new ArchivedSetup
         {
             Version = Version,
@@ -53,6 +56,8 @@ internal sealed class SetupSource(CertificateKeeper keeper, Func<ClusterSettings
             CaPin = ByteString.CopyFrom(authority.Current.Client.Pin),
             ClientRoles = { ReplicatedList.ClientsIn(auth).Select(static role => role.Name).Order(StringComparer.Ordinal) },
             List = { ReplicatedList.LinesIn(auth) },
+            Users = { auth.Users.Keys.Order(StringComparer.Ordinal) },
+            CaLineage = CaNames.LineageOf(ca),
         }.ToByteArray();
         (_auth, _authority, _withPrivateKeys) = (auth, authority, withPrivateKeys);
         return payload.AsSpan().SequenceEqual(_payload) ? _payload : _payload = payload;

@@ -90,6 +90,11 @@ internal sealed class ClusterRestore(BackupFlags from, MemberFolder folder, Dict
         archive.Keys = restore.Keys;
         var original = new LostCluster(archive, run.Interrupted);
         RecoveryPlan plan = await archive.PlanAsync(from.Moment);
+        if (TimeProvider.System.GetUtcNow() - archive.Timelines[^1].Head.Mark.Time is { TotalHours: >= 1 or <= -1 } age)
+        {
+            archive.Progress.Warn($"by this machine's clock the archive ends {age.Duration().TotalHours:0} h in the "
+                + $"{(age.Ticks > 0 ? "past" : "future")}. If that is wrong, set the clock, or clients will reject the member");
+        }
         StoredSetup? stored = await FindSetupAsync(archive, plan.Timeline);
         ArchivedSetup? setup = stored is null ? null : SetupSource.Parse(stored.Payload.Span);
         var cas = RestoredCas.Choose(from, setup);
@@ -109,9 +114,19 @@ internal sealed class ClusterRestore(BackupFlags from, MemberFolder folder, Dict
     {
         try
         {
+            StoredSetup? ofTimeline = await StoredSetup.FindAsync([restored], restored, archive.Keys, run.Interrupted);
+            if (restored == archive.Timelines[^1])
+                return ofTimeline;
             // An operator who names a timeline may be rejecting the later ones.
-            return await StoredSetup.FindAsync(
-                from.Moment.Timeline is null ? archive.Timelines : [restored], restored, archive.Keys, run.Interrupted);
+            if (from.Moment.Timeline is null
+                && await StoredSetup.FindAsync(archive.Timelines, restored, archive.Keys, run.Interrupted) is { } newest
+                && (ofTimeline is null || LineageOf(ofTimeline) == LineageOf(newest)))
+            {
+                return newest;
+            }
+            archive.Progress.Warn($"the CAs and clients are those at the end of timeline {restored.Name.Number}. "
+                + "Repeat each removal of a client and each rotation, also for stolen keys, that a later timeline has seen");
+            return ofTimeline;
         }
         catch (ArchiveException damage) when (damage.Error == ArchiveError.Damaged)
         {
@@ -119,6 +134,8 @@ internal sealed class ClusterRestore(BackupFlags from, MemberFolder folder, Dict
             return null;
         }
     }
+
+    private static string LineageOf(StoredSetup stored) => SetupSource.Parse(stored.Payload.Span).CaLineage;
 
     private async Task<Backup> ReadSnapshotAsync(MemberRestore restore)
     {

@@ -24,7 +24,7 @@ internal sealed record RestoredCas(ClusterAuthority Authority, string Origin)
                 ? new(ClusterAuthority.Parse(setup.Authority), "from the archive; clients keep their files")
             : throw new BootException(
                 !from.IsArchive ? "a snapshot has no CAs"
-                : setup is null ? $"{from.Source} has no CAs: its cluster was not a managed one, or ran an earlier release"
+                : setup is null ? $"{from.Source} has no CAs: they were deleted, or its cluster was unmanaged or ran an earlier release"
                 : $"{from.Source} has no CAs, because it is not encrypted",
                 $"add --ca-from with your copy of a member's ca folder; or {NewOnes}");
         using X509Certificate2 ca = kept.Authority.Trusted[^1].Client.ReadCertificate();
@@ -34,6 +34,8 @@ internal sealed record RestoredCas(ClusterAuthority Authority, string Origin)
                 $"the cluster's CA is valid from {ca.Start():u} to {ca.End():u}, and this machine's clock says {now:u}",
                 $"set the clock: timedatectl set-ntp true. If it is right, use {NewOnes}");
         }
+        if (IssuedList.From(setup?.List ?? []).StolenGeneration != 0)
+            return kept with { Origin = "in a rotation for STOLEN keys. Run `etcdctl pki rotate` at once; every client needs new files" };
         return kept.Authority.Next is null ? kept : kept with { Origin = $"{kept.Origin}. Complete their rotation: etcdctl pki rotate" };
     }
 

@@ -3,6 +3,7 @@ using Etcd.Cryptography;
 using Etcd.Encryption.Sources.Files;
 using Etcd.Encryption.Sources.Tokens;
 using Etcd.Encryption.Sources.Vault;
+using Etcd.Foundation.Files;
 
 namespace Etcd.Encryption.Sources;
 
@@ -39,6 +40,24 @@ public sealed partial class KeySources(Func<string, string?> environment)
         foreach (IOperatorSource source in sources)
             source.Review(dataDirectories, warn);
         return Combine(sources, recovery);
+    }
+
+    /// <summary>Leaves out the files of private recovery keys, which a member needs only once.</summary>
+    public string WithoutRecoveryKeys(string keys) => CommaBeforeScheme().Split(keys.Trim()) is var all && all.Any(IsRecoveryKey)
+        ? string.Join(',', all.Where(one => !IsRecoveryKey(one)))
+        : keys;
+
+    private bool IsRecoveryKey(string source)
+    {
+        try
+        {
+            return source.StartsWith(KeyPath.Scheme, StringComparison.Ordinal) && KeyPath.Resolve(source, environment) is var path
+                && FileStatus.Read(path) is not { IsStream: true } && new KeyFileSource(path).IsRecoveryKey();
+        }
+        catch (KeyException)
+        {
+            return false; // Whoever uses the source reports that.
+        }
     }
 
     private Keyring Combine(List<IOperatorSource> sources, string recovery)

@@ -149,7 +149,10 @@ internal sealed class ServerRun(Lifetime lifetime, Member member, GrpcHost host,
 
         // What runs while it serves.
         if (joins is not null)
+        {
             lifetime.Run("member record", joins.Record.FollowAsync);
+            UnfinishedChanges.Declare(options, member);
+        }
         if (options.OwnsProcess)
             HeapLimit.Check(log.For("hosting"));
         lifetime.Run("heap limit", stopping => HeapLimit.FollowAsync(options, member.Memory, log.For("hosting"), stopping));

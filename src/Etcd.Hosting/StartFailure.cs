@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using Etcd.Archive;
+using Etcd.Audit;
 using Etcd.Encryption;
 using Etcd.Foundation;
 using Etcd.Pki.Errors;
@@ -19,6 +20,7 @@ public static class StartFailure
         PkiException files => new BootException(files.Message, files.Cure ?? "check the file that the message names", cause: files),
         KeyException key => new BootException(key.Message, key.Fix, cause: key),
         ArchiveException archive => new BootException(archive.Message, archive.Fix, cause: archive),
+        AuditException audit => new BootException(audit.Message, audit.Fix, cause: audit),
         SocketException or IOException or UnauthorizedAccessException => new BootException(problem.Message, "check the file or address that the message names", cause: problem),
         OutOfMemoryException => new BootException("out of memory", "give the process more memory (MemoryMax= in the unit file, the container's limit)", ProcessEnd.BrokenStatus, problem),
         _ => new BootException(

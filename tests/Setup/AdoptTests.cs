@@ -52,7 +52,7 @@ public sealed class AdoptTests
             await site.RunAsync($"{OldClient} get k", "from-go");
         }
         await site.RunAsync(Join("m3", 3, inviter: "pki/managed-m1"), "Start it");
-        await site.RunAsync("cat m3/etcd.yaml", "auto-compaction-retention: '0'");
+        Assert.DoesNotContain("v2:", await site.RunAsync("cat m3/etcd.yaml", "auto-compaction-retention: '0'"), StringComparison.Ordinal);
         await site.StartAsync("m3");
         await site.UntilAsync(As("m3", "endpoint health --cluster"), ".3:2379 is healthy");
 

@@ -19,7 +19,8 @@ public sealed class SettingsTests
         await site.FailAsync("etcd check --config-file a/etcd.yaml", ".7:8200");
         await site.RunAsync("sed -i /^encryption-key/d a/etcd.yaml && mkdir archive/missing && etcd check --config-file a/etcd.yaml");
         await site.StartAsync("a");
-        await site.FailAsync("etcd check --config-file a/etcd.yaml", "already in use");
+        await site.RunAsync("etcd check --config-file a/etcd.yaml && mkdir b && echo 'limits-file: /nowhere' >b/etcd.yaml");
+        await site.RunAsync("etcd init --name b --address $NET.1 --dir b", "already in use", "/nowhere");
     }
 
     [Fact]
@@ -49,6 +50,7 @@ public sealed class SettingsTests
 
         await site.RunAsync("""sed -i "s/$NET.1:/$NET.2:/g; s/old.test/new.test/; s/^name:.*/name: z/" a/etcd.yaml a/etcdctl.env""");
         await site.RestartAsync("a");
+        await site.FailAsync(As("a", "doctor"), "listed under another peer URL");
         await site.RunAsync("""eval "$(grep -o 'etcdctl [^"]*member update[^"]*' a.log | head -n 1)" """);
 
         Assert.DoesNotContain("old.test", await site.RunAsync(Names, "new.test"), StringComparison.Ordinal);

@@ -26,21 +26,25 @@ public sealed class WorstNightTests
 
         await site.FailAsync(Restore, "no key was given");
         await site.FailAsync($"{Restore} --encryption-key file:other", "wrong encryption key");
+        await site.FailAsync($"{Restore} --encryption-key file:recovery.pem", "a key for daily use");
         Assert.Empty(Directory.GetFileSystemEntries(site.PathOf("a")));
         await site.RunAsync($"{Restore} $KEY", "Restored revision 3 ");
         await site.FailAsync("etcd init --name x --address $NET.9 --dir x --from $URL $KEY", "already been restored");
         await site.FailAsync($"{Restore} $KEY", "does not overwrite");
         // As a kill just before the end leaves it.
         await site.RunAsync("sed -i 's/stage running/stage preparing/' a/ssl/member.state");
-        await site.InitAsync("a", 1, "--from $URL $KEY --rev 2", "still removed: gone, plain", "for: late", "old data");
+        await site.InitAsync(
+            "a", 1, "--from $URL --encryption-key file:other,file:recovery.pem --rev 2", "still removed: gone, plain", "for: late", "old data");
 
         await site.RunAsync(As("app", "get /app/k"), "early");
         await site.FailAsync(As("a", "user get gone"), "not found");
         await site.FailAsync("etcdctl --endpoints https://$NET.1:2379 --cacert app/ca.pem --cert old-root/client.pem "
             + "--key old-root/client-key.pem get k", "certificate");
+        await site.FailAsync(As("a", "doctor"), "runs with the private recovery key");
+        await site.UntilAsync(As("a", "encryption status"), "done");
         await site.RunAsync(Join("b", 2), "Start it");
         await site.StartAsync("b");
-        await site.RunAsync("cat b/etcd.yaml", "max-txn-ops: 500", "b/shared/encryption-recovery-key");
+        await site.RunAsync("cat b/etcd.yaml", "max-txn-ops: 500", "/other'\n", "b/shared/encryption-recovery-key");
         await site.UntilAsync(As("b", "archive status"), "timeline 2\nstatus   healthy");
     }
 

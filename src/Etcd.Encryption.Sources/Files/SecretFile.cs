@@ -58,12 +58,17 @@ internal sealed class SecretFile(string path, string what, string fixIfMissing)
         ? "; the systemd unit hides /home, /root and /tmp, so keep it in /etc/etcd"
         : "";
 
+    /// <summary>A closed folder may be somebody's home, which must not change its owner.</summary>
+    private string FixFor(AccessProblem problem) => problem.IsClosedFolder
+        ? $"install -o {problem.User} -m 400 {KeyPath.ForShell(path)} /etc/etcd/, and name that copy in the settings"
+        : $"chown {problem.User} {KeyPath.ForShell(problem.Path)}";
+
     private KeyException Unreadable(Exception failure)
     {
         if (Directory.Exists(path))
             return Invalid.Key($"{this} is a directory", "name the file in it", failure);
         return AccessProblem.FindForReading(path) is { } problem
-            ? Invalid.Key($"cannot read {this}: {problem.Reason}", $"chown {problem.User} {KeyPath.ForShell(problem.Path)}", failure)
+            ? Invalid.Key($"cannot read {this}: {problem.Reason}", FixFor(problem), failure)
             : Invalid.Key($"cannot read {this}: {failure.Message}", "check the file and its disk", failure);
     }
 }

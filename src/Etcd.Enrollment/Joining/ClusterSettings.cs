@@ -5,6 +5,7 @@ namespace Etcd.Enrollment.Joining;
 /// <summary>What all members should have in common. A new member gets it from another, or from the archive.</summary>
 public sealed record ClusterSettings
 {
+    /// <summary>An empty value says that the flag stays unset.</summary>
     public IDictionary<string, string> Flags { get; init; } = new Dictionary<string, string>();
 
     /// <summary>By flag: the contents of files that hold no secret.</summary>

@@ -1,7 +1,10 @@
 using System.Globalization;
+using Etcd.Encryption.Sources;
 using Etcd.Enrollment.Joining;
 using Etcd.Foundation;
+using Etcd.Foundation.Files;
 using Etcd.Foundation.Metrics;
+using Etcd.Pki.Pem;
 using Etcd.Settings;
 using Google.Protobuf;
 
@@ -38,11 +41,14 @@ internal static class SharedSettings
             shared.Flags[flag] = options.Given[flag];
         // An adopted cluster has Go's defaults, which those of `etcd init` must not replace.
         shared.Flags.TryAdd("auto-compaction-retention", "0");
-        shared.Flags.TryAdd("enable-v2", options.EnableV2 ? "true" : "false");
+        // Unset, it is closed while only v3 has authentication, and "true" would open it.
+        shared.Flags.TryAdd("enable-v2", options.EnableV2 ? "" : "false");
+        if (options.EncryptionKey.Length > 0)
+            shared.Flags[Key] = KeySources.OfProcess.WithoutRecoveryKeys(options.EncryptionKey);
         foreach (string flag in FileFlags)
         {
             if (options.Given.GetValueOrDefault(flag) is { Length: > 0 } value && PathIn(flag, value) is { } path)
-                shared.Files[flag] = ByteString.CopyFrom(File.ReadAllBytes(path));
+                shared.Files[flag] = WithoutPrivateKeys(File.ReadAllBytes(path));
         }
         foreach (string name in ServiceVariables.Addresses)
         {
@@ -80,6 +86,14 @@ internal static class SharedSettings
         static string Number(double value) => value.ToString(CultureInfo.InvariantCulture);
         static string Presence(string value) => value.Length > 0 ? "set" : "not set";
     }
+
+    /// <summary>A revocation list may share its file with the key that signs it.</summary>
+    private static ByteString WithoutPrivateKeys(byte[] content) =>
+        TextFile.DecodePem(content) is var text && text.Contains("PRIVATE KEY-----", StringComparison.Ordinal)
+            ? ByteString.CopyFromUtf8(string.Concat(PemBlock.ReadAll(text)
+                .Where(static block => !block.Label.Contains("PRIVATE", StringComparison.Ordinal))
+                .Select(static block => PemBlock.Write(block.Label, block.Bytes))))
+            : ByteString.CopyFrom(content);
 
     /// <returns>Null for a credential of systemd, which each machine gets in its own way.</returns>
     private static string? PathIn(string flag, string value) => flag != RecoveryKey ? value

@@ -64,7 +64,7 @@ internal sealed class StartFiles(ServerOptions started, TlsPolicy peerTls, IMemb
                 };
             }
             CheckAddresses(next);
-            CheckFiles(next);
+            CheckFiles(next, peersShareFiles: _acceptedItself && member.Cluster.Current.Members.Count > 1);
             CheckChangedKey(next);
             return next.Member.ForceNewCluster && member.Cluster.Current.Members.Count > 1 ? DescribeForcedStart() : null;
         }
@@ -78,11 +78,7 @@ internal sealed class StartFiles(ServerOptions started, TlsPolicy peerTls, IMemb
         }
         catch (Exception problem) when (problem is not OutOfMemoryException)
         {
-            BootException failure = problem switch
-            {
-                AuditException audit => new BootException(audit.Message, audit.Fix),
-                _ => StartFailure.Explain(problem),
-            };
+            BootException failure = StartFailure.Explain(problem);
             return new(HealthLevel.Error, "could not start again: something that its settings name is missing or invalid")
             {
                 Cause = failure.Message,
@@ -141,11 +137,12 @@ internal sealed class StartFiles(ServerOptions started, TlsPolicy peerTls, IMemb
             && !HostAddresses.IsWildcard(address) && !PeerSource.IsLocal(address);
     }
 
-    private void CheckFiles(ServerOptions next)
+    /// <summary>Throws what a start would.</summary>
+    public static void CheckFiles(ServerOptions next, bool peersShareFiles)
     {
         if (next.CaDir.Length > 0)
             KeeperSetup.FindFolder(next);
-        TransportPolicies.Verify(next, peersShareFiles: _acceptedItself && member.Cluster.Current.Members.Count > 1);
+        TransportPolicies.Verify(next, peersShareFiles);
         LogSetup.CheckFolders(next);
         if (next.LimitsFile.Length > 0)
             _ = new LimitsFile(next.LimitsFile, Logger.None);

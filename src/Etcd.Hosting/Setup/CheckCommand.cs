@@ -16,9 +16,10 @@ internal static class CheckCommand
     {
         Use = "check [--config-file FILE | -- [SERVER FLAGS]]",
         Short = """
-            Tries the encryption key, the archive and the ports of a member that is not running. Without arguments it takes the
-            settings and the user of etcd.service. After -- it takes flags and ETCD_* variables as the server does. It creates and
-            deletes one object in the archive. Exit code 1 if something fails.
+            Tries a member's encryption key, its archive, the files that its settings name, and its ports unless it is running.
+            Without arguments it takes the settings and the user of etcd.service. After -- it takes flags and ETCD_* variables as
+            the server does. It creates and deletes one object in the archive; only `etcdctl archive status` can tell whether that
+            archive is this cluster's. Exit code 1 if something fails.
             """,
         Run = RunAsync,
     }.With(Flag.Text(MemberSettings.ConfigFile, "", "check the member of this file"));
@@ -36,7 +37,7 @@ internal static class CheckCommand
         string problems = await (run.Flags.ArgumentsBeforeDash >= 0 || run.Arguments.Count > 0
             ? CheckHereAsync(run, run.Arguments)
             : FindProblemsAsync(run, run.Flags.Text(MemberSettings.ConfigFile)));
-        run.Terminal.Out.Write(problems.Length > 0 ? problems : "The ports are free, and the key and the archive work if they are set.\n");
+        run.Terminal.Out.Write(problems.Length > 0 ? problems : "Found no problem with its key, files, ports or access to the archive.\n");
         run.ExitCode = problems.Length > 0 ? ExitCode.Error : ExitCode.Success;
     }
 

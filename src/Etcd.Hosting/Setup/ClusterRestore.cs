@@ -28,6 +28,8 @@ internal sealed class ClusterRestore(BackupFlags from, MemberFolder folder, Dict
 
     private string ArchiveUrl => SettingOf(SharedSettings.ArchiveUrl) ?? "";
 
+    private string Key => SettingOf(SharedSettings.Key) ?? "";
+
     private bool ContinuesArchive => ArchiveUrl.TrimEnd('/') == from.Source.TrimEnd('/');
 
     /// <summary>Builds the data of <paramref name="self"/> as the only member.</summary>
@@ -40,8 +42,6 @@ internal sealed class ClusterRestore(BackupFlags from, MemberFolder folder, Dict
         RestoreSource data = backup.Data;
         restore.Removed = [.. data.Content.Removed, .. data.Content.Members.Select(static old => old.Id)];
         ulong clusterId = restore.Write([self], self.Name, data.Revision, data.V2, data.Content.Version).ClusterId;
-        if (data.V2.HasKeys && backup.Setup is null && SettingOf("enable-v2") is null)
-            own["enable-v2"] = "true";
         // Without a claim, a cluster writes only to an archive that is empty.
         if (!from.IsCopy)
             data.Claim.Write(RealFileSystem.Instance, _replacement.DraftMember);
@@ -49,7 +49,10 @@ internal sealed class ClusterRestore(BackupFlags from, MemberFolder folder, Dict
         _report.Add($"{(from.IsCopy ? "Made a copy of" : "Restored")} {data.Moment}");
         _report.Add($"  cluster   {clusterId:x} in {folder.Root}, with {self.Name} as its only member");
         _report.AddRange(Describe(backup).Concat(ContentText.Of(data.Content, data.V2, data.Revision)));
-        return (backup.Cas.Authority, SettingsIn(backup.Setup, keys));
+        ClusterSettings shared = SettingsIn(backup.Setup, keys);
+        if (data.V2.HasKeys)
+            shared.Flags.TryAdd("enable-v2", "");
+        return (backup.Cas.Authority, shared);
     }
 
     /// <summary>Puts the data in place.</summary>
@@ -80,8 +83,14 @@ internal sealed class ClusterRestore(BackupFlags from, MemberFolder folder, Dict
     {
         if (SettingOf(SharedSettings.Key) is null && run.Terminal.Environment.TryGetValue(KeyFlag.Variable, out string? ofShell))
             own[SharedSettings.Key] = KeySources.WithAbsolutePaths(ofShell);
+        if (Key.Length > 0 && KeySources.OfProcess.WithoutRecoveryKeys(Key).Length == 0)
+        {
+            throw new BootException(
+                "the recovery key only opens the backup, and the member needs a key for daily use",
+                $"make one with `openssl rand -hex 32`, and put it first: --encryption-key file:NEW.key,{Key}");
+        }
         LocalMember.UseVariables(folder.Settings.Values, run.Terminal);
-        return KeyFlag.Open(run.Terminal, SettingOf(SharedSettings.Key) ?? "", memberVariables: folder.Settings.Values);
+        return KeyFlag.Open(run.Terminal, Key, memberVariables: folder.Settings.Values);
     }
 
     private async Task<Backup> ReadArchiveAsync(MemberRestore restore, StoredMember self)
@@ -177,6 +186,8 @@ internal sealed class ClusterRestore(BackupFlags from, MemberFolder folder, Dict
             yield return $"  clients   removed after that moment, and still removed: {string.Join(", ", removed)}";
         if (backup.Later is { Added: [_, ..] added })
             yield return $"  clients   added after that moment; repeat `etcdctl client add` for: {string.Join(", ", added)}";
+        if (KeySources.OfProcess.WithoutRecoveryKeys(Key) != Key)
+            yield return "  key       when `etcdctl encryption status` says done, take the recovery key out of the settings, then offline";
         string[] known = [.. backup.Data.Content.Members.SelectMany(static old => old.ClientUrls)];
         if (!from.IsCopy && known.Length > 0 && !known.Contains(folder.ClientUrl, StringComparer.OrdinalIgnoreCase))
             yield return $"  address   {folder.ClientUrl}, where the old members had {string.Join(", ", known)}";

@@ -17,7 +17,7 @@ internal sealed class MemberSetup(MemberPlan plan, CommandRun run)
 {
     /// <summary>A file with one of these is a member's. Any other is what an operator has prepared.</summary>
     private static readonly string[] s_ofMember =
-        ["name", "config-file", "DAEMON_ARGS", "wal-dir", "initial-cluster", "listen-peer-urls", "listen-client-urls", "cert-file"];
+        ["name", "config-file", "DAEMON_ARGS", "wal-dir", "initial-cluster", "listen-peer-urls", "cert-file", "managed-dir"];
 
     public static MemberRecord Preparing { get; } = new(MemberStage.Preparing, 0, []);
 
@@ -33,15 +33,25 @@ internal sealed class MemberSetup(MemberPlan plan, CommandRun run)
     {
         if (record is { Stage: MemberStage.Preparing })
             return;
-        IEnumerable<SettingsFile> ofMember = Folder.AllSettings.Where(static file => s_ofMember.Any(file.Values.ContainsKey));
-        string[] own = [.. ofMember.Select(static file => file.Path), Folder.ClientFile, .. Folder.ManagedFolders];
+        foreach (SettingsFile file in record is null ? Folder.AllSettings : [])
+        {
+            if (s_ofMember.Where(file.Values.ContainsKey).ToArray() is [_, ..] flags)
+            {
+                throw new JoinException(
+                    $"{file.Path} sets {string.Join(", ", flags)}, and {command} does not overwrite another member's settings",
+                    "if no member runs with them, remove those lines");
+            }
+        }
+        string[] own = [Folder.ClientFile, .. Folder.ManagedFolders];
         if (own.FirstOrDefault(HasContent) is { } found)
         {
+            // Without a record the folder is the operator's, and may have the encryption key.
+            string move = MoveAside(record is null ? found : Folder.Root);
             throw new JoinException(
                 $"{found} exists, and {command} does not overwrite a member's files",
                 Folder.IsPackaged
-                    ? $"if they are no longer needed: systemctl stop etcd && {MoveAside(Folder.Root)}"
-                    : $"choose another --dir; or, if they are no longer needed, stop that member and run: {MoveAside(Folder.Root)}");
+                    ? $"if they are no longer needed: systemctl stop etcd && {move}"
+                    : $"choose another --dir; or, if they are no longer needed, stop that member and run: {move}");
         }
     }
 

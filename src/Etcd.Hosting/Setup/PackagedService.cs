@@ -18,8 +18,9 @@ internal static class PackagedService
 
     private static readonly string[] s_unitFolders = ["/lib", "/usr/lib", "/usr/local/lib", "/etc"];
 
-    /// <summary>With these the service ignores /etc/etcd/etcd.conf, or has its data where no check looks.</summary>
-    private static readonly string[] s_conflicting = ["DAEMON_ARGS", "ETCD_CONFIG_FILE", "ETCD_DATA_DIR", "ETCD_WAL_DIR"];
+    /// <summary>With these the service ignores /etc/etcd/etcd.conf, or has its data or certificates elsewhere.</summary>
+    private static readonly string[] s_conflicting =
+        ["DAEMON_ARGS", "ETCD_CONFIG_FILE", "ETCD_DATA_DIR", "ETCD_WAL_DIR", "ETCD_MANAGED_DIR"];
 
     /// <exception cref="JoinException">This user cannot set the service up, or it has been set up in another way.</exception>
     public static void Check(MemberFolder folder)
@@ -37,7 +38,8 @@ internal static class PackagedService
             {
                 throw new JoinException(
                     $"{Defaults} sets {name}, so this machine may be running another member",
-                    $"if it is not: sed -i 's/^ *{name} *=/#&/' {Defaults}");
+                    name == "ETCD_DATA_DIR" ? $"to keep the data there, add --data-dir {Quote(value)}"
+                        : $"if it is not: sed -i 's/^ *{name} *=/#&/' {Defaults}");
             }
         }
     }
@@ -64,7 +66,7 @@ internal static class PackagedService
         Run($"""
             set -e
             getent passwd etcd >/dev/null || useradd --system --user-group etcd
-            install -d -m 700 -o etcd -g etcd {Quote(folder.DataDirectory)}
+            install -d -m 700 -o etcd -g etcd {Quote(folder.DataDirectory)} {LogFolder}
             chown -hR etcd:etcd {string.Join(' ', folder.ManagedFolders.Append(data).Where(Path.Exists).Select(Quote))}
             [ ! -d {folder.SharedFolder} ] || chmod -R a+rX {folder.SharedFolder}
             systemctl daemon-reload

@@ -48,7 +48,7 @@ internal sealed class SettingsFile
         {
             throw new BootException(
                 $"cannot change {name} in {Path} without changing other settings",
-                "write that file with one setting on each line, not as JSON, and repeat the command");
+                "write one setting on each line, at its start, without braces, --- or ..., and repeat the command");
         }
         (_text, Values) = (text, after);
         // The location of a key may contain a PIN.

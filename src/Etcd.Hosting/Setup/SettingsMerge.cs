@@ -27,10 +27,10 @@ internal sealed class SettingsMerge(SettingsFile file, MemberFolder folder, Comm
         // A later release may share settings that this one lacks.
         foreach ((string flag, string value) in cluster.Flags.Where(each => FlagTable.Find(each.Key) is not null))
         {
-            if (!cluster.Files.ContainsKey(flag) && !own.ContainsKey(flag))
+            if (value.Length > 0 && !cluster.Files.ContainsKey(flag) && !own.ContainsKey(flag))
                 Offer(flag, value, "the cluster's");
         }
-        foreach ((string flag, string value) in Defaults().Where(each => !file.Values.ContainsKey(each.Flag)))
+        foreach ((string flag, string value) in Defaults().ExceptBy(file.Values.Keys.Concat(cluster.Flags.Keys), static one => one.Flag))
             file.Set(flag, value);
         AddVariablesOfShell();
         foreach ((string name, string value) in cluster.Variables.Where(each => IsNeeded(each.Key) && !file.Values.ContainsKey(each.Key)))

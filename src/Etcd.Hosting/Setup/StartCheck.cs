@@ -2,15 +2,17 @@ using Etcd.Archive;
 using Etcd.Archive.Reading;
 using Etcd.Archive.Stores;
 using Etcd.Encryption;
+using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Hosting.Configuration;
+using Etcd.Hosting.Health;
 using Etcd.Hosting.Listening;
 using Etcd.Server.Boot;
 using static Etcd.Pki.Text.ShellWord;
 
 namespace Etcd.Hosting.Setup;
 
-/// <summary>Tries the key, the archive and the ports of a member, with the user and the variables of this process.</summary>
+/// <summary>Tries the key, the archive, the files and the ports of a member, with the user and the variables of this process.</summary>
 internal static class StartCheck
 {
     public static async Task<IEnumerable<BootException>> RunAsync(ServerOptions options, CancellationToken cancellationToken)
@@ -19,11 +21,19 @@ internal static class StartCheck
         [
             Task.Run(() => CheckKey(options, cancellationToken), cancellationToken),
             CheckArchiveAsync(options, cancellationToken),
-            Task.Run(() => ReservedListeners.Take(options).Dispose(), cancellationToken),
+            Task.Run(() => StartFiles.CheckFiles(options, peersShareFiles: false), cancellationToken),
+            Task.Run(() => CheckPorts(options), cancellationToken),
         ];
         await Task.WhenAll(checks).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         cancellationToken.ThrowIfCancellationRequested();
         return checks.Select(static check => check.Exception?.InnerException).OfType<Exception>().Select(StartFailure.Explain);
+    }
+
+    private static void CheckPorts(ServerOptions options)
+    {
+        // A member that runs has them itself.
+        if (!File.Exists(options.Member.DatabasePath) || RealFileSystem.Instance.FindLockHolder(options.Member.DatabasePath) is null)
+            ReservedListeners.Take(options).Dispose();
     }
 
     private static void CheckKey(ServerOptions options, CancellationToken cancellationToken)

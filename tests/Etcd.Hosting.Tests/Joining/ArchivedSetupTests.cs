@@ -6,6 +6,7 @@ using Etcd.Encryption;
 using Etcd.Encryption.Sources;
 using Etcd.Enrollment.Archiving;
 using Etcd.Enrollment.Authority;
+using Etcd.Hosting.Configuration;
 using Etcd.Pki.Inspection;
 using Etcd.Protocol.Joining;
 using Etcd.TestKit;
@@ -71,6 +72,16 @@ public sealed class ArchivedSetupTests : IDisposable
         var check = new ArchiveCheck((await Timeline.ReadAllAsync(_store, Cancellation))[0], progress: null) { Keys = _keys };
 
         Assert.Contains(s_names.Setup(3), Assert.Single(await check.RunAsync(Cancellation)).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void SharedFile_WithAPrivateKeyInIt_IsPassedOnWithoutThat()
+    {
+        const string List = "-----BEGIN X509 CRL-----\nAAAA\n-----END X509 CRL-----\n";
+        File.WriteAllText(_folder.Combine("crl"), List + ClusterAuthority.Create(TimeProvider.System).Current.Client.KeyPem);
+        var options = new ServerOptions { Given = { ["client-crl-file"] = _folder.Combine("crl") } };
+
+        Assert.Equal(List, SharedSettings.Read(options).Files["client-crl-file"].ToStringUtf8());
     }
 
     private async Task<StoredSetup?> FindAsync()

@@ -13,7 +13,7 @@ public sealed class AdoptTests
         openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=etcd-ca -keyout ca.key -out pki/ca.crt
         for n in 1 2 app; do
           openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=$n -CA pki/ca.crt -CAkey ca.key -keyout pki/$n.key -out pki/$n.crt \
-            -addext basicConstraints=CA:false -addext subjectAltName=IP:$NET.1,IP:$NET.2,IP:127.0.0.1,DNS:balancer.test
+            -addext basicConstraints=CA:false -addext subjectAltName=IP:$NET.1,IP:$NET.2,IP:127.0.0.1,DNS:_balancer.test,URI:spiffe://t/e
         done
         for n in 1 2; do
           for side in ETCD ETCD_PEER; do
@@ -51,6 +51,7 @@ public sealed class AdoptTests
             await site.RestartAsync(name, Start(name));
             await site.RunAsync($"{OldClient} get k", "from-go");
         }
+        await site.RunAsync("openssl x509 -in pki/managed-m1/ssl/server.pem -text", "_balancer.test", "spiffe://t/e");
         await site.RunAsync(Join("m3", 3, inviter: "pki/managed-m1"), "Start it");
         Assert.DoesNotContain("v2:", await site.RunAsync("cat m3/etcd.yaml", "auto-compaction-retention: '0'"), StringComparison.Ordinal);
         await site.StartAsync("m3");
@@ -76,6 +77,15 @@ public sealed class AdoptTests
         await site.RunAsync("cat my.service.d/adopted.conf", "ReadWritePaths=");
         await site.RunAsync(As("managed", "put k v"));
         await site.FailAsync("etcd adopt --unit ./my.service --undo --yes", "the CAs have been rotated", "managed/ssl/peer.pem");
+    }
+
+    [Fact]
+    public async Task Ca_WithNameConstraints_IsRejected()
+    {
+        using var site = new Machines();
+        await site.RunAsync(OneCa.Replace("etcd-ca", "etcd-ca -addext 'nameConstraints=permitted;DNS:test'", StringComparison.Ordinal));
+
+        await site.FailAsync("etcd adopt --ca-key ca.key --env-file m1.conf --yes", "has name constraints");
     }
 
     private static string Start(string name, string program = "etcd") => $"sh -ac '. ./{name}.conf; exec {program}'";

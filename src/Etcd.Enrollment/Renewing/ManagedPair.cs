@@ -53,8 +53,13 @@ public sealed record ManagedPair(EtcdRole Role, string CertificateFile, string K
         return reason;
     }
 
-    private string[] HostsAfter(X509Certificate2? old) => [.. AlternativeNames.FromHosts(Hosts).ToHosts()
-        .Union(old is null || HasAllHosts ? [] : AlternativeNames.Of(old).ToHosts(), StringComparer.OrdinalIgnoreCase)];
+    private string[] HostsAfter(X509Certificate2? old)
+    {
+        AlternativeNames present = old is null ? AlternativeNames.FromHosts([]) : AlternativeNames.Of(old);
+        // No setting lists the URIs and mail addresses of an adopted certificate.
+        IEnumerable<string> kept = HasAllHosts ? present.Uris.Concat(present.Emails) : present.ToHosts();
+        return [.. AlternativeNames.FromHosts(Hosts).ToHosts().Union(kept, StringComparer.OrdinalIgnoreCase)];
+    }
 
     private string? WhyRenew(X509Certificate2 old, PrivateKey key, Holder holder, CertificateIssuer issuer)
     {

@@ -1,4 +1,3 @@
-using System.Text;
 using Etcd.Pki.Cluster;
 using static Etcd.Hosting.Configuration.FlagTables.FlagValues;
 
@@ -59,8 +58,8 @@ internal static class CertificateFlags
             ? "--certificate-lifetime must be between 1m and 87600h"
             : null;
 
-    public static bool IsHost(string host) =>
-        Ascii.IsValid(host) && Uri.CheckHostName(host is ['*', '.', .. var domain] ? domain : host) != UriHostNameType.Unknown;
+    public static bool IsHost(string host) => Uri.CheckHostName(host) == UriHostNameType.IPv6
+        || host.All(static letter => char.IsAsciiLetterOrDigit(letter) || letter is '-' or '_' or '.' or '*');
 
     private static void UseManagedFiles(ServerOptions options)
     {

@@ -14,6 +14,7 @@ namespace Etcd.Hosting.Setup.Adopting;
 /// <summary>Finds the CAs that have issued a member's certificates, and their keys.</summary>
 internal static class ExistingCas
 {
+    private const string NameConstraints = "2.5.29.30";
     private const string Unmanaged = "the member runs as it is without being adopted, and reads renewed files by itself";
 
     /// <param name="given">Key files, or folders with them. The folders of the CA files are searched, too.</param>
@@ -30,6 +31,11 @@ internal static class ExistingCas
                     $"{side.TrustedCaFile} also trusts \"{further.Subject}\", and a managed member trusts only the CAs that issue for it",
                     $"if no client or member has a certificate directly from that CA, remove it from the file. Otherwise {Unmanaged}");
             }
+        }
+        if (issuers.FirstOrDefault(static ca => ca.Extensions[NameConstraints] is not null) is { } limited)
+        {
+            throw new BootException(
+                $"the CA \"{limited.Subject}\" has name constraints, which the certificates of a managed cluster may break", Unmanaged);
         }
         if (given.FirstOrDefault(static path => !Path.Exists(path)) is { } missing)
             throw new BootException($"--ca-key {missing} does not exist", "name the CA's key file, or the folder that has it");

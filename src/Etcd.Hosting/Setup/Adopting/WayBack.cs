@@ -18,7 +18,10 @@ internal static class WayBack
         (ServerOptions options, ByteWriter output) = (member.Options, run.Terminal.Out);
         if (options.ManagedDir.Length == 0)
         {
-            output.WriteLine($"By its settings {options.Name} is not adopted. Restart it if you have not done so since.");
+            output.WriteLine(options.CaDir.Length == 0
+                ? $"By its settings {options.Name} is not adopted. Restart it if you have not done so since."
+                : $"{options.Name} is from etcd init or join, and has no earlier files. Go's etcd runs on its present ones, and does not "
+                    + $"renew them. Debian's unit reads only /etc/default/etcd: append {member.SettingsPath} to that.");
             return;
         }
         DateTimeOffset end = new[] { CheckSide(member, options.ClientTls, ""), CheckSide(member, options.PeerTls, "peer-") }.Min();

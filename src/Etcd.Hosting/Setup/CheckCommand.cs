@@ -53,7 +53,25 @@ internal static class CheckCommand
     /// <summary>In another process, because root's shell has rights, files and variables that the service lacks.</summary>
     private static async Task<string> CheckServiceAsync(CancellationToken cancellationToken)
     {
-        var service = ServerLaunch.FromUnit(ServerLaunch.UsualUnit);
+        try
+        {
+            var service = ServerLaunch.FromUnit(ServerLaunch.UsualUnit);
+            using Process check = StartAs(service);
+            string output = await check.StandardOutput.ReadToEndAsync(cancellationToken);
+            await check.WaitForExitAsync(cancellationToken);
+            return FindHiddenPaths(service) + (check.ExitCode == 0 ? "" : output.Length > 0 ? output : NotRun($"exit {check.ExitCode}"));
+        }
+        catch (Exception failure) when (failure is Win32Exception or SettingsException)
+        {
+            return NotRun(failure.Message);
+        }
+
+        static string NotRun(string cause) => Describe(new BootException(
+            $"cannot check the service: {cause}", "run `etcd check` as root, or give it --config-file or the server's flags"));
+    }
+
+    private static Process StartAs(ServerLaunch service)
+    {
         var start = new ProcessStartInfo(Environment.ProcessPath!, ["check", "--", .. service.Arguments])
         {
             UserName = service.Unit!.User,
@@ -65,20 +83,7 @@ internal static class CheckCommand
             start.Environment.Remove(name);
         foreach ((string name, string value) in service.Variables)
             start.Environment[name] = value;
-        try
-        {
-            using Process check = Process.Start(start)!;
-            string output = await check.StandardOutput.ReadToEndAsync(cancellationToken);
-            await check.WaitForExitAsync(cancellationToken);
-            return FindHiddenPaths(service) + (check.ExitCode == 0 ? "" : output.Length > 0 ? output : NotRun($"exit {check.ExitCode}"));
-        }
-        catch (Win32Exception failure)
-        {
-            return NotRun(failure.Message);
-        }
-
-        static string NotRun(string cause) =>
-            Describe(new BootException($"cannot run the check as the service's user: {cause}", "as root, run the installed `etcd check`"));
+        return Process.Start(start)!;
     }
 
     /// <summary>That process is not in the unit's sandbox.</summary>

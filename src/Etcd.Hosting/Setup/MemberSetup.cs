@@ -124,6 +124,7 @@ internal sealed class MemberSetup(MemberPlan plan, CommandRun run)
     {
         string flag = Folder.IsPackaged ? "" : $" --config-file {Quote(Folder.ConfigFile)}";
         string start = Folder.IsPackaged ? "systemctl enable --now etcd" : $"etcd{flag}";
+        known ??= Folder.IsPackaged ? PackagedService.FindUnreadSettings(Folder) : null;
         string problems = (known is null ? "" : CheckCommand.Describe(known))
             + await CheckCommand.FindProblemsAsync(run, Folder.IsPackaged ? "" : Folder.ConfigFile);
         run.Terminal.Out.WriteLine(problems.Length == 0 ? $"\nStart it:\n  {start}" : $"""

@@ -4,6 +4,7 @@ using System.Text;
 using Etcd.Enrollment.Joining;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Files;
+using Etcd.Settings;
 using static Etcd.Pki.Text.ShellWord;
 
 namespace Etcd.Hosting.Setup;
@@ -41,6 +42,33 @@ internal static class PackagedService
                     name == "ETCD_DATA_DIR" ? $"to keep the data there, add --data-dir {Quote(value)}"
                         : $"if it is not: sed -i 's/^ *{name} *=/#&/' {Defaults}");
             }
+        }
+        // A flag wins over the variables of etcd.conf.
+        if (TryReadUnit() is { } unit && folder.OwnSettings().Keys.Append(MemberSettings.ConfigFile)
+            .Intersect(unit.Arguments.Select(static word => word.TrimStart('-').Split('=')[0])).FirstOrDefault() is { } flag)
+        {
+            throw new JoinException(
+                $"{unit.Origin} or a drop-in starts etcd with --{flag}, which would override the new settings",
+                "if that member is gone, go back to the packaged unit: systemctl revert etcd");
+        }
+    }
+
+    /// <returns>Null if the service reads the member's settings, or that is unknown.</returns>
+    public static JoinException? FindUnreadSettings(MemberFolder folder) =>
+        TryReadUnit() is { Unit: { } unit } launch && !unit.EnvironmentFiles.Contains(folder.EnvironmentFile)
+            ? new($"{launch.Origin} does not read that file", $"add EnvironmentFile={folder.EnvironmentFile} with `systemctl edit etcd`")
+            : null;
+
+    /// <returns>Null if it starts another program, such as a shell.</returns>
+    private static ServerLaunch? TryReadUnit()
+    {
+        try
+        {
+            return ServerLaunch.FromUnit(ServerLaunch.UsualUnit);
+        }
+        catch (SettingsException)
+        {
+            return null;
         }
     }
 

@@ -1,5 +1,4 @@
 using System.Net.NetworkInformation;
-using Etcd.Audit;
 using Etcd.Audit.Writing;
 using Etcd.Encryption;
 using Etcd.Foundation.Files;

@@ -57,7 +57,14 @@ public sealed class AdoptTests
         await site.StartAsync("m3");
         await site.UntilAsync(As("m3", "endpoint health --cluster"), ".3:2379 is healthy");
 
-        await site.RunAsync("etcd adopt --env-file m1.conf --undo --yes");
+        await File.WriteAllTextAsync(site.PathOf("m1.service"), $"""
+            [Service]
+            ExecStart=/usr/bin/etcd
+            WorkingDirectory={site.PathOf("")}
+            EnvironmentFile={site.PathOf("m1.conf")}
+            EnvironmentFile={site.PathOf("later.conf")}
+            """, TestContext.Current.CancellationToken);
+        await site.RunAsync("touch later.conf && etcd adopt --unit ./m1.service --undo --yes && cat m1.conf", "# ETCD_MANAGED_DIR");
         await site.RestartAsync("m1", Start("m1", go));
         await site.RunAsync($"{OldClient} put k back");
     }

@@ -33,8 +33,7 @@ internal sealed class ExistingMember
             (side.CertFile, side.KeyFile, side.TrustedCaFile) = (PathOf(side.CertFile), PathOf(side.KeyFile), PathOf(side.TrustedCaFile));
         _file = configFile is not null ? new SettingsFile(configFile, isYaml: true)
             : run.Flags.IsChanged(EnvFile) ? new SettingsFile(_launch.Origin, isYaml: false)
-            : _launch.Unit?.EnvironmentFiles is [.., var last] ? new SettingsFile(last, isYaml: false)
-            : null;
+            : FindFileOf(_launch.Unit);
     }
 
     public ServerOptions Options { get; }
@@ -95,12 +94,25 @@ internal sealed class ExistingMember
         _file?.Save();
         if (File.Exists(DropIn))
             File.Delete(DropIn);
+        if (_launch.Unit is not null && ServerLaunch.FromUnit(_launch.Origin).ReadSettings(static _ => { })[flags[0]] is not null)
+        {
+            throw new BootException(
+                $"{_launch.Unit.Name} still sets {flags[0]}, in a place that etcd adopt has not written",
+                $"remove it there before the restart; see: systemctl cat {_launch.Unit.Name}");
+        }
         return Restart;
     }
 
     private string Restart => _launch.Unit is { Name: var name }
         ? $"Restart it:\n  systemctl daemon-reload && systemctl restart {Path.GetFileNameWithoutExtension(name)}"
         : "Restart it.";
+
+    /// <summary>The one that has the setting, though a later one may have been added since; or else the one that wins.</summary>
+    private static SettingsFile? FindFileOf(ServiceUnit? unit)
+    {
+        SettingsFile[] files = [.. (unit?.EnvironmentFiles ?? []).Select(static path => new SettingsFile(path, isYaml: false))];
+        return files.LastOrDefault(static file => file.Values.ContainsKey(MemberSettings.ManagedDirectory)) ?? files.LastOrDefault();
+    }
 
     private static ServerLaunch FindLaunch(CommandRun run)
     {

@@ -30,6 +30,9 @@ public sealed class SettingsTests
         await site.InitAsync("a", 1, "$KEY");
         await site.RunAsync($"openssl rand -hex 32 >other && {Join("b", 2)} --encryption-key file:other", "wrong encryption key");
         await site.RunAsync("printf '# mine\\nmax-txn-ops: 7\\n' >>b/etcd.yaml");
+        await site.RunAsync("""mkdir wal && touch wal/0.wal && echo "wal-dir: $PWD/wal" >>b/etcd.yaml""");
+        await site.FailAsync(Join("b", 3), "holds the log of a member");
+        File.Delete(site.PathOf("wal/0.wal"));
 
         await site.RunAsync($"{Join("b", 3)} $KEY", "the old lines stay as comments", "Start it");
         await site.StartAsync("b");

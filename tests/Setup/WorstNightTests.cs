@@ -34,7 +34,8 @@ public sealed class WorstNightTests
         // As a kill just before the end leaves it.
         await site.RunAsync("sed -i 's/stage running/stage preparing/' a/ssl/member.state");
         await site.InitAsync(
-            "a", 1, "--from $URL --encryption-key file:other,file:recovery.pem --rev 2", "still removed: gone, plain", "for: late", "old data");
+            "a", 1, "--from $URL --encryption-key file:other,file:recovery.pem --rev 2",
+            "still removed: gone, plain", "for: late", "old data");
 
         await site.RunAsync(As("app", "get /app/k"), "early");
         await site.FailAsync(As("a", "user get gone"), "not found");
@@ -46,6 +47,7 @@ public sealed class WorstNightTests
         await site.StartAsync("b");
         await site.RunAsync("cat b/etcd.yaml", "max-txn-ops: 500", "/other'\n", "b/shared/encryption-recovery-key");
         await site.UntilAsync(As("b", "archive status"), "timeline 2\nstatus   healthy");
+        await site.FailAsync("etcdutl archive verify $URL --encryption-key file:other", "replayed the newest", "wrong encryption key");
     }
 
     private static async Task ChangeClientsAndCasAsync(Machines site)

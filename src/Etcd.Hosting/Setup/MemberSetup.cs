@@ -67,6 +67,11 @@ internal sealed class MemberSetup(MemberPlan plan, CommandRun run)
             throw new JoinException(
                 $"{Path.GetDirectoryName(data)} holds the data of a member", $"if it is no longer needed, {stop} {MoveAside(data)}");
         }
+        if (Folder.Settings.Values.GetValueOrDefault("wal-dir") is { } log && Directory.Exists(log)
+            && Directory.EnumerateFiles(log, "*.wal").Any())
+        {
+            throw new JoinException($"{log}, the wal-dir of its settings, holds the log of a member", "move the files in that folder away");
+        }
     }
 
     /// <summary>Keeps a second command out of the folder until this one exits.</summary>
@@ -118,7 +123,7 @@ internal sealed class MemberSetup(MemberPlan plan, CommandRun run)
         record.Write(Folder.RecordFile, ManagedFiles.Real);
     }
 
-    /// <summary>Says "Start it" only if the key, the archive and the ports work.</summary>
+    /// <summary>Says "Start it" only if <c>etcd check</c> finds nothing.</summary>
     /// <param name="known">What the command itself has found.</param>
     public async Task PrintNextStepsAsync(BootException? known = null)
     {

@@ -34,7 +34,8 @@ public sealed class DoctorTests(RealEtcdFixture fixture)
         using var json = JsonDocument.Parse(result.Output);
         Assert.False(json.RootElement.GetProperty("healthy").GetBoolean());
         Assert.Contains(json.RootElement.GetProperty("findings").EnumerateArray(), static finding =>
-            finding.GetProperty("what").GetString()!.EndsWith("connection refused", StringComparison.Ordinal) && finding.GetProperty("cure").GetString()!.StartsWith("timeout 20 systemctl start etcd", StringComparison.Ordinal));
+            finding.GetProperty("what").GetString()!.EndsWith("connection refused", StringComparison.Ordinal)
+            && finding.GetProperty("cure").GetString()!.StartsWith("timeout 20 systemctl start etcd", StringComparison.Ordinal));
     }
 
     [Fact]

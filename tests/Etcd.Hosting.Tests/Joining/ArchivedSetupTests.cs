@@ -47,10 +47,12 @@ public sealed class ArchivedSetupTests : IDisposable
         Assert.True(ca.HasIssued(CertificateReader.ReadOne(File.ReadAllText($"{s_golden}-client.pem"))));
         Assert.Equal(ca.Pin, setup.CaPin);
         Assert.Contains(setup.List, line => line.StartsWith($"v1/{Assert.Single(setup.ClientRoles)}=", StringComparison.Ordinal));
+        Assert.Equal(["app", "root"], setup.Users);
+        Assert.Equal(Convert.ToHexStringLower(ca.Pin, 0, 8), setup.CaLineage);
         Assert.Equal("1h", setup.Settings["auto-compaction-retention"]);
         Assert.Equal(
             new Reservation("b", "https://127.0.0.2:2380", "spare"),
-            (await ArchiveObject.ReadAsync<Reservation>(_store, s_names.Reservation(4), Cancellation)).Header);
+            (await ArchiveObject.ReadAsync<Reservation>(_store, s_names.Reservation(5), Cancellation)).Header);
     }
 
     [Fact]
@@ -59,7 +61,7 @@ public sealed class ArchivedSetupTests : IDisposable
         StoredSetup real = (await FindAsync())!;
         using var objects = new ObjectWriter(_store);
 
-        await objects.CreateAsync(s_names.Setup(3), real.Header with { Number = 3 }, real.Payload, Cancellation);
+        await objects.CreateAsync(s_names.Setup(5), real.Header with { Number = 5 }, real.Payload, Cancellation);
 
         Assert.Null(await FindAsync());
     }
@@ -67,11 +69,11 @@ public sealed class ArchivedSetupTests : IDisposable
     [Fact]
     public async Task OneUnderAnotherNumber_IsDamage()
     {
-        File.Copy(_folder.Combine(s_names.Setup(2)), _folder.Combine(s_names.Setup(3)));
+        File.Copy(_folder.Combine(s_names.Setup(4)), _folder.Combine(s_names.Setup(5)));
 
         var check = new ArchiveCheck((await Timeline.ReadAllAsync(_store, Cancellation))[0], progress: null) { Keys = _keys };
 
-        Assert.Contains(s_names.Setup(3), Assert.Single(await check.RunAsync(Cancellation)).Message, StringComparison.Ordinal);
+        Assert.Contains(s_names.Setup(5), Assert.Single(await check.RunAsync(Cancellation)).Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -116,7 +116,7 @@ internal sealed class BalancedConnection : IConnection
                     endpoint?.ReportReachable();
                     attempts.ReportFailure(status);
                     bool needsToken = !isAuthenticate && _tokens.WouldHelp(status);
-                    if (!(needsToken || RetryPolicy.MayRepeat(problem, options)) || attempts.Count >= RetryPolicy.MaxAttempts)
+                    if (!(needsToken || RetryPolicy.MayRepeat(problem, options, _pool.Count)) || attempts.Count >= RetryPolicy.MaxAttempts)
                         throw;
                     // An expired token is routine and costs no pause.
                     if (!needsToken || attempts.Count > 1)

@@ -44,4 +44,10 @@ public class RetryPolicyTests
     [InlineData(2, 5, true)]
     public void PauseAfter_OnlyWhenAQuorumHasBeenTried(int attempt, int endpoints, bool pauses) =>
         Assert.Equal(pauses, RetryPolicy.PauseAfter(attempt, endpoints) > TimeSpan.Zero);
+
+    [Theory]
+    [InlineData(1, false)]
+    [InlineData(2, true)]
+    public void MayRepeat_WriteRejectedByALearner_OnlyWithAnotherEndpoint(int endpoints, bool expected) =>
+        Assert.Equal(expected, RetryPolicy.MayRepeat(new RpcException(EtcdError.NotSupportedForLearner), s_write, endpoints));
 }

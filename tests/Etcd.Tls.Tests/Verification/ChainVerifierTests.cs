@@ -139,7 +139,8 @@ public sealed partial class ChainVerifierTests : IDisposable
         string[] command = [RealTool.RequireEtcd35("etcdctl"), "--endpoints", $"https://{host}:{server.ClientPort}", "--no-sync", .. flags, "ls"];
         if (host is not ("127.0.0.1" or "localhost"))
         {
-            string names = Write("hosts", $"127.0.0.1 localhost {string.Join(' ', s_cases.All.Select(static chain => chain.Host.TrimEnd('.')).Distinct(StringComparer.Ordinal))}\n");
+            // Go's own resolver drops a final dot, and glibc's does not.
+            string names = Write("hosts", $"127.0.0.1 localhost {host.TrimEnd('.')} {host}\n");
             command = [RealTool.Require("unshare", "util-linux"), "-m", "sh", "-c", $"mount --bind {names} /etc/hosts && exec \"$@\"", "sh", .. command];
         }
         return RealTool.Run(command[0], command[1..], environment: new Dictionary<string, string>(StringComparer.Ordinal) { ["ETCDCTL_API"] = "2" });

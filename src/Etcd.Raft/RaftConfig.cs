@@ -60,6 +60,11 @@ public sealed record RaftConfig
     /// voters answers at once. etcd asks by heartbeat in any case.</summary>
     public bool AskerConfirmsRead { get; init; }
 
+    /// <summary>With <see cref="PreVote"/> and <see cref="CheckQuorum"/>: a member that rejects a pre-vote for its log campaigns at once,
+    /// and a pre-candidate withdraws for one with a longer log, or the same log and a lower id. In etcd both can cost another election
+    /// timeout.</summary>
+    public bool FavorsBestCandidate { get; init; }
+
     /// <summary>A follower drops proposals instead of sending them to the leader.</summary>
     public bool DisableProposalForwarding { get; init; }
 

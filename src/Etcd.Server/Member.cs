@@ -488,6 +488,7 @@ public sealed class Member : IMember, IAsyncDisposable
             CheckQuorum = true,
             PreVote = _options.PreVote,
             AskerConfirmsRead = true,
+            FavorsBestCandidate = _options.ElectsWhenLeaderExits,
             Dialect = ClusterVersion.DialectOf(_rooms.Cluster.Current.Version),
             Seed = (ulong)clock.GetUtcNow().Ticks,
             Logger = raftLog,

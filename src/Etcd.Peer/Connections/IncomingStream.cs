@@ -20,6 +20,9 @@ namespace Etcd.Peer.Connections;
 internal sealed class IncomingStream(
     StreamKind kind, ulong peerId, UrlPicker urls, PeerStatus status, RetryPace pace, Action<ClusterVersion> learned, Action<long> heardAgain, NetworkContext context)
 {
+    private const int QuickDials = 2;
+
+    private static readonly TimeSpan s_quickPause = TimeSpan.FromMilliseconds(2);
     private static readonly ClusterVersion s_firstWithStreams = new(2, 1, 0);
 
     private readonly string _peer = NetworkContext.Hex(peerId);
@@ -29,6 +32,7 @@ internal sealed class IncomingStream(
 
     // Since the member's process was last seen to end.
     private bool _wasConnected;
+    private long _failedDials;
 
     // Timestamp; null while the member is heard, or closes its connections in order.
     private long? _silentSince;
@@ -53,7 +57,11 @@ internal sealed class IncomingStream(
                 if (!stopping.IsCancellationRequested)
                     context.Log.Error("stream reader failed", [.. Fields(), LogField.Error(e)]);
             }
-            await pace.WaitAsync(began, stopping);
+            // A process that is exiting may still accept a connection, and then reset it. The next attempt shows that it has ended.
+            if (_wasConnected && _failedDials is > 0 and <= QuickDials)
+                await Task.Delay(s_quickPause, context.Clock, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            else
+                await pace.WaitAsync(began, stopping);
         }
         context.Log.Info("stopped stream reader with remote peer", Fields());
     }
@@ -67,6 +75,7 @@ internal sealed class IncomingStream(
         }
         catch (Exception e) when (!stopping.IsCancellationRequested && e is (HttpRequestException or IOException or OperationCanceledException))
         {
+            _failedDials++;
             pace.Failed(began);
             status.Deactivate("dial", Name, e);
             // The machine can be reached and refuses: the process has ended.
@@ -81,7 +90,7 @@ internal sealed class IncomingStream(
         {
             status.Activate();
             pace.Heard();
-            _wasConnected = true;
+            (_wasConnected, _failedDials) = (true, 0);
             if (_silentSince is { } since)
                 heardAgain(since);
             _silentSince = null;

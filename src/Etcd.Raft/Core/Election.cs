@@ -140,6 +140,18 @@ internal sealed class Election(RaftCore raft)
             (raft.ElectionElapsed, raft.Vote) = (0, vote.From);
     }
 
+    /// <summary>See <see cref="RaftConfig.FavorsBestCandidate"/>. A member that hears its leader never gets here.</summary>
+    public void FavorBestCandidate(Message preVote)
+    {
+        if (preVote.Term <= raft.Term || raft.Role is not (RaftRole.Follower or RaftRole.PreCandidate))
+            return;
+        var rival = new EntryId(preVote.LogTerm, preVote.Index);
+        if (!raft.Log.IsUpToDate(rival))
+            Hup(CampaignKind.PreElection);
+        else if (raft.Role == RaftRole.PreCandidate && (rival != raft.Log.LastId || preVote.From < raft.Id))
+            raft.BecomeFollower(raft.Term, RaftIds.None);
+    }
+
     public void RejectVote(Message vote)
     {
         WriteVerdict("rejected", vote, "from");

@@ -126,6 +126,8 @@ internal sealed class RaftCore
                 return null;
             case MessageType.Vote or MessageType.PreVote:
                 Election.AnswerVote(message);
+                if (Config is { FavorsBestCandidate: true, PreVote: true, CheckQuorum: true } && message.Type == MessageType.PreVote)
+                    Election.FavorBestCandidate(message);
                 return null;
             default:
                 return Role switch

@@ -175,7 +175,8 @@ public sealed class Member : IMember, IAsyncDisposable
         RaftNode raft = NewRaft(raftLog, limits, clock);
         _view.SetVoters(MemberId, raft.Status().Config);
         _view.LeaderChanged += new LeaderChanges(MemberId, _view, _rooms.Leases, heartbeats, observer, raftLog).Follow;
-        _view.LeaderReplaced += () => _barrier.FailUnanswered(EtcdError.LeaderChanged);
+        if (!options.WaitsForNextLeader)
+            _view.LeaderReplaced += () => _barrier.FailUnanswered(EtcdError.LeaderChanged);
         _memberLoop = new MemberLoop(raft, booted.Storage, _inbox, logInbox, applyInbox, peerSender, _view, _barrier, _clients,
             id => capabilities.Supports(id, Feature.ProposalTerm) == true, Feed, limits, options, observer, log.For("server/raft"));
         _logWriter = new LogWriter(booted.Log, booted.Snapshots, logInbox, _inbox, _stalls, log.For("wal"));
@@ -195,7 +196,8 @@ public sealed class Member : IMember, IAsyncDisposable
         // What clients and other members ask for beside reads and writes.
         _membership = new MembershipCalls(MemberId, cluster, _view, _inbox, _proposer, _barrier, connections, peers.Calls, options, observer, clock);
         _downgrades = new DowngradeCalls(cluster, _proposer, ReadBarrierAsync);
-        _leaseCalls = new LeaseCalls(MemberId, _rooms.Leases, cluster, _view, peers.Calls, _proposer, ReadBarrierAsync, () => uptime.Now, clock, options.RequestTimeout);
+        _leaseCalls = new LeaseCalls(MemberId, _rooms.Leases, cluster, new KnownLeader(_view, options.Executor), peers.Calls, _proposer,
+            ReadBarrierAsync, () => uptime.Now, clock, options.RequestTimeout);
         (Memory, _memory) = (memory, new DataMemory(_rooms, memory));
         memory.Follow(MemoryUse.Log, () => LogBytes);
         _v2Calls = new V2Calls(_rooms.V2, _memory, capabilities, _proposer, _ids, _inbox, clock);

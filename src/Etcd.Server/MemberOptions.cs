@@ -92,6 +92,9 @@ public sealed record MemberOptions
     /// <summary>Followers campaign without waiting for an election timeout when the leader's machine rejects their connections.</summary>
     public bool ElectsWhenLeaderExits { get; set; } = true;
 
+    /// <summary>When the leader changes, reads are sent to the next one, and so are writes that are provably lost.</summary>
+    public bool WaitsForNextLeader { get; set; } = true;
+
     /// <summary>A leader whose disk is much slower than those of a quorum of the others transfers leadership.</summary>
     public bool TransfersLeadershipOnSlowDisk { get; set; } = true;
 

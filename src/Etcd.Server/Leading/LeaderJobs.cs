@@ -40,7 +40,7 @@ internal sealed class LeaderJobs
         var source = CancellationTokenSource.CreateLinkedTokenSource(_stopping);
         _current = new Current(new LeaderTerm(number, source.Token), source);
         foreach (Action run in _atTakeover)
-            _executor.Post(new Work(run));
+            _executor.Post(new WorkItem(run));
     }
 
     private void End()
@@ -48,7 +48,7 @@ internal sealed class LeaderJobs
         if (_current is not { } ended)
             return;
         _current = null;
-        _executor.Post(new Work(() =>
+        _executor.Post(new WorkItem(() =>
         {
             ended.Source.Cancel();
             ended.Source.Dispose();
@@ -56,9 +56,4 @@ internal sealed class LeaderJobs
     }
 
     private sealed record Current(LeaderTerm Term, CancellationTokenSource Source);
-
-    private sealed class Work(Action action) : IThreadPoolWorkItem
-    {
-        public void Execute() => action();
-    }
 }

@@ -1,9 +1,9 @@
 using Etcd.Foundation.FailPoints;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
-using Etcd.Server.Loop;
 using Etcd.Server.Peers;
 using Etcd.Server.Proposals;
+using Etcd.Server.Workers;
 using Etcd.Store.Apply;
 using Etcd.Store.Lease;
 using Etcd.Store.Membership;
@@ -17,7 +17,7 @@ internal sealed class LeaseCalls(
     ulong memberId,
     Lessor leases,
     Cluster cluster,
-    RaftView view,
+    KnownLeader knownLeader,
     IPeerCalls calls,
     Proposer proposer,
     Func<CancellationToken, ValueTask> confirmLeader,
@@ -25,9 +25,6 @@ internal sealed class LeaseCalls(
     TimeProvider clock,
     TimeSpan patience)
 {
-    /// <summary>How long to wait before asking again when the answer is about to change.</summary>
-    private static readonly TimeSpan s_retry = TimeSpan.FromMilliseconds(50);
-
     /// <returns>Seconds granted; 0 if the lease is unknown.</returns>
     public async ValueTask<long> RenewAsync(long leaseId, CancellationToken cancellationToken)
     {
@@ -113,14 +110,14 @@ internal sealed class LeaseCalls(
     private async ValueTask<T?> AskLeaderAsync<T>(Func<string, CancellationToken, Task<T?>> ask, long started, CancellationToken cancellationToken)
         where T : struct
     {
-        ulong leader = view.LeaderId;
+        (ulong leader, CancellationToken replaced) = knownLeader;
         if (leader == memberId || cluster.Current.Find(leader) is not { } member)
             return null;
         TimeSpan left = patience - clock.GetElapsedTime(started);
         if (left <= TimeSpan.Zero)
             return null;
         using var deadline = new CancellationTokenSource(left, clock);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, replaced, cancellationToken);
         foreach (string url in member.PeerUrls)
         {
             try
@@ -153,6 +150,6 @@ internal sealed class LeaseCalls(
     {
         if (clock.GetElapsedTime(started) > patience)
             throw new EtcdException(EtcdError.Timeout);
-        await Task.Delay(s_retry, clock, cancellationToken);
+        await clock.PauseAsync(started, cancellationToken);
     }
 }

@@ -25,7 +25,7 @@ internal sealed class ReadBarrier(Func<ulong> nextId, LoopInbox raft, IExecutor 
 
     private readonly Lock _lock = new();
     private readonly ConcurrentQueue<WaitingReader> _pool = new();
-    private readonly Dictionary<ulong, ReaderBatch> _asked = [];
+    private readonly List<ReaderBatch> _asked = [];
     private readonly List<ReaderBatch> _waitingForApply = [];
     private ReaderBatch? _gathering;
     private ulong _appliedIndex;
@@ -72,7 +72,7 @@ internal sealed class ReadBarrier(Func<ulong> nextId, LoopInbox raft, IExecutor 
             if (_gathering is not { } batch || _asked.Count >= MaxQuestions)
                 return null;
             _gathering = null;
-            _asked.Add(batch.Id, batch);
+            _asked.Add(batch);
             return Context(batch.Id);
         }
     }
@@ -97,11 +97,13 @@ internal sealed class ReadBarrier(Func<ulong> nextId, LoopInbox raft, IExecutor 
         }
     }
 
-    /// <summary>Contexts of all batches that raft has not answered: it drops questions when the leader changes.</summary>
+    /// <summary>New contexts for all batches that raft has not answered: it drops questions when the leader changes.</summary>
+    /// <remarks>Go's older leaders confirm reads by context. A late heartbeat response to the first use of one would confirm its second
+    /// use and every read before that (etcd issue 20418).</remarks>
     public IReadOnlyList<byte[]> TakeUnanswered()
     {
         lock (_lock)
-            return [.. _asked.Keys.Order().Select(Context)];
+            return [.. _asked.Select(batch => Context(batch.AskAgainAs(nextId())))];
     }
 
     /// <summary>Refuses the readers whose question has been asked that many times without an answer.</summary>
@@ -131,8 +133,9 @@ internal sealed class ReadBarrier(Func<ulong> nextId, LoopInbox raft, IExecutor 
         ReaderBatch? ready = null;
         lock (_lock)
         {
-            if (!_asked.Remove(BinaryPrimitives.ReadUInt64BigEndian(state.Context.Span), out ReaderBatch? batch))
+            if (FindAsked(BinaryPrimitives.ReadUInt64BigEndian(state.Context.Span)) is not { } batch)
                 return;
+            _asked.Remove(batch);
             ulong index = state.Index;
             Planted.Bug("ReadBeforeApplied", ref index, wrong: 0ul);
             batch.Index = index;
@@ -173,16 +176,26 @@ internal sealed class ReadBarrier(Func<ulong> nextId, LoopInbox raft, IExecutor 
         }
     }
 
+    private ReaderBatch? FindAsked(ulong questionId)
+    {
+        foreach (ReaderBatch batch in _asked)
+        {
+            if (batch.WasAskedAs(questionId))
+                return batch;
+        }
+        return null;
+    }
+
     private IEnumerable<ReaderBatch> All() =>
-        _gathering is null ? _asked.Values.Concat(_waitingForApply) : _asked.Values.Concat(_waitingForApply).Append(_gathering);
+        _gathering is null ? _asked.Concat(_waitingForApply) : _asked.Concat(_waitingForApply).Append(_gathering);
 
     private void FailAsked(Func<ReaderBatch, bool> isMeant, EtcdError reason)
     {
         lock (_lock)
         {
-            foreach (ReaderBatch batch in _asked.Values.Where(isMeant).ToArray())
+            foreach (ReaderBatch batch in _asked.Where(isMeant).ToArray())
             {
-                _asked.Remove(batch.Id);
+                _asked.Remove(batch);
                 batch.Resume(reason);
             }
         }

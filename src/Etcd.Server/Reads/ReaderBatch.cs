@@ -1,3 +1,4 @@
+using Etcd.Foundation.FailPoints;
 using Etcd.Foundation.Threading;
 using Etcd.Protocol.Errors;
 
@@ -10,6 +11,7 @@ namespace Etcd.Server.Reads;
 internal sealed class ReaderBatch(ulong id, IExecutor executor) : IThreadPoolWorkItem
 {
     private readonly List<WaitingReader> _readers = [];
+    private List<ulong>? _laterIds;
     private EtcdError? _refusal;
     private int _next;
     private int _helpIsComing;
@@ -21,6 +23,17 @@ internal sealed class ReaderBatch(ulong id, IExecutor executor) : IThreadPoolWor
 
     /// <summary>How often the question was looked at and still open.</summary>
     public int Rounds { get; set; }
+
+    /// <summary>The question is asked again under another id. Under the barrier's lock.</summary>
+    public ulong AskAgainAs(ulong laterId)
+    {
+        Planted.Bug("ReadContextReused", ref laterId, wrong: id);
+        (_laterIds ??= []).Add(laterId);
+        return laterId;
+    }
+
+    /// <summary>The response to any of its questions serves: each was sent after the last reader had come.</summary>
+    public bool WasAskedAs(ulong questionId) => questionId == id || _laterIds?.Contains(questionId) == true;
 
     /// <summary>Under the barrier's lock, and not after <see cref="Resume"/>.</summary>
     public void Add(WaitingReader reader) => _readers.Add(reader);

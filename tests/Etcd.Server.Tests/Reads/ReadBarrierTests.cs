@@ -81,16 +81,20 @@ public sealed class ReadBarrierTests
     }
 
     [Fact]
-    public void TakeUnanswered_AfterALeaderChange_RepeatsTheOpenQuestionsInOrder()
+    public async Task TakeUnanswered_GivesNewContexts_AndAResponseToEitherServes()
     {
-        _ = Wait();
+        Task one = Wait();
         byte[] first = _barrier.TakeBatch()!;
-        _ = Wait();
+        Task other = Wait();
         byte[] second = _barrier.TakeBatch()!;
-        Assert.Equal([first, second], _barrier.TakeUnanswered());
-        _barrier.IndexKnown(new ReadState(1, first));
-        Assert.Equal([second], _barrier.TakeUnanswered());
-        _barrier.IndexKnown(new ReadState(1, first)); // The answer to the repeated question: nobody waits any more.
+        IReadOnlyList<byte[]> again = _barrier.TakeUnanswered();
+        Assert.Equal(4, again.Append(first).Append(second).Select(Convert.ToHexString).Distinct().Count());
+        _barrier.IndexKnown(new ReadState(0, first));
+        _barrier.IndexKnown(new ReadState(0, again[0]));
+        await one;
+        Assert.Equal(1, _barrier.Asked);
+        _barrier.IndexKnown(new ReadState(0, again[1]));
+        await other;
     }
 
     [Fact]

@@ -24,6 +24,9 @@ internal static class ClusteringFlags
             static (o, v) => o.Member.WaitsForSlowFollowers = v) with { Since = Setting.OnlyHere },
         Bool("elect-on-leader-exit", Clustering, true, "Start an election at once when the leader's machine rejects connections (needs --pre-vote).",
             static (o, v) => o.Member.ElectsWhenLeaderExits = v) with { Since = Setting.OnlyHere },
+        Bool("wait-for-next-leader", Clustering, true,
+            "When the leader changes, send waiting reads and provably lost writes to the next one instead of failing them.",
+            static (o, v) => o.Member.WaitsForNextLeader = v) with { Since = Setting.OnlyHere },
         Bool("next-cluster-version-compatible", Clustering, true, "Join clusters, and open data directories, of the next minor version.", Nowhere) with
         {
             Since = "3.4",

@@ -156,7 +156,8 @@ public sealed class Member : IMember, IAsyncDisposable
         var guard = new EmptyLogGuard(
             booted, _applied, _view, _network, questions, _inbox, new DamageMarks(files, options), options, _end, clock,
             log.For("server/peers"), stopping);
-        _front = new PeerFront(MemberId, ClusterId, options, cluster, _inbox, guard, limits, AppendTraffic, snapshotSender, booted.Snapshots, _retirement, files, log.For("server/peers"));
+        _front = new PeerFront(MemberId, ClusterId, options, cluster, _view, _inbox, guard, limits, AppendTraffic, snapshotSender,
+            booted.Snapshots, _retirement, files, log.For("server/peers"));
         var versionProposals = new VersionProposals(_proposer, _ids);
         var versions = new VersionMonitor(MemberId, options, cluster, questions, versionProposals, clock, log.For("server/versions"));
         var publisher = new Publisher(
@@ -177,8 +178,9 @@ public sealed class Member : IMember, IAsyncDisposable
         _view.LeaderChanged += new LeaderChanges(MemberId, _view, _rooms.Leases, heartbeats, observer, raftLog).Follow;
         if (!options.WaitsForNextLeader)
             _view.LeaderReplaced += () => _barrier.FailUnanswered(EtcdError.LeaderChanged);
+        var termCheck = new UrgentCapability(Feature.ProposalTerm, capabilities, options.Executor, _raftThread.Wake, stopping);
         _memberLoop = new MemberLoop(raft, booted.Storage, _inbox, logInbox, applyInbox, peerSender, _view, _barrier, _clients,
-            id => capabilities.Supports(id, Feature.ProposalTerm) == true, Feed, limits, options, observer, log.For("server/raft"));
+            termCheck.IsSupportedBy, Feed, limits, options, observer, log.For("server/raft"));
         _logWriter = new LogWriter(booted.Log, booted.Snapshots, logInbox, _inbox, _stalls, log.For("wal"));
         _snapshots = new SnapshotKeeper(_rooms, booted.Storage, booted.Snapshots, logInbox, _inbox, limits, options, _end, log.For("server/snapshots"));
         var quota = new Quota(_rooms.Backend);

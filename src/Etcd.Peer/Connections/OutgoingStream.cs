@@ -156,7 +156,8 @@ internal sealed class OutgoingStream : IDisposable
             for (int i = 0; i < FlushMessages && batch.WrittenCount < FlushBytes && _queue.TryDequeue(out Message? message); i++)
             {
                 _allowance.Release(message);
-                encoder.Encode(message, batch);
+                if (!_context.Member.IsOutdated(message))
+                    encoder.Encode(message, batch);
             }
             if (batch.WrittenCount > 0)
                 await WriteAsync(connection, batch.WrittenMemory);

@@ -62,7 +62,8 @@ internal sealed class Pipeline
             {
                 Message message = await _queue.Reader.ReadAsync(_stopping.Token);
                 _allowance.Release(message);
-                await DeliverAsync(message);
+                if (!_context.Member.IsOutdated(message))
+                    await DeliverAsync(message);
             }
         }
         catch (OperationCanceledException)

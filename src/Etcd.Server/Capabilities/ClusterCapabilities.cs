@@ -20,7 +20,7 @@ internal sealed class ClusterCapabilities(
     /// <summary>Before a silent member is asked again.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(4);
 
-    /// <summary>Between two calls of <see cref="RefreshAsync"/>. Short, because in a rolling restart the leader changes soon.</summary>
+    /// <summary>Between two calls of <see cref="RefreshAsync"/>.</summary>
     public static readonly TimeSpan RefreshInterval = TimeSpan.FromMilliseconds(500);
 
     private readonly ConcurrentDictionary<ulong, Finding> _findings = new();
@@ -51,6 +51,13 @@ internal sealed class ClusterCapabilities(
     /// <summary>False for Go's etcd. Null until that member has responded on its present connection.</summary>
     public bool? IsOurs(ulong id) =>
         cluster.Current.Find(id) is { } member && CurrentProgram(member) is { } program ? program.Features is not null : null;
+
+    /// <summary>Whether <see cref="AskAsync(ulong, CancellationToken)"/> may find out something.</summary>
+    public bool IsWorthAsking(ulong id) => cluster.Current.Find(id) is { } member && IsWorthAsking(member);
+
+    /// <summary>Asks one member before the next refresh.</summary>
+    public Task AskAsync(ulong id, CancellationToken stopping) =>
+        cluster.Current.Find(id) is { } member ? AskAsync(member, stopping) : Task.CompletedTask;
 
     /// <summary>Asks the members that joined or reconnected, and logs the result if it has changed.</summary>
     public async Task RefreshAsync(CancellationToken stopping)

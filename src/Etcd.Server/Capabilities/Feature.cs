@@ -18,7 +18,7 @@ internal sealed record Feature(string Name)
     public static readonly Feature Repair = new("repair");
 
     /// <summary>Takes a forwarded proposal only in the term in which it was sent. Only the leader needs it.</summary>
-    public static readonly Feature ProposalTerm = new("proposal-term");
+    public static readonly Feature ProposalTerm = new("proposal-term") { ImpliedBy = Repair };
 
     /// <summary>What this build supports.</summary>
     public static readonly IReadOnlyList<Feature> Own = [V2, Encryption, Repair, ProposalTerm];
@@ -26,9 +26,13 @@ internal sealed record Feature(string Name)
     /// <summary>The version of Go's etcd that removed it; null if Go's etcd never had it.</summary>
     public ClusterVersion? InGoBefore { get; init; }
 
+    /// <summary>A later feature. Builds that report it have this one too, though not all of them name it.</summary>
+    public Feature? ImpliedBy { get; init; }
+
     /// <summary>A member that does not respond is judged by its last response, and has the feature if it never responded. Only for what
     /// Go's etcd also does while a member is down.</summary>
     public bool FailsOpen { get; init; }
 
-    public bool IsSupportedBy(PeerVersions program) => program.Features?.Contains(Name) ?? program.MinorVersion < InGoBefore;
+    public bool IsSupportedBy(PeerVersions program) =>
+        (program.Features?.Contains(Name) ?? program.MinorVersion < InGoBefore) || ImpliedBy?.IsSupportedBy(program) == true;
 }

@@ -49,6 +49,7 @@ internal sealed class MemberLoop
     private readonly ProposalTable _clients;
     private readonly ParkedProposals _parked;
     private readonly LostProposals _lost;
+    private readonly ReceivedProposals _received;
     private readonly WaitingConfChanges _confChanges;
     private readonly List<ReadOnlyMemory<byte>> _batch = [];
     private readonly Answers _answers;
@@ -76,7 +77,7 @@ internal sealed class MemberLoop
     /// <param name="view">What everybody may see of raft.</param>
     /// <param name="barrier">Readers that wait for a read index.</param>
     /// <param name="clients">Who waits for proposals.</param>
-    /// <param name="checksTerm">Whether another member has <see cref="Capabilities.Feature.ProposalTerm"/>.</param>
+    /// <param name="checksTerm">Whether another member has <see cref="Capabilities.Feature.ProposalTerm"/>; null if unknown.</param>
     /// <param name="feed">Subscribers of applied entries, which read the log in memory through this loop.</param>
     /// <param name="limits">Of the memory that entries take.</param>
     /// <param name="options">Times and the executor.</param>
@@ -84,15 +85,15 @@ internal sealed class MemberLoop
     /// <param name="log">Gets everything as debug lines.</param>
     public MemberLoop(
         RaftNode raft, MemoryStorage storage, LoopInbox inbox, LogInbox logWriter, ApplyInbox applyLoop, PeerSender peers, RaftView view,
-        ReadBarrier barrier, ProposalTable clients, Func<ulong, bool> checksTerm, AppliedFeed feed, LogLimits limits, MemberOptions options,
-        IMemberObserver observer, Logger log)
+        ReadBarrier barrier, ProposalTable clients, Func<ulong, bool?> checksTerm, AppliedFeed feed, LogLimits limits,
+        MemberOptions options, IMemberObserver observer, Logger log)
     {
         (_raft, _storage, _memberId) = (raft, storage, raft.BasicStatus().Id);
         (_inbox, _logInbox, _applyInbox) = (inbox, logWriter, applyLoop);
         (_view, _barrier, _clients, _observer, _trace) = (view, barrier, clients, observer, new LoopTrace(log));
         _peers = new PeerOutbox(peers);
         _parked = new ParkedProposals(clients);
-        _lost = new LostProposals(raft, clients, checksTerm);
+        _lost = new LostProposals(raft, clients, id => !options.WaitsForNextLeader ? false : id == _memberId ? true : checksTerm(id));
         _answers = new Answers(options.Executor);
         _fence = new TermFence(raft, clients, _answers);
         _confChanges = new WaitingConfChanges(raft, clients, _fence);
@@ -102,6 +103,7 @@ internal sealed class MemberLoop
         var pace = new FollowerPace(
             raft, storage, () => limits.FollowerLagBytes, options.SnapshotCatchUpEntries, savedTicks: options.ElectionTicks / 2);
         _window = new ProposalWindow(raft, _backlog, pace, clients, limits, options.ElectionTicks);
+        _received = new ReceivedProposals(raft, inbox, _window, _confChanges, ticksToHold: 2 * options.ElectionTicks);
         (_feed, _retention) = (feed, new LogRetention(storage, feed, limits, options.SnapshotCatchUpEntries));
         _readRounds = (int)(options.RequestTimeout / options.HeartbeatInterval) / ReadIndexRetryTicks;
     }
@@ -135,6 +137,7 @@ internal sealed class MemberLoop
         foreach (LoopEvent occurred in _inbox.Events.TakeAll())
             Handle(occurred);
         CampaignIfWanted();
+        _received.Propose();
         _confChanges.Propose();
         ProposeWaiting();
         do
@@ -178,6 +181,8 @@ internal sealed class MemberLoop
                 _trace.Tick();
                 _confChanges.Tick();
                 _window.Tick();
+                _lost.Tick();
+                _received.Tick();
                 _leaderEnd.Tick();
                 _slowDisk.Tick(_backlog.LastIndex);
                 if (++_ticks % ReadIndexRetryTicks == 0)
@@ -209,7 +214,7 @@ internal sealed class MemberLoop
                 Remember(appended.Message);
                 if (appended.Message.Snapshot is { IsEmpty: false } snapshot)
                 {
-                    _lost.Forget();
+                    _lost.SnapshotArrived();
                     _view.SetVoters(_memberId, snapshot.Metadata.ConfState);
                     _applyInbox.Committed.Add(appended.Message);
                 }
@@ -225,7 +230,7 @@ internal sealed class MemberLoop
                 break;
             case LoopEvent.LeaderEntryApplied applied:
                 _view.LeaderEntryApplied(applied.Term);
-                _parked.AddFirst(_lost.Settle(applied.Term));
+                _lost.TermApplied(applied.Term);
                 AskAgainForReadIndex();
                 break;
             case LoopEvent.ProposeConfChange proposal:
@@ -259,19 +264,25 @@ internal sealed class MemberLoop
 
     private void Receive(Message message)
     {
-        _inbox.Took(message);
         _trace.Received(message);
-        if (message.Type == MessageType.Heartbeat && message.Commit > _storage.LastIndex)
-            RequireAcknowledged(message);
+        if (message.Type == MessageType.Prop)
+        {
+            _received.Add(message);
+            return;
+        }
+        _inbox.Took(message);
         if (message.Type == MessageType.Heartbeat)
+        {
+            if (message.Commit > _storage.LastIndex)
+                RequireAcknowledged(message);
             _peers.AllowRepeat();
+            _lost.HeartbeatArrived();
+        }
         if (message.Type == MessageType.TimeoutNow)
             _slowDisk.Ordered(message);
         if (message.Type == MessageType.HeartbeatResp)
             _view.NoteHeartbeatResponse(message);
-        if (message.Type == MessageType.Prop)
-            TakeForwarded(message);
-        else if (message.Type != MessageType.App || !_backlog.IsFull) // The leader sends again what is not acknowledged.
+        if (message.Type != MessageType.App || !_backlog.IsFull) // The leader sends again what is not acknowledged.
             _raft.Step(message);
     }
 
@@ -297,30 +308,12 @@ internal sealed class MemberLoop
         }
     }
 
-    /// <summary>Takes proposals that another member forwards to the leader.</summary>
-    /// <remarks>A proposal that was under way for so long that another term has begun is dropped: its client may have given up, and a
-    /// newer write may have been acknowledged since.</remarks>
-    private void TakeForwarded(Message message)
-    {
-        BasicStatus status = _raft.BasicStatus();
-        ulong term = status.HardState.Term;
-        if (message.ForwardingTerm() is { } sentIn && (sentIn != term || status.SoftState.Role != RaftRole.Leader))
-            return;
-        if (status.SoftState.Role == RaftRole.Leader && _raft.HasUnappliedConfChange && message.Entries.Any(static entry => entry.Type != EntryType.Normal))
-        {
-            _confChanges.Add(message, term);
-        }
-        else if (status.SoftState.Role != RaftRole.Leader || _window.TakesForwarded)
-        {
-            _raft.Step(message);
-            _window.Took(message.PayloadBytes(), lastRequestId: 0);
-        }
-    }
-
     private void ProposeWaiting()
     {
         List<Proposal> waiting = _inbox.Proposals.TakeAll();
-        if (!_raft.TakesProposals || _lost.HoldsNewWrites
+        if (waiting.Count == 0 && _parked.Count == 0 && !_lost.IsUnsettled)
+            return;
+        if (!_raft.TakesProposals || !_lost.TrySettle(_parked)
             || (_parked.Count > 0 && _window.RoomFor(_parked.First.Data.Length) < _parked.First.Data.Length))
         {
             _parked.Add(CollectionsMarshal.AsSpan(waiting));

@@ -18,6 +18,10 @@ public interface IPeerMember
     /// <summary>Whether this id belonged to a removed member: it can never be used again.</summary>
     bool IsRemoved(ulong memberId);
 
+    /// <summary>Whether a queued message must not be sent any more: a proposal of a past term, which this member may have made again.
+    /// Its receiver could be Go's etcd after a restart, which would take it.</summary>
+    bool IsOutdated(Message message) => false;
+
     /// <summary>Gives a raft message of another member to the loop.</summary>
     /// <returns>Why it was refused, if it was; a full queue drops silently, as the network would.</returns>
     MessageRefusal? Receive(Message message);

@@ -15,9 +15,9 @@ namespace Etcd.Server.Peers;
 
 /// <summary>What the network sees of this member: checks what arrives and hands it to the loop.</summary>
 internal sealed class PeerFront(
-    ulong memberId, ulong clusterId, MemberOptions options, Cluster cluster, LoopInbox inbox, EmptyLogGuard guard, LogLimits limits,
-    AppendTraffic traffic, SnapshotSender snapshots, SnapshotDirectory directory, Retirement retirement, IFileSystem files, Logger log)
-    : IPeerMember
+    ulong memberId, ulong clusterId, MemberOptions options, Cluster cluster, RaftView view, LoopInbox inbox, EmptyLogGuard guard,
+    LogLimits limits, AppendTraffic traffic, SnapshotSender snapshots, SnapshotDirectory directory, Retirement retirement,
+    IFileSystem files, Logger log) : IPeerMember
 {
     private const int CopyBytes = 128 * 1024;
 
@@ -32,6 +32,8 @@ internal sealed class PeerFront(
     public long MaxQueueBytes => limits.UnappliedBytes;
 
     public bool IsRemoved(ulong id) => cluster.Current.IsRemoved(id);
+
+    public bool IsOutdated(Message message) => message.Type == MessageType.Prop && message.ForwardingTerm() < view.Term;
 
     public MessageRefusal? Receive(Message message)
     {

@@ -73,7 +73,9 @@ internal sealed class PendingRequest(ProposalTable table) : IValueTaskSource<App
         // The entry is read before the id: if the object serves another request meanwhile, the ids differ.
         byte[]? entry = Volatile.Read(ref _entry);
         ulong id = _termBoundId;
-        if (entry is null || id == 0 || WaitingId != id || PatientId == id)
+        bool isApplied = PatientId == id;
+        Planted.Bug("ProposesAppliedRequestAgain", ref isApplied, wrong: false);
+        if (entry is null || id == 0 || WaitingId != id || isApplied)
             return null;
         TakeBack();
         return new Proposal(id, entry);

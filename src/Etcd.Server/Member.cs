@@ -170,7 +170,8 @@ public sealed class Member : IMember, IAsyncDisposable
         _entry = new ClusterEntry(booted, _applied, guard, publisher, _startCheck, options, clock, log.For("server/membership"));
 
         // The way of a write: raft, log, state machine.
-        _leadership = new LeadershipCalls(MemberId, cluster, _view, _inbox, connections, options, clock, log.For("server/leadership"));
+        _leadership = new LeadershipCalls(
+            MemberId, cluster, _view, _inbox, connections, RaftStatusAsync, options, clock, log.For("server/leadership"));
         _stalls = new StallWatch(options, clock, log.For("server/stalls"));
         var raftLog = new RaftLogger(MemberId, log.For("raft"));
         RaftNode raft = NewRaft(raftLog, limits, clock);
@@ -196,7 +197,8 @@ public sealed class Member : IMember, IAsyncDisposable
         _applyLoop = new ApplyLoop(machine, _rooms, applyInbox, _inbox, _applied, _clients, _barrier, installer, _effects, applyTimes, _stalls, uptime, clock, options.Executor);
 
         // What clients and other members ask for beside reads and writes.
-        _membership = new MembershipCalls(MemberId, cluster, _view, _inbox, _proposer, _barrier, connections, peers.Calls, options, observer, clock);
+        _membership = new MembershipCalls(MemberId, cluster, _view, _inbox, _proposer, _barrier, connections, peers.Calls, _leadership,
+            _retirement, options, observer, clock);
         _downgrades = new DowngradeCalls(cluster, _proposer, ReadBarrierAsync);
         _leaseCalls = new LeaseCalls(MemberId, _rooms.Leases, cluster, new KnownLeader(_view, options.Executor), peers.Calls, _proposer,
             ReadBarrierAsync, () => uptime.Now, clock, options.RequestTimeout);

@@ -1,60 +1,100 @@
 using Etcd.Foundation.Logging;
 using Etcd.Protocol.Errors;
+using Etcd.Raft;
 using Etcd.Server.Loop;
 using Etcd.Server.Peers;
+using Etcd.Server.Workers;
 using Etcd.Store.Membership;
 
 namespace Etcd.Server.Membership;
 
-/// <summary>Hands leadership over: when a client asks for it, and when the member stops.</summary>
-internal sealed class LeadershipCalls(ulong memberId, Cluster cluster, RaftView view, LoopInbox inbox, Connections connections, MemberOptions options, TimeProvider clock, Logger log)
+/// <summary>Hands leadership over: when a client asks for it, and before the leader stops or is removed.</summary>
+internal sealed class LeadershipCalls(
+    ulong memberId, Cluster cluster, RaftView view, LoopInbox inbox, Connections connections,
+    Func<CancellationToken, Task<RaftStatus>> askStatus, MemberOptions options, TimeProvider clock, Logger log)
 {
+    /// <summary>Raft gives a transfer up after an election timeout. The rest is for the writes that it has held up.</summary>
+    private TimeSpan AttemptTime => options.ElectionTimeout + 2 * options.HeartbeatInterval;
+
+    private LogField Local => LogField.Hex("local-member-id", memberId);
+
     /// <summary>Returns when <paramref name="target"/> leads.</summary>
     /// <exception cref="EtcdException">This member does not lead, the target cannot, or it took too long.</exception>
-    public ValueTask MoveAsync(ulong target, CancellationToken cancellationToken) => MoveAsync(target, static () => true, cancellationToken);
-
-    /// <param name="isWorthWaiting">Asked now and then: false ends the wait.</param>
-    private async ValueTask MoveAsync(ulong target, Func<bool> isWorthWaiting, CancellationToken cancellationToken)
+    public async ValueTask MoveAsync(ulong target, CancellationToken cancellationToken)
     {
         if (!view.IsLeader)
             throw new EtcdException(EtcdError.NotLeader);
         if (cluster.Current.Find(target) is null or { IsLearner: true })
             throw new EtcdException(EtcdError.BadLeaderTransferee);
-        log.Info("leadership transfer starting", LogField.Hex("local-member-id", memberId), LogField.Hex("transferee-member-id", target));
-        inbox.Tell(new LoopEvent.TransferLeader(target));
-        long started = clock.GetTimestamp();
-        while (view.LeaderId != target)
-        {
-            if (clock.GetElapsedTime(started) > options.RequestTimeout || !isWorthWaiting())
-                throw new EtcdException(EtcdError.LeaderTransferTimeout);
-            await Task.Delay(options.HeartbeatInterval, clock, cancellationToken);
-        }
-        log.Info("leadership transfer finished", LogField.Hex("local-member-id", memberId), LogField.Hex("transferee-member-id", target));
+        if (!await TryTransferAsync(target, static _ => true, cancellationToken))
+            throw new EtcdException(EtcdError.LeaderTransferTimeout);
     }
 
-    /// <summary>Before a stop: gives leadership to the voter that has answered for the longest time, if there is one.</summary>
+    /// <summary>Gives leadership to another voter, if this member has it. Each voter is tried once, the most up-to-date first.</summary>
     public async ValueTask ResignAsync()
     {
-        if (!view.IsLeader || view.IsSoleVoter)
-            return;
         long started = clock.GetTimestamp();
-        // When all members stop at once, one successor after the other goes away: then there is nobody to wait for.
-        while (view.IsLeader && clock.GetElapsedTime(started) < options.RequestTimeout)
+        for (HashSet<ulong> tried = []; view.IsLeader && !view.IsSoleVoter && clock.GetElapsedTime(started) < options.RequestTimeout;)
         {
-            if (connections.LongestConnectedVoter() is not { } successor)
-            {
-                log.Warn("leadership transfer failed: no voter is connected", LogField.Hex("local-member-id", memberId));
+            IReadOnlyList<MemberProgress> progress = await ReadProgressAsync();
+            ulong[] connected = [.. connections.ConnectedVoters()];
+            if (connected.Length == 0)
+                log.Warn("leadership transfer failed: no voter is connected", Local);
+            ulong successor = connected.Except(tried)
+                .OrderByDescending(id => progress.FirstOrDefault(voter => voter.Id == id).MatchIndex).FirstOrDefault();
+            if (successor == RaftIds.None || !view.IsLeader)
                 return;
-            }
-            try
-            {
-                await MoveAsync(successor, () => connections.IsConnected(successor, TimeSpan.Zero), CancellationToken.None);
-                return;
-            }
-            catch (EtcdException refusal)
-            {
-                log.Warn("leadership transfer failed", LogField.Hex("local-member-id", memberId), LogField.Hex("transferee-member-id", successor), ("error", refusal.Error.Message));
-            }
+            tried.Add(successor);
+            await ReplaceLeaderAsync(memberId, successor);
+        }
+    }
+
+    /// <summary>Moves leadership away from a member that is about to be removed. If that fails, an election follows the removal.</summary>
+    public async ValueTask RelieveAsync(ulong leavingId)
+    {
+        if (leavingId == memberId)
+            await ResignAsync();
+        else if (leavingId != RaftIds.None && view.LeaderId == leavingId && cluster.Current.Find(memberId) is { IsLearner: false })
+            await ReplaceLeaderAsync(leavingId, successor: memberId);
+    }
+
+    // When all members stop at once, one successor after the other goes away: then there is nobody to wait for.
+    private Task<bool> ReplaceLeaderAsync(ulong leader, ulong successor) => TryTransferAsync(
+        successor,
+        waited => connections.IsConnected(successor, TimeSpan.Zero)
+            && (view.LeaderId == RaftIds.None || (view.LeaderId == leader && waited < AttemptTime)),
+        CancellationToken.None);
+
+    private async Task<bool> TryTransferAsync(ulong target, Func<TimeSpan, bool> isWorthWaiting, CancellationToken cancellationToken)
+    {
+        LogField transferee = LogField.Hex("transferee-member-id", target);
+        log.Info("leadership transfer starting", Local, transferee);
+        inbox.Tell(new LoopEvent.TransferLeader(target));
+        long started = clock.GetTimestamp();
+        while (view.LeaderId != target && clock.GetElapsedTime(started) is var waited && waited < options.RequestTimeout
+            && isWorthWaiting(waited))
+        {
+            await clock.PauseAsync(started, cancellationToken);
+        }
+        bool succeeded = view.LeaderId == target;
+        if (succeeded)
+            log.Info("leadership transfer finished", Local, transferee);
+        else
+            log.Warn("leadership transfer failed", Local, transferee, ("error", EtcdError.LeaderTransferTimeout.Message));
+        return succeeded;
+    }
+
+    /// <returns>Empty if raft is stuck or has stopped, which must not hold up a stop.</returns>
+    private async Task<IReadOnlyList<MemberProgress>> ReadProgressAsync()
+    {
+        using var limit = new CancellationTokenSource(options.ElectionTimeout, clock);
+        try
+        {
+            return (await askStatus(limit.Token)).Progress;
+        }
+        catch (Exception failure) when (failure is OperationCanceledException or EtcdException)
+        {
+            return [];
         }
     }
 }

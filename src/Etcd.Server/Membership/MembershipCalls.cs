@@ -13,7 +13,9 @@ namespace Etcd.Server.Membership;
 /// <summary>Membership changes as clients ask for them: checked here so that the cluster keeps its quorum, then decided by the log
 /// (docs/formats/peer.md#reconfiguration-checks, docs/formats/api.md#cluster).</summary>
 internal sealed class MembershipCalls(
-    ulong memberId, Cluster cluster, RaftView view, LoopInbox inbox, Proposer proposer, ReadBarrier barrier, Connections connections, IPeerCalls calls, MemberOptions options, IMemberObserver observer, TimeProvider clock)
+    ulong memberId, Cluster cluster, RaftView view, LoopInbox inbox, Proposer proposer, ReadBarrier barrier, Connections connections,
+    IPeerCalls calls, LeadershipCalls leadership, Retirement retirement, MemberOptions options, IMemberObserver observer,
+    TimeProvider clock)
 {
     /// <summary>How long a member must have answered to count in these checks.</summary>
     private static readonly TimeSpan s_healthy = TimeSpan.FromSeconds(5);
@@ -21,6 +23,8 @@ internal sealed class MembershipCalls(
     /// <exception cref="EtcdException">Refused here or by the log, or not decided in time.</exception>
     public async ValueTask<IReadOnlyList<StoredMember>> ChangeAsync(MembershipRequest request, CancellationToken cancellationToken)
     {
+        if (request.Action == MembershipAction.Remove)
+            return await RemoveAsync(request, cancellationToken);
         if (request.Action == MembershipAction.Promote)
             await PromoteAsync(request, cancellationToken);
         else
@@ -53,6 +57,21 @@ internal sealed class MembershipCalls(
         {
             return exception.Error;
         }
+    }
+
+    private async ValueTask<IReadOnlyList<StoredMember>> RemoveAsync(MembershipRequest request, CancellationToken cancellationToken)
+    {
+        Check(request); // A removal that is rejected must not move the leadership.
+        await leadership.RelieveAsync(request.MemberId);
+        try
+        {
+            await ProposeAsync(Check(request), onlyInTerm: null, cancellationToken);
+        }
+        catch (EtcdException stop) when (stop.Error == EtcdError.Stopped && request.MemberId == memberId && retirement.HasBegun)
+        {
+            // A follower may learn of its removal from the others' rejections, and never get the entry.
+        }
+        return [.. cluster.Current.Members.Where(member => member.Id != request.MemberId)];
     }
 
     private async ValueTask<EtcdError?> CheckPromotionAsync(ulong learnerId, CancellationToken cancellationToken)

@@ -16,6 +16,8 @@ internal sealed class Retirement(
     private readonly Lock _lock = new();
     private Task? _leaving;
 
+    public bool HasBegun => Volatile.Read(ref _leaving) is not null;
+
     /// <param name="saidBy">Who told of the removal.</param>
     public void Begin(string saidBy)
     {

@@ -17,17 +17,7 @@ internal sealed class Connections(ulong memberId, Cluster cluster, IPeerNetwork 
     /// <summary>Other members that answer now.</summary>
     public int CountActivePeers() => cluster.Current.Members.Count(member => member.Id != memberId && network.ConnectedFor(member.Id) is not null);
 
-    /// <summary>The other voter that has answered for the longest time; null if none does.</summary>
-    public ulong? LongestConnectedVoter()
-    {
-        ulong? best = null;
-        TimeSpan longest = TimeSpan.MinValue;
-        foreach (StoredMember voter in cluster.Current.Voters)
-        {
-            if (voter.Id == memberId || network.ConnectedFor(voter.Id) is not { } connected || connected <= longest)
-                continue;
-            (best, longest) = (voter.Id, connected);
-        }
-        return best;
-    }
+    /// <summary>The other voters that respond, the longest connected first.</summary>
+    public IEnumerable<ulong> ConnectedVoters() => cluster.Current.Voters.Select(static voter => voter.Id)
+        .Where(id => id != memberId && IsConnected(id, TimeSpan.Zero)).OrderByDescending(network.ConnectedFor);
 }

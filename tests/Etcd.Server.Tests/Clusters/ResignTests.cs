@@ -27,7 +27,9 @@ public sealed class ResignTests
         var network = new SentMessages { Connected = { 2, 3 } };
         var lines = new LogLines();
         var options = new MemberOptions { HeartbeatInterval = TimeSpan.FromMilliseconds(10) };
-        var calls = new LeadershipCalls(1, cluster, view, new LoopInbox(static () => { }, static () => long.MaxValue), new Connections(1, cluster, network), options, TimeProvider.System, lines.Log);
+        var calls = new LeadershipCalls(
+            1, cluster, view, new LoopInbox(static () => { }, static () => long.MaxValue), new Connections(1, cluster, network),
+            _ => Task.FromResult(new RaftStatus(default, cluster.Current.ConfState, [])), options, TimeProvider.System, lines.Log);
 
         Task resigning = calls.ResignAsync().AsTask();
         network.Connected.Clear();

@@ -22,6 +22,7 @@ namespace Etcd.Api;
 /// <summary>Everything that a member offers to clients, ready for listeners.</summary>
 public sealed class EtcdApi : IDisposable
 {
+    private readonly CancellationTokenSource _stopping = new();
     private readonly IMember _member;
     private readonly ApiOptions _options;
     private readonly TimeProvider _clock;
@@ -68,7 +69,7 @@ public sealed class EtcdApi : IDisposable
             "Whether --enable-v2 leaves v2 keys open to anybody although authentication is enabled. 1 if it does, 0 otherwise.",
             () => _openKeys is { IsOpen: true } ? 1 : 0);
         _gateway = options.EnableGateway ? new JsonGateway(member, Gate, Recorder, Methods, options) : null;
-        Http = new HttpEndpoints(member, pipeline, callers, registry, metrics, access, _v2, options);
+        Http = new HttpEndpoints(member, new MemberProbe(member, Health), pipeline, callers, registry, metrics, access, _v2, options);
         Http.Add(_gateway?.Routes ?? []);
         MemberChecks.Declare(member, options.Log);
         _openKeys?.Declare(member.Health);
@@ -111,11 +112,11 @@ public sealed class EtcdApi : IDisposable
     public Task WatchLeaderAsync(GrpcHost host, CancellationToken cancellationToken) =>
         new LeaderWatchdog(_member, () => host.Streams.Concat(_gateway?.Streams ?? []), _options.ElectionTimeout, _clock).RunAsync(cancellationToken);
 
-    /// <summary>Ends HTTP requests that wait for changes, which the host does not know as streams; the server stops.</summary>
-    public Task EndHttpWatchesAsync()
+    /// <summary>Ends HTTP watches and the waits for locks, which the host does not know as streams; the server stops.</summary>
+    public Task EndWaitingRequestsAsync()
     {
         _gateway?.EndStreams();
-        return _v2?.EndWatchesAsync() ?? Task.CompletedTask;
+        return Task.WhenAll(_stopping.CancelAsync(), _v2?.EndWatchesAsync() ?? Task.CompletedTask);
     }
 
     public void Dispose()
@@ -130,6 +131,7 @@ public sealed class EtcdApi : IDisposable
         var headers = new ResponseHeaders(_member);
         var space = new SpaceGuard(_member);
         var requests = new KvRequests(_member, callers, space, times, _options);
+        var ownKv = new InProcessKv(_member, requests, callers, _stopping.Token);
         var sender = new ReplySender(_clock);
         return
         [
@@ -145,8 +147,8 @@ public sealed class EtcdApi : IDisposable
             .. new SecurityService(Security, Rights).Routes,
             .. new TrafficService(Traffic, Rights).Routes,
             .. new AuthService(_member, Rights, callers, headers, space).Routes,
-            .. new LockService(_member, requests, Rights, callers, headers, _clock).Routes,
-            .. new ElectionService(_member, requests, Rights, sender, callers, headers, _clock).Routes,
+            .. new LockService(_member, ownKv, Rights, callers, headers, _clock).Routes,
+            .. new ElectionService(_member, ownKv, Rights, sender, callers, headers, _clock).Routes,
             .. new HealthService(Health).Routes,
         ];
     }

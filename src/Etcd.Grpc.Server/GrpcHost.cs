@@ -35,6 +35,9 @@ public sealed class GrpcHost : IAsyncDisposable
     /// <exception cref="IOException">An address is in use, or is not an address of this machine.</exception>
     public Task StartAsync(CancellationToken cancellationToken) => _http.StartAsync(cancellationToken);
 
+    /// <inheritdoc cref="HttpHost.DrainAsync"/>
+    public Task DrainAsync(TimeSpan limit) => _http.DrainAsync(limit);
+
     /// <summary>Ends open streams with <paramref name="reason"/>, stops accepting, and waits for unary calls to finish.</summary>
     /// <param name="cancellationToken">When it fires, connections that are still open are cut off. Give it a limit: a client that ignores
     /// GOAWAY may keep its connection.</param>

@@ -23,7 +23,6 @@ using Etcd.Hosting.Listening;
 using Etcd.Hosting.Security;
 using Etcd.Hosting.Tracing;
 using Etcd.Networking.Sockets;
-using Etcd.Protocol.Errors;
 using Etcd.Server;
 using Etcd.Server.Archiving;
 using Etcd.Server.Boot;
@@ -36,8 +35,6 @@ namespace Etcd.Hosting;
 /// <summary>A member and its listeners, from one start to its stop.</summary>
 internal sealed class ServerRun(Lifetime lifetime, Member member, GrpcHost host, HealthMonitor health) : IAsyncDisposable
 {
-    private static readonly TimeSpan s_stopPatience = TimeSpan.FromSeconds(5);
-
     public Member Member => member;
 
     public IReadOnlyList<EndPoint> ClientEndPoints => [.. host.EndPoints];
@@ -132,7 +129,8 @@ internal sealed class ServerRun(Lifetime lifetime, Member member, GrpcHost host,
         WebConsole? console = options.Console.IsEnabled ? NewConsole(member, api, registry, policies.Client) : null;
         api.Http.Add(console?.Routes ?? []);
         GrpcHost host = NewHost(api, member, options, sockets, policies.Client, traces, registry, log);
-        lifetime.AwaitOnStop(() => StopClientsAsync(host, api, console));
+        var clients = new ClientPort(host, api, console, member);
+        lifetime.AwaitOnStop(clients.CloseAsync);
         lifetime.AwaitOnStop(member.ResignAsync); // While clients are still served.
         lifetime.Run("streams that need a leader", stopping => api.WatchLeaderAsync(host, stopping));
         lifetime.Run("certificate expiry", expiry.RunAsync);
@@ -144,7 +142,7 @@ internal sealed class ServerRun(Lifetime lifetime, Member member, GrpcHost host,
             await WaitUntilReadyAsync(member, setup, cancellationToken);
             await joins.Record.FoundAsync(cancellationToken);
         }
-        await host.StartAsync(cancellationToken);
+        await clients.OpenAsync(cancellationToken);
         await WaitUntilReadyAsync(member, setup, cancellationToken);
 
         // What runs while it serves.
@@ -162,7 +160,7 @@ internal sealed class ServerRun(Lifetime lifetime, Member member, GrpcHost host,
         var health = new HealthMonitor(member.Health, TimeProvider.System, log.For("health"));
         lifetime.Run("health checks", health.RunAsync);
         api.Health.Set(isServing: true);
-        lifetime.OnStop(() => api.Health.Set(isServing: false)); // Load balancers that ask go elsewhere.
+        lifetime.OnStop(api.Health.BeginStop); // Load balancers that ask go elsewhere.
         ReportReady(options, log.For("hosting"));
         return new ServerRun(lifetime, member, host, health) { Metrics = (registry, api.Http.AdminMetrics) };
     }
@@ -190,17 +188,6 @@ internal sealed class ServerRun(Lifetime lifetime, Member member, GrpcHost host,
                 : "serving client traffic insecurely; this is strongly discouraged!";
             log.Info(how, ("traffic", "grpc+http"), ("address", ListenAddress.Print(url)));
         }
-    }
-
-    /// <summary>Responses that never end by themselves go first, or the listeners would wait for them.</summary>
-    private static async ValueTask StopClientsAsync(GrpcHost host, EtcdApi api, WebConsole? console)
-    {
-        await api.EndHttpWatchesAsync();
-        if (console is not null)
-            await console.DisposeAsync();
-        using var patience = new CancellationTokenSource(s_stopPatience);
-        await host.StopAsync(EtcdError.Stopped, patience.Token);
-        await host.DisposeAsync();
     }
 
     private static void LockMemory()

@@ -103,7 +103,7 @@ public sealed class GatewaySocketTests
         using ClientWebSocket socket = await ConnectAsync(server, "v3/watch");
         await SendAsync(socket, """{"create_request":{"key":"YQ=="}}""");
         Assert.Contains("\"created\":true", await ReceiveAsync(socket), StringComparison.Ordinal);
-        await server.Api.EndHttpWatchesAsync();
+        await server.Api.EndWaitingRequestsAsync();
         Assert.Contains("etcdserver: server stopped", await ReceiveAsync(socket), StringComparison.Ordinal);
         Assert.Equal("", await ReceiveAsync(socket));
     }

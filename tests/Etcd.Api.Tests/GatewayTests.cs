@@ -121,7 +121,7 @@ public sealed class GatewayTests
         Assert.EndsWith("""
             ,"events":[{"kv":{"key":"Zm9v","create_revision":"2","mod_revision":"2","version":"1","value":"YQ=="}}]}}
             """, await lines.ReadLineAsync().WaitAsync(s_patience), StringComparison.Ordinal);
-        await server.Api.EndHttpWatchesAsync();
+        await server.Api.EndWaitingRequestsAsync();
         Assert.Contains("\"message\":\"etcdserver: server stopped\"", await lines.ReadToEndAsync().WaitAsync(s_patience), StringComparison.Ordinal);
     }
 

@@ -4,8 +4,18 @@ namespace Etcd.Api.Health;
 public sealed class ServiceHealth
 {
     private volatile State _current = new(IsServing: true);
+    private volatile bool _isStopping;
 
     public bool IsServing => _current.IsServing;
+
+    /// <summary>It fails <c>/health</c> and <c>/readyz</c> too, although it still serves.</summary>
+    public bool IsStopping => _isStopping;
+
+    public void BeginStop()
+    {
+        _isStopping = true;
+        Set(isServing: false);
+    }
 
     /// <summary>Changes the answer and wakes those who watch it.</summary>
     public void Set(bool isServing)

@@ -23,11 +23,10 @@ public sealed class HttpEndpoints
 
     /// <param name="v2">Null if the v2 API is switched off.</param>
     internal HttpEndpoints(
-        IMember member, RequestPipeline pipeline, Callers callers, MetricRegistry registry, ApiMetrics metrics, AccessPolicy access,
-        V2Endpoints? v2, ApiOptions options)
+        IMember member, MemberProbe probe, RequestPipeline pipeline, Callers callers, MetricRegistry registry, ApiMetrics metrics,
+        AccessPolicy access, V2Endpoints? v2, ApiOptions options)
     {
         (_pipeline, _metrics, _api, _access, _v2) = (pipeline, registry, metrics, access, v2);
-        var probe = new MemberProbe(member);
         var checks = new CheckEndpoints(member, probe, metrics, () => SpaceWarnings.Of(member).Concat(options.Forecast()));
         HttpRoute[] health =
         [

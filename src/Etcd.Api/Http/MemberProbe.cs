@@ -8,7 +8,7 @@ using Google.Protobuf;
 namespace Etcd.Api.Http;
 
 /// <summary>The read that health checks make, with the rights of the server itself.</summary>
-internal sealed class MemberProbe(IMember member)
+internal sealed class MemberProbe(IMember member, ServiceHealth health)
 {
     private static readonly byte[] s_request = new RangeRequest { Key = ByteString.CopyFrom(0), KeysOnly = true, Limit = 1 }.ToByteArray();
 
@@ -18,6 +18,8 @@ internal sealed class MemberProbe(IMember member)
     {
         if (!isSerializable)
         {
+            if (health.IsStopping)
+                throw new EtcdException(EtcdError.Stopped);
             if (!member.IsReady)
                 throw new EtcdException(EtcdError.NotReady with { Message = ReadinessText.Of(member) });
             await member.WaitForProgressAsync(cancellationToken);

@@ -19,11 +19,9 @@ namespace Etcd.Api.Recipes;
 /// <summary>v3electionpb.Election (docs/formats/api.md#locks-and-elections): leader election made of keys, for clients that do not bring
 /// the recipe along.</summary>
 internal sealed class ElectionService(
-    IMember member, KvRequests requests, Rights rights, ReplySender sender, Callers callers, ResponseHeaders headers, TimeProvider clock)
+    IMember member, InProcessKv kv, Rights rights, ReplySender sender, Callers callers, ResponseHeaders headers, TimeProvider clock)
 {
     private const string Service = "v3electionpb.Election";
-    private readonly InProcessKv _kv = new(member, requests, callers);
-
     public IEnumerable<Rpc> Routes =>
     [
         RecipeErrors.Route(Service, "Campaign", Verbs.Campaign, CampaignAsync, rights, Costs.Parked),
@@ -37,7 +35,7 @@ internal sealed class ElectionService(
     {
         CampaignRequest request = call.Parse(CampaignRequest.Parser);
         await using CallSession session = await CallSession.OpenAsync(member, callers, call, request.Lease, clock);
-        var queue = new KeyQueue(_kv, request.Name);
+        var queue = new KeyQueue(kv, request.Name);
         var leader = new LeaderKey { Name = request.Name, Key = queue.KeyOf(session.LeaseId), Lease = session.LeaseId };
         long revision = await EnqueueAsync(call, leader, request.Value);
         try
@@ -56,7 +54,7 @@ internal sealed class ElectionService(
     /// <summary>Stands for election; one who stands already only gets the new value. Fills in the leader key's revision.</summary>
     private async ValueTask<long> EnqueueAsync(ServerCall call, LeaderKey leader, ByteString value)
     {
-        TxnResponse response = await _kv.TxnAsync(call, RecipeTxns.IfAbsent(
+        TxnResponse response = await kv.TxnAsync(call, RecipeTxns.IfAbsent(
             leader.Key,
             then: Put(leader, value),
             otherwise: new RequestOp { RequestRange = new RangeRequest { Key = leader.Key } }));
@@ -80,21 +78,21 @@ internal sealed class ElectionService(
 
     private async ValueTask<long> ProclaimAsync(ServerCall call, LeaderKey leader, ByteString value)
     {
-        TxnResponse response = await _kv.TxnAsync(call, RecipeTxns.IfCreatedAt(leader.Key, leader.Rev, Put(leader, value)));
+        TxnResponse response = await kv.TxnAsync(call, RecipeTxns.IfCreatedAt(leader.Key, leader.Rev, Put(leader, value)));
         return response.Succeeded ? response.Header.Revision : throw new EtcdException(EtcdError.ElectionNotLeader);
     }
 
     private async ValueTask<GrpcStatus> LeaderAsync(ServerCall call)
     {
         LeaderRequest request = call.Parse(LeaderRequest.Parser);
-        using RangeReply owner = await new KeyQueue(_kv, request.Name).OpenOwnerAsync(call);
+        using RangeReply owner = await new KeyQueue(kv, request.Name).OpenOwnerAsync(call);
         return owner.Count == 0 ? EtcdError.ElectionNoLeader : await ShowAsync(call, owner, owner.Revision);
     }
 
     private async ValueTask<GrpcStatus> ObserveAsync(ServerCall call)
     {
         LeaderRequest request = call.Parse(LeaderRequest.Parser);
-        var queue = new KeyQueue(_kv, request.Name);
+        var queue = new KeyQueue(kv, request.Name);
         while (true)
         {
             ByteString key;
@@ -109,7 +107,7 @@ internal sealed class ElectionService(
                 key = await queue.WaitForFirstAsync(call, revision + 1);
             else
                 await call.FlushAsync();
-            await foreach (KeyEvent happened in _kv.WatchAsync(call, key, ByteString.Empty, revision + 1))
+            await foreach (KeyEvent happened in kv.WatchAsync(call, key, ByteString.Empty, revision + 1))
             {
                 if (happened.IsDelete)
                     break;
@@ -135,7 +133,7 @@ internal sealed class ElectionService(
 
     private async ValueTask<GrpcStatus> ShowStoredAsync(ServerCall call, ByteString key, long revision)
     {
-        using RangeReply proclaimed = await _kv.OpenRangeAsync(call, new RangeRequest { Key = key, Revision = revision, Serializable = true });
+        using RangeReply proclaimed = await kv.OpenRangeAsync(call, new RangeRequest { Key = key, Revision = revision, Serializable = true });
         GrpcStatus status = await ShowAsync(call, proclaimed, revision);
         if (status.IsOk)
             await call.FlushAsync();
@@ -168,7 +166,7 @@ internal sealed class ElectionService(
     private async ValueTask<long> DeleteOwnAsync(ServerCall call, LeaderKey leader)
     {
         var delete = new RequestOp { RequestDeleteRange = new DeleteRangeRequest { Key = leader.Key } };
-        return (await _kv.TxnAsync(call, RecipeTxns.IfCreatedAt(leader.Key, leader.Rev, delete))).Header.Revision;
+        return (await kv.TxnAsync(call, RecipeTxns.IfCreatedAt(leader.Key, leader.Rev, delete))).Header.Revision;
     }
 
     private static RequestOp Put(LeaderKey leader, ByteString value) =>

@@ -17,7 +17,8 @@ namespace Etcd.Api.Recipes;
 
 /// <summary>The key-value service as a client inside this process sees it, in the name of a call's caller.</summary>
 /// <remarks>Refusals are thrown as <see cref="EtcdException"/>.</remarks>
-internal sealed class InProcessKv(IMember member, KvRequests requests, Callers callers)
+/// <param name="stopping">Ends the wait for a lock or a leadership, with the error that clients retry at another member.</param>
+internal sealed class InProcessKv(IMember member, KvRequests requests, Callers callers, CancellationToken stopping)
 {
     /// <summary>What a recipe adds to a name to make a key: a slash and a lease id in hex.</summary>
     private const int KeySuffixBytes = 17;
@@ -70,6 +71,7 @@ internal sealed class InProcessKv(IMember member, KvRequests requests, Callers c
         if (call.Method.IsStreaming)
             stream.CutOff = () => call.Abort(EtcdError.EventsReadTooSlowly);
         await using CancellationTokenRegistration ending = call.CancellationToken.UnsafeRegister(static wake => ((WakeSignal)wake!).Set(), wake);
+        await using CancellationTokenRegistration stop = stopping.UnsafeRegister(static wake => ((WakeSignal)wake!).Set(), wake);
         // Costs.Parked includes this watch. A waiter must not lose its place because other clients have taken the memory since.
         bool isReserved = key.Length <= call.Message.Length + KeySuffixBytes;
         stream.Create(new WatchCreate(key.Memory, rangeEnd.Memory, startRevision, WatchId: 0, WatchFlags.None) { IsReserved = isReserved });
@@ -92,6 +94,8 @@ internal sealed class InProcessKv(IMember member, KvRequests requests, Callers c
                 for (int i = 0; i < piece.EventCount; i++)
                     yield return piece.Stored is { } stored ? KeyEvent.NextOf(stored) : KeyEvent.Of(piece.Event(i));
             }
+            if (stopping.IsCancellationRequested && !call.Method.IsStreaming)
+                throw new RpcException(EtcdError.NotReady);
             await wake.WaitAsync();
             call.CancellationToken.ThrowIfCancellationRequested();
         }

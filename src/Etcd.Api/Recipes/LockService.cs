@@ -13,11 +13,10 @@ namespace Etcd.Api.Recipes;
 
 /// <summary>v3lockpb.Lock (docs/formats/api.md#locks-and-elections): a mutex made of keys, for clients that do not bring the recipe
 /// along.</summary>
-internal sealed class LockService(IMember member, KvRequests requests, Rights rights, Callers callers, ResponseHeaders headers, TimeProvider clock)
+internal sealed class LockService(
+    IMember member, InProcessKv kv, Rights rights, Callers callers, ResponseHeaders headers, TimeProvider clock)
 {
     private const string Service = "v3lockpb.Lock";
-    private readonly InProcessKv _kv = new(member, requests, callers);
-
     public IEnumerable<Rpc> Routes =>
     [
         RecipeErrors.Route(Service, "Lock", Verbs.Lock, LockAsync, rights, Costs.Parked),
@@ -28,7 +27,7 @@ internal sealed class LockService(IMember member, KvRequests requests, Rights ri
     {
         LockRequest request = call.Parse(LockRequest.Parser);
         await using CallSession session = await CallSession.OpenAsync(member, callers, call, request.Lease, clock);
-        var queue = new KeyQueue(_kv, request.Name);
+        var queue = new KeyQueue(kv, request.Name);
         ByteString key = queue.KeyOf(session.LeaseId);
         (long createRevision, long revision) = await EnqueueAsync(call, key, session.LeaseId);
         try
@@ -49,7 +48,7 @@ internal sealed class LockService(IMember member, KvRequests requests, Rights ri
     /// <summary>Puts the key unless it is there already, which it is when the same client asks again.</summary>
     private async ValueTask<(long CreateRevision, long Revision)> EnqueueAsync(ServerCall call, ByteString key, long leaseId)
     {
-        TxnResponse response = await _kv.TxnAsync(call, RecipeTxns.IfAbsent(
+        TxnResponse response = await kv.TxnAsync(call, RecipeTxns.IfAbsent(
             key,
             then: new RequestOp { RequestPut = new PutRequest { Key = key, Lease = leaseId } },
             otherwise: new RequestOp { RequestRange = new RangeRequest { Key = key, KeysOnly = true } }));
@@ -60,7 +59,7 @@ internal sealed class LockService(IMember member, KvRequests requests, Rights ri
     private async ValueTask<long> WaitAsync(ServerCall call, KeyQueue queue, ByteString key, long createRevision)
     {
         await queue.WaitForOlderAsync(call, createRevision);
-        RangeResponse own = await _kv.RangeAsync(call, new RangeRequest { Key = key, KeysOnly = true });
+        RangeResponse own = await kv.RangeAsync(call, new RangeRequest { Key = key, KeysOnly = true });
         // The lease may have run out while its holder waited.
         return own.Kvs.Count > 0 ? own.Header.Revision : throw new RpcException(RecipeErrors.SessionExpired);
     }
@@ -68,13 +67,13 @@ internal sealed class LockService(IMember member, KvRequests requests, Rights ri
     private async ValueTask LeaveAsync(ServerCall call, ByteString key)
     {
         // The call may be over, but its key must not stay in the others' way.
-        await _kv.DeleteAsync(new AfterCall(call), key);
+        await kv.DeleteAsync(new AfterCall(call), key);
     }
 
     private async ValueTask<GrpcStatus> UnlockAsync(ServerCall call)
     {
         UnlockRequest request = call.Parse(UnlockRequest.Parser);
-        long revision = await _kv.DeleteAsync(call, request.Key);
+        long revision = await kv.DeleteAsync(call, request.Key);
         call.WriteMessage(new UnlockResponse { Header = headers.Create(revision) });
         return GrpcStatus.Ok;
     }

@@ -35,6 +35,8 @@ public sealed class ConnectionLimit(DescriptorBudget budget, long? configured, i
     /// <inheritdoc cref="HttpRole.IsForMonitoring"/>
     internal bool IsForMonitoring { get; init; }
 
+    internal long Open => Interlocked.Read(ref _open);
+
     /// <summary>The first connection middleware of a listener.</summary>
     public ConnectionDelegate Guard(ConnectionDelegate next, bool isSecure = false) =>
         connection => ServeAsync(connection, next, ClientConnection.Bytes + (isSecure ? ClientConnection.TlsBytes : 0));

@@ -17,7 +17,10 @@ namespace Etcd.Http;
 /// connections are accepted meanwhile.</remarks>
 /// <param name="next">Kestrel.</param>
 /// <param name="onTop">A protocol on top of HTTP/2; null if the listener serves only HTTP.</param>
-internal sealed class ConnectionMux(ConnectionDelegate next, HttpRole role, IProtocolOnHttp2? onTop, HttpLimits limits, Logger logger, TimeProvider clock)
+/// <param name="draining">Fires when clients are to go elsewhere.</param>
+internal sealed class ConnectionMux(
+    ConnectionDelegate next, HttpRole role, IProtocolOnHttp2? onTop, HttpLimits limits, Logger logger, TimeProvider clock,
+    CancellationToken draining)
 {
     // No HTTP/1.1 method begins like this.
     private static ReadOnlySpan<byte> PrefaceStart => "PRI "u8;
@@ -56,7 +59,8 @@ internal sealed class ConnectionMux(ConnectionDelegate next, HttpRole role, IPro
         CancellationToken closing = connection.Features.Get<IConnectionLifetimeNotificationFeature>()?.ConnectionClosedRequested ?? CancellationToken.None;
         if (!isHttp2)
         {
-            if (role.Quick is not null && !await new QuickHttp1(connection.Transport, socket, client, role.Quick, limits.HeaderTimeout, log).ServeAsync(closing))
+            QuickHttp1? quick = role.Quick is null ? null : new(connection.Transport, socket, client, role.Quick, limits.HeaderTimeout, log);
+            if (quick is not null && !await quick.ServeAsync(draining, closing))
                 return;
             var heads = new HeadCounter(connection.Transport, memory, limits.MaxHeaderBytes);
             connection.Features.Set(heads);
@@ -66,7 +70,7 @@ internal sealed class ConnectionMux(ConnectionDelegate next, HttpRole role, IPro
         }
         HttpRouter? http = role.Http is null ? null : new HttpRouter(role, connection.Features, client, log);
         IRequestRouter router = onTop?.Open(client, http) ?? http ?? throw new InvalidOperationException("the listener has nothing to serve");
-        await new Http2Connection(connection.Transport, socket, memory, connection.Abort, router, limits, clock, log).RunAsync(closing);
+        await new Http2Connection(connection.Transport, socket, memory, connection.Abort, router, limits, clock, log).RunAsync(draining);
     }
 
     /// <summary>Looks at the first bytes and leaves them where they are.</summary>

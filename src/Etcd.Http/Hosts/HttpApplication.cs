@@ -7,7 +7,8 @@ using Microsoft.AspNetCore.Http.Features;
 namespace Etcd.Http;
 
 /// <summary>Takes HTTP/1.1 requests directly from Kestrel, without the middleware pipeline, and gives them to their listener's handler.</summary>
-internal sealed class HttpApplication : IHttpApplication<DefaultHttpContext>
+/// <param name="draining">From then on each response closes its connection.</param>
+internal sealed class HttpApplication(CancellationToken draining) : IHttpApplication<DefaultHttpContext>
 {
     public DefaultHttpContext CreateContext(IFeatureCollection contextFeatures)
     {
@@ -24,6 +25,8 @@ internal sealed class HttpApplication : IHttpApplication<DefaultHttpContext>
     {
         HeadCounter? heads = context.Features.Get<HeadCounter>();
         heads?.IsInRequest = true;
+        if (draining.IsCancellationRequested)
+            context.Response.Headers.Connection = "close";
         try
         {
             if (context.Features.Get<HttpRole>()?.Http is { } handler)

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Net;
 using Etcd.Foundation.Logging;
 using Etcd.Networking.Sockets;
@@ -10,6 +11,10 @@ public sealed class HttpHost : IAsyncDisposable
 {
     private const int HeapBytesPerMonitor = 1 << 20, LeastMonitors = 64;
 
+    private static readonly TimeSpan s_drainPoll = TimeSpan.FromMilliseconds(5);
+
+    private readonly List<HttpRole> _roles = [];
+    private readonly CancellationTokenSource _draining = new();
     private readonly HttpLimits _limits;
     private readonly Logger _logger;
     private readonly ConnectionLimit _clients, _monitors;
@@ -41,20 +46,38 @@ public sealed class HttpHost : IAsyncDisposable
     {
         // Compat: only gRPC servers count pings.
         HttpLimits ownLimits = onTop is null ? _limits with { MinPingInterval = TimeSpan.Zero } : _limits;
+        _roles.Add(role);
         _kestrel.Listen(
             endPoint,
             secure,
-            listener => listener.Use(next => new ConnectionMux(next, role, onTop, ownLimits, _logger, TimeProvider.System).OnConnectionAsync),
+            listener => listener.Use(next =>
+                new ConnectionMux(next, role, onTop, ownLimits, _logger, TimeProvider.System, _draining.Token).OnConnectionAsync),
             role.IsForMonitoring ? _monitors : _clients);
     }
 
     /// <exception cref="IOException">An address is in use, or is not an address of this machine.</exception>
     public Task StartAsync(CancellationToken cancellationToken) =>
-        _kestrel.StartAsync(new HttpApplication(), kestrel => KestrelLimits.Apply(kestrel, _limits), cancellationToken);
+        _kestrel.StartAsync(new HttpApplication(_draining.Token), kestrel => KestrelLimits.Apply(kestrel, _limits), cancellationToken);
+
+    /// <summary>Sends clients elsewhere without failing a request, and waits until they have left. Listeners close, except those for
+    /// monitoring. HTTP/2 clients get a GOAWAY, and each HTTP/1.1 response closes its connection.</summary>
+    /// <param name="limit">Of the wait.</param>
+    public async Task DrainAsync(TimeSpan limit)
+    {
+        // Listeners first, or the clients would connect again.
+        await Task.WhenAll(_roles.Select((role, index) => role.IsForMonitoring ? Task.CompletedTask : _kestrel.CloseListenerAsync(index)))
+            .WaitAsync(limit).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _draining.CancelAsync();
+        long started = Stopwatch.GetTimestamp();
+        do
+            await Task.Delay(s_drainPoll); // At least once: a connection that was just accepted is not counted yet.
+        while (_clients.Open > 0 && Stopwatch.GetElapsedTime(started) < limit);
+    }
 
     /// <summary>Stops accepting and waits for open requests.</summary>
     /// <param name="cancellationToken">When it fires, connections that are still open are cut off.</param>
-    public Task StopAsync(CancellationToken cancellationToken) => _kestrel.StopAsync(cancellationToken);
+    public Task StopAsync(CancellationToken cancellationToken) =>
+        Task.WhenAll(_kestrel.StopAsync(cancellationToken), _draining.CancelAsync());
 
     public ValueTask DisposeAsync() => _kestrel.DisposeAsync();
 }

@@ -19,6 +19,7 @@ public sealed class KestrelHost(Logger logger, ListenSockets? sockets = null, Co
     private readonly List<ListenOptions> _listeners = [];
     private ServiceProvider? _services;
     private IServer? _server;
+    private SocketListeners? _transport;
 
     /// <summary>The addresses on which the server listens, in the order of the <see cref="Listen"/> calls; empty before the start.</summary>
     public IEnumerable<EndPoint> EndPoints => _listeners.Select(static listener => listener.EndPoint);
@@ -66,6 +67,7 @@ public sealed class KestrelHost(Logger logger, ListenSockets? sockets = null, Co
     public Task StartAsync<TContext>(IHttpApplication<TContext> application, Action<KestrelServerOptions> limit, CancellationToken cancellationToken)
         where TContext : notnull
     {
+        _transport = new SocketListeners(sockets ?? new ListenSockets(), Memory, WritersTakeTurns);
         _services = KestrelFactory.CreateServices(
             kestrel =>
             {
@@ -74,10 +76,13 @@ public sealed class KestrelHost(Logger logger, ListenSockets? sockets = null, Co
                 _listens.ForEach(listen => listen(kestrel));
             },
             new KestrelLog(logger),
-            new SocketListeners(sockets ?? new ListenSockets(), Memory, WritersTakeTurns));
+            _transport);
         _server = _services.GetRequiredService<IServer>();
         return _server.StartAsync(application, cancellationToken);
     }
+
+    /// <inheritdoc cref="SocketListeners.CloseAsync"/>
+    internal Task CloseListenerAsync(int index) => _transport!.CloseAsync(index);
 
     /// <summary>Stops accepting and waits for open requests. Does nothing before the start.</summary>
     /// <param name="cancellationToken">When it fires, connections that are still open are cut off.</param>

@@ -39,6 +39,7 @@ internal sealed class Http2Connection
     private readonly HeaderBlock _block;
     private readonly PingPolicy _pings;
     private readonly ConnectionWatch _watch;
+    private readonly ShutdownNotice _notice;
     private readonly FrameTaker _take;
     private readonly List<Http2Stream> _arrived = [];
     private int _arrivedWhole;
@@ -66,17 +67,19 @@ internal sealed class Http2Connection
         _block = new HeaderBlock(limits.MaxHeaderBytes, memory);
         _pings = new PingPolicy(limits.MinPingInterval, clock);
         _watch = new ConnectionWatch(limits, clock, AskWhetherAlive, Abort);
+        _notice = new ShutdownNotice(_writer, clock, Close);
         _take = Take;
     }
 
     /// <summary>Serves the connection until one side ends it.</summary>
-    /// <param name="closing">When it fires, open requests may finish, no new ones are taken, and then the connection ends.</param>
+    /// <param name="closing">When it fires, the client is told to go elsewhere. The connection ends after its last request.</param>
     public async Task RunAsync(CancellationToken closing)
     {
         try
         {
             WriteGreeting();
-            await using CancellationTokenRegistration registration = closing.UnsafeRegister(static connection => ((Http2Connection)connection!).Close(), this);
+            await using CancellationTokenRegistration registration =
+                closing.UnsafeRegister(static notice => ((ShutdownNotice)notice!).Send(), _notice);
             await ReadAsync();
             if (_isClosing)
             {
@@ -99,6 +102,9 @@ internal sealed class Http2Connection
         finally
         {
             _watch.Dispose();
+            _notice.Dispose();
+            lock (_writer.Gate)
+                _isOver = true; // The notice's timer may be firing.
             _streams.AbandonAll();
             await EndAsync();
         }
@@ -375,7 +381,10 @@ internal sealed class Http2Connection
         FrameRules.RequireStream(frame, isStream: false);
         FrameRules.RequireLength(payload, sizeof(long));
         if (frame.Has(FrameFlags.Ack))
+        {
+            _notice.PingAcknowledged(payload);
             return;
+        }
         lock (_writer.Gate)
         {
             if (!_pings.Allow(_streams.Count > 0, _writer.HasSentAnswers))
@@ -422,6 +431,8 @@ internal sealed class Http2Connection
     {
         lock (_writer.Gate)
         {
+            if (_isClosing || _isOver)
+                return;
             _isClosing = true;
             _writer.WriteGoAway(_lastStreamId, ErrorCode.NoError, "");
             if (_streams.Count == 0)

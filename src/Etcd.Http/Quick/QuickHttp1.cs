@@ -16,9 +16,10 @@ internal sealed class QuickHttp1(
     private bool _isTimed;
     private volatile bool _isLate;
 
+    /// <param name="draining">From then on Kestrel serves the requests, because its responses can close the connection.</param>
     /// <param name="closing">Fires when the server stops: the current request is the last one.</param>
     /// <returns>True if the next bytes are not a quick request, and Kestrel must continue with them; false if the connection is over.</returns>
-    public async Task<bool> ServeAsync(CancellationToken closing)
+    public async Task<bool> ServeAsync(CancellationToken draining, CancellationToken closing)
     {
         PipeReader input = transport.Input;
         await using CancellationTokenRegistration registration = closing.UnsafeRegister(static input => ((PipeReader)input!).CancelPendingRead(), input);
@@ -28,6 +29,11 @@ internal sealed class QuickHttp1(
             {
                 ReadResult result = await input.ReadAsync(CancellationToken.None);
                 ReadOnlySequence<byte> buffer = result.Buffer;
+                if (!buffer.IsEmpty && draining.IsCancellationRequested && !closing.IsCancellationRequested)
+                {
+                    input.AdvanceTo(buffer.Start);
+                    return true;
+                }
                 Http1Start start = TryServe(buffer, out int length, out ValueTask answering);
                 if (start == Http1Start.Unfinished && !result.IsCompleted)
                 {

@@ -59,17 +59,20 @@ internal sealed class LeaseForwarder(Upstream upstream, KeySpace? keys, RangeCac
     private Task<ReadOnlyMemory<byte>> RenewAsync(Renewal renewal, Metadata headers) =>
         _underWay.GetOrAdd(renewal, _ => new Lazy<Task<ReadOnlyMemory<byte>>>(() => AskAsync(renewal, headers))).Value;
 
-    /// <summary>A stream for each renewal: a refusal ends a stream, and is then about this lease and no other.</summary>
     private async Task<ReadOnlyMemory<byte>> AskAsync(Renewal renewal, Metadata headers)
     {
         try
         {
             // No single caller may cancel this one: others may wait for it, too. A lease that cannot be renewed in this time is lost anyway, most likely.
             using var limit = new CancellationTokenSource(s_renewalLimit);
-            await using IStreamCall<RawMessage, RawMessage> stream = await upstream.OpenAsync($"/{Service}/LeaseKeepAlive", headers, limit.Token);
-            await stream.WriteAsync(new RawMessage(new LeaseKeepAliveRequest { ID = renewal.LeaseId }.ToByteArray()), limit.Token);
-            RawMessage answer = await stream.ReadAsync(limit.Token) ?? throw new RpcException(EtcdError.Timeout);
-            return answer.Bytes;
+            try
+            {
+                return await AskOnceAsync(renewal.LeaseId, headers, limit.Token);
+            }
+            catch (RpcException gone) when (gone.Status.Code == StatusCode.Unavailable && !IsAboutTheCluster(gone.Status))
+            {
+                return await AskOnceAsync(renewal.LeaseId, headers, limit.Token); // The next member gets it.
+            }
         }
         catch (OperationCanceledException late)
         {
@@ -80,6 +83,16 @@ internal sealed class LeaseForwarder(Upstream upstream, KeySpace? keys, RangeCac
             _underWay.TryRemove(renewal, out _);
         }
     }
+
+    /// <summary>A stream for each renewal: a refusal ends a stream, and is then about this lease and no other.</summary>
+    private async Task<ReadOnlyMemory<byte>> AskOnceAsync(long leaseId, Metadata headers, CancellationToken limit)
+    {
+        await using IStreamCall<RawMessage, RawMessage> stream = await upstream.OpenAsync($"/{Service}/LeaseKeepAlive", headers, limit);
+        await stream.WriteAsync(new RawMessage(new LeaseKeepAliveRequest { ID = leaseId }.ToByteArray()), limit);
+        return (await stream.ReadAsync(limit) ?? throw new RpcException(EtcdError.Timeout)).Bytes;
+    }
+
+    private static bool IsAboutTheCluster(GrpcStatus status) => status == EtcdError.NoLeader || status == EtcdError.Timeout;
 
     private readonly record struct Renewal(long LeaseId, string Identity, bool NeedsLeader);
 }

@@ -80,7 +80,7 @@ public sealed partial class KeysTests
             string? line = await watch.ReadLineAsync().WaitAsync(s_patience);
             Assert.Equal(i.ToString(), ModifiedIndex().Match(line!).Groups["index"].Value);
         }
-        await server.Api.EndHttpWatchesAsync();
+        await server.Api.EndWaitingRequestsAsync();
         Assert.Null(await watch.ReadLineAsync().WaitAsync(s_patience));
     }
 

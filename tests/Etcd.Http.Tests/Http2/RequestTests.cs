@@ -357,12 +357,27 @@ public sealed class RequestTests
         await client.RequestAsync(1, [5]);
         await client.PingAsync();
         await client.CloseAsync();
-        Frame goAway = await client.ReceiveAsync(FrameType.GoAway);
+        await client.ReceiveAsync(FrameType.GoAway);
+        Frame goAway = await client.ReceiveAsync(FrameType.GoAway); // Also without a response to the ping.
         Assert.Equal([0, 0, 0, 1, 0, 0, 0, 0], goAway.Payload);
         await client.RequestAsync(3, [6]);
         mayEnd.SetResult();
         Assert.Equal([5], await client.ReceiveBodyAsync(1));
         Assert.Null(await client.ReceiveAsync());
+        await client.Running;
+    }
+
+    [Fact]
+    public async Task Close_RequestThatWasOnItsWay_IsServed()
+    {
+        await using TestConnection client = await TestConnection.OpenAsync(EchoAsync);
+        await client.CloseAsync();
+        Assert.Equal([127, 255, 255, 255, 0, 0, 0, 0], (await client.ReceiveAsync(FrameType.GoAway)).Payload);
+        Frame ping = await client.ReceiveAsync(FrameType.Ping);
+        await client.RequestAsync(1, [5]);
+        Assert.Equal([5], await client.ReceiveBodyAsync(1));
+        await client.SendAsync(FrameType.Ping, FrameFlags.Ack, 0, ping.Payload);
+        Assert.Equal([0, 0, 0, 1, 0, 0, 0, 0], (await client.ReceiveAsync(FrameType.GoAway)).Payload);
         await client.Running;
     }
 

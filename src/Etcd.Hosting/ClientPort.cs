@@ -1,0 +1,55 @@
+using System.Diagnostics;
+using Etcd.Api;
+using Etcd.Console;
+using Etcd.Foundation.Threading;
+using Etcd.Grpc.Server;
+using Etcd.Protocol.Errors;
+using Etcd.Server;
+
+namespace Etcd.Hosting;
+
+/// <summary>Opens and closes a member's client port so that clients with another endpoint notice no restart.</summary>
+internal sealed class ClientPort(GrpcHost host, EtcdApi api, WebConsole? console, Member member)
+{
+    private static readonly TimeSpan s_waitForLeader = TimeSpan.FromSeconds(1), s_waitForCatchUp = TimeSpan.FromSeconds(4);
+    private static readonly TimeSpan s_drainTime = TimeSpan.FromMilliseconds(250), s_requestTime = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan s_poll = TimeSpan.FromMilliseconds(10);
+
+    private bool _isOpen;
+
+    /// <summary>Clients send calls to any member that accepts connections, so the port waits for one that is about to be ready. One that
+    /// takes long needs it for probes and snapshots.</summary>
+    public async Task OpenAsync(CancellationToken cancellationToken)
+    {
+        await Task.WhenAny(member.Ready, member.Stopped, Task.Delay(s_waitForLeader, cancellationToken));
+        if (member.HasLeader)
+            await Task.WhenAny(member.Ready, member.Stopped, Task.Delay(s_waitForCatchUp, cancellationToken));
+        await ThreadRules.MoveToPool();
+        await host.StartAsync(cancellationToken);
+        _isOpen = true;
+    }
+
+    public async ValueTask CloseAsync()
+    {
+        if (_isOpen && member.Cluster.Current.Members.Count > 1 && !member.Stopped.IsCompleted)
+            await DrainAsync();
+        // Responses that never end by themselves go first, or the listeners would wait for them.
+        await api.EndWaitingRequestsAsync();
+        if (console is not null)
+            await console.DisposeAsync();
+        using var limit = new CancellationTokenSource(s_requestTime);
+        await host.StopAsync(EtcdError.Stopped, limit.Token);
+        await host.DisposeAsync();
+    }
+
+    /// <summary>Watches go on meanwhile. When they end, their clients already know that they must resume at another member.</summary>
+    private async Task DrainAsync()
+    {
+        long started = Stopwatch.GetTimestamp();
+        await host.DrainAsync(s_drainTime);
+        while (host.Streams.Any(EndsByItself) && Stopwatch.GetElapsedTime(started) < s_requestTime)
+            await Task.Delay(s_poll);
+    }
+
+    private static bool EndsByItself(ServerCall stream) => stream.Method.Name is "RangeStream" or "Snapshot";
+}

@@ -1,0 +1,116 @@
+using System.Text;
+using System.Text.Json.Nodes;
+using Etcd.Client;
+using Etcd.Protocol.Errors;
+using Interop.Servers;
+
+namespace Interop;
+
+/// <summary>Clients of the very member that stops lose nothing, if they know another.</summary>
+public sealed class RollingRestartTests : IDisposable
+{
+    private const string Json = "application/json", Lock = """{"name":"bG9jaw=="}""";
+
+    private readonly ProcessCluster _cluster = new([EtcdProgram.Ours, EtcdProgram.Ours, EtcdProgram.Ours]);
+    private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false });
+    private volatile bool _isOver;
+
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    public void Dispose()
+    {
+        _http.Dispose();
+        _cluster.Dispose();
+    }
+
+    [Fact]
+    public async Task EveryWayIn_WhileEachMemberRestarts_AppliesEachWriteOnce()
+    {
+        using FrontProcess proxy = new(EtcdProgram.Ours, "grpc-proxy", "--endpoints", _cluster.Endpoints);
+        using FrontProcess gateway = new(EtcdProgram.Ours, "gateway", "--endpoints", _cluster.Endpoints);
+        using EtcdClient direct = new(_cluster.Endpoints.Split(',')), proxied = new(proxy.Endpoint), passed = new(gateway.Endpoint);
+        long lease = (await direct.Lease.GrantAsync(TimeSpan.FromMinutes(5), Cancellation)).ID;
+        Func<Task>[] puts =
+        [
+            .. new[] { direct, proxied, passed }.Select(static client => (Func<Task>)(() => client.Kv.PutAsync("k", "v", Cancellation))),
+            () => PostAnywhereAsync("v3/kv/put", """{"key":"aw=="}""", Json),
+        ];
+        Func<Task>[] others =
+        [
+            () => PostAnywhereAsync("v2/keys/queue", "value=v", "application/x-www-form-urlencoded"),
+            () => PostAnywhereAsync("v3/lease/keepalive", $$"""{"ID":"{{lease}}"}""", Json),
+            () => proxied.Lease.KeepAliveOnceAsync(lease, Cancellation),
+            async () => await PostAnywhereAsync("v3/lock/unlock", await PostAnywhereAsync("v3/lock/lock", Lock, Json), Json),
+        ];
+        Task<int[]> writing = Task.WhenAll(puts.Select(RepeatAsync)), calling = Task.WhenAll(others.Select(RepeatAsync));
+
+        foreach (EtcdProcess member in _cluster.Members)
+        {
+            await Task.Delay(500, Cancellation);
+            await Task.Factory.StartNew(() => Restart(member), Cancellation, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        }
+        _isOver = true;
+
+        await calling;
+        Assert.Equal((await writing).Sum(), (await direct.Kv.GetAsync("k", Cancellation))!.Version);
+    }
+
+    [Fact]
+    public async Task WaiterForALock_ItsMemberStops_LeavesTheQueueAndIsToldToRetry()
+    {
+        await PostAnywhereAsync("v3/lock/lock", Lock, Json);
+        Task<string> waiting = PostAsync(_cluster.Members[0], "v3/lock/lock", Lock, Json);
+        using var client = new EtcdClient(_cluster.Members[1].Endpoint);
+        while (await CountWaitersAsync() < 2 && !waiting.IsCompleted)
+            await Task.Delay(10, Cancellation);
+
+        _cluster.Members[0].Stop();
+
+        Assert.Equal(EtcdError.NotReady.Message, (string?)JsonNode.Parse(await waiting)!["message"]);
+        Assert.Equal(1, await CountWaitersAsync());
+
+        async Task<long> CountWaitersAsync() => (await client.Kv.RangeAsync(KeyRange.Prefix("lock/"), Cancellation)).Count;
+    }
+
+    private static void Restart(EtcdProcess member)
+    {
+        member.Stop();
+        member.Start();
+    }
+
+    private async Task<int> RepeatAsync(Func<Task> call)
+    {
+        int count = 0;
+        for (; !_isOver; count++)
+        {
+            await call();
+            await Task.Delay(5);
+        }
+        return count;
+    }
+
+    /// <summary>Goes to the next member only if nothing was sent.</summary>
+    private async Task<string> PostAnywhereAsync(string path, string body, string type)
+    {
+        for (int place = Random.Shared.Next(_cluster.Members.Count); ; place++)
+        {
+            try
+            {
+                string text = await PostAsync(_cluster.Members[place % _cluster.Members.Count], path, body, type);
+                Assert.False(text.Contains("\"message\"", StringComparison.Ordinal), $"{path}: {text}");
+                return text;
+            }
+            catch (HttpRequestException down) when (down.HttpRequestError == HttpRequestError.ConnectionError)
+            {
+                Cancellation.ThrowIfCancellationRequested();
+            }
+        }
+    }
+
+    private async Task<string> PostAsync(EtcdProcess member, string path, string body, string type)
+    {
+        using var content = new StringContent(body, Encoding.UTF8, type);
+        using HttpResponseMessage response = await _http.PostAsync(new Uri($"http://{member.Endpoint}/{path}"), content, Cancellation);
+        return await response.Content.ReadAsStringAsync(Cancellation);
+    }
+}

@@ -9,12 +9,13 @@ using Etcd.Simulation.Scheduling;
 namespace Etcd.Simulation.Checkers;
 
 /// <summary>Reads the feed of each life of each member, at times too slowly: all give the same entry for an index, only applied ones, and
-/// none is skipped without a reported gap.</summary>
+/// none is skipped without a reported gap. No request is in two entries.</summary>
 internal sealed class FeedChecker(SimRandom chance, Findings findings)
 {
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(500), s_longPause = TimeSpan.FromSeconds(10);
 
     private readonly Dictionary<ulong, Entry> _entries = [];
+    private readonly Dictionary<string, ulong> _indexOfRequest = [];
 
     /// <summary>In a turn of the member's process, when it has started.</summary>
     public void Follow(SimMember machine)
@@ -54,7 +55,13 @@ internal sealed class FeedChecker(SimRandom chance, Findings findings)
 
     private void Compare(string name, in Entry entry, ulong index)
     {
-        Entry known = _entries.TryAdd(index, entry) ? entry : _entries[index];
+        if (_entries.TryAdd(index, entry) && entry is { Type: EntryType.Normal, Data.IsEmpty: false })
+        {
+            string request = Convert.ToHexString(entry.Data.Span); // With its id.
+            if (!_indexOfRequest.TryAdd(request, index))
+                findings.Add("logged twice", $"entries {_indexOfRequest[request]} and {index} are both {request}");
+        }
+        Entry known = _entries[index];
         if (entry.Index != index || known.Term != entry.Term || !known.Data.Span.SequenceEqual(entry.Data.Span))
             findings.Add("feed: entries differ", $"at {index}, {name} gives {entry} and another member gave {known}");
     }

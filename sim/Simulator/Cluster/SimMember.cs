@@ -68,6 +68,12 @@ internal sealed class SimMember
     /// <summary>The operator's keys for the next start; none leaves the member's files plain.</summary>
     public Func<IReadOnlyList<IKeySource>> KeySources { get; set; } = static () => [];
 
+    /// <summary>Each start is one of Go's etcd or of ours, by chance.</summary>
+    public bool MayRunGo { get; init; }
+
+    /// <summary>Null while ours runs.</summary>
+    public GoPeer? AsGo { get; private set; }
+
     /// <summary>The next start has <c>--force-new-cluster</c>.</summary>
     public bool ForcesNewCluster { get; set; }
 
@@ -271,10 +277,11 @@ internal sealed class SimMember
         if (_stopping == process)
             return;
         _stopping = process;
-        // Only the archive's last segment may take time. Jobs that the stop cancels need a turn to end.
-        TimeSpan began = _scheduler.Now;
         try
         {
+            await member.ResignAsync();
+            // Only the archive's last segment may take time. Jobs that the stop cancels need a turn to end.
+            TimeSpan began = _scheduler.Now;
             await member.DisposeAsync();
             if (member.Archive is null && _scheduler.Now - (began > process.PausedUntil ? began : process.PausedUntil) > s_longestStop)
                 _findings.Add("slow stop", $"{Name} took {_scheduler.Now - began} to stop");
@@ -292,6 +299,7 @@ internal sealed class SimMember
     {
         var process = new SimProcess(_scheduler, $"{Name}.{++_lives}") { Crashed = OnCrash, AfterTurn = LookAfter, Carrier = Carrier };
         Process = process;
+        AsGo = MayRunGo && Chance.Chance(4000) ? new GoPeer(Name, _findings) : null;
         LifeBegan = _scheduler.Now;
         process.Soon("start", () => _ = StartAsync(process));
     }
@@ -326,6 +334,7 @@ internal sealed class SimMember
         var log = new Logger(new SimLogSink(process), LogLevel.Info, clock);
         var line = new PeerLine(_network, this, process);
         MemberOptions options = _options with { Executor = _executor!, Keys = new Keyring(KeySources(), random: _keyChance.Bytes) };
+        options = AsGo is null ? options : GoPeer.Restrict(options);
         options.ForceNewCluster |= ForcesNewCluster;
         Action<string> used = new LayoutChecker(options, _findings).Check;
         var files = new ForgetfulDisk(_disk, Managed is null ? used : used + Managed.Used) { ReportedFreeBytes = () => ReportedFreeBytes };

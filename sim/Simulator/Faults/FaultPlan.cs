@@ -7,7 +7,7 @@ namespace Etcd.Simulation.Faults;
 internal static class FaultPlan
 {
     /// <summary>Each series has its own numbers, so that a fault keeps its number in a shorter run.</summary>
-    private const int FirstDamage = 10_000, FirstApplyStall = 20_000;
+    private const int FirstDamage = 10_000, FirstApplyStall = 20_000, FirstLeaderChange = 30_000;
 
     private static readonly TimeSpan s_quietStart = TimeSpan.FromSeconds(3);
 
@@ -16,7 +16,21 @@ internal static class FaultPlan
         .. DrawTrouble(plan.Seed, plan.Members, plan.Load),
         .. plan.DamagesFiles ? DrawDamage(plan.Seed, plan.Members, plan.Load) : [],
         .. plan.Grows ? DrawApplyStalls(plan.Seed, plan.Members, plan.Load) : [],
+        .. plan.ChangesLeaders ? DrawLeaderChanges(plan.Seed, plan.Members, plan.Load) : [],
     ];
+
+    private static IEnumerable<PlannedFault> DrawLeaderChanges(ulong seed, int members, TimeSpan load)
+    {
+        var chance = SimRandom.For(seed, "leader changes");
+        FaultKind[] kinds =
+            [FaultKind.MoveLeader, FaultKind.MoveLeader, FaultKind.Restart, FaultKind.Kill, FaultKind.Pause, FaultKind.BrokenLinks];
+        int number = FirstLeaderChange;
+        for (TimeSpan at = s_quietStart; at < load; at += chance.Between(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(2)))
+        {
+            (FaultKind kind, TimeSpan lasts) = (chance.Pick(kinds), chance.Between(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(2)));
+            yield return new PlannedFault(number++, at, kind, chance.Below(members), kind != FaultKind.MoveLeader, lasts, chance.Next());
+        }
+    }
 
     /// <summary>Many, because each waits until the one before is repaired and all members are up.</summary>
     private static IEnumerable<PlannedFault> DrawDamage(ulong seed, int members, TimeSpan load)

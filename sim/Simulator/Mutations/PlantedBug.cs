@@ -101,4 +101,23 @@ internal enum PlantedBug
 
     /// <summary>In a managed cluster: a rotation drops the old CAs while a client still has a certificate of theirs.</summary>
     RotationDoesNotWaitForClients,
+
+    // From here on in a cluster whose leader changes all the time.
+
+    /// <summary>A write is proposed again as soon as there is a new leader, which may still commit its first entry.</summary>
+    ProposesAgainAtElection,
+
+    /// <summary>A write is proposed again although a snapshot has arrived, which may hold it.</summary>
+    ProposesAgainAfterSnapshot,
+
+    /// <summary>A compaction that is applied, and whose client waits for its end, counts as lost.</summary>
+    ProposesAppliedRequestAgain,
+
+    // From here on some of its members are Go's.
+
+    /// <summary>A write is proposed again although it went to a leader of Go's, which passes it on to its successor.</summary>
+    ProposesAgainAfterGoLeader,
+
+    /// <summary>etcd issue 20418: a read index is asked for again under its first context.</summary>
+    ReadContextReused,
 }

@@ -16,7 +16,8 @@ internal sealed class PeerLine(VirtualNetwork network, SimMember self, SimProces
         AskAsync(peerUrl, static answers => Task.FromResult(new PeerMembers(answers.ClusterId, answers.Members)), cancellationToken);
 
     public Task<PeerVersions> VersionAsync(string peerUrl, CancellationToken cancellationToken) =>
-        AskAsync(peerUrl, static answers => Task.FromResult(answers.Versions), cancellationToken);
+        AskAsync(peerUrl, answers => Task.FromResult(
+            network.At(peerUrl)!.AsGo is null ? answers.Versions : GoPeer.Restrict(answers.Versions)), cancellationToken);
 
     public Task<bool> DowngradeEnabledAsync(string peerUrl, CancellationToken cancellationToken) =>
         AskAsync(peerUrl, static answers => answers.IsDowngradeEnabledAsync(CancellationToken.None).AsTask(), cancellationToken);

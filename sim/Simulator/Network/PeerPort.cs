@@ -23,7 +23,9 @@ internal sealed class PeerPort(VirtualNetwork network, SimMember self, SimProces
         self.Promises.Sent(message);
         if (Find(message.To) is not { } target)
             return;
-        byte[] bytes = MessageCodec.Encode(message, WireDialect.V37);
+        if (message.Type == MessageType.ReadIndex && message.From == self.MemberId)
+            target.AsGo?.Asked(message);
+        byte[] bytes = MessageCodec.Encode((self.AsGo ?? target.AsGo) is null ? message : GoPeer.WithoutTerm(message), WireDialect.V37);
         network.Scheduler.Trace.Add(bytes);
         if (!TryFindLife(target, out SimProcess? life) || network.Loses())
         {

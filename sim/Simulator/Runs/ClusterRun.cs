@@ -5,6 +5,7 @@ using Etcd.Simulation.Clients;
 using Etcd.Simulation.Cluster;
 using Etcd.Simulation.Faults;
 using Etcd.Simulation.Managed;
+using Etcd.Simulation.Mutations;
 using Etcd.Simulation.Rebuilding;
 using Etcd.Simulation.Scheduling;
 using Etcd.Store.Backend;
@@ -54,6 +55,8 @@ internal sealed class ClusterRun
             RunResult result = first.Finish();
             if (result.Findings.Count == 0 && plan.Rebuild != RebuildKind.None)
                 result = result.Then(first.LoseAndRebuild(text));
+            if (result.Findings.Count == 0 && plan is { ChangesLeaders: true, Bug: PlantedBug.None })
+                result = result with { Findings = new LeaderChangeRun(plan.Seed, text).Run() };
             return result.Findings.Count > 0 || plan.Members < 2 ? result : result with { Findings = new RestoreRun(plan, text).Run() };
         }
         finally

@@ -49,6 +49,14 @@ internal sealed record RunPlan(ulong Seed, int Members, int Clients, TimeSpan Lo
     /// <summary>In every fourth seed, and in a managed cluster, the leader promotes learners by itself.</summary>
     public bool PromotesLearners => IsManaged || (Bug == PlantedBug.None && Seed % 4 == 2);
 
+    /// <summary>In a third of the seeds the leader also changes every second or two.</summary>
+    public bool ChangesLeaders => Members >= 3 && (Bug == PlantedBug.None ? Seed % 3 == 2 : Bug >= PlantedBug.ProposesAgainAtElection);
+
+    /// <summary>In half of the seeds that neither repair nor are managed, each start of a member may be one of Go's etcd.</summary>
+    public bool MixesWithGo => Bug == PlantedBug.None
+        ? !IsManaged && !DamagesFiles && SimRandom.For(Seed, "mixing").Chance(5000)
+        : Bug >= PlantedBug.ProposesAgainAfterGoLeader;
+
     /// <summary>In half of the seeds the turn that has a message also runs the steps of idle loops, as threads do on Linux.</summary>
     public bool CarriesSteps => Bug == PlantedBug.None && SimRandom.For(Seed, "carrying").Chance(5000);
 

@@ -168,6 +168,7 @@ internal sealed class World
         var member = new SimMember(Scheduler, Network, number, options, Findings, seed)
         {
             KeySources = () => KeySources,
+            MayRunGo = Plan.MixesWithGo,
             Carrier = Plan.CarriesSteps ? new SimCarrier(SimRandom.For(Plan.Seed, $"carrier {number}")) : null,
         };
         if (old is not null)

@@ -1,0 +1,30 @@
+using Etcd.Protocol.Raft;
+using Etcd.Server;
+using Etcd.Server.Capabilities;
+using Etcd.Server.Peers;
+using Etcd.Simulation.Runs;
+
+namespace Etcd.Simulation.Network;
+
+/// <summary>Makes one life of a member act as Go's etcd does around a change of leader.</summary>
+internal sealed class GoPeer(string name, Findings findings)
+{
+    private readonly HashSet<string> _readContexts = [];
+
+    public static MemberOptions Restrict(MemberOptions options) => options with { WaitsForNextLeader = false, ElectsWhenLeaderExits = false };
+
+    public static PeerVersions Restrict(PeerVersions versions) =>
+        versions with { Features = [.. versions.Features!.Except([Feature.ProposalTerm.Name, Feature.Repair.Name])] };
+
+    /// <summary>For what it sends or receives: without its term, a proposal is taken in any term, or passed on to the next leader.</summary>
+    public static Message WithoutTerm(Message message) => message.Type == MessageType.Prop ? message with { LogTerm = 0 } : message;
+
+    /// <summary>Go's leader confirms reads by their context, so one that comes twice can make it serve stale data. Ours numbers its
+    /// reads, and cannot show that: the second use itself is the finding.</summary>
+    public void Asked(Message readIndex)
+    {
+        string context = Convert.ToHexString(readIndex.Entries[0].Data.Span);
+        if (!_readContexts.Add(context))
+            findings.Add("read context reused", $"{readIndex.From:x} sends {context} to {name} twice");
+    }
+}

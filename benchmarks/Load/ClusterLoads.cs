@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Etcd.Client;
 using Etcd.Protocol.Rpc;
 
@@ -25,26 +24,6 @@ internal static class ClusterLoads
         }
     }
 
-    /// <summary>Kills a process and writes through the others until a write succeeds. Every member is asked anew after a short while,
-    /// because what a follower had sent on to the killed leader is lost.</summary>
-    /// <returns>From the kill to the answer.</returns>
-    public static async Task<TimeSpan> FailOverAsync(string[] survivors, int leaderProcess)
-    {
-        using var found = new CancellationTokenSource(s_patience);
-        EtcdClient[] clients = [.. survivors.Select(static endpoint => new EtcdClient(new EtcdClientOptions { Endpoints = [endpoint], RequestTimeout = TimeSpan.FromMilliseconds(100) }))];
-        foreach (EtcdClient client in clients)
-            await WriteAsync(client, 0, found.Token);
-        using var leader = Process.GetProcessById(leaderProcess);
-        long killed = Stopwatch.GetTimestamp();
-        leader.Kill();
-        while (IsAlive(leaderProcess))
-            await Task.Yield(); // Else it might acknowledge one more.
-        Task<TimeSpan> first = await Task.WhenAny(clients.Select(client => WriteAsync(client, killed, found.Token)));
-        TimeSpan elapsed = await first;
-        await found.CancelAsync();
-        return elapsed;
-    }
-
     public static async Task AddAsync(string endpoint, string peerUrl)
     {
         using var client = new EtcdClient(endpoint);
@@ -69,37 +48,6 @@ internal static class ClusterLoads
                 // It does not serve yet.
             }
             await Task.Delay(10, limit.Token);
-        }
-    }
-
-    /// <summary>False also for a process that ended and was not waited for.</summary>
-    private static bool IsAlive(int process)
-    {
-        string status = $"/proc/{process}/stat";
-        try
-        {
-            string text = File.ReadAllText(status);
-            return text[text.LastIndexOf(')') + 2] != 'Z';
-        }
-        catch (IOException)
-        {
-            return false;
-        }
-    }
-
-    private static async Task<TimeSpan> WriteAsync(EtcdClient client, long since, CancellationToken cancellationToken)
-    {
-        while (true)
-        {
-            try
-            {
-                await client.Kv.PutAsync("bench/failover", "value", cancellationToken);
-                return Stopwatch.GetElapsedTime(since);
-            }
-            catch (EtcdClientException)
-            {
-                cancellationToken.ThrowIfCancellationRequested();
-            }
         }
     }
 }

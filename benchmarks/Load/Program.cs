@@ -27,7 +27,7 @@ internal static class Program
                             single ENDPOINT SECONDS|until FILE  paced ENDPOINT FILE                 mixed ENDPOINT CLIENTS SECONDS
                             watch ENDPOINT WATCHERS SECONDS     connect ENDPOINT CLIENTS WATCHES
                             renew ENDPOINT SECONDS              expire ENDPOINT LEASES SECONDS      churn ENDPOINT KEYS SECONDS PUTS-PER-SECOND
-                            leader ENDPOINT,…    failover ENDPOINT,… PID    add ENDPOINT PEER-URL    caught-up ENDPOINT OTHER
+                            leader ENDPOINT,…    leader-changes ENDPOINT,…    add ENDPOINT PEER-URL    caught-up ENDPOINT OTHER
                             calls URL put|range|login[+token] SECONDS CONNECTIONS CALLS [CERTIFICATES]
                             fill-random ENDPOINT KEYS VALUE-BYTES                                   churn-random ENDPOINT KEYS SECONDS
                             everyday ENDPOINT,… paced|bursts|watched|put|get|txn|idle SECONDS PID,…
@@ -47,7 +47,7 @@ internal static class Program
             case "single" when arguments[2] == "until": await SingleAsync(endpoint, _ => !File.Exists(arguments[3])); break;
             case "single": await SingleAsync(endpoint, elapsed => elapsed < TimeSpan.FromSeconds(first)); break;
             case "leader": Print("leader", await ClusterLoads.LeaderAsync(endpoint.Split(','))); break;
-            case "failover": Print("ms", (await ClusterLoads.FailOverAsync(endpoint.Split(','), first)).TotalMilliseconds); break;
+            case "leader-changes": await LeaderChanges.RunAsync(endpoint.Split(',')); break;
             case "add": await ClusterLoads.AddAsync(endpoint, arguments[2]); break;
             case "caught-up": await ClusterLoads.CaughtUpAsync(endpoint, arguments[2]); break;
             case "calls": await CallLoad.PrintAsync(new Uri(endpoint), arguments[2], TimeSpan.FromSeconds(second), arguments[4..]); break;

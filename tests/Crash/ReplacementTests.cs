@@ -1,3 +1,5 @@
+using System.Diagnostics;
+using Crash.Faults;
 using Crash.History;
 using Crash.Hosts;
 using Etcd.TestKit;
@@ -21,6 +23,38 @@ public sealed class ReplacementTests(ITestOutputHelper output)
         await ReplaceAsync(go, Programs.Ours, go);
     }
 
+    /// <summary>Go's members pass a forwarded write on to the next leader, so proposing it again would apply it twice.</summary>
+    [Fact(Explicit = true)]
+    public async Task MixedCluster_UnderFaults_AppliesNothingTwice()
+    {
+        string go = RealTool.RequireEtcd35("etcd");
+        using TestCluster cluster = await TestCluster.StartAsync(Members, go, "--snapshot-count", "300");
+        var random = new Random(RunLength.Seed);
+        var plan = new FaultPlan(cluster, random);
+        long started = Stopwatch.GetTimestamp();
+        do
+        {
+            await using Load load = await Load.StartAsync(cluster, Clients);
+            string[] programs = [go, Programs.Ours, random.Next(3) == 0 ? go : Programs.Ours];
+            random.Shuffle(programs);
+            foreach ((MemberProcess member, string program) in cluster.Members.Zip(programs))
+            {
+                cluster.Replace(member, program);
+                await cluster.WaitUntilHealthyAsync();
+            }
+            for (int fault = 0; fault < plan.Kinds; fault++)
+            {
+                await plan.StrikeAsync();
+                cluster.Repair();
+                await load.ProgressAsync(Progress, s_progressLimit);
+            }
+            await cluster.WaitUntilHealthyAsync();
+            await JudgeAsync(cluster, load);
+        }
+        while (Stopwatch.GetElapsedTime(started) < RunLength.Soak);
+        output.WriteLine(plan.Figures);
+    }
+
     private async Task ReplaceAsync(string first, params string[] next)
     {
         using TestCluster cluster = await TestCluster.StartAsync(Members, first, "--snapshot-count", "300");
@@ -36,6 +70,11 @@ public sealed class ReplacementTests(ITestOutputHelper output)
                 Assert.Single((await cluster.HashesAsync()).Distinct());
             }
         }
+        await JudgeAsync(cluster, load);
+    }
+
+    private async Task JudgeAsync(TestCluster cluster, Load load)
+    {
         IReadOnlyList<string> faults = await load.FinishAsync();
         output.WriteLine($"{load.Answered} answered, {load.Unanswered} not");
         Assert.True(faults.Count == 0, string.Join('\n', faults.Take(20)) + "\n" + cluster.Logs);

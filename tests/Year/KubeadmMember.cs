@@ -19,6 +19,13 @@ internal sealed class KubeadmMember(Shell shell, int number) : IDisposable
     public string Etcdctl => $"etcdctl --endpoints https://{Address}:2379 --cacert {Name}/etcd/ca.crt "
         + $"--cert {Name}/etcd/healthcheck-client.crt --key {Name}/etcd/healthcheck-client.key";
 
+    /// <summary>An API server's three flags for TLS to etcd.</summary>
+    public string KubeFiles => $"--etcd-cafile={Name}/etcd/ca.crt --etcd-certfile={Name}/apiserver-etcd-client.crt "
+        + $"--etcd-keyfile={Name}/apiserver-etcd-client.key";
+
+    public async Task<bool> LeadsAsync() =>
+        (await shell.TryAsync($"curl -s http://{Address}:2381/metrics | grep -x 'etcd_server_is_leader 1'")).ExitCode == 0;
+
     /// <summary>The first member makes the CA.</summary>
     public async Task CreateAsync(IReadOnlyList<KubeadmMember> all)
     {

@@ -7,9 +7,6 @@ namespace Year;
 [Collection(nameof(KubeApiServer))]
 public sealed class MovingInTests
 {
-    private const string KubeFiles =
-        "--etcd-cafile=cp1/etcd/ca.crt --etcd-certfile=cp1/apiserver-etcd-client.crt --etcd-keyfile=cp1/apiserver-etcd-client.key";
-
     /// <summary>A member of Go's fails what is in flight when it stops, or when the leader changes.</summary>
     private const int WithGo = 3 * Load.Clients;
 
@@ -27,7 +24,7 @@ public sealed class MovingInTests
         foreach (KubeadmMember member in members)
             await member.CreateAsync(members);
         await Task.WhenAll(members.Select(member => member.RunAsync(go)));
-        using var api = await KubeApiServer.StartAsync(shell, members.Select(static one => $"https://{one.Address}:2379"), KubeFiles);
+        using var api = await KubeApiServer.StartAsync(shell, members.Select(static one => $"https://{one.Address}:2379"), first.KubeFiles);
         await api.WaitUntilReadyAsync();
         (var ledger, var report) = (new Ledger(), new Report());
         await using Load load = await Load.StartAsync(api, ledger);

@@ -18,6 +18,7 @@ internal sealed class TestCluster : IDisposable
     private readonly TestNetwork _network;
     private readonly string _program;
     private readonly string[] _flags;
+    private readonly Dictionary<MemberProcess, string> _replacements = [];
     private readonly Dictionary<string, string> _environment = new(StringComparer.Ordinal);
 
     private TestCluster(int size, string program, HostKind hosts, string[] flags)
@@ -87,14 +88,15 @@ internal sealed class TestCluster : IDisposable
         await WaitUntilHealthyAsync();
     }
 
-    /// <summary>Stops a member in order and starts another program on its data.</summary>
+    /// <summary>Stops a member in order and starts another program on its data, also after later faults.</summary>
     public void Replace(MemberProcess member, string program)
     {
         member.StopInOrder();
-        Start(member, program);
+        _replacements[member] = program;
+        Start(member);
     }
 
-    public void Start(MemberProcess member) => Start(member, _program);
+    public void Start(MemberProcess member) => Start(member, _replacements.GetValueOrDefault(member, _program), _environment);
 
     /// <summary>Starts a member with fail points set from its first moment on.</summary>
     /// <param name="failPoints">As in <c>GOFAIL_FAILPOINTS</c>.</param>
@@ -102,8 +104,6 @@ internal sealed class TestCluster : IDisposable
 
     public void StartWith(MemberProcess member, string variable, string value) =>
         Start(member, _program, new Dictionary<string, string>(_environment, StringComparer.Ordinal) { [variable] = value });
-
-    private void Start(MemberProcess member, string program) => Start(member, program, _environment);
 
     private void Start(MemberProcess member, string program, IReadOnlyDictionary<string, string> environment) =>
         member.Start(program, string.Join(',', Members.Select(static m => $"{m.Name}={m.PeerUrl}")), environment, _flags);

@@ -98,6 +98,33 @@ public sealed class LostWriteTests : IAsyncLifetime
         await AssertRevisionAsync(1);
     }
 
+    [Fact]
+    public async Task Forwarded_DuringATransferThatFails_IsApplied()
+    {
+        (Member leader, Member client, Member next) = await StartAsync();
+        var ordered = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _cluster.Network.Loses = message => message.Type == MessageType.TimeoutNow && (ordered.TrySetResult() || ordered.Task.IsCompleted);
+        using var givingUp = new CancellationTokenSource();
+        Task moving = leader.MoveLeaderAsync(next.MemberId, givingUp.Token).AsTask();
+        await ordered.Task;
+
+        Assert.Equal(2, await client.PutAsync("k"));
+
+        await givingUp.CancelAsync();
+        await moving.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        await AssertRevisionAsync(2);
+    }
+
+    [Fact]
+    public async Task Leaders_OfABuildThatDoesNotNameTheFeature_LoseNothing()
+    {
+        _cluster.Network.Disguises = static (_, versions) => versions with { Features = ["v2", "encryption", "repair"] };
+        (Member leader, Member client, Member next) = await StartAsync();
+        Task<long>[] puts = await PutAndLoseAsync(client, count: 1);
+        await leader.MoveLeaderAsync(next.MemberId, CancellationToken.None);
+        Assert.Equal(2, await puts[0]);
+    }
+
     private static async Task AssertTimesOutAsync(Task<long> put) => Assert.StartsWith(
         EtcdError.Timeout.Message, (await Assert.ThrowsAsync<EtcdException>(() => put)).Error.Message, StringComparison.Ordinal);
 

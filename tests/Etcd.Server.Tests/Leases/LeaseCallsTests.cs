@@ -1,6 +1,5 @@
 using Etcd.Protocol.Errors;
 using Etcd.Server.Leases;
-using Etcd.Server.Loop;
 using Etcd.Server.Peers;
 using Etcd.Store.Backend;
 using Etcd.Store.Lease;
@@ -43,5 +42,6 @@ public sealed class LeaseCallsTests : IDisposable
     }
 
     private LeaseCalls Calls(Func<CancellationToken, ValueTask> confirmLeader) => new(
-        1, _leases, cluster: null!, new RaftView(TimeProvider.System), PeerLinks.None.Calls, proposer: null!, confirmLeader, () => _now, TimeProvider.System, patience: TimeSpan.Zero);
+        1, _leases, cluster: null!, knownLeader: null!, PeerLinks.None.Calls,
+        proposer: null!, confirmLeader, () => _now, TimeProvider.System, patience: TimeSpan.Zero);
 }

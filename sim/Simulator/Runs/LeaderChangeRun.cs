@@ -90,6 +90,8 @@ internal sealed class LeaderChangeRun
         RunFor(s_moment);
         _isUnderLoad = false;
         RunUntil("the last responses", () => _runningClients == 0);
+        if (life.PausedUntil > _scheduler.Now)
+            _scheduler.RunUntil(life.PausedUntil); // Turns that were put off do not come earlier.
     }
 
     private void Hit(SimMember leader, SimMember[] others, FaultKind kind)

@@ -87,15 +87,13 @@ public sealed class ReplicationTests
         await cluster.StartAsync("a", "b", "c");
         await cluster["a"].PutSoonAsync("k");
         await cluster.AssertSameStateAsync();
-        cluster.Network.CutOff(cluster["b"].MemberId);
-        cluster.Network.CutOff(cluster["c"].MemberId);
+        cluster.Network.Loses = static _ => true; // Silently, so the write is still sent.
         EtcdException write = await Assert.ThrowsAsync<EtcdException>(() => cluster["a"].PutAsync("lost"));
         Assert.Equal(StatusCode.Unavailable, write.Error.Code);
         Assert.StartsWith("etcdserver: request timed out", write.Error.Message, StringComparison.Ordinal);
         await Assert.ThrowsAsync<EtcdException>(() => cluster["a"].ReadBarrierAsync(CancellationToken.None).AsTask());
         Assert.Equal(2, cluster["a"].Kv.CurrentRevision);
-        cluster.Network.Reconnect(cluster["b"].MemberId);
-        cluster.Network.Reconnect(cluster["c"].MemberId);
+        cluster.Network.Loses = static _ => false;
         await cluster["a"].PutSoonAsync("found");
         await cluster.AssertSameStateAsync();
     }

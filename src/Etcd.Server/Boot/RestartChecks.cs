@@ -52,8 +52,19 @@ internal static class RestartChecks
         if (last >= consistentIndex)
             return;
         recovery.Log.Dispose();
-        throw new LostLogException(
+        throw EndsEarly(last, consistentIndex, options);
+    }
+
+    /// <summary>The same before a repair: another member's database would hide that this one has forgotten entries and votes.</summary>
+    public static void CheckNotBehind(WalContents log, ulong consistentIndex, MemberOptions options)
+    {
+        ulong last = Math.Max(log.HardState.Commit, log.Entries.Count > 0 ? log.Entries[^1].Index : 0);
+        if (last < consistentIndex)
+            throw EndsEarly(last, consistentIndex, options);
+    }
+
+    private static LostLogException EndsEarly(ulong last, ulong consistentIndex, MemberOptions options) =>
+        new(
             $"the write-ahead log ends at index {last} but the database holds the effects of index {consistentIndex}",
             $"part of {options.LogDirectory} was lost, and new writes would be lost, too; put it back, or {Replacement.GeneralCure(options)}");
-    }
 }

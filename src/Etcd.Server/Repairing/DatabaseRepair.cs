@@ -38,6 +38,8 @@ internal sealed class DatabaseRepair(
     /// <returns>False if the others cannot help; <see cref="Peers"/> then says for how long.</returns>
     public async Task<bool> TryFetchAsync(StartSurvey survey, FoundDamage damage, CancellationToken cancellationToken)
     {
+        if (_firstAsked is null && (survey.LacksSnapshot || damage.Kind == DamageKind.Suspected) && files.FileExists(options.DatabasePath))
+            RestartChecks.CheckNotBehind(survey.Own.Contents, WithDatabase(static backend => backend.ConsistentIndex, 0ul), options);
         _firstAsked ??= clock.GetTimestamp();
         // The .snap file lists the members that joined before it. Without that file only the database does.
         IReadOnlyList<string> urls = survey.Own.PeerUrls(options, survey.LacksSnapshot ? ReadMembers() : []);

@@ -250,6 +250,27 @@ public sealed class ClusterRepairTests
         cluster.AssertAllSound();
     }
 
+    /// <summary>A fetched database would hide that the member has forgotten entries and votes.</summary>
+    [Fact]
+    public void LostSnapFiles_AndALogThatEndsBeforeTheDatabase_AreNotRepaired()
+    {
+        var cluster = new DamagedCluster(settings: static options => options with { WalSegmentBytes = 1 << 20 });
+        SimMember hit = cluster.Follower;
+        cluster.Cluster.Write(2);
+        string log = Path.Combine(hit.Options.LogDirectory, "0000000000000000-0000000000000000.wal");
+        byte[] earlier = FileSearch.Read(hit.Disk, log);
+        cluster.Cluster.Write(2);
+        hit.Kill();
+        hit.HasDamage = true;
+        Overwrite(hit, log, at: 0, earlier);
+        foreach (string name in hit.Disk.List(hit.Options.SnapDirectory).Where(static name => Path.GetExtension(name) == ".snap"))
+            hit.Disk.DeleteFile(Path.Combine(hit.Options.SnapDirectory, name));
+
+        cluster.Restart(hit, seconds: 2);
+
+        Assert.Contains("log ends at index", Assert.IsType<LostLogException>(hit.BootFailure).Message, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void Database_IsSentOnlyToAMemberThatHasStopped()
     {

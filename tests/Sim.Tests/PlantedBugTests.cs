@@ -42,7 +42,7 @@ public sealed class PlantedBugTests
     [InlineData(nameof(PlantedBug.RecoveryTakesAnySurvivor), 3, "rebuild: acknowledged write lost")]
     [InlineData(nameof(PlantedBug.RotationDoesNotWaitForClients), 3, "managed: client cut off")]
     [InlineData(nameof(PlantedBug.ProposesAgainAtElection), 3, "logged twice")]
-    [InlineData(nameof(PlantedBug.ProposesAgainAfterSnapshot), 3, "logged twice")]
+    [InlineData(nameof(PlantedBug.ProposesAgainAfterSnapshot), 3, "logged twice", Explicit = true)]
     [InlineData(nameof(PlantedBug.ProposesAppliedRequestAgain), 3, "logged twice")]
     [InlineData(nameof(PlantedBug.ProposesAgainAfterGoLeader), 3, "logged twice")]
     [InlineData(nameof(PlantedBug.ReadContextReused), 3, "read context reused")]

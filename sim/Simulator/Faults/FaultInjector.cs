@@ -101,6 +101,9 @@ internal sealed class FaultInjector(World world)
             case FaultKind.ApplyStall:
                 target.StallApply(fault.Lasts);
                 break;
+            case FaultKind.LostAppends:
+                target.Port?.LosesAppendsUntil = world.Scheduler.Now + fault.Lasts;
+                break;
             case >= FaultKind.FlippedBit and <= FaultKind.LostFile:
                 break;
             default:

@@ -27,8 +27,11 @@ internal static class FaultPlan
         int number = FirstLeaderChange;
         for (TimeSpan at = s_quietStart; at < load; at += chance.Between(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(2)))
         {
-            (FaultKind kind, TimeSpan lasts) = (chance.Pick(kinds), chance.Between(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(2)));
+            FaultKind kind = chance.Pick(kinds);
+            TimeSpan lasts = chance.Between(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(2));
             yield return new PlannedFault(number++, at, kind, chance.Below(members), kind != FaultKind.MoveLeader, lasts, chance.Next());
+            if (chance.Chance(2500))
+                yield return new PlannedFault(number++, at, FaultKind.LostAppends, chance.Below(members), false, 2 * lasts, Seed: 0);
         }
     }
 

@@ -87,4 +87,7 @@ internal enum FaultKind
 
     /// <summary>Where the cluster grows: one member applies nothing for a while, and its raft goes on.</summary>
     ApplyStall,
+
+    /// <summary>Where leaders change: one member gets no entries for a while, as with a full queue, and still forwards writes.</summary>
+    LostAppends,
 }

@@ -16,6 +16,9 @@ internal sealed class PeerPort(VirtualNetwork network, SimMember self, SimProces
     /// <summary>The member's side; null until it runs.</summary>
     public IPeerMember? Front { get; private set; }
 
+    /// <summary>Appends to this member get lost until then.</summary>
+    public TimeSpan LosesAppendsUntil { get; set; }
+
     public void Start(IPeerMember member) => Front = member;
 
     public void Send(Message message)
@@ -27,7 +30,8 @@ internal sealed class PeerPort(VirtualNetwork network, SimMember self, SimProces
             target.AsGo?.Asked(message);
         byte[] bytes = MessageCodec.Encode((self.AsGo ?? target.AsGo) is null ? message : GoPeer.WithoutTerm(message), WireDialect.V37);
         network.Scheduler.Trace.Add(bytes);
-        if (!TryFindLife(target, out SimProcess? life) || network.Loses())
+        bool isDropped = message.Type == MessageType.App && target.Port?.LosesAppendsUntil > network.Scheduler.Now;
+        if (!TryFindLife(target, out SimProcess? life) || network.Loses() || isDropped)
         {
             process.After(s_noticesLoss, "unreachable", () => Front?.ReportUnreachable(message.To));
             // A machine that can be reached refuses the connection if no member runs.

@@ -116,7 +116,8 @@ internal sealed class BalancedConnection : IConnection
                     endpoint?.ReportReachable();
                     attempts.ReportFailure(status);
                     bool needsToken = !isAuthenticate && _tokens.WouldHelp(status);
-                    if (!(needsToken || RetryPolicy.MayRepeat(problem, options, _pool.Count)) || attempts.Count >= RetryPolicy.MaxAttempts)
+                    bool mayRepeat = needsToken || RetryPolicy.MayRepeat(problem, options, _pool.Count);
+                    if (!mayRepeat || attempts.Count >= RetryPolicy.MaxAttempts)
                         throw;
                     // An expired token is routine and costs no pause.
                     if (!needsToken || attempts.Count > 1)

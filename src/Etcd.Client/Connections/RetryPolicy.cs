@@ -20,7 +20,7 @@ internal static class RetryPolicy
     /// <summary>A read may be repeated on any <c>Unavailable</c>; a write only if no server has accepted it.</summary>
     /// <remarks>A server that answers <c>DeadlineExceeded</c> before the client's own deadline had no leader to give the request to. It says
     /// <c>Unavailable</c> of a write that may still take effect.</remarks>
-    public static bool MayRepeat(RpcException problem, CallOptions options, int endpoints = 1) => problem.Status.Code switch
+    public static bool MayRepeat(RpcException problem, CallOptions options, int endpoints) => problem.Status.Code switch
     {
         StatusCode.Unavailable => options.IsRepeatable || problem.Status.Message is NoAddress or NoConnection
             || KnownErrors.Matches(problem.Status.Message, EtcdError.AuditUnavailable),

@@ -30,11 +30,12 @@ internal static class PackagedService
             throw new JoinException("etcd.service is not installed", $"install the Debian package or the tarball; {WithoutService}");
         if (!Environment.IsPrivilegedProcess)
             throw new JoinException("only root can set up the etcd service", $"run the command with sudo; {WithoutService}");
-        IEnumerable<string[]> variables = (File.Exists(Defaults) ? File.ReadAllLines(Defaults) : [])
-            .Select(static line => line.Split('=', 2, StringSplitOptions.TrimEntries));
-        foreach (string[] variable in variables)
+        Dictionary<string, string> variables = [];
+        if (File.Exists(Defaults))
+            EnvironmentFile.Read(Defaults, variables, skipsOtherLines: true);
+        foreach (string name in s_conflicting)
         {
-            if (variable is [var name, var quoted] && s_conflicting.Contains(name) && quoted.Trim('"', '\'') is { Length: > 0 } value
+            if (variables.GetValueOrDefault(name) is { Length: > 0 } value
                 && !(name == "ETCD_DATA_DIR" && value.TrimEnd('/') == folder.DataDirectory))
             {
                 throw new JoinException(

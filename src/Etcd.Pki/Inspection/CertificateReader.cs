@@ -30,16 +30,12 @@ public static class CertificateReader
 
     /// <summary>Reads every certificate of a PEM text; text between the blocks is skipped.</summary>
     /// <exception cref="PkiException">1002 if there is none, 1003 if one is broken.</exception>
-    public static IReadOnlyList<X509Certificate2> ReadAll(ReadOnlySpan<char> pem)
-    {
-        var certificates = new List<X509Certificate2>();
-        foreach (PemBlock block in PemBlock.ReadAll(pem))
-        {
-            if (block.Label.EndsWith("CERTIFICATE", StringComparison.Ordinal))
-                certificates.Add(Load(block));
-        }
-        return certificates.Count > 0 ? certificates : throw new PkiException(PkiErrorCategory.Certificate, PkiReason.DecodeFailed);
-    }
+    public static IReadOnlyList<X509Certificate2> ReadAll(ReadOnlySpan<char> pem) =>
+        FindAll(pem) is [_, ..] certificates ? certificates : throw new PkiException(PkiErrorCategory.Certificate, PkiReason.DecodeFailed);
+
+    /// <summary>As <see cref="ReadAll"/>, but there may be none.</summary>
+    internal static X509Certificate2[] FindAll(ReadOnlySpan<char> pem) =>
+        [.. PemBlock.ReadAll(pem).Where(static block => block.Label.EndsWith("CERTIFICATE", StringComparison.Ordinal)).Select(Load)];
 
     /// <summary>Reads one certificate and looks at every part of it that we use: the framework would find damage only when asked.</summary>
     /// <exception cref="PkiException">1003: the bytes are not a certificate, or a part of it is broken.</exception>

@@ -65,9 +65,5 @@ internal sealed record ClientFiles(string CertificateFile, string TrustFile)
             CasIn(TrustFile).Where(ca => CaNames.LineageOf(ca) != lineage).Select(static ca => PemBlock.Write("CERTIFICATE", ca.RawData)));
     }
 
-    private static X509Certificate2[] CasIn(string file) => !File.Exists(file) ? [] :
-    [
-        .. PemBlock.ReadAll(InputFile.ReadText(file))
-            .Where(static block => block.Label == "CERTIFICATE").Select(static block => CertificateReader.ReadDer(block.Bytes)),
-    ];
+    private static X509Certificate2[] CasIn(string file) => File.Exists(file) ? CertificateReader.FindAll(InputFile.ReadText(file)) : [];
 }

@@ -12,19 +12,22 @@ public class RetryPolicyTests
     private static readonly CallOptions s_write = new();
 
     [Fact]
-    public void MayRepeat_ReadRefusedAsUnavailable_Yes() => Assert.True(RetryPolicy.MayRepeat(new RpcException(EtcdError.NoLeader), s_read));
+    public void MayRepeat_ReadRefusedAsUnavailable_Yes() =>
+        Assert.True(RetryPolicy.MayRepeat(new RpcException(EtcdError.NoLeader), s_read, endpoints: 1));
 
     [Fact]
-    public void MayRepeat_WriteRefusedByServer_No() => Assert.False(RetryPolicy.MayRepeat(new RpcException(EtcdError.NoLeader), s_write));
+    public void MayRepeat_WriteRefusedByServer_No() =>
+        Assert.False(RetryPolicy.MayRepeat(new RpcException(EtcdError.NoLeader), s_write, endpoints: 1));
 
     [Theory]
     [InlineData("there is no address available")]
     [InlineData("there is no connection available")]
     public void MayRepeat_WriteThatNeverLeft_Yes(string text) =>
-        Assert.True(RetryPolicy.MayRepeat(new RpcException(new GrpcStatus(StatusCode.Unavailable, text)), s_write));
+        Assert.True(RetryPolicy.MayRepeat(new RpcException(new GrpcStatus(StatusCode.Unavailable, text)), s_write, endpoints: 1));
 
     [Fact]
-    public void MayRepeat_OtherCode_NotEvenRead() => Assert.False(RetryPolicy.MayRepeat(new RpcException(EtcdError.TooManyRequests), s_read));
+    public void MayRepeat_OtherCode_NotEvenRead() =>
+        Assert.False(RetryPolicy.MayRepeat(new RpcException(EtcdError.TooManyRequests), s_read, endpoints: 1));
 
     [Theory]
     [InlineData("context deadline exceeded", true)]
@@ -33,7 +36,7 @@ public class RetryPolicyTests
     {
         var transport = new global::Grpc.Core.RpcException(new global::Grpc.Core.Status(global::Grpc.Core.StatusCode.DeadlineExceeded, detail));
 
-        Assert.Equal(expected, RetryPolicy.MayRepeat(new RpcException(new GrpcStatus(StatusCode.DeadlineExceeded, "context deadline exceeded"), transport), s_write));
+        Assert.Equal(expected, RetryPolicy.MayRepeat(new RpcException(new GrpcStatus(StatusCode.DeadlineExceeded, "context deadline exceeded"), transport), s_write, endpoints: 1));
     }
 
     [Theory]

@@ -49,9 +49,8 @@ internal static class ExistingCas
     }
 
     /// <summary>The certificates in a file, which may have a key as well.</summary>
-    public static X509Certificate2[] Read(string file) => PemBlock.ReadAll(InputFile.ReadText(file))
-        .Where(static block => block.Label == "CERTIFICATE").Select(static block => CertificateReader.ReadDer(block.Bytes)).ToArray()
-        is [_, ..] found ? found : throw new PkiException($"{file} has no certificate");
+    public static X509Certificate2[] Read(string file) =>
+        CertificateReader.FindAll(InputFile.ReadText(file)) is [_, ..] found ? found : throw new PkiException($"{file} has no certificate");
 
     public static string ToPem(X509Certificate2 certificate) => PemBlock.Write("CERTIFICATE", certificate.RawData);
 

@@ -30,6 +30,7 @@ internal sealed class Endpoint : IDisposable
             RefreshTls = options.TlsFiles is { } files && ReferenceEquals(files.Settings, options.Tls) ? files.Refresh : null,
             Proxy = options.Proxy,
             ConnectTimeout = options.DialTimeout,
+            WaitsForServer = options.Endpoints.Count > 1,
             KeepAliveTime = options.KeepAliveTime,
             KeepAliveTimeout = options.KeepAliveTimeout,
             PingsWhenIdle = options.PingsWhenIdle,

@@ -75,7 +75,9 @@ internal sealed class EndpointPool : IDisposable
     public void Replace(IReadOnlyList<string> texts)
     {
         Endpoint[] old = _endpoints;
-        Endpoint[] replaced = [.. texts.Distinct().Select(text => Array.Find(old, endpoint => endpoint.Text == text) ?? new Endpoint(text, _options, _time))];
+        EtcdClientOptions options = _options with { Endpoints = texts };
+        Endpoint[] replaced =
+            [.. texts.Distinct().Select(text => Array.Find(old, endpoint => endpoint.Text == text) ?? new Endpoint(text, options, _time))];
         Volatile.Write(ref _endpoints, replaced);
         foreach (Endpoint gone in old.Except(replaced))
             gone.Dispose();

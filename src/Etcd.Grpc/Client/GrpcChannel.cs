@@ -156,6 +156,10 @@ public sealed class GrpcChannel : ICallInvoker, IDisposable
             Interlocked.Increment(ref _connections);
             return connection;
         }
+        catch (OperationCanceledException) when (_options.WaitsForServer)
+        {
+            throw NoConnectionException.WithoutPreface("i/o timeout");
+        }
         finally
         {
             _hasConnected = connection is not null;
@@ -166,7 +170,7 @@ public sealed class GrpcChannel : ICallInvoker, IDisposable
     {
         Socket socket = await Target.ConnectAsync(timeout, _options.Proxy, cancellationToken);
         if (_options.Tls is not { } tls)
-            return new PlainStream(socket, Target, _options.Proxy);
+            return new PlainStream(socket, Target, _options.Proxy, _options.WaitsForServer);
         _options.RefreshTls?.Invoke(tls);
         return await SecureStream.ConnectAsync(new NetworkStream(socket, ownsSocket: true), tls, cancellationToken);
     }

@@ -26,6 +26,10 @@ public sealed record GrpcChannelOptions
     /// <summary>Time for one attempt to connect, TLS handshake included; zero: no limit.</summary>
     public TimeSpan ConnectTimeout { get; init; } = TimeSpan.FromSeconds(20);
 
+    /// <summary>A connection counts only once the server has responded on it, because the kernel also accepts for a frozen process.
+    /// For callers that can then try another server.</summary>
+    public bool WaitsForServer { get; init; }
+
     /// <summary>Silence after which a connection with open calls is pinged; null or zero: never. At least 10 s, because servers cut off faster ones.</summary>
     public TimeSpan? KeepAliveTime { get; init; } = TimeSpan.FromSeconds(30);
 

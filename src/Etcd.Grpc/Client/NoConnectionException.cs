@@ -16,6 +16,10 @@ public sealed class NoConnectionException(string problem, Exception? innerExcept
         Cause = cause;
     }
 
+    /// <summary>The server has sent nothing on a new connection.</summary>
+    internal static NoConnectionException WithoutPreface(string cause) =>
+        new(ConnectionFault.Silent, cause, $"connection error: desc = \"error reading server preface: {cause}\"");
+
     /// <summary>The status grpc-go gives such a call.</summary>
     public GrpcStatus Status => new(StatusCode.Unavailable, Message);
 

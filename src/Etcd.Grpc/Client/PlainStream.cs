@@ -6,12 +6,15 @@ namespace Etcd.Grpc.Client;
 
 /// <summary>A connection in clear text that finds out when the server speaks TLS.</summary>
 /// <remarks>Such a server closes the connection after the first bytes, or sends a TLS alert, and the HTTP stack would only see a closed connection.</remarks>
-internal sealed class PlainStream(Socket socket, GrpcTarget target, IWebProxy? proxy) : NetworkStream(socket, ownsSocket: true)
+/// <param name="waitsForServer">The write of the preface, which the HTTP stack counts as connecting, ends with the server's.</param>
+internal sealed class PlainStream(Socket socket, GrpcTarget target, IWebProxy? proxy, bool waitsForServer)
+    : NetworkStream(socket, ownsSocket: true)
 {
     private const byte TlsAlert = 21; // RFC 8446 §5.1, the type of a record.
     private static readonly TimeSpan s_timeToAsk = TimeSpan.FromSeconds(2);
 
-    private bool _hasAnswered;
+    private readonly TaskCompletionSource _firstRead = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile bool _hasAnswered;
 
     public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
         _hasAnswered ? base.ReadAsync(buffer, cancellationToken) : ReadFirstAsync(buffer, cancellationToken);
@@ -31,6 +34,15 @@ internal sealed class PlainStream(Socket socket, GrpcTarget target, IWebProxy? p
             await ThrowIfTlsAsync();
             throw;
         }
+        if (!waitsForServer)
+            return;
+        await _firstRead.Task.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (_hasAnswered)
+            return;
+        if (cancellationToken.IsCancellationRequested)
+            throw NoConnectionException.WithoutPreface("i/o timeout");
+        await ThrowIfTlsAsync();
+        throw NoConnectionException.WithoutPreface("EOF");
     }
 
     private async ValueTask<int> ReadFirstAsync(Memory<byte> buffer, CancellationToken cancellationToken)
@@ -42,13 +54,17 @@ internal sealed class PlainStream(Socket socket, GrpcTarget target, IWebProxy? p
         }
         catch (IOException) when (!cancellationToken.IsCancellationRequested)
         {
+            _firstRead.TrySetResult();
             await ThrowIfTlsAsync();
             throw;
         }
         // The HTTP stack waits for data with an empty buffer. Such a read always returns 0, which does not mean that the server has hung up.
-        if (!buffer.IsEmpty && (count == 0 || buffer.Span[0] == TlsAlert))
+        if (buffer.IsEmpty)
+            return count;
+        _hasAnswered = count > 0 && buffer.Span[0] != TlsAlert;
+        _firstRead.TrySetResult();
+        if (!_hasAnswered)
             await ThrowIfTlsAsync();
-        _hasAnswered = count > 0;
         return count;
     }
 

@@ -46,6 +46,29 @@ public class ErrorTests
     }
 
     [Theory]
+    [InlineData("http")]
+    [InlineData("https")]
+    public async Task Put_FirstOfTwoServersIsFrozen_IsNotSentThere(string scheme)
+    {
+        using TcpListener frozen = new(IPAddress.Loopback, 0), next = new(IPAddress.Loopback, 0);
+        frozen.Start();
+        next.Start();
+        using var client = new EtcdClient(new EtcdClientOptions
+        {
+            Endpoints = [$"{scheme}://{frozen.LocalEndpoint}", $"{scheme}://{next.LocalEndpoint}"],
+            DialTimeout = TimeSpan.FromMilliseconds(300),
+            RequestTimeout = TimeSpan.FromSeconds(4),
+        });
+
+        await Assert.ThrowsAsync<EtcdClientException>(() => client.Kv.PutAsync("the key", "1", Cancelled));
+
+        Assert.True(next.Pending());
+        using TcpClient first = await frozen.AcceptTcpClientAsync(Cancelled);
+        using var received = new StreamReader(first.GetStream());
+        Assert.DoesNotContain("the key", await received.ReadToEndAsync(Cancelled), StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData(StatusCode.Unavailable, "error reading from server: EOF", true)]
     [InlineData(StatusCode.Unavailable, "etcdserver: request timed out", true)]
     [InlineData(StatusCode.Unavailable, "etcdserver: no leader", false)]

@@ -9,10 +9,10 @@ using Etcd.Server;
 namespace Etcd.Hosting;
 
 /// <summary>Opens and closes a member's client port so that clients with another endpoint notice no restart.</summary>
-internal sealed class ClientPort(GrpcHost host, EtcdApi api, WebConsole? console, Member member)
+internal sealed class ClientPort(GrpcHost host, EtcdApi api, WebConsole? console, Member member, TimeSpan requestTimeout)
 {
     private static readonly TimeSpan s_waitForLeader = TimeSpan.FromSeconds(1), s_waitForCatchUp = TimeSpan.FromSeconds(4);
-    private static readonly TimeSpan s_drainTime = TimeSpan.FromMilliseconds(250), s_requestTime = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan s_drainTime = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan s_poll = TimeSpan.FromMilliseconds(10);
 
     private bool _isOpen;
@@ -37,7 +37,7 @@ internal sealed class ClientPort(GrpcHost host, EtcdApi api, WebConsole? console
         await api.EndWaitingRequestsAsync();
         if (console is not null)
             await console.DisposeAsync();
-        using var limit = new CancellationTokenSource(s_requestTime);
+        using var limit = new CancellationTokenSource(requestTimeout);
         await host.StopAsync(EtcdError.Stopped, limit.Token);
         await host.DisposeAsync();
     }
@@ -47,7 +47,7 @@ internal sealed class ClientPort(GrpcHost host, EtcdApi api, WebConsole? console
     {
         long started = Stopwatch.GetTimestamp();
         await host.DrainAsync(s_drainTime);
-        while (host.Streams.Any(EndsByItself) && Stopwatch.GetElapsedTime(started) < s_requestTime)
+        while (host.Streams.Any(EndsByItself) && Stopwatch.GetElapsedTime(started) < requestTimeout)
             await Task.Delay(s_poll);
     }
 

@@ -129,7 +129,7 @@ internal sealed class ServerRun(Lifetime lifetime, Member member, GrpcHost host,
         WebConsole? console = options.Console.IsEnabled ? NewConsole(member, api, registry, policies.Client) : null;
         api.Http.Add(console?.Routes ?? []);
         GrpcHost host = NewHost(api, member, options, sockets, policies.Client, traces, registry, log);
-        var clients = new ClientPort(host, api, console, member);
+        var clients = new ClientPort(host, api, console, member, setup.RequestTimeout);
         lifetime.AwaitOnStop(clients.CloseAsync);
         lifetime.AwaitOnStop(member.ResignAsync); // While clients are still served.
         lifetime.Run("streams that need a leader", stopping => api.WatchLeaderAsync(host, stopping));

@@ -70,7 +70,8 @@ internal sealed class ConnectionMux(
         }
         HttpRouter? http = role.Http is null ? null : new HttpRouter(role, connection.Features, client, log);
         IRequestRouter router = onTop?.Open(client, http) ?? http ?? throw new InvalidOperationException("the listener has nothing to serve");
-        await new Http2Connection(connection.Transport, socket, memory, connection.Abort, router, limits, clock, log).RunAsync(draining);
+        using var leaving = CancellationTokenSource.CreateLinkedTokenSource(closing, draining);
+        await new Http2Connection(connection.Transport, socket, memory, connection.Abort, router, limits, clock, log).RunAsync(leaving.Token);
     }
 
     /// <summary>Looks at the first bytes and leaves them where they are.</summary>

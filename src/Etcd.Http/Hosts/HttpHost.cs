@@ -76,8 +76,7 @@ public sealed class HttpHost : IAsyncDisposable
 
     /// <summary>Stops accepting and waits for open requests.</summary>
     /// <param name="cancellationToken">When it fires, connections that are still open are cut off.</param>
-    public Task StopAsync(CancellationToken cancellationToken) =>
-        Task.WhenAll(_kestrel.StopAsync(cancellationToken), _draining.CancelAsync());
+    public Task StopAsync(CancellationToken cancellationToken) => _kestrel.StopAsync(cancellationToken);
 
     public ValueTask DisposeAsync() => _kestrel.DisposeAsync();
 }

@@ -98,15 +98,16 @@ internal sealed class Rebuild(Disaster lost, World world)
         IReadOnlyList<Timeline> timelines = Restored.Timelines(store);
         long? wanted = PickRevision(timelines);
         var target = new RecoveryTarget { Revision = wanted };
+        long replayed = 0;
         foreach (SimMember machine in lost.Machines)
         {
             RecoveryPlan plan = new RecoveryPlanner(store, timelines).PlanAsync(target, default).GetAwaiter().GetResult();
-            RestorePoint point = Restore(machine, lost.Machines, plan, timelines, setup: null).Point;
+            (RestorePoint point, _, replayed) = Restore(machine, lost.Machines, plan, timelines, setup: null);
             target = new RecoveryTarget { Timeline = point.Timeline, Index = point.Index }; // The printed --point.
             machine.CutPower();
             Start(machine);
         }
-        return new Promise(wanted ?? timelines[^1].Spans[^1].To.Revision, HasAllAcknowledged: false, MemberId: null);
+        return PromiseOf(timelines, wanted, replayed);
     }
 
     private Promise InitFrom(IObjectStore store)
@@ -122,12 +123,16 @@ internal sealed class Rebuild(Disaster lost, World world)
         if (authority != AuthorityFolder.Read(ManagedMachine.Layout.AuthorityFolder, new ManagedFiles(old.Disk)))
             throw new OfflineException($"the archive has other CAs than {old.Name} had");
 
-        ulong id = Restore(machine, [machine], plan, timelines, setup).MemberId;
+        (_, ulong id, long replayed) = Restore(machine, [machine], plan, timelines, setup);
         machine.Managed!.SetUp(authority, new MemberRecord(MemberStage.Running, id, []), _clock);
         machine.CutPower();
         machine.Boot(TimeSpan.FromMilliseconds(1));
-        return new Promise(target.Revision ?? timelines[^1].Spans[^1].To.Revision, HasAllAcknowledged: false, MemberId: null);
+        return PromiseOf(timelines, target.Revision, replayed);
     }
+
+    /// <summary>The newest state may be later than the last mark, if a segment filled up before the next one.</summary>
+    private static Promise PromiseOf(IReadOnlyList<Timeline> timelines, long? wanted, long replayed) =>
+        new(wanted ?? Math.Max(timelines[^1].Spans[^1].To.Revision, replayed), HasAllAcknowledged: false, MemberId: null);
 
     /// <returns>Null for the newest.</returns>
     private long? PickRevision(IReadOnlyList<Timeline> timelines)
@@ -136,7 +141,7 @@ internal sealed class Rebuild(Disaster lost, World world)
         return _chance.Chance(5000) ? null : _chance.Between((int)span.From.Revision, (int)span.To.Revision + 1);
     }
 
-    private (RestorePoint Point, ulong MemberId) Restore(
+    private (RestorePoint Point, ulong MemberId, long Revision) Restore(
         SimMember machine, IEnumerable<SimMember> all, RecoveryPlan plan, IReadOnlyList<Timeline> timelines, StoredSetup? setup)
     {
         using Keyring keys = NewKeys();
@@ -149,6 +154,7 @@ internal sealed class Rebuild(Disaster lost, World world)
         var point = RestorePoint.After(timelines, name.Number, state.Index, RestorePoint.UsualBump);
         if (setup?.IsAfter(name, state.Index) == true)
             LaterClients.Apply(state.Auth, SetupSource.Parse(setup.Payload.Span));
+        long revision = state.Kv.AppliedRevision;
         state.Dispose();
 
         string listed = string.Join(',', all.Select(static each => $"{each.Name}={each.Options.PeerUrls[0]}"));
@@ -162,7 +168,7 @@ internal sealed class Rebuild(Disaster lost, World world)
         ulong id = restore.Write(members, machine.Name, point.Revision, state.V2, state.Cluster.Current.Version).NodeId;
         Claim.RestoredFrom(plan.Timeline.Reader.Store.Url, name, timelines[^1].End.Head).Write(machine.Disk, replacement.DraftMember);
         replacement.Complete(_clock.GetUtcNow(), static _ => { });
-        return (point, id);
+        return (point, id, revision);
     }
 
     private Keyring NewKeys() => new(world.KeySources, random: _chance.Bytes);

@@ -98,6 +98,11 @@ public sealed record ClusterAuthority
     public string ToText() => $"{Magic} {(Bridge == Bridge.None ? 1 : Version)} {s_stepNames[(int)Step]}\n" + string.Concat(
         Trusted.SelectMany(static set => new[] { set.Client, set.Peer }).Select(static ca => ca.CertificatePem + ca.KeyPem)) + Bridge.Text;
 
+    /// <summary>A member that is a step behind must not take a client back to the old CA: the rotation counts it as renewed.</summary>
+    internal ClusterAuthority ForRenewalOf(X509Certificate2 shown) => Step == RotationStep.Trust && Next!.Client.HasIssued(shown)
+        ? new(Current, Next, RotationStep.Callers) { Bridge = Bridge }
+        : this;
+
     /// <summary>The CAs after a move of the rotation; the same for one that waits.</summary>
     internal ClusterAuthority After(RotationMove move, TimeProvider clock) => move switch
     {

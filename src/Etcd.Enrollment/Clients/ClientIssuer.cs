@@ -70,6 +70,7 @@ public sealed class ClientIssuer(
         if (gate.WhyRejected(shown) is { } ended)
             throw new PkiException($"the certificate is not renewed: {ended}");
         await TryListAsync(EntryOf(shown), cancellationToken);
+        issuer = new CertificateIssuer(issuer.Authority.ForRenewalOf(shown), issuer.Lifetime, clock);
         string pem = issuer.Sign(shown.PublicKey, EtcdRole.Client, holder, []);
         using X509Certificate2 certificate = CertificateReader.ReadOne(pem);
         if (gate.WhyRejected(certificate) is not null)

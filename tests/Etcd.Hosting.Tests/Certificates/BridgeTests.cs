@@ -31,6 +31,19 @@ public sealed class BridgeTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
+    [Fact]
+    public void Renewal_AtAMemberThatIsAStepBehind_KeepsTheCaOfTheShownCertificate()
+    {
+        ClusterAuthority behind = ClusterAuthority.Create(_clock).After(RotationMove.TrustNewCas, _clock);
+        foreach (ClusterAuthority first in new[] { behind, behind.After(RotationMove.MoveCallers, _clock) })
+        {
+            using X509Certificate2 anyKey = behind.Current.Peer.ReadCertificate();
+            using X509Certificate2 shown = CertificateReader.ReadOne(new CertificateIssuer(first, s_life, _clock)
+                .Sign(anyKey.PublicKey, EtcdRole.Client, Holder.Client("app", "0123456789abcdef"), []));
+            Assert.Equal(first.SignerOf(EtcdRole.Client), behind.ForRenewalOf(shown).SignerOf(EtcdRole.Client));
+        }
+    }
+
     [Theory]
     [InlineData(false, 2)]
     [InlineData(true, 2)]

@@ -15,6 +15,9 @@ public sealed class RollingRestartTests : IDisposable
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false });
     private volatile bool _isOver;
 
+    // On a busy machine its port opens before it is ready, and plain HTTP clients do not retry that rejection.
+    private volatile EtcdProcess? _starting;
+
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     public void Dispose()
@@ -72,10 +75,12 @@ public sealed class RollingRestartTests : IDisposable
         async Task<long> CountWaitersAsync() => (await client.Kv.RangeAsync(KeyRange.Prefix("lock/"), Cancellation)).Count;
     }
 
-    private static void Restart(EtcdProcess member)
+    private void Restart(EtcdProcess member)
     {
         member.Stop();
+        _starting = member;
         member.Start();
+        _starting = null;
     }
 
     private async Task<int> RepeatAsync(Func<Task> call)
@@ -94,9 +99,12 @@ public sealed class RollingRestartTests : IDisposable
     {
         for (int place = Random.Shared.Next(_cluster.Members.Count); ; place++)
         {
+            EtcdProcess member = _cluster.Members[place % _cluster.Members.Count];
+            if (member == _starting)
+                continue;
             try
             {
-                string text = await PostAsync(_cluster.Members[place % _cluster.Members.Count], path, body, type);
+                string text = await PostAsync(member, path, body, type);
                 Assert.False(text.Contains("\"message\"", StringComparison.Ordinal), $"{path}: {text}");
                 return text;
             }

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Etcd.Grpc.Server;
 using Etcd.Protocol.Errors;
 using Etcd.Server;
@@ -16,6 +17,7 @@ namespace Etcd.Api.Pipeline;
 public sealed class Callers(IMember member)
 {
     private const string Bearer = "Bearer ";
+    private const int MaxAttempts = 10;
 
     /// <summary>Unlike a token, a certificate does not get old when users or roles change. So such a change fails no request that is under
     /// way: its permissions are checked against the state in which it is applied.</summary>
@@ -65,9 +67,9 @@ public sealed class Callers(IMember member)
     public ValueTask<ApplyResult> ProposeAsync(ServerCall call, RequestKind kind, ReadOnlyMemory<byte> request)
     {
         ValueTask<Identity> identity = ResolveAsync(call);
-        return identity.IsCompletedSuccessfully
+        return identity.IsCompletedSuccessfully && call.Caller is not { Proof: Credentials.Token }
             ? ProposeAsync(call, kind, request, identity.Result)
-            : ProposeSlowAsync(call, kind, request, identity);
+            : ProposeWithTokenAsync(call, kind, request, identity);
     }
 
     private ValueTask<ApplyResult> ProposeAsync(ServerCall call, RequestKind kind, ReadOnlyMemory<byte> request, Identity identity)
@@ -80,8 +82,24 @@ public sealed class Callers(IMember member)
             : member.ProposeAsync(kind, request, identity, call.CancellationToken, call);
     }
 
-    private async ValueTask<ApplyResult> ProposeSlowAsync(ServerCall call, RequestKind kind, ReadOnlyMemory<byte> request, ValueTask<Identity> identity) =>
-        await ProposeAsync(call, kind, request, await identity);
+    /// <summary>A change of users or roles that overtakes a request voids its entry, and a managed cluster makes such changes by itself.
+    /// If the token still holds afterwards, the request is proposed again.</summary>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    private async ValueTask<ApplyResult> ProposeWithTokenAsync(
+        ServerCall call, RequestKind kind, ReadOnlyMemory<byte> request, ValueTask<Identity> resolving)
+    {
+        Identity identity = await resolving;
+        for (int attempt = 1; ; attempt++)
+        {
+            ApplyResult result = await ProposeAsync(call, kind, request, identity);
+            if (result.Error != EtcdError.AuthOldRevision || attempt == MaxAttempts)
+                return result;
+            Identity renewed = await ResolveAsync(call);
+            if (renewed.AuthRevision == identity.AuthRevision)
+                return result;
+            identity = renewed;
+        }
+    }
 
     /// <summary>The token that the call brings, be it good or not; null if it brings none.</summary>
     public static string? TokenOf(Call call)

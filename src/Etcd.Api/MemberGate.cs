@@ -39,7 +39,12 @@ internal sealed class MemberGate(IMember member, ApiMetrics metrics, IEnumerable
         bool isLearner = member.Cluster.Current.Find(member.MemberId) is { IsLearner: true };
         FailPoint.Reach("afterIsMemberExist");
         if (isLearner && !(RouteOf(call).OnLearners && AcceptsOldData(call)))
-            return EtcdError.NotSupportedForLearner;
+        {
+            // Compat: Go's clients try another member only after the code of their own release.
+            return call.GetHeader(ApiVersion) is "3.4" or "3.5"
+                ? new GrpcStatus(StatusCode.Unavailable, EtcdError.NotSupportedForLearner.Message)
+                : EtcdError.NotSupportedForLearner;
+        }
         string? version = call.GetHeader(ApiVersion);
         if (version is not null && version.Contains(ReplacementCharacter, StringComparison.Ordinal))
             return EtcdError.InvalidClientApiVersion;

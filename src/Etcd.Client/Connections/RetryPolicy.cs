@@ -22,10 +22,10 @@ internal static class RetryPolicy
     /// <c>Unavailable</c> of a write that may still take effect.</remarks>
     public static bool MayRepeat(RpcException problem, CallOptions options, int endpoints) => problem.Status.Code switch
     {
+        _ when endpoints > 1 && KnownErrors.Matches(problem.Status.Message, EtcdError.NotSupportedForLearner) => true, // Its code varies.
         StatusCode.Unavailable => options.IsRepeatable || problem.Status.Message is NoAddress or NoConnection
             || KnownErrors.Matches(problem.Status.Message, EtcdError.AuditUnavailable),
         StatusCode.DeadlineExceeded => IsAnswer(problem),
-        StatusCode.FailedPrecondition => endpoints > 1 && KnownErrors.Matches(problem.Status.Message, EtcdError.NotSupportedForLearner),
         _ => false,
     };
 

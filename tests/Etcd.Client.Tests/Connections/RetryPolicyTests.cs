@@ -36,7 +36,8 @@ public class RetryPolicyTests
     {
         var transport = new global::Grpc.Core.RpcException(new global::Grpc.Core.Status(global::Grpc.Core.StatusCode.DeadlineExceeded, detail));
 
-        Assert.Equal(expected, RetryPolicy.MayRepeat(new RpcException(new GrpcStatus(StatusCode.DeadlineExceeded, "context deadline exceeded"), transport), s_write, endpoints: 1));
+        Assert.Equal(expected, RetryPolicy.MayRepeat(
+            new RpcException(new GrpcStatus(StatusCode.DeadlineExceeded, "context deadline exceeded"), transport), s_write, endpoints: 1));
     }
 
     [Theory]
@@ -53,4 +54,8 @@ public class RetryPolicyTests
     [InlineData(2, true)]
     public void MayRepeat_WriteRejectedByALearner_OnlyWithAnotherEndpoint(int endpoints, bool expected) =>
         Assert.Equal(expected, RetryPolicy.MayRepeat(new RpcException(EtcdError.NotSupportedForLearner), s_write, endpoints));
+
+    [Fact]
+    public void MayRepeat_WriteRejectedByALearnerOfEtcd35_Yes() => Assert.True(RetryPolicy.MayRepeat(
+        new RpcException(new GrpcStatus(StatusCode.Unavailable, EtcdError.NotSupportedForLearner.Message)), s_write, endpoints: 2));
 }

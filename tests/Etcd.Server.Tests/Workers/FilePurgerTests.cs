@@ -18,7 +18,9 @@ public sealed class FilePurgerTests
         string[] snapshots = NamesIn(member!.SnapDirectory, "*.snap");
         string[] segments = NamesIn(member.LogDirectory, "*.wal");
 
-        await cluster.StartOneAsync("a", "", settings: static options => options with { MaxSnapshotFiles = 1, MaxWalFiles = 2 });
+        // A snapshot during the replay would take the place of the newest old one.
+        await cluster.StartOneAsync(
+            "a", "", settings: static options => options with { SnapshotCount = 999, MaxSnapshotFiles = 1, MaxWalFiles = 2 });
 
         // Only the old files count: the member may have written new ones by now. A slow disk leaves the snapshot that
         // the start needs more than two segments back, so how many stay is open, but never the oldest.

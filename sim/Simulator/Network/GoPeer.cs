@@ -11,12 +11,13 @@ internal sealed class GoPeer(string name, Findings findings)
 {
     private readonly HashSet<string> _readContexts = [];
 
-    public static MemberOptions Restrict(MemberOptions options) => options with { WaitsForNextLeader = false, ElectsWhenLeaderExits = false };
+    public static MemberOptions Restrict(MemberOptions options) =>
+        options with { WaitsForNextLeader = false, ElectsWhenLeaderExits = false };
 
     public static PeerVersions Restrict(PeerVersions versions) =>
         versions with { Features = [.. versions.Features!.Except([Feature.ProposalTerm.Name, Feature.Repair.Name])] };
 
-    /// <summary>For what it sends or receives: without its term, a proposal is taken in any term, or passed on to the next leader.</summary>
+    /// <summary>Without its term, a proposal is taken in any term, or passed on to the next leader.</summary>
     public static Message WithoutTerm(Message message) => message.Type == MessageType.Prop ? message with { LogTerm = 0 } : message;
 
     /// <summary>Go's leader confirms reads by their context, so one that comes twice can make it serve stale data. Ours numbers its

@@ -59,7 +59,8 @@ internal sealed class ConnectionMux(
         CancellationToken closing = connection.Features.Get<IConnectionLifetimeNotificationFeature>()?.ConnectionClosedRequested ?? CancellationToken.None;
         if (!isHttp2)
         {
-            QuickHttp1? quick = role.Quick is null ? null : new(connection.Transport, socket, client, role.Quick, limits.HeaderTimeout, log);
+            QuickHttp1? quick =
+                role.Quick is null ? null : new(connection.Transport, socket, client, role.Quick, limits.HeaderTimeout, log);
             if (quick is not null && !await quick.ServeAsync(draining, closing))
                 return;
             var heads = new HeadCounter(connection.Transport, memory, limits.MaxHeaderBytes);
@@ -71,7 +72,8 @@ internal sealed class ConnectionMux(
         HttpRouter? http = role.Http is null ? null : new HttpRouter(role, connection.Features, client, log);
         IRequestRouter router = onTop?.Open(client, http) ?? http ?? throw new InvalidOperationException("the listener has nothing to serve");
         using var leaving = CancellationTokenSource.CreateLinkedTokenSource(closing, draining);
-        await new Http2Connection(connection.Transport, socket, memory, connection.Abort, router, limits, clock, log).RunAsync(leaving.Token);
+        await new Http2Connection(connection.Transport, socket, memory, connection.Abort, router, limits, clock, log)
+            .RunAsync(leaving.Token);
     }
 
     /// <summary>Looks at the first bytes and leaves them where they are.</summary>

@@ -7,7 +7,7 @@ namespace Etcd.Server.Loop;
 /// the vote. Members that still hear the leader ignore the request, so a false report deposes nobody.</remarks>
 internal sealed class LeaderEnd(RaftNode raft, ulong memberId)
 {
-    /// <summary>For so long after the first report a voter asks again: a message may be lost, or a change of membership unapplied.</summary>
+    /// <summary>For so long a voter asks again: a message may be lost, or a change of membership unapplied.</summary>
     private const int CampaignTicks = 4;
 
     private ulong _term;

@@ -17,7 +17,7 @@ internal sealed class ClusterCapabilities(
     ulong memberId, IReadOnlyList<Feature> own, Cluster cluster, Connections connections, PeerQuestions questions, TimeProvider clock,
     Logger log)
 {
-    /// <summary>Before a silent member is asked again.</summary>
+    /// <summary>The longest pause before a silent member is asked again.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(4);
 
     /// <summary>Between two calls of <see cref="RefreshAsync"/>.</summary>
@@ -103,10 +103,11 @@ internal sealed class ClusterCapabilities(
         return !IsWorthAsking(member) && (last.Program is null || feature.IsSupportedBy(last.Program));
     }
 
+    /// <remarks>The pauses double from the start of a connection: a member that has just started calls others before it listens.</remarks>
     private bool IsWorthAsking(StoredMember member)
     {
         TimeSpan age = _findings.TryGetValue(member.Id, out Finding? last) ? clock.GetElapsedTime(last.AskedAt) : Interval;
-        return connections.IsConnected(member.Id, TimeSpan.Zero) && (age >= Interval || !connections.IsConnected(member.Id, age));
+        return connections.IsConnected(member.Id, TimeSpan.Zero) && (age >= Interval || !connections.IsConnected(member.Id, 2 * age));
     }
 
     /// <returns>Null unless the member responded on the connection that is still up.</returns>

@@ -97,6 +97,19 @@ public sealed class ClusterCapabilitiesTests : IDisposable
     }
 
     [Fact]
+    public async Task Member_ThatWasAskedBeforeItListened_IsAskedAgainSoon()
+    {
+        (_peer.Version, _network.Uptime) = (null, TimeSpan.FromMilliseconds(10));
+        await _capabilities.RefreshAsync(CancellationToken.None);
+        _clock.Advance(TimeSpan.FromMilliseconds(100));
+        (_peer.Version, _network.Uptime) = ("3.7.1", TimeSpan.FromMilliseconds(110));
+
+        await _capabilities.RefreshAsync(CancellationToken.None);
+
+        Assert.True(_capabilities.Supports(2, s_new));
+    }
+
+    [Fact]
     public async Task Member_ThatJoins_CountsBeforeItRuns()
     {
         Assert.True(await HasAsync(s_new));

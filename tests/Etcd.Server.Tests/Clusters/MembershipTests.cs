@@ -87,14 +87,7 @@ public sealed class MembershipTests
         {
             while (true)
             {
-                try
-                {
-                    await request();
-                }
-                catch (EtcdException failure) when (failure.Error == EtcdError.LeaderChanged)
-                {
-                    // A busy machine has elections.
-                }
+                await request();
                 await Task.Yield();
             }
         }

@@ -6,21 +6,20 @@ namespace Etcd.Grpc.Client;
 
 /// <summary>A connection in clear text that finds out when the server speaks TLS.</summary>
 /// <remarks>Such a server closes the connection after the first bytes, or sends a TLS alert, and the HTTP stack would only see a closed connection.</remarks>
-/// <param name="waitsForServer">The write of the preface, which the HTTP stack counts as connecting, ends with the server's.</param>
+/// <param name="waitsForServer">The write of the preface ends with the <see cref="ServerPreface"/>.</param>
 internal sealed class PlainStream(Socket socket, GrpcTarget target, IWebProxy? proxy, bool waitsForServer)
     : NetworkStream(socket, ownsSocket: true)
 {
     private const byte TlsAlert = 21; // RFC 8446 §5.1, the type of a record.
     private static readonly TimeSpan s_timeToAsk = TimeSpan.FromSeconds(2);
 
-    private readonly TaskCompletionSource _firstRead = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private volatile bool _hasAnswered;
+    private readonly ServerPreface _preface = new();
 
     public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
-        _hasAnswered ? base.ReadAsync(buffer, cancellationToken) : ReadFirstAsync(buffer, cancellationToken);
+        _preface.HasArrived ? base.ReadAsync(buffer, cancellationToken) : ReadFirstAsync(buffer, cancellationToken);
 
     public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default) =>
-        _hasAnswered ? base.WriteAsync(buffer, cancellationToken) : WriteEarlyAsync(buffer, cancellationToken);
+        _preface.HasArrived ? base.WriteAsync(buffer, cancellationToken) : WriteEarlyAsync(buffer, cancellationToken);
 
     private async ValueTask WriteEarlyAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken)
     {
@@ -34,10 +33,7 @@ internal sealed class PlainStream(Socket socket, GrpcTarget target, IWebProxy? p
             await ThrowIfTlsAsync();
             throw;
         }
-        if (!waitsForServer)
-            return;
-        await _firstRead.Task.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (_hasAnswered)
+        if (!waitsForServer || await _preface.WaitAsync(Timeout.InfiniteTimeSpan, cancellationToken))
             return;
         if (cancellationToken.IsCancellationRequested)
             throw NoConnectionException.WithoutPreface("i/o timeout");
@@ -54,16 +50,15 @@ internal sealed class PlainStream(Socket socket, GrpcTarget target, IWebProxy? p
         }
         catch (IOException) when (!cancellationToken.IsCancellationRequested)
         {
-            _firstRead.TrySetResult();
+            _preface.EndWait(hasArrived: false);
             await ThrowIfTlsAsync();
             throw;
         }
         // The HTTP stack waits for data with an empty buffer. Such a read always returns 0, which does not mean that the server has hung up.
         if (buffer.IsEmpty)
             return count;
-        _hasAnswered = count > 0 && buffer.Span[0] != TlsAlert;
-        _firstRead.TrySetResult();
-        if (!_hasAnswered)
+        _preface.EndWait(hasArrived: count > 0 && buffer.Span[0] != TlsAlert);
+        if (!_preface.HasArrived)
             await ThrowIfTlsAsync();
         return count;
     }

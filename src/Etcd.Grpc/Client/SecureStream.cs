@@ -5,15 +5,13 @@ namespace Etcd.Grpc.Client;
 
 /// <summary>A client's TLS connection that reports why a server closes it.</summary>
 /// <remarks>In TLS 1.3 a client's handshake is done before the server has looked at its certificate, so the refusal comes with the first read.
-/// The HTTP stack drops the cause if that read fails between its preface and the first request. So the write of the preface waits for the
-/// server's, as in Go's client, and fails with the cause.</remarks>
+/// So the write of the preface waits for the <see cref="ServerPreface"/>, as in Go's client, and fails with the cause.</remarks>
 internal sealed class SecureStream(Stream transport) : SslStream(transport)
 {
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(1);
 
-    private readonly TaskCompletionSource _firstRead = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly ServerPreface _preface = new();
     private volatile NoConnectionException? _refused;
-    private volatile bool _isAccepted;
 
     /// <summary>Does the TLS handshake.</summary>
     /// <param name="transport">Disposed if the handshake fails.</param>
@@ -33,18 +31,18 @@ internal sealed class SecureStream(Stream transport) : SslStream(transport)
     }
 
     public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
-        _isAccepted ? base.ReadAsync(buffer, cancellationToken) : ReadFirstAsync(buffer, cancellationToken);
+        _preface.HasArrived ? base.ReadAsync(buffer, cancellationToken) : ReadFirstAsync(buffer, cancellationToken);
 
     public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default) =>
-        _isAccepted ? base.WriteAsync(buffer, cancellationToken) : WriteEarlyAsync(buffer, cancellationToken);
+        _preface.HasArrived ? base.WriteAsync(buffer, cancellationToken) : WriteEarlyAsync(buffer, cancellationToken);
 
     private async ValueTask<int> ReadFirstAsync(Memory<byte> buffer, CancellationToken cancellationToken)
     {
-        bool hasOnlyWaited = false;
+        bool hasArrived = false, hasOnlyWaited = false;
         try
         {
             int count = await base.ReadAsync(buffer, cancellationToken);
-            (_isAccepted, hasOnlyWaited) = (count > 0, buffer.IsEmpty);
+            (hasArrived, hasOnlyWaited) = (count > 0, buffer.IsEmpty);
             return count;
         }
         catch (IOException problem) when (TlsAlerts.In(problem) is { } alert)
@@ -55,7 +53,7 @@ internal sealed class SecureStream(Stream transport) : SslStream(transport)
         finally
         {
             if (!hasOnlyWaited)
-                _firstRead.TrySetResult();
+                _preface.EndWait(hasArrived);
         }
     }
 
@@ -76,7 +74,7 @@ internal sealed class SecureStream(Stream transport) : SslStream(transport)
 
     private async Task ThrowIfRefusedAsync(CancellationToken cancellationToken)
     {
-        await _firstRead.Task.WaitAsync(s_patience, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _preface.WaitAsync(s_patience, cancellationToken);
         if (_refused is { } refused)
             throw refused;
     }

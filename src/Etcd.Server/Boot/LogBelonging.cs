@@ -22,7 +22,6 @@ internal static class LogBelonging
         // Keys cannot come from entries that only add members, so they were restored, and the requests in this log are older.
         if (start.Index == 0 && rooms.Mvcc.CurrentRevision > 1 && recovery.Entries.FirstOrDefault(IsRequest).Index > index)
         {
-            recovery.Log.Dispose();
             throw RestoredLog.OldLog(options, "restore once more before that, or give the member the --wal-dir that the restore was given");
         }
         // At the index of the snapshot the term proves nothing: etcdctl 3.4 restores databases without setting it.
@@ -35,7 +34,6 @@ internal static class LogBelonging
             && !members.Overlaps([.. backend.Scan(Bucket.Members).Select(static pair => MemberId(pair.Key)), .. stored.Voters, .. stored.Learners]);
         if (!isOtherHistory && !isOtherCluster)
             return;
-        recovery.Log.Dispose();
         throw new BootException(
             $"the write-ahead log in {options.LogDirectory} and the database {options.DatabasePath} belong to different members",
             options.WalDirectory.Length > 0

@@ -16,7 +16,6 @@ internal static class RestartChecks
         ulong ownId = recovery.Metadata.NodeId;
         if (options.ForceNewCluster || cluster.Find(ownId) is not { } owner || Fits(owner) || cluster.Members.FirstOrDefault(Fits) is not { } other)
             return;
-        recovery.Log.Dispose();
         throw new BootException(
             $"this data directory belongs to member {ownId:x} ({owner.Name}), and the flags are those of member {other.Id:x} ({other.Name})",
             $"start {other.Name} on its own data directory; or, if that is lost, {Replacement.CureFor(options, other.Id, cluster.Members, hasData: false)}");
@@ -46,25 +45,14 @@ internal static class RestartChecks
 
     /// <summary>Entries that the database has seen but the log has lost would make new entries look applied
     /// (docs/formats/disk.md#consistent-index): etcd then acknowledges writes that have no effect. We refuse instead.</summary>
-    public static void CheckNotBehind(WalRecovery recovery, SnapshotMetadata start, ulong consistentIndex, MemberOptions options)
+    /// <remarks>Also before a repair: another member's database would hide that this one has forgotten entries and votes.</remarks>
+    public static void CheckNotBehind(WalContents log, SnapshotMetadata start, ulong consistentIndex, MemberOptions options)
     {
-        ulong last = recovery.Entries.Count > 0 ? recovery.Entries[^1].Index : start.Index;
+        ulong last = log.Entries.Count > 0 ? log.Entries[^1].Index : start.Index;
         if (last >= consistentIndex)
             return;
-        recovery.Log.Dispose();
-        throw EndsEarly(last, consistentIndex, options);
-    }
-
-    /// <summary>The same before a repair: another member's database would hide that this one has forgotten entries and votes.</summary>
-    public static void CheckNotBehind(WalContents log, ulong consistentIndex, MemberOptions options)
-    {
-        ulong last = Math.Max(log.HardState.Commit, log.Entries.Count > 0 ? log.Entries[^1].Index : 0);
-        if (last < consistentIndex)
-            throw EndsEarly(last, consistentIndex, options);
-    }
-
-    private static LostLogException EndsEarly(ulong last, ulong consistentIndex, MemberOptions options) =>
-        new(
+        throw new LostLogException(
             $"the write-ahead log ends at index {last} but the database holds the effects of index {consistentIndex}",
             $"part of {options.LogDirectory} was lost, and new writes would be lost, too; put it back, or {Replacement.GeneralCure(options)}");
+    }
 }

@@ -62,6 +62,7 @@ internal sealed class StateLoader(
         }
         storage.Damage.Clear();
         BatchingBackend backend = storage.OpenBackend();
+        WalRecovery? recovery = null;
         try
         {
             RestartChecks.CheckLayout(backend);
@@ -82,13 +83,13 @@ internal sealed class StateLoader(
                 start = start with { ConfState = rooms.Cluster.Current.ConfState };
             }
             RestartChecks.CheckVersion(rooms.Cluster.Current.Version);
-            WalRecovery recovery = storage.OpenLog(start, rooms.Cluster.Current.Version);
+            recovery = storage.OpenLog(start, rooms.Cluster.Current.Version);
             LogRecovery(recovery);
             LogBelonging.CheckSameHistory(recovery, start, rooms, options);
             RestartChecks.CheckOwner(recovery, rooms.Cluster.Current, options);
             if (options.ForceNewCluster)
                 recovery = new ForcedCluster(log).Take(recovery, start, backend.ConsistentIndex);
-            RestartChecks.CheckNotBehind(recovery, start, backend.ConsistentIndex, options);
+            RestartChecks.CheckNotBehind(recovery.Contents, start, backend.ConsistentIndex, options);
             recovery = CommitUpTo(backend.ConsistentIndex, recovery);
             MemoryStorage entries = FillStorage(snapshot?.Metadata ?? start, recovery);
             return new BootedMember
@@ -106,6 +107,7 @@ internal sealed class StateLoader(
         }
         catch
         {
+            recovery?.Log.Dispose();
             backend.Abandon(); // A refused start leaves the file as it was.
             backend.Dispose();
             throw;

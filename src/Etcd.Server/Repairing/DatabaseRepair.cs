@@ -39,7 +39,10 @@ internal sealed class DatabaseRepair(
     public async Task<bool> TryFetchAsync(StartSurvey survey, FoundDamage damage, CancellationToken cancellationToken)
     {
         if (_firstAsked is null && (survey.LacksSnapshot || damage.Kind == DamageKind.Suspected) && files.FileExists(options.DatabasePath))
-            RestartChecks.CheckNotBehind(survey.Own.Contents, WithDatabase(static backend => backend.ConsistentIndex, 0ul), options);
+        {
+            ulong consistentIndex = WithDatabase(static backend => backend.ConsistentIndex, 0ul);
+            RestartChecks.CheckNotBehind(survey.Own.Contents, survey.Own.Start, consistentIndex, options);
+        }
         _firstAsked ??= clock.GetTimestamp();
         // The .snap file lists the members that joined before it. Without that file only the database does.
         IReadOnlyList<string> urls = survey.Own.PeerUrls(options, survey.LacksSnapshot ? ReadMembers() : []);

@@ -47,9 +47,7 @@ internal sealed class ClientPort(GrpcHost host, EtcdApi api, WebConsole? console
     {
         long started = Stopwatch.GetTimestamp();
         await host.DrainAsync(s_drainTime);
-        while (host.Streams.Any(EndsByItself) && Stopwatch.GetElapsedTime(started) < requestTimeout)
+        while (host.Streams.Any(static stream => stream.Method.EndsByItself) && Stopwatch.GetElapsedTime(started) < requestTimeout)
             await Task.Delay(s_poll);
     }
-
-    private static bool EndsByItself(ServerCall stream) => stream.Method.Name is "RangeStream" or "Snapshot";
 }

@@ -48,6 +48,9 @@ internal sealed class Rpc(string service, string name, GrpcHandler handler, Meth
     /// <inheritdoc cref="ServerMethod.IsQuick"/>
     public RequestTest? IsQuick { get; init; }
 
+    /// <inheritdoc cref="ServerMethod.EndsByItself"/>
+    public bool EndsByItself { get; init; }
+
     /// <summary>From when a starting member serves it.</summary>
     public Readiness From { get; init; } = Readiness.Ready;
 
@@ -58,7 +61,8 @@ internal sealed class Rpc(string service, string name, GrpcHandler handler, Meth
     public Func<ServerCall, bool>? AcceptsOldData { get; init; }
 
     /// <summary>The only way from a transport to the handler.</summary>
-    public ServerMethod Through(RequestPipeline pipeline) => new(service, name, kind, call => pipeline.RunAsync(this, call)) { IsQuick = IsQuick };
+    public ServerMethod Through(RequestPipeline pipeline) =>
+        new(service, name, kind, call => pipeline.RunAsync(this, call)) { IsQuick = IsQuick, EndsByItself = EndsByItself };
 
     internal override ValueTask<GrpcStatus> RunAsync(Call call) => handler((ServerCall)call);
 }

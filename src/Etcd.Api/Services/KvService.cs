@@ -33,6 +33,7 @@ internal sealed class KvService(
             Verb = Verbs.Get,
             RatedAs = RequestOpKind.Range,
             NeedsLeader = true,
+            EndsByItself = true,
         },
         new(Service, "Compact", CompactAsync) { Right = rights.Compactor, Cost = Costs.Small, Verb = Verbs.Compact },
     ];

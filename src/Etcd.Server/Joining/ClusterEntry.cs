@@ -4,6 +4,7 @@ using Etcd.Server.Applying;
 using Etcd.Server.Boot;
 using Etcd.Server.Corruption;
 using Etcd.Server.Publishing;
+using Etcd.Server.Workers;
 using Etcd.Store.Membership;
 
 namespace Etcd.Server.Joining;
@@ -16,9 +17,6 @@ internal sealed class ClusterEntry(
     BootedMember booted, AppliedPosition applied, EmptyLogGuard guard, Publisher publisher, StartCheck check, MemberOptions options,
     TimeProvider clock, Logger log)
 {
-    private static readonly TimeSpan s_poll = TimeSpan.FromMilliseconds(2);
-    private static readonly TimeSpan s_longestPoll = TimeSpan.FromMilliseconds(50);
-
     private readonly ulong _committedAtStart = booted.Storage.InitialState().HardState.Commit;
 
     // Only entries on this member's disk are applied, so nothing after this one was ever shown. The saved commit index may lag behind what was.
@@ -33,8 +31,8 @@ internal sealed class ClusterEntry(
     /// <summary>Returns when the member serves clients, however long that takes.</summary>
     public async Task RunAsync(CancellationToken stopping)
     {
-        for (TimeSpan pause = s_poll; guard.IsActive; pause = pause < s_longestPoll ? pause + s_poll : pause)
-            await Task.Delay(pause, clock, stopping);
+        for (long started = clock.GetTimestamp(); guard.IsActive;)
+            await clock.PauseAsync(started, stopping);
         Task publishing = publisher.PublishAsync(stopping);
         // Publishing waits for the cluster's version, which an empty member among restored ones never learns: it is in their snapshot.
         // Without the token: a cancelled delay would end the wait on a thread of the pool, outside the simulator.

@@ -23,6 +23,7 @@ internal sealed class RefusalCures(IMember member, ApiOptions options)
         [EtcdError.TooManyLearners] = static () => "promote or remove a learner, or raise --max-learners on every member",
         [EtcdError.NotSupportedForLearner] = static () => "call a voting member; a learner serves only its status, snapshots and serializable reads",
         [EtcdError.NotLeader] = static () => "call the leader; `etcdctl endpoint status --cluster -w table` names it",
+        [EtcdError.LeaderTransferTimeout] = static () => "that member is down, slow or far behind; choose another, or see `etcdctl doctor`",
         [EtcdError.DatabaseDamaged] = static () => "call another member, or try again; this member's log says how its repair stands",
         [EtcdError.RecordDamaged] = static () => "the member's log names the damaged keys: put or delete them, then compact",
         [EtcdError.Corrupt] = static () => "members differ in their data; `etcdctl doctor` says what to do",

@@ -26,7 +26,8 @@ internal sealed class LeadershipCalls(
             throw new EtcdException(EtcdError.NotLeader);
         if (cluster.Current.Find(target) is null or { IsLearner: true })
             throw new EtcdException(EtcdError.BadLeaderTransferee);
-        if (!await TryTransferAsync(target, static _ => true, cancellationToken))
+        // A target with a slow disk may still win after raft has given up. One that is down cannot.
+        if (!await TryTransferAsync(target, waited => waited < AttemptTime || connections.IsConnected(target, TimeSpan.Zero), cancellationToken))
             throw new EtcdException(EtcdError.LeaderTransferTimeout);
     }
 

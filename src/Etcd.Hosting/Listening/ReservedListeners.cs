@@ -54,14 +54,17 @@ internal static class ReservedListeners
                 return;
             throw new BootException($"listen tcp {name}: {other} and {flag} name the same address", $"give {flag} a port of its own");
         }
+        // The kernel would reject the second one only when it listens, after the member has started.
+        if (!sockets.IsShared && !isChosenByKernel && FindOverlap(flags, address) is { } overlap)
+        {
+            throw new BootException(
+                $"listen tcp {name}: bind: address already in use: it overlaps {overlap}",
+                $"leave one of the two addresses out, or give {flag} another port");
+        }
         try
         {
             sockets.Reserve(address, leavesIPv6);
             flags[address] = flag;
-        }
-        catch (SocketException refused) when (refused.SocketErrorCode == SocketError.AddressAlreadyInUse && FindOverlap(flags, address) is { } overlap)
-        {
-            throw new BootException($"listen tcp {name}: {overlap} covers the same port", $"leave one of the two addresses out, or give {flag} another port", cause: refused);
         }
         catch (Exception refused) when (refused is SocketException or IOException or UnauthorizedAccessException)
         {
@@ -69,10 +72,12 @@ internal static class ReservedListeners
         }
     }
 
-    /// <summary>0.0.0.0 is every address of the machine, so no other URL can have its port.</summary>
-    private static string? FindOverlap(Dictionary<EndPoint, string> flags, EndPoint address) =>
-        flags.Where(entry => entry.Key is IPEndPoint own && address is IPEndPoint wanted && own.Port == wanted.Port && (IsEverywhere(own) || IsEverywhere(wanted)))
-            .Select(static entry => $"{entry.Key} of {entry.Value}").FirstOrDefault();
+    private static string? FindOverlap(Dictionary<EndPoint, string> flags, EndPoint address) => flags
+        .Where(entry => entry.Key is IPEndPoint own && address is IPEndPoint wanted && (Covers(own, wanted) || Covers(wanted, own)))
+        .Select(static entry => $"{entry.Key} of {entry.Value}").FirstOrDefault();
 
-    private static bool IsEverywhere(IPEndPoint address) => HostAddresses.IsWildcard(address.Address);
+    /// <summary>0.0.0.0 leaves IPv6 to a URL that has the same port.</summary>
+    private static bool Covers(IPEndPoint wildcard, IPEndPoint other) =>
+        wildcard.Port == other.Port && HostAddresses.IsWildcard(wildcard.Address)
+        && (wildcard.AddressFamily == AddressFamily.InterNetworkV6 || other.AddressFamily == AddressFamily.InterNetwork);
 }

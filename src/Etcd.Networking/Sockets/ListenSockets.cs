@@ -16,6 +16,8 @@ public sealed class ListenSockets(bool isShared = false) : IDisposable
     private readonly Lock _gate = new();
     private readonly List<(EndPoint Address, Socket Socket)> _reserved = [];
 
+    public bool IsShared => isShared;
+
     /// <summary>Takes an address for this process.</summary>
     /// <param name="leavesIPv6"><c>0.0.0.0</c> stands for IPv4 alone, because an IPv6 address has a listener on the same port.</param>
     /// <exception cref="SocketException">The address is in use or not of this machine.</exception>

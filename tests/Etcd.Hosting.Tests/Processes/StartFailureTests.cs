@@ -31,6 +31,18 @@ public sealed class StartFailureTests : IDisposable
     }
 
     [Theory]
+    [InlineData("0.0.0.0", "127.0.0.1")]
+    [InlineData("127.0.0.1", "0.0.0.0")]
+    public void OverlappingAddresses_AreBothNamed_AndNothingIsWritten(string first, string second)
+    {
+        int port = Ports.Next();
+        (string error, string cure) = Fail($"--listen-client-urls=http://{first}:{port},http://{second}:{port}");
+        Assert.Equal($"listen tcp 127.0.0.1:{port}: bind: address already in use: it overlaps 0.0.0.0:{port} of --listen-client-urls", error);
+        Assert.StartsWith("leave one of the two addresses out", cure, StringComparison.Ordinal);
+        Assert.False(Directory.Exists(_data));
+    }
+
+    [Theory]
     [InlineData(1, "does not exist")]
     [InlineData(120, "the path of a unix socket has at most 107 bytes")]
     public void ImpossibleUnixSocket_IsNamedWithTheCause(int folderLetters, string cause)

@@ -21,6 +21,9 @@ public sealed record RaftConfig
     /// <summary>Where the stable part of the log is read from. Owned by the caller, who writes it between Ready and Advance.</summary>
     public required IRaftStorage Storage { get; init; }
 
+    /// <summary>Null: a follower that lacks entries before the storage's first gets a snapshot, as in etcd.</summary>
+    public ICompactedLog? CompactedLog { get; init; }
+
     /// <summary>Ticks without a leader after which a follower campaigns; more than <see cref="HeartbeatTick"/>. etcd: 10.</summary>
     public int ElectionTick { get; init; } = 10;
 

@@ -189,6 +189,18 @@ public sealed class RaftNode
     public void ReportSnapshot(ulong id, SnapshotStatus status) =>
         _raft.Step(new Message { Type = MessageType.SnapStatus, From = id, Reject = status == SnapshotStatus.Failure });
 
+    /// <summary>As <see cref="ReportSnapshot"/>, for a snapshot that has arrived and is newer than the one in its Snap message.</summary>
+    public void ReportSnapshotArrived(ulong id, ulong index) =>
+        _raft.Step(new Message { Type = MessageType.SnapStatus, From = id, Index = index });
+
+    /// <summary><see cref="ICompactedLog.Entries"/> has another result for this follower.</summary>
+    public void ReportEntriesRead(ulong id)
+    {
+        _raft.Owner.Assert();
+        if (_raft.Role == RaftRole.Leader && _raft.Tracker.Progress.Find(id) is { } progress)
+            _raft.Replicator.FillWindow(id, progress);
+    }
+
     /// <summary>A follower forgets its leader, so that it may vote for another at once.</summary>
     public void ForgetLeader() => _raft.Step(new Message { Type = MessageType.ForgetLeader });
 

@@ -122,7 +122,11 @@ internal sealed class LeaderSteps
         ulong probe = message.RejectHint;
         // Compat: members of 3.4 send no term with the hint.
         if (message.LogTerm > 0)
+        {
             probe = _raft.Log.FindConflictByTerm(message.RejectHint, message.LogTerm).Index;
+            while (probe < _raft.Log.FirstIndex && _raft.Config.CompactedLog?.TermOf(probe) > message.LogTerm)
+                probe--;
+        }
         if (!progress.TryDecrease(message.Index, probe))
             return;
         _raft.Lines.Write(RaftLogLevel.Debug, $"{_raft.Id:x} decreased progress of {message.From:x} to [{progress}]");
@@ -167,12 +171,7 @@ internal sealed class LeaderSteps
     private void ContinueSending(ulong from, Progress progress)
     {
         if (from != _raft.Id)
-        {
-            while (_raft.Replicator.TrySendAppend(from, progress, sendIfEmpty: false))
-            {
-                // The window may have opened for several messages.
-            }
-        }
+            _raft.Replicator.FillWindow(from, progress);
         if (from == _raft.LeadTransferee && progress.Match == _raft.Log.LastIndex)
         {
             _raft.Lines.Write(RaftLogLevel.Info, $"{_raft.Id:x} sent MsgTimeoutNow to {from:x} after received MsgAppResp");
@@ -199,8 +198,7 @@ internal sealed class LeaderSteps
         if (progress.State != ProgressState.Snapshot)
             return;
         // Forget the snapshot's index first, or a failed one would be probed as if it had arrived.
-        if (message.Reject)
-            progress.PendingSnapshot = 0;
+        progress.PendingSnapshot = message.Reject ? 0 : Math.Max(progress.PendingSnapshot, message.Index);
         progress.BecomeProbe();
         _raft.Lines.Write(RaftLogLevel.Debug, $"{_raft.Id:x} snapshot {(message.Reject ? "failed" : "succeeded")}, resumed sending replication messages to {message.From:x} [{progress}]");
         // Arrived: its AppResp comes soon. Failed: wait for a heartbeat before trying again.

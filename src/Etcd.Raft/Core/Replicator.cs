@@ -39,8 +39,9 @@ internal sealed class Replicator(RaftCore raft)
     {
         if (progress.IsPaused)
             return false;
-        ulong previousIndex = progress.Next - 1;
-        if (raft.Log.Term(previousIndex, out ulong previousTerm) is not null)
+        if (progress.Next < raft.Log.FirstIndex && raft.Config.CompactedLog is { } compacted)
+            return TrySendCompacted(compacted, to, progress, sendIfEmpty);
+        if (raft.Log.Term(progress.Next - 1, out ulong previousTerm) is not null)
             return TrySendSnapshot(to, progress);
         ReadOnlyMemory<Entry> entries = default;
         RaftError? error = null;
@@ -51,20 +52,51 @@ internal sealed class Replicator(RaftCore raft)
             return false;
         if (error is not null)
             return TrySendSnapshot(to, progress);
+        SendAppend(to, progress, previousTerm, entries);
+        return true;
+    }
+
+    /// <summary>Sends until the window is full, or nothing is missing.</summary>
+    public void FillWindow(ulong to, Progress progress)
+    {
+        while (TrySendAppend(to, progress, sendIfEmpty: false))
+        {
+        }
+    }
+
+    private bool TrySendCompacted(ICompactedLog compacted, ulong to, Progress progress, bool sendIfEmpty)
+    {
+        if (compacted.TermOf(progress.Next - 1) is not { } previousTerm)
+            return TrySendSnapshot(to, progress);
+        // Nothing is read for a follower that is down.
+        if (progress.State == ProgressState.Probe && !progress.RecentActive)
+            return false;
+        bool isFull = progress.Inflights.IsFull || progress.Inflights.Bytes >= compacted.MaxInflightBytes;
+        if (isFull && !sendIfEmpty)
+            return false;
+        ReadOnlyMemory<Entry> entries = default;
+        if (!isFull && compacted.Entries(to, progress.Next, out entries) is { } error)
+            return error == RaftError.Compacted && TrySendSnapshot(to, progress);
+        SendAppend(to, progress, previousTerm, entries);
+        progress.FlowPaused |= isFull;
+        return true;
+    }
+
+    private void SendAppend(ulong to, Progress progress, ulong previousTerm, ReadOnlyMemory<Entry> entries)
+    {
         raft.Send(new Message
         {
             Type = MessageType.App,
             From = raft.Id,
             To = to,
             Term = raft.Term,
-            Index = previousIndex,
+            Index = progress.Next - 1,
             LogTerm = previousTerm,
             Entries = EntryList.Of(entries),
             Commit = raft.Log.Committed,
         });
         progress.SentEntries(entries.Length, EntrySize.Payload(entries.Span));
         progress.SentCommit(raft.Log.Committed);
-        return true;
     }
 
     private bool TrySendSnapshot(ulong to, Progress progress)

@@ -8,11 +8,12 @@ internal sealed class Inflights(int maxMessages, ulong maxBytes)
 {
     private (ulong LastIndex, ulong Bytes)[] _ring = [];
     private int _start;
-    private ulong _bytes;
 
     public int Count { get; private set; }
 
-    public bool IsFull => Count == maxMessages || (maxBytes != 0 && _bytes >= maxBytes);
+    public ulong Bytes { get; private set; }
+
+    public bool IsFull => Count == maxMessages || (maxBytes != 0 && Bytes >= maxBytes);
 
     /// <summary>A message was sent. Last indexes must grow.</summary>
     public void Add(ulong lastIndex, ulong bytes)
@@ -22,7 +23,7 @@ internal sealed class Inflights(int maxMessages, ulong maxBytes)
             Grow();
         _ring[(_start + Count) % _ring.Length] = (lastIndex, bytes);
         Count++;
-        _bytes += bytes;
+        Bytes += bytes;
     }
 
     /// <summary>Everything up to <paramref name="index"/> arrived.</summary>
@@ -30,13 +31,13 @@ internal sealed class Inflights(int maxMessages, ulong maxBytes)
     {
         while (Count > 0 && _ring[_start].LastIndex <= index)
         {
-            _bytes -= _ring[_start].Bytes;
+            Bytes -= _ring[_start].Bytes;
             _start = (_start + 1) % _ring.Length;
             Count--;
         }
     }
 
-    public void Reset() => (_start, Count, _bytes) = (0, 0, 0);
+    public void Reset() => (_start, Count, Bytes) = (0, 0, 0);
 
     private void Grow()
     {

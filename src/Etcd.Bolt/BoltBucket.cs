@@ -85,7 +85,10 @@ public readonly struct BoltBucket
                 throw page.Corrupt($"tree is deeper than {PageFormat.MaxDepth} pages: it has a cycle");
             int child = page.FindChild(search, bounds);
             bounds = page.BoundsOf(child);
-            page = verifiesPages ? view.Page(page[child].Child) : view.UnverifiedPage(page[child].Child);
+            PageId id = page[child].Child;
+            page = verifiesPages ? view.Page(id) : view.UnverifiedPage(id);
+            if (!verifiesPages)
+                view.ReadOverflow(id, page.Overflow);
         }
         int index = page.Find(search, bounds, out bool isFound);
         element = !isFound ? default : verifiesPages ? page[index] : page.Verified(index, verifiesValue);

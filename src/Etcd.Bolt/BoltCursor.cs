@@ -14,7 +14,6 @@ namespace Etcd.Bolt;
 public sealed class BoltCursor
 {
     private const int UsualDepth = 6;
-    private const int ReadAheadPages = 32;
 
     private readonly BoltReadTransaction? _reader;
     private readonly BoltWriteBucket? _writer;
@@ -22,7 +21,7 @@ public sealed class BoltCursor
     private CursorFrame[] _path = new CursorFrame[UsualDepth];
     private int _depth;
     private long _changesSeen;
-    private ulong _readAheadFrom;
+    private int _walkedLeaves, _readAheadTo; // The second is an index in the present leaf's parent.
     private bool _isAt;
     private Element _element;
 
@@ -144,6 +143,7 @@ public sealed class BoltCursor
     {
         _depth = 0;
         _isAt = false;
+        _walkedLeaves = _readAheadTo = 0;
         DatabaseView view = View;
         if (_writer is null)
         {
@@ -187,7 +187,7 @@ public sealed class BoltCursor
                 Top.Index += isForward ? 1 : -1;
             }
             while ((uint)Top.Index >= (uint)Top.Count);
-            PushChild(isWalking: true);
+            PushChild(isWalking: isForward);
             if (isForward)
                 DescendFirst();
             else
@@ -207,11 +207,16 @@ public sealed class BoltCursor
             Push(new CursorFrame(child));
             return;
         }
-        if (isWalking && _writer is not null)
-            ReadAround(parent.Child);
         TreePage page = View.Page(parent.Child);
-        if (isWalking && page.IsLeaf)
+        if (!page.IsLeaf)
         {
+            _readAheadTo = 0;
+        }
+        else if (isWalking)
+        {
+            // Other writers wait for a walk in the write transaction, so it never relies on the cache.
+            if (_writer is not null || View.ExceedsCache)
+                ReadLeavesAhead(pagesEach: page.Overflow + 1L);
             page.PrefetchKeys();
             if (Top.Index + 1 < Top.Count)
                 View.Prefetch(Top[Top.Index + 1].Child);
@@ -220,14 +225,17 @@ public sealed class BoltCursor
         Push(new CursorFrame(page));
     }
 
-    // Other writers wait for a walk in the write transaction, so pages that are not in the kernel's cache must not come one by one.
-    private void ReadAround(PageId page)
+    /// <summary>Twice as many as were walked, so that a short walk reads little. A branch does not say how long its children are.</summary>
+    private void ReadLeavesAhead(long pagesEach)
     {
-        ulong from = page.Number - (page.Number % ReadAheadPages);
-        if (from == _readAheadFrom || from >= View.Meta.HighWater)
+        int leaves = (int)Math.Min(2L * ++_walkedLeaves, ReadAhead.WindowBytes / (pagesEach * View.Meta.PageSizeBytes));
+        if (_readAheadTo - Top.Index > leaves / 2)
             return;
-        _readAheadFrom = from;
-        View.Mapping.Prefetch((long)from * View.Meta.PageSizeBytes, (long)ReadAheadPages * View.Meta.PageSizeBytes);
+        var ahead = new ReadAhead(View);
+        int end = Math.Min(Top.Index + 1 + leaves, Top.Count);
+        for (_readAheadTo = Math.Max(_readAheadTo, Top.Index + 1); _readAheadTo < end; _readAheadTo++)
+            ahead.Add(Top[_readAheadTo].Child, pagesEach);
+        ahead.Flush();
     }
 
     private void RequireRange(in TreePage page, ReadOnlySpan<byte> from)

@@ -18,8 +18,7 @@ internal static unsafe class BitCorrection
         List<long> corrected = [];
         long last = (meta.SizeBytes / BlockSums.BlockBytes) - 1;
         long block = (long)PageId.FirstData * meta.PageSizeBytes / BlockSums.BlockBytes;
-        map.Prefetch(0, meta.SizeBytes);
-        for (; (block = sums.FindMismatch(map.Pointer, block, last)) >= 0; block++)
+        for (; (block = FindMismatch(map, sums, block, last)) >= 0; block++)
         {
             byte* found = map.Pointer + (block * BlockSums.BlockBytes);
             if (FindBit(BlockSums.Compute(found) ^ sums[block]) is not { } bit)
@@ -30,6 +29,18 @@ internal static unsafe class BitCorrection
             corrected.Add((block * BlockSums.BlockBytes) + (bit / 8));
         }
         return corrected;
+    }
+
+    private static long FindMismatch(MappedFile map, BlockSums sums, long first, long last)
+    {
+        const int WindowBlocks = ReadAhead.WindowBytes / BlockSums.BlockBytes;
+        for (; first <= last; first += WindowBlocks)
+        {
+            map.Prefetch(first * BlockSums.BlockBytes, 2 * ReadAhead.WindowBytes);
+            if (sums.FindMismatch(map.Pointer, first, Math.Min(first + WindowBlocks - 1, last)) is >= 0 and var block)
+                return block;
+        }
+        return -1;
     }
 
     /// <summary>A CRC is linear: what one bit does to it depends only on how many bits follow.</summary>

@@ -44,14 +44,14 @@ internal sealed unsafe class ChecksumFile(IFileSystem files, string path) : IDis
         using IFile? file = meta.Tag != 0 && files.FileExists(path) ? files.OpenFile(path, FileOpenMode.Read) : null;
         _isCurrent = WasFound = file is not null && HasTag(file, meta.Tag);
         _tag = meta.Tag;
-        if (!WasFound)
-            database.Prefetch(0, meta.SizeBytes);
         for (long sector = 0; sector < sectors; sector++)
         {
             if (sector % SectorsAtOnce == 0)
                 _buffer.AsSpan(WasFound ? file!.Read((1 + sector) * SectorBytes, _buffer) : 0).Clear();
             ReadOnlySpan<byte> stored = _buffer.AsSpan((int)(sector % SectorsAtOnce) * SectorBytes, SectorBytes);
             long first = sector * SectorSums;
+            if (!WasFound && sector % SectorsAtOnce == 0)
+                database.Prefetch(first * BlockSums.BlockBytes, 2 * ReadAhead.WindowBytes);
             if (!WasFound || !IsWhole(stored, 1 + sector))
             {
                 Note(first, database.Pointer + (first * BlockSums.BlockBytes), Math.Min(SectorSums, blocks - first));

@@ -37,6 +37,7 @@ internal sealed unsafe class DatabaseView
         _highWater = meta.HighWater;
         Meta = meta;
         Path = path;
+        ExceedsCache = meta.SizeBytes > mapping.CacheBytes;
     }
 
     public Meta Meta { get; }
@@ -46,6 +47,9 @@ internal sealed unsafe class DatabaseView
     public MappedFile Mapping => _mapping;
 
     public bool HasChecksums => _sums is not null;
+
+    /// <summary>Most pages come from the disk, so asking for them ahead is worth a system call.</summary>
+    public bool ExceedsCache { get; }
 
     public int Readers => Volatile.Read(ref _readers) & ~Retired;
 
@@ -95,8 +99,16 @@ internal sealed unsafe class DatabaseView
     {
         PageHeader header = Header(id, out byte* start);
         long bytes = (header.Overflow + 1L) * _pageSizeBytes;
+        ReadOverflow(id, header.Overflow);
         Verify(start, bytes);
         return Checked(start, bytes, header);
+    }
+
+    /// <summary>Asks for the rest of a page with large values in one read.</summary>
+    public void ReadOverflow(PageId id, long overflow)
+    {
+        if (ExceedsCache && overflow > 1)
+            _mapping.Prefetch(((long)id.Number + 1) * _pageSizeBytes, overflow * _pageSizeBytes);
     }
 
     /// <summary>As <see cref="Page"/>, without the checksums: it is safe to read, and may be wrong.</summary>

@@ -50,6 +50,8 @@ internal static unsafe class FreePages
                 if (!reachable.Add(number))
                     throw page.Corrupt($"page {number}: multiple references");
             }
+            if (!page.IsLeaf && view.ExceedsCache)
+                ReadHeadsAhead(view, page);
             for (int i = 0; i < page.Count; i++)
             {
                 if (!page.IsLeaf)
@@ -61,10 +63,19 @@ internal static unsafe class FreePages
         return reachable;
     }
 
+    private static void ReadHeadsAhead(DatabaseView view, in TreePage branch)
+    {
+        var ahead = new ReadAhead(view);
+        for (int i = 0; i < branch.Count; i++)
+            ahead.Add(branch[i].Child, pages: 1);
+        ahead.Flush();
+    }
+
     private static void AddUnreachable(DatabaseView view, Freelist freelist)
     {
         // The walk visits every page in tree order; a cold disk is twenty times faster in file order.
-        view.Mapping.Prefetch(0, view.Meta.SizeBytes);
+        if (!view.ExceedsCache)
+            view.Mapping.Prefetch(0, view.Meta.SizeBytes);
         PageBitmap reachable = Reachable(view);
         for (ulong page = PageId.FirstData; page < view.Meta.HighWater; page++)
         {

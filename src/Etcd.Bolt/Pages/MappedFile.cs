@@ -12,6 +12,9 @@ internal sealed unsafe class MappedFile(IFileMapping mapping)
 
     public long Length => mapping.Length;
 
+    /// <inheritdoc cref="IFileMapping.CacheBytes"/>
+    public long CacheBytes => mapping.CacheBytes;
+
     /// <summary>Brings a part of the file into memory in large reads, ahead of a walk over all its pages.</summary>
     public void Prefetch(long offset, long length) => mapping.Prefetch(offset, length);
 

@@ -119,6 +119,9 @@ public unsafe interface IFileMapping : IDisposable
     /// <summary>Bytes of address space.</summary>
     long Length { get; }
 
+    /// <summary>A file up to this size can be expected to stay in the kernel's cache.</summary>
+    long CacheBytes => long.MaxValue;
+
     /// <summary>Asks for a part of the file to be brought into memory in large sequential reads. A hint: never fails.</summary>
     void Prefetch(long offset, long length)
     {

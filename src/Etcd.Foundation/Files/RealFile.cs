@@ -129,6 +129,9 @@ internal sealed unsafe class RealFileMapping : IFileMapping
 
     public long Length { get; }
 
+    // The cache counts against a container's limit, and shares it with the heap.
+    public long CacheBytes { get; } = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 2;
+
     public void Prefetch(long offset, long length) => Posix.Prefetch(_pointer, Length, offset, length);
 
     public void ReleasePages(long length) => Posix.ReleasePages(_pointer, Math.Min(length, Length));

@@ -35,6 +35,12 @@ public sealed class CrashDisk : IFileSystem
     /// <summary>Space on the disk; a write or reservation beyond it ends with ENOSPC, a write after part of its work.</summary>
     public long CapacityBytes { get; set; } = long.MaxValue;
 
+    /// <summary>What later maps say of the kernel's cache.</summary>
+    public long CacheBytes { get; set; } = long.MaxValue;
+
+    /// <summary>Told the offset and length of each part that a later map is asked to read ahead.</summary>
+    public Action<long, long>? Prefetched { get; set; }
+
     /// <summary>Space taken by files, in blocks of 4096 bytes.</summary>
     public long UsedBytes
     {
@@ -288,7 +294,8 @@ public sealed class CrashDisk : IFileSystem
             {
                 lock (_lock)
                     content.Unmap(gone);
-            });
+            })
+            { CacheBytes = CacheBytes, Prefetched = Prefetched };
             content.Map(mapping);
             return mapping;
         }

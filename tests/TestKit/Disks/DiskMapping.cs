@@ -22,6 +22,12 @@ internal sealed unsafe class DiskMapping : IFileMapping
 
     public long Length { get; }
 
+    public required long CacheBytes { get; init; }
+
+    public Action<long, long>? Prefetched { get; init; }
+
+    public void Prefetch(long offset, long length) => Prefetched?.Invoke(offset, length);
+
     /// <summary>Copies what lies inside the mapping; the rest of the bytes is ignored.</summary>
     public void Store(long offset, ReadOnlySpan<byte> bytes)
     {

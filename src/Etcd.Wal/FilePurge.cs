@@ -31,14 +31,16 @@ public static class FilePurge
     /// <param name="kind">Which files.</param>
     /// <param name="maxFiles">How many may stay; 0 keeps all.</param>
     /// <param name="beforeClosing">Gets each file that had to be locked, when its name is gone.</param>
+    /// <param name="keptPath">This file stays in any case, and all newer ones.</param>
     /// <exception cref="IOException">The disk refused.</exception>
-    public static PurgeResult Run(IFileSystem files, string directory, PurgeKind kind, int maxFiles, Action<IFile>? beforeClosing = null)
+    public static PurgeResult Run(
+        IFileSystem files, string directory, PurgeKind kind, int maxFiles, Action<IFile>? beforeClosing = null, string? keptPath = null)
     {
         List<string> deleted = [];
         if (maxFiles <= 0)
             return new PurgeResult(deleted, null);
         List<string> names = [.. files.List(directory).Where(name => name.EndsWith(kind.Suffix, StringComparison.Ordinal))];
-        for (int i = 0; i < names.Count - maxFiles; i++)
+        for (int i = 0; i < names.Count - maxFiles && names[i] != Path.GetFileName(keptPath); i++)
         {
             string path = Path.Combine(directory, names[i]);
             using IFile? file = kind.MustLock ? files.OpenFile(path, FileOpenMode.ReadWrite) : null;

@@ -30,7 +30,26 @@ public static class WalReader
     public static IReadOnlyList<WalSnapshot> ValidSnapshots(IFileSystem files, string directory)
     {
         var segmentDirectory = new SegmentDirectory(files, directory);
-        (SegmentName[] names, _) = segmentDirectory.List();
+        return SnapshotsIn(segmentDirectory, segmentDirectory.List().Names);
+    }
+
+    /// <summary>The last of <see cref="ValidSnapshots"/>: at least two if there are so many, because a start falls
+    /// back to the second. Old segments that were kept for another member cost no time, and their damage does no harm.</summary>
+    public static IReadOnlyList<WalSnapshot> NewestSnapshots(IFileSystem files, string directory)
+    {
+        const int UsualSegments = 5;
+        var segmentDirectory = new SegmentDirectory(files, directory);
+        SegmentName[] names = segmentDirectory.List().Names;
+        for (int count = UsualSegments; ; count *= 4)
+        {
+            List<WalSnapshot> snapshots = SnapshotsIn(segmentDirectory, names[Math.Max(names.Length - count, 0)..]);
+            if (snapshots.Count >= 2 || count >= names.Length)
+                return snapshots;
+        }
+    }
+
+    private static List<WalSnapshot> SnapshotsIn(SegmentDirectory segmentDirectory, SegmentName[] names)
+    {
         using SegmentSet segments = segmentDirectory.OpenForRead(names);
         var reader = new RecordReader(segments.Items);
         List<WalSnapshot> snapshots = [];

@@ -4,6 +4,7 @@ using Etcd.Foundation.FailPoints;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Threading;
 using Etcd.Protocol.Raft;
+using Etcd.Wal.Indexing;
 using Etcd.Wal.Records;
 using Etcd.Wal.Segments;
 
@@ -67,6 +68,9 @@ public sealed class WriteAheadLog : IDisposable
     /// <summary>What the next entries are encrypted with; null if they are plain.</summary>
     public DataKey? Key { get; private set; }
 
+    /// <summary>Reads saved entries again.</summary>
+    public required EntryIndex Index { get; init; }
+
     /// <summary>Of the entry that was saved last, or of a newer snapshot.</summary>
     public ulong LastIndex => Volatile.Read(ref _lastIndex);
 
@@ -106,6 +110,7 @@ public sealed class WriteAheadLog : IDisposable
         WriteAheadLog log = new(files, directory, metadata.ToArray(), options, segments, crc: 0, tailOffset: 0)
         {
             Key = options.Keys.Current,
+            Index = new EntryIndex(files),
         };
         try
         {
@@ -172,11 +177,12 @@ public sealed class WriteAheadLog : IDisposable
             try
             {
                 var reader = new RecordReader(segments.Items);
-                var replay = new LogReplay(start, keepsEntries: true, options.Keys);
+                var index = new EntryIndex(files);
+                var replay = new LogReplay(start, keepsEntries: true, options.Keys, index);
                 replay.Run(reader);
                 // Compat: etcd loses this error when it opens for writing and would start without the snapshot's position.
                 if (replay.HasStart)
-                    recovery = Recover(files, directory, segments, reader, replay, ignored, options);
+                    recovery = Recover(files, directory, segments, reader, replay, index, ignored, options);
             }
             finally
             {
@@ -230,6 +236,7 @@ public sealed class WriteAheadLog : IDisposable
             try
             {
                 _records.AppendSnapshot(snapshot);
+                Index.Add(snapshot);
                 (_lastIndex, _snapshotIndex) = (Math.Max(_lastIndex, snapshot.Index), snapshot.Index);
                 WriteAndSync();
             }
@@ -323,6 +330,7 @@ public sealed class WriteAheadLog : IDisposable
         SegmentSet segments,
         RecordReader reader,
         LogReplay replay,
+        EntryIndex index,
         string[] ignored,
         WalOptions options)
     {
@@ -338,6 +346,7 @@ public sealed class WriteAheadLog : IDisposable
             _state = replay.HardState,
             _lastIndex = replay.LastIndex,
             Key = replay.Key,
+            Index = index,
         };
         // A process that was killed may have left records that only the page cache has. From here on others may be told about them.
         log.SyncTail();
@@ -365,10 +374,13 @@ public sealed class WriteAheadLog : IDisposable
         while (!entries.IsEmpty)
         {
             int count = 1;
+            var place = new RecordPlace(_segments.Tail.Path, _tailOffset + _records.Pending.Length, _records.Crc, Key);
             if (cipher is null)
                 _records.AppendEntry(entries[0], dialect);
             else
                 count = _records.AppendEncrypted(cipher, entries, dialect);
+            foreach (ref readonly Entry entry in entries[..count])
+                Index.Add(entry, place);
             _lastIndex = entries[count - 1].Index;
             entries = entries[count..];
             WriteIfLarge();

@@ -2,17 +2,20 @@ using Etcd.Encryption;
 using Etcd.Foundation;
 using Etcd.Protocol.Raft;
 using Etcd.Protocol.Wire;
+using Etcd.Wal.Indexing;
 
 namespace Etcd.Wal.Records;
 
 /// <summary>Folds the records of a log into what they mean from a snapshot on.</summary>
 /// <remarks>The checksum covers a record's data but not its type, and one bit makes an entry of a hard state. So what raft promises is
 /// checked as well: terms and commit indexes never go back, and a committed entry is never replaced.</remarks>
-internal sealed class LogReplay(WalSnapshot start, bool keepsEntries, Keyring keys)
+/// <param name="index">Told of every entry and snapshot, also before the start.</param>
+internal sealed class LogReplay(WalSnapshot start, bool keepsEntries, Keyring keys, EntryIndex? index = null)
 {
     private readonly List<Entry> _entries = [];
     private readonly List<ulong> _terms = []; // Of the entries, also if those are not kept.
     private (string Path, long Offset) _first; // Where the first entry is.
+    private uint _crcBefore; // Of the record that is being applied.
 
     /// <summary>Null if no segment had any.</summary>
     public byte[]? Metadata { get; private set; }
@@ -35,7 +38,7 @@ internal sealed class LogReplay(WalSnapshot start, bool keepsEntries, Keyring ke
     /// <exception cref="KeyException">A segment is encrypted, and the keys do not open it.</exception>
     public void Run(RecordReader reader)
     {
-        while (reader.TryRead(out WalRecord record))
+        for (; reader.TryRead(out WalRecord record); _crcBefore = reader.Crc)
         {
             try
             {
@@ -90,6 +93,7 @@ internal sealed class LogReplay(WalSnapshot start, bool keepsEntries, Keyring ke
     {
         Entry entry = EntryCodec.Read(encoded);
         LastIndex = entry.Index;
+        index?.Add(entry, new RecordPlace(record.Path, record.Offset, _crcBefore, Key));
         if (entry.Index <= start.Index)
         {
             DropFrom(0);
@@ -159,6 +163,7 @@ internal sealed class LogReplay(WalSnapshot start, bool keepsEntries, Keyring ke
     {
         WalSnapshot snapshot = WalSnapshot.Read(record.Data.Span);
         LastIndex = Math.Max(LastIndex, snapshot.Index);
+        index?.Add(snapshot);
         if (snapshot.Index != start.Index)
             return;
         if (snapshot.Term != start.Term)

@@ -26,6 +26,11 @@ internal sealed class RecordReader
         _window = new FileWindow(segments[0].File);
     }
 
+    /// <summary>Begins at a record in the middle of one segment.</summary>
+    /// <param name="crc">The running checksum before that record.</param>
+    public RecordReader(Segment segment, long offset, uint crc) : this([segment]) =>
+        (EndOffset, Crc) = (Math.Min(offset, _window.Length), crc);
+
     /// <summary>Running checksum after the last record read.</summary>
     public uint Crc { get; private set; }
 

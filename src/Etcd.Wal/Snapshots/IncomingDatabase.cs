@@ -36,6 +36,10 @@ public sealed class IncomingDatabase : IDisposable
         Length += bytes.Length;
     }
 
+    /// <summary>Writes to the disk what has arrived, so that little is left for <see cref="Complete"/>.</summary>
+    /// <exception cref="IOException">The disk refused.</exception>
+    public void Sync() => _file.SyncData();
+
     /// <summary>Gives the file its final name; durable when this returns.</summary>
     /// <param name="index">Raft index of the snapshot. If its database is there already, that one stays.</param>
     /// <returns>The path.</returns>

@@ -30,6 +30,15 @@ internal static class ClusterLoads
         await client.Cluster.AddAsync([peerUrl], isLearner: false, CancellationToken.None);
     }
 
+    /// <summary>Removes the member with this URL, and adds a new one there.</summary>
+    public static async Task ReplaceAsync(string endpoint, string peerUrl)
+    {
+        using var client = new EtcdClient(endpoint);
+        MemberListResponse listed = await client.Cluster.ListAsync(isSerializable: false);
+        await client.Cluster.RemoveAsync(listed.Members.Single(member => member.PeerURLs.Contains(peerUrl)).ID, CancellationToken.None);
+        await AddAsync(endpoint, peerUrl);
+    }
+
     /// <summary>Waits until a new member has applied what another one had applied at the beginning.</summary>
     public static async Task CaughtUpAsync(string newcomer, string other)
     {

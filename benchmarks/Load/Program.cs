@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using Etcd.Benchmarks.Load.Everyday;
 using Etcd.Benchmarks.Load.Flooding;
+using Etcd.Benchmarks.Load.Kubernetes;
 using Etcd.Client;
 using Etcd.Protocol.Rpc;
 using Google.Protobuf;
@@ -27,10 +28,11 @@ internal static class Program
                             single ENDPOINT SECONDS|until FILE  paced ENDPOINT FILE                 mixed ENDPOINT CLIENTS SECONDS
                             watch ENDPOINT WATCHERS SECONDS     connect ENDPOINT CLIENTS WATCHES
                             renew ENDPOINT SECONDS              expire ENDPOINT LEASES SECONDS      churn ENDPOINT KEYS SECONDS PUTS-PER-SECOND
-                            leader ENDPOINT,…    leader-changes ENDPOINT,…    add ENDPOINT PEER-URL    caught-up ENDPOINT OTHER
+                            leader ENDPOINT,…    leader-changes ENDPOINT,…    add|replace ENDPOINT PEER-URL    caught-up ENDPOINT OTHER
                             calls URL put|range|login[+token] SECONDS CONNECTIONS CALLS [CERTIFICATES]
                             fill-random ENDPOINT KEYS VALUE-BYTES                                   churn-random ENDPOINT KEYS SECONDS
                             everyday ENDPOINT,… paced|bursts|watched|put|get|txn|idle SECONDS PID,…
+                            kubernetes ENDPOINT,… PODS pods|random create|list|update SECONDS|replace WRITES|serve FILE RATE [COMPACT-SECONDS]
                             floods --help
                 """);
             return 2;
@@ -49,6 +51,7 @@ internal static class Program
             case "leader": Print("leader", await ClusterLoads.LeaderAsync(endpoint.Split(','))); break;
             case "leader-changes": await LeaderChanges.RunAsync(endpoint.Split(',')); break;
             case "add": await ClusterLoads.AddAsync(endpoint, arguments[2]); break;
+            case "replace": await ClusterLoads.ReplaceAsync(endpoint, arguments[2]); break;
             case "caught-up": await ClusterLoads.CaughtUpAsync(endpoint, arguments[2]); break;
             case "calls": await CallLoad.PrintAsync(new Uri(endpoint), arguments[2], TimeSpan.FromSeconds(second), arguments[4..]); break;
             case "churn": await CallLoad.ChurnAsync(new Uri($"http://{endpoint}"), first, TimeSpan.FromSeconds(second), Number(arguments, 4)); break;
@@ -58,6 +61,7 @@ internal static class Program
             case "expire": await Crowds.GrantAsync(endpoint, first, TimeSpan.FromSeconds(second)); break;
             case "mixed": await MixedLoad.PrintAsync(endpoint, first, TimeSpan.FromSeconds(second)); break;
             case "everyday": return EverydayCommand.Run(endpoint.Split(','), arguments[2], second, arguments[4].Split(','));
+            case "kubernetes": return await KubernetesCommand.RunAsync(endpoint.Split(','), first, arguments[3] == "random", arguments[4..]);
             default: return 2;
         }
         return 0;

@@ -1,4 +1,4 @@
-# Sourced by `cluster` and `everyday`, after members.sh: starts and stops the members of one cluster, in the folder $work.
+# Sourced by `cluster`, `everyday`, `kubernetes` and `large`, after members.sh: starts and stops the members of one cluster, in the folder $work.
 # shellcheck shell=bash
 
 work=$(mktemp -d)
@@ -22,8 +22,9 @@ launch() {
   pids[$1]=$!
 }
 
+# await_health N [SECONDS]
 await_health() {
-  local deadline=$((SECONDS + 60))
+  local deadline=$((SECONDS + ${2:-60}))
   until curl -fs "http://127.0.0.1:${clients[$1]}/health" 2>/dev/null | grep -q '"true"'; do
     if [ $SECONDS -ge $deadline ] || ! kill -0 "${pids[$1]}"; then
       cat "$work/log$1" >&2

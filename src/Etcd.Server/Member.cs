@@ -17,6 +17,7 @@ using Etcd.Server.Auditing;
 using Etcd.Server.Autopilot;
 using Etcd.Server.Boot;
 using Etcd.Server.Capabilities;
+using Etcd.Server.CatchingUp;
 using Etcd.Server.Corruption;
 using Etcd.Server.Encrypting;
 using Etcd.Server.Feed;
@@ -71,6 +72,7 @@ public sealed class Member : IMember, IAsyncDisposable
     private readonly IOwnerLoop _raftThread, _logThread, _applyThread;
     private readonly MemberLoop _memberLoop;
     private readonly LogWriter _logWriter;
+    private readonly EntryReader _reader;
     private readonly ApplyLoop _applyLoop;
     private readonly AppliedPosition _applied = new();
     private readonly EntryEffects _effects;
@@ -150,14 +152,15 @@ public sealed class Member : IMember, IAsyncDisposable
         var questions = new PeerQuestions(peers.Calls, clock, log.For("server/peers"));
         var capabilities = new ClusterCapabilities(MemberId, Feature.Own, cluster, connections, questions, clock, log.For("server/versions"));
         _capabilities = capabilities;
-        var snapshotSender = new SnapshotSender(
-            _rooms, _network, applyInbox, _applied, Feed, _inbox, capabilities, clock, log.For("server/snapshots"));
+        var snapshotSender = new SnapshotSender(_rooms, _network, applyInbox, _applied, _inbox, _view, capabilities, questions, _ids.Next,
+            options, clock, log.For("server/snapshots"));
+        SnapshotReceiver receiver = _lifetime.Own(new SnapshotReceiver(booted.Snapshots, files, options, clock, log.For("server/peers")));
         var peerSender = new PeerSender(cluster, _network, snapshotSender, AppendTraffic, heartbeats, observer);
         var guard = new EmptyLogGuard(
             booted, _applied, _view, _network, questions, _inbox, new DamageMarks(files, options), options, _end, clock,
             log.For("server/peers"), stopping);
         _front = new PeerFront(MemberId, ClusterId, options, cluster, _view, _inbox, guard, limits, AppendTraffic, snapshotSender,
-            booted.Snapshots, _retirement, files, log.For("server/peers"));
+            receiver, _retirement, log.For("server/peers"));
         var versionProposals = new VersionProposals(_proposer, _ids);
         var versions = new VersionMonitor(MemberId, options, cluster, questions, versionProposals, clock, log.For("server/versions"));
         var publisher = new Publisher(
@@ -174,14 +177,18 @@ public sealed class Member : IMember, IAsyncDisposable
             MemberId, cluster, _view, _inbox, connections, RaftStatusAsync, options, clock, log.For("server/leadership"));
         _stalls = new StallWatch(options, clock, log.For("server/stalls"));
         var raftLog = new RaftLogger(MemberId, log.For("raft"));
-        RaftNode raft = NewRaft(raftLog, limits, clock);
+        var costs = new CatchUpCosts(() => _rooms.Backend.SizeInUseBytes, options);
+        var hold = new SegmentHold(booted.Log.Index, costs, options.CatchesUpFromDisk);
+        _reader = new EntryReader(booted.Log.Index, _inbox, options.Executor, _end.Fail, log.For("server/catch-up"));
+        var catchUp = new CatchUp(booted.Log.Index, _reader, booted.Storage, costs, limits, clock, log.For("server/catch-up"));
+        RaftNode raft = NewRaft(raftLog, catchUp, limits, clock);
         _view.SetVoters(MemberId, raft.Status().Config);
         _view.LeaderChanged += new LeaderChanges(MemberId, _view, _rooms.Leases, heartbeats, observer, raftLog).Follow;
         if (!options.WaitsForNextLeader)
             _view.LeaderReplaced += () => _barrier.FailUnanswered(EtcdError.LeaderChanged);
         var termCheck = new UrgentCapability(Feature.ProposalTerm, capabilities, options.Executor, _raftThread.Wake, stopping);
         _memberLoop = new MemberLoop(raft, booted.Storage, _inbox, logInbox, applyInbox, peerSender, _view, _barrier, _clients,
-            termCheck.IsSupportedBy, Feed, limits, options, observer, log.For("server/raft"));
+            termCheck.IsSupportedBy, Feed, catchUp, hold, limits, options, observer, log.For("server/raft"));
         _logWriter = new LogWriter(booted.Log, booted.Snapshots, logInbox, _inbox, _stalls, log.For("wal"));
         _snapshots = new SnapshotKeeper(_rooms, booted.Storage, booted.Snapshots, logInbox, _inbox, limits, options, _end, log.For("server/snapshots"));
         var quota = new Quota(_rooms.Backend);
@@ -217,7 +224,9 @@ public sealed class Member : IMember, IAsyncDisposable
             (revision, term) => _proposer.CarryOutAsLeaderAsync(RequestKind.Compaction, new CompactionRequest { Revision = revision }, term),
             log.For("server/auto-compaction"));
         _firstElection = new FirstElection(options, connections, _inbox, clock);
-        _upkeep = new Upkeep(_rooms, files, reserve, _noSpace, applyInbox, options, observer, _end, clock, log, stopping);
+        var purger = new FilePurger(files, booted.Log.Index, hold, options, _end, log.For("server/purge"), stopping);
+        _upkeep = new Upkeep(_rooms, purger, reserve, _noSpace, applyInbox, options, observer, _end, clock, log, stopping);
+        _upkeep.Timers.Every(FilePurger.Interval, "unfinished snapshot", receiver.Look);
         var quorum = new QuorumWatch(MemberId, cluster, _view, connections, options, clock, log.For("server/quorum"));
         _upkeep.ScheduleCluster(_stalls, quorum, capabilities);
         _upkeep.ScheduleMemory(memory);
@@ -478,12 +487,13 @@ public sealed class Member : IMember, IAsyncDisposable
         return Bcrypt.DefaultCost;
     }
 
-    private RaftNode NewRaft(RaftLogger raftLog, LogLimits limits, TimeProvider clock)
+    private RaftNode NewRaft(RaftLogger raftLog, CatchUp catchUp, LogLimits limits, TimeProvider clock)
     {
         var raft = new RaftNode(new RaftConfig
         {
             Id = MemberId,
             Storage = _booted.Storage,
+            CompactedLog = catchUp,
             Applied = _booted.Start.Index,
             ElectionTick = _options.ElectionTicks,
             HeartbeatTick = 1,
@@ -517,6 +527,7 @@ public sealed class Member : IMember, IAsyncDisposable
         Run(_logThread, _logWriter.Step);
         _lifetime.OnStop(_snapshots.Finish); // The log still has to record it.
         Run(_applyThread, _applyLoop.Step);
+        _lifetime.Own(_reader).Start();
         Run(_raftThread, _memberLoop.Step);
         _lifetime.AwaitOnStop(() => new ValueTask(_network.StopAsync()));
         _upkeep.Start(_lifetime);

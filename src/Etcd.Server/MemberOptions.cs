@@ -98,8 +98,9 @@ public sealed record MemberOptions
     /// <summary>A leader whose disk is much slower than those of a quorum of the others transfers leadership.</summary>
     public bool TransfersLeadershipOnSlowDisk { get; set; } = true;
 
-    /// <summary>A leader with little memory pauses writes briefly for a voter that would otherwise need a snapshot.</summary>
-    public bool WaitsForSlowFollowers { get; set; } = true;
+    /// <summary>A leader keeps the log's segments for a member that is away, and sends it their entries if that is cheaper than a snapshot.
+    /// Otherwise segments serve only to continue after a snapshot.</summary>
+    public bool CatchesUpFromDisk { get; set; } = true;
 
     /// <summary>A sole voter campaigns at once instead of waiting for an election timeout.</summary>
     public bool InitialElectionTickAdvance { get; set; } = true;
@@ -125,6 +126,12 @@ public sealed record MemberOptions
 
     /// <summary>Size at which a file of the write-ahead log is closed and the next one begun.</summary>
     public long WalSegmentBytes { get; set; } = WalOptions.DefaultSegmentBytes;
+
+    /// <summary>Applying an entry takes a follower about as long as receiving so much of a snapshot.</summary>
+    public long EntryCostBytes { get; set; } = 1024;
+
+    /// <summary>So much of a snapshot's database is sent, and repeated, at a time.</summary>
+    public int SnapshotPartBytes { get; set; } = Snapshots.SnapshotPart.MostBytes;
 
     /// <summary>The clock by which leases expire, for tests of applications; null: the member's own.</summary>
     public TimeProvider? LeaseClock { get; set; }

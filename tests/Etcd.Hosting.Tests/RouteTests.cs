@@ -75,6 +75,8 @@ public sealed partial class RouteTests : IDisposable
         new("POST", "/raft", Right.PeerCertificate, Listeners.Peer),
         new("GET", "/raft/probing", Right.PeerCertificate, Listeners.Peer),
         new("POST", "/raft/snapshot", Right.PeerCertificate, Listeners.Peer),
+        new("POST", "/raft/snapshot/part", Right.PeerCertificate, Listeners.Peer),
+        new("POST", "/raft/snapshot/message", Right.PeerCertificate, Listeners.Peer),
         new("GET", "/raft/stream/message/1", Right.PeerCertificate, Listeners.Peer),
 
         // Only with --ca-dir; ManagedClusterTests of Etcdctl.Tests has its callers.

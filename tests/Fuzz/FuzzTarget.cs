@@ -10,6 +10,7 @@ internal abstract class FuzzTarget : IDisposable
     {
         ["archive"] = static () => new ArchiveTarget(),
         ["audit-log"] = static () => new AuditLogTarget(),
+        ["snapshot-part"] = static () => new SnapshotPartTarget(),
         ["auth-jwt"] = static () => new JwtTarget(),
         ["grpc-frames"] = static () => new GrpcFramesTarget(),
         ["grpc-headers"] = static () => new GrpcHeadersTarget(),

@@ -19,6 +19,9 @@ public sealed class MemoryNetwork
     /// <summary>Asked about every message; true loses it.</summary>
     public Func<Message, bool> Loses { get; set; } = static _ => false;
 
+    /// <summary>Awaited before a part of a snapshot is sent, with its bytes. It may throw <see cref="PeerCallException"/>.</summary>
+    public Func<int, Task> BeforePart { get; set; } = static _ => Task.CompletedTask;
+
     /// <summary>Changes a member's hash on its way to the member that asked; by the URL that was asked.</summary>
     public Func<string, PeerHash, PeerHash> Tampers { get; set; } = static (_, hash) => hash;
 

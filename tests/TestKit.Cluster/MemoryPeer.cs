@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Etcd.Foundation.Threading;
 using Etcd.Protocol.Raft;
 using Etcd.Server.Peers;
+using Etcd.Server.Snapshots;
 
 namespace Etcd.TestKit.Cluster;
 
@@ -65,15 +66,9 @@ internal sealed class MemoryPeer(MemoryNetwork network) : IPeerNetwork
         {
             if (network.Reach(Member.MemberId, to) is { } target)
             {
-                using var database = new MemoryStream();
-                await snapshot.WriteDatabaseAsync(database, CancellationToken.None);
-                database.Position = 0;
-                ulong index = snapshot.Message.Snapshot!.Metadata.Index;
-                Task saving;
-                using (ThreadRules.Enter(ThreadRole.Socket)) // As when a socket thread has read the last bytes.
-                    saving = target.Member.SaveSnapshotDatabaseAsync(index, database, CancellationToken.None);
-                await saving;
-                Snapshot whole = snapshot.Message.Snapshot with { Data = snapshot.Document.ToArray() };
+                if (!await snapshot.TrySendPartsAsync((part, token) => PostAsync(to, part, token), CancellationToken.None))
+                    await SendWholeAsync(snapshot, target.Member);
+                Snapshot whole = snapshot.Message.Snapshot! with { Data = snapshot.Document.ToArray() };
                 arrived = target.Member.Receive(snapshot.Message with { Snapshot = whole }) is null;
                 network.CountSnapshot();
             }
@@ -87,5 +82,26 @@ internal sealed class MemoryPeer(MemoryNetwork network) : IPeerNetwork
             snapshot.Release();
             Member.ReportSnapshot(to, arrived);
         }
+    }
+
+    private static async Task SendWholeAsync(OutgoingSnapshot snapshot, IPeerMember target)
+    {
+        using var database = new MemoryStream();
+        await snapshot.WriteDatabaseAsync(database, CancellationToken.None);
+        database.Position = 0;
+        Task saving;
+        using (ThreadRules.Enter(ThreadRole.Socket)) // As when a socket thread has read the last bytes.
+            saving = target.SaveSnapshotDatabaseAsync(snapshot.Message.Snapshot!.Metadata.Index, database, CancellationToken.None);
+        await saving;
+    }
+
+    private async Task<bool> PostAsync(ulong to, ReadOnlyMemory<byte> part, CancellationToken cancellationToken)
+    {
+        await network.BeforePart(part.Length);
+        MemoryPeer target = network.Reach(Member.MemberId, to) ?? throw new PeerCallException("connection refused");
+        Task<SnapshotPart?> saving;
+        using (ThreadRules.Enter(ThreadRole.Socket))
+            saving = target.Member.SaveSnapshotPartAsync(part, cancellationToken);
+        return await saving is not null;
     }
 }

@@ -5,10 +5,21 @@ using Etcd.Simulation.Scheduling;
 namespace Etcd.Simulation.Cluster;
 
 /// <summary>Puts a member's log lines into the trace.</summary>
-internal sealed class SimLogSink(SimProcess process) : ILogSink
+/// <param name="reached">Gets what some of the lines say that the run has got to.</param>
+internal sealed class SimLogSink(SimProcess process, List<string>? reached) : ILogSink
 {
+    private static readonly Dictionary<string, string> s_milestones = new(StringComparer.Ordinal)
+    {
+        ["sent the entries that another member had missed"] = "caught up from segments",
+        ["cannot read old entries for another member; it gets a snapshot instead"] = "old segment unreadable",
+        ["a database snapshot is interrupted; trying to resume it"] = "snapshot interrupted",
+        ["applied snapshot"] = "snapshot applied",
+    };
+
     public void Write(LogLevel level, DateTimeOffset time, string caller, string message, ReadOnlySpan<LogField> fields)
     {
+        if (s_milestones.TryGetValue(message, out string? milestone))
+            reached?.Add(milestone);
         Trace trace = process.Scheduler.Trace;
         if (!trace.HasText)
         {

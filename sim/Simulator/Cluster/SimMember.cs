@@ -54,6 +54,9 @@ internal sealed class SimMember
         _machine = new SimProcess(scheduler, $"machine{number}") { Crashed = exception => findings.Add("simulator", exception.ToString()) };
     }
 
+    /// <inheritdoc cref="World.Reached"/>
+    public List<string>? Reached { get; init; }
+
     public int Number { get; }
 
     public string Name => _options.Name;
@@ -331,7 +334,7 @@ internal sealed class SimMember
     /// <summary>The only place that calls the product's start.</summary>
     private Task<Member> StartMemberAsync(SimProcess process, PeerPort port, SimClock clock)
     {
-        var log = new Logger(new SimLogSink(process), LogLevel.Info, clock);
+        var log = new Logger(new SimLogSink(process, Reached), LogLevel.Info, clock);
         var line = new PeerLine(_network, this, process);
         MemberOptions options = _options with { Executor = _executor!, Keys = new Keyring(KeySources(), random: _keyChance.Bytes) };
         options = AsGo is null ? options : GoPeer.Restrict(options);

@@ -94,12 +94,24 @@ internal sealed class PeerPort(VirtualNetwork network, SimMember self, SimProces
         bool succeeded = false;
         try
         {
-            if (Find(message.To) is { } target && TryFindLife(target, out SimProcess? life) && !network.Loses())
-            {
-                var database = new MemoryStream();
+            bool isInParts = await snapshot.TrySendPartsAsync((part, _) => PostAsync(message.To, part.ToArray()), CancellationToken.None);
+            var database = new MemoryStream();
+            if (!isInParts)
                 await snapshot.WriteDatabaseAsync(database, CancellationToken.None);
-                succeeded = await CarryAsync(target, life, MessageCodec.Encode(message, WireDialect.V37), database.ToArray());
-            }
+            byte[] encoded = MessageCodec.Encode(message, WireDialect.V37);
+            network.Scheduler.Trace.Add(encoded);
+            succeeded = await CarryAsync(message.To, async front =>
+            {
+                Message received = MessageCodec.Read(encoded);
+                ulong index = received.Snapshot!.Metadata.Index;
+                if (!isInParts)
+                    await front.SaveSnapshotDatabaseAsync(index, new MemoryStream(database.ToArray()), CancellationToken.None);
+                return front.HasSnapshotDatabase(index) && front.Receive(received) is null;
+            }) == true;
+        }
+        catch (IOException)
+        {
+            // Reported as a failure.
         }
         finally
         {
@@ -108,31 +120,37 @@ internal sealed class PeerPort(VirtualNetwork network, SimMember self, SimProces
         }
     }
 
-    private Task<bool> CarryAsync(SimMember target, SimProcess life, byte[] message, byte[] database)
+    private async Task<bool> PostAsync(ulong to, byte[] part) =>
+        await CarryAsync(to, async front => await front.SaveSnapshotPartAsync(part, CancellationToken.None) is not null)
+        ?? throw new PeerCallException("the part or its response was lost");
+
+    /// <summary>One request of a snapshot.</summary>
+    /// <returns>Null if it or its response is lost, or the receiver's disk fails.</returns>
+    private Task<bool?> CarryAsync(ulong to, Func<IPeerMember, Task<bool>> takeAsync)
     {
-        network.Scheduler.Trace.Add(message);
-        var done = new TaskCompletionSource<bool>();
+        if (Find(to) is not { } target || !TryFindLife(target, out SimProcess? life) || network.BreaksUpload())
+            return Task.FromResult<bool?>(null);
+        var done = new TaskCompletionSource<bool?>();
         TimeSpan delay = network.Delay(self, target) * 3;
         life.After(delay, "snapshot", () => _ = TakeAsync());
-        process.After(delay + TimeSpan.FromSeconds(3), "snapshot lost", () => done.TrySetResult(false));
+        process.After(delay + TimeSpan.FromSeconds(3), "snapshot lost", () => done.TrySetResult(null));
         return done.Task;
 
         async Task TakeAsync()
         {
             if (target.Port?.Front is not { } front || !network.Reaches(self, target))
                 return;
-            Message received = MessageCodec.Read(message);
+            bool? isTaken;
             try
             {
-                await front.SaveSnapshotDatabaseAsync(received.Snapshot!.Metadata.Index, new MemoryStream(database), CancellationToken.None);
+                isTaken = await takeAsync(front);
             }
             catch (IOException)
             {
-                process.After(network.Delay(target, self), "snapshot refused", () => done.TrySetResult(false));
-                return;
+                isTaken = null;
             }
-            bool taken = front.Receive(received) is null;
-            process.After(network.Delay(target, self), "snapshot taken", () => done.TrySetResult(taken));
+            bool? response = network.BreaksUpload() ? null : isTaken;
+            process.After(network.Delay(target, self), "snapshot taken", () => done.TrySetResult(response));
         }
     }
 }

@@ -60,6 +60,9 @@ internal sealed class VirtualNetwork(Scheduler scheduler, SimRandom chance)
     /// <summary>Whether a message gets lost now.</summary>
     public bool Loses() => chance.Chance(Loss);
 
+    /// <summary>Whether a request of a snapshot, or its response, gets lost. They are few, so a fault would rarely meet one.</summary>
+    public bool BreaksUpload() => Loses() || chance.Chance(500);
+
     public bool Duplicates() => chance.Chance(Doubles);
 
     /// <summary>How long the next message on this link takes; in order, unless messages may overtake each other.</summary>

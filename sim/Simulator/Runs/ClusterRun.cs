@@ -177,7 +177,7 @@ internal sealed class ClusterRun
     }
 
     /// <summary>Small limits, different in each run, so that segments are cut, snapshots taken and batches filled all the time.</summary>
-    private static MemberOptions Settings(SimRandom chance, string cluster) => new()
+    private static MemberOptions Settings(SimRandom chance, string cluster) => WithShortLogAtTimes(chance, new()
     {
         Name = "",
         DataDirectory = "/data",
@@ -199,7 +199,14 @@ internal sealed class ClusterRun
         SurplusWindow = TimeSpan.FromMilliseconds(chance.Between(100, 5000)),
         ScrubInterval = TimeSpan.FromMilliseconds(500),
         BootDefragmentationBytes = chance.Chance(5000) ? 1 : 0,
-    };
+        SnapshotPartBytes = chance.Between(8, 64) << 10,
+        CatchesUpFromDisk = !chance.Chance(4000),
+        EntryCostBytes = chance.Chance(5000) ? 0 : chance.Between(1, 1024),
+    });
+
+    /// <summary>In a quarter of the runs memory holds so few entries that most faults end in a catch-up from the segments.</summary>
+    private static MemberOptions WithShortLogAtTimes(SimRandom chance, MemberOptions options) =>
+        chance.Chance(2500) ? options with { SnapshotCount = (ulong)chance.Between(3, 10), SnapshotCatchUpEntries = 1 } : options;
 
     /// <summary>Ends all faults and waits until every member has what the others have.</summary>
     /// <returns>Since when that is so.</returns>

@@ -167,6 +167,7 @@ internal sealed class World
         ulong seed = Plan.Seed + (ulong)_past.Ticks; // A machine that is taken over must not draw the same data keys again.
         var member = new SimMember(Scheduler, Network, number, options, Findings, seed)
         {
+            Reached = Reached,
             KeySources = () => KeySources,
             MayRunGo = Plan.MixesWithGo,
             Carrier = Plan.CarriesSteps ? new SimCarrier(SimRandom.For(Plan.Seed, $"carrier {number}")) : null,

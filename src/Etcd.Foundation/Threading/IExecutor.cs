@@ -20,6 +20,17 @@ public interface IExecutor
     /// <summary>Begins something long in the background. What it throws is its own to handle.</summary>
     IBackgroundJob Start(Action work);
 
+    /// <summary>Runs something that computes or waits for long on a thread of its own: the pool's few threads carry the messages of busy
+    /// peers.</summary>
+    Task<T> RunBlockingAsync<T>(Func<T> work)
+    {
+        if (HasThreads)
+            return Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        var task = new Task<T>(work);
+        task.RunSynchronously(TaskScheduler.Default);
+        return task;
+    }
+
     /// <summary>Calls <paramref name="tick"/> at every interval until the result is disposed. No other work can delay it.</summary>
     /// <param name="tick">Brief, and does not throw.</param>
     IDisposable StartTicker(string name, TimeSpan interval, TimeProvider clock, Action tick) =>

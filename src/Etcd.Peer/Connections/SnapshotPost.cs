@@ -11,11 +11,15 @@ internal sealed class SnapshotPost(ulong peerId, UrlPicker urls, PeerStatus stat
 {
     public const string Path = "/raft/snapshot";
 
+    /// <summary>Paths of their own: Go's etcd would take a message without a database for an empty database.</summary>
+    public const string PartPath = "/raft/snapshot/part", MessagePath = "/raft/snapshot/message";
+
     private readonly string _peer = NetworkContext.Hex(peerId);
     private readonly Refusals _refusals = new(peerId, context);
     private readonly CancellationTokenSource _stopping = new();
     private readonly Lock _lock = new();
     private Task _running = Task.CompletedTask;
+    private long _postedBytes; // Of the transfer that runs.
 
     /// <summary>Begins to send; ends with one report, whatever happens.</summary>
     public void Send(OutgoingSnapshot snapshot)
@@ -51,7 +55,6 @@ internal sealed class SnapshotPost(ulong peerId, UrlPicker urls, PeerStatus stat
     private async Task SendAsync(OutgoingSnapshot snapshot)
     {
         ProcessEnd.MarkEssential();
-        string url = urls.Pick();
         ulong index = snapshot.Message.Snapshot?.Metadata.Index ?? 0;
         context.Log.Info(
             "sending database snapshot", ("snapshot-index", index), ("remote-peer-id", _peer), ("bytes", snapshot.DatabaseBytes));
@@ -60,13 +63,12 @@ internal sealed class SnapshotPost(ulong peerId, UrlPicker urls, PeerStatus stat
         bool succeeded = false;
         try
         {
-            long bytes = await PostAsync(snapshot, url);
+            long bytes = await TransferAsync(snapshot);
             succeeded = true;
             status.Activate();
             context.Log.Info(
                 "sent database snapshot",
                 ("snapshot-index", index), ("remote-peer-id", _peer), ("bytes", bytes), ("took", context.Clock.GetElapsedTime(began)));
-            context.Metrics.SentBytes.With(_peer).Add(bytes);
             context.Metrics.SnapshotsSent.With(_peer).Increment();
             context.Metrics.SnapshotSendSeconds.With(_peer).Observe(context.Clock.GetElapsedTime(began));
         }
@@ -74,7 +76,6 @@ internal sealed class SnapshotPost(ulong peerId, UrlPicker urls, PeerStatus stat
         {
             string reason = _stopping.IsCancellationRequested ? "stopped" : PeerFailure.Describe(e);
             context.Log.Warn("failed to send database snapshot", ("snapshot-index", index), ("remote-peer-id", _peer), ("error", reason));
-            urls.Unreachable(url);
             if (!_stopping.IsCancellationRequested)
                 status.Deactivate("post", "sendMsgSnap", reason);
             context.Metrics.SentFailures.With(_peer).Increment();
@@ -89,19 +90,53 @@ internal sealed class SnapshotPost(ulong peerId, UrlPicker urls, PeerStatus stat
         }
     }
 
-    private async Task<long> PostAsync(OutgoingSnapshot snapshot, string url)
+    /// <returns>Bytes on the wire.</returns>
+    private async Task<long> TransferAsync(OutgoingSnapshot snapshot)
     {
-        PeerOptions options = context.Options;
-        using var cancel = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token);
-        var limit = new StallLimit(cancel, options.SnapshotStallTimeout, options.SnapshotAnswerTimeout);
+        _postedBytes = 0;
+        bool isInParts = await snapshot.TrySendPartsAsync(PostPartAsync, _stopping.Token);
+        BodyWriter body = SnapshotUpload.BodyOf(snapshot, dialect(), hasDatabase: !isInParts);
+        return await PostAsync(isInParts ? MessagePath : Path, body, _stopping.Token)
+            ? _postedBytes
+            : throw new IOException("the receiver no longer has the database");
+    }
+
+    private async Task<bool> PostPartAsync(ReadOnlyMemory<byte> part, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await PostAsync(PartPath, (body, token) => body.WriteAsync(part, token).AsTask(), cancellationToken);
+        }
+        catch (Exception failure) when (!cancellationToken.IsCancellationRequested)
+        {
+            throw new PeerCallException(PeerFailure.Describe(failure));
+        }
+    }
+
+    /// <returns>False if the receiver lacks the parts that came before.</returns>
+    private async Task<bool> PostAsync(string path, BodyWriter writeAsync, CancellationToken cancellationToken)
+    {
+        string url = urls.Pick();
+        using var cancel = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var limit = new StallLimit(cancel, context.Options.SnapshotStallTimeout, context.Options.SnapshotAnswerTimeout);
         limit.Progress();
-        using HttpRequestMessage request = PeerDialer.Request(HttpMethod.Post, url, Path);
+        using HttpRequestMessage request = PeerDialer.Request(HttpMethod.Post, url, path);
         context.Sign(request);
-        var upload = new SnapshotUpload(snapshot, dialect(), limit);
+        var upload = new SnapshotUpload(writeAsync, limit);
         request.Content = upload;
-        using HttpResponseMessage response = await context.Dialer.Requests.SendAsync(request, cancel.Token);
-        if (response.StatusCode != HttpStatusCode.NoContent)
-            throw await _refusals.ExplainAsync(response, url, cancel.Token);
-        return upload.Bytes;
+        try
+        {
+            using HttpResponseMessage response = await context.Dialer.Requests.SendAsync(request, cancel.Token);
+            if (response.StatusCode is not (HttpStatusCode.NoContent or HttpStatusCode.Conflict))
+                throw await _refusals.ExplainAsync(response, url, cancel.Token);
+            _postedBytes += upload.Bytes;
+            context.Metrics.SentBytes.With(_peer).Add(upload.Bytes);
+            return response.StatusCode == HttpStatusCode.NoContent;
+        }
+        catch
+        {
+            urls.Unreachable(url);
+            throw;
+        }
     }
 }

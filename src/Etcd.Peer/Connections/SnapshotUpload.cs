@@ -7,33 +7,41 @@ using Etcd.Server.Peers;
 
 namespace Etcd.Peer.Connections;
 
-/// <summary>The body of a snapshot's request: the message, then the database as it is read
-/// (docs/formats/peer.md#snapshot-transfer).</summary>
-/// <remarks><code>
-/// 8 bytes, big-endian: length | raftpb.Message, MsgSnap | database file
-/// </code></remarks>
+internal delegate Task BodyWriter(Stream body, CancellationToken cancellationToken);
+
+/// <summary>The body of one of a snapshot's requests, written as it is sent (docs/formats/peer.md#snapshot-transfer).</summary>
 internal sealed class SnapshotUpload : HttpContent
 {
-    private readonly OutgoingSnapshot _snapshot;
-    private readonly SnapshotFrame _frame;
+    private readonly BodyWriter _writeAsync;
     private readonly StallLimit _limit;
 
-    public SnapshotUpload(OutgoingSnapshot snapshot, WireDialect dialect, StallLimit limit)
+    public SnapshotUpload(BodyWriter writeAsync, StallLimit limit)
     {
-        (_snapshot, _limit) = (snapshot, limit);
-        _frame = SnapshotFrame.Around(checked((int)snapshot.Document.Length), snapshot.Message, dialect);
+        (_writeAsync, _limit) = (writeAsync, limit);
         Headers.ContentType = new MediaTypeHeaderValue("application/octet-stream");
     }
 
-    public long Bytes => _frame.Head.Length + _snapshot.Document.Length + _frame.Tail.Length + _snapshot.DatabaseBytes;
+    /// <summary>Known once it is sent.</summary>
+    public long Bytes { get; private set; }
+
+    /// <remarks><code>
+    /// 8 bytes, big-endian: length | raftpb.Message, MsgSnap | database file
+    /// </code></remarks>
+    public static BodyWriter BodyOf(OutgoingSnapshot snapshot, WireDialect dialect, bool hasDatabase) => async (body, cancellationToken) =>
+    {
+        SnapshotFrame frame = SnapshotFrame.Around(checked((int)snapshot.Document.Length), snapshot.Message, dialect);
+        foreach (ReadOnlyMemory<byte> piece in snapshot.Document.Pieces().Prepend(frame.Head).Append(frame.Tail))
+            await body.WriteAsync(piece, cancellationToken);
+        if (hasDatabase)
+            await snapshot.WriteDatabaseAsync(body, cancellationToken);
+    };
 
     protected override async Task SerializeToStreamAsync(Stream stream, TransportContext? context, CancellationToken cancellationToken)
     {
         await using var output = new StallLimitedStream(stream, _limit);
-        foreach (ReadOnlyMemory<byte> piece in _snapshot.Document.Pieces().Prepend(_frame.Head).Append(_frame.Tail))
-            await output.WriteAsync(piece, cancellationToken);
-        await _snapshot.WriteDatabaseAsync(output, cancellationToken);
+        await _writeAsync(output, cancellationToken);
         await stream.FlushAsync(cancellationToken);
+        Bytes = output.WrittenBytes;
         _limit.UploadEnded();
     }
 
@@ -58,13 +66,22 @@ internal sealed class StallLimit(CancellationTokenSource cancel, TimeSpan stall,
 /// <summary>Tells a <see cref="StallLimit"/> of each write that went through.</summary>
 internal sealed class StallLimitedStream(Stream inner, StallLimit limit) : SequentialStream
 {
+    /// <summary>So that a large write on a slow link shows its progress.</summary>
+    private const int PieceBytes = 128 * 1024;
+
     public override bool CanWrite => true;
+
+    public long WrittenBytes { get; private set; }
 
     public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
     {
         limit.Progress();
-        await inner.WriteAsync(buffer, cancellationToken);
-        limit.Progress();
+        for (int done = 0; done < buffer.Length; done += PieceBytes)
+        {
+            await inner.WriteAsync(buffer.Slice(done, Math.Min(PieceBytes, buffer.Length - done)), cancellationToken);
+            limit.Progress();
+        }
+        WrittenBytes += buffer.Length;
     }
 
     public override Task WriteAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
@@ -74,6 +91,7 @@ internal sealed class StallLimitedStream(Stream inner, StallLimit limit) : Seque
     {
         limit.Progress();
         inner.Write(buffer, offset, count);
+        WrittenBytes += count;
         limit.Progress();
     }
 

@@ -29,6 +29,8 @@ internal sealed record PeerRoute(string Path, PeerRight Right, Func<PeerApplicat
         new(Pipeline.Path, PeerRight.Peer, static (port, http) => port.WithRaftAsync(http, port.Raft.PostAsync)),
         new(StreamKinds.PathPrefix, PeerRight.Peer, static (port, http) => port.WithRaftAsync(http, port.StreamAsync)),
         new(SnapshotPost.Path, PeerRight.Peer, static (port, http) => port.WithRaftAsync(http, port.Snapshots.HandleAsync)),
+        new(SnapshotPost.PartPath, PeerRight.Peer, static (port, http) => port.WithRaftAsync(http, port.Snapshots.HandlePartAsync)),
+        new(SnapshotPost.MessagePath, PeerRight.Peer, static (port, http) => port.WithRaftAsync(http, port.Snapshots.HandleAsync)),
         new(Prober.Path, PeerRight.Peer, static (port, http) => port.Questions.ProbeAsync(http)),
         new("/version", PeerRight.Peer, static (port, http) => port.Questions.VersionAsync(http)),
         new("/members", PeerRight.Peer, static (port, http) => port.Questions.MembersAsync(http)),

@@ -1,14 +1,17 @@
+using System.Buffers;
 using Etcd.Foundation.Memory;
 using Etcd.Http;
 using Etcd.Peer.Connections;
 using Etcd.Peer.Wire;
 using Etcd.Protocol.Raft;
 using Etcd.Protocol.Wire;
+using Etcd.Server.Snapshots;
 using Microsoft.AspNetCore.Http;
 
 namespace Etcd.Peer.Serving;
 
-/// <summary><c>POST /raft/snapshot</c>: a database of another member replaces ours (docs/formats/peer.md#snapshot-transfer).</summary>
+/// <summary><c>POST /raft/snapshot</c> and the paths below it: a database of another member replaces ours
+/// (docs/formats/peer.md#snapshot-transfer).</summary>
 internal sealed class SnapshotEndpoint(PeerNetwork network, Gatekeeper gate)
 {
     /// <summary>A new leader may begin while the transfer of the old one hangs; more at a time would only fill the disk.</summary>
@@ -18,15 +21,20 @@ internal sealed class SnapshotEndpoint(PeerNetwork network, Gatekeeper gate)
     private const double ReceivingCopies = 1.5;
 
     private int _running;
+    private volatile FirstPart? _firstPart;
 
-    public async Task HandleAsync(HttpContext http, NetworkContext context)
+    public Task HandleAsync(HttpContext http, NetworkContext context) => AdmitAsync(http, context, SaveAsync);
+
+    public Task HandlePartAsync(HttpContext http, NetworkContext context) => AdmitAsync(http, context, SavePartAsync);
+
+    private async Task AdmitAsync(HttpContext http, NetworkContext context, Save saveAsync)
     {
         if (await gate.AdmitPostAsync(http, context) is not { } sender)
             return;
         try
         {
             if (Interlocked.Increment(ref _running) <= MaxAtATime)
-                await ReceiveAsync(http, context, network.Knows(sender) ? NetworkContext.Hex(sender) : "0");
+                await ReceiveAsync(http, context, network.Knows(sender) ? NetworkContext.Hex(sender) : "0", saveAsync);
             else
                 await PlainReply.ErrorAsync(http, StatusCodes.Status500InternalServerError, "failed to save KV snapshot (other snapshots are being received)");
         }
@@ -36,14 +44,18 @@ internal sealed class SnapshotEndpoint(PeerNetwork network, Gatekeeper gate)
         }
     }
 
-    private static async Task ReceiveAsync(HttpContext http, NetworkContext context, string sender)
+    private static async Task ReceiveAsync(HttpContext http, NetworkContext context, string sender, Save saveAsync)
     {
         context.Metrics.SnapshotsReceiving.With(sender).Increment();
-        long began = context.Clock.GetTimestamp();
         (int status, string text) = (StatusCodes.Status500InternalServerError, "failed to save KV snapshot (the sender is gone)");
         try
         {
-            (status, text) = await SaveAsync(http, context, sender);
+            using var input = new FrameReader(http.Request.Body, context.Options.SnapshotStallTimeout, http.RequestAborted);
+            (status, text) = await saveAsync(http, input, context, sender);
+        }
+        catch (IOException e)
+        {
+            text = $"failed to save KV snapshot ({e.Message})";
         }
         catch (OperationCanceledException)
         {
@@ -55,8 +67,6 @@ internal sealed class SnapshotEndpoint(PeerNetwork network, Gatekeeper gate)
         }
         if (status == StatusCodes.Status204NoContent)
         {
-            context.Metrics.SnapshotsReceived.With(sender).Increment();
-            context.Metrics.SnapshotReceiveSeconds.With(sender).Observe(context.Clock.GetElapsedTime(began));
             http.Response.StatusCode = status;
             return;
         }
@@ -67,9 +77,33 @@ internal sealed class SnapshotEndpoint(PeerNetwork network, Gatekeeper gate)
         await PlainReply.ErrorAsync(http, status, text);
     }
 
-    private static async Task<(int Status, string Text)> SaveAsync(HttpContext http, NetworkContext context, string sender)
+    private async Task<(int Status, string Text)> SavePartAsync(HttpContext http, FrameReader input, NetworkContext context, string sender)
     {
-        using var input = new FrameReader(http.Request.Body, context.Options.SnapshotStallTimeout, http.RequestAborted);
+        long began = context.Clock.GetTimestamp();
+        byte[] buffer = ArrayPool<byte>.Shared.Rent(SnapshotPart.MostEncodedBytes);
+        try
+        {
+            // A longer body is cut off, and then is not a part.
+            int bytes = await input.Remainder().ReadAtLeastAsync(buffer, buffer.Length, throwOnEndOfStream: false, http.RequestAborted);
+            context.Metrics.ReceivedBytes.With(sender).Add(bytes);
+            if (await context.Member.SaveSnapshotPartAsync(buffer.AsMemory(0, bytes), http.RequestAborted) is not { } part)
+                return (StatusCodes.Status409Conflict, "the earlier parts of this snapshot are not here");
+            if (part.Offset == 0)
+            {
+                _firstPart = new FirstPart(part, began);
+                LogReceiving(context, sender, part.Index);
+            }
+            return (StatusCodes.Status204NoContent, "");
+        }
+        finally
+        {
+            ArrayPool<byte>.Shared.Return(buffer);
+        }
+    }
+
+    private async Task<(int Status, string Text)> SaveAsync(HttpContext http, FrameReader input, NetworkContext context, string sender)
+    {
+        long began = context.Clock.GetTimestamp();
         Message message;
         try
         {
@@ -84,26 +118,34 @@ internal sealed class SnapshotEndpoint(PeerNetwork network, Gatekeeper gate)
         if (message is not { Type: MessageType.Snap, Snapshot: { IsEmpty: false } snapshot })
             return (StatusCodes.Status400BadRequest, "wrong raft message type");
         ulong index = snapshot.Metadata.Index;
-        context.Log.Info(
-            "receiving database snapshot",
-            ("local-member-id", context.LocalId), ("remote-snapshot-sender-id", sender), ("incoming-snapshot-index", index));
         long bytes;
-        try
+        if (http.Request.Path != SnapshotPost.MessagePath)
         {
+            LogReceiving(context, sender, index);
             bytes = await context.Member.SaveSnapshotDatabaseAsync(index, input.Remainder(), http.RequestAborted);
+            context.Metrics.ReceivedBytes.With(sender).Add(bytes);
         }
-        catch (IOException e)
+        else if (_firstPart is { } first && context.Member.HasSnapshotDatabase(index))
         {
-            return (StatusCodes.Status500InternalServerError, $"failed to save KV snapshot ({e.Message})");
+            (bytes, began) = (first.Part.DatabaseBytes, first.ArrivedAt);
         }
-        context.Metrics.ReceivedBytes.With(sender).Add(bytes);
+        else
+        {
+            return (StatusCodes.Status409Conflict, "the database of this snapshot is not here");
+        }
         context.Log.Info(
             "received and saved database snapshot",
             ("local-member-id", context.LocalId), ("remote-snapshot-sender-id", sender), ("incoming-snapshot-index", index), ("bytes", bytes));
-        return context.Member.Receive(message) is { } refusal
-            ? (StatusCodes.Status500InternalServerError, $"failed to process raft message ({refusal})")
-            : (StatusCodes.Status204NoContent, "");
+        if (context.Member.Receive(message) is { } refusal)
+            return (StatusCodes.Status500InternalServerError, $"failed to process raft message ({refusal})");
+        context.Metrics.SnapshotsReceived.With(sender).Increment();
+        context.Metrics.SnapshotReceiveSeconds.With(sender).Observe(context.Clock.GetElapsedTime(began));
+        return (StatusCodes.Status204NoContent, "");
     }
+
+    private static void LogReceiving(NetworkContext context, string sender, ulong index) => context.Log.Info(
+        "receiving database snapshot",
+        ("local-member-id", context.LocalId), ("remote-snapshot-sender-id", sender), ("incoming-snapshot-index", index));
 
     /// <summary>Only logs: a length alone must not end the process. It exits when the bytes arrive and do not fit.</summary>
     private static void LogIfTooLarge(ulong messageBytes, NetworkContext context, string sender)
@@ -119,4 +161,8 @@ internal sealed class SnapshotEndpoint(PeerNetwork network, Gatekeeper gate)
             ("local-member-id", context.LocalId), ("remote-snapshot-sender-id", sender), ("v2-store-bytes", messageBytes),
             ("heap-bytes", heapBytes), ("cure", fix));
     }
+
+    private delegate Task<(int Status, string Text)> Save(HttpContext http, FrameReader input, NetworkContext context, string sender);
+
+    private sealed record FirstPart(SnapshotPart Part, long ArrivedAt);
 }

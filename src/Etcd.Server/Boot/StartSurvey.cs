@@ -49,7 +49,7 @@ internal sealed class StartSurvey(IFileSystem files, MemberOptions options, Snap
         }
         var marks = new DamageMarks(files, options);
         Log = marks.HasLostEntries ? LogState.Short : LogState.Present;
-        _valid = WalReader.ValidSnapshots(files, options.LogDirectory);
+        _valid = WalReader.NewestSnapshots(files, options.LogDirectory);
         try
         {
             Snapshot = LoadSnapshot();

@@ -20,8 +20,11 @@ internal sealed record Feature(string Name)
     /// <summary>Takes a forwarded proposal only in the term in which it was sent. Only the leader needs it.</summary>
     public static readonly Feature ProposalTerm = new("proposal-term") { ImpliedBy = Repair };
 
+    /// <summary>Takes a snapshot's database in compressed parts. Only the receiver needs it.</summary>
+    public static readonly Feature SnapshotParts = new("snapshot-parts");
+
     /// <summary>What this build supports.</summary>
-    public static readonly IReadOnlyList<Feature> Own = [V2, Encryption, Repair, ProposalTerm];
+    public static readonly IReadOnlyList<Feature> Own = [V2, Encryption, Repair, ProposalTerm, SnapshotParts];
 
     /// <summary>The version of Go's etcd that removed it; null if Go's etcd never had it.</summary>
     public ClusterVersion? InGoBefore { get; init; }

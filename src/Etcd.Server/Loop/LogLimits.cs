@@ -22,10 +22,6 @@ internal sealed class LogLimits(MemberOptions options, Cluster cluster)
     /// <summary>Applied entries that are kept for slow followers.</summary>
     public long CatchUpBytes => Math.Min(Budget / 4, MostBytes) / (Followers > 0 ? 1 : 8);
 
-    /// <summary>Committed entries that a follower may lack before the leader waits for it; null if it never waits, as where memory does not
-    /// shorten the log. With the proposals that are under way it stays within <see cref="CatchUpBytes"/>.</summary>
-    public long? FollowerLagBytes => options.WaitsForSlowFollowers && Followers > 0 && Budget / 4 < MostBytes ? Budget / 16 : null;
-
     /// <summary>Applied entries that are kept for subscribers of the feed. Never less than <see cref="CatchUpBytes"/>.</summary>
     public long FeedBytes => Budget / 4;
 
@@ -41,6 +37,9 @@ internal sealed class LogLimits(MemberOptions options, Cluster cluster)
 
     /// <summary>Entries on their way to one follower. Raft reads it once, at the start.</summary>
     public long InflightBytes => OwnProposalBytes / 2;
+
+    /// <summary>The same for entries that were read from the log's segments, and so take memory of their own.</summary>
+    public long ReadAgainBytes => Math.Min(InflightBytes / Math.Max(Followers, 1), MostBytes / 16);
 
     /// <summary>Entries in received messages that raft has not taken yet.</summary>
     public long ReceivedBytes => OwnProposalBytes;

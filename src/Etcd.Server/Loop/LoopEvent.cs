@@ -64,7 +64,11 @@ internal abstract record LoopEvent
     public sealed record PeerUnreachable(ulong MemberId) : LoopEvent;
 
     /// <summary>A snapshot arrived at another member, or did not.</summary>
-    public sealed record SnapshotSent(ulong MemberId, bool Succeeded) : LoopEvent;
+    /// <param name="Index">Of the state that arrived; null if none did.</param>
+    public sealed record SnapshotSent(ulong MemberId, ulong? Index) : LoopEvent;
+
+    /// <summary>Old entries for another member were read from the log's segments; none if that failed.</summary>
+    public sealed record EntriesRead(ulong MemberId, Entry[] Entries) : LoopEvent;
 
     /// <summary>Lets that many heartbeat intervals of the first election timeout pass at once.</summary>
     public sealed record SkipTicks(int Count) : LoopEvent;

@@ -7,6 +7,7 @@ using Etcd.Protocol.Errors;
 using Etcd.Protocol.Raft;
 using Etcd.Raft;
 using Etcd.Server.Applying;
+using Etcd.Server.CatchingUp;
 using Etcd.Server.Feed;
 using Etcd.Server.Leading;
 using Etcd.Server.Peers;
@@ -59,6 +60,8 @@ internal sealed class MemberLoop
     private readonly LogBacklog _backlog;
     private readonly ProposalWindow _window;
     private readonly LogRetention _retention;
+    private readonly CatchUp _catchUp;
+    private readonly SegmentHold _hold;
     private readonly AppliedFeed _feed;
     private readonly IMemberObserver _observer;
     private readonly LoopTrace _trace;
@@ -79,18 +82,21 @@ internal sealed class MemberLoop
     /// <param name="clients">Who waits for proposals.</param>
     /// <param name="checksTerm">Whether another member has <see cref="Capabilities.Feature.ProposalTerm"/>; null if unknown.</param>
     /// <param name="feed">Subscribers of applied entries, which read the log in memory through this loop.</param>
+    /// <param name="catchUp">Raft's source of entries that have left memory.</param>
+    /// <param name="hold">Told how far the other members are.</param>
     /// <param name="limits">Of the memory that entries take.</param>
     /// <param name="options">Times and the executor.</param>
     /// <param name="observer">Told what should not happen often.</param>
     /// <param name="log">Gets everything as debug lines.</param>
     public MemberLoop(
         RaftNode raft, MemoryStorage storage, LoopInbox inbox, LogInbox logWriter, ApplyInbox applyLoop, PeerSender peers, RaftView view,
-        ReadBarrier barrier, ProposalTable clients, Func<ulong, bool?> checksTerm, AppliedFeed feed, LogLimits limits,
-        MemberOptions options, IMemberObserver observer, Logger log)
+        ReadBarrier barrier, ProposalTable clients, Func<ulong, bool?> checksTerm, AppliedFeed feed, CatchUp catchUp, SegmentHold hold,
+        LogLimits limits, MemberOptions options, IMemberObserver observer, Logger log)
     {
         (_raft, _storage, _memberId) = (raft, storage, raft.BasicStatus().Id);
         (_inbox, _logInbox, _applyInbox) = (inbox, logWriter, applyLoop);
         (_view, _barrier, _clients, _observer, _trace) = (view, barrier, clients, observer, new LoopTrace(log));
+        (_catchUp, _hold) = (catchUp, hold);
         _peers = new PeerOutbox(peers);
         _parked = new ParkedProposals(clients);
         _lost = new LostProposals(raft, clients, id => !options.WaitsForNextLeader ? false : id == _memberId ? true : checksTerm(id));
@@ -100,9 +106,7 @@ internal sealed class MemberLoop
         _leaderEnd = new LeaderEnd(raft, _memberId);
         _slowDisk = new SlowDiskTransfer(raft, options, log);
         _backlog = new LogBacklog(() => limits.UnappliedBytes);
-        var pace = new FollowerPace(
-            raft, storage, () => limits.FollowerLagBytes, options.SnapshotCatchUpEntries, savedTicks: options.ElectionTicks / 2);
-        _window = new ProposalWindow(raft, _backlog, pace, clients, limits, options.ElectionTicks);
+        _window = new ProposalWindow(raft, _backlog, clients, limits, options.ElectionTicks);
         _received = new ReceivedProposals(raft, inbox, _window, _confChanges, ticksToHold: 2 * options.ElectionTicks);
         (_feed, _retention) = (feed, new LogRetention(storage, feed, limits, options.SnapshotCatchUpEntries));
         _readRounds = (int)(options.RequestTimeout / options.HeartbeatInterval) / ReadIndexRetryTicks;
@@ -185,9 +189,11 @@ internal sealed class MemberLoop
                 _received.Tick();
                 _leaderEnd.Tick();
                 _slowDisk.Tick(_backlog.LastIndex);
+                _catchUp.Tick(_raft);
                 if (++_ticks % ReadIndexRetryTicks == 0)
                 {
                     _parked.Prune();
+                    _hold.Follow(_raft.Status().Progress);
                     int asked = _barrier.Asked;
                     _barrier.GiveUpAfter(_readRounds, EtcdError.Timeout);
                     _observer.Happened(MemberEvent.FailedReadIndex, asked - _barrier.Asked);
@@ -206,8 +212,16 @@ internal sealed class MemberLoop
             case LoopEvent.PeerEnded ended:
                 _leaderEnd.Ended(ended.MemberId);
                 break;
-            case LoopEvent.SnapshotSent sent:
-                _raft.ReportSnapshot(sent.MemberId, sent.Succeeded ? SnapshotStatus.Finish : SnapshotStatus.Failure);
+            case LoopEvent.SnapshotSent { Index: { } index } sent:
+                _catchUp.SnapshotArrived(sent.MemberId);
+                _raft.ReportSnapshotArrived(sent.MemberId, index);
+                break;
+            case LoopEvent.SnapshotSent failed:
+                _raft.ReportSnapshot(failed.MemberId, SnapshotStatus.Failure);
+                break;
+            case LoopEvent.EntriesRead read:
+                _catchUp.EntriesRead(read.MemberId, read.Entries);
+                _raft.ReportEntriesRead(read.MemberId);
                 break;
             case LoopEvent.Appended appended:
                 _backlog.Saved(appended.Message);

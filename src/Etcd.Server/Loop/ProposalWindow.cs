@@ -7,8 +7,7 @@ namespace Etcd.Server.Loop;
 /// <remarks>A leader can only drop a forwarded proposal that it has no room for, and its client then waits for the timeout. So each
 /// follower keeps within a window, and the leader keeps room for all windows.</remarks>
 /// <param name="ticksToKeep">After which a forwarded batch no longer counts: it may have been lost.</param>
-internal sealed class ProposalWindow(
-    RaftNode raft, LogBacklog backlog, FollowerPace pace, ProposalTable clients, LogLimits limits, int ticksToKeep)
+internal sealed class ProposalWindow(RaftNode raft, LogBacklog backlog, ProposalTable clients, LogLimits limits, int ticksToKeep)
 {
     private readonly Queue<Forwarded> _forwarded = new();
     private long _forwardedBytes;
@@ -26,7 +25,7 @@ internal sealed class ProposalWindow(
     {
         BasicStatus status = raft.BasicStatus();
         if (status.SoftState.Role == RaftRole.Leader)
-            return limits.OwnProposalBytes - UnappliedBytes is > 0 and var room && !pace.MustWait() ? Math.Max(room, firstBytes) : -1;
+            return limits.OwnProposalBytes - UnappliedBytes is > 0 and var room ? Math.Max(room, firstBytes) : -1;
         while (_forwarded.TryPeek(out Forwarded oldest) && IsOver(oldest, status.HardState.Term))
             _forwardedBytes -= _forwarded.Dequeue().Bytes;
         return _forwarded.Count == 0 ? Math.Max(limits.ForwardedBytes, firstBytes) : limits.ForwardedBytes - _forwardedBytes;
@@ -40,7 +39,6 @@ internal sealed class ProposalWindow(
         if (status.SoftState.Role == RaftRole.Leader)
         {
             _enteringBytes += bytes;
-            pace.Count(bytes);
         }
         else if (lastRequestId != 0)
         {
@@ -52,11 +50,7 @@ internal sealed class ProposalWindow(
     /// <summary>Raft has handed out all its entries.</summary>
     public void StepEnded() => _enteringBytes = 0;
 
-    public void Tick()
-    {
-        _tick++;
-        pace.Tick();
-    }
+    public void Tick() => _tick++;
 
     private bool IsOver(in Forwarded batch, ulong term) =>
         batch.Term != term || _tick - batch.Tick > ticksToKeep || !clients.IsWaiting(batch.LastRequestId);

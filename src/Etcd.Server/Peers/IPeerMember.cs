@@ -1,4 +1,5 @@
 using Etcd.Protocol.Raft;
+using Etcd.Server.Snapshots;
 
 namespace Etcd.Server.Peers;
 
@@ -31,6 +32,15 @@ public interface IPeerMember
     /// <returns>Bytes written.</returns>
     /// <exception cref="IOException">The disk refused, or the stream ended with an error; nothing is left behind.</exception>
     Task<long> SaveSnapshotDatabaseAsync(ulong index, Stream database, CancellationToken cancellationToken);
+
+    /// <summary>The same for a database that arrives in parts. It is durable when the last one returns. A part may be repeated.</summary>
+    /// <param name="part">An encoded <see cref="SnapshotPart"/>.</param>
+    /// <returns>Its head; null if the parts before it are not here, so that the sender must begin again.</returns>
+    /// <exception cref="IOException">The part is damaged, or the disk refused.</exception>
+    Task<SnapshotPart?> SaveSnapshotPartAsync(ReadOnlyMemory<byte> part, CancellationToken cancellationToken);
+
+    /// <summary>Whether the database of that snapshot was saved, so that its message may be received.</summary>
+    bool HasSnapshotDatabase(ulong index);
 
     /// <summary>A message to this member was lost; raft goes back to probing it.</summary>
     void ReportUnreachable(ulong memberId);

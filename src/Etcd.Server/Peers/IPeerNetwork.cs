@@ -45,4 +45,15 @@ public interface IPeerNetwork
 /// <param name="WriteDatabaseAsync">Copies a consistent database; called once, or not at all if the peer cannot be reached.</param>
 /// <param name="Release">Called once when the copy is no longer needed.</param>
 public sealed record OutgoingSnapshot(
-    Message Message, V2Capture Document, long DatabaseBytes, Func<Stream, CancellationToken, Task> WriteDatabaseAsync, Action Release);
+    Message Message, V2Capture Document, long DatabaseBytes, Func<Stream, CancellationToken, Task> WriteDatabaseAsync, Action Release)
+{
+    /// <summary>Called first. If it returns true, the database has arrived in parts and only the message is left to send. False: the
+    /// receiver takes no parts, and nothing was sent. It throws <see cref="IOException"/> if the transfer has failed for good.</summary>
+    public Func<PartPost, CancellationToken, Task<bool>> TrySendPartsAsync { get; init; } = static (_, _) => Task.FromResult(false);
+}
+
+/// <summary>Carries one part to <see cref="IPeerMember.SaveSnapshotPartAsync"/>.</summary>
+/// <param name="part">Its memory is reused once the task has ended.</param>
+/// <returns>False if the receiver does not have the parts before it.</returns>
+/// <exception cref="PeerCallException">It may not have arrived, and can be sent again.</exception>
+public delegate Task<bool> PartPost(ReadOnlyMemory<byte> part, CancellationToken cancellationToken);

@@ -1,5 +1,3 @@
-using Etcd.Encryption;
-using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Protocol.Raft;
 using Etcd.Raft;
@@ -7,20 +5,16 @@ using Etcd.Server.Joining;
 using Etcd.Server.Loop;
 using Etcd.Server.Membership;
 using Etcd.Server.Snapshots;
-using Etcd.Store.Backend;
 using Etcd.Store.Membership;
-using Etcd.Wal.Snapshots;
 
 namespace Etcd.Server.Peers;
 
 /// <summary>What the network sees of this member: checks what arrives and hands it to the loop.</summary>
 internal sealed class PeerFront(
     ulong memberId, ulong clusterId, MemberOptions options, Cluster cluster, RaftView view, LoopInbox inbox, EmptyLogGuard guard,
-    LogLimits limits, AppendTraffic traffic, SnapshotSender snapshots, SnapshotDirectory directory, Retirement retirement,
-    IFileSystem files, Logger log) : IPeerMember
+    LogLimits limits, AppendTraffic traffic, SnapshotSender snapshots, SnapshotReceiver receiver, Retirement retirement, Logger log)
+    : IPeerMember
 {
-    private const int CopyBytes = 128 * 1024;
-
     private volatile bool _stopped;
 
     public ulong MemberId => memberId;
@@ -53,26 +47,13 @@ internal sealed class PeerFront(
         return null;
     }
 
-    public async Task<long> SaveSnapshotDatabaseAsync(ulong index, Stream database, CancellationToken cancellationToken)
-    {
-        using IncomingDatabase incoming = directory.ReceiveDatabase();
-        byte[] buffer = new byte[CopyBytes];
-        int read;
-        while ((read = await database.ReadAsync(buffer, cancellationToken)) > 0)
-            incoming.Write(buffer.AsSpan(0, read));
-        // The key's source and the sync may take many seconds, and the pool's few threads carry the messages of busy peers.
-        if (options.Executor.HasThreads)
-            await Task.Factory.StartNew(Complete, cancellationToken, TaskCreationOptions.LongRunning, TaskScheduler.Default);
-        else
-            Complete();
-        return incoming.Length;
+    public Task<long> SaveSnapshotDatabaseAsync(ulong index, Stream database, CancellationToken cancellationToken) =>
+        receiver.SaveAsync(index, database, cancellationToken);
 
-        void Complete()
-        {
-            OpenKey(incoming.TemporaryPath, cancellationToken);
-            incoming.Complete(index);
-        }
-    }
+    public Task<SnapshotPart?> SaveSnapshotPartAsync(ReadOnlyMemory<byte> part, CancellationToken cancellationToken) =>
+        receiver.SavePartAsync(part, cancellationToken);
+
+    public bool HasSnapshotDatabase(ulong index) => receiver.HasDatabase(index);
 
     public void ReportUnreachable(ulong id)
     {
@@ -92,19 +73,4 @@ internal sealed class PeerFront(
 
     /// <summary>From here on every message is refused.</summary>
     public void Stop() => _stopped = true;
-
-    // Before raft hears of the snapshot: from then on the member has given up its own state.
-    private void OpenKey(string database, CancellationToken cancellationToken)
-    {
-        try
-        {
-            if (DatabasePeek.ReadKeyHeader(files, database) is { } header)
-                options.Keys.Open(header, "the leader's snapshot", cancellationToken);
-        }
-        catch (KeyException failure)
-        {
-            log.Error("rejected the leader's snapshot", LogField.Error(failure), ("fix", failure.Fix));
-            throw new IOException(failure.Message, failure);
-        }
-    }
 }

@@ -1,9 +1,8 @@
-using Etcd.Foundation;
+using System.Collections.Concurrent;
 using Etcd.Foundation.Logging;
 using Etcd.Protocol.Raft;
 using Etcd.Server.Applying;
 using Etcd.Server.Capabilities;
-using Etcd.Server.Feed;
 using Etcd.Server.Loop;
 using Etcd.Server.Peers;
 using Etcd.Store;
@@ -17,65 +16,28 @@ namespace Etcd.Server.Snapshots;
 /// store agree, so the snapshot is taken on the apply thread; it is sent by the network, from a view of the database that
 /// later writes do not touch.</remarks>
 internal sealed class SnapshotSender(
-    StoreRooms rooms, IPeerNetwork network, ApplyInbox apply, AppliedPosition applied, AppliedFeed feed, LoopInbox raft,
-    ClusterCapabilities capabilities, TimeProvider clock, Logger log)
+    StoreRooms rooms, IPeerNetwork network, ApplyInbox apply, AppliedPosition applied, LoopInbox raft, RaftView view,
+    ClusterCapabilities capabilities, PeerQuestions questions, Func<ulong> nextId, MemberOptions options, TimeProvider clock, Logger log)
 {
-    /// <summary>How long the entries that follow a snapshot are kept after its arrival, because its receiver needs them next.</summary>
-    private static readonly TimeSpan s_holdAfterArrival = TimeSpan.FromSeconds(30);
+    private const int CopyBytes = 128 * 1024;
 
     private static readonly TimeSpan s_warningInterval = TimeSpan.FromMinutes(1);
 
-    private const int CopyBytes = 128 * 1024;
-
-    // The receiver of a snapshot goes on with the entries that follow it. Raft reads them for it, so these subscriptions only keep them.
-    private readonly List<(ulong MemberId, FeedSubscription Entries)> _transfers = [];
-    private readonly Lock _lock = new();
+    // By receiver. Raft takes it as a guess of where to go on, so that of a second transfer, which the network rejects, does no harm.
+    private readonly ConcurrentDictionary<ulong, ulong> _sentIndexes = new();
     private long? _warnedAt;
 
     /// <summary>Lets the apply loop take the snapshot when it is between two entries. Any thread.</summary>
     /// <param name="wanted">Raft's Snap message.</param>
-    public void Send(Message wanted)
+    public void Send(Message wanted) => apply.Commands.Add(() =>
     {
-        // From raft's index, not that of the state that is sent: raft probes there first, and sends another snapshot if that entry is gone.
-        FeedSubscription entries = feed.Subscribe(wanted.Snapshot!.Metadata.Index + 1);
-        lock (_lock)
-            _transfers.Add((wanted.To, entries));
-        apply.Commands.Add(() =>
-        {
-            if (!TrySend(wanted))
-                Ended(wanted.To, succeeded: false);
-        });
-    }
+        if (!TrySend(wanted))
+            raft.Tell(new LoopEvent.SnapshotSent(wanted.To, Index: null));
+    });
 
-    /// <summary>A snapshot arrived, or did not. Once for each <see cref="Send"/>.</summary>
-    public void Ended(ulong memberId, bool succeeded)
-    {
-        FeedSubscription entries;
-        lock (_lock)
-        {
-            int oldest = _transfers.FindIndex(transfer => transfer.MemberId == memberId);
-            Invariant.Holds(oldest >= 0, $"a snapshot to {memberId:x} ended that never began");
-            entries = _transfers[oldest].Entries;
-            _transfers.RemoveAt(oldest);
-        }
-        if (succeeded)
-            ReleaseLater(entries);
-        else
-            entries.Dispose();
-        raft.Tell(new LoopEvent.SnapshotSent(memberId, succeeded));
-    }
-
-    private void ReleaseLater(FeedSubscription entries)
-    {
-        ITimer? release = null;
-        release = clock.CreateTimer(
-            _ =>
-            {
-                entries.Dispose();
-                release?.Dispose();
-            },
-            null, s_holdAfterArrival, Timeout.InfiniteTimeSpan);
-    }
+    /// <summary>A snapshot arrived, or did not. Once for each that the network was given.</summary>
+    public void Ended(ulong memberId, bool succeeded) =>
+        raft.Tell(new LoopEvent.SnapshotSent(memberId, succeeded ? _sentIndexes[memberId] : null));
 
     private bool TrySend(Message wanted)
     {
@@ -97,8 +59,28 @@ internal sealed class SnapshotSender(
         log.Info(
             "sending database snapshot", ("snapshot-index", state.Metadata.Index), LogField.Hex("remote-peer-id", wanted.To),
             ("bytes", state.Database.Length));
+        _sentIndexes[wanted.To] = state.Metadata.Index;
         network.SendSnapshot(new OutgoingSnapshot(
-            message, state.Document, state.Database.Length, (target, token) => CopyAsync(state.Database, target, token), state.Dispose));
+            message, state.Document, state.Database.Length, (target, token) => CopyAsync(state.Database, target, token), state.Dispose)
+        {
+            TrySendPartsAsync = (post, token) => TrySendPartsAsync(wanted, state, post, token),
+        });
+        return true;
+    }
+
+    private async Task<bool> TrySendPartsAsync(Message wanted, AppliedState state, PartPost post, CancellationToken cancellationToken)
+    {
+        // Asked anew: a member needs a snapshot right after it has connected, when its capabilities are not known yet.
+        if (rooms.Cluster.Current.Find(wanted.To) is not { } receiver
+            || await questions.VersionsAsync(receiver, cancellationToken) is not { } program || !Feature.SnapshotParts.IsSupportedBy(program))
+        {
+            return false;
+        }
+        var whole = new SnapshotPart(nextId(), state.Metadata.Index, state.Database.Length, Offset: 0, Bytes: 0, Crc: 0);
+        var upload = new PartUpload(
+            wanted.To, whole, buffer => state.Database.Read(buffer.Span), () => view.IsLeader && view.Term == wanted.Term, options,
+            clock, log);
+        await upload.RunAsync(post, cancellationToken);
         return true;
     }
 

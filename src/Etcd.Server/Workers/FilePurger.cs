@@ -1,12 +1,16 @@
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Threading;
+using Etcd.Server.CatchingUp;
 using Etcd.Wal;
+using Etcd.Wal.Indexing;
 
 namespace Etcd.Server.Workers;
 
 /// <summary>Deletes the oldest log segments, snapshots and received databases when there are more than the member keeps. A loop of its own.</summary>
-internal sealed class FilePurger(IFileSystem files, MemberOptions options, MemberEnd end, Logger log, CancellationToken stopping) : IDisposable
+internal sealed class FilePurger(
+    IFileSystem files, EntryIndex entries, SegmentHold hold, MemberOptions options, MemberEnd end, Logger log, CancellationToken stopping)
+    : IDisposable
 {
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(30);
 
@@ -42,7 +46,9 @@ internal sealed class FilePurger(IFileSystem files, MemberOptions options, Membe
         {
             Purge(options.SnapDirectory, PurgeKind.Databases, options.MaxSnapshotFiles);
             Purge(options.SnapDirectory, PurgeKind.Snapshots, options.MaxSnapshotFiles);
-            Purge(options.LogDirectory, PurgeKind.Segments, options.MaxWalFiles, beforeClosing);
+            string? held = hold.FindOldest(files.FreeBytes(options.LogDirectory));
+            if (Purge(options.LogDirectory, PurgeKind.Segments, options.MaxWalFiles, beforeClosing, held) is [.., var newest])
+                entries.Forget(newest);
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
@@ -50,12 +56,15 @@ internal sealed class FilePurger(IFileSystem files, MemberOptions options, Membe
         }
     }
 
-    private void Purge(string directory, PurgeKind kind, int maxFiles, Action<IFile>? beforeClosing = null)
+    /// <returns>The paths deleted.</returns>
+    private IReadOnlyList<string> Purge(
+        string directory, PurgeKind kind, int maxFiles, Action<IFile>? beforeClosing = null, string? keptPath = null)
     {
-        PurgeResult result = FilePurge.Run(files, directory, kind, maxFiles, beforeClosing);
+        PurgeResult result = FilePurge.Run(files, directory, kind, maxFiles, beforeClosing, keptPath);
         foreach (string path in result.Deleted)
             log.Info("purged", ("path", path));
         if (result.BlockedBy is not null)
             log.Warn("failed to lock file", ("path", result.BlockedBy));
+        return result.Deleted;
     }
 }

@@ -1,4 +1,3 @@
-using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Memory;
 using Etcd.Foundation.Threading;
@@ -37,7 +36,7 @@ internal sealed class Upkeep
 
     /// <summary>Schedules the care of the database and the data directory.</summary>
     public Upkeep(
-        StoreRooms rooms, IFileSystem files, DiskReserve reserve, NoSpaceAlarm noSpace, ApplyInbox apply, MemberOptions options,
+        StoreRooms rooms, FilePurger purger, DiskReserve reserve, NoSpaceAlarm noSpace, ApplyInbox apply, MemberOptions options,
         IMemberObserver observer, MemberEnd end, TimeProvider clock, Logger log, CancellationToken stopping)
     {
         (_options, _stopping) = (options, stopping);
@@ -47,7 +46,7 @@ internal sealed class Upkeep
             rooms.Backend, reserve, options, observer, end, clock, log.For("server/defragmentation"), stopping);
         _compaction = new CompactionWorker(rooms, apply, options, observer, meter, end, clock, log.For("server/compaction"), stopping);
         _watchers = new WatcherWorker(rooms.Mvcc, options, end, log.For("server/watches"), stopping);
-        _purger = new FilePurger(files, options, end, log.For("server/purge"), stopping);
+        _purger = purger;
         _timers.Every(s_sweepInterval, "NOSPACE alarm", noSpace.Look);
         _timers.Every(s_sweepInterval, "quota warning", new SpaceWatch(rooms.Backend, log.For("server/space")).Look);
         _timers.Every(s_sweepInterval, "disk reserve", reserve.Look);

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Etcd.Protocol.Raft;
 using Etcd.Server.Peers;
+using Etcd.Server.Snapshots;
 
 namespace Etcd.Peer.Tests.Cluster;
 
@@ -32,6 +33,9 @@ internal sealed class FakeMember(ulong id, ulong clusterId) : IPeerMember
     /// <summary>Called with each message before it is remembered.</summary>
     public Action<Message>? OnMessage { get; set; }
 
+    /// <summary>Saves a part of a database.</summary>
+    public Func<byte[], SnapshotPart?> OnPart { get; set; } = static _ => null;
+
     /// <summary>Fails a save, if set.</summary>
     public IOException? DiskError { get; set; }
 
@@ -61,6 +65,11 @@ internal sealed class FakeMember(ulong id, ulong clusterId) : IPeerMember
         Databases[index] = copy.ToArray();
         return copy.Length;
     }
+
+    public Task<SnapshotPart?> SaveSnapshotPartAsync(ReadOnlyMemory<byte> part, CancellationToken cancellationToken) =>
+        Task.FromResult(OnPart(part.ToArray()));
+
+    public bool HasSnapshotDatabase(ulong index) => Databases.ContainsKey(index);
 
     public void ReportUnreachable(ulong memberId) => Unreachable.Enqueue(memberId);
 

@@ -1,5 +1,6 @@
 using Etcd.Protocol.Raft;
 using Etcd.Server.Peers;
+using Etcd.Server.Snapshots;
 using Etcd.Store.V2;
 
 namespace Etcd.Peer.Tests.Cluster;
@@ -31,6 +32,39 @@ public sealed class SnapshotTests : IAsyncLifetime
         Assert.Contains("etcd_network_snapshot_send_success{To=\"2\"} 1", _nodes[0].MetricsText, StringComparison.Ordinal);
         Assert.Contains("etcd_network_snapshot_receive_success{From=\"1\"} 1", _nodes[1].MetricsText, StringComparison.Ordinal);
         Assert.Contains("etcd_network_snapshot_send_inflights_total{To=\"2\"} 0", _nodes[0].MetricsText, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Send_InParts_TellsTheSenderWhatBecameOfEach()
+    {
+        byte[] part = new byte[SnapshotPart.MostEncodedBytes];
+        new Random(1).NextBytes(part);
+        FakeMember receiver = _nodes[1].Member;
+        _nodes[0].Network.SendSnapshot(Snapshot([]) with
+        {
+            TrySendPartsAsync = async (post, token) =>
+            {
+                Assert.False(await post(part, token));
+                receiver.OnPart = static _ => throw new IOException("no space left on device");
+                PeerCallException failure = await Assert.ThrowsAsync<PeerCallException>(() => post(part, token));
+                Assert.Contains("no space left on device", failure.Message, StringComparison.Ordinal);
+                receiver.OnPart = bytes => new SnapshotPart(1, 77, (receiver.Databases[77] = bytes).Length, 0, bytes.Length, 0);
+                return await post(part, token);
+            },
+        });
+        await ReportedAsync(succeeded: true);
+        Assert.Equal(part, receiver.Databases[77]);
+        Assert.Single(receiver.Received, static message => message.Type == MessageType.Snap);
+        Assert.Contains("etcd_network_snapshot_receive_success{From=\"1\"} 1", _nodes[1].MetricsText, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Send_MessageWithoutItsParts_DoesNotReachRaft()
+    {
+        _nodes[0].Network.SendSnapshot(Snapshot([]) with { TrySendPartsAsync = static (_, _) => Task.FromResult(true) });
+        await ReportedAsync(succeeded: false);
+        Assert.Equal(1, _nodes[0].Log.Count("failed to send database snapshot", "the receiver no longer has the database"));
+        Assert.Empty(_nodes[1].Member.Received);
     }
 
     [Fact]

@@ -5,6 +5,7 @@ using Etcd.Peer.Tests.Cluster;
 using Etcd.Protocol.Raft;
 using Etcd.Raft;
 using Etcd.Server.Peers;
+using Etcd.Server.Snapshots;
 using Etcd.Store.Membership;
 
 namespace Etcd.Peer.Tests.Interop;
@@ -129,6 +130,11 @@ internal sealed class RaftMember : IPeerMember, IAsyncDisposable
     public bool IsRemoved(ulong memberId) => false;
 
     public Task<long> SaveSnapshotDatabaseAsync(ulong index, Stream database, CancellationToken cancellationToken) => throw new IOException("stores nothing");
+
+    public Task<SnapshotPart?> SaveSnapshotPartAsync(ReadOnlyMemory<byte> part, CancellationToken cancellationToken) =>
+        throw new IOException("stores nothing");
+
+    public bool HasSnapshotDatabase(ulong index) => false;
 
     public void ReportUnreachable(ulong memberId)
     {

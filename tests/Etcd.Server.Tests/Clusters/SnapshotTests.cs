@@ -98,23 +98,22 @@ public sealed class SnapshotTests
         Assert.Same(EtcdError.Stopped, (await Assert.ThrowsAsync<EtcdException>(() => read)).Error);
     }
 
-    /// <summary>Entries are kept for the receiver of a snapshot, but not without a bound: it needs a second snapshot.</summary>
     [Fact]
-    public async Task Log_RightAfterASnapshotWasSent_StaysWithinItsBytes()
+    public async Task Log_OfALeaderWhoseFollowerIsAway_StaysWithinItsBytes()
     {
-        await using var cluster = new TestCluster { Settings = static options => options with { LogBudget = static () => 200_000 } };
+        const long Budget = 200_000;
+        await using var cluster = new TestCluster { Settings = static options => options with { LogBudget = static () => Budget } };
         await cluster.StartAsync("a", "b", "c");
         Member leader = await cluster.WaitForLeaderAsync();
         Member lagging = cluster.Running.Values.First(member => member != leader);
         for (int round = 0; round < 2; round++)
         {
-            int delivered = cluster.Network.SnapshotsDelivered;
             cluster.Network.CutOff(lagging.MemberId);
             for (int i = 0; i < 100; i++)
                 await leader.PutSoonAsync("k", new string('v', 10_000));
+            Assert.InRange(leader.LogBytes, 0, Budget);
             cluster.Network.Reconnect(lagging.MemberId);
             await cluster.AssertSameStateAsync();
-            await TestCluster.WaitUntilAsync(() => cluster.Network.SnapshotsDelivered > delivered, "the whole log was kept");
         }
     }
 

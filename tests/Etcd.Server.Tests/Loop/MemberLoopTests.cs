@@ -4,6 +4,7 @@ using Etcd.Protocol.Errors;
 using Etcd.Protocol.Raft;
 using Etcd.Raft;
 using Etcd.Server.Applying;
+using Etcd.Server.CatchingUp;
 using Etcd.Server.Feed;
 using Etcd.Server.Leading;
 using Etcd.Server.Loop;
@@ -53,14 +54,17 @@ public sealed class MemberLoopTests : IDisposable
         var rooms = new StoreRooms(_backend, Mvcc: null!, Leases: null!, Auth: null!, cluster, V2: null!, Alarms: null!); // For snapshots, which nobody sends here.
         _feed = new AppliedFeed(_position, static () => { }, ThreadExecutor.Instance);
         var snapshots = new SnapshotSender(
-            rooms, _sent, _apply, _position, _feed, _inbox, capabilities: null!, TimeProvider.System, Logger.None);
+            rooms, _sent, _apply, _position, _inbox, _view, capabilities: null!, questions: null!, static () => 1, options, TimeProvider.System,
+            Logger.None);
         var heartbeats = new HeartbeatPace(options.HeartbeatInterval, TimeProvider.System, Logger.None);
         var peers = new PeerSender(cluster, _sent, snapshots, new AppendTraffic(TimeProvider.System), heartbeats, new Unobserved());
         var barrier = new ReadBarrier(static () => 1, _inbox, ThreadExecutor.Instance, TimeProvider.System);
         var limits = new LogLimits(options, cluster);
+        // A lone member reads no old entries.
+        var catchUp = new CatchUp(index: null!, reader: null!, storage, costs: null!, limits, TimeProvider.System, Logger.None);
         _loop = new MemberLoop(
-            raft, storage, _inbox, _log, _apply, peers, _view, barrier, _clients, static _ => true, _feed, limits, options, new Unobserved(),
-            Logger.None);
+            raft, storage, _inbox, _log, _apply, peers, _view, barrier, _clients, static _ => true, _feed, catchUp,
+            new SegmentHold(index: null!, costs: null!, isOn: true), limits, options, new Unobserved(), Logger.None);
     }
 
     public void Dispose() => _backend.Dispose();

@@ -19,9 +19,14 @@ internal static class ClusteringFlags
         Bool("hold-cluster-version", Clustering, true, "Keep the cluster version that an older etcd wrote, so that you can go back to that etcd.", static (o, v) => o.Member.HoldClusterVersion = v) with { Since = Setting.OnlyHere },
         Bool("transfer-leadership-on-slow-disk", Clustering, true, "A leader whose disk is much slower than those of the other members transfers leadership.",
             static (o, v) => o.Member.TransfersLeadershipOnSlowDisk = v) with { Since = Setting.OnlyHere },
-        Bool("wait-for-slow-followers", Clustering, true,
-            "A leader with less than 4 GB of memory pauses writes briefly for a voter that would otherwise need a snapshot.",
-            static (o, v) => o.Member.WaitsForSlowFollowers = v) with { Since = Setting.OnlyHere },
+        Bool("catch-up-from-disk", Clustering, true,
+            "A leader keeps WAL segments beyond --max-wals for a member that is away, and sends it what it missed instead of a snapshot.",
+            static (o, v) => o.Member.CatchesUpFromDisk = v) with { Since = Setting.OnlyHere },
+        Bool("wait-for-slow-followers", Clustering, true, "Pause writes for a voter that would otherwise need a snapshot.", Nowhere) with
+        {
+            Since = Setting.OnlyHere,
+            NoEffect = "a slow follower gets its entries from the write-ahead log, so writes never wait for it",
+        },
         Bool("elect-on-leader-exit", Clustering, true, "Start an election at once when the leader's machine rejects connections (needs --pre-vote).",
             static (o, v) => o.Member.ElectsWhenLeaderExits = v) with { Since = Setting.OnlyHere },
         Bool("wait-for-next-leader", Clustering, true,

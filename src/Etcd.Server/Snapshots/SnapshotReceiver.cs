@@ -1,0 +1,177 @@
+using System.Buffers;
+using Etcd.Encryption;
+using Etcd.Foundation;
+using Etcd.Foundation.Files;
+using Etcd.Foundation.Logging;
+using Etcd.Foundation.Threading;
+using Etcd.Store.Backend;
+using Etcd.Wal.Snapshots;
+
+namespace Etcd.Server.Snapshots;
+
+/// <summary>Saves the database of a leader's snapshot, which arrives as one stream or in parts. Thread-safe.</summary>
+internal sealed class SnapshotReceiver(SnapshotDirectory directory, IFileSystem files, MemberOptions options, TimeProvider clock, Logger log)
+    : IDisposable
+{
+    /// <summary>An unfinished database is deleted after so long without a part.</summary>
+    public static readonly TimeSpan IdleLimit = TimeSpan.FromMinutes(5);
+
+    private const int CopyBytes = 128 * 1024;
+
+    /// <summary>Gigabytes of unsynced pages would hold up every other sync of the disk, and the response to the last part.</summary>
+    private const long UnsyncedBytes = 64 << 20;
+
+    private readonly Lock _lock = new();
+    private IncomingDatabase? _incoming;
+    private SnapshotPart _last;
+    private long _lastAt;
+    private ulong _withoutRoom;
+    private bool _isStopped;
+
+    /// <inheritdoc cref="Peers.IPeerMember.SaveSnapshotDatabaseAsync"/>
+    public async Task<long> SaveAsync(ulong index, Stream database, CancellationToken cancellationToken)
+    {
+        using IncomingDatabase incoming = directory.ReceiveDatabase();
+        byte[] buffer = new byte[CopyBytes];
+        int read;
+        while ((read = await database.ReadAsync(buffer, cancellationToken)) > 0)
+            incoming.Write(buffer.AsSpan(0, read));
+        await options.Executor.RunBlockingAsync(() => Complete(incoming, index, cancellationToken));
+        return incoming.Length;
+    }
+
+    /// <inheritdoc cref="Peers.IPeerMember.SaveSnapshotPartAsync"/>
+    public Task<SnapshotPart?> SavePartAsync(ReadOnlyMemory<byte> encoded, CancellationToken cancellationToken) =>
+        options.Executor.RunBlockingAsync(() => SavePart(encoded.Span, cancellationToken));
+
+    public bool HasDatabase(ulong index) => files.FileExists(directory.DatabasePath(index));
+
+    /// <summary>Called regularly: deletes what a sender has left unfinished.</summary>
+    public void Look()
+    {
+        if (!_lock.TryEnter())
+            return;
+        try
+        {
+            if (clock.GetElapsedTime(_lastAt) >= IdleLimit)
+                Drop();
+        }
+        finally
+        {
+            _lock.Exit();
+        }
+    }
+
+    public void Dispose()
+    {
+        lock (_lock)
+        {
+            _isStopped = true;
+            Drop();
+        }
+    }
+
+    private SnapshotPart? SavePart(ReadOnlySpan<byte> encoded, CancellationToken cancellationToken)
+    {
+        SnapshotPart part = SnapshotPart.ReadHead(encoded);
+        lock (_lock)
+        {
+            if (_isStopped)
+                throw new IOException("the member is stopping");
+            if (part == _last)
+                return part; // Its response was lost.
+            if (part.Offset == 0)
+                Begin(part);
+            else if (_incoming is null || !part.Follows(_last))
+                return null;
+            Append(_incoming!, part, encoded, cancellationToken);
+            return part;
+        }
+    }
+
+    private void Begin(in SnapshotPart first)
+    {
+        Drop();
+        if (files.FreeBytes(options.SnapDirectory) is { } free && free < first.DatabaseBytes)
+        {
+            if (_withoutRoom != first.TransferId)
+            {
+                log.Error(
+                    "no room for the leader's snapshot", ("path", options.SnapDirectory), ("needed-bytes", first.DatabaseBytes),
+                    ("free-bytes", free), ("fix", "make room on that disk; this member's own database stays until the new one is whole"));
+            }
+            _withoutRoom = first.TransferId;
+            throw new IOException($"no space left on device: the database has {first.DatabaseBytes} bytes, and {free} are free");
+        }
+        (_incoming, _lastAt) = (directory.ReceiveDatabase(), clock.GetTimestamp());
+    }
+
+    private void Append(IncomingDatabase incoming, in SnapshotPart part, ReadOnlySpan<byte> encoded, CancellationToken cancellationToken)
+    {
+        byte[] buffer = ArrayPool<byte>.Shared.Rent(part.Bytes);
+        Span<byte> plain = buffer.AsSpan(0, part.Bytes);
+        try
+        {
+            if (!SnapshotPart.TryUnpack(encoded, plain) || Crc32C.Update(_last.Crc, plain) != part.Crc)
+                throw new IOException("the database was damaged on its way");
+            Write(incoming, part, plain, cancellationToken);
+            (_last, _lastAt) = (part, clock.GetTimestamp());
+        }
+        finally
+        {
+            ArrayPool<byte>.Shared.Return(buffer);
+        }
+    }
+
+    private void Write(IncomingDatabase incoming, in SnapshotPart part, ReadOnlySpan<byte> plain, CancellationToken cancellationToken)
+    {
+        try
+        {
+            incoming.Write(plain);
+            if (part.End == part.DatabaseBytes)
+            {
+                Complete(incoming, part.Index, cancellationToken);
+                Drop();
+            }
+            else if (part.End / UnsyncedBytes > part.Offset / UnsyncedBytes)
+            {
+                incoming.Sync();
+            }
+        }
+        catch
+        {
+            // A failed sync cannot be repeated, and a full disk needs the room.
+            Drop();
+            throw;
+        }
+    }
+
+    private void Drop()
+    {
+        (IncomingDatabase? incoming, _incoming, _last) = (_incoming, null, default);
+        try
+        {
+            incoming?.Dispose();
+        }
+        catch (IOException failure)
+        {
+            log.Warn("cannot delete an unfinished snapshot; the next start does", ("path", incoming!.TemporaryPath), LogField.Error(failure));
+        }
+    }
+
+    /// <summary>Opens the key first, before raft hears of the snapshot: from then on the member has given up its own state.</summary>
+    private string Complete(IncomingDatabase incoming, ulong index, CancellationToken cancellationToken)
+    {
+        try
+        {
+            if (DatabasePeek.ReadKeyHeader(files, incoming.TemporaryPath) is { } header)
+                options.Keys.Open(header, "the leader's snapshot", cancellationToken);
+        }
+        catch (KeyException failure)
+        {
+            log.Error("rejected the leader's snapshot", LogField.Error(failure), ("fix", failure.Fix));
+            throw new IOException(failure.Message, failure);
+        }
+        return incoming.Complete(index);
+    }
+}

@@ -19,8 +19,10 @@ internal sealed class LogLimits(MemberOptions options, Cluster cluster)
     /// <summary>Entries since the last snapshot on disk that make the next one due.</summary>
     public long SnapshotBytes => Math.Min(Budget / 8, Followers > 0 ? MostBytes : MostBytes / 8);
 
-    /// <summary>Applied entries that are kept for slow followers.</summary>
-    public long CatchUpBytes => Math.Min(Budget / 4, MostBytes) / (Followers > 0 ? 1 : 8);
+    /// <summary>Applied entries that are kept for slow followers. Few, if older ones are read from the disk.</summary>
+    public long CatchUpBytes => Followers > 0
+        ? Math.Min(Budget / 4, options.CatchesUpFromDisk ? MostBytes / 8 : MostBytes)
+        : Math.Min(Budget / 4, MostBytes) / 8;
 
     /// <summary>Applied entries that are kept for subscribers of the feed. Never less than <see cref="CatchUpBytes"/>.</summary>
     public long FeedBytes => Budget / 4;

@@ -22,7 +22,7 @@ internal sealed class LogRetention(MemoryStorage storage, AppliedFeed feed, LogL
     public void Enforce(ulong appliedIndex, long unappliedBytes)
     {
         long kept = feed.OldestUnread is null ? limits.CatchUpBytes : limits.FeedBytes;
-        if (storage.PayloadBytes - unappliedBytes <= kept + limits.SnapshotBytes || appliedIndex < storage.FirstIndex)
+        if (storage.PayloadBytes - unappliedBytes <= kept + Math.Min(kept, limits.SnapshotBytes) || appliedIndex < storage.FirstIndex)
             return;
         storage.CreateSnapshot(appliedIndex, confState: null, data: default, out _);
         Compact(appliedIndex, atLeastTo: 0);

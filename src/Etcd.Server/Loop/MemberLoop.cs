@@ -51,6 +51,7 @@ internal sealed class MemberLoop
     private readonly ParkedProposals _parked;
     private readonly LostProposals _lost;
     private readonly ReceivedProposals _received;
+    private readonly ReceivedAppends _appends;
     private readonly WaitingConfChanges _confChanges;
     private readonly List<ReadOnlyMemory<byte>> _batch = [];
     private readonly Answers _answers;
@@ -106,6 +107,7 @@ internal sealed class MemberLoop
         _leaderEnd = new LeaderEnd(raft, _memberId);
         _slowDisk = new SlowDiskTransfer(raft, options, log);
         _backlog = new LogBacklog(() => limits.UnappliedBytes);
+        _appends = new ReceivedAppends(raft, inbox, _backlog);
         _window = new ProposalWindow(raft, _backlog, clients, limits, options.ElectionTicks);
         _received = new ReceivedProposals(raft, inbox, _window, _confChanges, ticksToHold: 2 * options.ElectionTicks);
         (_feed, _retention) = (feed, new LogRetention(storage, feed, limits, options.SnapshotCatchUpEntries));
@@ -140,6 +142,7 @@ internal sealed class MemberLoop
     {
         foreach (LoopEvent occurred in _inbox.Events.TakeAll())
             Handle(occurred);
+        _appends.Release();
         CampaignIfWanted();
         _received.Propose();
         _confChanges.Propose();
@@ -284,6 +287,11 @@ internal sealed class MemberLoop
             _received.Add(message);
             return;
         }
+        if (message.Type == MessageType.App)
+        {
+            _appends.Add(message);
+            return;
+        }
         _inbox.Took(message);
         if (message.Type == MessageType.Heartbeat)
         {
@@ -296,8 +304,7 @@ internal sealed class MemberLoop
             _slowDisk.Ordered(message);
         if (message.Type == MessageType.HeartbeatResp)
             _view.NoteHeartbeatResponse(message);
-        if (message.Type != MessageType.App || !_backlog.IsFull) // The leader sends again what is not acknowledged.
-            _raft.Step(message);
+        _raft.Step(message);
     }
 
     /// <summary>A heartbeat commits only what its receiver has acknowledged, and that is on its disk.</summary>

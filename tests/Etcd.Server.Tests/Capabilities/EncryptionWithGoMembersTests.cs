@@ -34,7 +34,7 @@ public sealed class EncryptionWithGoMembersTests
         var lines = new LogLines();
         await using var cluster = new TestCluster
         {
-            Settings = static options => WithKey(options) with { SnapshotCount = 5, SnapshotCatchUpEntries = 1 },
+            Settings = static options => WithKey(options) with { SnapshotCount = 5, SnapshotCatchUpEntries = 1, CatchesUpFromDisk = false },
             Log = lines.Log,
         };
         await cluster.StartAsync("a", "b", "c");

@@ -271,6 +271,25 @@ public sealed class MemberLoopTests : IDisposable
     }
 
     [Fact]
+    public void Appends_BeyondTheBacklog_WaitForRoom()
+    {
+        ulong last = ReceiveMoreThanFits();
+        DoAllStorageWork();
+        Assert.Equal((last, 0), (Acknowledged()[^1], _inbox.ReceivedBytes));
+    }
+
+    [Fact]
+    public void Appends_ThatWait_AreDroppedWithTheirLeader()
+    {
+        ulong last = ReceiveMoreThanFits();
+        Assert.NotEqual(0, _inbox.ReceivedBytes);
+        Receive(new Message { Type = MessageType.Heartbeat, From = 3, To = Self, Term = _view.Term + 1 });
+        Assert.Equal(0, _inbox.ReceivedBytes);
+        DoAllStorageWork();
+        Assert.DoesNotContain(last, Acknowledged());
+    }
+
+    [Fact]
     public void Log_WithoutAnySnapshot_StaysWithinABudgetThatShrinks()
     {
         Lead();
@@ -356,6 +375,19 @@ public sealed class MemberLoopTests : IDisposable
         var append = new Message { Type = MessageType.App, From = 2, To = Self, Term = term, Index = last, LogTerm = term - 1 };
         Receive(append with { Entries = [new Entry(term, last + 1, EntryType.Normal, Data(1, bytes: 1))] });
         return append;
+    }
+
+    /// <returns>The last index.</returns>
+    private ulong ReceiveMoreThanFits()
+    {
+        Message append = FollowUpToOneEntry();
+        ulong last = append.Index + 1;
+        for (byte value = 2; value <= 30; value++, last++)
+        {
+            Entry entry = new(append.Term, last + 1, EntryType.Normal, Data(value, bytes: 1000));
+            Receive(append with { Index = last, LogTerm = append.Term, Commit = last + 1, Entries = [entry] });
+        }
+        return last;
     }
 
     private void Receive(Message message)

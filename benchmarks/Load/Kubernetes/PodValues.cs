@@ -7,7 +7,7 @@ namespace Etcd.Benchmarks.Load.Kubernetes;
 
 /// <summary>Values of 15 KB. Making one costs little more than a copy, and each begins with the time at which it was due.</summary>
 /// <remarks>A pod names each field twice, in its spec and in its managed fields, and shares most of its bytes with the others of its
-/// deployment. So one alone compresses to about a quarter, and many together to much less.</remarks>
+/// deployment. So one alone compresses to about a fifth, and many together to less.</remarks>
 /// <param name="areRandom">They do not compress at all, like objects that the API server encrypts.</param>
 internal sealed class PodValues(bool areRandom)
 {

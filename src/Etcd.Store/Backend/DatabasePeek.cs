@@ -16,8 +16,7 @@ public static class DatabasePeek
             return default;
         using (IFile file = files.OpenFile(path, FileOpenMode.Read))
         {
-            // The first commit makes it longer than these pages; they may be half written if the first start was cut off.
-            if (file.Length <= 4L * PageBytesOf(file))
+            if (IsNew(file))
                 return default;
         }
         try
@@ -36,15 +35,18 @@ public static class DatabasePeek
     /// <inheritdoc cref="DatabaseFormat.ReadHeader"/>
     public static byte[]? ReadKeyHeader(IFileSystem files, string path) => Read(files, path, DatabaseFormat.ReadHeader);
 
-    /// <summary>A file keeps the page size of the machine that made it: 4 KiB on x64, up to 64 KiB on arm64.</summary>
-    private static int PageBytesOf(IFile file)
+    /// <summary>A new file has four pages, which may be half written if the first start was cut off. A small database that has shrunk has
+    /// four too, and a later transaction.</summary>
+    private static bool IsNew(IFile file)
     {
-        const int MagicOffset = 16, SizeOffset = 24;
+        const int MagicOffset = 16, SizeOffset = 24, TransactionOffset = 64, NewPages = 4;
         const uint Magic = 0xED0CDAED;
-        Span<byte> meta = stackalloc byte[SizeOffset + sizeof(int)];
-        return file.Read(0, meta) == meta.Length && BinaryPrimitives.ReadUInt32LittleEndian(meta[MagicOffset..]) == Magic
-            && BinaryPrimitives.ReadInt32LittleEndian(meta[SizeOffset..]) is 1024 or 2048 or 4096 or 8192 or 16384 or 32768 or 65536
-            ? BinaryPrimitives.ReadInt32LittleEndian(meta[SizeOffset..])
-            : Environment.SystemPageSize;
+        Span<byte> meta = stackalloc byte[TransactionOffset + sizeof(ulong)];
+        bool hasMeta = file.Read(0, meta) == meta.Length && BinaryPrimitives.ReadUInt32LittleEndian(meta[MagicOffset..]) == Magic;
+        // A file keeps the page size of the machine that made it: 4 KiB on x64, up to 64 KiB on arm64.
+        int pageBytes = BinaryPrimitives.ReadInt32LittleEndian(meta[SizeOffset..]);
+        if (!hasMeta || pageBytes is not (1024 or 2048 or 4096 or 8192 or 16384 or 32768 or 65536))
+            return file.Length <= NewPages * Environment.SystemPageSize;
+        return file.Length <= NewPages * pageBytes && BinaryPrimitives.ReadUInt64LittleEndian(meta[TransactionOffset..]) == 0;
     }
 }

@@ -21,4 +21,25 @@ public sealed class DatabasePeekTests
 
         Assert.Equal(7UL, StoredPosition.Read(disk, "/small").Index);
     }
+
+    [Fact]
+    public void Read_SnapshotThatHasShrunkToTheSizeOfANewFile_IsNotTakenForEmpty()
+    {
+        var disk = new CrashDisk(seed: 1);
+        using BatchingBackend backend = BatchingBackend.Open(disk, "/db", new BackendOptions(), TimeProvider.System);
+        backend.BeginApply(index: 7, term: 1);
+        backend.EndApply();
+        using (Defragmentation shrinking = Defragmentation.Thorough(backend, pagesPerStep: 100))
+        {
+            while (shrinking.Step())
+            {
+            }
+        }
+        using BackendSnapshot snapshot = backend.OpenSnapshot();
+        byte[] copy = new byte[snapshot.Length];
+        disk.Install("/copy", copy.AsSpan(0, snapshot.Read(copy)));
+
+        Assert.Equal(4 * backend.PageSizeBytes, copy.Length);
+        Assert.Equal(7UL, StoredPosition.Read(disk, "/copy").Index);
+    }
 }

@@ -76,8 +76,7 @@ internal sealed class SnapshotPost(ulong peerId, UrlPicker urls, PeerStatus stat
         {
             string reason = _stopping.IsCancellationRequested ? "stopped" : PeerFailure.Describe(e);
             context.Log.Warn("failed to send database snapshot", ("snapshot-index", index), ("remote-peer-id", _peer), ("error", reason));
-            if (!_stopping.IsCancellationRequested)
-                status.Deactivate("post", "sendMsgSnap", reason);
+            // Unlike in etcd, the member stays active: while its streams are up, nothing would make it active again.
             context.Metrics.SentFailures.With(_peer).Increment();
             context.Metrics.SnapshotSendFailures.With(_peer).Increment();
             context.Member.ReportUnreachable(peerId);

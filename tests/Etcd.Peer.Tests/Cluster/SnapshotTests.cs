@@ -74,6 +74,7 @@ public sealed class SnapshotTests : IAsyncLifetime
         _nodes[0].Network.SendSnapshot(Snapshot(new byte[100]));
         await ReportedAsync(succeeded: false);
         Assert.Equal(1, _nodes[0].Log.Count("failed to send database snapshot", "failed to save KV snapshot (no space left on device)"));
+        Assert.NotNull(_nodes[0].Network.ConnectedFor(2));
         Assert.Empty(_nodes[1].Member.Received);
     }
 

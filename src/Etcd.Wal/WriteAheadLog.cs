@@ -19,8 +19,9 @@ public sealed class WriteAheadLog : IDisposable
     // Larger batches go to the file in pieces, so that the buffer stays small.
     private const int WriteBytes = 1024 * 1024;
 
-    // Writes up to this size gain more from blocks that were written before than writing them twice costs.
-    private const int SmallWriteBytes = 16 * 1024;
+    // Writes up to this size gain more from blocks that were written before than writing them twice costs. It is their running mean that
+    // counts, or one small write among large ones would have the next 256 KB written twice.
+    private const int SmallWriteBytes = 12 * 1024, WritesInMean = 8;
 
     private const string DraftFolder = "first" + SegmentPipeline.Suffix;
 
@@ -43,6 +44,7 @@ public sealed class WriteAheadLog : IDisposable
     // End of what was written to the tail; _records.Pending comes next.
     private long _tailOffset;
     private long _zeroedTo;
+    private int _meanWriteBytes;
     private ulong _snapshotIndex;
     private WalFailedException? _failure;
     private bool _isDisposed;
@@ -433,7 +435,8 @@ public sealed class WriteAheadLog : IDisposable
 
     private void WriteAndSync()
     {
-        bool isSmall = _records.Pending.Length <= SmallWriteBytes;
+        _meanWriteBytes += (_records.Pending.Length - _meanWriteBytes) / WritesInMean;
+        bool isSmall = Math.Max(_records.Pending.Length, _meanWriteBytes) <= SmallWriteBytes;
         WritePending();
         if (isSmall && _tailOffset > _zeroedTo && _zeroesAhead)
             ZeroAhead();

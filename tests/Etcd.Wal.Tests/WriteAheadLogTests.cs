@@ -14,9 +14,12 @@ public sealed class WriteAheadLogTests
     [InlineData(2000, DiskFault.None, 3)]
     [InlineData(2000, DiskFault.NoSpace, 3)]
     [InlineData(20_000, DiskFault.None, 0)]
-    public void Save_ZeroesAhead_OnlyNowAndThenAfterSmallBatches_AndLeavesTheSameBytes(int dataBytes, DiskFault ofZeros, int expected)
+    [InlineData(15_000, DiskFault.None, 0)]
+    [InlineData(45_000, DiskFault.None, 0, 10)]
+    public void Save_ZeroesAhead_OnlyNowAndThenAfterSmallBatches_AndLeavesTheSameBytes(
+        int dataBytes, DiskFault ofZeros, int expected, ulong tinyEvery = 1000)
     {
-        WalOptions options = SmallLog.Options with { SegmentBytes = 8 << 20 };
+        WalOptions options = SmallLog.Options with { SegmentBytes = 16 << 20 };
         CrashDisk plain = SmallLog.EmptyDisk();
         int zeroWrites = 0;
         _disk.Fault = operation =>
@@ -30,7 +33,7 @@ public sealed class WriteAheadLogTests
         {
             using WriteAheadLog log = SmallLog.Create(disk, options with { ZeroesAhead = disk == _disk });
             for (ulong index = 1; index <= 300; index++)
-                log.Save(default, [SmallLog.Entry(index, dataBytes: dataBytes)]);
+                log.Save(default, [SmallLog.Entry(index, dataBytes: index % tinyEvery == 0 ? 100 : dataBytes)]);
         }
         Assert.Equal(expected, zeroWrites);
         Assert.True(plain.ReadAllBytes(SmallLog.FirstSegment).AsSpan().SequenceEqual(_disk.ReadAllBytes(SmallLog.FirstSegment)));

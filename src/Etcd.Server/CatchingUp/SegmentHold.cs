@@ -20,7 +20,10 @@ internal sealed class SegmentHold(EntryIndex index, CatchUpCosts costs, bool isO
     public string? FindOldest(long? freeBytes) => _positions.Select(index.TailFrom)
         .FirstOrDefault(tail => tail is { } missing && costs.IsWorthKeeping(missing, freeBytes))?.SegmentPath;
 
-    /// <summary>A leader that has not heard from a member knows only where its own term began.</summary>
-    private static ulong PositionOf(MemberProgress member) =>
-        member.State == ProgressState.Replicate ? member.MatchIndex : member.NextIndex - 1;
+    private static ulong PositionOf(MemberProgress member) => member.State switch
+    {
+        ProgressState.Replicate => member.MatchIndex,
+        ProgressState.Snapshot => member.NextIndex, // The log may begin there, and the state that is sent is newer.
+        _ => member.NextIndex - 1, // A leader that has not heard from a member knows only where its own term began.
+    };
 }

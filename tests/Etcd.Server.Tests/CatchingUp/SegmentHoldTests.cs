@@ -37,7 +37,7 @@ public sealed class SegmentHoldTests : IDisposable
         7,
         Kept(
             new MemberOptions { CatchesUpFromDisk = false }, 100_000, null, At(ProgressState.Probe, 2, next: 3),
-            At(ProgressState.Snapshot, 0, next: 8)));
+            At(ProgressState.Snapshot, 0, next: 7)));
 
     private static MemberProgress At(ProgressState state, ulong match, ulong next) =>
         new() { Id = next, MatchIndex = match, NextIndex = next, State = state };

@@ -1,0 +1,84 @@
+using System.Diagnostics;
+using Crash.Faults;
+using Crash.Hosts;
+using Etcd.Client;
+using Etcd.Protocol.Rpc;
+using Etcd.TestKit;
+using Google.Protobuf;
+
+namespace Crash;
+
+/// <summary>A follower returns after more was written than the leader's memory holds (docs/development/catching-up.md).</summary>
+public sealed class CatchUpTests
+{
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true, Explicit = true)]
+    public async Task Follower_KilledWhileItCatchesUp_GetsOnlyEntries(bool runsGo)
+    {
+        string program = runsGo ? RealTool.RequireEtcd35("etcd") : Programs.Ours;
+        // Begun by the follower's program, so that the cluster has a version that it can run.
+        using TestCluster cluster = await TestCluster.StartAsync(3, program);
+        MemberProcess follower = cluster.Members[0];
+        foreach (MemberProcess member in cluster.Members.Skip(1).Where(_ => runsGo))
+        {
+            cluster.Replace(member, Programs.Ours);
+            await cluster.WaitUntilHealthyAsync();
+        }
+        await WriteAsync(cluster, cluster.Members[1], megabytes: 20);
+        await cluster.HashesAsync();
+        follower.StopInOrder();
+        await WriteAsync(cluster, cluster.Members[1], megabytes: 80);
+        MemberProcess leader = (await cluster.LeaderAsync())!;
+
+        cluster.Start(follower);
+        await WaitForLineAsync(leader, "sending missed entries from the write-ahead log");
+        follower.Kill();
+        cluster.Start(follower);
+
+        await cluster.WaitUntilHealthyAsync();
+        Assert.Single((await cluster.HashesAsync()).Distinct());
+        Assert.DoesNotContain("sending database snapshot", leader.Log, StringComparison.Ordinal);
+    }
+
+    /// <summary>The cut lasts until the part on its way has timed out, which takes 15 s.</summary>
+    [Fact(Explicit = true)]
+    public async Task Snapshot_CutOffUnderWrites_ResumesAndIsTheOnlyOne()
+    {
+        using TestCluster cluster =
+            await TestCluster.StartAsync(3, Programs.Ours, "--catch-up-from-disk=false", "--snapshot-catchup-entries=1");
+        MemberProcess follower = cluster.Members[0];
+        follower.StopInOrder();
+        await WriteAsync(cluster, cluster.Members[1], megabytes: 400);
+        MemberProcess leader = (await cluster.LeaderAsync())!;
+
+        cluster.Start(follower);
+        await WaitForLineAsync(follower, "receiving database snapshot");
+        cluster.Network.Cut(follower.Host, leader.Host);
+        await WriteAsync(cluster, leader, megabytes: 200);
+        await WaitForLineAsync(leader, "a database snapshot is interrupted");
+        cluster.Repair();
+
+        await cluster.WaitUntilHealthyAsync();
+        Assert.Single((await cluster.HashesAsync()).Distinct());
+        Assert.Equal(2, follower.Log.Split("receiving database snapshot").Length);
+        Assert.Contains("sending missed entries from the write-ahead log", leader.Log, StringComparison.Ordinal);
+    }
+
+    private static async Task WriteAsync(TestCluster cluster, MemberProcess through, int megabytes)
+    {
+        using EtcdClient client = cluster.Connect(through, TimeSpan.FromSeconds(30));
+        byte[] value = new byte[250_000];
+        for (int i = 0; i < 4 * megabytes; i++)
+        {
+            Random.Shared.NextBytes(value);
+            await client.Kv.PutAsync(new PutRequest { Key = ByteString.CopyFromUtf8($"k{i}"), Value = ByteString.CopyFrom(value) });
+        }
+    }
+
+    private static async Task WaitForLineAsync(MemberProcess member, string line)
+    {
+        for (var time = Stopwatch.StartNew(); !member.Log.Contains(line, StringComparison.Ordinal); await Task.Delay(5))
+            Assert.True(time.Elapsed < TimeSpan.FromSeconds(60), $"{member.Name} does not log \"{line}\":\n{member.Log}");
+    }
+}

@@ -32,7 +32,8 @@ internal static class Program
                             calls URL put|range|login[+token] SECONDS CONNECTIONS CALLS [CERTIFICATES]
                             fill-random ENDPOINT KEYS VALUE-BYTES                                   churn-random ENDPOINT KEYS SECONDS
                             everyday ENDPOINT,… paced|bursts|watched|put|get|txn|idle SECONDS PID,…
-                            kubernetes ENDPOINT,… PODS pods|random create|list|update SECONDS|replace WRITES|serve FILE RATE [COMPACT-SECONDS]
+                            kubernetes ENDPOINT,… PODS pods|random create|list|update SECONDS|replace WRITES
+                            kubernetes ENDPOINT,… PODS pods|random serve FILE RATE [COMPACTION-SECONDS]
                             floods --help
                 """);
             return 2;
@@ -61,7 +62,8 @@ internal static class Program
             case "expire": await Crowds.GrantAsync(endpoint, first, TimeSpan.FromSeconds(second)); break;
             case "mixed": await MixedLoad.PrintAsync(endpoint, first, TimeSpan.FromSeconds(second)); break;
             case "everyday": return EverydayCommand.Run(endpoint.Split(','), arguments[2], second, arguments[4].Split(','));
-            case "kubernetes": return await KubernetesCommand.RunAsync(endpoint.Split(','), first, arguments[3] == "random", arguments[4..]);
+            case "kubernetes":
+                return await KubernetesCommand.RunAsync(endpoint.Split(','), first, arguments[3] == "random", arguments[4..]);
             default: return 2;
         }
         return 0;

@@ -100,7 +100,8 @@ public sealed class EntryIndexTests : IDisposable
     {
         using WriteAheadLog log = WithOneEntryInEachSegment(5);
         log.ReleaseLockTo(5);
-        PurgeResult purged = FilePurge.Run(_disk, Folder, PurgeKind.Segments, maxFiles: 1, keptPath: log.Index.TailFrom(3)!.Value.SegmentPath);
+        PurgeResult purged =
+            FilePurge.Run(_disk, Folder, PurgeKind.Segments, maxFiles: 1, keptPath: log.Index.TailFrom(3)!.Value.SegmentPath);
         log.Index.Forget(purged.Deleted[^1]);
         Assert.Equal((2, null, 3ul), (purged.Deleted.Count, log.Index.TermOf(2), log.Index.Read(3, 5)![0].Index));
     }

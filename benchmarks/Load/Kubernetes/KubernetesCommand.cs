@@ -27,7 +27,8 @@ internal static class KubernetesCommand
                 return 0;
             case ["replace", var writes]:
                 int left = Number(writes);
-                await WriteAsync(pods, values, (writer, _) => Interlocked.Decrement(ref left) >= 0 ? ApiServerLoad.ObjectOf(writer, count) : null);
+                await WriteAsync(pods, values, (writer, _) =>
+                    Interlocked.Decrement(ref left) >= 0 ? ApiServerLoad.ObjectOf(writer, count) : null);
                 return 0;
             case ["list"]:
                 await pods.ListAsync(pods.All, keysOnly: false, ObjectStore.NamespaceSize);

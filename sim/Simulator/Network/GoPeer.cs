@@ -14,8 +14,10 @@ internal sealed class GoPeer(string name, Findings findings)
     public static MemberOptions Restrict(MemberOptions options) =>
         options with { WaitsForNextLeader = false, ElectsWhenLeaderExits = false };
 
-    public static PeerVersions Restrict(PeerVersions versions) =>
-        versions with { Features = [.. versions.Features!.Except([Feature.ProposalTerm.Name, Feature.Repair.Name, Feature.SnapshotParts.Name])] };
+    public static PeerVersions Restrict(PeerVersions versions) => versions with
+    {
+        Features = [.. versions.Features!.Except([Feature.ProposalTerm.Name, Feature.Repair.Name, Feature.SnapshotParts.Name])],
+    };
 
     /// <summary>Without its term, a proposal is taken in any term, or passed on to the next leader.</summary>
     public static Message WithoutTerm(Message message) => message.Type == MessageType.Prop ? message with { LogTerm = 0 } : message;

@@ -41,7 +41,8 @@ internal sealed class MaintenanceService(
         new(Service, "HashKV", HashKvAsync) { Right = rights.Root, Cost = Costs.Small, Verb = Verbs.Hash, From = Readiness.HasData },
         new(Service, "Snapshot", SnapshotAsync, MethodKind.ServerStreaming)
         {
-            Right = rights.Root, Cost = Costs.Small, Verb = Verbs.Snapshot, From = Readiness.HasData, OnLearners = true, EndsByItself = true,
+            Right = rights.Root, Cost = Costs.Small, Verb = Verbs.Snapshot, From = Readiness.HasData, OnLearners = true,
+            EndsByItself = true,
         },
         new(Service, "MoveLeader", MoveLeaderAsync) { Right = rights.Root, Cost = Costs.Small, Verb = Verbs.MoveLeader },
         new(Service, "Downgrade", DowngradeAsync) { Right = rights.Root, Cost = Costs.Small, Verb = Verbs.Downgrade },

@@ -9,8 +9,8 @@ internal sealed class CatchUpCosts(Func<long> databaseBytes, MemberOptions optio
     public bool PrefersEntries(in LogTail missing) =>
         options.CatchesUpFromDisk && missing.Bytes + (options.EntryCostBytes * (long)missing.Entries) <= databaseBytes();
 
-    /// <summary>Whether segments beyond <c>--max-wals</c> stay for these entries. Less than the database is written while a snapshot travels,
-    /// unless the link is slower than the writes, and then no follower could keep up.</summary>
+    /// <summary>Whether segments beyond <c>--max-wals</c> stay for these entries. Less than the database is written while a snapshot
+    /// travels, unless the link is slower than the writes, and then no follower could keep up.</summary>
     /// <param name="freeBytes">On the log's disk; null if unknown.</param>
     public bool IsWorthKeeping(in LogTail missing, long? freeBytes) => missing.Bytes <= databaseBytes() && !(missing.Bytes > freeBytes / 3);
 }

@@ -27,7 +27,8 @@ internal sealed class LeadershipCalls(
         if (cluster.Current.Find(target) is null or { IsLearner: true })
             throw new EtcdException(EtcdError.BadLeaderTransferee);
         // A target with a slow disk may still win after raft has given up. One that is down cannot.
-        if (!await TryTransferAsync(target, waited => waited < AttemptTime || connections.IsConnected(target, TimeSpan.Zero), cancellationToken))
+        bool IsWorthWaiting(TimeSpan waited) => waited < AttemptTime || connections.IsConnected(target, TimeSpan.Zero);
+        if (!await TryTransferAsync(target, IsWorthWaiting, cancellationToken))
             throw new EtcdException(EtcdError.LeaderTransferTimeout);
     }
 

@@ -10,8 +10,8 @@ using Etcd.Wal.Snapshots;
 namespace Etcd.Server.Snapshots;
 
 /// <summary>Saves the database of a leader's snapshot, which arrives as one stream or in parts. Thread-safe.</summary>
-internal sealed class SnapshotReceiver(SnapshotDirectory directory, IFileSystem files, MemberOptions options, TimeProvider clock, Logger log)
-    : IDisposable
+internal sealed class SnapshotReceiver(
+    SnapshotDirectory directory, IFileSystem files, MemberOptions options, TimeProvider clock, Logger log) : IDisposable
 {
     /// <summary>An unfinished database is deleted after so long without a part.</summary>
     public static readonly TimeSpan IdleLimit = TimeSpan.FromMinutes(5);
@@ -155,7 +155,8 @@ internal sealed class SnapshotReceiver(SnapshotDirectory directory, IFileSystem 
         }
         catch (IOException failure)
         {
-            log.Warn("cannot delete an unfinished snapshot; the next start does", ("path", incoming!.TemporaryPath), LogField.Error(failure));
+            log.Warn(
+                "cannot delete an unfinished snapshot; the next start does", ("path", incoming!.TemporaryPath), LogField.Error(failure));
         }
     }
 

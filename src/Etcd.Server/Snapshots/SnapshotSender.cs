@@ -72,7 +72,8 @@ internal sealed class SnapshotSender(
     {
         // Asked anew: a member needs a snapshot right after it has connected, when its capabilities are not known yet.
         if (rooms.Cluster.Current.Find(wanted.To) is not { } receiver
-            || await questions.VersionsAsync(receiver, cancellationToken) is not { } program || !Feature.SnapshotParts.IsSupportedBy(program))
+            || await questions.VersionsAsync(receiver, cancellationToken) is not { } program
+            || !Feature.SnapshotParts.IsSupportedBy(program))
         {
             return false;
         }

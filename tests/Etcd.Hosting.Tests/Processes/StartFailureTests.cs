@@ -37,7 +37,8 @@ public sealed class StartFailureTests : IDisposable
     {
         int port = Ports.Next();
         (string error, string cure) = Fail($"--listen-client-urls=http://{first}:{port},http://{second}:{port}");
-        Assert.Equal($"listen tcp 127.0.0.1:{port}: bind: address already in use: it overlaps 0.0.0.0:{port} of --listen-client-urls", error);
+        Assert.Equal(
+            $"listen tcp 127.0.0.1:{port}: bind: address already in use: it overlaps 0.0.0.0:{port} of --listen-client-urls", error);
         Assert.StartsWith("leave one of the two addresses out", cure, StringComparison.Ordinal);
         Assert.False(Directory.Exists(_data));
     }

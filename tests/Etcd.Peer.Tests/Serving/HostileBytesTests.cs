@@ -39,7 +39,8 @@ public sealed class HostileBytesTests : IAsyncLifetime
     public async Task Endpoints_RandomBodies_AreAnsweredWithARefusal()
     {
         using var client = new HttpClient();
-        string[] paths = ["/raft", "/raft/snapshot", "/raft/snapshot/part", "/raft/snapshot/message", "/leases", "/leases/internal", "/members/promote/1", "/members/hashkv"];
+        string[] paths = ["/raft", "/raft/snapshot", "/raft/snapshot/part", "/raft/snapshot/message",
+            "/leases", "/leases/internal", "/members/promote/1", "/members/hashkv"];
         for (int seed = 0; seed < 600; seed++)
         {
             var random = new Random(seed);

@@ -95,7 +95,8 @@ public sealed class CompactedLogTests : ICompactedLog
     }
 
     private static string Print(List<Message> sent) => string.Join(", ", sent.Where(static message => message.To == Follower).Select(
-        static message => $"{message.Type} {message.LogTerm}/{message.Index}: {string.Join(' ', message.Entries.Select(static entry => entry.Index))}"));
+        static message =>
+            $"{message.Type} {message.LogTerm}/{message.Index}: {string.Join(' ', message.Entries.Select(static entry => entry.Index))}"));
 
     private static Message From(MessageType type) => new() { Type = type, From = Follower, To = 1, Term = Term };
 

@@ -1,3 +1,4 @@
+using Etcd.Foundation.Files;
 using Etcd.Server.Capabilities;
 using Etcd.Server.Peers;
 using Etcd.Server.Tests.Clusters;
@@ -22,7 +23,8 @@ public sealed class CatchUpTests : IAsyncDisposable
         Log = _lines.Log,
         Settings = options => options with
         {
-            SnapshotCount = 10, SnapshotCatchUpEntries = 2, WalSegmentBytes = 200_000, SnapshotPartBytes = 100_000, CatchesUpFromDisk = _isOn,
+            SnapshotCount = 10, SnapshotCatchUpEntries = 2, WalSegmentBytes = 200_000, SnapshotPartBytes = 100_000,
+            CatchesUpFromDisk = _isOn,
         },
     };
 
@@ -77,10 +79,10 @@ public sealed class CatchUpTests : IAsyncDisposable
         await MissAsync(50);
         string name = _cluster.Running.Single(pair => pair.Value == _leader).Key;
         string segment = Directory.GetFiles(Path.Combine(_cluster.DataDirectory(name), "member", "wal"), "*.wal").Order().ToArray()[^4];
+        using (IFile file = RealFileSystem.Instance.OpenFile(segment, FileOpenMode.ReadWrite))
+            file.Write(100_000, "damage"u8);
         if (isDeleted)
             File.Delete(segment);
-        else
-            await File.WriteAllBytesAsync(segment, [.. File.ReadAllBytes(segment).Select(static (value, at) => at == 100_000 ? (byte)~value : value)]);
         await ReturnAsync();
         Assert.Equal((1, 1), (_cluster.Network.SnapshotsDelivered, Count("cannot read old entries for another member")));
     }
@@ -147,8 +149,9 @@ public sealed class CatchUpTests : IAsyncDisposable
         await MissAsync(50);
         Member next = _cluster.Running.Values.Single(member => member != _leader && member != _follower);
         int parts = 0;
-        _cluster.Network.BeforePart = _ =>
-            Interlocked.Increment(ref parts) == 5 ? _leader.MoveLeaderAsync(next.MemberId, CancellationToken.None).AsTask() : Task.CompletedTask;
+        _cluster.Network.BeforePart = _ => Interlocked.Increment(ref parts) == 5
+            ? _leader.MoveLeaderAsync(next.MemberId, CancellationToken.None).AsTask()
+            : Task.CompletedTask;
         await ReturnAsync();
         Assert.Equal(1, _cluster.Network.SnapshotsDelivered);
     }

@@ -123,7 +123,8 @@ public sealed class ReplicationTests
         (string name, Member target) = cluster.Running.First(pair => pair.Value != leader);
         await cluster.StopAsync(name);
         using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(5));
-        EtcdException failed = await Assert.ThrowsAsync<EtcdException>(() => leader.MoveLeaderAsync(target.MemberId, deadline.Token).AsTask());
+        EtcdException failed =
+            await Assert.ThrowsAsync<EtcdException>(() => leader.MoveLeaderAsync(target.MemberId, deadline.Token).AsTask());
         Assert.Same(EtcdError.LeaderTransferTimeout, failed.Error);
     }
 

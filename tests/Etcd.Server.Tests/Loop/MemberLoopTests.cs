@@ -54,8 +54,8 @@ public sealed class MemberLoopTests : IDisposable
         var rooms = new StoreRooms(_backend, Mvcc: null!, Leases: null!, Auth: null!, cluster, V2: null!, Alarms: null!); // For snapshots, which nobody sends here.
         _feed = new AppliedFeed(_position, static () => { }, ThreadExecutor.Instance);
         var snapshots = new SnapshotSender(
-            rooms, _sent, _apply, _position, _inbox, _view, capabilities: null!, questions: null!, static () => 1, options, TimeProvider.System,
-            Logger.None);
+            rooms, _sent, _apply, _position, _inbox, _view, capabilities: null!, questions: null!, static () => 1, options,
+            TimeProvider.System, Logger.None);
         var heartbeats = new HeartbeatPace(options.HeartbeatInterval, TimeProvider.System, Logger.None);
         var peers = new PeerSender(cluster, _sent, snapshots, new AppendTraffic(TimeProvider.System), heartbeats, new Unobserved());
         var barrier = new ReadBarrier(static () => 1, _inbox, ThreadExecutor.Instance, TimeProvider.System);

@@ -39,7 +39,8 @@ public sealed class SnapshotReceiverTests : IDisposable
     [Fact]
     public async Task GoldenPart_IsTheWholeDatabase()
     {
-        Assert.Equal(new SnapshotPart(7, Index, s_database.Length, 0, s_database.Length, Crc32C.Update(0, s_database)), await SaveAsync(GoldenPart));
+        var whole = new SnapshotPart(7, Index, s_database.Length, 0, s_database.Length, Crc32C.Update(0, s_database));
+        Assert.Equal(whole, await SaveAsync(GoldenPart));
         AssertSaved();
         Assert.Equal(GoldenPart[..44], Part(0, bytes: s_database.Length)[..44]); // Another zstd may choose other bytes for the rest.
     }

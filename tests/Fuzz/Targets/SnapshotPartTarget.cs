@@ -25,7 +25,8 @@ internal sealed class SnapshotPartTarget : FuzzTarget
     private static byte[] Part(int bytes)
     {
         using var compressor = new Compressor();
-        byte[] plain = [.. Enumerable.Range(0, bytes).Select(static at => (byte)(at * at % 37))], encoded = new byte[SnapshotPart.RoomFor(bytes)];
+        byte[] plain = [.. Enumerable.Range(0, bytes).Select(static at => (byte)(at * at % 37))];
+        byte[] encoded = new byte[SnapshotPart.RoomFor(bytes)];
         return encoded[..new SnapshotPart(1, 2, 10_000, 100, bytes, Crc: 0).Encode(plain, compressor, encoded)];
     }
 }

@@ -19,7 +19,7 @@ public sealed record StoppedMember(Snapshot? Snapshot, WalSnapshot Start, WalCon
     /// <exception cref="Foundation.CorruptException">A record is damaged.</exception>
     public static StoppedMember Read(IFileSystem files, MemberFolders folders, Keyring keys)
     {
-        IReadOnlyList<WalSnapshot> valid = WalReader.ValidSnapshots(files, folders.Wal);
+        IReadOnlyList<WalSnapshot> valid = WalReader.NewestSnapshots(files, folders.Wal);
         Snapshot? snapshot = new SnapshotDirectory(files, folders.Snap) { Keys = keys }.LoadNewest(valid).Snapshot;
         WalSnapshot start = snapshot is not null
             ? new WalSnapshot(snapshot.Metadata.Index, snapshot.Metadata.Term, snapshot.Metadata.ConfState)

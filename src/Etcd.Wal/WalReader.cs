@@ -33,13 +33,40 @@ public static class WalReader
         return SnapshotsIn(segmentDirectory, segmentDirectory.List().Names);
     }
 
-    /// <summary>The last of <see cref="ValidSnapshots"/>: at least two if there are so many, because a start falls
-    /// back to the second. Old segments that were kept for another member cost no time, and their damage does no harm.</summary>
-    public static IReadOnlyList<WalSnapshot> NewestSnapshots(IFileSystem files, string directory)
+    /// <summary>The last of <see cref="ValidSnapshots"/>: at least two if there are so many, because a start falls back to the second.
+    /// Segments that end before the newest may be damaged or missing: they were perhaps kept only for another member.</summary>
+    /// <param name="skipped">Told of such damage, and the path of the first segment after it.</param>
+    public static IReadOnlyList<WalSnapshot> NewestSnapshots(
+        IFileSystem files, string directory, Action<CorruptException, string>? skipped = null)
     {
-        const int UsualSegments = 5;
         var segmentDirectory = new SegmentDirectory(files, directory);
         SegmentName[] names = segmentDirectory.List().Names;
+        CorruptException? damage = null;
+        for (int first = 0; first < names.Length; first++)
+        {
+            try
+            {
+                List<WalSnapshot> snapshots = NewestIn(segmentDirectory, names[first..]);
+                if (damage is null)
+                    return snapshots;
+                if (snapshots.Count == 0 || snapshots[^1].Index < names[first].FirstIndex)
+                    break;
+                skipped?.Invoke(damage, Path.Combine(directory, names[first].ToString()));
+                return snapshots;
+            }
+            catch (CorruptException found)
+            {
+                damage = found;
+                // The segment that is blamed is tried as the first one: after a gap it is intact.
+                first = Math.Max(first, Array.FindIndex(names, name => name.ToString() == Path.GetFileName(found.File)) - 1);
+            }
+        }
+        throw damage!;
+    }
+
+    private static List<WalSnapshot> NewestIn(SegmentDirectory segmentDirectory, SegmentName[] names)
+    {
+        const int UsualSegments = 5;
         for (int count = UsualSegments; ; count *= 4)
         {
             List<WalSnapshot> snapshots = SnapshotsIn(segmentDirectory, names[Math.Max(names.Length - count, 0)..]);

@@ -119,6 +119,32 @@ public sealed class EntryIndexTests : IDisposable
         Assert.Equal([20ul, 40ul], WalReader.NewestSnapshots(_disk, Folder).Select(static snapshot => snapshot.Index));
     }
 
+    /// <summary>The snapshot's entry is in segment 3 of 0 to 5.</summary>
+    [Theory]
+    [InlineData(2, false, true)]
+    [InlineData(2, true, true)]
+    [InlineData(3, false, false)]
+    [InlineData(3, true, false)]
+    [InlineData(4, false, false)]
+    public void NewestSnapshots_SegmentDamagedOrMissing_FailsOnlyIfAStartNeedsIt(int segment, bool isMissing, bool starts)
+    {
+        using (WriteAheadLog log = WithOneEntryInEachSegment(5))
+            log.SaveSnapshot(new WalSnapshot(4, 1));
+        IReadOnlyList<string> paths = WalReader.Segments(_disk, Folder);
+        using (IFile file = _disk.OpenFile(paths[segment], FileOpenMode.ReadWrite))
+            file.Write(2000, "damage"u8);
+        if (isMissing)
+            _disk.DeleteFile(paths[segment]);
+        string? firstSound = null;
+        if (!starts)
+        {
+            Assert.Throws<CorruptException>(() => WalReader.NewestSnapshots(_disk, Folder));
+            return;
+        }
+        WalSnapshot start = WalReader.NewestSnapshots(_disk, Folder, (_, path) => firstSound = path)[^1];
+        Assert.Equal((paths[3], 5ul), (firstSound, Assert.Single(WalReader.Read(_disk, Folder, start).Entries).Index));
+    }
+
     private static Entry Filled(ulong term, ulong index, int bytes) =>
         new(term, index, EntryType.Normal, Enumerable.Repeat((byte)(index + (7 * term)), bytes).ToArray());
 

@@ -33,7 +33,7 @@ public sealed class MemberBackup(IFileSystem files, MemberFolders from, MemberFo
         UseKeyOfLog();
         PrepareTarget();
         Snapshot? snapshot =
-            new SnapshotDirectory(files, from.Snap) { Keys = keys }.LoadNewest(WalReader.ValidSnapshots(files, from.Wal)).Snapshot;
+            new SnapshotDirectory(files, from.Snap) { Keys = keys }.LoadNewest(WalReader.NewestSnapshots(files, from.Wal)).Snapshot;
         WalSnapshot start = snapshot is null ? default : new WalSnapshot(snapshot.Metadata.Index, snapshot.Metadata.Term, snapshot.Metadata.ConfState);
         WalContents log = WalReader.Read(files, from.Wal, start, keys);
         HardState state = log.HardState;

@@ -49,7 +49,9 @@ internal sealed class StartSurvey(IFileSystem files, MemberOptions options, Snap
         }
         var marks = new DamageMarks(files, options);
         Log = marks.HasLostEntries ? LogState.Short : LogState.Present;
-        _valid = WalReader.NewestSnapshots(files, options.LogDirectory);
+        _valid = WalReader.NewestSnapshots(files, options.LogDirectory, (damage, firstSound) => log.Warn(
+            "an old WAL segment is damaged or missing; this start does not need it", LogField.Error(damage),
+            ("fix", $"check the disk, and delete the *.wal files before {firstSound}")));
         try
         {
             Snapshot = LoadSnapshot();

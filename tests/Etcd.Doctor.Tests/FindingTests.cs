@@ -38,6 +38,17 @@ public sealed class FindingTests
     public void Members_LearnerHasCaughtUp_IsPromoted() =>
         Assert.Equal($"{AtTheOthers} member promote 2", Clusters.With(member => member with { IsLearner = true }).OnlyFinding().Cure);
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void Members_OneWaitsForASnapshot_IsNotHealthy(int readiness)
+    {
+        MetricSamples metrics = MetricSamples.Parse($"etcd_server_readiness {readiness}");
+        Finding finding = Clusters.With(member => member with { Metrics = metrics }).OnlyFinding();
+        Assert.Equal(Severity.Error, finding.Severity);
+        Assert.Equal("member m2 has not become ready since its start, and rejects most calls", finding.What);
+    }
+
     [Fact]
     public void Members_OneIsCutOff_IsNotHealthy() =>
         Assert.StartsWith("member m2 does not follow the leader m1", Clusters.With(member => member with { LeaderId = 0 }).OnlyFinding().What, StringComparison.Ordinal);

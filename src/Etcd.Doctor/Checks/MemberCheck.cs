@@ -7,7 +7,7 @@ namespace Etcd.Doctor.Checks;
 internal static class MemberCheck
 {
     private const string Name = "members";
-    // A follower that is further behind than this would get a snapshot instead of entries (--snapshot-catchup-entries).
+    // A follower that is further behind than this lacks entries that have left the leader's memory (--snapshot-catchup-entries).
     private const ulong MostEntriesBehind = 5000;
 
     public static IEnumerable<Finding> Of(ClusterFacts facts, Cures cures) => facts.Members.Select(member => Of(member, facts, cures)).OfType<Finding>();
@@ -23,7 +23,9 @@ internal static class MemberCheck
             return new Finding(Name, Severity.Warning, $"member {member.Title} was added {what}; start it, or remove it")
             {
                 Member = member.Title,
-                Fix = member.IsLearner ? "" : "if it was left out of a restore, stop it and restore it with the same command as the others",
+                Fix = member.IsLearner
+                    ? "if it runs, it has not got the cluster's data yet, and its log says why"
+                    : "if it was left out of a restore, stop it and restore it with the same command as the others",
                 Cure = cures.Anywhere("member", "remove", id),
                 NeedsQuorum = true,
             };
@@ -54,6 +56,16 @@ internal static class MemberCheck
         if (member.Term > 0 && facts.Leader is { } leader && member.LeaderId != leader.Id)
         {
             return new Finding(Name, Severity.Error, $"member {member.Title} does not follow the leader {leader.Title}: most likely they cannot reach each other's peer URLs")
+            {
+                Member = member.Title,
+                MayPass = true,
+                Cure = Cures.ReadLog,
+                Machine = member.Machine,
+            };
+        }
+        if (member.IsNotReady && facts.Leader is not null)
+        {
+            return new Finding(Name, Severity.Error, $"member {member.Title} has not become ready since its start, and rejects most calls")
             {
                 Member = member.Title,
                 MayPass = true,

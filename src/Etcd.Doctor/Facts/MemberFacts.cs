@@ -69,6 +69,9 @@ public sealed record MemberFacts
     /// <summary>It has never had its cluster's data, or is still loading it.</summary>
     public bool HasNoData => Metrics.All("etcd_server_readiness") is [{ Value: 0 }];
 
+    /// <summary>It has data of some moment, but does not serve all calls yet.</summary>
+    public bool IsNotReady => Metrics.All("etcd_server_readiness") is [{ Value: 1 or 2 }];
+
     /// <summary>Two looks found the same applied index and revision, so the two belong together.</summary>
     public bool IsIdle { get; init; }
 

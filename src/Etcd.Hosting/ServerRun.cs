@@ -212,6 +212,8 @@ internal sealed class ServerRun(Lifetime lifetime, Member member, GrpcHost host,
                 ProcessEnd.Begin(cause);
             if (cause is BootException explained)
                 throw explained;
+            if (cause is not null && DiskErrors.IsNoSpace(cause.GetBaseException()))
+                throw new BootException(cause.Message, "make room on that disk, and start it again", ProcessEnd.BrokenStatus, cause);
             IReadOnlyList<StoredMember> members = member.Cluster.Current.Members;
             throw cause is null
                 ? new BootException(

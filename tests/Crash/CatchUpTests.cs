@@ -41,6 +41,26 @@ public sealed class CatchUpTests
         Assert.DoesNotContain("sending database snapshot", leader.Log, StringComparison.Ordinal);
     }
 
+    [Fact(Explicit = true)]
+    public async Task Disk_FullDuringTheCatchUp_AsksForRoom_AndLosesNothing()
+    {
+        RealTool.Require("faketime", "faketime");
+        using TestCluster cluster = await TestCluster.StartAsync(3, Programs.Ours, HostKind.OwnDiskAndClock);
+        MemberProcess follower = cluster.Members[0];
+        await WriteAsync(cluster, follower, megabytes: 1);
+        follower.StopInOrder();
+        await WriteAsync(cluster, cluster.Members[1], megabytes: 80);
+        follower.Disk!.Fill();
+
+        cluster.Start(follower);
+        await WaitForLineAsync(follower, "make room on that disk, and start it again");
+        Assert.True(follower.WaitForEnd(TimeSpan.FromSeconds(30)));
+        cluster.Repair();
+
+        await cluster.WaitUntilHealthyAsync();
+        Assert.Single((await cluster.HashesAsync()).Distinct());
+    }
+
     /// <summary>The cut lasts until the part on its way has timed out, which takes 15 s.</summary>
     [Fact(Explicit = true)]
     public async Task Snapshot_CutOffUnderWrites_ResumesAndIsTheOnlyOne()

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using System.Text;
 using Etcd.Peer.Dialling;
 using Etcd.Peer.Serving;
@@ -164,7 +165,8 @@ public sealed class PeerCalls : IPeerCalls, IDisposable
             using HttpRequestMessage request = PeerDialer.Request(method, peerUrl, path);
             return await call(request);
         }
-        catch (Exception e) when (e is HttpRequestException or IOException and not PeerCallException || (e is OperationCanceledException && !cancellationToken.IsCancellationRequested))
+        catch (Exception e) when (e is HttpRequestException or SocketException or (IOException and not PeerCallException)
+            || (e is OperationCanceledException && !cancellationToken.IsCancellationRequested))
         {
             // Cancelled, but not by the caller: the limit of the dial.
             throw new PeerCallException($"{method} {peerUrl}{path}: {PeerFailure.Describe(e)}", e);

@@ -82,7 +82,7 @@ internal static class EncryptionCommands
     }
 
     private static ExitException Stopped(string member, string reason) =>
-        new(ExitCode.Error, $"the rotation stopped at {member}: {reason}");
+        new(ExitCode.Error, $"the rotation stopped at {member}: {reason}; run it again when `etcdctl doctor` finds {member} healthy");
 
     private static bool WritesJson(Invocation invocation) => invocation.Globals.Text("write-out") switch
     {

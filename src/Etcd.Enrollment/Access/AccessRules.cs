@@ -72,6 +72,8 @@ internal sealed record AccessRules(IssuedList List, ClusterView Cluster, Func<Ho
     private string Absent(Holder holder) => holder switch
     {
         { MemberId: not 0 and var id } when Cluster.IsRemoved(id) => $"it belongs to member {id:x}, which was removed from the cluster",
+        { MemberId: not 0 and var id } when !IsCurrent =>
+            $"it names member {id:x}, which is not in this member's list of members: this member has not caught up yet",
         { MemberId: not 0 and var id } => $"it names member {id:x}, which is not in this member's list of members",
         _ when IsCurrent => $"client \"{holder.Name}\" was removed; a client that is added again needs its new certificate",
         _ => $"this member does not know client \"{holder.Name}\": it was removed, or the member has not caught up yet",

@@ -226,7 +226,8 @@ public sealed class Member : IMember, IAsyncDisposable
         _firstElection = new FirstElection(options, connections, _inbox, clock);
         var purger = new FilePurger(files, booted.Log.Index, hold, options, _end, log.For("server/purge"), stopping);
         _upkeep = new Upkeep(_rooms, purger, reserve, _noSpace, applyInbox, options, observer, _end, clock, log, stopping);
-        _upkeep.Timers.Every(FilePurger.Interval, "unfinished snapshot", receiver.Look);
+        _upkeep.Timers.Every(FilePurger.Interval, "unfinished snapshot", () => receiver.Look(_applied.Index));
+        Health.Add("snapshot-room", HealthRisk.Service, receiver.FindProblems);
         var quorum = new QuorumWatch(MemberId, cluster, _view, connections, options, clock, log.For("server/quorum"));
         _upkeep.ScheduleCluster(_stalls, quorum, capabilities);
         _upkeep.ScheduleMemory(memory);

@@ -69,8 +69,8 @@ internal sealed class CatchUp(
             if (isFollower && state.StartedAt is { } started)
             {
                 log.Info(
-                    "sent the entries that another member had missed", LogField.Hex("remote-peer-id", id), ("bytes", state.SentBytes),
-                    ("took", clock.GetElapsedTime(started)));
+                    "sent the entries that another member had missed", LogField.Hex("remote-peer-id", id),
+                    ("bytes-from-disk", state.SentBytes), ("took", clock.GetElapsedTime(started)));
             }
         }
     }

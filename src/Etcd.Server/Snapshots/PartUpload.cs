@@ -1,6 +1,5 @@
 using Etcd.Foundation;
 using Etcd.Foundation.Logging;
-using Etcd.Foundation.Threading;
 using Etcd.Server.Peers;
 using ZstdSharp;
 

@@ -2,8 +2,8 @@ using System.Buffers;
 using Etcd.Encryption;
 using Etcd.Foundation;
 using Etcd.Foundation.Files;
+using Etcd.Foundation.Health;
 using Etcd.Foundation.Logging;
-using Etcd.Foundation.Threading;
 using Etcd.Store.Backend;
 using Etcd.Wal.Snapshots;
 
@@ -21,11 +21,16 @@ internal sealed class SnapshotReceiver(
     /// <summary>Gigabytes of unsynced pages would hold up every other sync of the disk, and the response to the last part.</summary>
     private const long UnsyncedBytes = 64 << 20;
 
+    private const string MakeRoom = "make room on the disk of its data directory; its own database stays until the new one is whole";
+
+    /// <summary>A leader that still wants to send tries again much sooner.</summary>
+    private static readonly TimeSpan s_rejectionLife = TimeSpan.FromSeconds(30);
+
     private readonly Lock _lock = new();
     private IncomingDatabase? _incoming;
     private SnapshotPart _last;
     private long _lastAt;
-    private ulong _withoutRoom;
+    private volatile Rejection? _withoutRoom;
     private bool _isStopped;
 
     /// <inheritdoc cref="Peers.IPeerMember.SaveSnapshotDatabaseAsync"/>
@@ -46,14 +51,18 @@ internal sealed class SnapshotReceiver(
 
     public bool HasDatabase(ulong index) => files.FileExists(directory.DatabasePath(index));
 
-    /// <summary>Called regularly: deletes what a sender has left unfinished.</summary>
-    public void Look()
+    public IEnumerable<HealthProblem> FindProblems() => _withoutRoom is { } last && clock.GetElapsedTime(last.At) < s_rejectionLife
+        ? [new(HealthLevel.Error, "has no room for the leader's snapshot") { Cause = last.Cause, Fix = MakeRoom }]
+        : [];
+
+    /// <summary>Called regularly: deletes what a sender has left unfinished, or what this member has got in another way.</summary>
+    public void Look(ulong appliedIndex)
     {
         if (!_lock.TryEnter())
             return;
         try
         {
-            if (clock.GetElapsedTime(_lastAt) >= IdleLimit)
+            if (clock.GetElapsedTime(_lastAt) >= IdleLimit || _last.Index <= appliedIndex)
                 Drop();
         }
         finally
@@ -94,16 +103,17 @@ internal sealed class SnapshotReceiver(
         Drop();
         if (files.FreeBytes(options.SnapDirectory) is { } free && free < first.DatabaseBytes)
         {
-            if (_withoutRoom != first.TransferId)
+            if (!FindProblems().Any())
             {
                 log.Error(
                     "no room for the leader's snapshot", ("path", options.SnapDirectory), ("needed-bytes", first.DatabaseBytes),
-                    ("free-bytes", free), ("fix", "make room on that disk; this member's own database stays until the new one is whole"));
+                    ("free-bytes", free), ("fix", MakeRoom));
             }
-            _withoutRoom = first.TransferId;
-            throw new IOException($"no space left on device: the database has {first.DatabaseBytes} bytes, and {free} are free");
+            string cause = $"the database has {first.DatabaseBytes} bytes, and {free} are free";
+            _withoutRoom = new Rejection(cause, clock.GetTimestamp());
+            throw new IOException($"no space left on device: {cause}");
         }
-        (_incoming, _lastAt) = (directory.ReceiveDatabase(), clock.GetTimestamp());
+        (_incoming, _lastAt, _withoutRoom) = (directory.ReceiveDatabase(), clock.GetTimestamp(), null);
     }
 
     private void Append(IncomingDatabase incoming, in SnapshotPart part, ReadOnlySpan<byte> encoded, CancellationToken cancellationToken)
@@ -175,4 +185,6 @@ internal sealed class SnapshotReceiver(
         }
         return incoming.Complete(index);
     }
+
+    private sealed record Rejection(string Cause, long At);
 }

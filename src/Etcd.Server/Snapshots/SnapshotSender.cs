@@ -57,7 +57,7 @@ internal sealed class SnapshotSender(
         }
         Message message = wanted with { Snapshot = new Snapshot(state.Metadata, Data: default) };
         log.Info(
-            "sending database snapshot", ("snapshot-index", state.Metadata.Index), LogField.Hex("remote-peer-id", wanted.To),
+            "sending merged snapshot", ("snapshot-index", state.Metadata.Index), LogField.Hex("remote-peer-id", wanted.To),
             ("bytes", state.Database.Length));
         _sentIndexes[wanted.To] = state.Metadata.Index;
         network.SendSnapshot(new OutgoingSnapshot(

@@ -23,7 +23,10 @@ public sealed class CatchUpTests : IAsyncDisposable
         Log = _lines.Log,
         Settings = options => options with
         {
-            SnapshotCount = 10, SnapshotCatchUpEntries = 2, WalSegmentBytes = 200_000, SnapshotPartBytes = 100_000,
+            SnapshotCount = 10,
+            SnapshotCatchUpEntries = 2,
+            WalSegmentBytes = 200_000,
+            SnapshotPartBytes = 100_000,
             CatchesUpFromDisk = _isOn,
         },
     };
@@ -115,7 +118,7 @@ public sealed class CatchUpTests : IAsyncDisposable
             return parts.Count is 5 or 6 ? throw new PeerCallException("connection reset by peer") : Task.CompletedTask;
         };
         await ReturnAsync();
-        Assert.Equal((1, 1), (Count("sending database snapshot"), Count("a database snapshot is interrupted")));
+        Assert.Equal((1, 1), (Count("sending merged snapshot"), Count("a database snapshot is interrupted")));
         Assert.Equal([parts[4], parts[4]], parts[5..7]);
         Assert.InRange(parts.Sum(), 1, 150 * ValueBytes / 10);
     }
@@ -138,7 +141,7 @@ public sealed class CatchUpTests : IAsyncDisposable
         _cluster.Network.Reconnect(_follower.MemberId);
         await TestCluster.WaitUntilAsync(() => _cluster.Network.SnapshotsDelivered > 0, "no snapshot arrived");
         await _cluster.AssertSameStateAsync();
-        Assert.Equal(2, Count("sending database snapshot"));
+        Assert.Equal(2, Count("sending merged snapshot"));
     }
 
     [Fact]

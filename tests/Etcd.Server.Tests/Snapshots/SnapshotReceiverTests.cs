@@ -108,6 +108,9 @@ public sealed class SnapshotReceiverTests : IDisposable
             await Assert.ThrowsAsync<IOException>(() => receiver.SavePartAsync(Part(0, databaseBytes: 1L << 60), CancellationToken.None));
         Assert.StartsWith("no room for the leader's snapshot", Assert.Single(_lines.All), StringComparison.Ordinal);
         Assert.Empty(Directory.GetFiles(options.SnapDirectory));
+        Assert.Equal("has no room for the leader's snapshot", Assert.Single(receiver.FindProblems()).Summary);
+        await receiver.SavePartAsync(Part(0), CancellationToken.None);
+        Assert.Empty(receiver.FindProblems());
     }
 
     [Fact]
@@ -115,10 +118,18 @@ public sealed class SnapshotReceiverTests : IDisposable
     {
         await SaveAsync(Part(0));
         _clock.Advance(SnapshotReceiver.IdleLimit / 2);
-        _receiver.Look();
+        _receiver.Look(appliedIndex: Index - 1);
         Assert.Single(_disk.List(_options.SnapDirectory));
         _clock.Advance(SnapshotReceiver.IdleLimit / 2);
-        _receiver.Look();
+        _receiver.Look(appliedIndex: Index - 1);
+        Assert.Empty(_disk.List(_options.SnapDirectory));
+    }
+
+    [Fact]
+    public async Task Transfer_OvertakenByEntries_IsDeleted()
+    {
+        await SaveAsync(Part(0));
+        _receiver.Look(appliedIndex: Index);
         Assert.Empty(_disk.List(_options.SnapDirectory));
     }
 

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Crash.Faults;
 using Crash.Hosts;
 using Etcd.Client;
 using Etcd.Protocol.Rpc;

@@ -15,7 +15,7 @@ public sealed class PlantedBugTests
     [Theory]
     [InlineData(nameof(PlantedBug.IndexApartFromEffects), 3, "divergence", Explicit = true)]
     [InlineData(nameof(PlantedBug.IndexAheadOfEffects), 3, "local read went back")]
-    [InlineData(nameof(PlantedBug.DefragmentationDropsPending), 3, "call failed")]
+    [InlineData(nameof(PlantedBug.DefragmentationDropsPending), 3, "member stopped")]
     [InlineData(nameof(PlantedBug.LogWithoutSync), 3, "boot")]
     [InlineData(nameof(PlantedBug.CutWithoutDirectorySync), 3, "boot")]
     [InlineData(nameof(PlantedBug.CompactionDropsTombstone), 3, "watch: lost event")]

@@ -169,6 +169,7 @@ internal sealed class ChainFollower(IObjectStore store, TimelineClaim claim, Tim
         SegmentHeader head = end.Header;
         bool wasOwn = IsOwn;
         IsOwn = false;
+        TimelineName? lookedFor = claim.Expected;
         Ownership ownership = await claim.JudgeAsync(head, cancellationToken);
         if (ownership == Ownership.Foreign)
             claim.GiveUp(head);
@@ -176,7 +177,9 @@ internal sealed class ChainFollower(IObjectStore store, TimelineClaim claim, Tim
         IsOwn = ownership == Ownership.Own || (ownership == Ownership.Unknown && isClaimed && (wasOwn || isSilent));
         if (IsOwn)
             claim.Take(head.Timeline);
-        if (IsOwn || ownership == Ownership.Undecided)
+        // A timeline that was just inherited may have begun after the listing: it has not vanished.
+        bool isListingOld = claim.Expected is { } inherited && inherited != lookedFor;
+        if (IsOwn || ownership == Ownership.Undecided || isListingOld)
             return;
         bool maySucceed = claim.MaySucceed(end);
         if ((maySucceed && isSilent) || (ownership == Ownership.Foreign && head.Timeline.Number < claim.Expected?.Number))

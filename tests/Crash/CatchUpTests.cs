@@ -10,6 +10,8 @@ namespace Crash;
 /// <summary>A follower returns after more was written than the leader's memory holds (docs/development/catching-up.md).</summary>
 public sealed class CatchUpTests
 {
+    private const string Verbose = "--log-level=info";
+
     [Theory]
     [InlineData(false)]
     [InlineData(true, Explicit = true)]
@@ -17,7 +19,7 @@ public sealed class CatchUpTests
     {
         string program = runsGo ? RealTool.RequireEtcd35("etcd") : Programs.Ours;
         // Begun by the follower's program, so that the cluster has a version that it can run.
-        using TestCluster cluster = await TestCluster.StartAsync(3, program);
+        using TestCluster cluster = await TestCluster.StartAsync(3, program, Verbose);
         MemberProcess follower = cluster.Members[0];
         foreach (MemberProcess member in cluster.Members.Skip(1).Where(_ => runsGo))
         {
@@ -65,7 +67,7 @@ public sealed class CatchUpTests
     public async Task Snapshot_CutOffUnderWrites_ResumesAndIsTheOnlyOne()
     {
         using TestCluster cluster =
-            await TestCluster.StartAsync(3, Programs.Ours, "--catch-up-from-disk=false", "--snapshot-catchup-entries=1");
+            await TestCluster.StartAsync(3, Programs.Ours, Verbose, "--catch-up-from-disk=false", "--snapshot-catchup-entries=1");
         MemberProcess follower = cluster.Members[0];
         follower.StopInOrder();
         await WriteAsync(cluster, cluster.Members[1], megabytes: 400);

@@ -55,8 +55,8 @@ public sealed class ThreadRulesTests : IDisposable
         In(ThreadRole.Apply, v2.Clear);
         AssertBroken(
             ThreadRole.Other, () => _backend.BeginApply(1, 1), () => _backend.SetConfState(new ConfState()),
-            () => _backend.ReplaceDatabase("/other"), () => leases.Grant(1, 10, TimeSpan.Zero, out _), keys.Publish, keys.Reload,
-            () => keys.DeleteKeys([]), v2.Clear, () => v2.DeleteExpired(0, 0),
+            () => _backend.ReplaceDatabase("/other"), () => leases.Grant(1, 10, TimeSpan.Zero, out _), keys.Publish,
+            () => keys.Reload(static () => { }), () => keys.DeleteKeys([]), v2.Clear, () => v2.DeleteExpired(0, 0),
             () => v2.Delete("/k", directory: false, recursive: false, 0));
     }
 

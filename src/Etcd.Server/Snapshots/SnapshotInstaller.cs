@@ -27,11 +27,13 @@ internal sealed class SnapshotInstaller(IFileSystem files, StoreRooms rooms, Sta
         string received = directory.DatabasePath(metadata.Index);
         Invariant.Holds(files.FileExists(received), $"the database of snapshot {metadata.Index} is missing: {received}");
         FailPoint.Reach("applyBeforeOpenSnapshot");
-        rooms.Backend.ReplaceDatabase(received);
-        FailPoint.Reach("applyAfterOpenSnapshot");
-        rooms.Leases.Reload();
-        rooms.Auth.Reload(); // Before the keys: watchers must be checked against the rights that came with them.
-        rooms.Mvcc.Reload();
+        rooms.Mvcc.Reload(() =>
+        {
+            rooms.Backend.ReplaceDatabase(received);
+            FailPoint.Reach("applyAfterOpenSnapshot");
+            rooms.Leases.Reload();
+            rooms.Auth.Reload(); // Before the keys: watchers must be checked against the rights that came with them.
+        });
         rooms.Alarms.Reload();
         if (snapshot.Data.IsEmpty)
         {

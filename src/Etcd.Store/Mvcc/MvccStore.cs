@@ -35,6 +35,7 @@ public sealed class MvccStore : IDisposable
     private Compactor _compactor;
     private long _compactedRevision;
     private bool _isDirty;
+    private volatile ReplacedState? _replaced;
 
     private MvccStore(BatchingBackend backend, ILeaseKeys leases, MvccOptions options)
     {
@@ -112,15 +113,28 @@ public sealed class MvccStore : IDisposable
 
     // ---- apply thread ----
 
-    /// <summary>As <see cref="Open"/>, after the database was replaced by another one. Watchers stay, and get the events that they missed.</summary>
-    public void Reload()
+    /// <summary>As <see cref="Open"/>, for another database. Until its index is built, which can take minutes, readers and watchers go on
+    /// with the old one. Watchers then get the events that they missed.</summary>
+    /// <param name="replaceDatabase">Puts the other one in the backend's place.</param>
+    public void Reload(Action replaceDatabase)
     {
         _backend.Owner.Assert();
-        (KeyIndex index, StoreWriter writer, Compactor compactor) = Load();
-        _changes.Clear();
-        _writer = writer;
-        Volatile.Write(ref _compactor, compactor);
-        Volatile.Write(ref _index, index);
+        var replaced = new ReplacedState(_index, _backend.Pin());
+        _replaced = replaced;
+        try
+        {
+            replaceDatabase();
+            (KeyIndex index, StoreWriter writer, Compactor compactor) = Load();
+            _changes.Clear();
+            _writer = writer;
+            Volatile.Write(ref _compactor, compactor);
+            Volatile.Write(ref _index, index);
+        }
+        finally
+        {
+            _replaced = null;
+            replaced.Records.Unpin();
+        }
         Watches.Reload(CurrentRevision);
     }
 
@@ -397,7 +411,19 @@ public sealed class MvccStore : IDisposable
 
     internal KeyIndex Index => Volatile.Read(ref _index);
 
-    internal BackendView PinRecords() => _backend.Pin();
+    /// <summary>The records that the present index lists.</summary>
+    internal BackendView PinRecords()
+    {
+        while (true)
+        {
+            BackendView current = _backend.Pin();
+            if (_replaced is not { } replaced || replaced.Index != Index)
+                return current;
+            current.Unpin();
+            if (replaced.Records.TryPin())
+                return replaced.Records;
+        }
+    }
 
     internal IndexSnapshot PinIndex() => Volatile.Read(ref _index).Pin();
 
@@ -448,4 +474,6 @@ public sealed class MvccStore : IDisposable
         compactor.Release();
         return (index, writer, compactor);
     }
+
+    private sealed record ReplacedState(KeyIndex Index, BackendView Records);
 }

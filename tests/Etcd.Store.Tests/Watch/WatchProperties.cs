@@ -103,7 +103,7 @@ public class WatchProperties
                     _clients.Remove(closed);
                     break;
                 case 23 when _random.Next(10) == 0:
-                    _fixture.Store.Reload(); // As after a snapshot from the leader.
+                    _fixture.Store.Reload(static () => { }); // As after a snapshot from the leader.
                     break;
             }
         }

@@ -81,7 +81,9 @@ internal sealed class ApplyLoop(
     private ulong Install(Snapshot snapshot, ulong last)
     {
         Invariant.Holds(snapshot.Metadata.Index > last, $"snapshot {snapshot.Metadata.Index} would undo entries up to {last}");
+        stalls.ApplyEnds(); // It reads the whole database, so minutes say nothing against the disk.
         installer.Install(snapshot);
+        stalls.ApplyBegins();
         effects.StateReplaced(snapshot.Metadata.Index);
         Audit?.StateReplaced(snapshot.Metadata.Index);
         applied.Term = snapshot.Metadata.Term;

@@ -102,8 +102,15 @@ public interface IFile : IDisposable
     {
     }
 
+    /// <summary>After a sync of a file that is written from start to end: what was written leaves the kernel's cache, if the whole file
+    /// will not fit there. A hint: never fails.</summary>
+    /// <param name="finalBytes">How long the file will be, about.</param>
+    void LeaveCache(long finalBytes)
+    {
+    }
+
     /// <summary>For a large file that was deleted: frees its blocks piece by piece, with pauses. While a file system discards blocks, syncs of
-    /// all its files may wait. Does nothing if somebody else has the file open, or has another name for it.</summary>
+    /// all its files may wait. Does nothing if somebody else keeps the file open or mapped, or has another name for it.</summary>
     /// <param name="hurry">Leaves the rest to be freed at once when the file is closed.</param>
     void FreeSlowly(CancellationToken hurry)
     {
@@ -126,6 +133,10 @@ public unsafe interface IFileMapping : IDisposable
     void Prefetch(long offset, long length)
     {
     }
+
+    /// <summary>As <see cref="Prefetch"/>, for a pass that reads each page once: what the cache did not have leaves it again soon, and
+    /// does not push out what others read.</summary>
+    void PrefetchOnce(long offset, long length) => Prefetch(offset, length);
 
     /// <summary>Says that the first bytes will not be read again soon. A hint: they stay readable.</summary>
     void ReleasePages(long length)

@@ -93,11 +93,24 @@ internal sealed class RealFile(string path, SafeFileHandle handle) : IFile
             File.SetUnixFileMode(_handle, File.GetUnixFileMode(real._handle));
     }
 
+    public void LeaveCache(long finalBytes)
+    {
+        if (finalBytes > PageCache.Bytes)
+            PageCache.Evict(_handle, offset: 0, Length);
+    }
+
     public void FreeSlowly(CancellationToken hurry)
     {
-        const int PieceBytes = 2 << 20, PauseMilliseconds = 2;
-        if (Length <= PieceBytes || !FileStatus.HasNoName(_handle) || !Posix.IsOnlyDescriptor(_handle))
+        const int PieceBytes = 2 << 20, PauseMilliseconds = 2, MostPausesForReaders = 100;
+        if (Length <= PieceBytes || !FileStatus.HasNoName(_handle))
             return;
+        // A map counts as a descriptor, so no reader loses its pages.
+        for (int pauses = 0; !Posix.IsOnlyDescriptor(_handle); pauses++)
+        {
+            if (pauses == MostPausesForReaders || hurry.IsCancellationRequested)
+                return;
+            Thread.Sleep(PauseMilliseconds);
+        }
         Posix.SyncDirectory(System.IO.Path.GetDirectoryName(System.IO.Path.GetFullPath(Path))!); // A power cut must not bring half of it back.
         for (long length = Length - PieceBytes; length > 0 && !hurry.IsCancellationRequested; length -= PieceBytes)
         {
@@ -112,35 +125,5 @@ internal sealed class RealFile(string path, SafeFileHandle handle) : IFile
         if (_hasFlock && !_handle.IsClosed)
             Posix.Unlock(_handle);
         _handle.Dispose();
-    }
-}
-
-internal sealed unsafe class RealFileMapping : IFileMapping
-{
-    private byte* _pointer;
-
-    public RealFileMapping(SafeFileHandle handle, long length, string path)
-    {
-        _pointer = Posix.Map(handle, length, path);
-        Length = length;
-    }
-
-    public byte* Pointer => _pointer;
-
-    public long Length { get; }
-
-    // The cache counts against a container's limit, and shares it with the heap.
-    public long CacheBytes { get; } = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 2;
-
-    public void Prefetch(long offset, long length) => Posix.Prefetch(_pointer, Length, offset, length);
-
-    public void ReleasePages(long length) => Posix.ReleasePages(_pointer, Math.Min(length, Length));
-
-    public void Dispose()
-    {
-        if (_pointer is null)
-            return;
-        Posix.Unmap(_pointer, Length);
-        _pointer = null;
     }
 }

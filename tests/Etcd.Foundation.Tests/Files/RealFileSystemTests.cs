@@ -31,6 +31,27 @@ public sealed class RealFileSystemTests : IDisposable
     }
 
     [Fact]
+    public void FreeSlowly_FileThatIsStillMapped_StaysWholeUntilTheMapIsGone()
+    {
+        const int Bytes = 8 << 20;
+        string path = _folder.Combine("db");
+        IFileMapping map;
+        using (IFile database = s_files.OpenFile(path, FileOpenMode.OpenOrCreate))
+        {
+            database.SetLength(Bytes);
+            map = database.Map(Bytes);
+        }
+        using IFile file = s_files.OpenFile(path, FileOpenMode.ReadWrite);
+        s_files.DeleteFile(path);
+        file.FreeSlowly(CancellationToken.None);
+        Assert.Equal(Bytes, file.Length);
+
+        map.Dispose();
+        file.FreeSlowly(CancellationToken.None);
+        Assert.InRange(file.Length, 0, Bytes / 4);
+    }
+
+    [Fact]
     public void OpenFile_Created_HasTheModeBitsAsked()
     {
         string path = _folder.Combine("private");

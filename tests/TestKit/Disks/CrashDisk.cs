@@ -139,6 +139,11 @@ public sealed class CrashDisk : IFileSystem
         }
     }
 
+    /// <summary>What <see cref="FreeBytes"/> says, whatever the capacity.</summary>
+    public long? ReportedFreeBytes { get; set; }
+
+    public long? FreeBytes(string directory) => ReportedFreeBytes;
+
     public bool FileExists(string path)
     {
         lock (_lock)

@@ -1,0 +1,54 @@
+using Microsoft.Win32.SafeHandles;
+
+namespace Etcd.Foundation.Files;
+
+/// <summary>A memory map of a file on the machine's own disk. It may outlive the descriptor.</summary>
+internal sealed unsafe class RealFileMapping(SafeFileHandle handle, long length, string path) : IFileMapping
+{
+    /// <summary>Many times what a pass reads ahead, so that a slow one keeps its pages beside a quick one.</summary>
+    private const long MostBorrowedBytes = 64 << 20;
+
+    /// <summary>What passes have brought into the cache, oldest first. Its own lock.</summary>
+    private readonly Queue<(long Offset, long Length)> _borrowed = new();
+    private long _borrowedBytes;
+
+    public byte* Pointer { get; private set; } = Posix.Map(handle, length, path);
+
+    public long Length => length;
+
+    public long CacheBytes { get; } = PageCache.Bytes;
+
+    public void Prefetch(long offset, long length) => PageCache.Prefetch(Pointer, offset, Math.Min(length, Length - offset));
+
+    public void PrefetchOnce(long offset, long length)
+    {
+        lock (_borrowed)
+        {
+            foreach ((long Offset, long Length) run in PageCache.FindMissing(Pointer, offset, Math.Min(length, Length - offset)))
+            {
+                _borrowed.Enqueue(run);
+                _borrowedBytes += run.Length;
+            }
+            while (_borrowedBytes > Math.Min(MostBorrowedBytes, CacheBytes / 4))
+                GiveBack(_borrowed.Dequeue());
+        }
+        Prefetch(offset, length);
+    }
+
+    public void ReleasePages(long length) => PageCache.Release(Pointer, offset: 0, Math.Min(length, Length));
+
+    public void Dispose()
+    {
+        if (Pointer is null)
+            return;
+        Posix.Unmap(Pointer, Length);
+        Pointer = null;
+    }
+
+    private void GiveBack((long Offset, long Length) run)
+    {
+        _borrowedBytes -= run.Length;
+        PageCache.Release(Pointer, run.Offset, run.Length); // The kernel evicts no page that is mapped.
+        PageCache.Evict(handle, run.Offset, run.Length);
+    }
+}

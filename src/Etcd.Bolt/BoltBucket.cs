@@ -51,6 +51,33 @@ public readonly struct BoltBucket
         return isFound;
     }
 
+    /// <summary>Asks the disk for the leaves of keys that will be looked up soon: together, they take little longer than one. A
+    /// hint.</summary>
+    /// <param name="keys">A few dozen, one after the other.</param>
+    /// <param name="keyBytes">Length of each.</param>
+    public void Prefetch(ReadOnlySpan<byte> keys, int keyBytes)
+    {
+        DatabaseView view = _transaction.View;
+        var reached = new PageId[keys.Length / keyBytes];
+        Array.Fill(reached, _value.Root);
+        // Level by level, because only a page says where the next one is, and how long it is itself.
+        bool hasBranches = !_value.IsInline;
+        for (int depth = 0; hasBranches && depth <= PageFormat.MaxDepth; depth++)
+        {
+            var ahead = new ReadAhead(view, isPass: false);
+            hasBranches = false;
+            for (int i = 0; i < reached.Length; i++)
+            {
+                TreePage page = view.UnverifiedPage(reached[i]);
+                if (!page.IsLeaf)
+                    reached[i] = page[page.FindChild(new SearchKey(keys.Slice(i * keyBytes, keyBytes)))].Child;
+                ahead.Add(reached[i], pages: page.IsLeaf ? page.Overflow + 1L : 1);
+                hasBranches |= !page.IsLeaf;
+            }
+            ahead.Flush();
+        }
+    }
+
     /// <summary>A nested bucket.</summary>
     /// <exception cref="BoltException">There is none of that name.</exception>
     public BoltBucket Bucket(ReadOnlySpan<byte> name) =>

@@ -45,6 +45,10 @@ public sealed class BoltCursor
     /// <summary>The key at the position names a nested bucket.</summary>
     public bool IsBucket => Current.IsBucket;
 
+    /// <summary>Saves the system calls that read small values ahead, unless the file is larger than the cache. A long walk over pages
+    /// that other programs have pushed out of the cache then takes twenty times as long.</summary>
+    public bool ExpectsCached { get; set; }
+
     private DatabaseView View => _reader is not null ? _reader.View : _writer!.Tree.Plan.Base;
 
     private Element Current
@@ -214,8 +218,7 @@ public sealed class BoltCursor
         }
         else if (isWalking)
         {
-            // Other writers wait for a walk in the write transaction, so it never relies on the cache.
-            if (_writer is not null || View.ExceedsCache)
+            if (!ExpectsCached || View.ExceedsCache || page.Overflow > 1)
                 ReadLeavesAhead(pagesEach: page.Overflow + 1L);
             page.PrefetchKeys();
             if (Top.Index + 1 < Top.Count)
@@ -228,10 +231,10 @@ public sealed class BoltCursor
     /// <summary>Twice as many as were walked, so that a short walk reads little. A branch does not say how long its children are.</summary>
     private void ReadLeavesAhead(long pagesEach)
     {
-        int leaves = (int)Math.Min(2L * ++_walkedLeaves, ReadAhead.WindowBytes / (pagesEach * View.Meta.PageSizeBytes));
+        int leaves = (int)Math.Min(2L * ++_walkedLeaves, Math.Max(ReadAhead.WindowBytes / (pagesEach * View.Meta.PageSizeBytes), 1));
         if (_readAheadTo - Top.Index > leaves / 2)
             return;
-        var ahead = new ReadAhead(View);
+        var ahead = new ReadAhead(View, isPass: true);
         int end = Math.Min(Top.Index + 1 + leaves, Top.Count);
         for (_readAheadTo = Math.Max(_readAheadTo, Top.Index + 1); _readAheadTo < end; _readAheadTo++)
             ahead.Add(Top[_readAheadTo].Child, pagesEach);

@@ -18,19 +18,23 @@ public sealed class BoltDatabase : IDisposable
     private readonly ChecksumFile? _checksums;
     private int _isClosed;
 
-    private BoltDatabase(IFileSystem files, DatabaseFile file, BoltOptions options)
+    private BoltDatabase(IFileSystem files, DatabaseFile file, BoltOptions options, KnownPages? known)
     {
         _files = files;
         _file = file;
         _options = options;
-        _checksums = options.ChecksumPath is { } path ? new ChecksumFile(files, path) : null;
+        if (known?.TransactionId != file.Meta.TransactionId || known.Checksums?.Path != options.ChecksumPath)
+            known = null;
+        _checksums = known?.Checksums ?? (options.ChecksumPath is { } path ? new ChecksumFile(files, path) : null);
+        _checksums?.IsHeldBack = options.IsCopy;
         Checksums = _checksums is null ? null : new BoltChecksums(this, file.File, _checksums);
         var view = new DatabaseView(file.Map(file.Meta.SizeBytes), file.Meta, file.Path, _checksums?.Sums, options.Damaged);
         _views = new Views(view);
         try
         {
-            _checksums?.Load(view.Mapping, file.Meta);
-            _writer = options.ReadOnly ? null : new DatabaseWriter(file, _views, _checksums, options);
+            if (known is null)
+                _checksums?.Load(view.Mapping, file.Meta);
+            _writer = options.ReadOnly ? null : new DatabaseWriter(file, _views, _checksums, known?.Unused, options);
         }
         catch
         {
@@ -48,13 +52,16 @@ public sealed class BoltDatabase : IDisposable
     /// <c>file size too small</c>, or a damaged tree.</exception>
     /// <exception cref="BoltException">The lock was not given up in time.</exception>
     public static BoltDatabase Open(IFileSystem files, string path, BoltOptions? options = null, CancellationToken cancellation = default)
+        => Open(files, path, options ?? new BoltOptions(), known: null, cancellation);
+
+    internal static BoltDatabase Open(
+        IFileSystem files, string path, BoltOptions options, KnownPages? known, CancellationToken cancellation)
     {
-        options ??= new BoltOptions();
         options.Validate();
         DatabaseFile file = DatabaseFile.Open(files, path, options, cancellation);
         try
         {
-            return new BoltDatabase(files, file, options);
+            return new BoltDatabase(files, file, options, known);
         }
         catch
         {
@@ -138,8 +145,7 @@ public sealed class BoltDatabase : IDisposable
     {
         using BoltReadTransaction source = BeginRead();
         _ = FreePages.Reachable(source.View); // No page is used twice, so no bucket contains itself.
-        // Synced once, at the end: half a copy is worth nothing anyway.
-        using BoltDatabase target = OpenCopy(path, noSync: true, cancellation);
+        using BoltDatabase target = OpenCopy(path, checksumPath: null, cancellation);
         new Compaction(source, target, fillPercent, recordsPerCommit, cancellation).Run();
         target._file.File.Sync();
     }
@@ -148,7 +154,7 @@ public sealed class BoltDatabase : IDisposable
     /// <param name="path">A file that does not exist yet or is empty.</param>
     /// <param name="growingBucket">A top-level bucket without buckets in it, which only grows at its end until the copy is done.</param>
     public BoltRewrite BeginRewrite(string path, ReadOnlySpan<byte> growingBucket) =>
-        new(OpenCopy(path, _options.NoSync, CancellationToken.None), growingBucket.ToArray());
+        new(_files, OpenCopy(path, _options.ChecksumPath, CancellationToken.None), growingBucket.ToArray(), _options.NoSync);
 
     /// <summary>Starts a copy of the state of the last commit. Waits for an open write transaction.</summary>
     /// <exception cref="BoltException">The database is read-only or closed.</exception>
@@ -178,11 +184,19 @@ public sealed class BoltDatabase : IDisposable
 
     internal DatabaseWriter Writer => _writer ?? throw new BoltException(BoltError.DatabaseReadOnly);
 
-    private BoltDatabase OpenCopy(string path, bool noSync, CancellationToken cancellation)
+    internal IFile File => _file.File;
+
+    internal KnownPages DescribePages() =>
+        Writer.Between(view => new KnownPages(view.Meta.TransactionId, Writer.Freelist.CopyUnused(), _checksums));
+
+    /// <summary>Its commits do not sync: half a copy is worth nothing anyway.</summary>
+    private BoltDatabase OpenCopy(string path, string? checksumPath, CancellationToken cancellation)
     {
         var options = new BoltOptions
         {
-            NoSync = noSync,
+            NoSync = true,
+            IsCopy = true,
+            ChecksumPath = checksumPath,
             NoFreelistSync = _options.NoFreelistSync,
             PageSizeBytes = PageSizeBytes,
             InitialMapBytes = SizeBytes,

@@ -32,6 +32,9 @@ public sealed class BoltOptions
     /// <summary>Told of damage on the thread that finds it, before the exception is thrown.</summary>
     public Action<Foundation.CorruptException>? Damaged { get; init; }
 
+    /// <inheritdoc cref="Checksums.ChecksumFile.IsHeldBack"/>
+    internal bool IsCopy { get; init; }
+
     internal void Validate()
     {
         bool isPageSizeAllowed = PageSizeBytes == 0

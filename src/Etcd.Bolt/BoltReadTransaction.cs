@@ -20,6 +20,9 @@ public sealed class BoltReadTransaction : IDisposable
     /// <summary>Length of a copy of this state, in bytes.</summary>
     public long SizeBytes => View.Meta.SizeBytes;
 
+    /// <summary>The file is larger than the kernel's cache, so asking for pages ahead of their use pays.</summary>
+    public bool ExceedsCache => View.ExceedsCache;
+
     internal DatabaseView View => _view ?? throw new BoltException(BoltError.TransactionClosed);
 
     private BoltBucket Root => new(this, View.RootBucket);
@@ -35,6 +38,9 @@ public sealed class BoltReadTransaction : IDisposable
 
     /// <summary>The value at a place that <see cref="BoltCursor.Place"/> gave in this transaction.</summary>
     public ReadOnlySpan<byte> ValueAt(BoltPlace place) => View.Bytes(place.Offset, place.Bytes);
+
+    /// <summary>Asks the disk for a value that will be read soon. A hint.</summary>
+    public void Prefetch(BoltPlace place) => View.Mapping.Prefetch(place.Offset, place.Bytes);
 
     /// <summary>Compares a part of a value from <see cref="BoltBucket.TryGetUnverified"/> with its checksums.</summary>
     /// <exception cref="CorruptException">It does not match.</exception>
@@ -82,7 +88,7 @@ public sealed class BoltReadTransaction : IDisposable
     // What the kernel's cache does not have would otherwise come from the disk one page at a time.
     private static ReadOnlySpan<byte> ReadAhead(DatabaseView view, long offset, int bytes)
     {
-        view.Mapping.Prefetch(offset, bytes);
+        view.Mapping.PrefetchForPass(offset, bytes, view.Meta.SizeBytes);
         return view.Bytes(offset, bytes);
     }
 

@@ -1,5 +1,7 @@
 using Etcd.Bolt.Audit;
+using Etcd.Bolt.Pages;
 using Etcd.Foundation;
+using Etcd.Foundation.Files;
 
 namespace Etcd.Bolt;
 
@@ -8,11 +10,15 @@ namespace Etcd.Bolt;
 /// <remarks>One thread at a time. The caller deletes the file of a copy that it does not finish.</remarks>
 public sealed class BoltRewrite : IDisposable
 {
+    private readonly IFileSystem _files;
     private readonly BoltDatabase _target;
     private readonly byte[] _bucket;
+    private readonly bool _noSync;
     private byte[]? _lastKey;
+    private KnownPages? _finished;
 
-    internal BoltRewrite(BoltDatabase target, byte[] bucket) => (_target, _bucket) = (target, bucket);
+    internal BoltRewrite(IFileSystem files, BoltDatabase target, byte[] bucket, bool noSync) =>
+        (_files, _target, _bucket, _noSync) = (files, target, bucket, noSync);
 
     /// <summary>Length of the copy so far.</summary>
     public long SizeBytes => _target.SizeBytes;
@@ -46,6 +52,8 @@ public sealed class BoltRewrite : IDisposable
         }
         transaction.Commit();
         _lastKey = last.IsEmpty ? null : last.ToArray();
+        Sync();
+        _target.File.LeaveCache(source.SizeBytes);
         return isAt;
     }
 
@@ -64,10 +72,25 @@ public sealed class BoltRewrite : IDisposable
             transaction.Commit();
         }
         _target.CutFile();
+        Sync();
+        _finished = _target.DescribePages();
         _target.Dispose();
     }
 
+    /// <summary>After <see cref="Finish"/>: as <see cref="BoltDatabase.Open(IFileSystem, string, BoltOptions?, CancellationToken)"/>,
+    /// but does not read the whole file for its free pages and its checksums.</summary>
+    /// <param name="path">Of the copy, which may have been renamed and was not changed.</param>
+    /// <param name="options">With the <see cref="BoltOptions.ChecksumPath"/> of the source.</param>
+    public BoltDatabase Open(string path, BoltOptions options) =>
+        BoltDatabase.Open(_files, path, options, Interlocked.Exchange(ref _finished, null), CancellationToken.None);
+
     public void Dispose() => _target.Dispose();
+
+    private void Sync()
+    {
+        if (!_noSync)
+            _target.File.SyncData();
+    }
 
     // Going on from a damaged key would leave records out.
     private static CorruptException OutOfOrder(BoltReadTransaction source) => source.View.Corrupt(-1, "keys are not in ascending order");

@@ -10,7 +10,7 @@ public sealed class BoltSnapshot : IDisposable
 {
     private readonly PageBitmap _unused;
     private readonly int _pageSizeBytes;
-    private long _position;
+    private long _position, _readAheadTo;
 
     // Of the page, with its overflow, that the position is in: where its content ends, and where the next one begins.
     private long _contentEnd, _pageEnd;
@@ -29,6 +29,7 @@ public sealed class BoltSnapshot : IDisposable
     /// <exception cref="CorruptException">The database has checksums, and a page does not match them.</exception>
     public int Read(Span<byte> buffer)
     {
+        ReadAheadOf(_position + buffer.Length);
         long start = _position, end = start + Transaction.ReadCopy(start, buffer);
         while (_position < end)
         {
@@ -42,6 +43,16 @@ public sealed class BoltSnapshot : IDisposable
     }
 
     public void Dispose() => Transaction.Dispose();
+
+    /// <summary>The disk reads while the caller sends.</summary>
+    private void ReadAheadOf(long offset)
+    {
+        if (_readAheadTo - offset >= ReadAhead.WindowBytes / 2)
+            return;
+        long from = Math.Max(_readAheadTo, _position);
+        _readAheadTo = offset + ReadAhead.WindowBytes;
+        Transaction.View.Mapping.PrefetchForPass(from, _readAheadTo - from, Transaction.SizeBytes);
+    }
 
     private void EnterPage()
     {

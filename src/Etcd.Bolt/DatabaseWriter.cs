@@ -32,13 +32,13 @@ internal sealed unsafe class DatabaseWriter : IDisposable
     private long _pendingPages;
     private long _pinnedPages;
 
-    public DatabaseWriter(DatabaseFile file, Views views, ChecksumFile? checksums, BoltOptions options)
+    public DatabaseWriter(DatabaseFile file, Views views, ChecksumFile? checksums, PageBitmap? unused, BoltOptions options)
     {
         _checksums = checksums;
         _file = file;
         _views = views;
         _options = options;
-        _freelist = FreePages.Load(views.Current);
+        _freelist = FreePages.Load(views.Current, unused);
         _pageWriter = new PageWriter(file.File, file.Meta.PageSizeBytes, checksums);
         Plan = new PagePlan(_freelist);
         NoteCounts();

@@ -60,15 +60,69 @@ public sealed class ReadAheadTests
         Assert.True(Covers([Assert.Single(_asked)], place));
     }
 
-    [Fact]
-    public void Reads_ThatFitTheCache_AskForNothing()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Walk_OverSmallValuesThatFitTheCache_ReadsAheadUnlessItExpectsThemThere(bool expectsCached)
     {
         using BoltDatabase database = Open(cacheBytes: 2 * FileBytes);
+        using (BoltWriteTransaction write = database.BeginWrite())
+        {
+            BoltWriteBucket small = write.CreateBucket("small"u8);
+            for (int i = 0; i < Values; i++)
+                small.Put(Key(i), new byte[100]);
+            write.Commit();
+        }
         using BoltReadTransaction read = database.BeginRead();
-        BoltCursor cursor = read.Bucket("b"u8).Cursor();
+        BoltCursor cursor = read.Bucket("small"u8).Cursor();
+        cursor.ExpectsCached = expectsCached;
         for (bool isAt = cursor.First(); isAt; isAt = cursor.Next())
-            Assert.True(read.Bucket("b"u8).TryGetPlace(cursor.Key, out _));
-        Assert.Empty(_asked);
+            Assert.True(read.Bucket("small"u8).TryGetPlace(cursor.Key, out _));
+        Assert.Equal(expectsCached, _asked.Count == 0);
+    }
+
+    [Fact]
+    public void Prefetch_OfScatteredKeys_AsksForTheirValuesAndLittleElse()
+    {
+        using BoltDatabase database = Open(cacheBytes: FileBytes / 10);
+        using BoltReadTransaction read = database.BeginRead();
+        BoltBucket bucket = read.Bucket("b"u8);
+        byte[][] keys = [Key(900), Key(17), Key(501), Key(Values + 5)];
+
+        bucket.Prefetch([.. keys.SelectMany(static key => key)], keyBytes: 2);
+
+        (long Offset, long Length)[] asked = [.. _asked];
+        Assert.All(keys[..3], key => Assert.True(bucket.TryGetPlace(key, out BoltPlace place) && Covers(asked, place)));
+        Assert.InRange(asked.Sum(static part => part.Length), 3 * ValueBytes, 20 * ValueBytes);
+    }
+
+    [Fact]
+    public void Rewrite_Opened_IsNotReadAgain_AndHasItsChecksums()
+    {
+        using BoltDatabase source = Open(cacheBytes: FileBytes / 10);
+        using BoltRewrite rewrite = source.BeginRewrite("/copy", "b"u8);
+        byte[] sums = _disk.ReadAllBytes("/sums");
+        using (BoltReadTransaction read = source.BeginRead())
+        {
+            Assert.True(rewrite.CopyNext(read, maxBytes: FileBytes / 3));
+            rewrite.Finish(read);
+        }
+        Assert.Equal(sums, _disk.ReadAllBytes("/sums"));
+        source.Dispose();
+        _disk.Rename("/copy", "/db");
+        _asked.Clear();
+
+        using (BoltDatabase copy = rewrite.Open("/db", s_options))
+        {
+            Assert.Empty(_asked);
+            Assert.Empty(copy.Check());
+            using BoltWriteTransaction empty = copy.BeginWrite();
+            empty.Commit();
+        }
+
+        using BoltDatabase reopened = Open(cacheBytes: FileBytes / 10);
+        Assert.True(reopened.Checksums!.WereFound);
+        Assert.Null(reopened.Checksums.Scrub(offset: 0, maxBytes: 2 * FileBytes, out _));
     }
 
     private static byte[] Key(int number) => [(byte)(number >> 8), (byte)number];

@@ -19,7 +19,7 @@ internal sealed unsafe class ChecksumFile(IFileSystem files, string path) : IDis
     private const uint Version = 1;
     private const int SectorBytes = 512, SectorSums = 127, CrcOffset = SectorBytes - sizeof(uint);
     private const int VersionOffset = 8, BlockSizeOffset = 12, TagBeforeOffset = 16, TagAfterOffset = 24;
-    private const int SectorsAtOnce = 64;
+    private const int SectorsAtOnce = 64, BytesAtOnce = SectorsAtOnce * SectorSums * BlockSums.BlockBytes;
 
     private readonly PageBitmap _changed = new();
     private readonly byte[] _buffer = new byte[SectorsAtOnce * SectorBytes];
@@ -33,6 +33,11 @@ internal sealed unsafe class ChecksumFile(IFileSystem files, string path) : IDis
 
     /// <summary>The sums were read from the file. Otherwise the database was taken as it is.</summary>
     public bool WasFound { get; private set; }
+
+    /// <summary>The sums are those of a copy that has not taken the database's place yet, and stay in memory until it has.</summary>
+    public bool IsHeldBack { get; set; }
+
+    public string Path => path;
 
     private static ReadOnlySpan<byte> Magic => "etcdsums"u8;
 
@@ -51,7 +56,7 @@ internal sealed unsafe class ChecksumFile(IFileSystem files, string path) : IDis
             ReadOnlySpan<byte> stored = _buffer.AsSpan((int)(sector % SectorsAtOnce) * SectorBytes, SectorBytes);
             long first = sector * SectorSums;
             if (!WasFound && sector % SectorsAtOnce == 0)
-                database.Prefetch(first * BlockSums.BlockBytes, 2 * ReadAhead.WindowBytes);
+                database.PrefetchForPass(first * BlockSums.BlockBytes, 2 * BytesAtOnce, meta.SizeBytes);
             if (!WasFound || !IsWhole(stored, 1 + sector))
             {
                 Note(first, database.Pointer + (first * BlockSums.BlockBytes), Math.Min(SectorSums, blocks - first));
@@ -82,6 +87,8 @@ internal sealed unsafe class ChecksumFile(IFileSystem files, string path) : IDis
     /// makes room.</returns>
     public ulong Write(ulong before)
     {
+        if (IsHeldBack)
+            return 0;
         ulong tag = _tag | 1;
         try
         {
@@ -145,7 +152,7 @@ internal sealed unsafe class ChecksumFile(IFileSystem files, string path) : IDis
         try
         {
             if (!WasFound)
-                files.SyncDirectory(Path.GetDirectoryName(Path.GetFullPath(path))!);
+                files.SyncDirectory(System.IO.Path.GetDirectoryName(System.IO.Path.GetFullPath(path))!);
             return file;
         }
         catch
@@ -157,7 +164,7 @@ internal sealed unsafe class ChecksumFile(IFileSystem files, string path) : IDis
 
     private void WriteChanged(IFile file)
     {
-        long first = 0;
+        long first = 0, written = 0;
         int filled = 0;
         foreach (long sector in _changed.Members().Select(static member => (long)member))
         {
@@ -171,6 +178,9 @@ internal sealed unsafe class ChecksumFile(IFileSystem files, string path) : IDis
             for (int i = 0; i < SectorSums; i++)
                 sums[i] = Sums[(sector * SectorSums) + i];
             Finish(bytes, 1 + sector);
+            // All sums of a large database at once would hold up the syncs of the log.
+            if ((written += SectorBytes) % BulkWriter.UnsyncedBytes == 0)
+                file.SyncData();
         }
         Flush();
 

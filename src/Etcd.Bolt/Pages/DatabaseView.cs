@@ -104,10 +104,10 @@ internal sealed unsafe class DatabaseView
         return Checked(start, bytes, header);
     }
 
-    /// <summary>Asks for the rest of a page with large values in one read.</summary>
+    /// <summary>Asks for the rest of a page with large values in one read. That costs little if the cache has them.</summary>
     public void ReadOverflow(PageId id, long overflow)
     {
-        if (ExceedsCache && overflow > 1)
+        if (overflow > 1)
             _mapping.Prefetch(((long)id.Number + 1) * _pageSizeBytes, overflow * _pageSizeBytes);
     }
 

@@ -7,13 +7,23 @@ namespace Etcd.Bolt.Pages;
 /// <summary>Finds the free pages of a file at open: from the stored list or, if none is stored, by what the tree does not use.</summary>
 internal static unsafe class FreePages
 {
-    public static Freelist Load(DatabaseView view)
+    /// <param name="known">Null if they have to be found.</param>
+    public static Freelist Load(DatabaseView view, PageBitmap? known)
     {
         var freelist = new Freelist(view.Meta.TransactionId);
-        if (view.Meta.Freelist == PageId.NoFreelist)
+        if (known is not null)
+        {
+            foreach (ulong page in known.Members())
+                freelist.AddFree(page);
+        }
+        else if (view.Meta.Freelist == PageId.NoFreelist)
+        {
             AddUnreachable(view, freelist);
+        }
         else
+        {
             ReadStored(view, page => freelist.AddFree(page));
+        }
         return freelist;
     }
 
@@ -65,7 +75,7 @@ internal static unsafe class FreePages
 
     private static void ReadHeadsAhead(DatabaseView view, in TreePage branch)
     {
-        var ahead = new ReadAhead(view);
+        var ahead = new ReadAhead(view, isPass: true);
         for (int i = 0; i < branch.Count; i++)
             ahead.Add(branch[i].Child, pages: 1);
         ahead.Flush();

@@ -15,8 +15,17 @@ internal sealed unsafe class MappedFile(IFileMapping mapping)
     /// <inheritdoc cref="IFileMapping.CacheBytes"/>
     public long CacheBytes => mapping.CacheBytes;
 
-    /// <summary>Brings a part of the file into memory in large reads, ahead of a walk over all its pages.</summary>
+    /// <summary>Brings a part of the file into memory in large reads.</summary>
     public void Prefetch(long offset, long length) => mapping.Prefetch(offset, length);
+
+    /// <summary>As <see cref="Prefetch"/>, for a pass over a file of some length. One that exceeds the cache is not kept there.</summary>
+    public void PrefetchForPass(long offset, long length, long fileBytes)
+    {
+        if (fileBytes > CacheBytes)
+            mapping.PrefetchOnce(offset, Math.Min(length, fileBytes - offset));
+        else
+            mapping.Prefetch(offset, length);
+    }
 
     public void ReleasePages(long length) => mapping.ReleasePages(length);
 

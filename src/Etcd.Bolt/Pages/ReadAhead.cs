@@ -4,10 +4,11 @@ namespace Etcd.Bolt.Pages;
 
 /// <summary>Asks the kernel for pages that will be read soon, neighbours in one request. A map otherwise reads 4 KB at a time, and waits
 /// for each. A hint: any page id will do.</summary>
-internal ref struct ReadAhead(DatabaseView view)
+/// <param name="isPass">The pages are read once.</param>
+internal ref struct ReadAhead(DatabaseView view, bool isPass)
 {
-    /// <summary>For a pass over the file in its own order.</summary>
-    public const int WindowBytes = 4 << 20;
+    /// <summary>Of a pass. A sync of the log waits for all reads that the disk was given before it.</summary>
+    public const int WindowBytes = 1 << 20;
 
     private ulong _from, _to;
 
@@ -25,7 +26,12 @@ internal ref struct ReadAhead(DatabaseView view)
 
     public readonly void Flush()
     {
-        if (_to > _from)
-            view.Mapping.Prefetch((long)_from * view.Meta.PageSizeBytes, (long)(_to - _from) * view.Meta.PageSizeBytes);
+        long offset = (long)_from * view.Meta.PageSizeBytes, bytes = (long)(_to - _from) * view.Meta.PageSizeBytes;
+        if (bytes == 0)
+            return;
+        if (isPass)
+            view.Mapping.PrefetchForPass(offset, bytes, view.Meta.SizeBytes);
+        else
+            view.Mapping.Prefetch(offset, bytes);
     }
 }

@@ -150,10 +150,20 @@ internal sealed class ProofRun(
             Pause = PauseAsync,
             AllowsPlain = true,
         };
-        using ReplayedState state = await _replay.RunAsync(stopping);
-        files.DeleteFile(ScratchPath); // It stays readable until it is closed.
-        state.Kv.ComputeHash(0, out KeyValueHash hash);
-        return new Summary(hash.Hash, state.Kv.CompactedRevision, state.Auth.Current.Revision, state.Leases.Count, state.V2.Index);
+        IFile? scratch = null;
+        try
+        {
+            using ReplayedState state = await _replay.RunAsync(stopping);
+            scratch = files.OpenFile(ScratchPath, FileOpenMode.ReadWrite);
+            files.DeleteFile(ScratchPath); // It stays readable until it is closed.
+            state.Kv.ComputeHash(0, out KeyValueHash hash, stopping);
+            return new Summary(hash.Hash, state.Kv.CompactedRevision, state.Auth.Current.Revision, state.Leases.Count, state.V2.Index);
+        }
+        finally
+        {
+            if (scratch is not null)
+                source.Rooms.Backend.Discard(scratch);
+        }
     }
 
     private async Task PauseAsync(long stateBytes)

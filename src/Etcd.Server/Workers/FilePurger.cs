@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Threading;
@@ -7,7 +8,8 @@ using Etcd.Wal.Indexing;
 
 namespace Etcd.Server.Workers;
 
-/// <summary>Deletes the oldest log segments, snapshots and received databases when there are more than the member keeps. A loop of its own.</summary>
+/// <summary>Deletes the oldest log segments, snapshots and received databases when there are more than the member keeps, and frees a
+/// database that was replaced. A loop of its own.</summary>
 internal sealed class FilePurger(
     IFileSystem files, EntryIndex entries, SegmentHold hold, MemberOptions options, MemberEnd end, Logger log, CancellationToken stopping)
     : IDisposable
@@ -15,6 +17,7 @@ internal sealed class FilePurger(
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(30);
 
     private readonly IOwnerLoop _loop = options.Executor.NewLoop("etcd-purge", end.Fail);
+    private readonly ConcurrentQueue<IFile> _discarded = new();
     private volatile bool _isDue;
 
     public void Start()
@@ -30,10 +33,40 @@ internal sealed class FilePurger(
         _loop.Wake();
     }
 
-    public void Dispose() => _loop.Dispose();
+    /// <summary>Takes a file that has no name any more, and closes it.</summary>
+    public void Discard(IFile file)
+    {
+        _discarded.Enqueue(file);
+        _loop.Wake();
+        if (stopping.IsCancellationRequested)
+            FreeDiscarded(); // Perhaps after the last step.
+    }
+
+    public void Dispose()
+    {
+        _loop.Dispose();
+        FreeDiscarded();
+    }
+
+    private void FreeDiscarded()
+    {
+        while (_discarded.TryDequeue(out IFile? file))
+        {
+            try
+            {
+                using (file)
+                    file.FreeSlowly(stopping);
+            }
+            catch (IOException failure)
+            {
+                log.Warn("failed to free a deleted database in steps", LogField.Error(failure));
+            }
+        }
+    }
 
     private void Step()
     {
+        FreeDiscarded();
         if (!_isDue || stopping.IsCancellationRequested)
             return;
         _isDue = false;

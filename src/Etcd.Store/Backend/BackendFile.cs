@@ -23,12 +23,13 @@ internal sealed class BackendFile : IDisposable
 
     /// <summary>Only between commits. After a failure it is unknown which of the two files has the name.</summary>
     /// <param name="newFile">A complete database file in the same directory; renamed.</param>
-    public CommittedPages Replace(string newFile)
+    /// <param name="writer">What has written it, if it is a copy of this one.</param>
+    public CommittedPages Replace(string newFile, BoltRewrite? writer)
     {
         Files.Rename(newFile, Path);
         Files.SyncDirectory(System.IO.Path.GetDirectoryName(Path)!);
         BoltDatabase old = _database;
-        (_database, CommittedPages pages) = DatabaseSchema.Open(Files, Path, _options);
+        (_database, CommittedPages pages) = DatabaseSchema.Open(Files, Path, _options, writer);
         old.Dispose();
         SaveChecksums();
         return pages;

@@ -65,6 +65,9 @@ public sealed class BatchingBackend : IBackend, IDisposable
     /// <summary>A defragmentation is copying the records, so a compaction deletes none.</summary>
     public bool KeepsRecords { get; internal set; }
 
+    /// <summary>Closes a database file that was deleted or replaced, perhaps while commits wait.</summary>
+    public Action<IFile> Discard { get; set; } = static replaced => replaced.Dispose();
+
     /// <summary>Size of the database as etcd reports it: allocated pages × page size.</summary>
     public long SizeBytes => File.Database.SizeBytes;
 
@@ -170,7 +173,7 @@ public sealed class BatchingBackend : IBackend, IDisposable
         {
             Invariant.Holds(!_pending.IsInEntry, "the database cannot be replaced inside an entry");
             _pending.Drop();
-            ReplaceFile(newFile);
+            ReplaceFile(newFile, writer: null);
             _pending.Applied = DatabaseSchema.ReadPosition(_pending.Pages, File.Path);
         }
     }
@@ -311,14 +314,18 @@ public sealed class BatchingBackend : IBackend, IDisposable
     }
 
     /// <summary>Puts another file in the place of this one, under what is pending. Inside <see cref="BetweenCommits"/>.</summary>
-    internal void ReplaceFile(string newFile)
+    internal void ReplaceFile(string newFile, BoltRewrite? writer)
     {
+        // Whoever closes a deleted file last waits until its blocks are free, and that must not be a reader or a commit.
+        IFile replaced = File.Files.OpenFile(File.Path, FileOpenMode.ReadWrite);
         try
         {
-            _pending.ShowOtherFile(File.Replace(newFile));
+            _pending.ShowOtherFile(File.Replace(newFile, writer));
+            Discard(replaced);
         }
         catch (Exception failure)
         {
+            replaced.Dispose();
             Fail(failure);
             throw;
         }

@@ -17,11 +17,13 @@ internal static class DatabaseSchema
 
     /// <summary>Opens or creates the file and creates the buckets that are missing.</summary>
     /// <exception cref="KeyException">The file is encrypted, and the keys do not open it.</exception>
-    public static (BoltDatabase Database, CommittedPages Pages) Open(IFileSystem files, string path, BackendOptions options)
+    /// <param name="writer">What has just written the file; null if nothing in this process has.</param>
+    public static (BoltDatabase Database, CommittedPages Pages) Open(
+        IFileSystem files, string path, BackendOptions options, BoltRewrite? writer = null)
     {
         // As etcd: enough address space that a database within its quota is never mapped anew.
         long mapBytes = options.QuotaBackendBytes > 0 ? options.QuotaBackendBytes + (options.QuotaBackendBytes / 10) : DefaultMapBytes;
-        BoltDatabase database = OpenFile(files, path, new BoltOptions
+        BoltDatabase database = OpenFile(files, path, writer, new BoltOptions
         {
             InitialMapBytes = mapBytes,
             LockTimeout = LockPatience,
@@ -47,11 +49,11 @@ internal static class DatabaseSchema
         }
     }
 
-    private static BoltDatabase OpenFile(IFileSystem files, string path, BoltOptions options)
+    private static BoltDatabase OpenFile(IFileSystem files, string path, BoltRewrite? writer, BoltOptions options)
     {
         try
         {
-            return BoltDatabase.Open(files, path, options);
+            return writer?.Open(path, options) ?? BoltDatabase.Open(files, path, options);
         }
         catch (BoltException exception) when (exception.Error == BoltError.LockTimeout)
         {

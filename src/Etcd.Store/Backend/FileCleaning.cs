@@ -1,6 +1,7 @@
 using Etcd.Bolt;
 using Etcd.Encryption;
 using Etcd.Foundation.FailPoints;
+using Etcd.Foundation.Files;
 
 namespace Etcd.Store.Backend;
 
@@ -9,8 +10,8 @@ namespace Etcd.Store.Backend;
 /// <remarks>A step throws <see cref="IOException"/> if the disk refuses, for example because it is full; nothing is lost.</remarks>
 public static class FileCleaning
 {
-    /// <summary>Few syncs for a large file, and none that keeps a sync of the log waiting for long.</summary>
-    public const int StepBytes = 4 << 20;
+    /// <summary>Each step ends with a sync.</summary>
+    public const int StepBytes = BulkWriter.UnsyncedBytes;
 
     /// <summary>Replaces the file by a packed copy, which has the current data key. Compactions wait meanwhile; only the last step holds
     /// commits back.</summary>
@@ -76,6 +77,7 @@ public static class FileCleaning
                 long mostBytes = 2 * source.InUseBytes;
                 while (copy.SizeBytes <= mostBytes && CopyNext(backend, source, copy, stepBytes))
                     yield return copy.SizeBytes;
+                backend.ReleasePages(); // Or closing the map would, while commits wait.
                 isDone = backend.BetweenCommits(current => current == source && Finish(backend, source, copy, path));
             }
         }
@@ -105,8 +107,7 @@ public static class FileCleaning
         using (BoltReadTransaction reading = source.BeginRead())
             copy.Finish(reading);
         FailPoint.Reach("defragBeforeRename");
-        backend.ReplaceFile(path);
-        backend.ReleasePages();
+        backend.ReplaceFile(path, copy);
         return true;
     }
 

@@ -10,10 +10,21 @@ internal struct RecordFinder(BackendView view)
     /// look-ups.</summary>
     private const int RunToWalk = 16;
 
+    /// <summary>Enough to keep a disk busy. With pods they are a megabyte, which a sync of the log may have to wait for.</summary>
+    public const int PrefetchedRecords = 32;
+
     private BoltCursor? _cursor;
     private Revision _last;
     // At RunToWalk, the cursor stands at the record that was found last.
     private int _run;
+
+    /// <summary>Before each of a list of records is looked for: if they come from the disk, asks for a few dozen at a time.</summary>
+    /// <param name="next">The one that is looked for next.</param>
+    public readonly void Prefetch(ReadOnlySpan<Revision> revisions, int next)
+    {
+        if (next % PrefetchedRecords == 0 && revisions.Length - next > 1 && _run < RunToWalk && view.Pages.Transaction.ExceedsCache)
+            Prefetch(revisions[next..Math.Min(next + PrefetchedRecords, revisions.Length)]);
+    }
 
     /// <returns>False if there is none: it was compacted away.</returns>
     public bool TryFind(Revision revision, out RecordPlace place)
@@ -36,6 +47,14 @@ internal struct RecordFinder(BackendView view)
         return true;
     }
 
+    private readonly void Prefetch(ReadOnlySpan<Revision> revisions)
+    {
+        Span<byte> keys = stackalloc byte[PrefetchedRecords * RevisionKey.Bytes];
+        for (int i = 0; i < revisions.Length; i++)
+            RevisionKey.Write(keys[(i * RevisionKey.Bytes)..], revisions[i]);
+        view.Pages.Records.Prefetch(keys[..(revisions.Length * RevisionKey.Bytes)], RevisionKey.Bytes);
+    }
+
     private bool TryFindInPages(Revision revision, out BoltPlace place)
     {
         ReadOnlySpan<byte> key = RevisionKey.Write(stackalloc byte[RevisionKey.TombstoneBytes], revision);
@@ -45,6 +64,7 @@ internal struct RecordFinder(BackendView view)
         if (_run == RunToWalk)
         {
             _cursor ??= view.Pages.Records.Cursor();
+            _cursor.ExpectsCached = true;
             if ((isWalking ? _cursor.Next() : _cursor.Seek(key)) && _cursor.Key.SequenceEqual(key))
             {
                 place = _cursor.Place;

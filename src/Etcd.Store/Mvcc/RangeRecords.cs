@@ -50,6 +50,7 @@ internal sealed class RangeRecords(BackendView view, bool keysOnly, int field) :
         byte[]? buffer = null;
         foreach (Revision revision in revisions)
         {
+            finder.Prefetch(revisions, _count);
             if (!finder.TryFind(revision, out RecordPlace place))
                 return false;
             int pairBytes = keysOnly ? RangeQuery.WithoutValue(_view.RecordAt(place, ref buffer)).EncodedSize : place.Bytes;
@@ -84,6 +85,8 @@ internal sealed class RangeRecords(BackendView view, bool keysOnly, int field) :
         byte[]? buffer = null;
         while (_next < _count && writer.BytesWritten < wantedBytes)
         {
+            if (_next % RecordFinder.PrefetchedRecords == 0 && _writtenBytes == 0)
+                PrefetchNext();
             RecordInParts record = RecordAt(_places[_next], ref buffer);
             if (keysOnly)
                 RangeQuery.WriteWithoutValue(record.Whole, field, ref writer);
@@ -140,6 +143,18 @@ internal sealed class RangeRecords(BackendView view, bool keysOnly, int field) :
         foreach (LastingRecords batch in _batches)
             batch.Release();
         (_batches, _uncommitted) = ([], null);
+    }
+
+    /// <summary>The first records of a long response have left the cache again by the time the last one is located.</summary>
+    private void PrefetchNext()
+    {
+        if (_count <= RecordFinder.PrefetchedRecords || !_view.Pages.Transaction.ExceedsCache)
+            return;
+        foreach (RecordPlace place in _places.AsSpan(_next, Math.Min(RecordFinder.PrefetchedRecords, _count - _next)))
+        {
+            if (place.Batch == RecordPlace.InPages)
+                _view.Pages.Transaction.Prefetch(place.InPage);
+        }
     }
 
     /// <returns>True if that was the end of the record.</returns>

@@ -98,6 +98,20 @@ public sealed class FileCleaningTests : IDisposable
     }
 
     [Fact]
+    public void Rewrite_HandsTheReplacedFileOver_StillOpen()
+    {
+        long length = File.Length;
+        List<Foundation.Files.IFile> discarded = [];
+        Backend.Discard = discarded.Add;
+        Compact();
+
+        Backend.Defragment();
+
+        using Foundation.Files.IFile replaced = Assert.Single(discarded);
+        Assert.InRange(replaced.Length, Math.Max(length, File.Length + 1), long.MaxValue);
+    }
+
+    [Fact]
     public void Rewrite_KeepsACompactionWaiting_WhichThenRemovesAll()
     {
         _store.Compact(_store.Store.CurrentRevision);

@@ -87,24 +87,19 @@ public sealed class Replay(RecoveryPlan plan, IFileSystem files, string database
     private async Task<byte[]> CopyBaseAsync(BaseHeader start, CancellationToken cancellationToken)
     {
         using IFile file = files.OpenFile(databasePath, FileOpenMode.Truncate);
+        files.RequireRoom(databasePath, start.DatabaseBytes);
         using var v2Document = new MemoryStream();
-        long done = 0, synced = 0;
+        var database = new BulkWriter(file, start.DatabaseBytes);
+        long done = 0;
         byte[] buffer = [];
         await foreach ((string name, WholeObject<PartHeader> stored) in _reader.ReadBaseAsync(start, BufferBytes / 2, cancellationToken))
         {
             Guard.Admit(name, start, stored);
             ReadOnlyMemory<byte> part = _reader.Unpack(name, stored, Keys, ref buffer);
             int ofDatabase = (int)Math.Clamp(start.DatabaseBytes - done, 0, part.Length);
-            if (ofDatabase > 0)
-                file.Write(done, part.Span[..ofDatabase]);
+            database.Append(part.Span[..ofDatabase]);
             v2Document.Write(part.Span[ofDatabase..]);
             done += part.Length;
-            // Gigabytes of unwritten pages would hold up the syncs of a member on the same disk.
-            if (done - synced >= BufferBytes / 2)
-            {
-                file.SyncData();
-                synced = done;
-            }
             await ReportAsync(ArchiveStep.Base, done, start.DatabaseBytes + start.V2Bytes, start.StateBytes + (3 * start.V2Bytes));
         }
         return v2Document.ToArray();

@@ -46,12 +46,12 @@ internal sealed class DatabaseFetch(
         byte[] document = new byte[head.DocumentBytes];
         await transfer.ReadAsync(document);
         using IncomingDatabase incoming = snapshots.ReceiveDatabase();
-        byte[] chunk = new byte[DatabaseTransfer.ChunkBytes];
+        byte[] chunk = new byte[BulkWriter.UnsyncedBytes];
         while (incoming.Length < head.DatabaseBytes)
         {
             Memory<byte> part = chunk.AsMemory(0, (int)Math.Min(chunk.Length, head.DatabaseBytes - incoming.Length));
             await transfer.ReadAsync(part);
-            incoming.Write(part.Span);
+            await options.Executor.RunBlockingAsync(() => incoming.Write(part.Span));
         }
         await transfer.ReadEndAsync();
         if (DatabasePeek.ReadKeyHeader(files, incoming.TemporaryPath) is { } header)

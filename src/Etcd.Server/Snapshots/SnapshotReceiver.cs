@@ -16,11 +16,6 @@ internal sealed class SnapshotReceiver(
     /// <summary>An unfinished database is deleted after so long without a part.</summary>
     public static readonly TimeSpan IdleLimit = TimeSpan.FromMinutes(5);
 
-    private const int CopyBytes = 128 * 1024;
-
-    /// <summary>Gigabytes of unsynced pages would hold up every other sync of the disk, and the response to the last part.</summary>
-    private const long UnsyncedBytes = 64 << 20;
-
     private const string MakeRoom = "make room on the disk of its data directory; its own database stays until the new one is whole";
 
     /// <summary>A leader that still wants to send tries again much sooner.</summary>
@@ -37,10 +32,10 @@ internal sealed class SnapshotReceiver(
     public async Task<long> SaveAsync(ulong index, Stream database, CancellationToken cancellationToken)
     {
         using IncomingDatabase incoming = directory.ReceiveDatabase();
-        byte[] buffer = new byte[CopyBytes];
+        byte[] buffer = new byte[BulkWriter.UnsyncedBytes];
         int read;
-        while ((read = await database.ReadAsync(buffer, cancellationToken)) > 0)
-            incoming.Write(buffer.AsSpan(0, read));
+        while ((read = await database.ReadAtLeastAsync(buffer, buffer.Length, throwOnEndOfStream: false, cancellationToken)) > 0)
+            await options.Executor.RunBlockingAsync(() => incoming.Write(buffer.AsSpan(0, read)));
         await options.Executor.RunBlockingAsync(() => Complete(incoming, index, cancellationToken));
         return incoming.Length;
     }
@@ -142,10 +137,6 @@ internal sealed class SnapshotReceiver(
             {
                 Complete(incoming, part.Index, cancellationToken);
                 Drop();
-            }
-            else if (part.End / UnsyncedBytes > part.Offset / UnsyncedBytes)
-            {
-                incoming.Sync();
             }
         }
         catch

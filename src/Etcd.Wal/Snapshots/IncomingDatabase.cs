@@ -10,6 +10,7 @@ public sealed class IncomingDatabase : IDisposable
     private readonly SnapshotDirectory _directory;
     private readonly string _path;
     private readonly IFile _file;
+    private readonly BulkWriter _writer;
     private readonly SnapshotTimes _times;
     private readonly long _began;
     private bool _isComplete;
@@ -21,24 +22,23 @@ public sealed class IncomingDatabase : IDisposable
         _directory = directory;
         _path = path;
         _file = files.OpenFile(path, FileOpenMode.Truncate);
+        _writer = new BulkWriter(_file, finalBytes: 0); // It is read next, and the database that it replaces is not.
     }
 
     /// <summary>Where the bytes are until <see cref="Complete"/>.</summary>
     public string TemporaryPath => _path;
 
     /// <summary>Bytes received so far.</summary>
-    public long Length { get; private set; }
+    public long Length => _writer.Length;
 
+    /// <summary>Waits for the disk.</summary>
+    /// <returns><see cref="Length"/>.</returns>
     /// <exception cref="IOException">The disk refused.</exception>
-    public void Write(ReadOnlySpan<byte> bytes)
+    public long Write(ReadOnlySpan<byte> bytes)
     {
-        _file.Write(Length, bytes);
-        Length += bytes.Length;
+        _writer.Append(bytes);
+        return Length;
     }
-
-    /// <summary>Writes to the disk what has arrived, so that little is left for <see cref="Complete"/>.</summary>
-    /// <exception cref="IOException">The disk refused.</exception>
-    public void Sync() => _file.SyncData();
 
     /// <summary>Gives the file its final name; durable when this returns.</summary>
     /// <param name="index">Raft index of the snapshot. If its database is there already, that one stays.</param>

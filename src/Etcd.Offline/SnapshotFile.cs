@@ -40,6 +40,9 @@ public sealed class SnapshotFile : IDisposable
     /// <summary>It is a regular file and not compressed, so it can be opened as a database where it is.</summary>
     public bool IsPlain { get; }
 
+    /// <summary>What is known of its length before it is read.</summary>
+    public long LeastBytes => IsPlain ? ((IFile)_source!).Length : 0;
+
     /// <param name="standardInput">Read if the path is <see cref="Standard"/>.</param>
     /// <exception cref="OfflineException">There is no such file, or it has a format that cannot be read.</exception>
     public static SnapshotFile Open(IFileSystem files, string path, Stream? standardInput = null)

@@ -26,7 +26,7 @@ internal static class DefragCommand
         {
             long started = Stopwatch.GetTimestamp();
             (BoltStatistics before, BoltStatistics after) = new Defragmentation(Invocation.Files, invocation.Databases).Run(
-                path, statistics => invocation.Log.Info("defragmenting", [("path", path), .. Sizes(statistics)]), invocation.Interrupted);
+                path, statistics => Begin(invocation.Log, path, statistics), invocation.Interrupted);
             invocation.Log.Info(
                 "finished defragmenting directory",
                 [("path", path), ("current-db-size-bytes-diff", after.SizeBytes - before.SizeBytes), .. Sizes(after), ("took", Stopwatch.GetElapsedTime(started))]);
@@ -36,6 +36,18 @@ internal static class DefragCommand
             throw new OfflineException($"Failed to defragment etcd data[{directory}] ({refused.Message})", refused.Cure, refused);
         }
         return Task.CompletedTask;
+    }
+
+    private static void Begin(Logger log, string path, BoltStatistics statistics)
+    {
+        log.Info("defragmenting", [("path", path), .. Sizes(statistics)]);
+        // No rejection: the copy has full pages, and may be much smaller.
+        if (Invocation.Files.FreeBytes(Path.GetDirectoryName(path)!) is { } free && free < statistics.InUseBytes)
+        {
+            log.Warn(
+                "the disk may have no room for the copy", ("free-bytes", free),
+                ("fix", "make room, or start the member and run etcdctl defrag, which needs none"));
+        }
     }
 
     private static LogField[] Sizes(BoltStatistics statistics) =>

@@ -26,6 +26,7 @@ internal static class DatabaseDecryption
     {
         MemberChecksums.Verify(files, path);
         using BatchingBackend backend = BatchingBackend.Open(files, path, new BackendOptions { Keys = keys }, TimeProvider.System);
+        files.RequireRoom(path, backend.NeededBytes);
         FileCleaning.Decrypt(backend);
     }
 }

@@ -10,6 +10,7 @@ internal static class SnapshotCopy
         IFileSystem files, SnapshotFile snapshot, string path, bool skipsHashCheck, CancellationToken cancellationToken)
     {
         using IFile target = files.OpenFile(path, FileOpenMode.Truncate);
+        files.RequireRoom(path, snapshot.LeastBytes);
         SnapshotChecksum checksum = snapshot.ReadInto(target, cancellationToken);
         if (!checksum.IsPresent && !skipsHashCheck)
         {

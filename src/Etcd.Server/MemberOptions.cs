@@ -63,7 +63,25 @@ public sealed record MemberOptions
     public bool StrictReconfigCheck { get; set; } = true;
 
     /// <summary>Compare the key space with the other members before serving.</summary>
-    public bool InitialCorruptCheck { get; set; } = true;
+    public bool InitialCorruptCheck
+    {
+        get;
+        set
+        {
+            field = value;
+            MostInitialCheckBytes = long.MaxValue;
+        }
+    } = true;
+
+    /// <summary>A member of a running cluster with a larger database skips that comparison, unless it was asked for: all members would
+    /// read their whole database at every restart.</summary>
+    internal long MostInitialCheckBytes { get; set; } = 256 << 20;
+
+    /// <summary>Of a slow disk that has other work, too.</summary>
+    internal long LeastHashBytesPerSecond { get; init; } = 20_000_000;
+
+    /// <summary>A hash reads the whole database, so a fixed time limit would fail every large one.</summary>
+    internal TimeSpan TimeToHash(long databaseBytes) => TimeSpan.FromSeconds(databaseBytes / LeastHashBytesPerSecond);
 
     /// <summary>How often the leader compares its key space with the others'; zero is never.</summary>
     public TimeSpan CorruptCheckInterval { get; set; } = TimeSpan.FromHours(12);

@@ -46,13 +46,15 @@ internal sealed class StartCheck(
 
     private int Quorum => Cluster.Quorum;
 
+    private bool IsTooLarge => !_isFounder && !_foundDifference && booted.Rooms.Backend.SizeBytes > options.MostInitialCheckBytes;
+
     private int OwnVote => IsVoter(booted.MemberId) ? 1 : 0;
 
     /// <summary>Before raft starts, with the members that run: one that a quorum contradicts must not get the chance to lead.</summary>
     /// <returns>Why it must not start; null if it may.</returns>
     public async Task<BootException?> BeforeJoiningAsync(CancellationToken cancellationToken)
     {
-        if (!options.InitialCorruptCheck || _isFounder || Cluster.Members.Count < 2)
+        if (!options.InitialCorruptCheck || _isFounder || IsTooLarge || Cluster.Members.Count < 2)
             return null;
         // The revision itself, for the number 0 means something else to every member. Not for long: the quorum may need this member.
         IReadOnlyList<(ulong MemberId, PeerHash Hash)> responses =
@@ -118,7 +120,12 @@ internal sealed class StartCheck(
     {
         try
         {
-            await readBarrier(stopping); // Only then does this member know who the voters are.
+            await readBarrier(stopping); // Only then does this member know who the voters are, and have the data.
+            if (IsTooLarge)
+            {
+                log.Info("the database is too large to be compared at each start; --initial-corrupt-check=true does so all the same");
+                return new Round([], Verdict.Serve, TimeSpan.Zero);
+            }
             long began = clock.GetTimestamp(), revision = booted.Rooms.Mvcc.CurrentRevision;
             IReadOnlyList<ComparedPeer> peers = await CompareAsync(stopping);
             return new Round(peers, Judge(peers, wasWritten: booted.Rooms.Mvcc.CurrentRevision != revision), clock.GetElapsedTime(began));

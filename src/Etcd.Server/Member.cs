@@ -165,7 +165,8 @@ public sealed class Member : IMember, IAsyncDisposable
         var versions = new VersionMonitor(MemberId, options, cluster, questions, versionProposals, clock, log.For("server/versions"));
         var publisher = new Publisher(
             MemberId, ClusterId, options, versionProposals, new ClusterDialect(MemberId, cluster, questions, clock), cluster, clock, log.For("server/publisher"));
-        var hashes = new PeerHashes(MemberId, ClusterId, cluster, questions, options, log.For("server/corruption"));
+        var hashes = new PeerHashes(
+            MemberId, ClusterId, cluster, () => _rooms.Backend.SizeBytes, questions, options, log.For("server/corruption"));
         var corruption = new CorruptionMonitor(MemberId, _rooms.Mvcc, hashes, _barrier, _proposer, log.For("server/corruption"));
         var comparison = new PeerComparison(_rooms, hashes, ReadBarrierAsync);
         _startCheck = new StartCheck(

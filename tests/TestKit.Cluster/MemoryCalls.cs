@@ -34,7 +34,7 @@ internal sealed class MemoryCalls(MemoryNetwork network) : IPeerCalls
     public async Task<PeerHash> HashKvAsync(string peerUrl, ulong clusterId, long revision, CancellationToken cancellationToken)
     {
         await network.DelaysHash(peerUrl, cancellationToken);
-        return network.Tampers(peerUrl, network.Ask(peerUrl).HashKv(revision));
+        return network.Tampers(peerUrl, network.Ask(peerUrl).HashKv(revision, cancellationToken));
     }
 
     public async Task<DatabaseCondition> ConditionAsync(string peerUrl, CancellationToken cancellationToken) =>

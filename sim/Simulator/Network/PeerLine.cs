@@ -32,7 +32,7 @@ internal sealed class PeerLine(VirtualNetwork network, SimMember self, SimProces
         AskAsync(peerUrl, answers => answers.PromoteHereAsync(memberId, token, CancellationToken.None).AsTask(), cancellationToken);
 
     public Task<PeerHash> HashKvAsync(string peerUrl, ulong clusterId, long revision, CancellationToken cancellationToken) =>
-        AskAsync(peerUrl, answers => Task.FromResult(answers.HashKv(revision)), cancellationToken);
+        AskAsync(peerUrl, answers => Task.FromResult(answers.HashKv(revision, CancellationToken.None)), cancellationToken);
 
     public Task<DatabaseCondition> ConditionAsync(string peerUrl, CancellationToken cancellationToken) =>
         AskAsync(peerUrl, static answers => answers.ConditionAsync(CancellationToken.None).AsTask(), cancellationToken);

@@ -124,7 +124,7 @@ internal sealed class MaintenanceService(
         HashKVRequest request = call.Parse(HashKVRequest.Parser);
         long began = clock.GetTimestamp();
         await ScanThreads.Enter(call.CancellationToken);
-        EtcdError? refusal = member.Kv.HashKv(request.Revision, out KeyValueHash hash);
+        EtcdError? refusal = member.Kv.HashKv(request.Revision, out KeyValueHash hash, call.CancellationToken);
         metrics.HashByRevision.Observe(clock.GetElapsedTime(began));
         if (refusal is not null)
             return refusal;

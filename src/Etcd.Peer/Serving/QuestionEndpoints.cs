@@ -117,7 +117,8 @@ internal sealed class QuestionEndpoints(IPeerAnswers answers, TimeProvider clock
         {
             // It may take minutes, so not on a thread of the pool.
             hash = await Task.Factory.StartNew(
-                () => answers.HashKv(revision), http.RequestAborted, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+                () => answers.HashKv(revision, http.RequestAborted), http.RequestAborted,
+                TaskCreationOptions.LongRunning, TaskScheduler.Default);
         }
         finally
         {

@@ -95,7 +95,8 @@ internal sealed class ProofRun(
         // Compat: the hash of a store without keys counts the records that a compaction has not removed yet.
         if (captured is not var (mark, live) || (rooms.Mvcc.HasCompactionWork && rooms.Mvcc.KeyCount == 0))
             return null;
-        return rooms.Mvcc.ComputeHash(mark.Revision, out KeyValueHash hash) is null && hash.CompactRevision == live.CompactedRevision
+        return rooms.Mvcc.ComputeHash(mark.Revision, out KeyValueHash hash, stopping) is null
+            && hash.CompactRevision == live.CompactedRevision
             ? (mark, live with { Hash = hash.Hash })
             : null;
     }

@@ -55,12 +55,12 @@ internal sealed class CorruptionMonitor(
 
     private async Task ComparePresentAsync(LeaderTerm term)
     {
-        if (store.HashKv(0, out KeyValueHash before) is not null)
+        if (store.HashKv(0, out KeyValueHash before, term.Cancellation) is not null)
             return;
         IReadOnlyList<(ulong MemberId, PeerHash Hash)> answers = await peers.AskAsync(before.Revision, term.Cancellation);
         // After this, whatever the others knew when they answered is known here.
         await barrier.WaitAsync(term.Cancellation);
-        if (store.HashKv(0, out KeyValueHash after) is not null)
+        if (store.HashKv(0, out KeyValueHash after, term.Cancellation) is not null)
             return;
         if (after.Revision == before.Revision && after.CompactRevision == before.CompactRevision && after.Hash != before.Hash)
             await RaiseAsync(memberId, before.Revision, before.Hash, after.Hash, term);

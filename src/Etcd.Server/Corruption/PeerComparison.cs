@@ -42,7 +42,8 @@ internal sealed class PeerComparison(StoreRooms rooms, PeerHashes peers, Func<Ca
     /// <returns>Tasks that fail with <see cref="EtcdException"/> if there is no leader.</returns>
     public List<Task<ComparedPeer>> Begin(IEnumerable<StoredMember> members, bool withUsers, CancellationToken cancellationToken)
     {
-        var own = new OwnHashes(revision => rooms.Mvcc.HashKv(revision, out KeyValueHash hash) is null ? hash : null);
+        var own = new OwnHashes(revision =>
+            rooms.Mvcc.HashKv(revision, out KeyValueHash hash, cancellationToken) is null ? hash : null);
         return [.. members.Select(member => CompareAsync(member, own, withUsers, cancellationToken))];
     }
 

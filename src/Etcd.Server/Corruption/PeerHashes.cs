@@ -5,14 +5,18 @@ using Etcd.Store.Membership;
 namespace Etcd.Server.Corruption;
 
 /// <summary>Asks other members for the hash of their key space.</summary>
-internal sealed class PeerHashes(ulong memberId, ulong clusterId, Cluster cluster, PeerQuestions questions, MemberOptions options, Logger log)
+/// <param name="databaseBytes">Of this member.</param>
+internal sealed class PeerHashes(
+    ulong memberId, ulong clusterId, Cluster cluster, Func<long> databaseBytes, PeerQuestions questions, MemberOptions options, Logger log)
 {
     /// <summary>Members that are asked.</summary>
     public int Count => cluster.Current.Members.Count(member => member.Id != memberId);
 
+    private TimeSpan Limit => options.RequestTimeout + options.TimeToHash(databaseBytes());
+
     /// <summary>The responses of those that had one.</summary>
     public Task<IReadOnlyList<(ulong MemberId, PeerHash Hash)>> AskAsync(long revision, CancellationToken cancellationToken) =>
-        AskAsync(revision, options.RequestTimeout, cancellationToken);
+        AskAsync(revision, Limit, cancellationToken);
 
     /// <summary>The responses of those that had one in time.</summary>
     public async Task<IReadOnlyList<(ulong MemberId, PeerHash Hash)>> AskAsync(long revision, TimeSpan limit, CancellationToken cancellationToken)

@@ -43,7 +43,7 @@ public interface IPeerAnswers
 
     /// <summary>Hash of this member's key space. Reads all of it.</summary>
     /// <param name="revision">0 for the current one.</param>
-    PeerHash HashKv(long revision);
+    PeerHash HashKv(long revision, CancellationToken cancellationToken);
 
     /// <summary>Read linearizably.</summary>
     /// <exception cref="EtcdException">There is no quorum.</exception>

@@ -59,10 +59,10 @@ internal sealed class PeerAnswers(
     public async ValueTask<EtcdError?> PromoteHereAsync(ulong memberId, string token, CancellationToken cancellationToken) =>
         await CheckAdminAsync(token, cancellationToken) ?? await membership.PromoteHereAsync(memberId, cancellationToken);
 
-    public PeerHash HashKv(long revision)
+    public PeerHash HashKv(long revision, CancellationToken cancellationToken)
     {
         MvccStore store = rooms.Mvcc;
-        EtcdError? refusal = store.HashKv(revision, out KeyValueHash hash);
+        EtcdError? refusal = store.HashKv(revision, out KeyValueHash hash, cancellationToken);
         return new PeerHash(store.CurrentRevision, hash.Hash, hash.CompactRevision, hash.Revision, refusal)
         {
             KeyCount = store.KeyCount,

@@ -16,8 +16,7 @@ internal sealed class DatabaseFetch(
 {
     private const int HashAttempts = 3;
 
-    /// <summary>A hash reads the whole database.</summary>
-    private static readonly TimeSpan s_hashLimit = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan s_leastHashLimit = TimeSpan.FromMinutes(2);
 
     /// <returns>Null if a database of that size fits beside the member's own, in place of one that an earlier repair has kept.</returns>
     public static string? FindLackOfRoom(IFileSystem files, MemberOptions options, long bytes)
@@ -42,7 +41,7 @@ internal sealed class DatabaseFetch(
         TransferHead head = await transfer.ReadHeadAsync();
         RequireUsable(head, source);
         // At once, before a compaction passes the revision.
-        Task<bool> confirmed = ConfirmAsync(source, head.Revision, cancellationToken);
+        Task<bool> confirmed = ConfirmAsync(source, head, cancellationToken);
         byte[] document = new byte[head.DocumentBytes];
         await transfer.ReadAsync(document);
         using IncomingDatabase incoming = snapshots.ReceiveDatabase();
@@ -73,7 +72,7 @@ internal sealed class DatabaseFetch(
             throw new IOException(lack);
     }
 
-    private async Task<bool> ConfirmAsync(StoredMember source, long revision, CancellationToken cancellationToken)
+    private async Task<bool> ConfirmAsync(StoredMember source, TransferHead head, CancellationToken cancellationToken)
     {
         StoredMember[] voters = [source, .. members.Where(member => !member.IsLearner && member.Id != own.MemberId && member != source)];
         for (int attempt = 0; attempt < HashAttempts; attempt++)
@@ -81,9 +80,9 @@ internal sealed class DatabaseFetch(
             if (attempt > 0)
                 await Task.Delay(options.ElectionTimeout / 2, clock, cancellationToken); // A voter may not have the revision yet.
             // Compat: for the revision of a compaction, only members that ran it give the hash of before. With 0 all give the present one.
-            long asked = attempt == HashAttempts - 1 ? 0 : revision;
+            long asked = attempt == HashAttempts - 1 ? 0 : head.Revision;
             PeerHash?[] hashes = await Task.WhenAll(voters.Select(voter => questions.AskAsync(
-                "hash kv", voter.Id, voter.PeerUrls, s_hashLimit,
+                "hash kv", voter.Id, voter.PeerUrls, s_leastHashLimit + options.TimeToHash(head.DatabaseBytes),
                 (calls, url, token) => calls.HashKvAsync(url, own.ClusterId, asked, token), cancellationToken)));
             if (hashes[0] is { Refusal: null } wanted && hashes.Count(IsSame(wanted)) >= ClusterView.QuorumOf(members))
                 return true;

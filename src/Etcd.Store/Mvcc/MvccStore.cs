@@ -384,7 +384,7 @@ public sealed class MvccStore : IDisposable
     /// <summary>Maintenance.HashKV (docs/formats/disk.md#hashkv, #compaction-hash).</summary>
     /// <param name="revision">0 for the current one.</param>
     /// <param name="hash">With its revisions; default if refused.</param>
-    public EtcdError? HashKv(long revision, out KeyValueHash hash)
+    public EtcdError? HashKv(long revision, out KeyValueHash hash, CancellationToken cancellationToken = default)
     {
         // Compat: the remembered hash wins, and it is looked up by the number that was asked for, also by 0.
         foreach (KeyValueHash remembered in CompactionHashes)
@@ -395,11 +395,12 @@ public sealed class MvccStore : IDisposable
                 return null;
             }
         }
-        return ComputeHash(revision, out hash);
+        return ComputeHash(revision, out hash, cancellationToken);
     }
 
     /// <summary>As <see cref="HashKv"/>, but always from the records.</summary>
-    public EtcdError? ComputeHash(long revision, out KeyValueHash hash) => new StoreReader(this).Hash(revision, out hash);
+    public EtcdError? ComputeHash(long revision, out KeyValueHash hash, CancellationToken cancellationToken = default) =>
+        new StoreReader(this).Hash(revision, out hash, cancellationToken);
 
     /// <summary>One batch of a scheduled compaction: deletes some records and commits. The owner pauses about 10 ms
     /// between batches so that other commits get their turn. One thread at a time.</summary>

@@ -36,5 +36,6 @@ public sealed class ReadOnlyKv(MvccStore store)
 
     public int PairBytes(ReadOnlySpan<byte> key) => store.PairBytes(key);
 
-    public EtcdError? HashKv(long revision, out KeyValueHash hash) => store.HashKv(revision, out hash);
+    public EtcdError? HashKv(long revision, out KeyValueHash hash, CancellationToken cancellationToken = default) =>
+        store.HashKv(revision, out hash, cancellationToken);
 }

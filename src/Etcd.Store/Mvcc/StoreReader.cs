@@ -82,7 +82,7 @@ internal readonly struct StoreReader(MvccStore store)
         throw GaveUp();
     }
 
-    public EtcdError? Hash(long revision, out KeyValueHash hash)
+    public EtcdError? Hash(long revision, out KeyValueHash hash, CancellationToken cancellationToken)
     {
         for (int attempt = 0; attempt < MaxAttempts; attempt++)
         {
@@ -100,7 +100,7 @@ internal readonly struct StoreReader(MvccStore store)
                 // compaction came in between, records that the hash needs may be gone.
                 if (store.CompactedRevision == compacted)
                 {
-                    hash = Hash(ViewOf(snapshot, records), revision == 0 ? snapshot.CurrentRevision : revision);
+                    hash = Hash(ViewOf(snapshot, records), revision == 0 ? snapshot.CurrentRevision : revision, cancellationToken);
                     return null;
                 }
             }
@@ -119,13 +119,14 @@ internal readonly struct StoreReader(MvccStore store)
     /// <summary>Hashes what a view shows.</summary>
     /// <param name="view">Whole: no compaction has removed records since its index was taken.</param>
     /// <param name="revision">Up to here.</param>
-    public static KeyValueHash Hash(in ReadView view, long revision)
+    public static KeyValueHash Hash(in ReadView view, long revision, CancellationToken cancellationToken = default)
     {
         var hasher = new KeyValueHasher(view.CompactedRevision, revision, KeepRule.KeepsAny(view.Index, revision, forHash: true));
         Span<byte> key = stackalloc byte[RevisionKey.TombstoneBytes];
         RecordCursor cursor = view.Records.Scan(default);
         while (cursor.MoveNext() && cursor.Revision.Main <= revision)
         {
+            cancellationToken.ThrowIfCancellationRequested();
             bool kept = hasher.NeedsKeep(cursor.Revision)
                 && KeepRule.KeepsForHash(view.Index, KeyValueFields.Parse(cursor.Value).Key, cursor.Revision, revision);
             hasher.Add(cursor.Revision, cursor.IsTombstone, kept, RevisionKey.Write(key, cursor.Revision, cursor.IsTombstone), cursor.Value);

@@ -33,7 +33,7 @@ internal sealed class FakeAnswers(ulong clusterId) : IPeerAnswers
 
     public ValueTask<EtcdError?> PromoteHereAsync(ulong memberId, string token, CancellationToken cancellationToken) => new(Promote(memberId));
 
-    public PeerHash HashKv(long revision) => Hash(revision);
+    public PeerHash HashKv(long revision, CancellationToken cancellationToken) => Hash(revision);
 
     public Func<DatabaseCondition> Condition { get; set; } = static () => DatabaseCondition.Sound;
 

@@ -228,7 +228,7 @@ internal sealed class RaftMember : IPeerMember, IAsyncDisposable
         public ValueTask<Protocol.Errors.EtcdError?> PromoteHereAsync(ulong memberId, string token, CancellationToken cancellationToken) =>
             member.Answers.PromoteHereAsync(memberId, token, cancellationToken);
 
-        public PeerHash HashKv(long revision) => member.Answers.HashKv(revision);
+        public PeerHash HashKv(long revision, CancellationToken cancellationToken) => member.Answers.HashKv(revision, cancellationToken);
 
         public ValueTask<DatabaseCondition> ConditionAsync(CancellationToken cancellationToken) =>
             member.Answers.ConditionAsync(cancellationToken);

@@ -94,6 +94,56 @@ public sealed class CorruptionTests
         await cluster.AssertSameStateAsync();
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Restart_WithALargeDatabase_HasItHashedOnlyIfTheCheckWasAskedFor(bool isAskedFor)
+    {
+        await using var cluster = new TestCluster
+        {
+            Settings = options => isAskedFor
+                ? options with { MostInitialCheckBytes = 1, InitialCorruptCheck = true }
+                : options with { MostInitialCheckBytes = 1 },
+        };
+        await cluster.StartAsync("a", "b", "c");
+        await cluster["a"].PutSoonAsync("k");
+        await cluster.AssertSameStateAsync();
+        await cluster.StopAsync("b");
+        int hashes = 0;
+        cluster.Network.Tampers = (_, hash) =>
+        {
+            Interlocked.Increment(ref hashes);
+            return hash;
+        };
+
+        await (await cluster.StartOneAsync("b", "")).Ready;
+
+        Assert.Equal(isAskedFor, hashes > 0);
+    }
+
+    [Fact]
+    public async Task Leader_PeersThatHashALargeDatabaseForLong_AreWaitedFor()
+    {
+        TimeSpan requestTimeout = default;
+        await using var cluster = new TestCluster
+        {
+            Settings = options =>
+            {
+                requestTimeout = options.RequestTimeout;
+                return options with { CorruptCheckInterval = s_often, LeastHashBytesPerSecond = 100 };
+            },
+        };
+        await cluster.StartAsync("a", "b", "c");
+        await cluster["a"].PutSoonAsync("k");
+        Member leader = await cluster.WaitForLeaderAsync();
+        string wrong = TestCluster.PeerUrl(cluster.Running.First(pair => pair.Value != leader).Key);
+
+        cluster.Network.DelaysHash = (_, token) => Task.Delay(requestTimeout * 1.1, token);
+        cluster.Network.Tampers = (url, hash) => url == wrong ? hash with { Hash = hash.Hash + 1 } : hash;
+
+        await TestCluster.WaitUntilAsync(() => leader.Alarms.HasCorrupt, "no alarm");
+    }
+
     [Fact]
     public async Task Restart_OneOtherMemberDiffers_Serves()
     {
@@ -160,7 +210,7 @@ public sealed class CorruptionTests
     /// <summary>A compaction that has ended leaves a hash, which names the compaction before it.</summary>
     private static Task AllHaveCompactedAsync(TestCluster cluster, Member leader) => TestCluster.WaitUntilAsync(
         () => leader.Kv.CompactedRevision is var revision && cluster.Running.Values.All(member =>
-            member.Kv.CompactedRevision == revision && member.PeerAnswers.HashKv(revision) is { Refusal: null } hash
+            member.Kv.CompactedRevision == revision && member.PeerAnswers.HashKv(revision, CancellationToken.None) is { Refusal: null } hash
             && hash.CompactRevision < revision),
         "a member does not compact");
 

@@ -32,8 +32,8 @@ internal static class Program
                             calls URL put|range|login[+token] SECONDS CONNECTIONS CALLS [CERTIFICATES]
                             fill-random ENDPOINT KEYS VALUE-BYTES                                   churn-random ENDPOINT KEYS SECONDS
                             everyday ENDPOINT,… paced|bursts|watched|put|get|txn|idle SECONDS PID,…
-                            kubernetes ENDPOINT,… PODS pods|random create|list|update SECONDS|replace WRITES
-                            kubernetes ENDPOINT,… PODS pods|random serve FILE RATE [COMPACTION-SECONDS]
+                            kubernetes ENDPOINT,… PODS pods|random CACHE-FILE create|list|update SECONDS|replace WRITES
+                            kubernetes ENDPOINT,… PODS pods|random CACHE-FILE serve FILE RATE [COMPACTION-SECONDS]
                             floods --help
                 """);
             return 2;
@@ -63,7 +63,7 @@ internal static class Program
             case "mixed": await MixedLoad.PrintAsync(endpoint, first, TimeSpan.FromSeconds(second)); break;
             case "everyday": return EverydayCommand.Run(endpoint.Split(','), arguments[2], second, arguments[4].Split(','));
             case "kubernetes":
-                return await KubernetesCommand.RunAsync(endpoint.Split(','), first, arguments[3] == "random", arguments[4..]);
+                return await KubernetesCommand.RunAsync(endpoint.Split(','), first, arguments[3] == "random", arguments[4], arguments[5..]);
             default: return 2;
         }
         return 0;

@@ -3,8 +3,7 @@ cliffs=(idle neighbour defrag compact in-flight lists fan-out renew expire conne
 
 ctl() { ETCDCTL_API=3 etcdctl --endpoints "$url" --command-timeout 10m "$@"; }
 drive() { "$driver" "$1" "127.0.0.1:$port" "${@:2}"; }
-# A client that compiles its code a second time would measure its own pauses.
-drive_evenly() { DOTNET_TieredCompilation=0 drive "$@"; }
+drive_evenly() { evenly drive "$@"; }
 compact_all() { ctl compaction --physical "$(drive revision | sed 's/.* //;s/[.].*//')"; }
 until_leases_end() { while [ -n "$(ctl get --prefix leased/ --limit 1 --keys-only)" ]; do sleep 1; done; }
 

@@ -2,6 +2,9 @@
 
 free_port() { /usr/bin/python3 -c 'import socket; s = socket.socket(); s.bind(("127.0.0.1", 0)); print(s.getsockname()[1])'; }
 
+# evenly COMMAND…: a driver that compiles its code again would measure its own pauses, and one that spins takes the server's cores.
+evenly() { DOTNET_TieredCompilation=0 DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0 "$@"; }
+
 # cpu_seconds PID…: user and system time of all of them together.
 cpu_seconds() {
   local pid files=(); for pid in "$@"; do files+=("/proc/$pid/stat"); done

@@ -47,7 +47,6 @@ internal sealed class ApiServerLoad(EtcdClient client, ObjectStore pods, PodValu
         var nodes = new ObjectStore(client, "leases", Math.Max(pods.Count / PodsPerNode, 1));
         ByteString lease = Value(LeaseBytes);
         int namespaces = Math.Max(pods.Count / ObjectStore.NamespaceSize, 1), renewals = 0;
-        await nodes.LoadAsync();
         await using Watcher watcher = client.Watch.Open(pods.All, new WatchOptions { PreviousKeyValue = true, ProgressNotify = true });
         await watcher.NextAsync(stopping);
         await Task.WhenAll(
@@ -55,9 +54,9 @@ internal sealed class ApiServerLoad(EtcdClient client, ObjectStore pods, PodValu
             EveryAsync(s_readInterval, waits: null, _ => ReadFromCacheAsync(watcher)),
             EveryAsync(s_leaseInterval / nodes.Count, waits: null, _ => nodes.WriteAsync(renewals++ % nodes.Count, lease)),
             EveryAsync(TimeSpan.FromSeconds(2), _lists, _ =>
-                pods.ListAsync(pods.Namespace(Random.Shared.Next(namespaces)), keysOnly: false, pageSize: ObjectStore.NamespaceSize / 2)),
+                pods.ListAsync(pods.Namespace(Random.Shared.Next(namespaces)), pageSize: ObjectStore.NamespaceSize / 2)),
             EveryAsync(compactionInterval, waits: null, _ => CompactAsync()),
-            EveryAsync(compactionInterval, _fullLists, _ => pods.ListAsync(pods.All, keysOnly: false, ObjectStore.NamespaceSize)));
+            EveryAsync(compactionInterval, _fullLists, _ => pods.ListAsync(pods.All, ObjectStore.NamespaceSize)));
     }
 
     private async Task WatchAsync(Watcher watcher)

@@ -8,13 +8,21 @@ namespace Etcd.Benchmarks.Load.Kubernetes;
 /// <summary>The loads of <c>benchmarks/Load/kubernetes</c> and <c>large</c>.</summary>
 internal static class KubernetesCommand
 {
-    public static async Task<int> RunAsync(string[] endpoints, int count, bool areRandom, string[] load)
+    /// <param name="cachePath">Keeps the pods' revisions from one load to the next.</param>
+    public static async Task<int> RunAsync(string[] endpoints, int count, bool areRandom, string cachePath, string[] load)
     {
         using var client = new EtcdClient(new EtcdClientOptions { Endpoints = endpoints, RequestTimeout = TimeSpan.FromMinutes(1) });
         var pods = new ObjectStore(client, "pods", count);
-        var values = new PodValues(areRandom);
-        if (load is not ["list"])
-            await pods.LoadAsync();
+        if (load is not ["create"])
+            (await File.ReadAllBytesAsync(cachePath)).CopyTo(pods.Cache);
+        int status = await RunAsync(client, pods, new PodValues(areRandom), load);
+        File.WriteAllBytes(cachePath, pods.Cache);
+        return status;
+    }
+
+    private static async Task<int> RunAsync(EtcdClient client, ObjectStore pods, PodValues values, string[] load)
+    {
+        int count = pods.Count;
         switch (load)
         {
             case ["create"]:
@@ -31,7 +39,7 @@ internal static class KubernetesCommand
                     Interlocked.Decrement(ref left) >= 0 ? ApiServerLoad.ObjectOf(writer, count) : null);
                 return 0;
             case ["list"]:
-                await pods.ListAsync(pods.All, keysOnly: false, ObjectStore.NamespaceSize);
+                await pods.ListAsync(pods.All, ObjectStore.NamespaceSize);
                 return 0;
             case ["serve", var file, var rate, .. var rest]:
                 using (var stopping = new CancellationTokenSource())

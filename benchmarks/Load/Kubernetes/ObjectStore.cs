@@ -1,5 +1,5 @@
+using System.Runtime.InteropServices;
 using Etcd.Client;
-using Etcd.Protocol.Kv;
 using Etcd.Protocol.Rpc;
 using Google.Protobuf;
 using static Etcd.Benchmarks.Load.Shorthand;
@@ -20,8 +20,8 @@ internal sealed class ObjectStore(EtcdClient client, string resource, int count)
 
     public KeyRange Namespace(int number) => KeyRange.Prefix($"/registry/{resource}/team-{number:D5}/");
 
-    /// <summary>Reads the revisions, as an API server has them in its cache.</summary>
-    public Task LoadAsync() => ListAsync(All, keysOnly: true, pageSize: 10_000);
+    /// <summary>The revisions, which an API server has in its cache. A wrong one costs a second attempt.</summary>
+    public Span<byte> Cache => MemoryMarshal.AsBytes(_revisions.AsSpan());
 
     /// <summary>Creates the object, or replaces the revision that is known. One caller at a time for each.</summary>
     public async Task WriteAsync(int number, ByteString value)
@@ -43,14 +43,12 @@ internal sealed class ObjectStore(EtcdClient client, string resource, int count)
     }
 
     /// <summary>Page after page, at the revision of the first.</summary>
-    public async Task ListAsync(KeyRange range, bool keysOnly, int pageSize)
+    public async Task ListAsync(KeyRange range, int pageSize)
     {
-        var request = new RangeRequest { Key = range.Key, RangeEnd = range.End, Limit = pageSize, KeysOnly = keysOnly };
+        var request = new RangeRequest { Key = range.Key, RangeEnd = range.End, Limit = pageSize };
         while (true)
         {
             RangeResponse page = await client.Kv.RangeAsync(request, CancellationToken.None);
-            foreach (KeyValue each in keysOnly ? page.Kvs : [])
-                _revisions[int.Parse(each.Key.Span[^8..], provider: null)] = each.ModRevision;
             if (!page.More)
                 return;
             request.Key = ByteString.CopyFrom([.. page.Kvs[^1].Key, 0]);

@@ -2,8 +2,29 @@
 # shellcheck shell=bash
 
 work=$(mktemp -d)
-pids=() clients=() peers=()
-trap 'stop TERM; rm -rf "$work"' EXIT
+pids=() clients=() peers=() groups=()
+trap 'stop TERM; rm -rf "$work"; [ ${#groups[@]} = 0 ] || rmdir "${groups[@]}"' EXIT
+
+# limit_memory COUNT GIGABYTES: for each of so many members. Needs root, and makes cgroups below $CGROUP or this shell's.
+limit_memory() {
+  local i parent limit=memory.max
+  parent=/sys/fs/cgroup$(sed -n 's/^0:://p' /proc/self/cgroup)
+  if [ -d /sys/fs/cgroup/memory ]; then
+    parent=/sys/fs/cgroup/memory$(sed -n 's/^[0-9]*:memory://p' /proc/self/cgroup) limit=memory.limit_in_bytes
+  fi
+  for ((i = 0; i < $1; i++)); do
+    groups[i]=${CGROUP:-$parent}/etcd-$$-$i
+    mkdir "${groups[i]}"
+    awk -v gigabytes="$2" 'BEGIN { printf "%.0f", gigabytes * 1e9 }' >"${groups[i]}/$limit" ||
+      { echo "${0##*/}: ${groups[i]} cannot get a memory limit; name a cgroup that has the memory controller in CGROUP" >&2; exit 1; }
+  done
+}
+
+# within_limit N COMMAND…: in a subshell, which becomes the command.
+within_limit() {
+  [ -z "${groups[$1]:-}" ] || echo "$BASHPID" >"${groups[$1]}/cgroup.procs"
+  exec "${@:2}"
+}
 
 # stop SIGNAL
 stop() {
@@ -15,7 +36,8 @@ stop() {
 
 # launch N STATE: starts member N of $members; sets pids[N].
 launch() {
-  "$program" --data-dir "$work/member$1" --name "m$1" --quota-backend-bytes 8589934592 --log-level error ${flags[@]+"${flags[@]}"} \
+  within_limit "$1" "$program" --data-dir "$work/member$1" --name "m$1" \
+    --quota-backend-bytes 8589934592 --log-level error ${flags[@]+"${flags[@]}"} \
     --listen-client-urls "http://127.0.0.1:${clients[$1]}" --advertise-client-urls "http://127.0.0.1:${clients[$1]}" \
     --listen-peer-urls "http://127.0.0.1:${peers[$1]}" --initial-advertise-peer-urls "http://127.0.0.1:${peers[$1]}" \
     --initial-cluster "$members" --initial-cluster-state "$2" >>"$work/log$1" 2>&1 &

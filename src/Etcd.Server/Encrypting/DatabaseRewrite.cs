@@ -12,6 +12,9 @@ internal sealed class DatabaseRewrite(BatchingBackend backend, Defragmenter defr
     private Task? _copy;
     private EncryptionProblem? _problem;
 
+    /// <summary>By which encryption makes the database grow. Measured once, for that reads the whole file.</summary>
+    private double? _addedShare;
+
     /// <summary>The next <see cref="Advance"/> tries again what has failed.</summary>
     public void Reset() => _problem = null;
 
@@ -31,7 +34,8 @@ internal sealed class DatabaseRewrite(BatchingBackend backend, Defragmenter defr
 
     private EncryptionProblem? FindLackOfRoom()
     {
-        long added = FileCleaning.BytesAddedByEncryption(backend), bytes = backend.NeededBytes + added;
+        _addedShare ??= (double)FileCleaning.BytesAddedByEncryption(backend) / backend.NeededBytes;
+        long added = backend.Key is null ? (long)(_addedShare * backend.NeededBytes) : 0, bytes = backend.NeededBytes + added;
         // The alarm would stop the writes of the whole cluster.
         if (added > 0 && bytes > backend.QuotaBytes - (backend.QuotaBytes / 20))
         {

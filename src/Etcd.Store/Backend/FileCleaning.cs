@@ -1,7 +1,6 @@
 using Etcd.Bolt;
 using Etcd.Encryption;
 using Etcd.Foundation.FailPoints;
-using Etcd.Foundation.Files;
 
 namespace Etcd.Store.Backend;
 
@@ -10,8 +9,8 @@ namespace Etcd.Store.Backend;
 /// <remarks>A step throws <see cref="IOException"/> if the disk refuses, for example because it is full; nothing is lost.</remarks>
 public static class FileCleaning
 {
-    /// <summary>Each step ends with a sync.</summary>
-    public const int StepBytes = BulkWriter.UnsyncedBytes;
+    /// <summary>A step reads and syncs so much, and a sync of the log may have to wait for both.</summary>
+    public const int StepBytes = 1 << 20;
 
     /// <summary>Replaces the file by a packed copy, which has the current data key. Compactions wait meanwhile; only the last step holds
     /// commits back.</summary>

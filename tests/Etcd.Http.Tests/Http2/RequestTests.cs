@@ -139,6 +139,28 @@ public sealed class RequestTests
         Assert.Equal([7], await client.ReceiveBodyAsync(1));
     }
 
+    /// <summary>A timer that runs on keeps its memory, for as long as the client has asked.</summary>
+    [Fact]
+    public async Task End_BeforeTheDeadline_StopsItsTimer()
+    {
+        TimeSpan deadline = TimeSpan.FromMilliseconds(500);
+        CancellationToken cancellation = default;
+        await using TestConnection client = await TestConnection.OpenAsync(stream =>
+        {
+            cancellation = stream.Cancellation;
+            stream.Begin(s_head);
+            stream.CancelAfter(deadline);
+            stream.End();
+            return Task.CompletedTask;
+        });
+        await client.RequestAsync(1, [7]);
+        await client.ReceiveAsync(FrameType.Headers);
+
+        await Task.Delay(2 * deadline);
+
+        Assert.True(cancellation is { CanBeCanceled: true, IsCancellationRequested: false });
+    }
+
     /// <summary>gRPC's C library does this when a deadline passes before the headers have left.</summary>
     [Fact]
     public async Task Reset_OfAStreamThatWasNeverOpened_IsIgnored()

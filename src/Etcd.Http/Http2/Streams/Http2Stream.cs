@@ -191,6 +191,7 @@ public sealed class Http2Stream : IBufferWriter<byte>, IValueTaskSource
     public void End(HeaderList? trailers = null)
     {
         Invariant.Holds(!IsEnding, "a response ends once");
+        _source?.CancelAfter(Timeout.Infinite); // Its timer would keep it in memory until the client's deadline.
         _body?.Complete();
         bool mustFlush;
         lock (_writer.Gate)

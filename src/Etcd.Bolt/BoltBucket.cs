@@ -114,7 +114,7 @@ public readonly struct BoltBucket
             bounds = page.BoundsOf(child);
             PageId id = page[child].Child;
             page = verifiesPages ? view.Page(id) : view.UnverifiedPage(id);
-            if (!verifiesPages)
+            if (!verifiesPages && (verifiesValue || view.ExceedsCache))
                 view.ReadOverflow(id, page.Overflow);
         }
         int index = page.Find(search, bounds, out bool isFound);

@@ -52,11 +52,14 @@ public sealed class ReadAheadTests
     }
 
     [Fact]
-    public void LookUp_LargerThanTheCache_AsksForItsValueInOneRead()
+    public void LookUp_OfALargeValue_AsksForItInOneRead_UnlessOnlyAPartIsWanted()
     {
-        using BoltDatabase database = Open(cacheBytes: FileBytes / 10);
+        using BoltDatabase database = Open(cacheBytes: 2 * FileBytes);
         using BoltReadTransaction read = database.BeginRead();
-        Assert.True(read.Bucket("b"u8).AsWriteOnce().TryGetPlace(Key(501), out BoltPlace place));
+        BoltBucket bucket = read.Bucket("b"u8).AsWriteOnce();
+        Assert.True(bucket.TryGetUnverified(Key(501), out _));
+        Assert.Empty(_asked);
+        Assert.True(bucket.TryGetPlace(Key(501), out BoltPlace place));
         Assert.True(Covers([Assert.Single(_asked)], place));
     }
 

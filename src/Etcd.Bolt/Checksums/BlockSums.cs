@@ -30,8 +30,9 @@ internal sealed unsafe class BlockSums
         uint[][] chunks = _chunks;
         if (wanted > chunks.Length)
             Array.Resize(ref chunks, 2 * wanted);
+        // On the pinned heap. Among large values, which die soon, each chunk would keep megabytes of the ordinary heap from being freed.
         for (; _chunkCount < wanted; _chunkCount++)
-            chunks[_chunkCount] = new uint[ChunkSums];
+            chunks[_chunkCount] = GC.AllocateArray<uint>(ChunkSums, pinned: true);
         _chunks = chunks;
     }
 

@@ -109,7 +109,8 @@ internal sealed class HistoryArena
         public Slab(int blockItems)
         {
             BlockItems = blockItems;
-            Items = GC.AllocateUninitializedArray<PastRevision>(Math.Max(blockItems, SlabItems));
+            // On the pinned heap, away from values that die soon. Larger ones are on the large object heap, which can be compacted.
+            Items = GC.AllocateUninitializedArray<PastRevision>(Math.Max(blockItems, SlabItems), pinned: blockItems <= SlabItems);
             FreePlaces = new Stack<ushort>(Items.Length / blockItems);
             for (int place = Items.Length - blockItems; place >= 0; place -= blockItems)
                 FreePlaces.Push((ushort)place);

@@ -3,7 +3,7 @@
 
 work=$(mktemp -d)
 pids=() clients=() peers=() groups=()
-trap 'stop TERM; rm -rf "$work"; [ ${#groups[@]} = 0 ] || rmdir "${groups[@]}"' EXIT
+trap '[ $? = 0 ] || tail -n 5 "$work"/log* >&2 || true; stop TERM; rm -rf "$work"; [ ${#groups[@]} = 0 ] || rmdir "${groups[@]}"' EXIT
 
 # limit_memory COUNT GIGABYTES: for each of so many members. Needs root, and makes cgroups below $CGROUP or this shell's.
 limit_memory() {

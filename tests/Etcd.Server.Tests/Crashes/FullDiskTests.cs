@@ -14,7 +14,10 @@ public sealed class FullDiskTests
         var lines = new LogLines();
         await using Member member = await LoneMember.StartAsync(disk, lines.Log);
         await member.Ready;
-        disk.Fault = static operation => operation.Path.EndsWith("/db", StringComparison.Ordinal) ? DiskFault.NoSpace : DiskFault.None;
+        // Only for data pages: a commit of the start may still run, and one whose sync or meta page fails stops the member.
+        disk.Fault = static operation =>
+            operation.Kind == DiskOperationKind.Write && operation.Offset >= 2 * Environment.SystemPageSize
+            && operation.Path.EndsWith("/db", StringComparison.Ordinal) ? DiskFault.NoSpace : DiskFault.None;
         await member.PutAsync("k");
         await TestCluster.WaitUntilAsync(() => member.Backend.Health == BackendHealth.OutOfSpace, "nobody noticed");
         await Task.Delay(50, CancellationToken.None); // Commits are tried again meanwhile.

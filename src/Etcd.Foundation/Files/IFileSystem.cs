@@ -102,8 +102,8 @@ public interface IFile : IDisposable
     {
     }
 
-    /// <summary>After a sync of a file that is written from start to end: what was written leaves the kernel's cache, if the whole file
-    /// will not fit there. A hint: never fails.</summary>
+    /// <summary>After each sync of a file that is written from start to end: its last megabytes leave the kernel's cache, if the whole
+    /// file will not fit there. A hint: never fails.</summary>
     /// <param name="finalBytes">How long the file will be, about.</param>
     void LeaveCache(long finalBytes)
     {

@@ -95,8 +95,10 @@ internal sealed class RealFile(string path, SafeFileHandle handle) : IFile
 
     public void LeaveCache(long finalBytes)
     {
+        // Only the end: pages that are mapped stay, and every call would visit them all again.
+        const long RecentBytes = 32 << 20;
         if (finalBytes > PageCache.Bytes)
-            PageCache.Evict(_handle, offset: 0, Length);
+            PageCache.Evict(_handle, Math.Max(Length - RecentBytes, 0), RecentBytes);
     }
 
     public void FreeSlowly(CancellationToken hurry)

@@ -108,7 +108,7 @@ public sealed class FreelistTests
             var twin = new SortedSet<ulong>();
             for (int i = 0; i < 500; i++)
             {
-                ulong page = (ulong)random.Next(random.Next(2) == 0 ? 100 : 700);
+                ulong page = (ulong)((seed % 2 * 4050) + random.Next(random.Next(2) == 0 ? 100 : 700)); // Also across a zone's end.
                 switch (random.Next(5))
                 {
                     case 0:
@@ -131,6 +131,39 @@ public sealed class FreelistTests
             }
             Assert.Equal(twin, bitmap.Members());
         }
+    }
+
+    [Theory]
+    [InlineData(10)]
+    [InlineData(4096)]
+    [InlineData(4097)]
+    [InlineData(9000)]
+    public void Bitmap_RunThatIsCompletedInALaterZone_IsFound(int length)
+    {
+        const ulong First = 4095;
+        var bitmap = new PageBitmap();
+        bitmap.Add(0);
+        for (ulong page = First; page < First + (ulong)length - 1; page++)
+            bitmap.Add(page);
+        Assert.False(bitmap.TryFindRun(length, out _));
+
+        bitmap.Add(First + (ulong)length - 1);
+
+        Assert.Equal((true, First), (bitmap.TryFindRun(length, out ulong found), found));
+    }
+
+    /// <summary>A search from the start for each run would take several minutes.</summary>
+    [Fact]
+    public void Bitmap_RunsAfterAMillionSmallHoles_AreFoundWithoutPassingThemAgain()
+    {
+        const ulong Holes = 2_000_000, End = Holes + 800_000;
+        var bitmap = new PageBitmap();
+        for (ulong page = 0; page < End; page += page < Holes ? 2UL : 1)
+            bitmap.Add(page);
+        var time = System.Diagnostics.Stopwatch.StartNew();
+
+        for (ulong page = Holes; page < End; page += 8)
+            Assert.True(bitmap.TryTakeRun(8, out ulong first) && first == page && time.Elapsed.TotalSeconds < 20);
     }
 
     private static ulong? LowestRun(SortedSet<ulong> pages, long length)

@@ -6,14 +6,12 @@ namespace Etcd.Bolt.Pages;
 /// <remarks>A database of 8 GiB needs 256 KiB. Not thread-safe.</remarks>
 internal sealed class PageBitmap
 {
-    private const int WordBits = 64;
+    private const int WordBits = 64, ZoneWords = 64, ZonePages = ZoneWords * WordBits;
     private ulong[] _words = [];
 
-    // No member lies in a word before this one.
-    private int _firstWord;
-
-    // No run of this length or longer exists; shrinks when a search fails, forgotten when pages are added.
-    private long _absentRun = long.MaxValue;
+    // For each zone: no longer run begins in it. A search lowers that, and a new member resets it. Without it, every search for a large
+    // value would pass all holes that are too small, of which a compaction leaves more the further it gets.
+    private int[] _longestRuns = [];
 
     public long Count { get; private set; }
 
@@ -28,12 +26,14 @@ internal sealed class PageBitmap
     {
         int word = checked((int)(page / WordBits));
         if (word >= _words.Length)
-            Array.Resize(ref _words, Math.Max(word + 1, _words.Length * 2));
+        {
+            Array.Resize(ref _longestRuns, Math.Max((word / ZoneWords) + 1, _longestRuns.Length * 2));
+            Array.Resize(ref _words, _longestRuns.Length * ZoneWords);
+        }
         if ((_words[word] & Bit(page)) != 0)
             return false;
         _words[word] |= Bit(page);
-        _firstWord = Math.Min(_firstWord, word);
-        _absentRun = long.MaxValue;
+        _longestRuns[word / ZoneWords] = _longestRuns[Math.Max((word / ZoneWords) - 1, 0)] = int.MaxValue;
         Count++;
         return true;
     }
@@ -52,6 +52,7 @@ internal sealed class PageBitmap
         if (first._words.Length < second._words.Length)
             return Union(second, first);
         var union = new PageBitmap { _words = [.. first._words], Count = first.Count + second.Count };
+        union._longestRuns = [.. Enumerable.Repeat(int.MaxValue, first._longestRuns.Length)];
         for (int word = 0; word < second._words.Length; word++)
             union._words[word] |= second._words[word];
         return union;
@@ -60,7 +61,6 @@ internal sealed class PageBitmap
     public void Clear()
     {
         _words.AsSpan().Clear();
-        _firstWord = 0;
         Count = 0;
     }
 
@@ -68,15 +68,8 @@ internal sealed class PageBitmap
     /// <returns>False if there is no such run.</returns>
     public bool TryTakeRun(long length, out ulong first)
     {
-        first = 0;
-        if (Count < length || length >= _absentRun)
-            return false;
-        SkipEmptyWords();
         if (!TryFindRun(length, out first))
-        {
-            _absentRun = length;
             return false;
-        }
         for (ulong page = first; page < first + (ulong)length; page++)
             _words[page / WordBits] &= ~Bit(page);
         Count -= length;
@@ -86,7 +79,7 @@ internal sealed class PageBitmap
     /// <summary>The members in ascending order.</summary>
     public IEnumerable<ulong> Members()
     {
-        for (int word = _firstWord; word < _words.Length; word++)
+        for (int word = 0; word < _words.Length; word++)
         {
             for (ulong bits = _words[word]; bits != 0; bits &= bits - 1)
                 yield return ((ulong)word * WordBits) + (ulong)BitOperations.TrailingZeroCount(bits);
@@ -96,9 +89,27 @@ internal sealed class PageBitmap
     /// <summary>Finds the lowest run of <paramref name="length"/> neighbours and leaves it in the set.</summary>
     public bool TryFindRun(long length, out ulong first)
     {
+        for (int zone = 0; Count >= length && zone < _longestRuns.Length; zone++)
+        {
+            if (_longestRuns[zone] < length)
+                continue;
+            if (TryFindRunIn(zone, length, out first))
+                return true;
+            // A longer run could be completed by a page beyond the next zone, which does not reset this one.
+            if (length <= ZonePages)
+                _longestRuns[zone] = (int)length - 1;
+        }
+        first = 0;
+        return false;
+    }
+
+    /// <summary>Follows a run beyond the end of the zone.</summary>
+    private bool TryFindRunIn(int zone, long length, out ulong first)
+    {
         long run = 0;
         first = 0;
-        for (int word = _firstWord; word < _words.Length; word++)
+        int end = (zone + 1) * ZoneWords;
+        for (int word = zone * ZoneWords; word < end || (word < _words.Length && run > 0 && first / WordBits < (ulong)end); word++)
         {
             ulong bits = _words[word];
             if (bits == 0)
@@ -125,12 +136,6 @@ internal sealed class PageBitmap
             }
         }
         return false;
-    }
-
-    private void SkipEmptyWords()
-    {
-        while (_firstWord < _words.Length && _words[_firstWord] == 0)
-            _firstWord++;
     }
 
     private static ulong Bit(ulong page) => 1UL << (int)(page % WordBits);

@@ -21,6 +21,19 @@ internal sealed class BackendFile : IDisposable
 
     public BoltDatabase Database => _database;
 
+    /// <returns>Null if somebody has deleted the file, or changed its rights.</returns>
+    public IFile? TryOpenAgain()
+    {
+        try
+        {
+            return Files.OpenFile(Path, FileOpenMode.ReadWrite);
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
+    }
+
     /// <summary>Only between commits. After a failure it is unknown which of the two files has the name.</summary>
     /// <param name="newFile">A complete database file in the same directory; renamed.</param>
     /// <param name="writer">What has written it, if it is a copy of this one.</param>

@@ -317,15 +317,16 @@ public sealed class BatchingBackend : IBackend, IDisposable
     internal void ReplaceFile(string newFile, BoltRewrite? writer)
     {
         // Whoever closes a deleted file last waits until its blocks are free, and that must not be a reader or a commit.
-        IFile replaced = File.Files.OpenFile(File.Path, FileOpenMode.ReadWrite);
+        IFile? replaced = File.TryOpenAgain();
         try
         {
             _pending.ShowOtherFile(File.Replace(newFile, writer));
-            Discard(replaced);
+            if (replaced is not null)
+                Discard(replaced);
         }
         catch (Exception failure)
         {
-            replaced.Dispose();
+            replaced?.Dispose();
             Fail(failure);
             throw;
         }

@@ -112,6 +112,18 @@ public sealed class FileCleaningTests : IDisposable
     }
 
     [Fact]
+    public void Rewrite_FileDeletedWhileOpen_BringsItBack()
+    {
+        var expected = Backend.Records();
+        Backend.File.Files.DeleteFile(Backend.File.Path);
+
+        Backend.Defragment();
+
+        _store.Reopen();
+        Assert.Equal(expected, Backend.Records());
+    }
+
+    [Fact]
     public void Rewrite_KeepsACompactionWaiting_WhichThenRemovesAll()
     {
         _store.Compact(_store.Store.CurrentRevision);

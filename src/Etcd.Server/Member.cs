@@ -225,7 +225,7 @@ public sealed class Member : IMember, IAsyncDisposable
             (revision, term) => _proposer.CarryOutAsLeaderAsync(RequestKind.Compaction, new CompactionRequest { Revision = revision }, term),
             log.For("server/auto-compaction"));
         _firstElection = new FirstElection(options, connections, _inbox, clock);
-        var purger = new FilePurger(files, booted.Log.Index, hold, options, _end, log.For("server/purge"), stopping);
+        var purger = new FilePurger(files, booted.Log.Index, hold, options, _end, clock, log.For("server/purge"), stopping);
         _rooms.Backend.Discard = purger.Discard;
         _upkeep = new Upkeep(_rooms, purger, reserve, _noSpace, applyInbox, options, observer, _end, clock, log, stopping);
         _upkeep.Timers.Every(FilePurger.Interval, "unfinished snapshot", () => receiver.Look(_applied.Index));

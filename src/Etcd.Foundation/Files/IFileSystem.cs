@@ -109,6 +109,9 @@ public interface IFile : IDisposable
     {
     }
 
+    /// <summary>The file was deleted, and somebody else is known to have it open or mapped.</summary>
+    bool HasOtherUsers => false;
+
     /// <summary>For a large file that was deleted: frees its blocks piece by piece, with pauses. While a file system discards blocks, syncs of
     /// all its files may wait. Does nothing if somebody else keeps the file open or mapped, or has another name for it.</summary>
     /// <param name="hurry">Leaves the rest to be freed at once when the file is closed.</param>

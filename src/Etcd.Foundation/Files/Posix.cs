@@ -100,11 +100,14 @@ internal static unsafe partial class Posix
     }
 
     /// <summary>Whether nobody else has the file open: only then does Linux grant a write lease.</summary>
-    public static bool IsOnlyDescriptor(SafeFileHandle handle)
+    /// <returns>Null if the system grants no leases.</returns>
+    public static bool? IsOnlyDescriptor(SafeFileHandle handle)
     {
         // Whoever opens the file during the lease causes a signal. SIGURG is ignored; SIGIO, the default, would end the process.
         const int SetSignal = 10, UrgentSignal = 23, SetLease = 1024, Unlock = 2;
-        return fcntl(handle, SetSignal, (byte*)UrgentSignal) == 0 && fcntl(handle, SetLease, (byte*)WriteLock) == 0 && fcntl(handle, SetLease, (byte*)Unlock) == 0;
+        if (fcntl(handle, SetSignal, (byte*)UrgentSignal) != 0 || fcntl(handle, SetLease, (byte*)WriteLock) != 0)
+            return Marshal.GetLastPInvokeError() == TryAgain ? false : null;
+        return fcntl(handle, SetLease, (byte*)Unlock) == 0 ? true : null;
     }
 
     public static byte* Map(SafeFileHandle handle, long length, string path)

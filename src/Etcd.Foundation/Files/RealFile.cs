@@ -16,6 +16,9 @@ internal sealed class RealFile(string path, SafeFileHandle handle) : IFile
     /// <summary>Whether <see cref="Path"/> still leads to this file; true if the system does not say.</summary>
     public bool HasItsName => FileStatus.IsAt(_handle, Path);
 
+    // A map counts as a descriptor.
+    public bool HasOtherUsers => FileStatus.HasNoName(_handle) && Posix.IsOnlyDescriptor(_handle) == false;
+
     public int Read(long offset, Span<byte> buffer)
     {
         int total = 0;
@@ -103,16 +106,9 @@ internal sealed class RealFile(string path, SafeFileHandle handle) : IFile
 
     public void FreeSlowly(CancellationToken hurry)
     {
-        const int PieceBytes = 2 << 20, PauseMilliseconds = 2, MostPausesForReaders = 100;
-        if (Length <= PieceBytes || !FileStatus.HasNoName(_handle))
+        const int PieceBytes = 2 << 20, PauseMilliseconds = 2;
+        if (Length <= PieceBytes || !FileStatus.HasNoName(_handle) || Posix.IsOnlyDescriptor(_handle) != true)
             return;
-        // A map counts as a descriptor, so no reader loses its pages.
-        for (int pauses = 0; !Posix.IsOnlyDescriptor(_handle); pauses++)
-        {
-            if (pauses == MostPausesForReaders || hurry.IsCancellationRequested)
-                return;
-            Thread.Sleep(PauseMilliseconds);
-        }
         Posix.SyncDirectory(System.IO.Path.GetDirectoryName(System.IO.Path.GetFullPath(Path))!); // A power cut must not bring half of it back.
         for (long length = Length - PieceBytes; length > 0 && !hurry.IsCancellationRequested; length -= PieceBytes)
         {

@@ -11,13 +11,17 @@ namespace Etcd.Server.Workers;
 /// <summary>Deletes the oldest log segments, snapshots and received databases when there are more than the member keeps, and frees a
 /// database that was replaced. A loop of its own.</summary>
 internal sealed class FilePurger(
-    IFileSystem files, EntryIndex entries, SegmentHold hold, MemberOptions options, MemberEnd end, Logger log, CancellationToken stopping)
-    : IDisposable
+    IFileSystem files, EntryIndex entries, SegmentHold hold, MemberOptions options, MemberEnd end, TimeProvider clock, Logger log,
+    CancellationToken stopping) : IDisposable
 {
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(30);
 
+    /// <summary>How long a deleted file waits for its other users. A network file system may always report some.</summary>
+    private static readonly TimeSpan s_patience = TimeSpan.FromMinutes(10), s_poll = TimeSpan.FromMilliseconds(100);
+
     private readonly IOwnerLoop _loop = options.Executor.NewLoop("etcd-purge", end.Fail);
-    private readonly ConcurrentQueue<IFile> _discarded = new();
+    private readonly ConcurrentQueue<(IFile File, long Since)> _discarded = new();
+    private Pause? _pause;
     private volatile bool _isDue;
 
     public void Start()
@@ -36,26 +40,40 @@ internal sealed class FilePurger(
     /// <summary>Takes a file that has no name any more, and closes it.</summary>
     public void Discard(IFile file)
     {
-        _discarded.Enqueue(file);
+        _discarded.Enqueue((file, clock.GetTimestamp()));
         _loop.Wake();
         if (stopping.IsCancellationRequested)
-            FreeDiscarded(); // Perhaps after the last step.
+            CloseDiscarded(); // Perhaps after the last step.
     }
 
     public void Dispose()
     {
         _loop.Dispose();
-        FreeDiscarded();
+        _pause?.Dispose();
+        CloseDiscarded();
+    }
+
+    private void CloseDiscarded()
+    {
+        while (_discarded.TryDequeue(out (IFile File, long Since) next))
+            next.File.Dispose();
     }
 
     private void FreeDiscarded()
     {
-        while (_discarded.TryDequeue(out IFile? file))
+        for (int left = _discarded.Count; left > 0 && _discarded.TryDequeue(out (IFile File, long Since) next); left--)
         {
+            // If it were closed here, its last reader would free all of it at once: after a snapshot, that is the apply loop.
+            if (next.File.HasOtherUsers && clock.GetElapsedTime(next.Since) < s_patience)
+            {
+                _discarded.Enqueue(next);
+                (_pause ??= new Pause(_loop, clock)).Begin(s_poll);
+                continue;
+            }
             try
             {
-                using (file)
-                    file.FreeSlowly(stopping);
+                using (next.File)
+                    next.File.FreeSlowly(stopping);
             }
             catch (IOException failure)
             {

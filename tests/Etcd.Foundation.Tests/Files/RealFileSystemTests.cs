@@ -45,8 +45,11 @@ public sealed class RealFileSystemTests : IDisposable
         s_files.DeleteFile(path);
         file.FreeSlowly(CancellationToken.None);
         Assert.Equal(Bytes, file.Length);
+        Assert.True(file.HasOtherUsers);
 
         map.Dispose();
+        // A process that another test starts shares the map until its exec.
+        Assert.True(SpinWait.SpinUntil(() => !file.HasOtherUsers, TimeSpan.FromSeconds(10)));
         file.FreeSlowly(CancellationToken.None);
         Assert.InRange(file.Length, 0, Bytes / 4);
     }

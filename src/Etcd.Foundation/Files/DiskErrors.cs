@@ -9,13 +9,20 @@ public static class DiskErrors
     /// <summary>The disk, or this user's share of it, is full: an operator can make room.</summary>
     public static bool IsNoSpace(Exception error) => error is IOException { HResult: NoSpace or QuotaExceeded or WindowsDiskFull };
 
-    /// <summary>Fails before a long copy as it would near its end. Not where the file system may compress what is written.</summary>
+    /// <summary>Whether it is certain that so many bytes do not fit into an existing directory.</summary>
+    public static bool LacksRoom(this IFileSystem files, string directory, long bytes, out long freeBytes)
+    {
+        freeBytes = files.FreeBytes(directory) ?? long.MaxValue;
+        return freeBytes < bytes && !files.MayCompress(directory);
+    }
+
+    /// <summary>Fails before a long copy as it would near its end.</summary>
     /// <param name="path">Of the copy, in a directory that exists.</param>
     /// <exception cref="IOException">There is no room.</exception>
     public static void RequireRoom(this IFileSystem files, string path, long bytes)
     {
         string directory = Path.GetDirectoryName(Path.GetFullPath(path))!;
-        if (files.FreeBytes(directory) is not { } free || free >= bytes || !files.OverwritesInPlace(directory))
+        if (!files.LacksRoom(directory, bytes, out long free))
             return;
         throw new IOException(
             $"write {path}: no space left on device: it needs {(bytes / 1_000_000) + 1} MB, and {free / 1_000_000} MB are free", NoSpace);

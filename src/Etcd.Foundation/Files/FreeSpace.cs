@@ -26,10 +26,18 @@ public readonly unsafe partial record struct FreeSpace(long Type, long BlockByte
     }
 
     /// <summary>Whether a directory is on ext4 or XFS. File systems that copy on write need room for each write.</summary>
-    public static bool OverwritesInPlace(string directory)
+    public static bool OverwritesInPlace(string directory) => TypeOf(directory) is Ext or Xfs;
+
+    public static bool MayCompress(string directory)
+    {
+        const long Btrfs = 0x9123683E, Zfs = 0x2FC12FC1, Bcachefs = 0xCA451A4E;
+        return TypeOf(directory) is Btrfs or Zfs or Bcachefs;
+    }
+
+    private static long? TypeOf(string directory)
     {
         long* status = stackalloc long[16];
-        return statfs(directory, status) == 0 && status[0] is Ext or Xfs;
+        return statfs(directory, status) == 0 ? status[0] : null;
     }
 
     /// <summary>Root may use the reserved blocks of ext4, except those that the file system keeps for itself. Elsewhere the blocks that

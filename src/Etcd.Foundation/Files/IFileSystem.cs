@@ -31,6 +31,9 @@ public interface IFileSystem
     /// <summary>Whether files in an existing directory are known to keep their blocks when they are written again.</summary>
     bool OverwritesInPlace(string directory) => true;
 
+    /// <summary>Whether a file in an existing directory may take less room than its length.</summary>
+    bool MayCompress(string directory) => false;
+
     /// <summary>The absolute path without symbolic links, so that two names of one place compare equal. It need not exist.</summary>
     string ResolvePath(string path) => Path.TrimEndingDirectorySeparator(Path.GetFullPath(path));
 

@@ -42,6 +42,9 @@ public sealed class RealFileSystem : IFileSystem
     public bool OverwritesInPlace(string directory) =>
         OperatingSystem.IsLinux() && Environment.Is64BitProcess && FreeSpace.OverwritesInPlace(directory);
 
+    public bool MayCompress(string directory) =>
+        OperatingSystem.IsLinux() && Environment.Is64BitProcess && FreeSpace.MayCompress(directory);
+
     public long? FreeBytes(string directory)
     {
         if (OperatingSystem.IsLinux() && Environment.Is64BitProcess)

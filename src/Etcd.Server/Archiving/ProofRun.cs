@@ -192,6 +192,7 @@ internal sealed class ProofRun(
         _chargedBytes = bytes;
     }
 
+    /// <summary>Also where the disk may compress: the member can do without a proof, but not without room for its log.</summary>
     private void CheckDisk(long neededBytes)
     {
         if (files.FreeBytes(options.SnapDirectory) is { } free && free < neededBytes + DiskMarginBytes)

@@ -23,7 +23,7 @@ internal sealed class DatabaseFetch(
     {
         using IFile? kept =
             files.FileExists(options.DamagedDatabasePath) ? files.OpenFile(options.DamagedDatabasePath, FileOpenMode.Read) : null;
-        return files.FreeBytes(options.SnapDirectory) + (kept?.Length ?? 0) < bytes
+        return files.LacksRoom(options.SnapDirectory, bytes - (kept?.Length ?? 0), out _)
             ? $"a second database needs {(bytes / 1_000_000) + 1} MB in {options.SnapDirectory}: make room"
             : null;
     }

@@ -96,7 +96,7 @@ internal sealed class SnapshotReceiver(
     private void Begin(in SnapshotPart first)
     {
         Drop();
-        if (files.FreeBytes(options.SnapDirectory) is { } free && free < first.DatabaseBytes)
+        if (files.LacksRoom(options.SnapDirectory, first.DatabaseBytes, out long free))
         {
             if (!FindProblems().Any())
             {

@@ -41,13 +41,8 @@ internal static class DefragCommand
     private static void Begin(Logger log, string path, BoltStatistics statistics)
     {
         log.Info("defragmenting", [("path", path), .. Sizes(statistics)]);
-        // No rejection: the copy has full pages, and may be much smaller.
-        if (Invocation.Files.FreeBytes(Path.GetDirectoryName(path)!) is { } free && free < statistics.InUseBytes)
-        {
-            log.Warn(
-                "the disk may have no room for the copy", ("free-bytes", free),
-                ("fix", "make room, or start the member and run etcdctl defrag, which needs none"));
-        }
+        PackedCopy.WarnIfShortOfRoom(
+            Invocation.Files, path, statistics.InUseBytes, "make room, or start the member and run etcdctl defrag, which needs none", log);
     }
 
     private static LogField[] Sizes(BoltStatistics statistics) =>

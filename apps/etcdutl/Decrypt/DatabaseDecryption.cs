@@ -1,6 +1,7 @@
 using Etcd.Bolt;
 using Etcd.Encryption;
 using Etcd.Foundation.Files;
+using Etcd.Foundation.Logging;
 using Etcd.Offline;
 using Etcd.Store.Backend;
 
@@ -22,11 +23,11 @@ internal static class DatabaseDecryption
     }
 
     /// <summary>The plain copy replaces the file when it is complete and durable.</summary>
-    public static void Run(IFileSystem files, string path, Keyring keys)
+    public static void Run(IFileSystem files, string path, Keyring keys, Logger log)
     {
         MemberChecksums.Verify(files, path);
         using BatchingBackend backend = BatchingBackend.Open(files, path, new BackendOptions { Keys = keys }, TimeProvider.System);
-        files.RequireRoom(path, backend.NeededBytes);
+        PackedCopy.WarnIfShortOfRoom(files, path, backend.NeededBytes, "make room for a second database", log);
         FileCleaning.Decrypt(backend);
     }
 }

@@ -39,7 +39,7 @@ internal static class DecryptCommand
         bool wasEncrypted;
         try
         {
-            wasEncrypted = new MemberDecryption(Invocation.Files, folders, invocation.Databases, invocation.Keys).Run();
+            wasEncrypted = new MemberDecryption(Invocation.Files, folders, invocation.Databases, invocation.Keys, invocation.Log).Run();
         }
         catch (IOException problem) when (problem is not Etcd.Wal.WalException)
         {
@@ -81,7 +81,7 @@ internal static class DecryptCommand
         }
         if (!DatabaseDecryption.Check(invocation.Databases, database, source, invocation.Keys))
             throw new OfflineException($"{source} is not encrypted", "use it as it is");
-        DatabaseDecryption.Run(Invocation.Files, database, invocation.Keys);
+        DatabaseDecryption.Run(Invocation.Files, database, invocation.Keys, invocation.Log);
         export.Finish(progress, "not encrypted");
     }
 }

@@ -1,6 +1,7 @@
 using Etcd.Bolt;
 using Etcd.Encryption;
 using Etcd.Foundation.Files;
+using Etcd.Foundation.Logging;
 using Etcd.Offline;
 using Etcd.Store.Backend;
 using Etcd.Wal;
@@ -12,7 +13,7 @@ namespace Etcdutl.Decrypt;
 /// <remarks>Database, newest .snap and log are each replaced by one rename. A member with the key starts on any mixture of plain and
 /// encrypted files, so a crash loses nothing, and a second run does the rest. The log comes last: until then it keeps Go's etcd
 /// out.</remarks>
-internal sealed class MemberDecryption(IFileSystem files, MemberFolders folders, OfflineDatabase databases, Keyring keys)
+internal sealed class MemberDecryption(IFileSystem files, MemberFolders folders, OfflineDatabase databases, Keyring keys, Logger log)
 {
     private readonly SnapshotDirectory _snapshots = new(files, folders.Snap);
 
@@ -37,7 +38,7 @@ internal sealed class MemberDecryption(IFileSystem files, MemberFolders folders,
             files.SyncDirectory(folders.Snap);
         }
         if (isDatabaseEncrypted)
-            DatabaseDecryption.Run(files, folders.Database, keys);
+            DatabaseDecryption.Run(files, folders.Database, keys, log);
         using BoltDatabase locked = databases.Read(folders.Database); // Keeps a server out.
         if (member.Snapshot is { } snapshot)
             _snapshots.Save(snapshot);

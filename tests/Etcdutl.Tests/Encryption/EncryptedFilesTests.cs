@@ -205,7 +205,8 @@ public sealed class EncryptedFilesTests(EncryptedMember member) : IClassFixture<
 
     private Keyring Keys() => new KeySources(static _ => null).Open(member.Key.Split('=')[1]);
 
-    private bool Decrypt(CrashDisk disk) => new MemberDecryption(disk, MemberFolders.Of("/data"), DatabasesOf(disk), Keys()).Run();
+    private bool Decrypt(CrashDisk disk) =>
+        new MemberDecryption(disk, MemberFolders.Of("/data"), DatabasesOf(disk), Keys(), Etcd.Foundation.Logging.Logger.None).Run();
 
     private string[] Arguments(string line, string data) => [.. line.Split(' ').Select(word => word switch
     {

@@ -56,6 +56,14 @@ public sealed class BoltReadTransaction : IDisposable
     public int ReadCopy(long offset, Span<byte> buffer)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(offset);
+        if (offset < SizeBytes)
+            View.Mapping.PrefetchForPass(offset, buffer.Length, SizeBytes);
+        return ReadPrefetched(offset, buffer);
+    }
+
+    /// <summary>As <see cref="ReadCopy"/>, for a caller that reads ahead itself.</summary>
+    internal int ReadPrefetched(long offset, Span<byte> buffer)
+    {
         DatabaseView view = View;
         int total = (int)Math.Clamp(view.Meta.SizeBytes - offset, 0, buffer.Length);
         int metaBytes = MetaPages * view.Meta.PageSizeBytes;
@@ -66,7 +74,7 @@ public sealed class BoltReadTransaction : IDisposable
             done = Math.Min(metas.Length, total);
             metas[..done].CopyTo(buffer);
         }
-        ReadAhead(view, offset + done, total - done).CopyTo(buffer[done..]);
+        view.Bytes(offset + done, total - done).CopyTo(buffer[done..]);
         return total;
     }
 

@@ -30,7 +30,7 @@ public sealed class BoltSnapshot : IDisposable
     public int Read(Span<byte> buffer)
     {
         ReadAheadOf(_position + buffer.Length);
-        long start = _position, end = start + Transaction.ReadCopy(start, buffer);
+        long start = _position, end = start + Transaction.ReadPrefetched(start, buffer);
         while (_position < end)
         {
             if (_position == _pageEnd)

@@ -31,6 +31,13 @@ public interface IExecutor
         return task;
     }
 
+    /// <inheritdoc cref="RunBlockingAsync{T}"/>
+    Task RunBlockingAsync(Action work) => RunBlockingAsync(() =>
+    {
+        work();
+        return true;
+    });
+
     /// <summary>Calls <paramref name="tick"/> at every interval until the result is disposed. No other work can delay it.</summary>
     /// <param name="tick">Brief, and does not throw.</param>
     IDisposable StartTicker(string name, TimeSpan interval, TimeProvider clock, Action tick) =>

@@ -32,13 +32,8 @@ public sealed class IncomingDatabase : IDisposable
     public long Length => _writer.Length;
 
     /// <summary>Waits for the disk.</summary>
-    /// <returns><see cref="Length"/>.</returns>
     /// <exception cref="IOException">The disk refused.</exception>
-    public long Write(ReadOnlySpan<byte> bytes)
-    {
-        _writer.Append(bytes);
-        return Length;
-    }
+    public void Write(ReadOnlySpan<byte> bytes) => _writer.Append(bytes);
 
     /// <summary>Gives the file its final name; durable when this returns.</summary>
     /// <param name="index">Raft index of the snapshot. If its database is there already, that one stays.</param>

@@ -170,7 +170,8 @@ public sealed class Member : IMember, IAsyncDisposable
         var corruption = new CorruptionMonitor(MemberId, _rooms.Mvcc, hashes, _barrier, _proposer, log.For("server/corruption"));
         var comparison = new PeerComparison(_rooms, hashes, ReadBarrierAsync);
         _startCheck = new StartCheck(
-            booted, hashes, comparison, ReadBarrierAsync, corruption.RaiseUndecidedAsync, options, _end, clock, log.For("server/corruption"));
+            booted, hashes, comparison, ReadBarrierAsync, corruption.RaiseUndecidedAsync, new DamageMarks(files, options), options, _end,
+            clock, log.For("server/corruption"));
         _entry = new ClusterEntry(booted, _applied, guard, publisher, _startCheck, options, clock, log.For("server/membership"));
 
         // The way of a write: raft, log, state machine.

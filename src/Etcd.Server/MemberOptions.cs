@@ -63,15 +63,10 @@ public sealed record MemberOptions
     public bool StrictReconfigCheck { get; set; } = true;
 
     /// <summary>Compare the key space with the other members before serving.</summary>
-    public bool InitialCorruptCheck
-    {
-        get;
-        set
-        {
-            field = value;
-            MostInitialCheckBytes = long.MaxValue;
-        }
-    } = true;
+    public bool InitialCorruptCheck { get => GivenInitialCorruptCheck ?? true; set => GivenInitialCorruptCheck = value; }
+
+    /// <summary>Null if the settings do not mention the check.</summary>
+    internal bool? GivenInitialCorruptCheck { get; private set; }
 
     /// <summary>A member of a running cluster with a larger database skips that comparison, unless it was asked for: all members would
     /// read their whole database at every restart.</summary>

@@ -3,6 +3,7 @@ using Etcd.Foundation.Logging;
 using Etcd.Protocol.Errors;
 using Etcd.Server.Boot;
 using Etcd.Server.Peers;
+using Etcd.Server.Repairing;
 using Etcd.Store.Membership;
 using Etcd.Store.Mvcc;
 
@@ -19,7 +20,7 @@ namespace Etcd.Server.Corruption;
 /// difference raise CORRUPT: the restart of one member must not stop the writes of a cluster that runs.</remarks>
 internal sealed class StartCheck(
     BootedMember booted, PeerHashes hashes, PeerComparison comparison, Func<CancellationToken, ValueTask> readBarrier,
-    Func<CancellationToken, Task> raiseAlarm, MemberOptions options, MemberEnd end, TimeProvider clock, Logger log)
+    Func<CancellationToken, Task> raiseAlarm, DamageMarks marks, MemberOptions options, MemberEnd end, TimeProvider clock, Logger log)
 {
     /// <summary>Rounds without a result after which a member serves all the same, as Go's etcd does at once.</summary>
     private const int MaxSilentRounds = 3;
@@ -28,7 +29,7 @@ internal sealed class StartCheck(
 
     // This member forms its cluster with data of its own, or with none. One that joins takes its data from the leader.
     private readonly bool _isFounder = booted.HadNoLeader && (booted.Bootstrap.Count > 0 || booted.Storage.LastIndex > 0);
-    private bool _hasPassed;
+    private bool _hasPassed, _isMarked = marks.NeedsComparison;
     private volatile bool _foundDifference;
 
     private enum Verdict
@@ -46,7 +47,9 @@ internal sealed class StartCheck(
 
     private int Quorum => Cluster.Quorum;
 
-    private bool IsTooLarge => !_isFounder && !_foundDifference && booted.Rooms.Backend.SizeBytes > options.MostInitialCheckBytes;
+    private bool IsLarge => booted.Rooms.Backend.SizeBytes > options.MostInitialCheckBytes;
+
+    private bool IsSkipped => IsLarge && options.GivenInitialCorruptCheck is null && !_isFounder && !_isMarked;
 
     private int OwnVote => IsVoter(booted.MemberId) ? 1 : 0;
 
@@ -54,7 +57,10 @@ internal sealed class StartCheck(
     /// <returns>Why it must not start; null if it may.</returns>
     public async Task<BootException?> BeforeJoiningAsync(CancellationToken cancellationToken)
     {
-        if (!options.InitialCorruptCheck || _isFounder || IsTooLarge || Cluster.Members.Count < 2)
+        // Once it has seen a leader, its next start cannot tell that it is a founder.
+        if (options.InitialCorruptCheck && _isFounder && IsLarge)
+            await MarkAsync(needsComparison: true);
+        if (!options.InitialCorruptCheck || _isFounder || IsSkipped || Cluster.Members.Count < 2)
             return null;
         // The revision itself, for the number 0 means something else to every member. Not for long: the quorum may need this member.
         IReadOnlyList<(ulong MemberId, PeerHash Hash)> responses =
@@ -90,8 +96,11 @@ internal sealed class StartCheck(
             if (verdict == Verdict.Serve || givesUp)
             {
                 Report(peers, givesUp);
-                return;
+                _hasPassed = !givesUp;
+                break;
             }
+            if (_foundDifference)
+                await MarkAsync(needsComparison: true);
             // Twice in a row: hashes of Go's etcd can be wrong during a compaction.
             if (verdict == Verdict.Exit && before == Verdict.Exit)
             {
@@ -101,6 +110,23 @@ internal sealed class StartCheck(
             if (verdict == Verdict.Wait && before == Verdict.Wait && !hasAlerted)
                 hasAlerted = await TryAlertAsync(peers, stopping);
             before = verdict;
+        }
+        if (_hasPassed)
+            await MarkAsync(needsComparison: false);
+    }
+
+    private async Task MarkAsync(bool needsComparison)
+    {
+        if (_isMarked == needsComparison)
+            return;
+        _isMarked = needsComparison;
+        try
+        {
+            await options.Executor.RunBlockingAsync(() => marks.NeedsComparison = needsComparison);
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            log.Warn("failed to save whether the next start must compare this member's data", LogField.Error(failure));
         }
     }
 
@@ -121,7 +147,7 @@ internal sealed class StartCheck(
         try
         {
             await readBarrier(stopping); // Only then does this member know who the voters are, and have the data.
-            if (IsTooLarge)
+            if (IsSkipped)
             {
                 log.Info("the database is too large to be compared at each start; --initial-corrupt-check=true does so all the same");
                 return new Round([], Verdict.Serve, TimeSpan.Zero);

@@ -9,6 +9,9 @@ internal sealed class DamageMarks(IFileSystem files, MemberOptions options)
     /// <summary>The database is damaged, perhaps by a page that would end the process that reads it.</summary>
     public bool NeedsRepair { get => files.FileExists(NeedsRepairPath); set => Set(NeedsRepairPath, value); }
 
+    /// <summary>The data may differ from the other members', so no start skips the comparison.</summary>
+    public bool NeedsComparison { get => files.FileExists(NeedsComparisonPath); set => Set(NeedsComparisonPath, value); }
+
     /// <summary>The log lacks entries that this member has acknowledged.</summary>
     public bool HasLostEntries { get => files.FileExists(LostEntriesPath); set => Set(LostEntriesPath, value); }
 
@@ -23,6 +26,8 @@ internal sealed class DamageMarks(IFileSystem files, MemberOptions options)
     public string LostEntriesPath => PathOf(MemberLayout.LostEntries);
 
     private string NeedsRepairPath => PathOf(MemberLayout.NeedsRepair);
+
+    private string NeedsComparisonPath => PathOf(MemberLayout.NeedsComparison);
 
     private string EncryptedCopyPath => PathOf(MemberLayout.DamagedDatabaseIsEncrypted);
 

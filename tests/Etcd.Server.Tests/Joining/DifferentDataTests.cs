@@ -63,6 +63,18 @@ public sealed class DifferentDataTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task LargeMember_ThatExitedForAnOlderSnapshot_ExitsAtItsNextStartToo()
+    {
+        await RestoreWithAnOlderMemberAsync();
+        await (await StartLargeAsync("c")).RefusalAsync();
+        await _cluster.StopAsync("c");
+
+        Member again = await StartLargeAsync("c");
+
+        Assert.EndsWith("found data inconsistency with peers", (await again.RefusalAsync()).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Members_FromOneSnapshot_AllServe()
     {
         string snapshot = await SnapshotWithAsync("k");
@@ -84,6 +96,20 @@ public sealed class DifferentDataTests : IAsyncDisposable
     }
 
     private Task<Member> StartAsync(string name) => _cluster.StartOneAsync(name, Backups.Three);
+
+    private Task<Member> StartLargeAsync(string name) =>
+        _cluster.StartOneAsync(name, Backups.Three, settings: static options => options with { MostInitialCheckBytes = 1 });
+
+    /// <summary>a and b serve; c has not started.</summary>
+    private async Task RestoreWithAnOlderMemberAsync()
+    {
+        await _cluster.RestoreAsync("c", await SnapshotWithAsync("old"));
+        string snapshot = await SnapshotWithAsync("new");
+        await _cluster.RestoreAsync("a", snapshot);
+        await _cluster.RestoreAsync("b", snapshot);
+        Member a = await StartLargeAsync("a"), b = await StartLargeAsync("b");
+        await TestCluster.WaitUntilAsync(() => a.IsReady && b.IsReady, "no quorum");
+    }
 
     /// <summary>Each has the keys of those before it.</summary>
     private async Task<string> SnapshotWithAsync(string key)

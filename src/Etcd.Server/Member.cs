@@ -168,7 +168,7 @@ public sealed class Member : IMember, IAsyncDisposable
         var hashes = new PeerHashes(
             MemberId, ClusterId, cluster, () => _rooms.Backend.SizeBytes, questions, options, log.For("server/corruption"));
         var corruption = new CorruptionMonitor(MemberId, _rooms.Mvcc, hashes, _barrier, _proposer, log.For("server/corruption"));
-        var comparison = new PeerComparison(_rooms, hashes, ReadBarrierAsync);
+        var comparison = new PeerComparison(_rooms, hashes, ReadBarrierAsync, options, clock);
         _startCheck = new StartCheck(
             booted, hashes, comparison, ReadBarrierAsync, corruption.RaiseUndecidedAsync, new DamageMarks(files, options), options, _end,
             clock, log.For("server/corruption"));

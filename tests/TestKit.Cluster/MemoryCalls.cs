@@ -33,7 +33,8 @@ internal sealed class MemoryCalls(MemoryNetwork network) : IPeerCalls
 
     public async Task<PeerHash> HashKvAsync(string peerUrl, ulong clusterId, long revision, CancellationToken cancellationToken)
     {
-        await network.DelaysHash(peerUrl, cancellationToken);
+        if (revision != PeerHash.NoRecords)
+            await network.DelaysHash(peerUrl, cancellationToken);
         return network.Tampers(peerUrl, network.Ask(peerUrl).HashKv(revision, cancellationToken));
     }
 

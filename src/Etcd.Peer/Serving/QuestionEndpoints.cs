@@ -111,19 +111,9 @@ internal sealed class QuestionEndpoints(IPeerAnswers answers, TimeProvider clock
             await PlainReply.ErrorAsync(http, StatusCodes.Status400BadRequest, "error unmarshalling request");
             return;
         }
-        PeerHash hash;
-        await _hashes.WaitAsync(http.RequestAborted);
-        try
-        {
-            // It may take minutes, so not on a thread of the pool.
-            hash = await Task.Factory.StartNew(
-                () => answers.HashKv(revision, http.RequestAborted), http.RequestAborted,
-                TaskCreationOptions.LongRunning, TaskScheduler.Default);
-        }
-        finally
-        {
-            _hashes.Release();
-        }
+        PeerHash hash = revision == PeerHash.NoRecords
+            ? answers.HashKv(revision, http.RequestAborted)
+            : await HashInTurnAsync(revision, http.RequestAborted);
         if (hash.Refusal is { } refusal)
         {
             await PlainReply.ErrorAsync(http, StatusCodes.Status400BadRequest, WithoutPrefix(refusal.Message));
@@ -172,6 +162,22 @@ internal sealed class QuestionEndpoints(IPeerAnswers answers, TimeProvider clock
         }
         body.Write("]\n"u8);
         return PlainReply.BodyAsync(http, PlainReply.Json, body.WrittenMemory);
+    }
+
+    private async Task<PeerHash> HashInTurnAsync(long revision, CancellationToken cancellationToken)
+    {
+        await _hashes.WaitAsync(cancellationToken);
+        try
+        {
+            // It may take minutes, so not on a thread of the pool.
+            return await Task.Factory.StartNew(
+                () => answers.HashKv(revision, cancellationToken), cancellationToken,
+                TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        }
+        finally
+        {
+            _hashes.Release();
+        }
     }
 
     /// <returns>Null if the body is not the JSON of a question.</returns>

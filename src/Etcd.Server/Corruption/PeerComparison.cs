@@ -35,8 +35,12 @@ internal sealed record ComparedPeer(StoredMember Member, Likeness Likeness, Peer
 /// </code>
 /// Members with the same data have r1 ≤ r ≤ r2 and the same hash at r. Without writes that is exact; with writes, a difference in the revision
 /// is a difference in the hash, because each record holds its revision. Members of Go's etcd respond to these questions, too.</remarks>
-internal sealed class PeerComparison(StoreRooms rooms, PeerHashes peers, Func<CancellationToken, ValueTask> readBarrier)
+internal sealed class PeerComparison(
+    StoreRooms rooms, PeerHashes peers, Func<CancellationToken, ValueTask> readBarrier, MemberOptions options, TimeProvider clock)
 {
+    // Equal revisions then prove nothing.
+    private volatile bool _foundOtherHash;
+
     /// <summary>Begins the comparison with each of the members.</summary>
     /// <param name="withUsers">Also compare the revisions of users and roles. Releases of Go's etcd have let them drift without harm.</param>
     /// <returns>Tasks that fail with <see cref="EtcdException"/> if there is no leader.</returns>
@@ -44,14 +48,21 @@ internal sealed class PeerComparison(StoreRooms rooms, PeerHashes peers, Func<Ca
     {
         var own = new OwnHashes(revision =>
             rooms.Mvcc.HashKv(revision, out KeyValueHash hash, cancellationToken) is null ? hash : null);
-        return [.. members.Select(member => CompareAsync(member, own, withUsers, cancellationToken))];
+        return [.. members.Select(member => CompareAsync(member, revision: 0, own, withUsers, cancellationToken))];
     }
 
-    private async Task<ComparedPeer> CompareAsync(StoredMember member, OwnHashes own, bool withUsers, CancellationToken cancellationToken)
+    /// <param name="revision">0, or <see cref="PeerHash.NoRecords"/> to compare only the revisions.</param>
+    private async Task<ComparedPeer> CompareAsync(
+        StoredMember member, long revision, OwnHashes own, bool withUsers, CancellationToken cancellationToken)
     {
         Revisions before = await ReadAsync(cancellationToken);
-        bool isCurrent = await peers.WaitUntilCurrentAsync(member, cancellationToken);
-        PeerHash? theirs = await peers.AskAsync(member, cancellationToken);
+        PeerVersions? current = await peers.WaitUntilCurrentAsync(member, cancellationToken);
+        bool isCurrent = current is not null, isOurs = current?.Features is not null;
+        long asked = clock.GetTimestamp();
+        PeerHash? theirs = await peers.AskAsync(member, revision, cancellationToken);
+        // A large database cannot be hashed in time, but two snapshots of it hardly ever have the same revision.
+        if (theirs is null && revision == 0 && isOurs && !_foundOtherHash && clock.GetElapsedTime(asked) > options.RequestTimeout / 2)
+            return await CompareAsync(member, PeerHash.NoRecords, own, withUsers, cancellationToken);
         Revisions after = await ReadAsync(cancellationToken);
         cancellationToken.ThrowIfCancellationRequested();
         if (theirs is null)
@@ -59,8 +70,10 @@ internal sealed class PeerComparison(StoreRooms rooms, PeerHashes peers, Func<Ca
         Likeness likeness = Place(theirs.CurrentRevision, before.Keys, after.Keys, isCurrent);
         if (likeness == Likeness.Same && withUsers && theirs.AuthRevision is { } users)
             likeness = Place(users, before.Users, after.Users, isCurrent);
-        if (likeness is Likeness.Same or Likeness.Unknown)
-            likeness = CompareHashes(theirs, own, ifEqual: likeness);
+        if (revision == 0 && likeness is Likeness.Same or Likeness.Unknown)
+            likeness = await options.Executor.RunBlockingAsync(() => CompareHashes(theirs, own, ifEqual: likeness));
+        if (likeness == Likeness.Other)
+            _foundOtherHash = true;
         return new ComparedPeer(member, likeness, theirs);
     }
 

@@ -26,9 +26,9 @@ internal sealed class PeerHashes(
         return [.. others.Zip(hashes).Where(static pair => pair.Second is not null).Select(static pair => (pair.First.Id, pair.Second!))];
     }
 
-    /// <summary>The hash at that member's current revision; null if it has none.</summary>
-    public Task<PeerHash?> AskAsync(StoredMember member, CancellationToken cancellationToken) =>
-        AskAsync(member, revision: 0, options.RequestTimeout, cancellationToken);
+    /// <summary>Null if that member has no hash within the time of a request.</summary>
+    public Task<PeerHash?> AskAsync(StoredMember member, long revision, CancellationToken cancellationToken) =>
+        AskAsync(member, revision, options.RequestTimeout, cancellationToken);
 
     private async Task<PeerHash?> AskAsync(StoredMember member, long revision, TimeSpan limit, CancellationToken cancellationToken)
     {
@@ -43,10 +43,10 @@ internal sealed class PeerHashes(
     }
 
     /// <summary>Lets a member apply everything that is committed.</summary>
-    /// <returns>False if it has not, or cannot say so.</returns>
-    public async Task<bool> WaitUntilCurrentAsync(StoredMember member, CancellationToken cancellationToken) =>
+    /// <returns>Null if it has not, or cannot say so.</returns>
+    public async Task<PeerVersions?> WaitUntilCurrentAsync(StoredMember member, CancellationToken cancellationToken) =>
         await questions.AskAsync("a linearizable read", member.Id, member.PeerUrls, options.RequestTimeout, ReadAsync, cancellationToken) is { } found
-        && ReadsLinearizably(found);
+        && ReadsLinearizably(found) ? found : null;
 
     /// <summary>The question about a downgrade is the only linearizable read of the peer protocol.</summary>
     private static async Task<PeerVersions> ReadAsync(IPeerCalls calls, string url, CancellationToken cancellationToken)

@@ -139,6 +139,8 @@ internal sealed class StartCheck(
             log.Warn("could not compare this member's data with a quorum; serving clients without that check");
         else if (peers.Any(static peer => peer.Differs))
             log.Error("another member differs in its data from a quorum that includes this one", ("members", Describe(peers)));
+        else if (peers.Any(static peer => peer.Hash?.HashRevision == PeerHash.NoRecords))
+            log.Warn("compared only this member's revision with a quorum, because a hash takes too long");
     }
 
     /// <returns>Null while the cluster has no leader, or the database waits for its repair.</returns>

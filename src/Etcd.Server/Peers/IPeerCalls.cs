@@ -94,6 +94,9 @@ public readonly record struct PeerLease(bool Answered, LeaseStatus? Status);
 /// <param name="HashRevision">Revision the hash is about; 0 from members before 3.6, which do not say.</param>
 public sealed record PeerHash(long CurrentRevision, uint Hash, long CompactRevision, long HashRevision, EtcdError? Refusal = null)
 {
+    /// <summary>A revision before all records: a member of ours reads none, and responds at once with its present revisions.</summary>
+    public const long NoRecords = -1;
+
     /// <summary>Keys that exist; null from members of Go's etcd.</summary>
     public long? KeyCount { get; init; }
 

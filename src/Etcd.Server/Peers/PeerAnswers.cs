@@ -62,7 +62,8 @@ internal sealed class PeerAnswers(
     public PeerHash HashKv(long revision, CancellationToken cancellationToken)
     {
         MvccStore store = rooms.Mvcc;
-        EtcdError? refusal = store.HashKv(revision, out KeyValueHash hash, cancellationToken);
+        KeyValueHash hash = default(KeyValueHash) with { Revision = revision };
+        EtcdError? refusal = revision == PeerHash.NoRecords ? null : store.HashKv(revision, out hash, cancellationToken);
         return new PeerHash(store.CurrentRevision, hash.Hash, hash.CompactRevision, hash.Revision, refusal)
         {
             KeyCount = store.KeyCount,

@@ -75,6 +75,19 @@ public sealed class DifferentDataTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Member_FromAnOlderSnapshot_ExitsAlsoIfHashesTakeTooLong()
+    {
+        _cluster.Network.DelaysHash = static (_, token) => Task.Delay(Timeout.Infinite, token);
+        await RestoreWithAnOlderMemberAsync();
+
+        Member older = await StartLargeAsync("c");
+
+        string cure = (await older.RefusalAsync()).Cure;
+        Assert.StartsWith("c (this member): revision 2, 1 keys; a: revision 3", cure, StringComparison.Ordinal);
+        Assert.Contains(_lines.All, static line => line.Contains("compared only this member's revision", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task Members_FromOneSnapshot_AllServe()
     {
         string snapshot = await SnapshotWithAsync("k");

@@ -1,4 +1,5 @@
 using Etcd.Foundation.Logging;
+using Etcd.Foundation.Threading;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
 using Etcd.Server.Leading;
@@ -14,10 +15,10 @@ namespace Etcd.Server.Corruption;
 /// same log must be equal. On by default, unlike etcd's: a cluster that silently answers two ways is worse than one that stops
 /// writing.</summary>
 internal sealed class CorruptionMonitor(
-    ulong memberId, MvccStore store, PeerHashes peers, ReadBarrier barrier, Proposer proposer, Logger log)
+    ulong memberId, MvccStore store, PeerHashes peers, ReadBarrier barrier, Proposer proposer, IExecutor executor, Logger log)
 {
     /// <summary>Checks of one compaction for which some member has no comparable hash. It may still be compacting; but after a restart it
-    /// never will have one, and reads all its keys for each question.</summary>
+    /// never will have one, and may read all its keys for each question.</summary>
     private const int MostIncompleteChecks = 5;
 
     private int _isRunning;
@@ -55,22 +56,31 @@ internal sealed class CorruptionMonitor(
 
     private async Task ComparePresentAsync(LeaderTerm term)
     {
-        if (store.HashKv(0, out KeyValueHash before, term.Cancellation) is not null)
+        // All members begin together: a large hash takes minutes, and a compaction between two makes them incomparable.
+        long revision = store.CurrentRevision;
+        Task<IReadOnlyList<(ulong MemberId, PeerHash Hash)>> asking = peers.AskWhenCurrentAsync(revision, term.Cancellation);
+        Task<KeyValueHash?> hashing = HashAsync(revision, term);
+        await Task.WhenAll(asking, hashing);
+        IReadOnlyList<(ulong MemberId, PeerHash Hash)> answers = await asking;
+        if (await hashing is not { } before)
             return;
-        IReadOnlyList<(ulong MemberId, PeerHash Hash)> answers = await peers.AskAsync(before.Revision, term.Cancellation);
         // After this, whatever the others knew when they answered is known here.
         await barrier.WaitAsync(term.Cancellation);
-        if (store.HashKv(0, out KeyValueHash after, term.Cancellation) is not null)
-            return;
-        if (after.Revision == before.Revision && after.CompactRevision == before.CompactRevision && after.Hash != before.Hash)
+        if (store.CurrentRevision == revision && await HashAsync(revision, term) is { } after
+            && after.CompactRevision == before.CompactRevision && after.Hash != before.Hash)
             await RaiseAsync(memberId, before.Revision, before.Hash, after.Hash, term);
-        bool IsAhead(PeerHash hash) => hash.CurrentRevision > after.Revision || hash.CompactRevision > after.CompactRevision;
+        (long current, long compacted) = (store.CurrentRevision, store.CompactedRevision);
+        bool IsAhead(PeerHash hash) => hash.CurrentRevision > current || hash.CompactRevision > compacted;
         foreach ((ulong id, PeerHash hash) in answers.Where(answer => IsAhead(answer.Hash)))
             await RaiseAsync(id, before.Revision, before.Hash, hash.Hash, term);
         answers = [.. answers.Where(answer => !IsAhead(answer.Hash) && answer.Hash.CompactRevision == before.CompactRevision)];
         if (answers.Any(answer => answer.Hash.Hash != before.Hash))
             await RaiseForMinorityAsync(before, answers, mayWait: false, term);
     }
+
+    /// <returns>Null if the revision is compacted.</returns>
+    private Task<KeyValueHash?> HashAsync(long revision, LeaderTerm term) => executor.RunBlockingAsync<KeyValueHash?>(
+        () => store.ComputeHash(revision, out KeyValueHash hash, term.Cancellation) is null ? hash : null);
 
     private async Task CompareCompactionsAsync(LeaderTerm term)
     {

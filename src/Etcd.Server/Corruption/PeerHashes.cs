@@ -10,7 +10,9 @@ internal sealed class PeerHashes(
     ulong memberId, ulong clusterId, Cluster cluster, Func<long> databaseBytes, PeerQuestions questions, MemberOptions options, Logger log)
 {
     /// <summary>Members that are asked.</summary>
-    public int Count => cluster.Current.Members.Count(member => member.Id != memberId);
+    public int Count => Others.Count();
+
+    private IEnumerable<StoredMember> Others => cluster.Current.Members.Where(member => member.Id != memberId);
 
     private TimeSpan Limit => options.RequestTimeout + options.TimeToHash(databaseBytes());
 
@@ -18,10 +20,18 @@ internal sealed class PeerHashes(
     public Task<IReadOnlyList<(ulong MemberId, PeerHash Hash)>> AskAsync(long revision, CancellationToken cancellationToken) =>
         AskAsync(revision, Limit, cancellationToken);
 
+    /// <summary>The same for a revision that is so new that the others may not have applied it yet.</summary>
+    public async Task<IReadOnlyList<(ulong MemberId, PeerHash Hash)>> AskWhenCurrentAsync(
+        long revision, CancellationToken cancellationToken)
+    {
+        await Task.WhenAll(Others.Select(member => WaitUntilCurrentAsync(member, cancellationToken)));
+        return await AskAsync(revision, cancellationToken);
+    }
+
     /// <summary>The responses of those that had one in time.</summary>
     public async Task<IReadOnlyList<(ulong MemberId, PeerHash Hash)>> AskAsync(long revision, TimeSpan limit, CancellationToken cancellationToken)
     {
-        StoredMember[] others = [.. cluster.Current.Members.Where(member => member.Id != memberId)];
+        StoredMember[] others = [.. Others];
         PeerHash?[] hashes = await Task.WhenAll(others.Select(member => AskAsync(member, revision, limit, cancellationToken)));
         return [.. others.Zip(hashes).Where(static pair => pair.Second is not null).Select(static pair => (pair.First.Id, pair.Second!))];
     }

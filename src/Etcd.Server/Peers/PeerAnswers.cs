@@ -62,6 +62,10 @@ internal sealed class PeerAnswers(
     public PeerHash HashKv(long revision, CancellationToken cancellationToken)
     {
         MvccStore store = rooms.Mvcc;
+        // The leader asks every minute for the hash that a compaction has left. Reading the database would give one that it cannot use.
+        if (revision > 0 && revision == store.CompactedRevision && revision < store.CurrentRevision
+            && !store.CompactionHashes.Any(left => left.Revision == revision))
+            return new PeerHash(0, 0, 0, 0, EtcdError.Compacted);
         KeyValueHash hash = default(KeyValueHash) with { Revision = revision };
         EtcdError? refusal = revision == PeerHash.NoRecords ? null : store.HashKv(revision, out hash, cancellationToken);
         return new PeerHash(store.CurrentRevision, hash.Hash, hash.CompactRevision, hash.Revision, refusal)

@@ -79,6 +79,22 @@ public sealed class CorruptionTests
     }
 
     [Fact]
+    public async Task Member_ThatLacksTheHashOfACompaction_DoesNotReadItsDatabaseForIt()
+    {
+        await using var cluster = new TestCluster();
+        await cluster.StartAsync("a");
+        long revision = await cluster["a"].PutSoonAsync("k");
+        await cluster["a"].PutSoonAsync("k");
+        await CompactAsync(cluster["a"], revision);
+        Assert.Null(cluster["a"].PeerAnswers.HashKv(revision, CancellationToken.None).Refusal);
+        await cluster.StopAsync("a");
+
+        await (await cluster.StartOneAsync("a", "")).Ready;
+
+        Assert.Same(EtcdError.Compacted, cluster["a"].PeerAnswers.HashKv(revision, CancellationToken.None).Refusal);
+    }
+
+    [Fact]
     public async Task Restart_WithAnotherHashThanTheOthers_IsRefused()
     {
         await using var cluster = new TestCluster();

@@ -99,10 +99,12 @@ public static class WalReader
         return snapshots;
     }
 
-    /// <summary>The indexes at which the first and the last segment begin; null if a segment between them is missing.</summary>
-    public static (ulong First, ulong Last)? SegmentRange(IFileSystem files, string directory)
+    /// <summary>The indexes at which the first and the last segment of a replay begin; null if a segment between them is missing.</summary>
+    /// <param name="start">Index of the snapshot at which the replay begins.</param>
+    public static (ulong First, ulong Last)? SegmentRange(IFileSystem files, string directory, ulong start)
     {
         SegmentName[] names = new SegmentDirectory(files, directory).List().Names;
+        names = names[Math.Max(Array.FindLastIndex(names, name => name.FirstIndex <= start), 0)..];
         return names[^1].Sequence - names[0].Sequence == (ulong)names.Length - 1 ? (names[0].FirstIndex, names[^1].FirstIndex) : null;
     }
 

@@ -68,7 +68,7 @@ internal sealed class ReplayFiles(MemberParts member, Logger log)
         try
         {
             ulong tail = member.Booted.Log.TailFirstIndex;
-            if (WalReader.SegmentRange(member.Files, options.LogDirectory) is not { } range || range.Last < tail)
+            if (WalReader.SegmentRange(member.Files, options.LogDirectory, start) is not { } range || range.Last < tail)
                 return new Loss($"a *.wal file in {options.LogDirectory} is missing", SnapshotHelps: false);
             if (range.First > start)
                 return new Loss($"the oldest *.wal files in {options.LogDirectory} were deleted too early", SnapshotHelps: true);

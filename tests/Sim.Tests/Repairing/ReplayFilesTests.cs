@@ -37,6 +37,23 @@ public sealed class ReplayFilesTests
     }
 
     [Fact]
+    public void Gap_AmongSegmentsBeforeTheSnapshot_IsNoLoss()
+    {
+        var secrets = new SecretCluster(1, archives: false, static options => options with { SnapshotCount = 5, MaxWalFiles = 100 });
+        SimMember lone = secrets.Members[0];
+        secrets.WriteSecrets();
+        while (FilesOf(lone, isSnap: false).Length < 5)
+            secrets.Cluster.Write(2);
+
+        lone.Disk.DeleteFile(FilesOf(lone, isSnap: false)[1]);
+        secrets.Cluster.Idle(35);
+
+        Assert.Equal(HealthLevel.Ok, LevelOf(secrets));
+        secrets.Restart(lone);
+        secrets.AssertSecrets(lone);
+    }
+
+    [Fact]
     public void SnapFiles_LostBeforeAStart_ItStartsOnlyWhenTheV2KeysAreGivenUp()
     {
         const string Mark = "/data/member/has-v2-keys";

@@ -63,7 +63,12 @@ internal sealed class StatusReport
         Line("lag", Duration(_status.LagMs));
         Line("proof", ProofText());
         if (RestoreSeconds is { } seconds)
-            Line("restore", $"takes about {Duration(seconds * 1000)} on a machine like {_status.LastProof.Member}, going by that proof");
+        {
+            ArchiveProof proof = _status.LastProof;
+            long newer = _status.Spans is [.., var newestSpan] ? newestSpan.ToRevision - proof.Revision : 0;
+            string more = newer > 0 ? $", plus the time for the {newer} revisions since" : "";
+            Line("restore", $"takes about {Duration(seconds * 1000)} on a machine like {proof.Member}, going by that proof{more}");
+        }
         if (_keepsSettings)
             Line("CAs", _keepsCas ? "in the archive, encrypted" : "not in the archive, which is not encrypted: keep a copy of --ca-dir");
         Line("writer", _status.Writer.Length > 0 ? _status.Writer : "none yet");

@@ -34,6 +34,12 @@ internal sealed class Minutes
         Print($"{name}_p50", _all.Percentile(50) / 1000);
         Print($"{name}_p99", _all.Percentile(99) / 1000);
         Print($"{name}_worst_minute_p99", _minutes.Values.Max(static minute => minute.Percentile(99)) / 1000);
+        if (_minutes.Count > 2)
+        {
+            IEnumerable<string> each =
+                _minutes.OrderBy(static pair => pair.Key).Select(static pair => $"{pair.Value.Percentile(99) / 1000:0}");
+            Console.Error.WriteLine($"{name}, p99 of each minute in ms: {string.Join(' ', each)}");
+        }
         Print($"{name}_slowest", _slowest.TotalMilliseconds);
     }
 }

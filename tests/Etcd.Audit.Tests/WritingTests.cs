@@ -55,6 +55,19 @@ public sealed class WritingTests : IDisposable
     }
 
     [Fact]
+    public void Checkpoint_Requested_CoversEntriesWithoutLines()
+    {
+        _bench.Start().Log.Advance(600);
+
+        _bench.Log.RequestCheckpoint();
+        _bench.Step();
+        _bench.Step();
+
+        Assert.Equal(["audit.start", "audit.checkpoint"], _bench.Lines.Select(static line => line.Verb));
+        Assert.Equal(600UL, _bench.Log.LastCheckpoint!.Index);
+    }
+
+    [Fact]
     public void FullDisk_KeepsWhatFitsInMemory_AndCountsTheRest()
     {
         _bench.Start().Disk.CapacityBytes = _bench.Disk.UsedBytes + 100;

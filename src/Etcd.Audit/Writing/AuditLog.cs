@@ -164,6 +164,13 @@ public sealed class AuditLog : IDisposable
     /// <summary>All events of the raft entries up to this one have been added.</summary>
     public void Advance(ulong index) => _queue.Advance(index);
 
+    /// <summary>Saves at once how far the entries are recorded. After a crash, later ones that raft's log lacks count as lost.</summary>
+    public void RequestCheckpoint()
+    {
+        _writer.RequestCheckpoint();
+        Wake();
+    }
+
     /// <summary>So many entries, which may have needed lines, can no longer be read.</summary>
     public void LoseAtMost(long lines) => _queue.Lose(new Loss(0, lines));
 

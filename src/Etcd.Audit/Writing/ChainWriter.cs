@@ -21,6 +21,7 @@ internal sealed class ChainWriter(
     private ChainPosition _synced = lines.Position;
     private long _savedAt = clock.GetTimestamp(), _savedSequence, _unsignedBytes, _writtenLines;
     private bool _fileHasSyncedLines = first.IsAppended;
+    private bool _isCheckpointWanted;
     private volatile AuditLine? _saved;
     private volatile string? _saveProblem;
 
@@ -39,12 +40,16 @@ internal sealed class ChainWriter(
     {
         if (_batch is not null)
             WriteBatch();
+        bool isWanted = Interlocked.Exchange(ref _isCheckpointWanted, false);
         _batch = queue.Take();
         _loss += _batch.Loss;
         WriteBatch();
-        if (clock.GetElapsedTime(_savedAt) >= (lines.Position.Sequence > _savedSequence ? s_busyInterval : s_idleInterval))
+        if (isWanted || clock.GetElapsedTime(_savedAt) >= (lines.Position.Sequence > _savedSequence ? s_busyInterval : s_idleInterval))
             Save(Sign(new Checkpoint(Checkpoint.Periodic)));
     });
+
+    /// <summary>The next step ends with one. Any thread.</summary>
+    public void RequestCheckpoint() => Volatile.Write(ref _isCheckpointWanted, true);
 
     /// <summary>After the last step.</summary>
     /// <param name="isComplete">False if the next run has to look for missing lines, as after a crash.</param>

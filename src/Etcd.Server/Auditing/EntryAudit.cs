@@ -74,6 +74,7 @@ internal sealed class EntryAudit : IDeletionListener
             var audit = AuditLog.Open(parts.Files, options.Audit, member, options.Executor, parts.Clock, parts.Log.For("server/audit"));
             memory.Follow(MemoryUse.Backlog, () => audit.Bytes);
             applyLoop.Audit = new EntryAudit(audit, booted);
+            parts.Snapshots.Captured += audit.RequestCheckpoint;
             AuditHealth.Declare(parts.Health, audit);
             return audit;
         }

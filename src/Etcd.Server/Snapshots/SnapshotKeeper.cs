@@ -29,6 +29,9 @@ internal sealed class SnapshotKeeper(
     private Func<ulong, bool> _mustWait = static _ => false;
     private (SnapshotMetadata Position, V2Capture Document)? _captured;
 
+    /// <summary>A snapshot of all applied entries is about to be written, so the next start will not read them. Apply thread.</summary>
+    public event Action? Captured;
+
     /// <summary>The snapshot that the member started from. Before the first <see cref="Consider"/>.</summary>
     public void StartAt(ulong index) => (_lastIndex, _captured) = (index, null);
 
@@ -72,6 +75,7 @@ internal sealed class SnapshotKeeper(
         if (appliedIndex >= _replayEnd)
             _lastBytes = storage.AppendedBytes;
         _captured = (new SnapshotMetadata(rooms.Cluster.Current.ConfState, appliedIndex, appliedTerm), rooms.V2.Capture());
+        Captured?.Invoke();
     }
 
     // A method of its own, so that only snapshots pay for the closure.

@@ -27,7 +27,8 @@ internal sealed record BootedMember
 
     public required DamageReports Damage { get; init; }
 
-    public bool WasRepairedInPlace { get; init; }
+    /// <summary>This start has repaired the database, and no damaged file is left to show that.</summary>
+    public bool WasRepairedWithoutCopy { get; init; }
 
     /// <summary>Of the log that a repair at this start has skipped; null without one.</summary>
     public OwnChanges? BeforeRepair { get; init; }

@@ -30,7 +30,7 @@ internal sealed class DamageWatch(
     private IBackgroundJob? _job;
     private volatile CorruptException? _beyondLocalRepair;
     private long _scrubOffset, _scrubPasses;
-    private int _localRepairs = booted.WasRepairedInPlace ? 1 : 0;
+    private int _localRepairs = booted.WasRepairedWithoutCopy ? 1 : 0;
     private long? _reportedAt;
     private string _reportedObstacle = "";
 
@@ -186,7 +186,7 @@ internal sealed class DamageWatch(
 /// <param name="IsDamaged">The database or the newest .snap file has damage that is not repaired.</param>
 /// <param name="QuarantinedRecords">Records that a lone member does not serve.</param>
 /// <param name="ScrubPasses">How often the whole file was verified since the start.</param>
-/// <param name="RecentRepairs">Those in place since the start, and one more while a damaged file is kept.</param>
+/// <param name="RecentRepairs">Those since the start that kept no file, and one more while a damaged file is kept.</param>
 public readonly record struct DamageStatus(bool IsDamaged, int QuarantinedRecords, long ScrubPasses, int RecentRepairs)
 {
     /// <summary>It has rejoined under a new id, and still keeps what was left of its data.</summary>

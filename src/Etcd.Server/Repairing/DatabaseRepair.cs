@@ -28,7 +28,7 @@ internal sealed class DatabaseRepair(
     private string _obstacle = "";
     private long? _firstAsked;
     private OwnChanges? _beforeRepair;
-    private bool _owesRepair;
+    private bool _owesRepair, _wasMissing;
 
     /// <summary>Offsets of the bits that were corrected. Their keys can be named only when the database is open.</summary>
     private IReadOnlyList<long> _corrected = [];
@@ -78,8 +78,8 @@ internal sealed class DatabaseRepair(
                 ("fix", "check that its disk is mounted and sound"));
         }
         new LocalRepair(restarted.Rooms.Backend, options, log).ReportCorrected(_corrected);
-        bool isInPlace = _corrected.Count > 0 || !hadDatabase;
-        return restarted with { BeforeRepair = _beforeRepair, WasRepairedInPlace = isInPlace, OwesRepair = _owesRepair };
+        bool isWithoutCopy = _corrected.Count > 0 || !hadDatabase || _wasMissing;
+        return restarted with { BeforeRepair = _beforeRepair, WasRepairedWithoutCopy = isWithoutCopy, OwesRepair = _owesRepair };
     }
 
     public void ReportWait(StartSurvey survey, FoundDamage damage, StartFacts facts)
@@ -177,12 +177,16 @@ internal sealed class DatabaseRepair(
         {
             return new RepairPlan(null, failure.Message);
         }
+        _wasMissing = !files.FileExists(options.DatabasePath);
         Install(own, snapshot);
         _beforeRepair = OwnChanges.Find(own.MemberId, own.Start.Index, own.Contents.Entries);
+        const string Check = "check this machine's disk and memory";
+        LogField[] advice = _wasMissing
+            ? [("fix", $"{Check}, and find out what has deleted the database")]
+            : [("damaged-file", options.DamagedDatabasePath), ("fix", $"{Check}, then delete the damaged file")];
         log.Warn(
-            "repaired the database", ("from", source.Name), ("snapshot-index", snapshot.Metadata.Index),
-            ("took", clock.GetElapsedTime(began)), ("damaged-file", options.DamagedDatabasePath),
-            ("fix", "check this machine's disk and memory, then delete the damaged file"));
+            "repaired the database",
+            [("from", source.Name), ("snapshot-index", snapshot.Metadata.Index), ("took", clock.GetElapsedTime(began)), .. advice]);
         return plan;
     }
 

@@ -212,6 +212,7 @@ public sealed class ClusterRepairTests
         hit.Disk.DeleteFile(hit.Options.DatabasePath);
         secrets.Restart(hit, secrets.Source);
         Assert.Equal(secrets.Members[0].Running!.Auth.Current.Users.Count, hit.Running!.Auth.Current.Users.Count);
+        Assert.Equal(1, hit.Running.Damage.RecentRepairs);
         Assert.Equal("SECRET1", hit.Running.V2.ValueOf("/1/SECRET1"));
         Assert.Empty(SecretCluster.FilesWithSecrets(hit));
     }

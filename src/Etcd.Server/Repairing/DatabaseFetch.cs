@@ -55,8 +55,9 @@ internal sealed class DatabaseFetch(
         await transfer.ReadEndAsync();
         if (DatabasePeek.ReadKeyHeader(files, incoming.TemporaryPath) is { } header)
             options.Keys.Open(header, $"the database of member {source.Name}", cancellationToken);
-        if (!await confirmed)
-            throw new IOException($"no quorum confirms the keys of member {source.Name}");
+        // A voter that was restarting at first may be back, and asking it costs less than another transfer.
+        if (!await confirmed && !await ConfirmAsync(source, head, cancellationToken))
+            throw new IOException($"no quorum confirms the keys of member {source.Name}; check that all other members run");
         files.DeleteFile(snapshots.DatabasePath(head.Metadata.Index));
         incoming.Complete(head.Metadata.Index);
         return new Snapshot(head.Metadata, document);

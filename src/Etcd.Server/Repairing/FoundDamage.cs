@@ -20,7 +20,7 @@ internal sealed record FoundDamage(DamageKind Kind, string Error, string BeforeF
     public static FoundDamage OfMissingDatabase(ulong startIndex, string reason) => new(
         DamageKind.Certain,
         "failed to recover v3 backend from snapshot: failed to find database snapshot file (snap: snapshot file doesn't exist)",
-        $"{reason}, and the log begins at index {startIndex}; put the file back, or: ", ExitCode: 2);
+        $"{reason}, and the log begins at index {startIndex}; put the file back if you have it. Otherwise: ", ExitCode: 2);
 
     public static FoundDamage OfLostV2Keys(MemberOptions options, DamageMarks marks) => new(
         DamageKind.Certain,

@@ -84,6 +84,7 @@ internal sealed class ApplyLoop(
         stalls.ApplyEnds(); // It reads the whole database, so minutes say nothing against the disk.
         installer.Install(snapshot);
         stalls.ApplyBegins();
+        times.BatchBegins();
         effects.StateReplaced(snapshot.Metadata.Index);
         Audit?.StateReplaced(snapshot.Metadata.Index);
         applied.Term = snapshot.Metadata.Term;

@@ -46,7 +46,8 @@ internal sealed class EntryReader : IDisposable
         {
             _log.Warn(
                 "cannot read old entries for another member; it gets a snapshot instead", LogField.Hex("remote-peer-id", memberId),
-                ("first-index", first), LogField.Error(failure));
+                ("first-index", first), LogField.Error(failure),
+                ("fix", "unless the file was deleted on purpose, as by a change of the encryption key, check this machine's disk"));
             return null;
         }
     }

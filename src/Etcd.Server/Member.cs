@@ -231,6 +231,7 @@ public sealed class Member : IMember, IAsyncDisposable
         _rooms.Backend.Discard = purger.Discard;
         _upkeep = new Upkeep(_rooms, purger, reserve, _noSpace, applyInbox, options, observer, _end, clock, log, stopping);
         _upkeep.Timers.Every(FilePurger.Interval, "unfinished snapshot", () => receiver.Look(_applied.Index));
+        Health.Add("disk-room", HealthRisk.Service, reserve.FindProblems);
         Health.Add("snapshot-room", HealthRisk.Service, receiver.FindProblems);
         var quorum = new QuorumWatch(MemberId, cluster, _view, connections, options, clock, log.For("server/quorum"));
         _upkeep.ScheduleCluster(_stalls, quorum, capabilities);

@@ -1,4 +1,5 @@
 using Etcd.Foundation.Files;
+using Etcd.Foundation.Health;
 using Etcd.Foundation.Logging;
 using Etcd.Store.AtRest;
 
@@ -29,6 +30,22 @@ internal sealed class DiskReserve(IFileSystem files, MemberOptions options, Logg
 
     /// <summary>Whether the database's disk has so much room; true if that is unknown.</summary>
     public bool HasFree(long bytes) => !(files.FreeBytes(options.SnapDirectory) < bytes);
+
+    /// <summary>A disk on which no write has failed yet, at least since the start, and one soon will.</summary>
+    public IEnumerable<HealthProblem> FindProblems()
+    {
+        long needed = options.WalSegmentBytes;
+        string? directory = !IsSpent && !HasFree(needed - (_state == State.Held ? _bytes : 0)) ? options.DataDirectory
+            : options.WalDirectory.Length > 0 && files.FreeBytes(options.WalDirectory) < needed ? options.WalDirectory
+            : null;
+        if (directory is null)
+            yield break;
+        yield return new(HealthLevel.Error, "has a nearly full disk")
+        {
+            Cause = $"{directory} has less than {needed / 1_000_000} MB free",
+            Fix = "free some space on that disk",
+        };
+    }
 
     /// <summary>Called regularly: makes the file if there is room for it.</summary>
     public void Look()

@@ -28,6 +28,15 @@ public sealed class FindingTests
     }
 
     [Fact]
+    public void Members_OneOfALargeClusterDoesNotAnswer_WarnsOfARestart()
+    {
+        ClusterFacts facts = Clusters.With(Clusters.Dead);
+        static MemberFacts Large(MemberFacts member) => member with { DatabaseBytes = 500_000_000, DatabaseInUseBytes = 500_000_000 };
+        facts = facts with { Members = [.. facts.Members.Select(Large)] };
+        Assert.StartsWith("if it runs, it may be loading or receiving 500 MB", facts.OnlyFinding().Fix, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Members_OneHasNeverRun_NamesItsRemoval()
     {
         Finding finding = Clusters.With(member => new MemberFacts { Endpoint = "", Id = member.Id }).OnlyFinding();

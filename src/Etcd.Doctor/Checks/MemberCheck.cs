@@ -37,6 +37,7 @@ internal static class MemberCheck
             return new Finding(Name, Severity.Error, $"member {member.Title} does not answer at {member.Endpoint}: {problem}")
             {
                 Member = member.Title,
+                Fix = member.FailsTls || member.IsAnother ? "" : AdviceToWait(facts),
                 Cure = member.FailsTls ? cures.At(member, "pki", "check", $"--endpoint={member.Endpoint}")
                     : member.IsAnother ? Cures.ReadLog
                     : Cures.StartService,
@@ -48,6 +49,7 @@ internal static class MemberCheck
             return new Finding(Name, Severity.Error, $"member {member.Title} runs, but has not loaded the cluster's data yet and serves no clients")
             {
                 Member = member.Title,
+                Fix = AdviceToWait(facts),
                 MayPass = true,
                 Cure = Cures.ReadLog,
                 Machine = member.Machine,
@@ -68,6 +70,7 @@ internal static class MemberCheck
             return new Finding(Name, Severity.Error, $"member {member.Title} has not become ready since its start, and rejects most calls")
             {
                 Member = member.Title,
+                Fix = AdviceToWait(facts),
                 MayPass = true,
                 Cure = Cures.ReadLog,
                 Machine = member.Machine,
@@ -128,4 +131,12 @@ internal static class MemberCheck
             : "clients that use it see other data: take it out of their endpoints, and stop it if it is a former member",
         Cure = cures.Anywhere("member", "list", "--write-out=table"),
     };
+
+    private static string AdviceToWait(ClusterFacts facts)
+    {
+        const long QuickBytes = 100_000_000;
+        return facts.Leader?.DatabaseBytes is > QuickBytes and var bytes
+            ? $"if it runs, it may be loading or receiving {bytes / 1_000_000} MB: read its log first, because a restart begins that again"
+            : "";
+    }
 }

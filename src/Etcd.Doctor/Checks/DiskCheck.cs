@@ -27,7 +27,7 @@ internal static class DiskCheck
                     Machine = member.Machine,
                 };
             }
-            if (member.Metrics.Sum("etcd_disk_stall_seconds") is > HungSeconds and var stalled)
+            else if (member.Metrics.Sum("etcd_disk_stall_seconds") is > HungSeconds and var stalled)
             {
                 yield return new Finding(Name, Severity.Error, $"the disk of member {member.Title} has not responded for {stalled:0} s")
                 {

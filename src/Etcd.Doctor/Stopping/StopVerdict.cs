@@ -51,7 +51,9 @@ public sealed record StopVerdict(bool IsOk, string Reason)
         {
             IEnumerable<string> problems =
                 judged.Where(static each => each.Problem is not null).Select(static each => $"{each.Voter.Title} {each.Problem}");
-            bool mayChange = left.Count(static voter => voter.Answers) >= needed;
+            // Under writes, a first look finds every member behind, also where another reason decides.
+            bool mayChange = left.Count(static voter => voter.Answers) >= needed
+                || left.Any(voter => voter.Id == facts.Leader?.Id && voter.AppliedIndex < index);
             return new(false, $"{count}: {string.Join("; ", problems)}") { MayChange = mayChange };
         }
         if (facts.Leader is not { } leader || !stopping.Contains(leader.Id))

@@ -15,6 +15,9 @@ internal sealed class PartUpload(
 {
     private const int FastestLevel = 1;
 
+    /// <summary>A receiver without room rejects the first part, again and again.</summary>
+    private const int MostFirstBytes = 100_000;
+
     private static readonly TimeSpan s_leastPatience = TimeSpan.FromSeconds(5), s_pause = TimeSpan.FromMilliseconds(500);
 
     private readonly byte[] _plain = new byte[Math.Min(options.SnapshotPartBytes, whole.DatabaseBytes)];
@@ -48,7 +51,8 @@ internal sealed class PartUpload(
     /// <returns>Encoded bytes of the next part; 0 after the last.</returns>
     private Task<int> PackAsync(Compressor compressor, byte[] encoded) => options.Executor.RunBlockingAsync(() =>
     {
-        ReadOnlySpan<byte> plain = _plain.AsSpan(0, read(_plain));
+        int wanted = _packed.End == 0 ? Math.Min(_plain.Length, MostFirstBytes) : _plain.Length;
+        ReadOnlySpan<byte> plain = _plain.AsSpan(0, read(_plain.AsMemory(0, wanted)));
         if (plain.IsEmpty)
             return 0;
         _packed = _packed with { Offset = _packed.End, Bytes = plain.Length, Crc = Crc32C.Update(_packed.Crc, plain) };

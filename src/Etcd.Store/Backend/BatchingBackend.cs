@@ -79,9 +79,12 @@ public sealed class BatchingBackend : IBackend, IDisposable
     /// <summary>Part of <see cref="SizeInUseBytes"/> that a later commit frees, as soon as nobody reads it any more.</summary>
     public long PendingPageBytes => File.Database.PendingBytes;
 
+    /// <summary>Part of <see cref="PendingPageBytes"/> that a long reader keeps in use.</summary>
+    public long PinnedPageBytes => File.Database.PinnedBytes;
+
     /// <summary><see cref="SizeInUseBytes"/> without what the next commit frees: large values are written anew with their neighbours, so that
     /// can be megabytes. Quotas compare with this.</summary>
-    public long NeededBytes => SizeInUseBytes - Math.Max(File.Database.PendingBytes - File.Database.PinnedBytes, 0);
+    public long NeededBytes => SizeInUseBytes - Math.Max(PendingPageBytes - PinnedPageBytes, 0);
 
     /// <summary>From 80 % of the quota on operators are warned.</summary>
     public bool IsNearQuota => NeededBytes >= QuotaBytes * NearQuotaShare;

@@ -20,13 +20,14 @@ most_private_mb() {
 
 # beside_writer ROW COMMAND…: notes how long it takes, and how long 500 puts a second wait meanwhile.
 beside_writer() {
-  local row=$1 begin writer what value; shift
+  local row=$1 begin ticks writer what value; shift
   drive_evenly paced "$work/writing" >"$work/paced" &
   writer=$!
   until [ -e "$work/writing" ]; do kill -0 $writer; sleep 0.05; done
-  begin=$(date +%s%N)
+  begin=$(date +%s%N) ticks=$(machine_ticks)
   "$@" >/dev/null
   note "$name" "$row: took ms" $((($(date +%s%N) - begin) / 1000000))
+  note "$name" "$row: CPU stolen by the hypervisor, %" "$(stolen_since "$ticks")"
   rm "$work/writing"; wait $writer
   while read -r what value; do note "$name" "$row: puts, $what" "$value"; done <"$work/paced"
   note "$name" "$row: private MB" "$(private_mb)"

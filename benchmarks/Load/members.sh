@@ -11,6 +11,12 @@ cpu_seconds() {
   awk -v hz="$(getconf CLK_TCK)" '{ ticks += $14 + $15 } END { print ticks / hz }' "${files[@]}"
 }
 
+# machine_ticks: CPU time of the machine, as "all stolen". A hypervisor steals it for other guests, and that shows in every p99.
+machine_ticks() { awk '$1 == "cpu" { print $2 + $3 + $4 + $5 + $6 + $7 + $8 + $9, $9 }' /proc/stat; }
+
+# stolen_since TICKS: in percent.
+stolen_since() { awk '{ printf "%.0f", 100 * ($4 - $2) / ($3 - $1 + 1) }' <<<"$1 $(machine_ticks)"; }
+
 # per_request BEFORE AFTER COUNT: microseconds of CPU.
 per_request() { awk -v a="$1" -v b="$2" -v n="$3" 'BEGIN { printf "%.1f", (b - a) * 1e6 / n }'; }
 

@@ -129,6 +129,7 @@ public sealed class MvccStore : IDisposable
             _writer = writer;
             Volatile.Write(ref _compactor, compactor);
             Volatile.Write(ref _index, index);
+            PastCounts = new();
         }
         finally
         {
@@ -409,6 +410,8 @@ public sealed class MvccStore : IDisposable
 
     /// <summary>Ends all watch streams. The backend is its owner's to close.</summary>
     public void Dispose() => Watches.Dispose();
+
+    internal PastCounts PastCounts { get; private set; } = new();
 
     internal KeyIndex Index => Volatile.Read(ref _index);
 

@@ -9,7 +9,8 @@ namespace Etcd.Store.Mvcc;
 /// <summary>Finds the revisions that answer a RangeRequest, in the order of the answer, and writes the answer.</summary>
 /// <remarks>Two steps, so that a reader can let go of the index before it copies records: <see cref="Find"/> looks at the index only
 /// (and at records where a filter or a sort order needs them), <see cref="WriteBody"/> at records only.</remarks>
-internal sealed class RangeQuery : IDisposable
+/// <param name="pastCounts">Of the store, for a request that may be a page of a list.</param>
+internal sealed class RangeQuery(PastCounts? pastCounts = null) : IDisposable
 {
     /// <summary>Number of field <c>kvs</c> in a RangeResponse.</summary>
     public const int KeyValuesField = 2;
@@ -131,10 +132,11 @@ internal sealed class RangeQuery : IDisposable
 
     private void FindMany(in ReadView view, in KeyRange range, long revision, long wanted, bool counts)
     {
-        bool countsByVisit = counts && revision != view.CurrentRevision;
+        bool isPast = revision != view.CurrentRevision;
+        bool countsByVisit = counts && isPast && (pastCounts is null || wanted == long.MaxValue);
         if (counts && !countsByVisit)
         {
-            Count = view.Index.CountLive(range.Key, range.End, range.HasEnd);
+            Count = isPast ? pastCounts!.Count(view.Index, range, revision) : view.Index.CountLive(range.Key, range.End, range.HasEnd);
             if (Count == 0)
                 return;
             _revisions.Reserve((int)Math.Min(Count, wanted));

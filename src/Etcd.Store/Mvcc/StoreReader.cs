@@ -29,7 +29,7 @@ internal readonly struct StoreReader(MvccStore store)
         located = default;
         for (int attempt = 0; attempt < MaxAttempts; attempt++)
         {
-            using var query = new RangeQuery();
+            using var query = new RangeQuery(store.PastCounts);
             EtcdError? refusal = Find(query, request, counts, out BackendView records, out long revision);
             // From here on it unpins the records.
             var found = new RangeRecords(records, request.KeysOnly, RangeQuery.KeyValuesField);

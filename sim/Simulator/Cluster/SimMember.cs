@@ -89,6 +89,9 @@ internal sealed class SimMember
     /// <inheritdoc cref="ForgetfulDisk.ReportedFreeBytes"/>
     public long? ReportedFreeBytes { get; set; }
 
+    /// <summary>Its disk says that it is of a kind that may compress, such as ZFS.</summary>
+    public bool DiskMayCompress { get; set; }
+
     /// <summary>Why the last start failed; null if it did not.</summary>
     public Exception? BootFailure { get; private set; }
 
@@ -340,7 +343,11 @@ internal sealed class SimMember
         options = AsGo is null ? options : GoPeer.Restrict(options);
         options.ForceNewCluster |= ForcesNewCluster;
         Action<string> used = new LayoutChecker(options, _findings).Check;
-        var files = new ForgetfulDisk(_disk, Managed is null ? used : used + Managed.Used) { ReportedFreeBytes = () => ReportedFreeBytes };
+        var files = new ForgetfulDisk(_disk, Managed is null ? used : used + Managed.Used)
+        {
+            ReportedFreeBytes = () => ReportedFreeBytes,
+            Compresses = () => DiskMayCompress,
+        };
         return Managed?.StartAsync(files, options, line.OfferAsync, clock, log, Start) ?? Start();
 
         Task<Member> Start() =>

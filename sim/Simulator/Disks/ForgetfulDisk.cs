@@ -22,6 +22,10 @@ internal sealed class ForgetfulDisk(IFileSystem disk, Action<string> used) : IFi
 
     public long? FreeBytes(string directory) => ReportedFreeBytes();
 
+    public Func<bool> Compresses { get; init; } = static () => false;
+
+    public bool MayCompress(string directory) => Compresses();
+
     public bool FileExists(string path) => disk.FileExists(path);
 
     public bool DirectoryExists(string path) => disk.DirectoryExists(path);

@@ -87,10 +87,19 @@ internal sealed class DamageWatch(
     private async Task<RepairPlan> PlanAsync() =>
         Members.Count == 1 ? new RepairPlan(null, "more is damaged than the values of keys")
         : !options.RepairsItself ? new RepairPlan(null, "--auto-repair is off")
-        : DatabaseFetch.FindLackOfRoom(files, options, booted.Rooms.Backend.SizeBytes) is { } lack ? new RepairPlan(null, lack)
+        : MayLackRoom() ? new RepairPlan(null, DatabaseFetch.DescribeLackOfRoom(options, booted.Rooms.Backend.SizeBytes))
         : hasKeyAsync is not null && !await hasKeyAsync()
             ? new RepairPlan(null, "its encryption key is missing or out of reach, so it could not start again")
         : await RepairPlan.MakeAsync(booted.MemberId, Members, isRunning: true, questions, options.RequestTimeout, stopping);
+
+    /// <summary>Also on a disk that may compress: a member that serves must not stop for a repair that then does not fit.</summary>
+    private bool MayLackRoom()
+    {
+        // The repair deletes the file that an earlier one has kept.
+        using IFile? kept =
+            files.FileExists(options.DamagedDatabasePath) ? files.OpenFile(options.DamagedDatabasePath, FileOpenMode.Read) : null;
+        return files.FreeBytes(options.SnapDirectory) + (kept?.Length ?? 0) < booted.Rooms.Backend.SizeBytes;
+    }
 
     private async Task StopForRepairAsync(CorruptException damage)
     {

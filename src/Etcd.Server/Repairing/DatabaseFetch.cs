@@ -18,15 +18,10 @@ internal sealed class DatabaseFetch(
 
     private static readonly TimeSpan s_leastHashLimit = TimeSpan.FromMinutes(2);
 
-    /// <returns>Null if a database of that size fits beside the member's own, in place of one that an earlier repair has kept.</returns>
-    public static string? FindLackOfRoom(IFileSystem files, MemberOptions options, long bytes)
-    {
-        using IFile? kept =
-            files.FileExists(options.DamagedDatabasePath) ? files.OpenFile(options.DamagedDatabasePath, FileOpenMode.Read) : null;
-        return files.LacksRoom(options.SnapDirectory, bytes - (kept?.Length ?? 0), out _)
-            ? $"a second database needs {(bytes / 1_000_000) + 1} MB in {options.SnapDirectory}: make room"
-            : null;
-    }
+    private int Quorum => ClusterView.QuorumOf(members);
+
+    public static string DescribeLackOfRoom(MemberOptions options, long bytes) =>
+        $"a second database needs {(bytes / 1_000_000) + 1} MB in {options.SnapDirectory}: make room";
 
     /// <returns>The snapshot. Its database is durable under the name of a received one.</returns>
     /// <exception cref="IOException">The source, the network or the disk failed, or no quorum has the same keys.</exception>
@@ -40,8 +35,9 @@ internal sealed class DatabaseFetch(
         using var transfer = new DatabaseTransfer(stream, clock, cancellationToken);
         TransferHead head = await transfer.ReadHeadAsync();
         RequireUsable(head, source);
+        StoredMember[] voters = [source, .. members.Where(member => !member.IsLearner && member.Id != own.MemberId && member != source)];
         // At once, before a compaction passes the revision.
-        Task<bool> confirmed = ConfirmAsync(source, head, cancellationToken);
+        Task<PeerHash?[]> collecting = CollectHashesAsync(voters, head, cancellationToken);
         byte[] document = new byte[head.DocumentBytes];
         await transfer.ReadAsync(document);
         using IncomingDatabase incoming = snapshots.ReceiveDatabase();
@@ -55,8 +51,15 @@ internal sealed class DatabaseFetch(
         await transfer.ReadEndAsync();
         if (DatabasePeek.ReadKeyHeader(files, incoming.TemporaryPath) is { } header)
             options.Keys.Open(header, $"the database of member {source.Name}", cancellationToken);
-        // A voter that was restarting at first may be back, and asking it costs less than another transfer.
-        if (!await confirmed && !await ConfirmAsync(source, head, cancellationToken))
+        PeerHash?[] hashes = await collecting;
+        // A voter that was restarting may be back, and asking it costs less than another transfer. The others have had their say:
+        // by now a compaction may have removed what they differed in.
+        if (!Confirm(hashes))
+        {
+            hashes = await Task.WhenAll(voters.Zip(
+                hashes, async (voter, hash) => hash ?? await AskAsync(voter, head.Revision, head, cancellationToken)));
+        }
+        if (!Confirm(hashes))
             throw new IOException($"no quorum confirms the keys of member {source.Name}; check that all other members run");
         files.DeleteFile(snapshots.DatabasePath(head.Metadata.Index));
         incoming.Complete(head.Metadata.Index);
@@ -69,27 +72,32 @@ internal sealed class DatabaseFetch(
             throw new IOException($"member {source.Name} is at index {head.Metadata.Index}, behind this member's log; was it restored?");
         if (files.FreeBytes(options.SnapDirectory) < head.DatabaseBytes)
             files.DeleteFile(options.DamagedDatabasePath); // This repair is about to replace it.
-        if (FindLackOfRoom(files, options, head.DatabaseBytes) is { } lack)
-            throw new IOException(lack);
+        if (files.LacksRoom(options.SnapDirectory, head.DatabaseBytes, out _))
+            throw new IOException(DescribeLackOfRoom(options, head.DatabaseBytes));
     }
 
-    private async Task<bool> ConfirmAsync(StoredMember source, TransferHead head, CancellationToken cancellationToken)
+    /// <returns>For each voter, with null for one that did not respond.</returns>
+    private async Task<PeerHash?[]> CollectHashesAsync(StoredMember[] voters, TransferHead head, CancellationToken cancellationToken)
     {
-        StoredMember[] voters = [source, .. members.Where(member => !member.IsLearner && member.Id != own.MemberId && member != source)];
-        for (int attempt = 0; attempt < HashAttempts; attempt++)
+        PeerHash?[] hashes = [];
+        for (int attempt = 0; attempt < HashAttempts && !Confirm(hashes); attempt++)
         {
             if (attempt > 0)
                 await Task.Delay(options.ElectionTimeout / 2, clock, cancellationToken); // A voter may not have the revision yet.
             // Compat: for the revision of a compaction, only members that ran it give the hash of before. With 0 all give the present one.
-            long asked = attempt == HashAttempts - 1 ? 0 : head.Revision;
-            PeerHash?[] hashes = await Task.WhenAll(voters.Select(voter => questions.AskAsync(
-                "hash kv", voter.Id, voter.PeerUrls, s_leastHashLimit + options.TimeToHash(head.DatabaseBytes),
-                (calls, url, token) => calls.HashKvAsync(url, own.ClusterId, asked, token), cancellationToken)));
-            if (hashes[0] is { Refusal: null } wanted && hashes.Count(IsSame(wanted)) >= ClusterView.QuorumOf(members))
-                return true;
+            long asked = attempt == HashAttempts - 1 && hashes.Count(static hash => hash is not null) >= Quorum ? 0 : head.Revision;
+            hashes = await Task.WhenAll(voters.Select(voter => AskAsync(voter, asked, head, cancellationToken)));
         }
-        return false;
+        return hashes;
     }
+
+    private Task<PeerHash?> AskAsync(StoredMember voter, long revision, TransferHead head, CancellationToken cancellationToken) =>
+        questions.AskAsync(
+            "hash kv", voter.Id, voter.PeerUrls, s_leastHashLimit + options.TimeToHash(head.DatabaseBytes),
+            (calls, url, token) => calls.HashKvAsync(url, own.ClusterId, revision, token), cancellationToken);
+
+    /// <param name="hashes">The source's first.</param>
+    private bool Confirm(PeerHash?[] hashes) => hashes is [{ Refusal: null } wanted, ..] && hashes.Count(IsSame(wanted)) >= Quorum;
 
     private static Func<PeerHash?, bool> IsSame(PeerHash wanted) =>
         hash => hash is { Refusal: null } && (hash.Hash, hash.CompactRevision) == (wanted.Hash, wanted.CompactRevision);

@@ -97,13 +97,15 @@ public sealed class ClusterRepairTests
         cluster.AssertAllSound();
     }
 
-    [Fact]
-    public void WithoutRoomForASecondDatabase_TheMemberKeepsRunning()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void WithoutRoomForASecondDatabase_TheMemberKeepsRunning(bool diskMayCompress)
     {
         var cluster = new DamagedCluster();
         SimMember hit = cluster.Follower;
         Server.Member running = hit.Running!;
-        hit.ReportedFreeBytes = 10_000;
+        (hit.ReportedFreeBytes, hit.DiskMayCompress) = (10_000, diskMayCompress);
         Damage(hit, "a");
         cluster.Cluster.Idle(10);
         Assert.Same(running, hit.Running);

@@ -166,7 +166,7 @@ public sealed class Member : IMember, IAsyncDisposable
         var publisher = new Publisher(
             MemberId, ClusterId, options, versionProposals, new ClusterDialect(MemberId, cluster, questions, clock), cluster, clock, log.For("server/publisher"));
         var hashes = new PeerHashes(
-            MemberId, ClusterId, cluster, () => _rooms.Backend.SizeBytes, questions, options, log.For("server/corruption"));
+            MemberId, ClusterId, cluster, () => _rooms.Backend.SizeBytes, questions, options, clock, log.For("server/corruption"));
         var corruption = new CorruptionMonitor(
             MemberId, _rooms.Mvcc, hashes, _barrier, _proposer, options.Executor, log.For("server/corruption"));
         var comparison = new PeerComparison(_rooms, hashes, ReadBarrierAsync, options, clock);

@@ -58,7 +58,7 @@ internal sealed class CorruptionMonitor(
     {
         // All members begin together: a large hash takes minutes, and a compaction between two makes them incomparable.
         long revision = store.CurrentRevision;
-        Task<IReadOnlyList<(ulong MemberId, PeerHash Hash)>> asking = peers.AskWhenCurrentAsync(revision, term.Cancellation);
+        Task<IReadOnlyList<(ulong MemberId, PeerHash Hash)>> asking = peers.AskAllAsync(revision, term.Cancellation);
         Task<KeyValueHash?> hashing = HashAsync(revision, term);
         await Task.WhenAll(asking, hashing);
         IReadOnlyList<(ulong MemberId, PeerHash Hash)> answers = await asking;
@@ -89,7 +89,7 @@ internal sealed class CorruptionMonitor(
         {
             if (own.Revision <= _checkedRevision)
                 return;
-            IReadOnlyList<(ulong MemberId, PeerHash Hash)> answers = await peers.AskAsync(own.Revision, term.Cancellation);
+            IReadOnlyList<(ulong MemberId, PeerHash Hash)> answers = await peers.AskAllAsync(own.Revision, term.Cancellation);
             answers = [.. answers.Where(answer => answer.Hash.CompactRevision == own.CompactRevision)];
             if (answers.Count == 0)
                 continue;

@@ -38,31 +38,30 @@ internal sealed record ComparedPeer(StoredMember Member, Likeness Likeness, Peer
 internal sealed class PeerComparison(
     StoreRooms rooms, PeerHashes peers, Func<CancellationToken, ValueTask> readBarrier, MemberOptions options, TimeProvider clock)
 {
-    // Equal revisions then prove nothing.
-    private volatile bool _foundOtherHash;
-
     /// <summary>Begins the comparison with each of the members.</summary>
     /// <param name="withUsers">Also compare the revisions of users and roles. Releases of Go's etcd have let them drift without harm.</param>
+    /// <param name="needsHash">Equal revisions are not enough, so the members get all the time that a hash takes.</param>
     /// <returns>Tasks that fail with <see cref="EtcdException"/> if there is no leader.</returns>
-    public List<Task<ComparedPeer>> Begin(IEnumerable<StoredMember> members, bool withUsers, CancellationToken cancellationToken)
+    public List<Task<ComparedPeer>> Begin(
+        IEnumerable<StoredMember> members, bool withUsers, bool needsHash, CancellationToken cancellationToken)
     {
         var own = new OwnHashes(revision =>
             rooms.Mvcc.HashKv(revision, out KeyValueHash hash, cancellationToken) is null ? hash : null);
-        return [.. members.Select(member => CompareAsync(member, revision: 0, own, withUsers, cancellationToken))];
+        return [.. members.Select(member => CompareAsync(member, revision: 0, own, withUsers, needsHash, cancellationToken))];
     }
 
     /// <param name="revision">0, or <see cref="PeerHash.NoRecords"/> to compare only the revisions.</param>
     private async Task<ComparedPeer> CompareAsync(
-        StoredMember member, long revision, OwnHashes own, bool withUsers, CancellationToken cancellationToken)
+        StoredMember member, long revision, OwnHashes own, bool withUsers, bool needsHash, CancellationToken cancellationToken)
     {
         Revisions before = await ReadAsync(cancellationToken);
         PeerVersions? current = await peers.WaitUntilCurrentAsync(member, cancellationToken);
         bool isCurrent = current is not null, isOurs = current?.Features is not null;
         long asked = clock.GetTimestamp();
-        PeerHash? theirs = await peers.AskAsync(member, revision, cancellationToken);
+        PeerHash? theirs = await peers.AskAsync(member, revision, needsHash ? peers.FullLimit : options.RequestTimeout, cancellationToken);
         // A large database cannot be hashed in time, but two snapshots of it hardly ever have the same revision.
-        if (theirs is null && revision == 0 && isOurs && !_foundOtherHash && clock.GetElapsedTime(asked) > options.RequestTimeout / 2)
-            return await CompareAsync(member, PeerHash.NoRecords, own, withUsers, cancellationToken);
+        if (theirs is null && revision == 0 && isOurs && !needsHash && clock.GetElapsedTime(asked) > options.RequestTimeout / 2)
+            return await CompareAsync(member, PeerHash.NoRecords, own, withUsers, needsHash, cancellationToken);
         Revisions after = await ReadAsync(cancellationToken);
         cancellationToken.ThrowIfCancellationRequested();
         if (theirs is null)
@@ -72,8 +71,6 @@ internal sealed class PeerComparison(
             likeness = Place(users, before.Users, after.Users, isCurrent);
         if (revision == 0 && likeness is Likeness.Same or Likeness.Unknown)
             likeness = await options.Executor.RunBlockingAsync(() => CompareHashes(theirs, own, ifEqual: likeness));
-        if (likeness == Likeness.Other)
-            _foundOtherHash = true;
         return new ComparedPeer(member, likeness, theirs);
     }
 

@@ -29,8 +29,9 @@ internal sealed class StartCheck(
 
     // This member forms its cluster with data of its own, or with none. One that joins takes its data from the leader.
     private readonly bool _isFounder = booted.HadNoLeader && (booted.Bootstrap.Count > 0 || booted.Storage.LastIndex > 0);
-    private bool _hasPassed, _isMarked = marks.NeedsComparison;
-    private volatile bool _foundDifference;
+    private bool _hasPassed;
+    private OwedComparison _owed = marks.OwedComparison;
+    private volatile bool _foundDifference = options.InitialCorruptCheck && marks.OwedComparison == OwedComparison.Hashes;
 
     private enum Verdict
     {
@@ -49,7 +50,7 @@ internal sealed class StartCheck(
 
     private bool IsLarge => booted.Rooms.Backend.SizeBytes > options.MostInitialCheckBytes;
 
-    private bool IsSkipped => IsLarge && options.GivenInitialCorruptCheck is null && !_isFounder && !_isMarked;
+    private bool IsSkipped => IsLarge && options.GivenInitialCorruptCheck is null && !_isFounder && _owed == OwedComparison.None;
 
     private int OwnVote => IsVoter(booted.MemberId) ? 1 : 0;
 
@@ -59,12 +60,12 @@ internal sealed class StartCheck(
     {
         // Once it has seen a leader, its next start cannot tell that it is a founder.
         if (options.InitialCorruptCheck && _isFounder && IsLarge)
-            await MarkAsync(needsComparison: true);
+            await OweAsync(OwedComparison.Revisions);
         if (!options.InitialCorruptCheck || _isFounder || IsSkipped || Cluster.Members.Count < 2)
             return null;
         // The revision itself, for the number 0 means something else to every member. Not for long: the quorum may need this member.
         IReadOnlyList<(ulong MemberId, PeerHash Hash)> responses =
-            await hashes.AskAsync(booted.Rooms.Mvcc.CurrentRevision, options.ElectionTimeout, cancellationToken);
+            await hashes.AskAllAsync(booted.Rooms.Mvcc.CurrentRevision, options.ElectionTimeout, cancellationToken);
         if (responses.Count == 0 || booted.Rooms.Mvcc.HashKv(0, out KeyValueHash own) is not null)
             return null;
         ComparedPeer[] peers =
@@ -76,7 +77,10 @@ internal sealed class StartCheck(
         // Equal history up to this member's revision says little if that is all the history that two members began with.
         _hasPassed = peers.Count(peer => peer.Likeness == Likeness.Same && peer.Hash!.CurrentRevision == own.Revision) + OwnVote >= Quorum;
         bool isOutvoted = peers.Where(static peer => peer.Differs).GroupBy(static peer => peer.Hash!.Hash).Any(alike => alike.Count() >= Quorum);
-        return isOutvoted ? Inconsistent(peers) : null;
+        if (!isOutvoted)
+            return null;
+        await OweAsync(OwedComparison.Hashes);
+        return Inconsistent(peers);
     }
 
     /// <summary>While raft runs. Returns when the member has caught up and may serve clients.</summary>
@@ -100,7 +104,7 @@ internal sealed class StartCheck(
                 break;
             }
             if (_foundDifference)
-                await MarkAsync(needsComparison: true);
+                await OweAsync(peers.Any(static peer => peer.Likeness == Likeness.Other) ? OwedComparison.Hashes : OwedComparison.Revisions);
             // Twice in a row: hashes of Go's etcd can be wrong during a compaction.
             if (verdict == Verdict.Exit && before == Verdict.Exit)
             {
@@ -111,18 +115,22 @@ internal sealed class StartCheck(
                 hasAlerted = await TryAlertAsync(peers, stopping);
             before = verdict;
         }
-        if (_hasPassed)
-            await MarkAsync(needsComparison: false);
+        if (!_hasPassed)
+            return;
+        _foundDifference = false;
+        await SaveAsync(OwedComparison.None);
     }
 
-    private async Task MarkAsync(bool needsComparison)
+    private Task OweAsync(OwedComparison owed) => owed > _owed ? SaveAsync(owed) : Task.CompletedTask;
+
+    private async Task SaveAsync(OwedComparison owed)
     {
-        if (_isMarked == needsComparison)
+        if (_owed == owed)
             return;
-        _isMarked = needsComparison;
+        _owed = owed;
         try
         {
-            await options.Executor.RunBlockingAsync(() => marks.NeedsComparison = needsComparison);
+            await options.Executor.RunBlockingAsync(() => marks.OwedComparison = owed);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
@@ -172,7 +180,8 @@ internal sealed class StartCheck(
         try
         {
             IEnumerable<StoredMember> others = Cluster.Voters.Where(voter => voter.Id != booted.MemberId);
-            return await CollectAsync([.. comparison.Begin(others, withUsers: _isFounder, round.Token)]);
+            bool needsHash = _owed == OwedComparison.Hashes;
+            return await CollectAsync([.. comparison.Begin(others, withUsers: _isFounder, needsHash, round.Token)]);
         }
         finally
         {

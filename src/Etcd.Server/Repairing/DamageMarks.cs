@@ -9,8 +9,17 @@ internal sealed class DamageMarks(IFileSystem files, MemberOptions options)
     /// <summary>The database is damaged, perhaps by a page that would end the process that reads it.</summary>
     public bool NeedsRepair { get => files.FileExists(NeedsRepairPath); set => Set(NeedsRepairPath, value); }
 
-    /// <summary>The data may differ from the other members', so no start skips the comparison.</summary>
-    public bool NeedsComparison { get => files.FileExists(NeedsComparisonPath); set => Set(NeedsComparisonPath, value); }
+    public OwedComparison OwedComparison
+    {
+        get => files.FileExists(HashDiffersPath) ? OwedComparison.Hashes
+            : files.FileExists(NeedsComparisonPath) ? OwedComparison.Revisions
+            : OwedComparison.None;
+        set
+        {
+            Set(HashDiffersPath, value == OwedComparison.Hashes);
+            Set(NeedsComparisonPath, value != OwedComparison.None);
+        }
+    }
 
     /// <summary>The log lacks entries that this member has acknowledged.</summary>
     public bool HasLostEntries { get => files.FileExists(LostEntriesPath); set => Set(LostEntriesPath, value); }
@@ -28,6 +37,8 @@ internal sealed class DamageMarks(IFileSystem files, MemberOptions options)
     private string NeedsRepairPath => PathOf(MemberLayout.NeedsRepair);
 
     private string NeedsComparisonPath => PathOf(MemberLayout.NeedsComparison);
+
+    private string HashDiffersPath => PathOf(MemberLayout.HashDiffers);
 
     private string EncryptedCopyPath => PathOf(MemberLayout.DamagedDatabaseIsEncrypted);
 

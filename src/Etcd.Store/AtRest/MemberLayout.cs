@@ -13,7 +13,7 @@ public static class MemberLayout
 
     public const string DamagedDatabase = "damaged.db", DamagedDatabaseIsEncrypted = DamagedDatabase + ".encrypted";
 
-    public const string ArchiveClaim = "archive.json", NeedsComparison = "needs-comparison";
+    public const string ArchiveClaim = "archive.json", NeedsComparison = "needs-comparison", HashDiffers = "hash-differs";
 
     /// <summary>Every etcd, in Go too, deletes the files that begin with <c>db.tmp</c> when it starts.</summary>
     public const string Reserve = "db.tmp.reserve", ProofDatabase = "db.tmp.proof";
@@ -50,6 +50,7 @@ public static class MemberLayout
         new(Place.Member, Checksums, Content.None, Deleter.Member),
         new(Place.Member, NeedsRepair, Content.None, Deleter.Member),
         new(Place.Member, NeedsComparison, Content.None, Deleter.Member),
+        new(Place.Member, HashDiffers, Content.None, Deleter.Member),
         new(Place.Member, LostEntries, Content.None, Deleter.Operator),
         new(Place.Member, HasV2Keys, Content.None, Deleter.Operator),
         new(Place.Member, DamagedDatabase, Content.Database, Deleter.Operator),

@@ -35,6 +35,26 @@ public sealed class CorruptionTests
     }
 
     [Fact]
+    public async Task Leader_MemberThatHasYetToApplyTheRevision_AsksItAgainInTheSameCheck()
+    {
+        await using var cluster = new TestCluster { Settings = static options => options with { CorruptCheckInterval = s_often } };
+        await cluster.StartAsync("a", "b", "c");
+        await cluster["a"].PutSoonAsync("k");
+        Member leader = await cluster.WaitForLeaderAsync();
+        string slow = TestCluster.PeerUrl(cluster.Running.First(pair => pair.Value != leader).Key);
+        var asked = new ConcurrentQueue<string>();
+        cluster.Network.Tampers = (url, hash) =>
+        {
+            asked.Enqueue(url);
+            return url == slow ? hash with { Refusal = EtcdError.FutureRevision } : hash;
+        };
+
+        await TestCluster.WaitUntilAsync(() => asked.Count(url => url == slow) >= 5, "the leader does not check");
+
+        Assert.InRange(asked.Count(url => url != slow), 0, 2);
+    }
+
+    [Fact]
     public async Task Leader_CompactionsThatDiffer_RaiseTheAlarmForTheMinority()
     {
         await using var cluster = new TestCluster { Settings = static options => options with { CompactHashCheckInterval = s_often } };

@@ -88,6 +88,35 @@ public sealed class DifferentDataTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Member_ThatExitedForAnotherHash_DoesNotPassByItsRevisionAtItsNextStart()
+    {
+        await using (var other = new TestCluster())
+        {
+            await other.StartAsync("s");
+            await other["s"].PutSoonAsync("other");
+            await _cluster.RestoreAsync("c", other.Save("s"));
+        }
+        await StartQuorumAsync(await SnapshotWithAsync("same-revision"));
+        await (await StartLargeAsync("c")).RefusalAsync();
+        await _cluster.StopAsync("c");
+        var hashesAreQuick = new TaskCompletionSource();
+        int questions = 0;
+        _cluster.Network.DelaysHash = (_, token) =>
+        {
+            Interlocked.Increment(ref questions);
+            return hashesAreQuick.Task.WaitAsync(token);
+        };
+
+        Member again = await StartLargeAsync("c");
+        // Two before raft starts, two that time out, and the next round.
+        await TestCluster.WaitUntilAsync(() => again.IsReady || Volatile.Read(ref questions) > 4, "no second round");
+
+        Assert.Equal((false, true), (again.IsReady, again.DiffersFromPeers));
+        hashesAreQuick.SetResult();
+        Assert.EndsWith("found data inconsistency with peers", (await again.RefusalAsync()).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Members_FromOneSnapshot_AllServe()
     {
         string snapshot = await SnapshotWithAsync("k");
@@ -117,7 +146,11 @@ public sealed class DifferentDataTests : IAsyncDisposable
     private async Task RestoreWithAnOlderMemberAsync()
     {
         await _cluster.RestoreAsync("c", await SnapshotWithAsync("old"));
-        string snapshot = await SnapshotWithAsync("new");
+        await StartQuorumAsync(await SnapshotWithAsync("new"));
+    }
+
+    private async Task StartQuorumAsync(string snapshot)
+    {
         await _cluster.RestoreAsync("a", snapshot);
         await _cluster.RestoreAsync("b", snapshot);
         Member a = await StartLargeAsync("a"), b = await StartLargeAsync("b");

@@ -60,9 +60,11 @@ public sealed class WritingTests : IDisposable
         _bench.Start().Log.Advance(600);
 
         _bench.Log.RequestCheckpoint();
+        Assert.True(_bench.Log.OwesCheckpoint);
         _bench.Step();
         _bench.Step();
 
+        Assert.False(_bench.Log.OwesCheckpoint);
         Assert.Equal(["audit.start", "audit.checkpoint"], _bench.Lines.Select(static line => line.Verb));
         Assert.Equal(600UL, _bench.Log.LastCheckpoint!.Index);
     }

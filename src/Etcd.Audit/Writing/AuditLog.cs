@@ -31,6 +31,7 @@ public sealed class AuditLog : IDisposable
     private volatile bool _isStopping, _isComplete;
     private long _steps, _progressAtTick, _stuckTicks, _reportedLoss, _ticks, _lossAtTick;
     private long _oldLoss, _ticksWithoutLoss;
+    private int _owedCheckpoints;
     private volatile bool _isWriting;
 
     private AuditLog(
@@ -51,6 +52,9 @@ public sealed class AuditLog : IDisposable
         _tickTimer = clock.CreateTimer(_ => Tick(), null, s_tick, s_tick);
         _thread.Start(Step);
     }
+
+    /// <summary>A checkpoint of <see cref="RequestCheckpoint"/> is on the disk. The log's thread.</summary>
+    public event Action? CheckpointWritten;
 
     public AuditMode Mode => _options.Mode;
 
@@ -73,6 +77,9 @@ public sealed class AuditLog : IDisposable
 
     /// <summary>The newest that is on the disk; null before the first.</summary>
     public AuditLine? LastCheckpoint => _writer.Saved;
+
+    /// <summary>One was requested and can be expected soon: false while the log cannot be written.</summary>
+    public bool OwesCheckpoint => Volatile.Read(ref _owedCheckpoints) > 0 && _problem is null;
 
     public AuditStatus Status => new(
         _options.Path, AuditOptions.ModeNames[(int)Mode], Policy != AuditPolicy.Default,
@@ -167,7 +174,7 @@ public sealed class AuditLog : IDisposable
     /// <summary>Saves at once how far the entries are recorded. After a crash, later ones that raft's log lacks count as lost.</summary>
     public void RequestCheckpoint()
     {
-        _writer.RequestCheckpoint();
+        Interlocked.Increment(ref _owedCheckpoints);
         Wake();
     }
 
@@ -246,7 +253,13 @@ public sealed class AuditLog : IDisposable
         _isWriting = true;
         try
         {
-            _writer.Step();
+            int owed = Volatile.Read(ref _owedCheckpoints);
+            _writer.Step(endsWithCheckpoint: owed > 0);
+            if (owed > 0)
+            {
+                Interlocked.Add(ref _owedCheckpoints, -owed);
+                CheckpointWritten?.Invoke();
+            }
             if (isLast)
                 _writer.Finish(_isComplete || !FollowsCrash);
             if (_problem is not null)

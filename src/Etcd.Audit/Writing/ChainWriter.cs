@@ -21,7 +21,6 @@ internal sealed class ChainWriter(
     private ChainPosition _synced = lines.Position;
     private long _savedAt = clock.GetTimestamp(), _savedSequence, _unsignedBytes, _writtenLines;
     private bool _fileHasSyncedLines = first.IsAppended;
-    private bool _isCheckpointWanted;
     private volatile AuditLine? _saved;
     private volatile string? _saveProblem;
 
@@ -36,20 +35,16 @@ internal sealed class ChainWriter(
 
     /// <summary>Writes what waits, and what is due.</summary>
     /// <exception cref="IOException">The next step tries again.</exception>
-    public void Step() => Guard(() =>
+    public void Step(bool endsWithCheckpoint) => Guard(() =>
     {
         if (_batch is not null)
             WriteBatch();
-        bool isWanted = Interlocked.Exchange(ref _isCheckpointWanted, false);
         _batch = queue.Take();
         _loss += _batch.Loss;
         WriteBatch();
-        if (isWanted || clock.GetElapsedTime(_savedAt) >= (lines.Position.Sequence > _savedSequence ? s_busyInterval : s_idleInterval))
+        if (endsWithCheckpoint || clock.GetElapsedTime(_savedAt) >= (lines.Position.Sequence > _savedSequence ? s_busyInterval : s_idleInterval))
             Save(Sign(new Checkpoint(Checkpoint.Periodic)));
     });
-
-    /// <summary>The next step ends with one. Any thread.</summary>
-    public void RequestCheckpoint() => Volatile.Write(ref _isCheckpointWanted, true);
 
     /// <summary>After the last step.</summary>
     /// <param name="isComplete">False if the next run has to look for missing lines, as after a crash.</param>

@@ -11,4 +11,7 @@ internal sealed class ApplyInbox(IOwnerLoop loop)
 
     /// <summary>Work that must not overlap with applying, such as taking a snapshot.</summary>
     public BatchQueue<Action> Commands { get; } = new(loop.Wake);
+
+    /// <summary>Asks for a step without work, at whose end a delayed snapshot is considered again.</summary>
+    public void Wake() => loop.Wake();
 }

@@ -74,7 +74,10 @@ internal sealed class EntryAudit : IDeletionListener
             var audit = AuditLog.Open(parts.Files, options.Audit, member, options.Executor, parts.Clock, parts.Log.For("server/audit"));
             memory.Follow(MemoryUse.Backlog, () => audit.Bytes);
             applyLoop.Audit = new EntryAudit(audit, booted);
+            // A start counts the entries between the last checkpoint and the snapshot as lost.
             parts.Snapshots.Captured += audit.RequestCheckpoint;
+            parts.Snapshots.DelayWhile(_ => audit.OwesCheckpoint);
+            audit.CheckpointWritten += parts.Apply.Wake;
             AuditHealth.Declare(parts.Health, audit);
             return audit;
         }

@@ -22,11 +22,11 @@ internal sealed class SnapshotKeeper(
 {
     // The entries read at the start were appended at once. A snapshot before their end would count their bytes and not free them.
     private readonly ulong _replayEnd = storage.LastIndex;
+    private readonly List<Func<ulong, bool>> _delays = [];
     private ulong _lastIndex;
     private long _lastBytes;
     private bool _dueAtOnce, _isRequested;
     private IBackgroundJob? _writing;
-    private Func<ulong, bool> _mustWait = static _ => false;
     private (SnapshotMetadata Position, V2Capture Document)? _captured;
 
     /// <summary>A snapshot of all applied entries is about to be written, so the next start will not read them. Apply thread.</summary>
@@ -37,7 +37,7 @@ internal sealed class SnapshotKeeper(
 
     /// <summary>A start reads only the entries after the last snapshot. Whoever needs earlier ones then has it written later.</summary>
     /// <param name="mustWait">Asked with the snapshot's index after each batch. A forced snapshot does not wait.</param>
-    public void DelayWhile(Func<ulong, bool> mustWait) => _mustWait = mustWait;
+    public void DelayWhile(Func<ulong, bool> mustWait) => _delays.Add(mustWait);
 
     /// <summary>The next <see cref="Consider"/> takes one whatever was applied since the last.</summary>
     public void Force() => _dueAtOnce = true;
@@ -51,7 +51,7 @@ internal sealed class SnapshotKeeper(
         bool isForced = _dueAtOnce;
         if (_captured is null || isForced)
             CaptureIfDue(appliedIndex, appliedTerm);
-        if (_captured is not { } captured || (!isForced && _mustWait(captured.Position.Index)))
+        if (_captured is not { } captured || (!isForced && MustWait(captured.Position.Index)))
             return;
         _captured = null;
         StartWriting(captured.Position, captured.Document);
@@ -59,6 +59,8 @@ internal sealed class SnapshotKeeper(
 
     /// <summary>Waits for a snapshot that is being written.</summary>
     public void Finish() => _writing?.Finish();
+
+    private bool MustWait(ulong index) => _delays.Exists(mustWait => mustWait(index));
 
     private void CaptureIfDue(ulong appliedIndex, ulong appliedTerm)
     {

@@ -41,6 +41,20 @@ public sealed class AuditGapTests : IAsyncDisposable
         Assert.InRange(gap.Number("lastIndex") - gap.Number("firstIndex"), 50, 150);
     }
 
+    [Fact]
+    public async Task Snapshot_OfAMemberWithoutLines_IsWrittenAfterItsCheckpoint()
+    {
+        await _cluster.StartAsync("a", "b", "c");
+        for (int i = 0; i < 25; i++)
+            await _cluster["a"].PutSoonAsync($"k{i}");
+        string[] Snapshots() => Directory.GetFiles(Path.Combine(_cluster.DataDirectory("c"), "member/snap"), "*.snap");
+
+        await TestCluster.WaitUntilAsync(() => Snapshots().Length > 0, "no snapshot");
+
+        ulong index = Convert.ToUInt64(Path.GetFileNameWithoutExtension(Snapshots().Max()!).Split('-')[1], 16);
+        Assert.InRange(_cluster["c"].Audit!.LastCheckpoint!.Index, index, ulong.MaxValue);
+    }
+
     /// <param name="crashes">The audit log is then as if the member had written none of its lines.</param>
     [Theory]
     [InlineData(false, 0)]

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
+using Etcd.Foundation.Threading;
 using Etcd.GoText;
 using Etcd.Http;
 using Etcd.Peer.Wire;
@@ -21,6 +22,8 @@ internal sealed class QuestionEndpoints(IPeerAnswers answers, TimeProvider clock
 
     /// <summary>Each reads the whole key space.</summary>
     private const int HashesAtATime = 2;
+
+    private static readonly IExecutor s_threads = ThreadExecutor.Instance;
 
     private readonly SemaphoreSlim _hashes = new(HashesAtATime);
 
@@ -169,10 +172,7 @@ internal sealed class QuestionEndpoints(IPeerAnswers answers, TimeProvider clock
         await _hashes.WaitAsync(cancellationToken);
         try
         {
-            // It may take minutes, so not on a thread of the pool.
-            return await Task.Factory.StartNew(
-                () => answers.HashKv(revision, cancellationToken), cancellationToken,
-                TaskCreationOptions.LongRunning, TaskScheduler.Default);
+            return await s_threads.RunBlockingAsync(() => answers.HashKv(revision, cancellationToken));
         }
         finally
         {

@@ -133,24 +133,21 @@ internal sealed class RangeQuery(PastCounts? pastCounts = null) : IDisposable
     private void FindMany(in ReadView view, in KeyRange range, long revision, long wanted, bool counts)
     {
         bool isPast = revision != view.CurrentRevision;
-        bool countsByVisit = counts && isPast && (pastCounts is null || wanted == long.MaxValue);
-        if (counts && !countsByVisit)
+        if (counts && !isPast)
         {
-            Count = isPast ? pastCounts!.Count(view.Index, range, revision) : view.Index.CountLive(range.Key, range.End, range.HasEnd);
+            Count = view.Index.CountLive(range.Key, range.End, range.HasEnd);
             if (Count == 0)
                 return;
             _revisions.Reserve((int)Math.Min(Count, wanted));
         }
         IndexCursor cursor = view.Index.Scan(range.Key, range.End, range.HasEnd);
-        while ((countsByVisit || _revisions.Count < wanted) && cursor.MoveNext())
+        while (_revisions.Count < wanted && cursor.MoveNext())
         {
-            if (!view.Index.TryResolve(cursor.Entry, revision, out Revision found))
-                continue;
-            if (_revisions.Count < wanted)
+            if (view.Index.TryResolve(cursor.Entry, revision, out Revision found))
                 _revisions.Add(found);
-            if (countsByVisit)
-                Count++;
         }
+        if (counts && isPast)
+            Count = _revisions.Count < wanted ? _revisions.Count : (pastCounts ?? new()).Count(view.Index, range, revision);
     }
 
     private void Filter(in ReadView view, in RangeRequestFields request)

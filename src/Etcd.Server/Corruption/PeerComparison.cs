@@ -39,20 +39,22 @@ internal sealed class PeerComparison(
     StoreRooms rooms, PeerHashes peers, Func<CancellationToken, ValueTask> readBarrier, MemberOptions options, TimeProvider clock)
 {
     /// <summary>Begins the comparison with each of the members.</summary>
-    /// <param name="withUsers">Also compare the revisions of users and roles. Releases of Go's etcd have let them drift without harm.</param>
+    /// <param name="isFounder">Also compare the revisions of users and roles, and of the compaction. In a running cluster, releases of Go's
+    /// etcd have let them drift without harm.</param>
     /// <param name="needsHash">Equal revisions are not enough, so the members get all the time that a hash takes.</param>
     /// <returns>Tasks that fail with <see cref="EtcdException"/> if there is no leader.</returns>
     public List<Task<ComparedPeer>> Begin(
-        IEnumerable<StoredMember> members, bool withUsers, bool needsHash, CancellationToken cancellationToken)
+        IEnumerable<StoredMember> members, bool isFounder, bool needsHash, CancellationToken cancellationToken)
     {
+        // From the records, as the others do: the hash that a compaction has left at its revision is of the state before it.
         var own = new OwnHashes(revision =>
-            rooms.Mvcc.HashKv(revision, out KeyValueHash hash, cancellationToken) is null ? hash : null);
-        return [.. members.Select(member => CompareAsync(member, revision: 0, own, withUsers, needsHash, cancellationToken))];
+            rooms.Mvcc.ComputeHash(revision, out KeyValueHash hash, cancellationToken) is null ? hash : null);
+        return [.. members.Select(member => CompareAsync(member, revision: 0, own, isFounder, needsHash, cancellationToken))];
     }
 
     /// <param name="revision">0, or <see cref="PeerHash.NoRecords"/> to compare only the revisions.</param>
     private async Task<ComparedPeer> CompareAsync(
-        StoredMember member, long revision, OwnHashes own, bool withUsers, bool needsHash, CancellationToken cancellationToken)
+        StoredMember member, long revision, OwnHashes own, bool isFounder, bool needsHash, CancellationToken cancellationToken)
     {
         Revisions before = await ReadAsync(cancellationToken);
         PeerVersions? current = await peers.WaitUntilCurrentAsync(member, cancellationToken);
@@ -61,14 +63,18 @@ internal sealed class PeerComparison(
         PeerHash? theirs = await peers.AskAsync(member, revision, needsHash ? peers.FullLimit : options.RequestTimeout, cancellationToken);
         // A large database cannot be hashed in time, but two snapshots of it hardly ever have the same revision.
         if (theirs is null && revision == 0 && isOurs && !needsHash && clock.GetElapsedTime(asked) > options.RequestTimeout / 2)
-            return await CompareAsync(member, PeerHash.NoRecords, own, withUsers, needsHash, cancellationToken);
+            return await CompareAsync(member, PeerHash.NoRecords, own, isFounder, needsHash, cancellationToken);
         Revisions after = await ReadAsync(cancellationToken);
         cancellationToken.ThrowIfCancellationRequested();
         if (theirs is null)
             return new ComparedPeer(member, Likeness.Unknown, Hash: null);
         Likeness likeness = Place(theirs.CurrentRevision, before.Keys, after.Keys, isCurrent);
-        if (likeness == Likeness.Same && withUsers && theirs.AuthRevision is { } users)
+        if (likeness == Likeness.Same && isFounder && theirs.AuthRevision is { } users)
             likeness = Place(users, before.Users, after.Users, isCurrent);
+        // Snapshots of one revision may differ in their compaction, and then have no comparable hashes.
+        if (revision == 0 && likeness == Likeness.Same && isOurs && (isFounder || needsHash)
+            && Place(Math.Max(theirs.CompactRevision, 0), before.Compaction, after.Compaction, isCurrent) != Likeness.Same)
+            likeness = Likeness.Other;
         if (revision == 0 && likeness is Likeness.Same or Likeness.Unknown)
             likeness = await options.Executor.RunBlockingAsync(() => CompareHashes(theirs, own, ifEqual: likeness));
         return new ComparedPeer(member, likeness, theirs);
@@ -94,8 +100,8 @@ internal sealed class PeerComparison(
     private async Task<Revisions> ReadAsync(CancellationToken cancellationToken)
     {
         await readBarrier(cancellationToken);
-        return new Revisions(rooms.Mvcc.CurrentRevision, (long)rooms.Auth.Current.Revision);
+        return new Revisions(rooms.Mvcc.CurrentRevision, (long)rooms.Auth.Current.Revision, Math.Max(rooms.Mvcc.CompactedRevision, 0));
     }
 
-    private readonly record struct Revisions(long Keys, long Users);
+    private readonly record struct Revisions(long Keys, long Users, long Compaction);
 }

@@ -95,7 +95,10 @@ internal sealed class StartCheck(
             if (await TryCompareAsync(stopping) is not var (peers, verdict, took))
                 continue;
             // Peers that need longer for a hash than a client waits are not asked for more.
-            bool givesUp = verdict == Verdict.Unknown && !_foundDifference && (++silentRounds == MaxSilentRounds || took >= options.RequestTimeout);
+            bool isSilent = verdict == Verdict.Unknown && (++silentRounds == MaxSilentRounds || took >= options.RequestTimeout);
+            bool givesUp = isSilent && !_foundDifference;
+            if (isSilent && _foundDifference)
+                log.Warn("this member's data has differed from another's, so it serves no clients until it can be compared with a quorum");
             _foundDifference = verdict != Verdict.Serve && (_foundDifference || verdict != Verdict.Unknown);
             if (verdict == Verdict.Serve || givesUp)
             {
@@ -181,7 +184,7 @@ internal sealed class StartCheck(
         {
             IEnumerable<StoredMember> others = Cluster.Voters.Where(voter => voter.Id != booted.MemberId);
             bool needsHash = _owed == OwedComparison.Hashes;
-            return await CollectAsync([.. comparison.Begin(others, withUsers: _isFounder, needsHash, round.Token)]);
+            return await CollectAsync([.. comparison.Begin(others, _isFounder, needsHash, round.Token)]);
         }
         finally
         {
@@ -253,9 +256,10 @@ internal sealed class StartCheck(
     private string Describe(IEnumerable<ComparedPeer> peers)
     {
         static string Line(string name, long revision, long? keys) => $"{name}: revision {revision}{(keys is null ? "" : $", {keys} keys")}";
+        static string NameOf(StoredMember member) => member.IsStarted ? member.Name : $"{member.Id:x}";
         MvccStore store = booted.Rooms.Mvcc;
         IEnumerable<string> others = peers.Where(static peer => peer.Hash is not null).OrderBy(static peer => peer.Member.Name, StringComparer.Ordinal)
-            .Select(static peer => Line(peer.Member.Name, peer.Hash!.CurrentRevision, peer.Hash.KeyCount));
+            .Select(static peer => Line(NameOf(peer.Member), peer.Hash!.CurrentRevision, peer.Hash.KeyCount));
         return string.Join("; ", others.Prepend(Line($"{options.Name} (this member)", store.CurrentRevision, store.KeyCount)));
     }
 

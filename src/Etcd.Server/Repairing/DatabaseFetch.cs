@@ -60,7 +60,11 @@ internal sealed class DatabaseFetch(
                 hashes, async (voter, hash) => hash ?? await AskAsync(voter, head.Revision, head, cancellationToken)));
         }
         if (!Confirm(hashes))
-            throw new IOException($"no quorum confirms the keys of member {source.Name}; check that all other members run");
+        {
+            throw new IOException($"no quorum confirms the keys of member {source.Name}; " + (hashes.Contains(null)
+                ? "check that all other members run"
+                : "their data may differ, which `etcdctl doctor` shows"));
+        }
         files.DeleteFile(snapshots.DatabasePath(head.Metadata.Index));
         incoming.Complete(head.Metadata.Index);
         return new Snapshot(head.Metadata, document);

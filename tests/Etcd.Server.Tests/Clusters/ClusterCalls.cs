@@ -36,6 +36,13 @@ internal static class ClusterCalls
         }
     }
 
+    public static async Task CompactAsync(this Member member, long revision)
+    {
+        var request = new CompactionRequest { Revision = revision, Physical = true };
+        ApplyResult result = await member.ProposeAsync(RequestKind.Compaction, request.ToByteArray(), Identity.None, CancellationToken.None);
+        Assert.Null(result.Error);
+    }
+
     public static uint Hash(this Member member)
     {
         Assert.Null(member.Kv.HashKv(0, out KeyValueHash hash));

@@ -2,10 +2,7 @@ using System.Collections.Concurrent;
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
 using Etcd.Server.Boot;
-using Etcd.Store.Apply;
-using Etcd.Store.Auth;
 using Etcd.TestKit.Cluster;
-using Google.Protobuf;
 
 namespace Etcd.Server.Tests.Clusters;
 
@@ -71,9 +68,9 @@ public sealed class CorruptionTests
             alarmAtFirstQuestion.TryAdd(hash.HashRevision, leader.Alarms.HasCorrupt);
             return url == TestCluster.PeerUrl(name) && hash.HashRevision == 8 ? hash with { Hash = hash.Hash + 1 } : hash;
         };
-        await CompactAsync(cluster["a"], 5);
+        await cluster["a"].CompactAsync(5);
         await TestCluster.WaitUntilAsync(() => alarmAtFirstQuestion.ContainsKey(5), "the leader does not check");
-        await CompactAsync(cluster["a"], 8);
+        await cluster["a"].CompactAsync(8);
         await TestCluster.WaitUntilAsync(() => leader.Alarms.HasCorrupt, "no alarm");
         Assert.False(alarmAtFirstQuestion[8]);
         Assert.Equal(wrong.MemberId, Assert.Single(leader.Alarms.Get(AlarmType.Corrupt)).MemberID);
@@ -93,7 +90,7 @@ public sealed class CorruptionTests
         cluster.Network.Tampers = (url, hash) => url != TestCluster.PeerUrl(name) || hash.HashRevision != 8 ? hash
             : Interlocked.Increment(ref questions) == 1 ? hash with { CompactRevision = 8 } // As while its compaction runs.
             : hash with { Hash = hash.Hash + 1 };
-        await CompactAsync(cluster["a"], 8);
+        await cluster["a"].CompactAsync(8);
         await TestCluster.WaitUntilAsync(() => leader.Alarms.HasCorrupt, "no alarm");
         Assert.Equal(late.MemberId, Assert.Single(leader.Alarms.Get(AlarmType.Corrupt)).MemberID);
     }
@@ -105,7 +102,7 @@ public sealed class CorruptionTests
         await cluster.StartAsync("a");
         long revision = await cluster["a"].PutSoonAsync("k");
         await cluster["a"].PutSoonAsync("k");
-        await CompactAsync(cluster["a"], revision);
+        await cluster["a"].CompactAsync(revision);
         Assert.Null(cluster["a"].PeerAnswers.HashKv(revision, CancellationToken.None).Refusal);
         await cluster.StopAsync("a");
 
@@ -249,11 +246,4 @@ public sealed class CorruptionTests
             member.Kv.CompactedRevision == revision && member.PeerAnswers.HashKv(revision, CancellationToken.None) is { Refusal: null } hash
             && hash.CompactRevision < revision),
         "a member does not compact");
-
-    private static async Task CompactAsync(Member member, long revision)
-    {
-        var request = new CompactionRequest { Revision = revision, Physical = true };
-        ApplyResult result = await member.ProposeAsync(RequestKind.Compaction, request.ToByteArray(), Identity.None, CancellationToken.None);
-        Assert.Null(result.Error);
-    }
 }

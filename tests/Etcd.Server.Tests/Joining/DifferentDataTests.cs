@@ -90,12 +90,7 @@ public sealed class DifferentDataTests : IAsyncDisposable
     [Fact]
     public async Task Member_ThatExitedForAnotherHash_DoesNotPassByItsRevisionAtItsNextStart()
     {
-        await using (var other = new TestCluster())
-        {
-            await other.StartAsync("s");
-            await other["s"].PutSoonAsync("other");
-            await _cluster.RestoreAsync("c", other.Save("s"));
-        }
+        await RestoreOtherContentAsync("c");
         await StartQuorumAsync(await SnapshotWithAsync("same-revision"));
         await (await StartLargeAsync("c")).RefusalAsync();
         await _cluster.StopAsync("c");
@@ -114,6 +109,36 @@ public sealed class DifferentDataTests : IAsyncDisposable
         Assert.Equal((false, true), (again.IsReady, again.DiffersFromPeers));
         hashesAreQuick.SetResult();
         Assert.EndsWith("found data inconsistency with peers", (await again.RefusalAsync()).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Member_FromASnapshotWithAnotherCompaction_Exits()
+    {
+        await SnapshotWithAsync("first");
+        string snapshot = await SnapshotWithAsync("second");
+        await StartQuorumAsync(snapshot);
+        await _source["s"].CompactAsync(2);
+        await _cluster.RestoreAsync("c", _source.Save("s"));
+
+        Member other = await StartAsync("c");
+
+        Assert.EndsWith("found data inconsistency with peers", (await other.RefusalAsync()).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Member_WithAnotherHash_ExitsAlsoIfTheNewestRevisionIsCompacted()
+    {
+        await RestoreOtherContentAsync("c");
+        await StartQuorumAsync(await SnapshotWithAsync("same-revision"));
+        await _cluster["a"].CompactAsync(await _cluster["a"].PutSoonAsync("k"));
+        // Until this member has compacted, too.
+        _cluster.Network.DelaysHash = (_, _) => TestCluster.WaitUntilAsync(
+            () => _lines.All.Count(static line => line.Contains("finished scheduled compaction", StringComparison.Ordinal)) == 3,
+            "no compaction");
+
+        Member other = await StartAsync("c");
+
+        Assert.EndsWith("found data inconsistency with peers", (await other.RefusalAsync()).Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -147,6 +172,15 @@ public sealed class DifferentDataTests : IAsyncDisposable
     {
         await _cluster.RestoreAsync("c", await SnapshotWithAsync("old"));
         await StartQuorumAsync(await SnapshotWithAsync("new"));
+    }
+
+    /// <summary>At the revision of the first <see cref="SnapshotWithAsync"/>.</summary>
+    private async Task RestoreOtherContentAsync(string name)
+    {
+        await using var other = new TestCluster();
+        await other.StartAsync("s");
+        await other["s"].PutSoonAsync("other");
+        await _cluster.RestoreAsync(name, other.Save("s"));
     }
 
     private async Task StartQuorumAsync(string snapshot)

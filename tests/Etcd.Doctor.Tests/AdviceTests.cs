@@ -51,6 +51,23 @@ public sealed class AdviceTests
     }
 
     [Fact]
+    public void Members_ThatDifferOnlyInTheirHashes_AreToldApart_AndOneOfTheMajorityIsSaved()
+    {
+        ClusterFacts facts = Holding((5, 4), (5, 4), (5, 4));
+        facts = facts with { Members = [.. facts.Members.Select(member => member with { Hash = new(member.Id == 1 ? 8u : 7u, -1) })] };
+
+        Finding finding = facts.OnlyFinding();
+
+        Assert.Contains("(m1: revision 5, 4 keys, hash 8; m2: revision 5, 4 keys, hash 7;", finding.What, StringComparison.Ordinal);
+        Assert.EndsWith("snapshot save member-2.db", finding.Cure, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Data_WithoutComparableHashes_IsNotChecked() => Assert.Contains(
+        Diagnosis.Of(Clusters.Healthy with { LacksComparableHashes = true }, []).NotChecked,
+        static gap => gap.StartsWith("whether all members have the same data", StringComparison.Ordinal));
+
+    [Fact]
     public void SecondMember_ThatNeverCame_IsDroppedByForceAndNotByACallThatNeedsIt()
     {
         ClusterFacts facts = Clusters.Healthy with { Members = [Clusters.Member(1) with { LeaderId = 0 }, new MemberFacts { Endpoint = "", Id = 2 }] };

@@ -17,6 +17,10 @@ internal static class DataCheck
             .Select(static finding => finding with { Check = "alarms", What = $"alarm CORRUPT: {finding.What}" });
     }
 
+    public static IEnumerable<string> NotChecked(ClusterFacts facts) => facts.LacksComparableHashes
+        ? ["whether all members have the same data: a hash was rejected or took too long, or their compactions differ"]
+        : [];
+
     private static Finding OfAlarm(AlarmMember alarm, AlarmMember[] all, ClusterFacts facts, Cures cures)
     {
         string id = $"{alarm.MemberID:x}";
@@ -45,7 +49,8 @@ internal static class DataCheck
 
     private static Finding Undecided(ClusterFacts facts, Cures cures)
     {
-        MemberFacts fullest = facts.Answering.MaxBy(static member => (member.Revision, member.KeyCount))!;
+        int Agreeing(MemberFacts member) => facts.Answering.Count(other => other.Hash is not null && other.Hash == member.Hash);
+        MemberFacts fullest = facts.Answering.MaxBy(member => (member.Revision, member.KeyCount, Agreeing(member)))!;
         string what = $"the members have different data{Contents(facts)}. Delete nothing. "
             + $"If that of {fullest.Title} is the right one, save it, stop all members, and restore each from that one file";
         return Found(what, Save(fullest, cures)) with { NeedsQuorum = false };
@@ -69,7 +74,8 @@ internal static class DataCheck
     private static string Contents(ClusterFacts facts)
     {
         MemberFacts[] known = [.. facts.Answering.Where(static one => one.Revision > 0)];
-        IEnumerable<string> lines = known.Select(static one => $"{one.Title}: revision {one.Revision}, {one.KeyCount} keys");
+        IEnumerable<string> lines = known.Select(static one =>
+            $"{one.Title}: revision {one.Revision}, {one.KeyCount} keys{(one.Hash is { } hash ? $", hash {hash.Value}" : "")}");
         return known.Length == 0 ? "" : $" ({string.Join("; ", lines)})";
     }
 

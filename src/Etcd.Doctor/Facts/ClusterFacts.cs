@@ -18,6 +18,9 @@ public sealed record ClusterFacts
     /// <summary>Why members, alarms and leases could not be read; null if they could.</summary>
     public string? Refusal { get; init; }
 
+    /// <summary>Some member that has data gave no hash, or one of another compaction.</summary>
+    public bool LacksComparableHashes { get; init; }
+
     public IEnumerable<MemberFacts> Answering => Members.Where(static member => member.Answers);
 
     public IEnumerable<MemberFacts> Voters => Members.Where(static member => member is { IsLearner: false, IsUnlisted: false });

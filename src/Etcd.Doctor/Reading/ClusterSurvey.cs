@@ -128,7 +128,13 @@ public sealed class ClusterSurvey(EtcdClient client, MemberReader reader, TimeSp
             (HashKVResponse? hash, _) = await TryAsync(token => client.Maintenance.HashKvAsync(member.Endpoint, revision, token), cancellationToken);
             return await ReadAgainAsync(member with { Hash = hash is null ? null : new HashFacts(hash.Hash, hash.CompactRevision) }, cancellationToken);
         }
-        return facts with { Members = await Task.WhenAll(facts.Members.Select(HashAsync)) };
+        MemberFacts[] members = await Task.WhenAll(facts.Members.Select(HashAsync));
+        long[] compactions = [.. members.Select(static member => member.Hash?.CompactRevision).OfType<long>()];
+        return facts with
+        {
+            Members = members,
+            LacksComparableHashes = compactions.Length < comparable.Length || compactions.Distinct().Count() > 1,
+        };
     }
 
     private async Task<MemberFacts> ReadAgainAsync(MemberFacts before, CancellationToken cancellationToken)

@@ -56,6 +56,21 @@ internal sealed class SnapshotTarget : IDisposable
         }
     }
 
+    /// <summary>Before the first write.</summary>
+    public void RequireRoom(long bytes)
+    {
+        try
+        {
+            // A save that was killed has left its file, whose room is used again.
+            if (_part is not null)
+                s_files.RequireRoom(_part.Path, bytes - _part.Length);
+        }
+        catch (IOException problem)
+        {
+            throw new ExitException(ExitCode.Interrupted, $"could not write snapshot: {problem.Message}");
+        }
+    }
+
     public void Write(ReadOnlySpan<byte> bytes)
     {
         try

@@ -111,6 +111,8 @@ internal static class SnapshotCommands
         log.Info("fetching snapshot", ("endpoint", endpoint));
         await foreach (SnapshotResponse piece in client.Maintenance.SnapshotAsync(cancellationToken))
         {
+            if (last.Blob.IsEmpty)
+                target.RequireRoom(piece.Blob.Length + (long)piece.RemainingBytes);
             target.Write(piece.Blob.Span);
             last = piece;
         }

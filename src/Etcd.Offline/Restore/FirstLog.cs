@@ -22,6 +22,7 @@ internal static class FirstLog
         clusterId ??= ClusterIdentity.ClusterId(members.Select(static member => member.Id));
         var identity = new MemberMetadata(members.Single(member => member.Name == name).Id, clusterId.Value);
         var options = new WalOptions { Dialect = Dialect, PreparesSegmentsInBackground = false, Keys = keys };
+        files.RequireRoom(directory, options.SegmentBytes);
         using WriteAheadLog wal = WriteAheadLog.Create(files, directory, identity.Encode(), options);
         Entry[] entries = [.. members.Select(static (member, i) => EntryFor(member, (ulong)i + 1))];
         wal.Save(new HardState(position.Term, members[0].Id, position.Index), entries);

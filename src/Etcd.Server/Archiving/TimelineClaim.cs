@@ -122,8 +122,16 @@ internal sealed class TimelineClaim(
 
     public async Task<Ownership> JudgeAsync(SegmentHeader head, CancellationToken cancellationToken)
     {
-        if (head.Timeline.ClusterId != source.ClusterId || head.Timeline == _claim?.Former)
+        if (head.Timeline == _claim?.Former)
             return Ownership.Foreign;
+        if (head.Timeline.ClusterId != source.ClusterId)
+        {
+            // A member that joins a restored cluster learns only from the others that it may begin a timeline.
+            if (MayInherit && !await source.ConfirmAsync(cancellationToken))
+                return Ownership.Undecided;
+            await InheritAsync(cancellationToken);
+            return Ownership.Foreign;
+        }
         if (source.AppliedIndex < head.LastIndex && !await source.ConfirmAsync(cancellationToken))
             return Ownership.Undecided;
         // The log of a cluster that was forced still matches the timeline that it has left.

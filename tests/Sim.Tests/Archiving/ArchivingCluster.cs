@@ -112,14 +112,14 @@ internal sealed class ArchivingCluster
     }
 
     /// <summary>Adds a learner, and lets it catch up.</summary>
-    public SimMember Join()
+    public SimMember Join(double seconds = 6)
     {
         int number = _members.Count;
         Change(_members[0], new MembershipRequest(MembershipAction.AddLearner, 0, [World.PeerUrl(number)]));
         SimMember learner = _newMember(number);
         (learner.Options.JoinExisting, learner.Options.InitialCluster) = (true, World.InitialCluster(number + 1));
         _members.Add(learner);
-        Idle(6);
+        Idle(seconds);
         return learner;
     }
 

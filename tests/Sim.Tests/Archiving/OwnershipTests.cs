@@ -71,6 +71,31 @@ public sealed class OwnershipTests
         Assert.Contains("two clusters", Assert.Throws<ArchiveException>(() => old.Restore()).Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void MemberThatJoinsARestoredCluster_BeforeItsTimelineBegins_IsNotRejected()
+    {
+        var old = new ArchivingCluster();
+        old.Write(2);
+        old.Kill();
+        var restored = new ArchivingCluster(1, static (_, options) => options with { InitialClusterToken = "new" }, beside: old);
+        restored.Kill();
+        Claim.Restored.Write(restored.Members[0].Disk, "/data/member");
+        restored.Boot();
+        restored.Write(3);
+
+        SimMember learner = restored.Join(seconds: 0);
+
+        for (int step = 0; step < 100; step++)
+        {
+            restored.Idle(0.05);
+            Assert.DoesNotContain(
+                learner.Running?.Archive?.Problems ?? [],
+                static problem => problem.Message.Contains("another cluster", StringComparison.Ordinal));
+        }
+        restored.Write(40);
+        Assert.All(restored.Statuses, static status => Assert.Equal((2, 0), (status.Timeline, status.Problems.Count)));
+    }
+
     /// <summary>It has the claim and the chain's last entry, and the original is silent.</summary>
     [Theory]
     [InlineData(1, false)]

@@ -53,6 +53,11 @@ public sealed class Gate : IDisposable
     /// <summary>Null for a certificate that may connect to the client port.</summary>
     public string? WhyRejected(X509Certificate2 certificate) => WhyRejected(Credential.Of(certificate));
 
+    /// <summary>A member without the cluster's data knows no clients, so it must not tell one that its certificate is revoked.
+    /// <see cref="Watch"/> then closes the connection, and the client calls another member.</summary>
+    public string? WhyRejectedInHandshake(X509Certificate2 certificate) =>
+        _member.Readiness == Readiness.Starting ? null : WhyRejected(certificate);
+
     /// <summary>Null for a certificate that may call the peer port.</summary>
     public string? WhyNoPeer(X509Certificate2 certificate)
     {

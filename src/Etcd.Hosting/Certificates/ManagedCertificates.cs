@@ -65,7 +65,7 @@ internal sealed class ManagedCertificates(ManagedMember managed) : ICallerRegist
             () => OverdueClients.Select(static client => new[] { client.Address, client.Name, $"{client.NotAfter:u}" }));
     }
 
-    public string? WhyRejected(X509Certificate2 certificate) => _gate.WhyRejected(certificate);
+    public string? WhyRejected(X509Certificate2 certificate) => _gate.WhyRejectedInHandshake(certificate);
 
     public bool HasClient(string name) => _gate.HasClient(name);
 

@@ -95,6 +95,43 @@ public sealed class RejoinTests
     }
 
     [Fact]
+    public async Task Member_WithoutTheClustersData_DoesNotCallItsClientsRevoked()
+    {
+        await using var cluster = new ManagedCluster { Adjust = static _ => { } };
+        await cluster.InitAsync("a");
+        await cluster.StartAsync("a");
+        await cluster.AddAsync("c");
+        await ManagedCluster.UntilAsync(async () => !(await cluster.MembersAsync()).Any(static member => member.IsLearner));
+        await cluster.JoinAsync("b", await cluster.InviteAsync("b"));
+        // Without a leader, b gets no data.
+        await cluster.StopAsync("c");
+        using EtcdClient root = cluster.RootOf("a");
+        string atA = $"https://127.0.0.1:{cluster.PortsOf("a").Client}";
+        await ManagedCluster.UntilAsync(async () => (await root.Maintenance.StatusAsync(atA, Cancellation)).Leader == 0);
+        Task start = cluster.StartAsync("b");
+        string[] files = [.. ((string[])["ca.pem", "client.pem", "client-key.pem"]).Select(name => cluster.PathOf("a", $"client/{name}"))];
+        var options = new EtcdClientOptions
+        {
+            Endpoints = [$"https://127.0.0.1:{cluster.PortsOf("b").Client}"],
+            RequestTimeout = TimeSpan.FromSeconds(1),
+        };
+        using var client = new EtcdClient(options.UseTls(files[0], files[1], files[2]));
+
+        string failure = "";
+        await ManagedCluster.UntilAsync(async () =>
+        {
+            failure = $"{await Record.ExceptionAsync(() => client.Kv.GetStringAsync("key", Cancellation))}";
+            return !failure.Contains("refused", StringComparison.OrdinalIgnoreCase); // Until it listens.
+        });
+
+        Assert.NotEmpty(failure);
+        Assert.DoesNotContain("revoked", failure, StringComparison.Ordinal);
+        Assert.DoesNotContain("no connection available", failure, StringComparison.Ordinal); // It was not let in.
+        await cluster.StartAsync("c");
+        await start;
+    }
+
+    [Fact]
     public async Task EmbeddedMember_ThatFindsDamage_RepairsItselfWithoutItsHost()
     {
         await using var cluster = new ManagedCluster();

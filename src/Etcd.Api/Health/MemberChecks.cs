@@ -38,7 +38,7 @@ internal static class MemberChecks
     {
         if (member.IsDiskFull)
             yield return new(HealthLevel.Error, "has a full disk") { Fix = "free some space on the disk of its data directory" };
-        if (member.Stall > s_hung)
+        else if (member.Stall > s_hung)
             yield return new(HealthLevel.Error, "has a disk that does not respond") { Fix = "check the disk of its data directory" };
         if (member.Backend.IsNearQuota)
             yield return new(HealthLevel.Warning, "has a database near its quota") { Fix = AskDoctor };

@@ -24,11 +24,13 @@ public static class AuditHealth
             "make the member's user the file's owner and a member of its group, set group and mode again, and restart the member");
         Add("audit-checkpoint", HealthRisk.Security, HealthLevel.Warning, static status => status.CheckpointProblem,
             "cannot save its audit checkpoint in the data directory",
-            "free space there, and let the member write to the folder audit");
+            "free space there, and let the member write to that folder", log.StateFolder);
 
-        void Add(string name, HealthRisk risk, HealthLevel level, Func<AuditStatus, string?> causeOf, string summary, string fix) =>
+        void Add(
+            string name, HealthRisk risk, HealthLevel level, Func<AuditStatus, string?> causeOf, string summary, string fix,
+            string? path = null) =>
             checks.Add(name, risk, () => log.Status is var status && causeOf(status) is { } cause
-                ? [new HealthProblem(level, summary) { Cause = $"{status.Path}: {cause}", Fix = fix }]
+                ? [new HealthProblem(level, summary) { Cause = $"{path ?? status.Path}: {cause}", Fix = fix }]
                 : []);
     }
 }

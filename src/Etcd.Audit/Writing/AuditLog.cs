@@ -40,7 +40,7 @@ public sealed class AuditLog : IDisposable
     {
         (_options, _executor, _log, _file) = (options, executor, log, target as FileTarget);
         (StartIndex, FollowsCrash) = (start.Lines.Position.Index, start.First.IsUnclean);
-        PublicKey = key.PublicKey;
+        (PublicKey, StateFolder) = (key.PublicKey, member.StateDirectory);
         MaxSubjectBytes = (int)Math.Clamp(member.QueueBytes / 16, EventPage.UsualSubjectBytes / 2, MostSubjectBytes);
         _queue = new EventQueue(member.QueueBytes, StartIndex);
         if (member.IsRestored)
@@ -60,6 +60,9 @@ public sealed class AuditLog : IDisposable
 
     /// <summary>Of the key that signs its checkpoints, in hex.</summary>
     public string PublicKey { get; }
+
+    /// <summary>Where the last checkpoint is kept.</summary>
+    public string StateFolder { get; }
 
     public AuditPolicy Policy => _options.Policy;
 

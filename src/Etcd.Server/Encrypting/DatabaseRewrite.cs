@@ -24,7 +24,12 @@ internal sealed class DatabaseRewrite(BatchingBackend backend, Defragmenter defr
     {
         if (_copy?.Exception?.GetBaseException() is { } failure)
         {
-            string fix = failure is CorruptException ? "replace this member" : $"check the disk of {options.SnapDirectory}, and make room";
+            string fix = failure switch
+            {
+                CorruptException => "replace this member",
+                NearQuotaException => $"it tries again; if it fails again, start it with --quota-backend-bytes={2 * backend.QuotaBytes}",
+                _ => $"check the disk of {options.SnapDirectory}, and make room",
+            };
             (_problem, _copy) = (new($"cannot rewrite the database: {failure.Message}", fix), null);
         }
         if (_problem is null && _copy is not { IsCompleted: false } && (_problem = FindLackOfRoom()) is null)

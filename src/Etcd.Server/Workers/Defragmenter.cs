@@ -43,7 +43,7 @@ internal sealed class Defragmenter : IDisposable
     private List<TaskCompletionSource> _served = [];
     private TaskCompletionSource? _rewrite;
     private long _began, _sizeBefore;
-    private bool _isDamaged;
+    private bool _isDamaged, _wasNearQuota;
 
     public Defragmenter(BatchingBackend backend, DiskReserve reserve, MemberOptions options, IMemberObserver observer, MemberEnd end, TimeProvider clock, Logger log, CancellationToken stopping)
     {
@@ -159,7 +159,12 @@ internal sealed class Defragmenter : IDisposable
 
     private IEnumerable<TimeSpan> Rewrite()
     {
-        using IEnumerator<long> steps = FileCleaning.Rewrite(_backend, FileCleaning.StepBytes).GetEnumerator();
+        // Or each attempt would take half of the room that the last has left.
+        while (_wasNearQuota && MvccStore.IsCompacting(_backend))
+            yield return s_wait;
+        _wasNearQuota = false;
+        using IEnumerator<long> steps =
+            FileCleaning.RewriteWithinQuota(_backend, FileCleaning.StepBytes, () => MvccStore.IsCompacting(_backend)).GetEnumerator();
         bool hasRoom;
         while (TryCopy(steps, out hasRoom))
             yield return TimeSpan.Zero;
@@ -232,6 +237,7 @@ internal sealed class Defragmenter : IDisposable
         }
         catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
         {
+            _wasNearQuota |= problem is NearQuotaException;
             _log.Warn("defragmentation ended early", LogField.Error(problem));
             Answer(problem);
         }

@@ -12,11 +12,26 @@ public static class FileCleaning
     /// <summary>A step reads and syncs so much, and a sync of the log may have to wait for both.</summary>
     public const int StepBytes = 1 << 20;
 
-    /// <summary>Replaces the file by a packed copy, which has the current data key. Compactions wait meanwhile; only the last step holds
-    /// commits back.</summary>
+    /// <summary>Replaces the file by a packed copy, which has the current data key. Compactions wait meanwhile. Commits wait for the
+    /// last step, and for each step once writes have doubled the copy.</summary>
     /// <param name="stepBytes">How much a step copies, about.</param>
     /// <returns>After each step, the length of the copy. Ending early deletes the copy.</returns>
     public static IEnumerable<long> Rewrite(BatchingBackend backend, long stepBytes) => Rewrite(backend, stepBytes, () => backend.NextKey);
+
+    /// <summary>As <see cref="Rewrite(BatchingBackend, long)"/>, for a copy that can be made later. While a compaction waits for it, the
+    /// database may grow by half of the room that its quota has left.</summary>
+    /// <exception cref="NearQuotaException">It has grown by more, and the copy is deleted.</exception>
+    public static IEnumerable<long> RewriteWithinQuota(BatchingBackend backend, long stepBytes, Func<bool> isCompactionWaiting)
+    {
+        long before = backend.NeededBytes;
+        foreach (long length in Rewrite(backend, stepBytes))
+        {
+            long grown = backend.NeededBytes - before;
+            if (grown > Math.Max(backend.QuotaBytes - backend.NeededBytes, stepBytes) && isCompactionWaiting())
+                throw new NearQuotaException($"it grew by {grown >> 20} MB while a compaction waited for the copy, and is near its quota");
+            yield return length;
+        }
+    }
 
     /// <summary>Replaces the file by a plain copy, which Go's etcd reads.</summary>
     public static void Decrypt(BatchingBackend backend)
@@ -72,10 +87,13 @@ public static class FileCleaning
                 using BoltRewrite copy = source.BeginRewrite(path, BucketNames.Of(Bucket.Key));
                 if (newKey() is var key && key != format.Key)
                     copy.Converter = new KeyChange(format, key);
-                // Writers that are faster than the copy would keep it from ending.
-                long mostBytes = 2 * source.InUseBytes;
-                while (copy.SizeBytes <= mostBytes && CopyNext(backend, source, copy, stepBytes))
+                long seenBytes = source.InUseBytes, mostBytes = 2 * seenBytes;
+                while (copy.SizeBytes <= mostBytes ? CopyNext(backend, source, copy, stepBytes)
+                    : Outrun(backend, source, copy, stepBytes, addedBytes: Math.Max(source.InUseBytes - seenBytes, 0)))
+                {
+                    seenBytes = source.InUseBytes;
                     yield return copy.SizeBytes;
+                }
                 backend.ReleasePages(); // Or closing the map would, while commits wait.
                 isDone = backend.BetweenCommits(current => current == source && Finish(backend, source, copy, path));
             }
@@ -98,6 +116,16 @@ public static class FileCleaning
         using BoltReadTransaction? reading = backend.BetweenCommits(current => current == source ? source.BeginRead() : null);
         return reading is not null && copy.CopyNext(reading, maxBytes);
     }
+
+    /// <summary>Writers that are faster than the copy would keep it from ending, and copying the rest at once would stop them for minutes.
+    /// So they wait for one step at a time, which copies twice what they have added since the last.</summary>
+    private static bool Outrun(BatchingBackend backend, BoltDatabase source, BoltRewrite copy, long stepBytes, long addedBytes) =>
+        backend.BetweenCommits(_ =>
+        {
+            long before = source.InUseBytes;
+            Commit(backend); // The commit loop may not get the lock between two steps.
+            return CopyNext(backend, source, copy, stepBytes + (2 * (addedBytes + Math.Max(source.InUseBytes - before, 0))));
+        });
 
     private static bool Finish(BatchingBackend backend, BoltDatabase source, BoltRewrite copy, string path)
     {

@@ -98,6 +98,55 @@ public sealed class FileCleaningTests : IDisposable
     }
 
     [Fact]
+    public void Rewrite_BesideFasterWrites_EndsWithoutALongStep()
+    {
+        const int WrittenPerStep = 2 * StepBytes;
+        List<long> lengths = [0];
+
+        foreach (long length in FileCleaning.Rewrite(Backend, StepBytes))
+        {
+            Assert.True(lengths.Count < 1000, "the copy does not end");
+            lengths.Add(length);
+            for (int i = 0; i < 10; i++)
+                _store.Put($"during/{lengths.Count}/{i}", new string('d', WrittenPerStep / 10));
+            Backend.CommitNow();
+        }
+
+        lengths.Add(Backend.SizeBytes);
+        Assert.All(lengths.Zip(lengths.Skip(1)), static step => Assert.InRange(step.Second - step.First, 0, 10 * WrittenPerStep));
+        _store.Reopen();
+        Assert.Equal(10 * (lengths.Count - 2), Backend.Records().Count(static record => record.Contains("during/", StringComparison.Ordinal)));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void RewriteWithinQuota_AtHalfOfTheRoom_GivesWayOnlyToACompaction(bool isCompactionWaiting)
+    {
+        const long QuotaBytes = 2_000_000;
+        using var backend = BatchingBackend.Open(_store.Disk, "/data/small", Options with { QuotaBackendBytes = QuotaBytes }, TimeProvider.System);
+        long revision = 1;
+        void Write(long untilBytes)
+        {
+            while (backend.NeededBytes < untilBytes)
+            {
+                backend.Apply((ulong)++revision, () => backend.AppendRecord(revision, new string('v', 10_000)));
+                backend.CommitNow();
+            }
+        }
+        Write(QuotaBytes / 2);
+        using IEnumerator<long> steps = FileCleaning.RewriteWithinQuota(backend, StepBytes, () => isCompactionWaiting).GetEnumerator();
+        Assert.True(steps.MoveNext());
+        Write(QuotaBytes * 7 / 10);
+        Assert.True(steps.MoveNext());
+        Write(QuotaBytes * 8 / 10);
+
+        Exception? failure = Xunit.Record.Exception(() => steps.MoveNext());
+
+        Assert.Equal((isCompactionWaiting, !isCompactionWaiting), (failure is NearQuotaException, backend.KeepsRecords));
+    }
+
+    [Fact]
     public void Rewrite_HandsTheReplacedFileOver_StillOpen()
     {
         long length = File.Length;

@@ -41,7 +41,10 @@ public sealed record Diagnosis(string Praise, IReadOnlyList<Finding> Findings)
         Finding[] findings = [.. s_checks.SelectMany(check => check(facts, cures)).OrderByDescending(static finding => finding.Severity)];
         if (findings.FirstOrDefault(static finding => finding.Check == QuorumCheck.Name) is { } quorum)
             findings = [.. findings.Select(finding => finding.NeedsQuorum ? AfterQuorum(finding, quorum) : finding)];
-        return new Diagnosis(Healthy(facts), findings) { NotChecked = [.. ReportedCheck.NotChecked(facts), .. DataCheck.NotChecked(facts)] };
+        return new Diagnosis(Healthy(facts), findings)
+        {
+            NotChecked = [.. ReportedCheck.NotChecked(facts), .. DataCheck.NotChecked(facts)],
+        };
     }
 
     /// <summary>For programs and for the console: <c>healthy</c>, <c>headline</c> and <c>findings</c>.</summary>

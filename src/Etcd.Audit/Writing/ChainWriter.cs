@@ -42,7 +42,8 @@ internal sealed class ChainWriter(
         _batch = queue.Take();
         _loss += _batch.Loss;
         WriteBatch();
-        if (endsWithCheckpoint || clock.GetElapsedTime(_savedAt) >= (lines.Position.Sequence > _savedSequence ? s_busyInterval : s_idleInterval))
+        if (endsWithCheckpoint
+            || clock.GetElapsedTime(_savedAt) >= (lines.Position.Sequence > _savedSequence ? s_busyInterval : s_idleInterval))
             Save(Sign(new Checkpoint(Checkpoint.Periodic)));
     });
 

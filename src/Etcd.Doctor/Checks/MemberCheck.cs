@@ -24,7 +24,7 @@ internal static class MemberCheck
             {
                 Member = member.Title,
                 Fix = member.IsLearner
-                    ? "if it runs, do not remove it: it has not got the cluster's data yet, and its log says why, such as a disk without room"
+                    ? "if it runs, do not remove it: it lacks the cluster's data so far, and its log says why, such as a full disk"
                     : "if it was left out of a restore, stop it and restore it with the same command as the others",
                 Cure = cures.Anywhere("member", "remove", id),
                 NeedsQuorum = true,

@@ -72,7 +72,7 @@ internal sealed class PeerComparison(
         if (likeness == Likeness.Same && isFounder && theirs.AuthRevision is { } users)
             likeness = Place(users, before.Users, after.Users, isCurrent);
         // Snapshots of one revision may differ in their compaction, and then have no comparable hashes.
-        if (revision == 0 && likeness == Likeness.Same && isOurs && (isFounder || needsHash)
+        if (theirs.HashRevision > 0 && likeness == Likeness.Same && isOurs && (isFounder || needsHash)
             && Place(Math.Max(theirs.CompactRevision, 0), before.Compaction, after.Compaction, isCurrent) != Likeness.Same)
             likeness = Likeness.Other;
         if (revision == 0 && likeness is Likeness.Same or Likeness.Unknown)

@@ -19,7 +19,7 @@ internal sealed class PeerHashes(
 
     private IEnumerable<StoredMember> Others => cluster.Current.Members.Where(member => member.Id != memberId);
 
-    /// <summary>The responses of those that had one. A member that has yet to apply the revision gets the time of a request for it.</summary>
+    /// <summary>The responses of those that had one. One that has yet to apply the revision gets a request's time for that.</summary>
     public Task<IReadOnlyList<(ulong MemberId, PeerHash Hash)>> AskAllAsync(long revision, CancellationToken cancellationToken) =>
         CollectAsync(async member =>
         {

@@ -106,8 +106,9 @@ internal sealed class StartCheck(
                 _hasPassed = !givesUp;
                 break;
             }
+            bool hashDiffers = peers.Any(static peer => peer.Likeness == Likeness.Other);
             if (_foundDifference)
-                await OweAsync(peers.Any(static peer => peer.Likeness == Likeness.Other) ? OwedComparison.Hashes : OwedComparison.Revisions);
+                await OweAsync(hashDiffers ? OwedComparison.Hashes : OwedComparison.Revisions);
             // Twice in a row: hashes of Go's etcd can be wrong during a compaction.
             if (verdict == Verdict.Exit && before == Verdict.Exit)
             {

@@ -52,8 +52,8 @@ internal sealed class DatabaseFetch(
         if (DatabasePeek.ReadKeyHeader(files, incoming.TemporaryPath) is { } header)
             options.Keys.Open(header, $"the database of member {source.Name}", cancellationToken);
         PeerHash?[] hashes = await collecting;
-        // A voter that was restarting may be back, and asking it costs less than another transfer. The others have had their say:
-        // by now a compaction may have removed what they differed in.
+        // A voter that was restarting may be back, and asking it costs less than another transfer. Those that have responded are not
+        // asked again: a compaction may have removed what they differed in.
         if (!Confirm(hashes))
         {
             hashes = await Task.WhenAll(voters.Zip(

@@ -115,7 +115,8 @@ public sealed class FileCleaningTests : IDisposable
         lengths.Add(Backend.SizeBytes);
         Assert.All(lengths.Zip(lengths.Skip(1)), static step => Assert.InRange(step.Second - step.First, 0, 10 * WrittenPerStep));
         _store.Reopen();
-        Assert.Equal(10 * (lengths.Count - 2), Backend.Records().Count(static record => record.Contains("during/", StringComparison.Ordinal)));
+        int kept = Backend.Records().Count(static record => record.Contains("during/", StringComparison.Ordinal));
+        Assert.Equal(10 * (lengths.Count - 2), kept);
     }
 
     [Theory]
@@ -124,7 +125,8 @@ public sealed class FileCleaningTests : IDisposable
     public void RewriteWithinQuota_AtHalfOfTheRoom_GivesWayOnlyToACompaction(bool isCompactionWaiting)
     {
         const long QuotaBytes = 2_000_000;
-        using var backend = BatchingBackend.Open(_store.Disk, "/data/small", Options with { QuotaBackendBytes = QuotaBytes }, TimeProvider.System);
+        BackendOptions options = Options with { QuotaBackendBytes = QuotaBytes };
+        using var backend = BatchingBackend.Open(_store.Disk, "/data/small", options, TimeProvider.System);
         long revision = 1;
         void Write(long untilBytes)
         {

@@ -194,6 +194,9 @@ public class GrpcChannelTests
 
         RpcException gone = await Assert.ThrowsAsync<RpcException>(() => call.ReadAsync(Cancelled).AsTask());
         Assert.Equal(StatusCode.Unavailable, gone.Status.Code);
+        // The stream may end before its connection does, and one more call is then written to that.
+        Exception next = await Assert.ThrowsAnyAsync<Exception>(() => CallAsync(channel));
+        Assert.True(next is NoConnectionException or RpcException { Status.Code: StatusCode.Unavailable }, next.ToString());
         await Assert.ThrowsAsync<NoConnectionException>(() => CallAsync(channel));
     }
 

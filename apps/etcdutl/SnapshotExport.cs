@@ -2,7 +2,6 @@ using Etcd.Bolt;
 using Etcd.Cli;
 using Etcd.Cli.Text;
 using Etcd.Cryptography;
-using Etcd.Foundation.Files;
 using Etcd.Offline;
 using Etcdutl.Archive;
 
@@ -65,8 +64,7 @@ internal sealed class SnapshotExport : IDisposable
     private void Copy(ProgressLine progress)
     {
         using BoltDatabase database = BoltDatabase.Open(Invocation.Files, Scratch.Database, cancellation: _run.Interrupted);
-        if (_target.PartPath is { } part)
-            Invocation.Files.RequireRoom(part, database.SizeBytes);
+        _target.RequireRoom(database.SizeBytes);
         using BoltSnapshot snapshot = database.BeginSnapshot();
         var hash = Digest.StartSha256();
         byte[] chunk = new byte[ChunkBytes];

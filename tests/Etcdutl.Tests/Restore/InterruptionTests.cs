@@ -69,6 +69,18 @@ public sealed class InterruptionTests
         Assert.Equal(["snapshot"], disk.List("/"));
     }
 
+    [Fact]
+    public async Task Restore_RoomForTheDatabaseButNotForTheLog_SaysSoAndLeavesNothing()
+    {
+        CrashDisk disk = NewDisk();
+        disk.ReportedFreeBytes = 30_000_000;
+
+        Exception failure = await Assert.ThrowsAnyAsync<Exception>(() => RunAsync(disk, "", CancellationToken.None));
+
+        Assert.Contains("it needs 65 MB, and 30 MB are free", failure.Message, StringComparison.Ordinal);
+        Assert.Equal(["snapshot"], disk.List("/"));
+    }
+
     private static CrashDisk NewDisk()
     {
         var disk = new CrashDisk(seed: 1);

@@ -111,12 +111,12 @@ internal sealed class BaseUpload(
         await writer.CompleteAsync(cancellationToken);
     }
 
-    // The pages that the copy sees are not reused, so the database grows under a slow store. It may take half of the room that there is.
+    // The pages that the copy sees are not reused, so the database grows under a slow store.
     private void CheckRoom()
     {
         BatchingBackend backend = source.Rooms.Backend;
         long held = backend.PendingPageBytes;
-        if (held > HarmlessBytes && (held > backend.QuotaBytes - backend.NeededBytes || held > files.FreeBytes(options.SnapDirectory)))
+        if (held > HarmlessBytes && (backend.HasTakenHalfOfTheRoom(held) || held > files.FreeBytes(options.SnapDirectory)))
         {
             throw Rejected(
                 $"the database grew by {held >> 20} MB during the upload, and has little room left",

@@ -141,16 +141,16 @@ internal sealed class Defragmenter : IDisposable
             foreach (TimeSpan pause in MovePages(Defragmentation.Thorough(_backend, PagesPerStep), restPerWork: 0))
                 yield return pause;
         }
-        bool hasRoom = HasRoomForCopy;
-        if (hasRoom)
+        IOException? lackOfRoom = HasRoomForCopy ? null : NoRoomOnDisk();
+        if (lackOfRoom is null)
         {
-            using IEnumerator<long> steps = FileCleaning.Rewrite(_backend, FileCleaning.StepBytes).GetEnumerator();
-            while (TryCopy(steps, out hasRoom))
+            using IEnumerator<long> steps = BeginCopy();
+            while (TryCopy(steps, out lackOfRoom))
                 yield return TimeSpan.Zero;
         }
-        if (hasRoom)
+        if (lackOfRoom is null)
             yield break;
-        _log.Info("the disk has no room for a copy of the database; it is packed in place, and its free pages are overwritten");
+        _log.Info("the database is packed in place, and its free pages are overwritten", ("reason", lackOfRoom.Message));
         foreach (TimeSpan pause in MovePages(Defragmentation.Thorough(_backend, PagesPerStep), restPerWork: 0))
             yield return pause;
         foreach (bool hasWorked in FileCleaning.Erase(_backend, FileCleaning.StepBytes))
@@ -162,30 +162,35 @@ internal sealed class Defragmenter : IDisposable
         // Or each attempt would take half of the room that the last has left.
         while (_wasNearQuota && MvccStore.IsCompacting(_backend))
             yield return s_wait;
-        _wasNearQuota = false;
-        using IEnumerator<long> steps =
-            FileCleaning.RewriteWithinQuota(_backend, FileCleaning.StepBytes, () => MvccStore.IsCompacting(_backend)).GetEnumerator();
-        bool hasRoom;
-        while (TryCopy(steps, out hasRoom))
+        using IEnumerator<long> steps = BeginCopy();
+        IOException? lackOfRoom;
+        while (TryCopy(steps, out lackOfRoom))
             yield return TimeSpan.Zero;
-        if (!hasRoom)
-            throw new IOException("the disk has no room for a copy");
+        _wasNearQuota = lackOfRoom is NearQuotaException;
+        if (lackOfRoom is not null)
+            throw lackOfRoom;
     }
+
+    private static IOException NoRoomOnDisk() => new("the disk has no room for a copy");
+
+    private IEnumerator<long> BeginCopy() =>
+        FileCleaning.RewriteWithinQuota(_backend, FileCleaning.StepBytes, () => MvccStore.IsCompacting(_backend)).GetEnumerator();
 
     // The copy must not take the room that the log needs for its next segment.
     private bool HasRoomForCopy => _reserve.HasFree(_backend.NeededBytes + (2 * _options.WalSegmentBytes));
 
-    /// <param name="hasRoom">False if the disk is full after all: other programs write to it, or a quota applies.</param>
-    private bool TryCopy(IEnumerator<long> steps, out bool hasRoom)
+    /// <param name="lackOfRoom">Why the copy gave up: the disk has filled since it began, or the database is near its quota.</param>
+    private bool TryCopy(IEnumerator<long> steps, out IOException? lackOfRoom)
     {
         try
         {
-            hasRoom = _reserve.HasFree(_options.WalSegmentBytes);
-            return hasRoom && steps.MoveNext();
+            lackOfRoom = _reserve.HasFree(_options.WalSegmentBytes) ? null : NoRoomOnDisk();
+            return lackOfRoom is null && steps.MoveNext();
         }
-        catch (IOException full) when (DiskErrors.IsNoSpace(full))
+        catch (IOException failure) when (failure is NearQuotaException || DiskErrors.IsNoSpace(failure))
         {
-            return hasRoom = false;
+            lackOfRoom = failure as NearQuotaException ?? NoRoomOnDisk();
+            return false;
         }
     }
 
@@ -237,7 +242,6 @@ internal sealed class Defragmenter : IDisposable
         }
         catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
         {
-            _wasNearQuota |= problem is NearQuotaException;
             _log.Warn("defragmentation ended early", LogField.Error(problem));
             Answer(problem);
         }

@@ -157,6 +157,9 @@ public sealed class BatchingBackend : IBackend, IDisposable
         return Read(static view => BackendHash.Compute(view.Pages.Transaction, view.Pages.Format));
     }
 
+    /// <summary>A long job that makes the database grow may take half of the room that the quota had left, and then gives up.</summary>
+    public bool HasTakenHalfOfTheRoom(long grownBytes) => grownBytes > QuotaBytes - NeededBytes;
+
     /// <summary>Does all steps of <see cref="FileCleaning.Rewrite(BatchingBackend, long)"/>.</summary>
     /// <exception cref="IOException">The disk refuses, for example because it has no room for the copy; nothing changed then.</exception>
     public void Defragment()

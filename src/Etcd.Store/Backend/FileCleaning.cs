@@ -18,16 +18,16 @@ public static class FileCleaning
     /// <returns>After each step, the length of the copy. Ending early deletes the copy.</returns>
     public static IEnumerable<long> Rewrite(BatchingBackend backend, long stepBytes) => Rewrite(backend, stepBytes, () => backend.NextKey);
 
-    /// <summary>As <see cref="Rewrite(BatchingBackend, long)"/>, for a copy that can be made later. While a compaction waits for it, the
-    /// database may grow by half of the room that its quota has left.</summary>
-    /// <exception cref="NearQuotaException">It has grown by more, and the copy is deleted.</exception>
+    /// <summary>As <see cref="Rewrite(BatchingBackend, long)"/>, for a member that serves.</summary>
+    /// <exception cref="NearQuotaException">A compaction waits for the copy, and the database has taken half of the room that its quota
+    /// had left. The copy is deleted.</exception>
     public static IEnumerable<long> RewriteWithinQuota(BatchingBackend backend, long stepBytes, Func<bool> isCompactionWaiting)
     {
         long before = backend.NeededBytes;
         foreach (long length in Rewrite(backend, stepBytes))
         {
             long grown = backend.NeededBytes - before;
-            if (grown > Math.Max(backend.QuotaBytes - backend.NeededBytes, stepBytes) && isCompactionWaiting())
+            if (grown > stepBytes && backend.HasTakenHalfOfTheRoom(grown) && isCompactionWaiting())
                 throw new NearQuotaException($"it grew by {grown >> 20} MB while a compaction waited for the copy, and is near its quota");
             yield return length;
         }

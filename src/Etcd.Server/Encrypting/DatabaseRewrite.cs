@@ -11,6 +11,7 @@ internal sealed class DatabaseRewrite(BatchingBackend backend, Defragmenter defr
 {
     private Task? _copy;
     private EncryptionProblem? _problem;
+    private bool _hasGivenWay;
 
     /// <summary>By which encryption makes the database grow. Measured once, for that reads the whole file.</summary>
     private double? _addedShare;
@@ -22,20 +23,25 @@ internal sealed class DatabaseRewrite(BatchingBackend backend, Defragmenter defr
     /// <returns>What keeps it from being copied; null if nothing does.</returns>
     public EncryptionProblem? Advance()
     {
-        if (_copy?.Exception?.GetBaseException() is { } failure)
+        if (_copy is { IsCompleted: true } ended)
         {
-            string fix = failure switch
-            {
-                CorruptException => "replace this member",
-                NearQuotaException => $"it tries again; if it fails again, start it with --quota-backend-bytes={2 * backend.QuotaBytes}",
-                _ => $"check the disk of {options.SnapDirectory}, and make room",
-            };
-            (_problem, _copy) = (new($"cannot rewrite the database: {failure.Message}", fix), null);
+            Exception? failure = ended.Exception?.GetBaseException();
+            // The compaction that it gave way to makes room, so only a second time needs the operator.
+            if (failure is not null && (failure is not NearQuotaException || _hasGivenWay))
+                _problem = Describe(failure);
+            (_hasGivenWay, _copy) = (failure is NearQuotaException, null);
         }
-        if (_problem is null && _copy is not { IsCompleted: false } && (_problem = FindLackOfRoom()) is null)
+        if (_problem is null && _copy is null && (_problem = FindLackOfRoom()) is null)
             _copy = defragmenter.RewriteAsync();
         return _problem;
     }
+
+    private EncryptionProblem Describe(Exception failure) => new($"cannot rewrite the database: {failure.Message}", failure switch
+    {
+        CorruptException => "replace this member",
+        NearQuotaException => $"start the member with --quota-backend-bytes={2 * backend.QuotaBytes}",
+        _ => $"check the disk of {options.SnapDirectory}, and make room",
+    });
 
     private EncryptionProblem? FindLackOfRoom()
     {

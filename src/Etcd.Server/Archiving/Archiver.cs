@@ -55,7 +55,7 @@ internal sealed class Archiver
         IFileSystem files, MemberOptions options, MemberEnd end, TimeProvider clock, Logger log)
     {
         (_store, _entries, _options, _end, _clock, _log) = (store, entries, options, end, clock, log);
-        _position = new Position(null, null, clock.GetTimestamp());
+        _position = new Position(null, null, null);
         _marks = new PendingMarks(source, clock);
         _claim = new TimelineClaim(source, entries, peers, files, options, log);
         _chain = new ChainFollower(store, _claim, clock);
@@ -252,13 +252,14 @@ internal sealed class Archiver
         bool isNewChain = last.Head is { Header: var before }
             && (head!.Header.ChainStart != before.ChainStart || head.Header.Timeline != before.Timeline);
         bool hadBase = isNewChain && ArchiveSchedule.LastBase(_survey.Timeline, last.Head!.Header) is not null;
-        long chainSince = hadBase ? last.WaitingSince ?? _clock.GetTimestamp() : last.ChainSince;
+        long? chainSince = hadBase ? last.WaitingSince ?? _clock.GetTimestamp() : last.ChainSince ?? _marks.WaitingSince;
         if (head != last.Head || _marks.WaitingSince != last.WaitingSince)
             _position = new Position(head, _marks.WaitingSince, chainSince);
     }
 
     /// <param name="Head">The last segment that was known to be this cluster's.</param>
     /// <param name="WaitingSince">The timestamp of the oldest mark that the chain lacks.</param>
-    /// <param name="ChainSince">The timestamp from which on nothing is recoverable as long as the head has no base.</param>
-    private sealed record Position(Hashed<SegmentHeader>? Head, long? WaitingSince, long ChainSince);
+    /// <param name="ChainSince">The timestamp from which on nothing is recoverable as long as the head has no base. Null until the
+    /// member has data, which can take minutes.</param>
+    private sealed record Position(Hashed<SegmentHeader>? Head, long? WaitingSince, long? ChainSince);
 }

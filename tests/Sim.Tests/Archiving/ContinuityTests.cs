@@ -86,6 +86,21 @@ public sealed class ContinuityTests
     }
 
     [Fact]
+    public void NewMember_ThatWaitsLongForItsData_ReportsNoLag()
+    {
+        var cluster = new ArchivingCluster();
+        cluster.Write(5);
+        SimMember learner = cluster.Join(seconds: 0);
+        learner.Started += static started => started.StallApply(TimeSpan.FromSeconds(90));
+        for (int second = 0; second < 120; second++)
+        {
+            cluster.Write(1);
+            Assert.InRange(learner.Running?.Archive!.Lag.TotalSeconds ?? 0, 0, 30);
+        }
+        Assert.True(learner.Running!.Archive!.IsRead);
+    }
+
+    [Fact]
     public void BucketDown_WithinTheBound_EverySecondOfItIsRestored()
     {
         var cluster = new ArchivingCluster();

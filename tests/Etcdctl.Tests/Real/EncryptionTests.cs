@@ -73,6 +73,22 @@ public sealed class EncryptionTests(RealEtcdFixture go) : IDisposable
         await OurMembers.UntilAsync(endpoint, $"{path} does not exist", "encryption", "rotate");
     }
 
+    [Fact]
+    public async Task Rotate_OnlyOneMemberHasTheNewKey_Warns()
+    {
+        string old = RandomNumberGenerator.GetHexString(64), path = _members.Folder.Combine("a.key");
+        File.WriteAllText(path, old);
+        File.WriteAllText(_members.Folder.Combine("b.key"), old);
+        string endpoint = _members.Start(["a", "b"], name => [$"--encryption-key=file:{_members.Folder.Combine($"{name}.key")}"])[0];
+        await MembersAsync(endpoint);
+        File.WriteAllText(path + ".new", $"{RandomNumberGenerator.GetHexString(64)}\n{old}");
+        File.Move(path + ".new", path, overwrite: true);
+
+        ToolResult rotation = await OurMembers.UntilAsync(endpoint, "b: done, with the new data key", "encryption", "rotate");
+
+        Assert.StartsWith("warning: the members have different keys", rotation.Error, StringComparison.Ordinal);
+    }
+
     private static async Task<JsonArray> MembersAsync(string endpoint)
     {
         ToolResult status = await OurMembers.UntilAsync(endpoint, "\"done\":true", "encryption", "status", "--wait", "-w", "json");

@@ -77,8 +77,11 @@ internal static class EncryptionCommands
                 invocation.Terminal.Out.Write($"{members[i].Summary}, with the new data key {members[i].Status!.DataKeyId}\n");
             invocation.Terminal.Out.Flush();
         }
+        var report = new EncryptionReport(members);
         if (writesJson)
-            invocation.Terminal.Out.Write(new EncryptionReport(members).ToJson());
+            invocation.Terminal.Out.Write(report.ToJson());
+        else
+            invocation.Terminal.Error.Write(report.WarningLines);
     }
 
     private static ExitException Stopped(string member, string reason) =>

@@ -12,6 +12,8 @@ internal sealed class EncryptionReport(IReadOnlyList<MemberEncryption> members)
 
     public bool IsDone => members.All(static member => member.State == EncryptionState.Done);
 
+    public string WarningLines => string.Concat(Warnings.Select(static warning => $"warning: {warning}\n"));
+
     private IEnumerable<string> Warnings
     {
         get
@@ -36,9 +38,8 @@ internal sealed class EncryptionReport(IReadOnlyList<MemberEncryption> members)
         }
     }
 
-    public string ToText(DateTimeOffset now) => string.Concat(
-        members.SelectMany(member => Describe(member, now)).Concat(Warnings.Select(static warning => $"warning: {warning}"))
-            .Select(static line => line + "\n"));
+    public string ToText(DateTimeOffset now) =>
+        string.Concat(members.SelectMany(member => Describe(member, now)).Select(static line => line + "\n")) + WarningLines;
 
     public string ToJson()
     {

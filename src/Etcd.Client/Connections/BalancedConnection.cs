@@ -119,6 +119,8 @@ internal sealed class BalancedConnection : IConnection
                     bool mayRepeat = needsToken || RetryPolicy.MayRepeat(problem, options, _pool.Count);
                     if (!mayRepeat || attempts.Count >= RetryPolicy.MaxAttempts)
                         throw;
+                    if (endpoint is not null && status.Code == StatusCode.Unavailable)
+                        attempts.LastRejection = new StuckCall(endpoint.Text, status.Message);
                     // An expired token is routine and costs no pause.
                     if (!needsToken || attempts.Count > 1)
                         await attempts.PauseAsync(RetryPolicy.PauseAfter(attempts.Count - 1, _pool.Count));

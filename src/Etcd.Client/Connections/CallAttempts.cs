@@ -50,6 +50,9 @@ internal sealed class CallAttempts : IDisposable
 
     public string? LastConnectionProblem { get; set; }
 
+    /// <summary>It says more than "no answer" of an attempt that the deadline cut short.</summary>
+    public StuckCall? LastRejection { get; set; }
+
     public TimeSpan? RemainingTime()
     {
         if (_limit is not { } limit)
@@ -73,6 +76,7 @@ internal sealed class CallAttempts : IDisposable
             : "latest balancer error: last connection error: " + LastConnectionProblem;
         ReportFailure(new GrpcStatus(StatusCode.DeadlineExceeded, description));
         var status = new GrpcStatus(StatusCode.DeadlineExceeded, DeadlineText);
+        reason = reason?.Fault is null ? LastRejection ?? reason : reason;
         return reason is null ? new RpcException(status) : new RpcException(status, reason);
     }
 

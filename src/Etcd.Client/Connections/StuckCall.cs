@@ -23,6 +23,10 @@ internal sealed class StuckCall : Exception
     public StuckCall(string endpoint)
         : base($"{endpoint}: no answer") => Endpoint = endpoint;
 
+    /// <summary>The call was repeated until its time ran out, and this was the last response.</summary>
+    public StuckCall(string endpoint, string response)
+        : base($"{endpoint}: answer: {response}") => (Endpoint, Cause) = (endpoint, response);
+
     /// <summary>The member that did not answer, or all that could not be reached, with commas between them.</summary>
     public string? Endpoint { get; }
 

@@ -62,7 +62,20 @@ public sealed class RepeatTests
         Assert.False(other.Is(EtcdError.Timeout));
     }
 
-    private sealed class Failing(string method, EtcdError error) : Interceptor
+    [Fact]
+    public async Task Get_RejectedUntilTheDeadline_NamesTheRejection()
+    {
+        using var client = new EtcdClient(new EtcdClientOptions
+        {
+            Endpoints = ["127.0.0.1:1"],
+            RequestTimeout = TimeSpan.FromSeconds(1),
+            Interceptors = [new Failing("Range", EtcdError.DatabaseDamaged, failures: int.MaxValue)],
+        });
+        EtcdClientException problem = await Assert.ThrowsAsync<EtcdClientException>(() => client.Kv.GetAsync("a", Cancellation));
+        Assert.Equal((StatusCode.DeadlineExceeded, EtcdError.DatabaseDamaged.Message), (problem.Code, problem.Cause));
+    }
+
+    private sealed class Failing(string method, EtcdError error, int failures = Failing.Failures) : Interceptor
     {
         public const int Failures = 3;
 
@@ -80,7 +93,7 @@ public sealed class RepeatTests
             TRequest request, ClientInterceptorContext<TRequest, TResponse> context,
             AsyncUnaryCallContinuation<TRequest, TResponse> continuation)
         {
-            Task<TResponse> response = context.Method.Name == method && ++Calls <= Failures
+            Task<TResponse> response = context.Method.Name == method && ++Calls <= failures
                 ? Task.FromException<TResponse>(new Core.RpcException(new Core.Status((Core.StatusCode)error.Code, error.Message)))
                 : Task.FromResult(Activator.CreateInstance<TResponse>());
             return new(

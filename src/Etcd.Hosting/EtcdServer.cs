@@ -4,6 +4,7 @@ using Etcd.Foundation.Logging;
 using Etcd.Foundation.Metrics;
 using Etcd.Hosting.Configuration;
 using Etcd.Hosting.Joining;
+using Etcd.Hosting.Pods;
 using Etcd.Server;
 using Etcd.Server.Boot;
 
@@ -69,8 +70,10 @@ public sealed class EtcdServer : IRunningServer
     {
         try
         {
-            var runner = new MemberRunner(JoinSide.StartOf(_options, _log), TimeProvider.System, _log);
-            await runner.RunAsync(_options.Member, ServeAsync, _stopping.Token);
+            using PodSide? pod = _options.Pod.IsOn ? new PodSide(_options, _log) : null;
+            var runner = new MemberRunner(pod?.NewStart() ?? JoinSide.StartOf(_options, _log), TimeProvider.System, _log);
+            await runner.RunAsync(_options.Member, setup => ServeAsync(setup, pod), _stopping.Token);
+            await Task.Delay(_options.Pod.PauseAfterRemoval, _stopping.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             return null;
         }
         catch (Exception problem) when (_run is not null)
@@ -81,11 +84,11 @@ public sealed class EtcdServer : IRunningServer
         }
     }
 
-    private async Task ServeAsync(MemberOptions setup)
+    private async Task ServeAsync(MemberOptions setup, PodSide? pod)
     {
         // A restart for a repair must not remove the members that have joined since.
         setup = setup with { ForceNewCluster = setup.ForceNewCluster && _run is null };
-        await using ServerRun run = await ServerRun.StartAsync(_options, setup, _log, _stopping.Token);
+        await using ServerRun run = await ServerRun.StartAsync(_options, setup, pod, _log, _stopping.Token);
         _run = run;
         _ready.TrySetResult();
         await ((Task)run.Member.Stopped).WaitAsync(_stopping.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

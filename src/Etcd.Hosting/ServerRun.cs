@@ -6,6 +6,7 @@ using Etcd.Console;
 using Etcd.Console.Live;
 using Etcd.Encryption;
 using Etcd.Enrollment.Archiving;
+using Etcd.Enrollment.Pods;
 using Etcd.Enrollment.Renewing;
 using Etcd.Foundation;
 using Etcd.Foundation.Files;
@@ -20,6 +21,7 @@ using Etcd.Hosting.Discovery;
 using Etcd.Hosting.Health;
 using Etcd.Hosting.Joining;
 using Etcd.Hosting.Listening;
+using Etcd.Hosting.Pods;
 using Etcd.Hosting.Security;
 using Etcd.Hosting.Tracing;
 using Etcd.Networking.Sockets;
@@ -45,14 +47,15 @@ internal sealed class ServerRun(Lifetime lifetime, Member member, GrpcHost host,
 
     /// <summary>Returns when the member is ready.</summary>
     /// <param name="setup">Takes the place of <see cref="ServerOptions.Member"/>.</param>
+    /// <param name="pod">Null without <c>--statefulset</c>.</param>
     /// <exception cref="BootException">The server cannot start; says why and what to do.</exception>
     public static async Task<ServerRun> StartAsync(
-        ServerOptions options, MemberOptions setup, Logger log, CancellationToken cancellationToken)
+        ServerOptions options, MemberOptions setup, PodSide? pod, Logger log, CancellationToken cancellationToken)
     {
         var lifetime = new Lifetime(log.For("hosting"));
         try
         {
-            return await StartPartsAsync(lifetime, options, setup, log, cancellationToken);
+            return await StartPartsAsync(lifetime, options, setup, pod, log, cancellationToken);
         }
         catch
         {
@@ -69,7 +72,7 @@ internal sealed class ServerRun(Lifetime lifetime, Member member, GrpcHost host,
 
     /// <summary>A stop undoes these steps from the last to the first.</summary>
     private static async Task<ServerRun> StartPartsAsync(
-        Lifetime lifetime, ServerOptions options, MemberOptions setup, Logger log, CancellationToken cancellationToken)
+        Lifetime lifetime, ServerOptions options, MemberOptions setup, PodSide? pod, Logger log, CancellationToken cancellationToken)
     {
         // Settings, files and addresses: whatever is wrong with them shows before the data directory is touched.
         StartReport.Write(options, setup, log);
@@ -111,6 +114,8 @@ internal sealed class ServerRun(Lifetime lifetime, Member member, GrpcHost host,
         ManagedCertificates? certificates = keeper is null ? null : ManagedCertificates.Attach(lifetime, keeper, member, peers, log);
         policies.Client.Registry = certificates;
         JoinSide? joins = keeper is null ? null : new JoinSide(options, member, keys, log);
+        PodMember? ofPod = pod?.Attach(member, setup, certificates?.Member);
+        peers.Pods = ofPod?.Admission;
         await peers.ListenAsync(member, options.ListenPeerUrls, joins, cancellationToken);
 
         // The client port.
@@ -141,6 +146,11 @@ internal sealed class ServerRun(Lifetime lifetime, Member member, GrpcHost host,
         {
             await WaitUntilReadyAsync(member, setup, cancellationToken);
             await joins.Record.FoundAsync(cancellationToken);
+        }
+        if (ofPod is not null)
+        {
+            lifetime.Run("statefulset", ofPod.RunAsync);
+            await ofPod.EnterAsync(() => WaitUntilReadyAsync(member, setup, cancellationToken), cancellationToken);
         }
         await clients.OpenAsync(cancellationToken);
         await WaitUntilReadyAsync(member, setup, cancellationToken);
@@ -216,9 +226,7 @@ internal sealed class ServerRun(Lifetime lifetime, Member member, GrpcHost host,
                 throw new BootException(cause.Message, "make room on that disk, and start it again", ProcessEnd.BrokenStatus, cause);
             IReadOnlyList<StoredMember> members = member.Cluster.Current.Members;
             throw cause is null
-                ? new BootException(
-                    "the member has been permanently removed from the cluster",
-                    Replacement.CureForRemoved(setup, member.MemberId, members), exitCode: 0)
+                ? Replacement.OfRemoved(setup, member.MemberId, members)
                 : new BootException(
                     cause.Message, Replacement.CureFor(setup, member.MemberId, members, hasData: true), ProcessEnd.BrokenStatus, cause);
         }

@@ -6,6 +6,7 @@ using Etcd.Peer.Serving;
 using Etcd.Peer.Wire;
 using Etcd.Protocol.Certificates;
 using Etcd.Protocol.Errors;
+using Etcd.Protocol.Joining;
 using Etcd.Protocol.Leases;
 using Etcd.Protocol.Rpc;
 using Etcd.Server.Peers;
@@ -110,6 +111,21 @@ public sealed class PeerCalls : IPeerCalls, IDisposable
     {
         PeerAnswer answer = await AskAsync(HttpMethod.Post, peerUrl, ManagedEndpoints.AuthorityPath, Protobuf(offer), cancellationToken);
         return answer.Status == HttpStatusCode.NotFound ? null : answer.RequireOk().Message(AuthorityReport.Parser);
+    }
+
+    /// <returns>Null if that member runs without <c>--statefulset</c>.</returns>
+    public async Task<JoinResponse?> AskToJoinAsync(string peerUrl, JoinRequest request, CancellationToken cancellationToken)
+    {
+        PeerAnswer answer = await AskAsync(HttpMethod.Post, peerUrl, PodEndpoint.Path, Protobuf(request), cancellationToken);
+        return answer.Status == HttpStatusCode.NotFound ? null : answer.RequireOk().Message(JoinResponse.Parser);
+    }
+
+    /// <summary>Whether an <see cref="EmptyPodListener"/> with that URL responds there.</summary>
+    public async Task<bool> IsEmptyPodAsync(string peerUrl, CancellationToken cancellationToken)
+    {
+        string plain = $"http://{peerUrl.Split("://")[^1]}";
+        PeerAnswer answer = await AskAsync(HttpMethod.Get, plain, PodEndpoint.Path, content: null, cancellationToken);
+        return answer.RequireOk().Text == EmptyPodListener.TextOf(peerUrl);
     }
 
     public async Task<DatabaseCondition> ConditionAsync(string peerUrl, CancellationToken cancellationToken)

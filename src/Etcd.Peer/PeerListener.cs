@@ -3,6 +3,7 @@ using Etcd.Foundation;
 using Etcd.Foundation.Logging;
 using Etcd.Http;
 using Etcd.Peer.Serving;
+using Etcd.Protocol.Joining;
 using Etcd.Server.Peers;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 
@@ -43,6 +44,9 @@ public sealed class PeerListener : IAsyncDisposable
     /// <summary>Null without <c>--ca-dir</c>.</summary>
     public IManagedPeers? Managed { get; init; }
 
+    /// <summary>Decides a pod's request to join; null without <c>--statefulset</c>.</summary>
+    public Func<JoinRequest, PeerRequest, Task<JoinResponse>>? AdmitPodAsync { get; init; }
+
     public PeerAudit Audit { get; init; }
 
     /// <summary>Is told of an invariant that has failed in a route.</summary>
@@ -72,6 +76,7 @@ public sealed class PeerListener : IAsyncDisposable
             Leases = new LeaseEndpoints(_answers),
             Repairs = new RepairEndpoints(_answers, rights, Audit),
             Managed = Managed is null ? null : new ManagedEndpoints(Managed),
+            Pods = AdmitPodAsync is null ? null : new PodEndpoint(AdmitPodAsync, rights),
         };
         return _kestrel.StartAsync(application, Limit, cancellationToken);
     }

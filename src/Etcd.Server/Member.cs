@@ -319,6 +319,10 @@ public sealed class Member : IMember, IAsyncDisposable
         }
     }
 
+    /// <summary>Whether there is a log, or a database with applied entries. What cannot be read counts as data.</summary>
+    public static bool HasData(IFileSystem files, MemberOptions options) =>
+        HasBegun(files, options) || StartSurvey.HasRemains(files, options);
+
     /// <summary>Checks, as a start does, that this user may use the data directory and its files. It changes nothing.</summary>
     /// <exception cref="BootException">It may not.</exception>
     public static void CheckAccess(IFileSystem files, MemberOptions options) => DataDirectory.Check(files, options, Logger.None);
@@ -473,6 +477,9 @@ public sealed class Member : IMember, IAsyncDisposable
     public void RaiseNoSpace() => _noSpace.Raise();
 
     public void Stop(InvariantException broken) => _end.Fail(broken);
+
+    /// <summary>For a start that turns out to be wrong while the member runs.</summary>
+    public void Stop(BootException cause) => _end.Fail(cause);
 
     /// <summary>Stops in order: no new requests, everything waiting is answered, log and database are closed.</summary>
     public async ValueTask DisposeAsync()

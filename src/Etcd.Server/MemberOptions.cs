@@ -53,6 +53,9 @@ public sealed record MemberOptions
     /// <summary><c>etcd init</c> or <c>etcd join</c> has set the member up, so other commands replace it.</summary>
     public bool IsManaged { get; init; }
 
+    /// <summary>It is a pod of a StatefulSet, which gets a new id whenever it starts without a log.</summary>
+    public bool IsPod { get; init; }
+
     /// <summary>A record outside the data directory says that the member has served: an empty directory is a loss.</summary>
     public bool HasServed { get; init; }
 

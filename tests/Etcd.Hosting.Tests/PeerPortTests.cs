@@ -148,6 +148,7 @@ public sealed partial class PeerPortTests
     private static string TextOf(PeerRight right) => right switch
     {
         PeerRight.Peer => "a peer",
+        PeerRight.Newcomer => "a peer, also with a key that is not listed",
         PeerRight.VerifiedPeer => "a verified peer",
         _ => "a verified peer, or open data",
     };

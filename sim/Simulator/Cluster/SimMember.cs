@@ -12,6 +12,7 @@ using Etcd.Simulation.Clock;
 using Etcd.Simulation.Disks;
 using Etcd.Simulation.Managed;
 using Etcd.Simulation.Network;
+using Etcd.Simulation.Pods;
 using Etcd.Simulation.Runs;
 using Etcd.Simulation.Scheduling;
 using Etcd.TestKit.Disks;
@@ -82,6 +83,9 @@ internal sealed class SimMember
 
     /// <summary>Null without <c>--ca-dir</c>.</summary>
     public ManagedMachine? Managed { get; set; }
+
+    /// <summary>Null without <c>--statefulset</c>.</summary>
+    public SimPod? Pod { get; set; }
 
     /// <inheritdoc cref="SimProcess.Carrier"/>
     public SimCarrier? Carrier { get; init; }
@@ -203,6 +207,9 @@ internal sealed class SimMember
             Copy(old, ManagedMachine.Layout.Root);
         (HasWrongData, Promises) = (true, new PromiseChecker(Name, _findings));
     }
+
+    /// <summary>The member that starts next has a new id.</summary>
+    public void ForgetPromises() => Promises = new PromiseChecker(Name, _findings);
 
     /// <summary>Before the first start: this is the same machine as one of an earlier run.</summary>
     public void TakeOver(SimMember old) => (_disk, Skew, _hasStarted) = (old._disk, old.Skew, true);
@@ -348,10 +355,12 @@ internal sealed class SimMember
             ReportedFreeBytes = () => ReportedFreeBytes,
             Compresses = () => DiskMayCompress,
         };
-        return Managed?.StartAsync(files, options, line.OfferAsync, clock, log, Start) ?? Start();
+        return Pod?.StartAsync(files, options, clock, log, Start)
+            ?? Managed?.StartAsync(files, options, line.OfferAsync, clock, log, () => Start(options))
+            ?? Start(options);
 
-        Task<Member> Start() =>
-            Member.StartAsync(files, options, new PeerLinks(port, line), _observer!, clock, log, CancellationToken.None);
+        Task<Member> Start(MemberOptions setup) =>
+            Member.StartAsync(files, setup, new PeerLinks(port, line), _observer!, clock, log, CancellationToken.None);
     }
 
     private void BootFailed(Exception exception)

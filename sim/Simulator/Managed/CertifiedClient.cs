@@ -78,7 +78,7 @@ internal sealed class CertifiedClient
         if (_world.Former is not null)
         {
             await life.Member.ReadBarrierAsync(CancellationToken.None);
-            await RootAccount.CreateAsync(life.Member, CancellationToken.None); // A restore may go back to before it.
+            await RootAccount.CreateAsync(life.Member, password: "", CancellationToken.None); // A restore may go back to before it.
             await ProposeAsync(RequestKind.AuthUserDelete, new AuthUserDeleteRequest { Name = $"app{_number}" });
         }
         await ProposeAsync(RequestKind.AuthRoleAdd, new AuthRoleAddRequest { Name = role });

@@ -67,6 +67,13 @@ internal static class MemberChecks
                 Fix = ReadRepairs,
             };
         }
+        else if (damage is { HasLostItsLog: true, IsPod: true })
+        {
+            yield return new(HealthLevel.Warning, "has joined anew, and its volume still has the data of an earlier member")
+            {
+                Fix = "if the cluster has all that you need: while the other pods are ready, delete this pod's volume claim, then the pod",
+            };
+        }
         else if (damage.HasLostItsLog)
         {
             yield return new(HealthLevel.Warning, "has rejoined because its write-ahead log was damaged or lost")

@@ -34,7 +34,7 @@ public sealed class RecordKeeper(IMember member, string peerCertificateFile, Tim
     /// <exception cref="PkiException">The record cannot be written, so a later loss would look like a first start.</exception>
     public async Task FoundAsync(CancellationToken cancellationToken)
     {
-        await RootAccount.CreateAsync(member, cancellationToken);
+        await RootAccount.CreateAsync(member, password: "", cancellationToken);
         await ThreadRules.MoveToPool();
         Update();
         log.Info("authentication is on; root is identified by its certificate");

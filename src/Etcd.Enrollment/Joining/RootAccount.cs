@@ -8,16 +8,21 @@ using Google.Protobuf;
 
 namespace Etcd.Enrollment.Joining;
 
-/// <summary>Turns authentication on in a new cluster, with a root that has no password: only its certificate is accepted.</summary>
+/// <summary>Turns authentication on in a new cluster.</summary>
 internal static class RootAccount
 {
     /// <summary>May be repeated after a crash at any point.</summary>
+    /// <param name="password">Empty for none: only root's certificate is accepted then.</param>
     /// <exception cref="BootException">A step was rejected.</exception>
-    public static async Task CreateAsync(IMember member, CancellationToken cancellationToken)
+    public static async Task CreateAsync(IMember member, string password, CancellationToken cancellationToken)
     {
         string root = Identity.Server.UserName;
         if (!member.Auth.Current.Users.ContainsKey(root))
-            await ProposeAsync(RequestKind.AuthUserAdd, new AuthUserAddRequest { Name = root, Options = new() { NoPassword = true } });
+        {
+            string hash = password.Length > 0 ? await member.HashPasswordAsync(password, cancellationToken) : "";
+            var user = new AuthUserAddRequest { Name = root, HashedPassword = hash, Options = new() { NoPassword = hash.Length == 0 } };
+            await ProposeAsync(RequestKind.AuthUserAdd, user);
+        }
         if (!member.Auth.Current.Roles.ContainsKey(root))
             await ProposeAsync(RequestKind.AuthRoleAdd, new AuthRoleAddRequest { Name = root });
         if (!member.Auth.Current.HasRole(root, root))
@@ -29,8 +34,7 @@ internal static class RootAccount
         {
             try
             {
-                if ((await member.ProposeAsync(kind, request.ToByteArray(), Identity.Server, cancellationToken)).Error is { } error)
-                    throw new EtcdException(error);
+                await member.ProposeAsServerAsync(kind, request, cancellationToken);
             }
             catch (EtcdException failure)
             {

@@ -23,6 +23,8 @@ internal sealed class ManagedCertificates(ManagedMember managed) : ICallerRegist
     private readonly CertificateKeeper _keeper = managed.Keeper;
     private readonly Gate _gate = managed.Gate;
 
+    public ManagedMember Member => managed;
+
     public CertificateServices Services => managed.Services;
 
     private IReadOnlyList<OverdueClient> OverdueClients => managed.OverdueClients;

@@ -28,6 +28,7 @@ internal static class OptionRules
             ?? AutopilotFlags.Check(options)
             ?? ArchiveFlags.Check(options, notices)
             ?? CertificateFlags.Check(options, notices)
+            ?? PodFlags.Check(options)
             ?? AuditFlags.Check(options, notices)
             ?? CheckRotation(options);
     }

@@ -2,6 +2,7 @@ using Etcd.Api;
 using Etcd.Console;
 using Etcd.Foundation.Logging;
 using Etcd.Grpc.Server;
+using Etcd.Hosting.Pods;
 using Etcd.Hosting.Tracing;
 using Etcd.Peer;
 using Etcd.Pki.Cluster;
@@ -36,6 +37,9 @@ public sealed class ServerOptions
 
     /// <summary>The settings of connections between members.</summary>
     internal PeerOptions Peer { get; } = new();
+
+    /// <summary>The settings of <c>--statefulset</c>.</summary>
+    internal PodSettings Pod { get; } = new();
 
     /// <summary>Where the settings came from; empty: flags and variables.</summary>
     public string ConfigFile { get; set; } = "";

@@ -1,4 +1,5 @@
 using System.Net;
+using Etcd.Enrollment.Pods;
 using Etcd.Enrollment.Rotating;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Metrics;
@@ -44,6 +45,9 @@ internal sealed class PeerSide : IAsyncDisposable
     /// <summary>Null without <c>--ca-dir</c>; set before <see cref="ListenAsync"/>.</summary>
     public IManagedPeers? Managed { get; set; }
 
+    /// <summary>Null without <c>--statefulset</c>; set before <see cref="ListenAsync"/>.</summary>
+    public PodAdmission? Pods { get; set; }
+
     /// <summary>Opens the peer URLs; the member runs.</summary>
     /// <exception cref="IOException">An address is in use or not ours.</exception>
     public async Task ListenAsync(Member member, IReadOnlyList<Uri> urls, JoinSide? joins, CancellationToken cancellationToken)
@@ -52,6 +56,7 @@ internal sealed class PeerSide : IAsyncDisposable
         _listener = new PeerListener(_network, member.PeerAnswers, _options, _log)
         {
             Managed = Managed,
+            AdmitPodAsync = Pods is { } pods ? (request, call) => pods.DecideAsync(request, call, audit) : null,
             Audit = audit,
             InvariantFailed = member.Stop,
             IsDataOpenTo = new OpenData(_server, member).IsOpenTo,

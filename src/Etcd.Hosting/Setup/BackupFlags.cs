@@ -1,5 +1,6 @@
 using Etcd.Archive.Recovery;
 using Etcd.Cli;
+using Etcd.Enrollment.Authority;
 using Etcd.Restoring;
 
 namespace Etcd.Hosting.Setup;
@@ -14,6 +15,9 @@ internal sealed record BackupFlags(string Source, RecoveryTarget Moment, long Bu
     public bool MakesCas { get; private init; }
 
     public bool IsForced { get; private init; }
+
+    /// <summary>They take the place of CAs that the backup lacks.</summary>
+    public ClusterAuthority? SpareCas { get; init; }
 
     public bool IsArchive => RestoreSource.IsArchive(Source);
 

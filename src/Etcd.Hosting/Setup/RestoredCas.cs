@@ -22,6 +22,7 @@ internal sealed record RestoredCas(ClusterAuthority Authority, string Origin)
         RestoredCas kept = from.CaFolder.Length > 0 ? FromCopy(from.CaFolder, setup)
             : setup is { Authority.Length: > 0 }
                 ? new(ClusterAuthority.Parse(setup.Authority), "from the archive; clients keep their files")
+            : from.SpareCas is { } spare ? new(spare, "not in the backup")
             : throw new BootException(
                 !from.IsArchive ? "a snapshot has no CAs"
                 : setup is null ? $"{from.Source} has no CAs: they were deleted, or its cluster was unmanaged or ran an earlier release"

@@ -63,7 +63,8 @@ internal static class SetupCommand
             throw new BootException($"--{empty} is empty", "give it a value, or leave the flag out");
     }
 
-    private static BootException Explain(Exception problem, string seeHelp) => problem switch
+    /// <param name="seeHelp">The fix for a mistake in the flags.</param>
+    public static BootException Explain(Exception problem, string seeHelp) => problem switch
     {
         UsageException or ExitException or SettingsException => new(problem.Message, seeHelp, cause: problem),
         OfflineException known => new(known.Message, known.Cure.Length > 0 ? known.Cure : seeHelp, cause: known),

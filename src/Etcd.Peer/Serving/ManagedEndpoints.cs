@@ -33,25 +33,11 @@ internal sealed class ManagedEndpoints(IManagedPeers peers)
         http.Response.Headers.Connection = "close";
         if (!HttpMethods.IsPost(http.Request.Method))
             await PlainReply.MethodNotAllowedAsync(http, HttpMethods.Post);
-        else if (await ReadOfferAsync(http) is not { } offer)
+        else if (await PostedBody.ReadMessageAsync(http, AuthorityOffer.Parser, MaxOfferBytes) is not { } offer)
             await PlainReply.ErrorAsync(http, StatusCodes.Status400BadRequest, "error unmarshalling request");
         else if (await peers.RespondAsync(offer, http.Connection.ClientCertificate, http.RequestAborted) is { } report)
             await PlainReply.BodyAsync(http, "application/protobuf", report.ToByteArray());
         else
             await PlainReply.ErrorAsync(http, StatusCodes.Status401Unauthorized, "this needs a certificate of the peers' CA");
-    }
-
-    private static async Task<AuthorityOffer?> ReadOfferAsync(HttpContext http)
-    {
-        try
-        {
-            return await PostedBody.ReadAsync(http.Request, MaxOfferBytes, http.RequestAborted) is { } body
-                ? AuthorityOffer.Parser.ParseFrom(body.Span)
-                : null;
-        }
-        catch (InvalidProtocolBufferException)
-        {
-            return null;
-        }
     }
 }

@@ -26,6 +26,9 @@ internal sealed class PeerApplication(PeerNetwork network, PeerRights rights, Lo
     /// <summary>Null without <c>--ca-dir</c>.</summary>
     public ManagedEndpoints? Managed { get; init; }
 
+    /// <summary>Null without <c>--statefulset</c>.</summary>
+    public PodEndpoint? Pods { get; init; }
+
     public Action<InvariantException>? InvariantFailed { get; init; }
 
     public HttpContext CreateContext(IFeatureCollection contextFeatures) => new DefaultHttpContext(contextFeatures);
@@ -38,7 +41,10 @@ internal sealed class PeerApplication(PeerNetwork network, PeerRights rights, Lo
     {
         try
         {
-            await (Managed is null ? RouteAsync(context) : Managed.UnlessRemovedAsync(context, RouteAsync));
+            PeerRoute? route = PeerRoute.Find(context.Request.Path.Value ?? "") is { } found && found.IsServedBy(this) ? found : null;
+            await (Managed is null || route is { Right: PeerRight.Newcomer }
+                ? RouteAsync(context, route)
+                : Managed.UnlessRemovedAsync(context, http => RouteAsync(http, route)));
         }
         catch (OperationCanceledException)
         {
@@ -76,11 +82,11 @@ internal sealed class PeerApplication(PeerNetwork network, PeerRights rights, Lo
             await PlainReply.ErrorAsync(http, StatusCodes.Status503ServiceUnavailable, "the member is starting");
     }
 
-    private async Task RouteAsync(HttpContext http)
+    private async Task RouteAsync(HttpContext http, PeerRoute? route)
     {
         if (network.IsStopped)
             http.Abort(); // As the listener will in a moment. Peers take that for the end of the member.
-        else if (PeerRoute.Find(http.Request.Path.Value ?? "") is not { } route || (route.IsManaged && Managed is null))
+        else if (route is null)
             await PlainReply.NotFoundAsync(http);
         else if (await rights.AdmitAsync(http, route.Right))
             await route.HandleAsync(this, http);

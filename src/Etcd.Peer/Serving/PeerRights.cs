@@ -17,7 +17,7 @@ internal sealed class PeerRights(bool verifiesCallers, Func<IPAddress?, IPAddres
     /// <summary>Responds to the request if the caller lacks the right.</summary>
     public async ValueTask<bool> AdmitAsync(HttpContext http, PeerRight right)
     {
-        if (right == PeerRight.Peer || VerifiedOf(http) is not null)
+        if (right is PeerRight.Peer or PeerRight.Newcomer || VerifiedOf(http) is not null)
             return true;
         if (right == PeerRight.VerifiedPeer)
         {
@@ -48,11 +48,13 @@ internal sealed class PeerRights(bool verifiesCallers, Func<IPAddress?, IPAddres
     public bool MayReadDatabase(HttpContext http) =>
         VerifiedOf(http) is not null || isOpenTo(Plain(http.Connection.LocalIpAddress), Plain(http.Connection.RemoteIpAddress));
 
-    public PeerRequest DatabaseRequestOf(HttpContext http)
+    public PeerRequest DatabaseRequestOf(HttpContext http) => RequestOf(http, Verbs.Snapshot);
+
+    public PeerRequest RequestOf(HttpContext http, Verb verb)
     {
         IPAddress? address = Plain(http.Connection.RemoteIpAddress);
         _ = Gatekeeper.TryReadSender(http, out ulong sender);
-        return new PeerRequest(Verbs.Snapshot, address is null ? null : new IPEndPoint(address, http.Connection.RemotePort))
+        return new PeerRequest(verb, address is null ? null : new IPEndPoint(address, http.Connection.RemotePort))
         {
             Certificate = VerifiedOf(http),
             MemberId = sender,

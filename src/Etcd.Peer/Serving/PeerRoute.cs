@@ -11,6 +11,9 @@ internal enum PeerRight
     /// for.</summary>
     Peer,
 
+    /// <summary>The same, also if a managed cluster has not certified its key.</summary>
+    Newcomer,
+
     /// <summary>A caller whose certificate was verified.</summary>
     VerifiedPeer,
 
@@ -46,12 +49,16 @@ internal sealed record PeerRoute(string Path, PeerRight Right, Func<PeerApplicat
         new(RepairEndpoints.DatabasePath, PeerRight.DatabaseReader, static (port, http) => port.Repairs.DatabaseAsync(http)),
         new(ManagedEndpoints.AuthorityPath, PeerRight.VerifiedPeer, static (port, http) => port.Managed!.AuthorityAsync(http))
         {
-            IsManaged = true,
+            IsServedBy = static port => port.Managed is not null,
+        },
+        new(PodEndpoint.Path, PeerRight.Newcomer, static (port, http) => port.Pods!.HandleAsync(http))
+        {
+            IsServedBy = static port => port.Pods is not null,
         },
     ];
 
-    /// <summary>It exists only with <c>--ca-dir</c>.</summary>
-    public bool IsManaged { get; private init; }
+    /// <summary>Some exist only with a flag.</summary>
+    public Func<PeerApplication, bool> IsServedBy { get; private init; } = static _ => true;
 
     public static PeerRoute? Find(string path) =>
         All.FirstOrDefault(route => route.Path.EndsWith('/') ? path.StartsWith(route.Path, StringComparison.Ordinal) : path == route.Path);

@@ -125,7 +125,8 @@ internal static class DataDirectory
 
     private static void WarnIfOpen(IFileSystem files, string path, Logger log)
     {
-        if (files.PermissionsOf(path) is { } permissions && permissions != FilePermissions.PrivateDirectory)
+        // Kubernetes sets that bit on a volume, and its folders inherit it.
+        if ((files.PermissionsOf(path) & ~UnixFileMode.SetGroup) is { } permissions && permissions != FilePermissions.PrivateDirectory)
             log.Warn("check file permission", ("error", TooOpen(path, permissions)));
     }
 

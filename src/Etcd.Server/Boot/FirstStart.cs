@@ -24,6 +24,11 @@ internal static class FirstStart
         !options.JoinExisting && MetNobody(restarted) && (restarted.Storage.LastIndex == 0
             || (options.ClusterDiscovery is null && NewMember.Identify(options) is { } wanted && !wanted.IsSameAs(restarted)));
 
+    /// <summary>A pod then begins again under a new id, so a vote that it has given does not matter. It may have been removed meanwhile,
+    /// and would know nobody to learn that from.</summary>
+    public static bool HoldsNothing(BootedMember restarted) =>
+        MetNobody(restarted) || (restarted.Storage.LastIndex == 0 && restarted.Rooms.Backend.ConsistentIndex == 0);
+
     /// <summary>Whether a log holds nothing but what its first start wrote for itself: no vote was given, no entry was taken from or sent to
     /// anybody, so that no other member relies on it.</summary>
     private static bool MetNobody(BootedMember restarted)

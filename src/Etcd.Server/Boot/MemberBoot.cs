@@ -205,10 +205,11 @@ internal sealed class MemberBoot
             await _keys.ChooseAsync(members.Where(member => member.Id != loaded.MemberId), cancellationToken);
             if (_options.Keys.Current is { } key && key != loaded.Log.Key)
                 loaded.Log.ChangeKey(key);
-            if (!FirstStart.MustBeRepeated(loaded, _options))
+            if (_options.IsPod ? !FirstStart.HoldsNothing(loaded) : !FirstStart.MustBeRepeated(loaded, _options))
                 return loaded;
-            _self ??= await NewMember.DecideAsync(_options, _calls, _clock, _log, cancellationToken);
-            if (_self.IsSameAs(loaded))
+            if (!_options.IsPod)
+                _self ??= await NewMember.DecideAsync(_options, _calls, _clock, _log, cancellationToken);
+            if (_self?.IsSameAs(loaded) == true)
                 return loaded with { Bootstrap = _self.Peers };
         }
         catch
@@ -219,7 +220,7 @@ internal sealed class MemberBoot
         loaded.Close();
         _log.Info(
             "the first start of this member reached no other member; it begins again with the current settings",
-            LogField.Hex("local-member-id", _self.MemberId), LogField.Hex("former-member-id", loaded.MemberId));
+            LogField.Hex("local-member-id", _self?.MemberId ?? 0), LogField.Hex("former-member-id", loaded.MemberId));
         WriteAheadLog.Delete(_files, _options.LogDirectory);
         _files.DeleteFile(_options.DatabasePath);
         return null;

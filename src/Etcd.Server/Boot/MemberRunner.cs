@@ -4,7 +4,7 @@ using Etcd.Server.Repairing;
 
 namespace Etcd.Server.Boot;
 
-/// <summary>What a member that <c>etcd init</c> or <c>etcd join</c> has set up does before each start.</summary>
+/// <summary>What a member that <c>etcd init</c> or <c>etcd join</c> has set up, or a pod, does before each start.</summary>
 public interface IManagedStart
 {
     /// <summary>Gives the settings for the member's present id. After a loss, it first gets a new id from the other members.</summary>
@@ -14,7 +14,7 @@ public interface IManagedStart
 
 /// <summary>Runs a member until it ends for good: it starts it again after damage, and lets a managed one rejoin after it has lost its
 /// log (docs/development/start.md).</summary>
-/// <param name="managed">Null without <c>--ca-dir</c>.</param>
+/// <param name="managed">Null without <c>--ca-dir</c> and <c>--statefulset</c>.</param>
 public sealed class MemberRunner(IManagedStart? managed, TimeProvider clock, Logger log)
 {
     /// <summary>A disk that damages every new database needs an operator, who hears of an exit.</summary>

@@ -26,6 +26,7 @@ public static class Replacement
     {
         StoredMember[] others = [.. members.Where(member => member.Id != memberId)];
         return others.Length == 0 ? Restore(options)
+            : options.IsPod ? $"replace this member: {ByCommand(options)}"
             : options.IsManaged ? $"replace this member: stop it, {ByCommand(options)}"
             : $"replace this member{Where(others)}: " + Number([$"{Etcdctl(options, others)} member remove {memberId:x}", .. StepsToAdd(options, others, hasData)]);
     }
@@ -35,8 +36,19 @@ public static class Replacement
         $"replace it: {ByCommand(options)}. Only if there is no other member, {Restore(options)}";
 
     /// <summary>With the one command that works in managed clusters and in others.</summary>
-    public static string ByCommand(MemberOptions options) =>
-        $"run `etcdctl member replace {options.Name}` on another member, {MoveAway(options)}, and follow what that command prints";
+    public static string ByCommand(MemberOptions options) => options.IsPod
+        ? $"if the other pods serve, delete the volume claim of {options.Name}, and then that pod"
+        : $"run `etcdctl member replace {options.Name}` on another member, {MoveAway(options)}, and follow what that command prints";
+
+    /// <summary>Why a member that its cluster has removed does not start. A pod goes on to join anew.</summary>
+    /// <inheritdoc cref="CureFor"/>
+    public static BootException OfRemoved(MemberOptions options, ulong memberId, IEnumerable<StoredMember> members)
+    {
+        const string Removed = "the member has been permanently removed from the cluster";
+        return options.IsPod
+            ? new LostLogException(Removed, ByCommand(options))
+            : new BootException(Removed, CureForRemoved(options, memberId, members), exitCode: 0);
+    }
 
     /// <summary>For a member that its cluster has removed.</summary>
     /// <inheritdoc cref="CureFor"/>

@@ -38,6 +38,19 @@ internal sealed class StartSurvey(IFileSystem files, MemberOptions options, Snap
 
     public static string UsualLogDirectory(MemberOptions options) => Path.Combine(options.MemberDirectory, MemberLayout.Wal);
 
+    /// <summary>For a member whose log directory has no log.</summary>
+    public static bool HasRemains(IFileSystem files, MemberOptions options)
+    {
+        try
+        {
+            return WriteAheadLog.Exists(files, UsualLogDirectory(options)) || StoredPosition.Read(files, options.DatabasePath).Index > 0;
+        }
+        catch (Exception unreadable) when (unreadable is CorruptException or IOException or UnauthorizedAccessException)
+        {
+            return true;
+        }
+    }
+
     /// <exception cref="CorruptException">The log is damaged, or a database that has none.</exception>
     public void Read()
     {

@@ -44,6 +44,7 @@ internal sealed class DamageWatch(
     {
         HasLostItsLog = files.DirectoryExists(options.DataDirectory) && files.List(options.DataDirectory)
             .Any(static name => Path.GetFileName(name).StartsWith(MemberLayout.LostPrefix, StringComparison.Ordinal)),
+        IsPod = options.IsPod,
     };
 
     private IReadOnlyList<StoredMember> Members => booted.Rooms.Cluster.Current.Members;
@@ -201,4 +202,7 @@ public readonly record struct DamageStatus(bool IsDamaged, int QuarantinedRecord
 {
     /// <summary>It has rejoined under a new id, and still keeps what was left of its data.</summary>
     public bool HasLostItsLog { get; init; }
+
+    /// <summary>A pod also rejoins after a scale-down, without any damage.</summary>
+    public bool IsPod { get; init; }
 }

@@ -9,6 +9,7 @@ internal static class FlagTable
         .. MemberFlags.All,
         .. ClusteringFlags.All,
         .. AutopilotFlags.All,
+        .. PodFlags.All,
         .. DiscoveryFlags.All,
         .. UpkeepFlags.All,
         .. ArchiveFlags.All,

@@ -1,0 +1,67 @@
+using Etcd.Enrollment.Pods;
+using static Etcd.Hosting.Configuration.FlagTables.FlagValues;
+
+namespace Etcd.Hosting.Configuration.FlagTables;
+
+/// <summary>A member that is a pod of a Kubernetes StatefulSet.</summary>
+internal static class PodFlags
+{
+    private const string Clustering = FlagSections.Clustering;
+
+    public static IReadOnlyList<Setting> All { get; } =
+    [
+        Bool("statefulset", Clustering, false,
+            "This member is the pod that --name names. It founds, joins or rejoins the cluster of its StatefulSet by itself.",
+            static (o, v) => o.Pod.IsOn = v) with { Since = Setting.OnlyHere },
+        Text("statefulset-restore-from", Clustering, "",
+            "With --statefulset: the archive URL or snapshot file from which the cluster is restored if no pod has data.",
+            static (o, v) => o.Pod.RestoreFrom = v) with { Since = Setting.OnlyHere },
+        Text("statefulset-restore-at", Clustering, "",
+            "The time in that archive to restore, in RFC 3339. Without it, the newest moment.",
+            static (o, v) => o.Pod.RestoreAt = v) with { Since = Setting.OnlyHere },
+    ];
+
+    /// <returns>Why the server must not start, or null.</returns>
+    public static string? Check(ServerOptions options)
+    {
+        if (options.Pod is { RestoreFrom.Length: 0, RestoreAt.Length: > 0 })
+            return "--statefulset-restore-at needs --statefulset-restore-from";
+        if (!options.Pod.IsOn)
+            return options.Pod.RestoreFrom.Length > 0 ? "--statefulset-restore-from needs --statefulset" : null;
+        // A pod that joins would stay a learner.
+        options.Member.Autopilot.PromotesLearners |= !options.Explicit.Contains("auto-promote-learners");
+        return CheckNames(options) ?? CheckOthers(options);
+    }
+
+    private static string? CheckNames(ServerOptions options)
+    {
+        string name = options.Name;
+        if (StatefulSet.Split(name) is null)
+            return $"--statefulset needs the name of the pod, such as etcd-0, and --name is \"{name}\"";
+        if (options.InitialAdvertisePeerUrls is not [{ Scheme: "http" or "https" } url])
+            return "--statefulset needs exactly one http or https URL in --initial-advertise-peer-urls";
+        if (!options.Explicit.Contains("initial-cluster"))
+        {
+            return url.Host.StartsWith($"{name}.", StringComparison.Ordinal) ? null
+                : $"--statefulset needs the pod's name in the headless service, {name}.SERVICE.NAMESPACE.svc, as the host of "
+                    + "--initial-advertise-peer-urls";
+        }
+        var set = new StatefulSet(options.Member, kubernetes: null);
+        string[] listed = options.InitialCluster.Split(',', StringSplitOptions.TrimEntries);
+        return listed.Contains($"{name}={options.Member.PeerUrls[0]}")
+            && Enumerable.Range(0, listed.Length).All(pod => listed.Contains($"{set.PodName(pod)}={set.PeerUrlOf(pod)}"))
+                ? null
+                : $"with --statefulset, --initial-cluster must list each pod from {set.PodName(0)} on with one URL, and this one with that "
+                    + "of --initial-advertise-peer-urls";
+    }
+
+    private static string? CheckOthers(ServerOptions options) => options switch
+    {
+        { Discovery.Ways: > 0 } or { Proxy.IsOn: true } => "--statefulset cannot be used with discovery or --proxy: remove one of the two",
+        { ForceNewCluster: true } => "--force-new-cluster would make a cluster of each pod; use etcdutl recover on one volume instead",
+        { CaDir.Length: > 0, Pod.Kubernetes: null } when options.Explicit.Contains("initial-cluster") =>
+            "with --statefulset, the CAs of --ca-dir come from a Secret, which pods do not read with --initial-cluster: remove that flag",
+        { Pod.RestoreFrom.Length: > 0, WalDir.Length: > 0 } => "--statefulset-restore-from cannot be used with --wal-dir",
+        _ => null,
+    };
+}

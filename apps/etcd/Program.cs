@@ -6,6 +6,7 @@ using Etcd.Foundation.FailPoints;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Hosting;
+using Etcd.Hosting.Bitnami;
 using Etcd.Hosting.Commands;
 using Etcd.Hosting.Configuration;
 using Etcd.Hosting.DiscoveryServing;
@@ -46,6 +47,8 @@ internal static class Program
 
     private static async Task<int> RunAsync(string[] arguments)
     {
+        if (BitnamiScripts.Find(CalledAs(), arguments) is var (script, rest))
+            return await RunBitnamiScriptAsync(script, rest);
         if (arguments is ["init" or "join" or "adopt" or "check", ..])
         {
             return await Cli.ConsoleProgram.RunAsync(
@@ -61,7 +64,29 @@ internal static class Program
             LogLevel level = command.Options is { IsVerbose: true } ? LogLevel.Debug : LogLevel.Info;
             return await StartAsync(command, async (settings, log, stopping) => await GrpcProxyServer.StartAsync(settings, log, stopping), level);
         }
-        ParsedCommandLine parsed = CommandLine.Parse(arguments, EnvironmentVariables());
+        return await RunServerAsync(CommandLine.Parse(arguments, EnvironmentVariables()));
+    }
+
+    private static async Task<int> RunBitnamiScriptAsync(string script, string[] arguments)
+    {
+        var variables = new BitnamiVariables(EnvironmentVariables());
+        if (script != BitnamiScripts.Server)
+        {
+            await new BitnamiScripts(variables, System.Console.Out).RunAsync(script);
+            return 0;
+        }
+        return await RunServerAsync(BitnamiServer.Parse(arguments, variables));
+    }
+
+    /// <summary>The name of a link to this program, which the runtime's own list of arguments may have resolved.</summary>
+    private static string CalledAs()
+    {
+        const string Path = "/proc/self/cmdline";
+        return File.Exists(Path) ? File.ReadAllText(Path).Split('\0')[0] : "";
+    }
+
+    private static async Task<int> RunServerAsync(ParsedCommandLine parsed)
+    {
         if (parsed.ShowHelp)
             return Print(StandardStream.OpenOutput(), HelpText.Print(), 0);
         if (parsed.ShowVersion)

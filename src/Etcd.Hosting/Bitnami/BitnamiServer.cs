@@ -1,0 +1,45 @@
+using Etcd.Hosting.Configuration;
+using Etcd.Hosting.Configuration.FlagTables;
+using Etcd.Server.Boot;
+
+namespace Etcd.Hosting.Bitnami;
+
+/// <summary>Turns what Bitnami's charts give a pod into the settings of a member with <c>--statefulset</c>.</summary>
+internal static class BitnamiServer
+{
+    private const string ConfigFile = "/opt/bitnami/etcd/conf/etcd.conf.yml";
+
+    /// <summary>Chart 12 removes a member just before its pod is deleted. Restarted in between, the pod would join again.</summary>
+    private static readonly TimeSpan s_pauseAfterRemoval = TimeSpan.FromMinutes(1);
+
+    /// <exception cref="BootException">The variables contradict each other, or a file of theirs cannot be read.</exception>
+    public static ParsedCommandLine Parse(IReadOnlyList<string> flags, BitnamiVariables variables)
+    {
+        Dictionary<string, string> environment = variables.ForServer;
+        if (File.Exists(ConfigFile))
+            environment.TryAdd("ETCD_CONFIG_FILE", ConfigFile);
+        ParsedCommandLine parsed = CommandLine.Parse(flags, environment);
+        if (parsed is not { Failure: null, ShowHelp: false, ShowVersion: false, Options: var options })
+            return parsed;
+        (options.Pod.IsOn, options.Pod.RootPassword, options.Pod.RestoreFrom) = (true, variables.RootPassword, FindSnapshot(variables));
+        if (options.Pod.RootPassword.Length == 0 && !variables.IsOn("ALLOW_NONE_AUTHENTICATION"))
+        {
+            throw new BootException(
+                "there is no password for root, and ALLOW_NONE_AUTHENTICATION is not yes",
+                "set auth.rbac.create or auth.rbac.allowNoneAuthentication in the chart's values");
+        }
+        options.Pod.PauseAfterRemoval = s_pauseAfterRemoval;
+        options.Pod.AskGoMemberAsync = new GoAdmission(options, variables).AskAsync;
+        // For one replica the charts list no pods, and the default is right.
+        options.Explicit.Add("initial-cluster");
+        return PodFlags.Check(options) is { } problem ? parsed with { Failure = problem, ExitCode = 1 } : parsed;
+    }
+
+    /// <summary>After a loss, the cluster's own snapshots are newer than the one that it began with.</summary>
+    /// <returns>Empty for none.</returns>
+    private static string FindSnapshot(BitnamiVariables variables) =>
+        variables.IsOn("ETCD_DISASTER_RECOVERY") && new SnapshotFolder(variables).List() is [.., var newest] ? newest
+        : variables.IsOn("ETCD_START_FROM_SNAPSHOT")
+            ? Path.Combine(variables.Or("ETCD_INIT_SNAPSHOTS_DIR", "/init-snapshot"), variables["ETCD_INIT_SNAPSHOT_FILENAME"])
+        : "";
+}

@@ -15,4 +15,7 @@ projects=$(for room in "${rooms[@]}"; do printf '"src/%s/%s.csproj",' "$room" "$
 printf '{"solution": {"path": "%s", "projects": [%s]}}' "$PWD/Etcd.slnx" "${projects%,}" >"$work/packages.slnf"
 
 export UseSharedCompilation=true
+# The times in a package are the commit's, so that it gives the same bytes.
+date=$(packaging/version.sh date)
+SOURCE_DATE_EPOCH=$(date -d "${date:-1980-01-02}" +%s); export SOURCE_DATE_EPOCH
 dotnet pack "$work/packages.slnf" -c Release -p:Packing=true -o "$into" -maxcpucount:1 --nologo -v quiet

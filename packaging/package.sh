@@ -1,7 +1,9 @@
 #!/usr/bin/env bash
-# package.sh PROGRAMS[:PROGRAMS] INTO [KIND …]: makes packages from a folder with the programs (out/bin) in the folder INTO: a deb, a tarball and an
-# image, or those kinds that are named. The kind "folder" is the tarball unpacked, for `./dev install`. With a folder for each of several
+# package.sh PROGRAMS[:PROGRAMS] INTO [KIND …]: makes packages from a folder with the programs (out/bin) in the folder INTO: a deb, a tarball, an
+# image and the chart, or those kinds that are named. The kind "folder" is the tarball unpacked, for `./dev install`. With a folder for each of several
 # architectures, each gets its packages, and one more image has them all.
+#
+# Each package gets a bill of materials. With SIGNING_KEY, the path of an ECDSA or RSA key in PEM, SHA256SUMS gets a signature.
 #
 # The same commit gives the same bytes: names are sorted, owners are root, and every time is that of the commit.
 set -euo pipefail
@@ -10,6 +12,7 @@ packaging=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 root=$(dirname "$packaging")
 source "$packaging/architectures.sh"
 programs=(etcd etcdctl etcdutl cfssl cfssljson cfssl-certinfo)
+variants=(etcd root-etcd bitnami-etcd)
 
 say()  { printf '%s\n' "package: $*" >&2; }
 fail() { say "$*"; exit 1; }
@@ -132,8 +135,8 @@ add_libraries() {
 # An image of the format that all container tools read, made of files alone. packaging/Containerfile says the same to those who have an engine.
 # https://github.com/opencontainers/image-spec
 make_image() {
-  local tree=$work/image/tree layout=$work/image/layout config manifest layer contents
-  mkdir -p "$tree"/{usr/local/bin,etc/ssl/certs,tmp} "$layout/blobs/sha256" "$work/image/data/var/lib/etcd"
+  local tree=$work/image/tree variant
+  mkdir -p "$tree"/{usr/local/bin,etc/ssl/certs,tmp} "$work/image/data/var/lib/etcd"
   cp -a "$stage"/bin/* "$tree/usr/local/bin/"
   add_libraries "$tree"
   cp /etc/ssl/certs/ca-certificates.crt "$tree/etc/ssl/certs/" 2>/dev/null || say "no /etc/ssl/certs/ca-certificates.crt here: the image has no public authorities"
@@ -141,41 +144,80 @@ make_image() {
   printf 'root:x:0:\netcd:x:65532:\n' >"$tree/etc/group"
   chmod 1777 "$tree/tmp"
   chmod 700 "$work/image/data/var/lib/etcd"
-  archive "$tree" . >"$work/image/layer.tar"
-  tar --append --file="$work/image/layer.tar" --format=gnu --owner=etcd:65532 --group=etcd:65532 --mtime="@$SOURCE_DATE_EPOCH" -C "$work/image/data" ./var/lib/etcd
+  archive "$tree" . >"$work/image/programs.tar"
+  tar --append --file="$work/image/programs.tar" --format=gnu --owner=etcd:65532 --group=etcd:65532 --mtime="@$SOURCE_DATE_EPOCH" -C "$work/image/data" ./var/lib/etcd
+  make_bitnami_layer
+  gzip -nk "$work"/image/*.tar
+  for variant in "${variants[@]}"; do make_variant; done
+}
 
-  contents=$(sha256sum <"$work/image/layer.tar" | cut -d' ' -f1)
-  gzip -n "$work/image/layer.tar"
-  layer=$(blob application/vnd.oci.image.layer.v1.tar+gzip <"$work/image/layer.tar.gz")
+# The paths that Bitnami's charts use. The program knows by its name which script it stands for.
+make_bitnami_layer() {
+  local tree=$work/image/bitnami name
+  mkdir -p "$tree"/opt/bitnami/{scripts/etcd,etcd/bin,etcd/conf} "$tree/bitnami/etcd"
+  for name in entrypoint run healthcheck prestop preupgrade snapshot; do ln -s /usr/local/bin/etcd "$tree/opt/bitnami/scripts/etcd/$name.sh"; done
+  for name in etcd etcdctl etcdutl; do ln -s "/usr/local/bin/$name" "$tree/opt/bitnami/etcd/bin/"; done
+  chmod 775 "$tree/bitnami/etcd"
+  archive "$tree" bitnami opt >"$work/image/bitnami.tar"
+}
+
+# name_of VARIANT: etcd's operator and kubeadm read etcd's version from the tag.
+name_of() { case $1 in etcd) echo "$image" ;; root-etcd) echo "localhost/etcd:v${release%%[+~]*}" ;; *) echo "localhost/$1:${image##*:}" ;; esac; }
+
+# One image of the layers that make_image has made.
+make_variant() {
+  local layout=$work/image/layout-$variant names=(programs) name runs config manifest layers='' contents='' paths='' layer
+  local scripts=/opt/bitnami/scripts/etcd
+  case $variant in
+    etcd) runs='"User":"65532:65532","WorkingDir":"/var/lib/etcd","Cmd":["/usr/local/bin/etcd"],"Volumes":{"/var/lib/etcd":{}}' ;;
+    # As etcd's own image. Those who expect that give it volumes that belong to root.
+    root-etcd) runs='"User":"0:0","WorkingDir":"/var/lib/etcd","Cmd":["/usr/local/bin/etcd"]' ;;
+    bitnami-etcd) names+=(bitnami) runs="\"User\":\"1001\",\"Entrypoint\":[\"$scripts/entrypoint.sh\"],\"Cmd\":[\"$scripts/run.sh\"]" ;;
+  esac
+  mkdir -p "$layout/blobs/sha256"
+  for name in "${names[@]}"; do
+    layer=$(blob application/vnd.oci.image.layer.v1.tar+gzip <"$work/image/$name.tar.gz")
+    layers+=,$layer paths+=",\"$(blob_path "$layer")\"" contents+=",\"sha256:$(sha256sum <"$work/image/$name.tar" | cut -d' ' -f1)\""
+  done
   config=$(blob application/vnd.oci.image.config.v1+json <<END
 {"created":"${date:-1970-01-01T00:00:00Z}","architecture":"$arch","os":"linux",
-"config":{"User":"65532:65532","WorkingDir":"/var/lib/etcd","Cmd":["/usr/local/bin/etcd"],"Env":["PATH=/usr/local/bin"],"StopSignal":"SIGTERM",
-"ExposedPorts":{"2379/tcp":{},"2380/tcp":{}},"Volumes":{"/var/lib/etcd":{}},"Labels":{"org.opencontainers.image.title":"etcd","org.opencontainers.image.version":"$release"}},
-"rootfs":{"type":"layers","diff_ids":["sha256:$contents"]}}
+"config":{$runs,"Env":["PATH=/usr/local/bin"],"StopSignal":"SIGTERM",
+"ExposedPorts":{"2379/tcp":{},"2380/tcp":{}},"Labels":{"org.opencontainers.image.title":"etcd","org.opencontainers.image.version":"$release"}},
+"rootfs":{"type":"layers","diff_ids":[${contents#,}]}}
 END
   )
-  manifest=$(blob application/vnd.oci.image.manifest.v1+json <<<"{\"schemaVersion\":2,\"mediaType\":\"application/vnd.oci.image.manifest.v1+json\",\"config\":$config,\"layers\":[$layer]}")
-  manifests+=("${manifest%\}},\"platform\":{\"architecture\":\"$arch\",\"os\":\"linux\"}}")
+  manifest=$(blob application/vnd.oci.image.manifest.v1+json <<<"{\"schemaVersion\":2,\"mediaType\":\"application/vnd.oci.image.manifest.v1+json\",\"config\":$config,\"layers\":[${layers#,}]}")
+  manifests[$variant]+=",${manifest%\}},\"platform\":{\"architecture\":\"$arch\",\"os\":\"linux\"}}"
   # Docker's classic image store, the default before Docker 29, reads only this file.
-  printf '[{"Config":"%s","RepoTags":["%s"],"Layers":["%s"]}]' "$(blob_path "$config")" "$image" "$(blob_path "$layer")" >"$layout/manifest.json"
+  printf '[{"Config":"%s","RepoTags":["%s"],"Layers":[%s]}]' "$(blob_path "$config")" "$(name_of "$variant")" "${paths#,}" >"$layout/manifest.json"
   write_image "$manifest" "$arch"
 }
 
 # The images of all architectures under one name, of which an engine or a registry takes the right one. Docker's classic store gets the first.
 make_multiarch_image() {
-  local layout=$work/layout each list
+  local layout=$work/layout-$variant each list=${manifests[$variant]#,}
   mkdir "$layout"
-  for each in "${architectures[@]}"; do cp -al "$work/$each/image/layout/blobs" "$layout/"; done
-  cp "$work/${architectures[0]}/image/layout/manifest.json" "$layout/"
-  list=$(IFS=,; echo "${manifests[*]}")
+  for each in "${architectures[@]}"; do cp -alf "$work/$each/image/layout-$variant/blobs" "$layout/"; done
+  cp "$work/${architectures[0]}/image/layout-$variant/manifest.json" "$layout/"
   write_image "$(blob application/vnd.oci.image.index.v1+json <<<"{\"schemaVersion\":2,\"mediaType\":\"application/vnd.oci.image.index.v1+json\",\"manifests\":[$list]}")" multiarch
 }
 
-# write_image DESCRIPTOR SUFFIX: gives that blob the image's name, and packs the layout.
+# write_image DESCRIPTOR SUFFIX: gives that blob the variant's name, and packs the layout.
 write_image() {
-  printf '{"schemaVersion":2,"manifests":[%s,"annotations":{"org.opencontainers.image.ref.name":"%s","io.containerd.image.name":"%s"}}]}' "${1%\}}" "$image" "$image" >"$layout/index.json"
+  local name; name=$(name_of "$variant")
+  printf '{"schemaVersion":2,"manifests":[%s,"annotations":{"org.opencontainers.image.ref.name":"%s","io.containerd.image.name":"%s"}}]}' "${1%\}}" "$name" "$name" >"$layout/index.json"
   echo '{"imageLayoutVersion":"1.0.0"}' >"$layout/oci-layout"
-  archive "$layout" blobs index.json manifest.json oci-layout >"$into/etcd-$release-$2.oci.tar"
+  archive "$layout" blobs index.json manifest.json oci-layout >"$into/$variant-$release-$2.oci.tar"
+}
+
+# What `helm package` makes, without the times of day. It is the same for all architectures.
+make_chart() {
+  local tag=${image##*:}
+  mkdir "$work/chart"
+  cp -rL "$packaging/chart" "$work/chart/etcd"
+  sed -i "s/^version: .*/version: $tag/; s/^appVersion: .*/appVersion: \"$tag\"/" "$work/chart/etcd/Chart.yaml"
+  chmod -R u=rwX,go=rX "$work/chart"
+  archive "$work/chart" etcd | gzip -n >"$into/etcd-$tag.tgz"
 }
 
 # blob TYPE: stores standard input in the image, and prints what refers to it.
@@ -191,6 +233,27 @@ blob_path() { sed 's|.*"digest":"sha256:\([0-9a-f]*\)".*|blobs/sha256/\1|' <<<"$
 
 # archive FOLDER NAME …: a tar with nothing in it that depends on the time and the place.
 archive() { tar --create --sort=name --format=gnu --owner=root:0 --group=root:0 --mtime="@$SOURCE_DATE_EPOCH" -C "$@"; }
+
+# add_bills PATTERN [SOURCE of bom.sh …]: for the packages with such a name.
+add_bills() { find "$into" -maxdepth 1 -name "$1" | "$packaging/bom.sh" "$release" "${@:2}"; }
+
+describe_packages() {
+  local arch spec projects=("${programs[@]/#/apps/}")
+  projects=("${projects[@]/%//obj/project.assets.json}")
+  add_bills 'etcd_*.deb' "${projects[@]}"
+  add_bills 'etcd-*.tar.gz' "${projects[@]}"
+  add_bills 'etcd-*.tgz'
+  for arch in "${architectures[@]}"; do add_bills "*-$arch.oci.tar" "$work/$arch/image/tree" "${projects[@]}"; done
+  add_bills '*-multiarch.oci.tar' "$work"/*/image/tree "${projects[@]}"
+  for spec in "$packaging"/nuget/*.nuspec; do
+    spec=$(basename "$spec" .nuspec)
+    add_bills "$spec.[0-9]*.nupkg" "src/$spec/obj/packages/project.assets.json"
+  done
+}
+
+sign() {
+  openssl dgst -sha256 -sign "$SIGNING_KEY" -out "$into/SHA256SUMS.sig" "$into/SHA256SUMS" || fail "SIGNING_KEY is not an ECDSA or RSA key in PEM"
+}
 
 # make_packages PROGRAMS KIND …: for the architecture of those programs.
 make_packages() {
@@ -209,6 +272,7 @@ make_packages() {
       deb) make_deb ;;
       tarball) make_tarball ;;
       image) make_image ;;
+      chart) make_chart ;;
       folder) make_folder "$into" ;;
       *) fail "$kind is not a kind of package" ;;
     esac
@@ -216,9 +280,10 @@ make_packages() {
 }
 
 main() {
-  [ $# -ge 2 ] || fail "usage: package.sh PROGRAMS[:PROGRAMS] INTO [deb|tarball|image|folder …]"
-  local kinds=("${@:3}") folders folder architectures=() manifests=()
-  if [ ${#kinds[@]} -eq 0 ]; then kinds=(deb tarball image); fi
+  [ $# -ge 2 ] || fail "usage: package.sh PROGRAMS[:PROGRAMS] INTO [deb|tarball|image|chart|folder …]"
+  local kinds=("${@:3}") folders folder variant architectures=()
+  local -A manifests=()
+  if [ ${#kinds[@]} -eq 0 ]; then kinds=(deb tarball image chart); fi
   local work into release date image maintainer
   { read -r release; read -r _; read -r date; } < <("$packaging/version.sh")
   image=localhost/etcd:$("$packaging/version.sh" image-tag)
@@ -230,12 +295,14 @@ main() {
   # shellcheck disable=SC2064 # The folder of this run.
   trap "rm -rf '$work'" EXIT
   mkdir -p "$2"; into=$(cd "$2" && pwd)
-  rm -rf "$into"/etcd[_-]* "$into/SHA256SUMS"
+  rm -rf "$into"/etcd[_-]* "$into"/*-etcd-*.oci.tar "$into"/*.cdx.json "$into"/SHA256SUMS*
   if [ -d "$1" ]; then folders=("$1"); else IFS=: read -r -a folders <<<"$1"; fi
   for folder in "${folders[@]}"; do make_packages "$folder" "${kinds[@]}"; done
   if [[ " ${kinds[*]} " == *" folder "* ]]; then return; fi
-  if [ ${#manifests[@]} -gt 1 ]; then make_multiarch_image; fi
-  (cd "$into" && find . -maxdepth 1 \( -name 'etcd*' -o -name '*.nupkg' \) -printf '%f\0' | sort -z | xargs -0 sha256sum >SHA256SUMS)
+  if [ ${#architectures[@]} -gt 1 ]; then for variant in "${!manifests[@]}"; do make_multiarch_image; done; fi
+  describe_packages
+  (cd "$into" && find . -maxdepth 1 \( -name 'etcd*' -o -name '*.cdx.json' -o -name '*.oci.tar' -o -name '*.nupkg' \) -printf '%f\0' | sort -z | xargs -0 sha256sum >SHA256SUMS)
+  if [ -n "${SIGNING_KEY:-}" ]; then sign; fi
   ls -l "$into" >&2
 }
 

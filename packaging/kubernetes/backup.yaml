@@ -1,4 +1,4 @@
-# Where there is no bucket for an archive: a snapshot of the cluster of cluster.yaml every six hours.
+# Where there is no bucket for an archive: a snapshot of the release etcd every six hours. It needs clients.backup.roles={root}.
 # Those older than two weeks are deleted, but only after a new one has succeeded.
 apiVersion: v1
 kind: PersistentVolumeClaim
@@ -27,9 +27,9 @@ spec:
               command: [/usr/local/bin/etcdctl]
               args:
                 - --endpoints=https://etcd.etcd.svc:2379
-                - --cacert=/tls/ca.pem
-                - --cert=/tls/client.pem
-                - --key=/tls/client-key.pem
+                - --cacert=/tls/ca.crt
+                - --cert=/tls/tls.crt
+                - --key=/tls/tls.key
                 - snapshot
                 - save
                 - /backup/$(POD).db
@@ -41,4 +41,4 @@ spec:
               volumeMounts: [{name: backup, mountPath: /backup}]
           volumes:
             - {name: backup, persistentVolumeClaim: {claimName: etcd-backup}}
-            - {name: tls, secret: {secretName: etcd-client, defaultMode: 0440}}
+            - {name: tls, secret: {secretName: etcd-client-backup, defaultMode: 0440}}

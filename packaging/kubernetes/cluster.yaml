@@ -1,7 +1,124 @@
-# Three members with mutual TLS in the namespace etcd. docs/kubernetes.md says how to make its secrets first.
+# Three members in the namespace etcd, for those without Helm (docs/kubernetes.md). render.sh makes this file from the chart.
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: etcd
+  namespace: "etcd"
+  labels:
+    app: etcd
+    app.kubernetes.io/name: etcd
+    app.kubernetes.io/instance: "etcd"
+spec:
+  podSelector:
+    matchLabels: {app: etcd}
+  policyTypes: [Ingress]
+  ingress:
+    - ports: [{port: 2380}]
+      from: [{"podSelector":{"matchLabels":{"app":"etcd"}}}]
+    - ports: [{port: 2379}]
+    - ports: [{port: 2381}]
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: etcd
+  namespace: "etcd"
+  labels:
+    app: etcd
+    app.kubernetes.io/name: etcd
+    app.kubernetes.io/instance: "etcd"
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: {app: etcd}
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: etcd
+  namespace: "etcd"
+  labels:
+    app: etcd
+    app.kubernetes.io/name: etcd
+    app.kubernetes.io/instance: "etcd"
+---
+# The leader puts the cluster's id and its CAs in here. Like the volumes, it outlives the release.
+apiVersion: v1
+kind: Secret
+metadata:
+  name: etcd-cluster
+  namespace: "etcd"
+  labels:
+    app: etcd
+    app.kubernetes.io/name: etcd
+    app.kubernetes.io/instance: "etcd"
+  annotations: {helm.sh/resource-policy: keep}
+---
+# The leader fills it, and renews the certificate.
+apiVersion: v1
+kind: Secret
+metadata:
+  name: etcd-client-helm-test
+  namespace: "etcd"
+  labels:
+    app: etcd
+    app.kubernetes.io/name: etcd
+    app.kubernetes.io/instance: "etcd"
+---
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: etcd-clients
+  namespace: "etcd"
+  labels:
+    app: etcd
+    app.kubernetes.io/name: etcd
+    app.kubernetes.io/instance: "etcd"
+data:
+  "helm-test": "{\"prefixes\":[\"/helm-test/\"]}"
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: etcd
+  namespace: "etcd"
+  labels:
+    app: etcd
+    app.kubernetes.io/name: etcd
+    app.kubernetes.io/instance: "etcd"
+rules:
+  - {apiGroups: [apps], resources: [statefulsets/scale], resourceNames: [etcd], verbs: [get]}
+  - {apiGroups: [""], resources: [configmaps], resourceNames: [etcd-clients], verbs: [get]}
+  - {apiGroups: [""], resources: [secrets], resourceNames: ["etcd-cluster","etcd-client-helm-test"], verbs: [get, patch]}
+  # No cluster begins while a pod beyond the replicas has left a volume.
+  - apiGroups: [""]
+    resources: [persistentvolumeclaims]
+    resourceNames: [data-etcd-0, data-etcd-1, data-etcd-2, data-etcd-3, data-etcd-4, data-etcd-5, data-etcd-6, data-etcd-7, data-etcd-8]
+    verbs: [get]
+  - {apiGroups: [""], resources: [events], verbs: [create]}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: etcd
+  namespace: "etcd"
+  labels:
+    app: etcd
+    app.kubernetes.io/name: etcd
+    app.kubernetes.io/instance: "etcd"
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: etcd}
+subjects: [{kind: ServiceAccount, name: etcd, namespace: "etcd"}]
+---
 apiVersion: v1
 kind: Service
-metadata: {name: etcd, namespace: etcd, labels: {app: etcd}}
+metadata:
+  name: etcd
+  namespace: "etcd"
+  labels:
+    app: etcd
+    app.kubernetes.io/name: etcd
+    app.kubernetes.io/instance: "etcd"
 spec:
   selector: {app: etcd}
   ports: [{name: client, port: 2379}]
@@ -9,49 +126,82 @@ spec:
 # Names for the members. They need each other before they are ready.
 apiVersion: v1
 kind: Service
-metadata: {name: etcd-peers, namespace: etcd}
+metadata:
+  name: etcd-peers
+  namespace: "etcd"
+  labels:
+    app: etcd
+    app.kubernetes.io/name: etcd
+    app.kubernetes.io/instance: "etcd"
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
   selector: {app: etcd}
-  ports: [{name: peer, port: 2380}, {name: client, port: 2379}]
----
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata: {name: etcd, namespace: etcd}
-spec:
-  maxUnavailable: 1
-  selector: {matchLabels: {app: etcd}}
+  ports: [{name: peer, port: 2380}, {name: client, port: 2379}, {name: metrics, port: 2381}]
 ---
 apiVersion: apps/v1
 kind: StatefulSet
-metadata: {name: etcd, namespace: etcd}
+metadata:
+  name: etcd
+  namespace: "etcd"
+  labels:
+    app: etcd
+    app.kubernetes.io/name: etcd
+    app.kubernetes.io/instance: "etcd"
 spec:
   serviceName: etcd-peers
   replicas: 3
-  # A new cluster serves when two members are up: the first must not wait alone.
+  # No pod is ready without the others.
   podManagementPolicy: Parallel
-  selector: {matchLabels: {app: etcd}}
+  selector:
+    matchLabels: {app: etcd}
   template:
     metadata:
-      labels: {app: etcd}
-      annotations: {prometheus.io/scrape: "true", prometheus.io/port: "2381"}
+      labels:
+        app: etcd
+        app.kubernetes.io/instance: etcd
+        app.kubernetes.io/name: etcd
+      annotations:
+        prometheus.io/port: "2381"
+        prometheus.io/scrape: "true"
     spec:
-      terminationGracePeriodSeconds: 30
-      automountServiceAccountToken: false
-      securityContext: {runAsNonRoot: true, runAsUser: 65532, runAsGroup: 65532, fsGroup: 65532, seccompProfile: {type: RuntimeDefault}}
+      serviceAccountName: etcd
+      terminationGracePeriodSeconds: 40
+      enableServiceLinks: false
+      securityContext:
+        fsGroup: 65532
+        fsGroupChangePolicy: OnRootMismatch
+        runAsGroup: 65532
+        runAsNonRoot: true
+        runAsUser: 65532
+        seccompProfile:
+          type: RuntimeDefault
+      topologySpreadConstraints:
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector: {matchLabels: {app: etcd}}
       affinity:
         podAntiAffinity:
-          requiredDuringSchedulingIgnoredDuringExecution:
-            - {topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: {app: etcd}}}
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm: {topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: {app: etcd}}}
       containers:
         - name: etcd
           image: localhost/etcd:VERSION
-          # ETCD_ARCHIVE_URL, and the AWS_* variables that reach its bucket. Without this secret nothing is archived.
-          envFrom: [{secretRef: {name: etcd-archive, optional: true}}]
-          env: [{name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}]
+          imagePullPolicy: IfNotPresent
+          securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
+          # The pod's status then says why it has exited.
+          terminationMessagePolicy: FallbackToLogsOnError
+          resources:
+            limits:
+              memory: 512Mi
+            requests:
+              cpu: 100m
+              memory: 512Mi
           command: [/usr/local/bin/etcd]
           args:
+            - --statefulset
             - --name=$(POD)
             - --data-dir=/var/lib/etcd/data
             - --listen-client-urls=https://0.0.0.0:2379
@@ -59,29 +209,40 @@ spec:
             - --listen-peer-urls=https://0.0.0.0:2380
             - --initial-advertise-peer-urls=https://$(POD).etcd-peers.etcd.svc:2380
             - --listen-metrics-urls=http://0.0.0.0:2381
-            - --initial-cluster=etcd-0=https://etcd-0.etcd-peers.etcd.svc:2380,etcd-1=https://etcd-1.etcd-peers.etcd.svc:2380,etcd-2=https://etcd-2.etcd-peers.etcd.svc:2380
-            - --initial-cluster-state=new
-            - --initial-cluster-token=etcd
-            - --cert-file=/tls/server.pem
-            - --key-file=/tls/server-key.pem
-            - --trusted-ca-file=/tls/ca.pem
-            - --client-cert-auth=true
-            - --peer-cert-file=/tls/peer.pem
-            - --peer-key-file=/tls/peer-key.pem
-            - --peer-trusted-ca-file=/tls/peer-ca.pem
-            - --peer-client-cert-auth=true
+            - --max-learners=4
+            - --client-cert-auth
+            - --peer-client-cert-auth
             # A pod's address changes faster than DNS. The certificate's issuer is still checked.
-            - --peer-skip-client-san-verification=true
-            - --auto-compaction-retention=1h
-          ports: [{name: client, containerPort: 2379}, {name: peer, containerPort: 2380}, {name: metrics, containerPort: 2381}]
-          startupProbe: {httpGet: {path: /livez, port: metrics}, periodSeconds: 5, failureThreshold: 60}
-          livenessProbe: {httpGet: {path: /livez, port: metrics}, periodSeconds: 10, timeoutSeconds: 15, failureThreshold: 8}
-          readinessProbe: {httpGet: {path: /readyz, port: metrics}, periodSeconds: 5, timeoutSeconds: 10}
-          # The member plans its memory from this limit; docs/sizing.md says how much it needs.
-          resources: {requests: {cpu: 100m, memory: 512Mi}, limits: {memory: 512Mi}}
-          securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
-          volumeMounts: [{name: data, mountPath: /var/lib/etcd}, {name: tls, mountPath: /tls, readOnly: true}]
-      volumes: [{name: tls, secret: {secretName: etcd-tls, defaultMode: 0440}}]
+            - --peer-skip-client-san-verification
+            - --managed-dir=/var/lib/etcd/pki
+            - --certificate-lifetime=2160h
+            - --other-names=etcd,etcd.etcd,etcd.etcd.svc,etcd.etcd.svc.cluster.local
+            - "--auto-compaction-retention=1h"
+          env:
+            - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            - {name: POD_UID, valueFrom: {fieldRef: {fieldPath: metadata.uid}}}
+            # So that `kubectl exec POD -- etcdctl` acts as root.
+            - {name: ETCDCTL_ENDPOINTS, value: "https://$(POD).etcd-peers.etcd.svc:2379"}
+            - {name: ETCDCTL_CACERT, value: /var/lib/etcd/pki/client/ca.pem}
+            - {name: ETCDCTL_CERT, value: /var/lib/etcd/pki/client/client.pem}
+            - {name: ETCDCTL_KEY, value: /var/lib/etcd/pki/client/client-key.pem}
+          ports:
+            - {name: client, containerPort: 2379}
+            - {name: peer, containerPort: 2380}
+            - {name: metrics, containerPort: 2381}
+          # A pod may wait for the others, or load a large database, for as long as it takes. A restart would begin that again.
+          startupProbe: {httpGet: {path: /livez, port: metrics}, periodSeconds: 1, failureThreshold: 2147483647}
+          livenessProbe: {httpGet: {path: /livez, port: metrics}, periodSeconds: 10, timeoutSeconds: 15, failureThreshold: 30}
+          readinessProbe: {httpGet: {path: /readyz, port: metrics}, periodSeconds: 2, timeoutSeconds: 10, failureThreshold: 5}
+          lifecycle:
+            preStop: {sleep: {seconds: 10}}
+          volumeMounts:
+            - {name: data, mountPath: /var/lib/etcd}
+            - {name: tmp, mountPath: /tmp}
+      volumes:
+        - {name: tmp, emptyDir: {}}
   volumeClaimTemplates:
     - metadata: {name: data}
-      spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 10Gi}}}
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources: {requests: {storage: 10Gi}}

@@ -40,7 +40,7 @@ public sealed class ArchitectureTests
         Assert.Contains(
             $"are for {s_otherMachine},", Run("/bin/tar", "-xzOf", tarball, "--wildcards", "*/install.sh"), StringComparison.Ordinal);
 
-        Run("/bin/tar", "-xf", Directory.GetFiles(into, "*-multiarch.oci.tar").Single(), "-C", folder.Path);
+        Run("/bin/tar", "-xf", Directory.GetFiles(into, "etcd-*-multiarch.oci.tar").Single(), "-C", folder.Path);
         string PathOf(JsonNode? descriptor) => folder.Combine("blobs/" + ((string)descriptor!["digest"]!).Replace(':', '/'));
         JsonNode Read(JsonNode? descriptor) => JsonNode.Parse(File.ReadAllText(PathOf(descriptor)))!;
         JsonArray images = Read(JsonNode.Parse(File.ReadAllText(folder.Combine("index.json")))!["manifests"]![0])["manifests"]!.AsArray();

@@ -11,7 +11,7 @@ public sealed class ImageTests(Packages packages) : IClassFixture<Packages>
     public void Image_ReadFromItsIndex_RunsEtcdAsItsOwnUser()
     {
         using var folder = new TempDirectory();
-        RealTool.Run("/bin/tar", ["-xf", Directory.GetFiles(packages.Output, "*.oci.tar").Single(), "-C", folder.Path]).Succeeded();
+        RealTool.Run("/bin/tar", ["-xf", Directory.GetFiles(packages.Output, "etcd-*.oci.tar").Single(), "-C", folder.Path]).Succeeded();
         using JsonDocument index = JsonDocument.Parse(File.ReadAllText(folder.Combine("index.json")));
         using JsonDocument manifest = JsonDocument.Parse(Blob(folder, index.RootElement.GetProperty("manifests")[0]));
         using JsonDocument image = JsonDocument.Parse(Blob(folder, manifest.RootElement.GetProperty("config")));
@@ -31,6 +31,26 @@ public sealed class ImageTests(Packages packages) : IClassFixture<Packages>
         string files = RealTool.Run("/bin/tar", ["-tvzf", folder.Combine("layer.tar.gz"), "--numeric-owner"]).Succeeded().Output;
         Assert.Matches(@"-rwxr-xr-x 0/0 .* \./usr/local/bin/etcd\n", files);
         Assert.Matches(@"drwx------ 65532/65532 .* \./var/lib/etcd/\n", files);
+    }
+
+    [Theory]
+    [InlineData("root-etcd", "localhost/etcd:v3.7.", "0:0", "./usr/local/bin/etcd\n")]
+    [InlineData("bitnami-etcd", "localhost/bitnami-etcd:", "1001", "opt/bitnami/scripts/etcd/healthcheck.sh -> /usr/local/bin/etcd\n")]
+    public void Variant_HasTheNameUserAndPathsThatItsToolsExpect(string variant, string name, string user, string file)
+    {
+        using var folder = new TempDirectory();
+        RealTool.Run("/bin/tar", ["-xf", Directory.GetFiles(packages.Output, $"{variant}-*.oci.tar").Single(), "-C", folder.Path])
+            .Succeeded();
+        JsonElement entry = JsonElement.Parse(File.ReadAllText(folder.Combine("index.json"))).GetProperty("manifests")[0];
+        var manifest = JsonElement.Parse(Blob(folder, entry));
+        JsonElement config = JsonElement.Parse(Blob(folder, manifest.GetProperty("config"))).GetProperty("config");
+        File.WriteAllBytes(folder.Combine("top.tar.gz"), Blob(folder, manifest.GetProperty("layers").EnumerateArray().Last()));
+
+        Assert.StartsWith(
+            name, entry.GetProperty("annotations").GetProperty("io.containerd.image.name").GetString(), StringComparison.Ordinal);
+        Assert.Equal(user, config.GetProperty("User").GetString());
+        Assert.Contains(
+            file, RealTool.Run("/bin/tar", ["-tvzf", folder.Combine("top.tar.gz")]).Succeeded().Output, StringComparison.Ordinal);
     }
 
     /// <summary>What a descriptor refers to, with its size and digest checked.</summary>

@@ -29,47 +29,38 @@ public sealed partial class KubernetesTests : IDisposable
     }
 
     [Fact]
-    public async Task StatefulSet_ThreePods_FormAClusterThatTheCronJobSavesAndTheRestorePodsRestore()
+    public async Task CronJob_WithAClientsSecret_SavesASnapshotThatAPodRestores()
     {
-        string keys = MakeCertificates(Names().Match(File.ReadAllText(Path.Combine(Packages.Sources, "..", "docs", "kubernetes.md"))).Groups["names"].Value);
-        int[] clients = [Ports.Next(), Ports.Next(), Ports.Next()], peers = [Ports.Next(), Ports.Next(), Ports.Next()], metrics = [Ports.Next(), Ports.Next(), Ports.Next()];
-        string manifest = File.ReadAllText(Path.Combine(Packages.Sources, "kubernetes", "cluster.yaml"));
-        for (int pod = 0; pod < 3; pod++)
-        {
-            string text = manifest.Replace("$(POD)", $"etcd-{pod}", StringComparison.Ordinal).Replace("0.0.0.0:2381", $"127.0.0.1:{metrics[pod]}", StringComparison.Ordinal)
-                .Replace("0.0.0.0:2379", $"127.0.0.1:{clients[pod]}", StringComparison.Ordinal).Replace("0.0.0.0:2380", $"127.0.0.1:{peers[pod]}", StringComparison.Ordinal)
-                .Replace("/var/lib/etcd/data", _servers.File($"data-{pod}"), StringComparison.Ordinal).Replace("/tls/", $"{keys}/etcd/ssl/", StringComparison.Ordinal);
-            for (int other = 0; other < 3; other++)
-            {
-                text = text.Replace($"etcd-{other}.etcd-peers.etcd.svc:2380", $"127.0.0.1:{peers[other]}", StringComparison.Ordinal)
-                    .Replace($"etcd-{other}.etcd-peers.etcd.svc:2379", $"127.0.0.1:{clients[other]}", StringComparison.Ordinal);
-            }
-            _servers.Start(OurProgram.Path("etcd"), Arguments(text));
-        }
-        foreach (int port in metrics)
-            await _servers.WaitForAsync($"http://127.0.0.1:{port}/readyz", "ok");
+        string keys = MakeCertificates("node=127.0.0.1"), secret = Directory.CreateDirectory(_servers.File("secret")).FullName;
+        foreach ((string name, string file) in new[] { ("ca.crt", "ca.pem"), ("tls.crt", "client.pem"), ("tls.key", "client-key.pem") })
+            File.Copy($"{keys}/client/{file}", $"{secret}/{name}");
+        string first =
+            await StartPodAsync("first", $"--cert-file={keys}/node/ssl/server.pem", $"--key-file={keys}/node/ssl/server-key.pem");
+        string[] save = Arguments(File.ReadAllText(Path.Combine(Packages.Sources, "kubernetes", "backup.yaml"))
+            .Replace("https://etcd.etcd.svc:2379", first, StringComparison.Ordinal).Replace("/tls/", $"{secret}/", StringComparison.Ordinal)
+            .Replace("/backup/$(POD)", _servers.File("saved"), StringComparison.Ordinal));
+        Etcdctl([.. save[..^3], "put", "a", "b"]);
+        Etcdctl(save);
 
-        string backup = File.ReadAllText(Path.Combine(Packages.Sources, "kubernetes", "backup.yaml"))
-            .Replace("etcd.etcd.svc:2379", $"127.0.0.1:{clients[1]}", StringComparison.Ordinal).Replace("/tls/", $"{keys}/client/", StringComparison.Ordinal)
-            .Replace("/backup/$(POD)", _servers.File("saved"), StringComparison.Ordinal);
-        Etcdctl(Arguments(backup));
-        Assert.True(new FileInfo(_servers.File("saved.db")).Length > 0);
+        string restored = await StartPodAsync("restored", $"--statefulset-restore-from={_servers.File("saved.db")}");
 
-        string restore = File.ReadAllText(Path.Combine(Packages.Sources, "kubernetes", "restore.yaml"));
-        Assert.Equal(Arguments(manifest).Where(IsOfMember), Arguments(restore).Where(IsOfMember));
-        Assert.Single(Enumerable.Range(0, 3).Select(pod => Restore(restore, pod)).Distinct());
+        Assert.Equal("a\nb\n", Etcdctl($"--endpoints={restored}", "get", "a"));
     }
 
-    private static bool IsOfMember(string argument) => argument.Split('=')[0] is "--name" or "--data-dir" or "--initial-cluster";
-
-    /// <returns>The line that must be the same in all pods.</returns>
-    private string Restore(string manifest, int pod)
+    /// <returns>Its client URL.</returns>
+    private async Task<string> StartPodAsync(string folder, params string[] flags)
     {
-        string text = manifest.Replace("$(POD)", $"etcd-{pod}", StringComparison.Ordinal)
-            .Replace("$(ETCD_ARCHIVE_URL)", _servers.File("saved.db"), StringComparison.Ordinal)
-            .Replace("/var/lib/etcd/data", _servers.File($"restored-{pod}"), StringComparison.Ordinal);
-        return RealTool.Run(OurProgram.Path("etcdutl"), Arguments(text)).Succeeded().Output.Split('\n')
-            .Single(static line => line.StartsWith("  cluster ", StringComparison.Ordinal));
+        string scheme = flags[0].StartsWith("--cert-file", StringComparison.Ordinal) ? "https" : "http";
+        (string client, string peer) = ($"{scheme}://127.0.0.1:{Ports.Next()}", $"http://127.0.0.1:{Ports.Next()}");
+        string metrics = $"http://127.0.0.1:{Ports.Next()}";
+        _servers.Start(OurProgram.Path("etcd"),
+        [
+            "--statefulset", "--name=etcd-0", $"--data-dir={_servers.File(folder)}", $"--initial-cluster=etcd-0={peer}",
+            $"--listen-peer-urls={peer}", $"--initial-advertise-peer-urls={peer}", $"--listen-client-urls={client}",
+            $"--advertise-client-urls={client}", $"--listen-metrics-urls={metrics}", .. flags,
+        ]);
+        await _servers.WaitForAsync($"{metrics}/readyz", "ok");
+        return client;
     }
 
     public void Dispose() => _servers.Dispose();
@@ -90,7 +81,4 @@ public sealed partial class KubernetesTests : IDisposable
 
     [GeneratedRegex(@"^\s+- (?<value>.*)$", RegexOptions.ExplicitCapture | RegexOptions.Multiline)]
     private static partial Regex Argument();
-
-    [GeneratedRegex(@"--members (?<names>\S+)", RegexOptions.ExplicitCapture)]
-    private static partial Regex Names();
 }

@@ -9,7 +9,8 @@ public sealed class Packages : IDisposable
 
     public Packages()
     {
-        string programs = _folder.Combine("programs");
+        RealTool.Require("jq", "jq");
+        string programs = ProgramFolder;
         Directory.CreateDirectory(programs);
         foreach (string name in Programs)
         {
@@ -29,6 +30,8 @@ public sealed class Packages : IDisposable
 
     /// <summary>packaging/ of this repository.</summary>
     public static string Sources { get; } = Path.GetFullPath(Path.Combine(Golden.Root, "..", "..", "packaging"));
+
+    public string ProgramFolder => _folder.Combine("programs");
 
     public string Output => _folder.Combine("packages");
 

@@ -1,0 +1,21 @@
+{{- $clients := include "etcd.clients" . | fromJson -}}
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  {{- include "etcd.metadata" (list . "-clients") | nindent 2 }}
+data:
+  {{- range $client, $rights := $clients }}
+  {{- if not (or $rights.prefixes $rights.roles) }}{{ fail (printf "clients.%s needs prefixes or roles" $client) }}{{ end }}
+  {{- if and $rights.readOnly $rights.roles }}{{ fail (printf "clients.%s: readOnly does not limit roles; use one of the two" $client) }}{{ end }}
+  {{ quote $client }}: {{ toJson $rights | quote }}
+  {{- end }}
+{{- if eq .Values.tls.mode "managed" }}
+{{- range $client, $_ := $clients }}
+---
+# The leader fills it, and renews the certificate.
+apiVersion: v1
+kind: Secret
+metadata:
+  {{- include "etcd.metadata" (list $ (printf "-client-%s" $client)) | nindent 2 }}
+{{- end }}
+{{- end }}

@@ -1,0 +1,139 @@
+{{- $name := include "etcd.name" . }}
+{{- $replicas := int .Values.replicas }}
+{{- $isManaged := eq .Values.tls.mode "managed" }}
+{{- if and (gt $replicas 0) (eq (mod $replicas 2) 0) }}
+{{- fail (printf "%d replicas survive no more failures than %d: set replicas to an odd number" $replicas (sub $replicas 1)) }}
+{{- end }}
+{{- if and .Values.restore.at (not .Values.restore.from) }}{{ fail "restore.at needs restore.from" }}{{ end -}}
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  {{- include "etcd.metadata" (list . "") | nindent 2 }}
+spec:
+  serviceName: {{ $name }}-peers
+  replicas: {{ empty .Values.recover | ternary $replicas 0 }}
+  # No pod is ready without the others.
+  podManagementPolicy: Parallel
+  selector:
+    matchLabels: {app: {{ $name }}}
+  template:
+    metadata:
+      labels:
+        {{- include "etcd.labels" . | fromYaml | mergeOverwrite (deepCopy .Values.podLabels) | toYaml | nindent 8 }}
+      annotations:
+        {{- merge (deepCopy .Values.podAnnotations) (dict "prometheus.io/scrape" "true" "prometheus.io/port" "2381") | toYaml | nindent 8 }}
+    spec:
+      serviceAccountName: {{ $name }}
+      terminationGracePeriodSeconds: {{ add .Values.drainSeconds 30 }}
+      {{- include "etcd.pod" . | nindent 6 }}
+      topologySpreadConstraints:
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector: {matchLabels: {app: {{ $name }}}}
+      affinity:
+        podAntiAffinity:
+          {{- if .Values.spread.requireSeparateNodes }}
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - {topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: {app: {{ $name }}}}}
+          {{- else }}
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm: {topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: {app: {{ $name }}}}}
+          {{- end }}
+      containers:
+        - name: etcd
+          {{- include "etcd.container" . | nindent 10 }}
+          command: [/usr/local/bin/etcd]
+          args:
+            - --statefulset
+            - --name=$(POD)
+            - --data-dir=/var/lib/etcd/data
+            - --listen-client-urls=https://0.0.0.0:2379
+            - --advertise-client-urls=https://$(POD).{{ include "etcd.peersDomain" . }}:2379
+            - --listen-peer-urls=https://0.0.0.0:2380
+            - --initial-advertise-peer-urls=https://$(POD).{{ include "etcd.peersDomain" . }}:2380
+            - --listen-metrics-urls=http://0.0.0.0:2381
+            - --max-learners=4
+            - --client-cert-auth
+            - --peer-client-cert-auth
+            # A pod's address changes faster than DNS. The certificate's issuer is still checked.
+            - --peer-skip-client-san-verification
+            {{- if $isManaged }}
+            - --managed-dir=/var/lib/etcd/pki
+            - --certificate-lifetime={{ .Values.tls.lifetime }}
+            - --other-names={{ include "etcd.otherNames" . }}
+            {{- else }}
+            - --cert-file=/etc/etcd/server/tls.crt
+            - --key-file=/etc/etcd/server/tls.key
+            - --trusted-ca-file=/etc/etcd/server/ca.crt
+            - --peer-cert-file=/etc/etcd/peer/tls.crt
+            - --peer-key-file=/etc/etcd/peer/tls.key
+            - --peer-trusted-ca-file=/etc/etcd/peer/ca.crt
+            # The same CA may sign for clients, who must not get in at the peer port.
+            - --peer-cert-allowed-hostname={{ $name }}-0.{{ include "etcd.peersDomain" . }}
+            {{- end }}
+            {{- $optional := dict "archive-url" .Values.archive.url "audit-log-path" (ternary "-" "" .Values.audit.enabled) }}
+            {{- $_ := merge $optional (dict "statefulset-restore-from" .Values.restore.from "statefulset-restore-at" .Values.restore.at) }}
+            {{- range $flag, $value := $optional }}
+            {{- if $value }}
+            - {{ printf "--%s=%s" $flag $value | quote }}
+            {{- end }}
+            {{- end }}
+            {{- range $flag, $value := .Values.flags }}
+            {{- if not (kindIs "invalid" $value) }}
+            {{- /* YAML's numbers arrive as floats, which would be printed as 8e+09. */}}
+            - {{ printf "--%s=%v" $flag (kindIs "float64" $value | ternary (int64 $value) $value) | quote }}
+            {{- end }}
+            {{- end }}
+          {{- with .Values.archive.secret }}
+          envFrom: [{secretRef: {name: {{ quote . }}}}]
+          {{- end }}
+          env:
+            {{- include "etcd.dataEnv" . | nindent 12 }}
+            - {name: POD_UID, valueFrom: {fieldRef: {fieldPath: metadata.uid}}}
+            # So that `kubectl exec POD -- etcdctl` acts as root.
+            - {name: ETCDCTL_ENDPOINTS, value: "https://$(POD).{{ include "etcd.peersDomain" . }}:2379"}
+            {{- $root := ternary "/var/lib/etcd/pki/client" "/etc/etcd/root" $isManaged }}
+            - {name: ETCDCTL_CACERT, value: {{ $root }}/{{ ternary "ca.pem" "ca.crt" $isManaged }}}
+            - {name: ETCDCTL_CERT, value: {{ $root }}/{{ ternary "client.pem" "tls.crt" $isManaged }}}
+            - {name: ETCDCTL_KEY, value: {{ $root }}/{{ ternary "client-key.pem" "tls.key" $isManaged }}}
+          ports:
+            - {name: client, containerPort: 2379}
+            - {name: peer, containerPort: 2380}
+            - {name: metrics, containerPort: 2381}
+          # A pod may wait for the others, or load a large database, for as long as it takes. A restart would begin that again.
+          startupProbe: {httpGet: {path: /livez, port: metrics}, periodSeconds: 1, failureThreshold: 2147483647}
+          livenessProbe: {httpGet: {path: /livez, port: metrics}, periodSeconds: 10, timeoutSeconds: 15, failureThreshold: 30}
+          readinessProbe: {httpGet: {path: /readyz, port: metrics}, periodSeconds: 2, timeoutSeconds: 10, failureThreshold: 5}
+          lifecycle:
+            preStop: {sleep: {seconds: {{ .Values.drainSeconds }}}}
+          volumeMounts:
+            {{- include "etcd.dataMounts" . | nindent 12 }}
+            {{- range $isManaged | ternary list (list "server" "peer" "root") }}
+            - {name: {{ . }}, mountPath: /etc/etcd/{{ . }}, readOnly: true}
+            {{- end }}
+      volumes:
+        {{- include "etcd.dataVolumes" . | nindent 8 }}
+        {{- range $isManaged | ternary list (list "server" "peer" "root") }}
+        - {name: {{ . }}, secret: {secretName: {{ $name }}-{{ . }}, defaultMode: 288}}
+        {{- end }}
+  volumeClaimTemplates:
+    - metadata: {name: data}
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources: {requests: {storage: {{ .Values.storage.size }}}}
+        {{- if not (kindIs "invalid" .Values.storage.className) }}
+        storageClassName: {{ quote .Values.storage.className }}
+        {{- end }}
+{{- if gt $replicas 1 }}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  {{- include "etcd.metadata" (list . "") | nindent 2 }}
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: {app: {{ $name }}}
+{{- end }}

@@ -1,0 +1,101 @@
+# docs/kubernetes.md explains these.
+
+# An odd number. 0 stops the cluster and keeps its members.
+replicas: 3
+
+image:
+  repository: localhost/etcd
+  # By default the chart's own version.
+  tag: ""
+  pullPolicy: IfNotPresent
+  pullSecrets: []
+
+# By name. Each gets a user, and the Secret RELEASE-client-NAME with tls.crt, tls.key and ca.crt:
+#   shop: {prefixes: [/shop/]}
+#   report: {prefixes: [/shop/], readOnly: true}
+#   admin: {roles: [root]}
+clients: {}
+
+tls:
+  # managed: the members have their own CAs. certManager: tls.issuerRef signs. secrets: you create the Secrets.
+  mode: managed
+  issuerRef: {}
+  # With managed and certManager.
+  lifetime: 2160h
+  # Further host names and addresses at which clients reach the cluster.
+  otherNames: []
+
+archive:
+  # s3://bucket/prefix switches the continuous backup on.
+  url: ""
+  # A Secret with the AWS_* variables, unless the service account gives access.
+  secret: ""
+
+encryption:
+  # A Secret whose key "key" has 64 hexadecimal digits switches encryption at rest on. Keep a copy outside Kubernetes.
+  secret: ""
+
+audit:
+  # Writes the audit log to the pod's standard output.
+  enabled: false
+
+restore:
+  # An archive's URL, or a snapshot file in one of extraVolumes. It is used only if no pod has data.
+  from: ""
+  # A time in RFC 3339. By default the newest moment.
+  at: ""
+
+# After most volumes are lost: the pod whose volume becomes a new cluster, such as etcd-2. All pods are stopped while it is set.
+recover: ""
+
+storage:
+  size: 10Gi
+  # By default the cluster's.
+  className: null
+
+# A member plans its memory from the limit (docs/sizing.md).
+resources:
+  requests: {cpu: 100m, memory: 512Mi}
+  limits: {memory: 512Mi}
+
+# How long a pod goes on serving after it is deleted. Clients move away meanwhile, and a member that is scaled away is removed.
+drainSeconds: 10
+
+spread:
+  # false only prefers it, so that a cluster with fewer nodes than replicas works.
+  requireSeparateNodes: false
+
+networkPolicy:
+  enabled: true
+  # Entries of a NetworkPolicy's "from". Empty admits everybody to that port.
+  clientsFrom: []
+  metricsFrom: []
+
+# These need the Prometheus operator.
+monitoring:
+  serviceMonitor: false
+  rules: false
+  labels: {}
+
+# Further flags of the server (docs/flags.md), by name and with their values as text. null removes one.
+flags:
+  auto-compaction-retention: 1h
+
+clusterDomain: cluster.local
+serviceAccountAnnotations: {}
+podAnnotations: {}
+podLabels: {}
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 65532
+  runAsGroup: 65532
+  fsGroup: 65532
+  # Otherwise each start of a pod would open the keys in its volume to the group.
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}
+priorityClassName: ""
+nodeSelector: {}
+tolerations: []
+extraEnv: []
+extraVolumes: []
+extraVolumeMounts: []

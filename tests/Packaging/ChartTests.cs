@@ -1,0 +1,92 @@
+using System.Text.RegularExpressions;
+using Etcd.TestKit;
+
+namespace Packaging;
+
+/// <summary>The Helm chart, with the real helm.</summary>
+public sealed partial class ChartTests(Packages packages) : IClassFixture<Packages>
+{
+    private const string Everything = "archive.url=s3://backups/etcd,archive.secret=bucket,encryption.secret=key,audit.enabled=true,"
+        + "restore.from=s3://backups/etcd,restore.at=2026-01-01T00:00:00Z,monitoring.rules=true,monitoring.serviceMonitor=true,"
+        + "clients.shop.prefixes={/shop/},tls.otherNames={etcd.example.com},flags.quota-backend-bytes=8589934592,"
+        + "spread.requireSeparateNodes=true,storage.className=fast,networkPolicy.clientsFrom[0].ipBlock.cidr=10.0.0.0/8";
+
+    private static string Helm => RealTool.RequireFromConda("helm", "kubernetes-helm");
+
+    private string Chart => Directory.GetFiles(packages.Output, "*.tgz").Single();
+
+    [Theory]
+    [InlineData("replicas=3")]
+    [InlineData("replicas=0,recover=etcd-0")]
+    [InlineData(Everything)]
+    [InlineData(Everything + ",tls.mode=secrets")]
+    [InlineData(Everything + ",tls.mode=certManager,tls.issuerRef.name=ca")]
+    public void Values_PassTheLinter_AndGiveFlagsThatTheServerTakes(string values)
+    {
+        RealTool.Run(Helm, ["lint", "--strict", "--kube-version=1.34.3", Chart, "--set", values]).Succeeded();
+        string manifests = Render(values, "--show-only=templates/statefulset.yaml").Succeeded().Output;
+        string[] flags =
+            [.. Flag().Matches(manifests.Replace("$(POD)", "etcd-0", StringComparison.Ordinal))
+                .Select(static flag => flag.Groups["flag"].Value)];
+
+        // It gets as far as asking for Kubernetes, which is the first step after the flags.
+        var outside = new Dictionary<string, string> { ["KUBERNETES_SERVICE_HOST"] = "" };
+        ToolResult start = RealTool.Run(OurProgram.Path("etcd"), flags, environment: outside);
+
+        Assert.Contains("--statefulset needs the Kubernetes API", start.Error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("replicas=4", "set replicas to an odd number")]
+    [InlineData("replicas=-1", "/replicas")]
+    [InlineData("replicaCount=3", "'replicaCount' not allowed")]
+    [InlineData("clients.root.roles={root}", "cannot be called root")]
+    [InlineData("clients.shop.readOnly=true", "needs prefixes or roles")]
+    [InlineData("clients.shop.prefixes={/a},clients.shop.readonly=true", "'readonly' not allowed")]
+    [InlineData("clients.shop.roles={root},clients.shop.readOnly=true", "does not limit roles")]
+    [InlineData("clients.Shop.prefixes={/a}", "Shop")]
+    [InlineData("archive.url=backups", "/archive/url")]
+    [InlineData("restore.at=2026-01-01T00:00:00Z", "needs restore.from")]
+    [InlineData("recover=data-etcd-0", "must name a pod")]
+    [InlineData("tls.mode=certManager", "needs tls.issuerRef.name")]
+    public void Values_ThatCannotWork_AreRejected(string values, string problem)
+    {
+        ToolResult rendering = Render(values);
+        Assert.Equal(1, rendering.ExitCode);
+        Assert.Contains(problem, rendering.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Package_NamesTheImageOfItsRelease_AndHasTheAlerts()
+    {
+        string tag = RealTool.Run(Path.Combine(Packages.Sources, "version.sh"), ["image-tag"]).Succeeded().Output.Trim();
+        string manifests = Render("monitoring.rules=true").Succeeded().Output;
+        Assert.Contains($"image: localhost/etcd:{tag}\n", manifests, StringComparison.Ordinal);
+        Assert.Contains("alert: EtcdMemberDown\n", manifests, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void PlainManifests_AreWhatTheChartRenders() => Assert.Equal(
+        RealTool.Run(Path.Combine(Packages.Sources, "kubernetes", "render.sh"), [Helm]).Succeeded().Output,
+        File.ReadAllText(Path.Combine(Packages.Sources, "kubernetes", "cluster.yaml")));
+
+    [Fact(Explicit = true)]
+    public void Chart_OnARealNode_PassesEveryTrial()
+    {
+        RealTool.RequireFromConda("kubelet", "kubernetes-server", "./dev test --long");
+        Assert.SkipUnless(Environment.IsPrivilegedProcess, "a kubelet needs root");
+        using var folder = new TempDirectory();
+        string programs = Path.Combine(Packages.Sources, "..", "out", "bin");
+        RealTool.Run(
+            Path.Combine(Packages.Sources, "package.sh"), [programs, folder.Path, "image", "chart"], limit: TimeSpan.FromMinutes(5))
+            .Succeeded();
+
+        RealTool.Run(Path.Combine(Packages.Sources, "try-kubernetes.sh"), [folder.Path], limit: TimeSpan.FromMinutes(45)).Succeeded();
+    }
+
+    private ToolResult Render(string values, params string[] more) =>
+        RealTool.Run(Helm, ["template", "etcd", Chart, "--set", values, .. more]);
+
+    [GeneratedRegex("""^ +- "?(?<flag>--[^"\n]*)""", RegexOptions.Multiline)]
+    private static partial Regex Flag();
+}

@@ -1,0 +1,118 @@
+# shellcheck shell=bash
+# The trial of try-kubernetes.sh for the image that Bitnami's charts run. Their charts and images are not at hand, so the pods are written
+# from what those charts ask of an image, and Debian's etcd 3.5 stands in for theirs.
+
+pods=old-headless.etcd.svc.cluster.local scripts=/opt/bitnami/scripts/etcd
+
+import_go_image() {
+  local file
+  install -D "${peers:?}/etcd-3.5/usr/bin/etcd" go/etcd
+  for file in $(ldd go/etcd | grep -oE '/[^ ]+'); do install -D "$file" "go$file"; done
+  import_folder go /etcd
+}
+
+# pod_list REPLICAS PORT
+pod_list() { seq 0 $(($1 - 1)) | sed "s|.*|old-&=http://old-&.$pods:$2|" | paste -sd,; }
+
+# apply_set IMAGE REPLICAS
+apply_set() {
+  local probe="exec: {command: [$scripts/healthcheck.sh]}" lifecycle="{preStop: {exec: {command: [$scripts/prestop.sh]}}}"
+  if [ "$1" = localhost/go:1 ]; then probe='httpGet: {path: /health, port: 2379}' lifecycle='{}'; fi
+  kubectl apply --filename - >/dev/null <<END
+apiVersion: v1
+kind: Service
+metadata: {name: old-headless}
+spec: {clusterIP: None, publishNotReadyAddresses: true, selector: {app: old}}
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: {name: old}
+spec:
+  serviceName: old-headless
+  replicas: $2
+  podManagementPolicy: Parallel
+  selector: {matchLabels: {app: old}}
+  template:
+    metadata: {labels: {app: old}}
+    spec:
+      automountServiceAccountToken: false
+      securityContext: {fsGroup: 1001, runAsUser: 1001, runAsNonRoot: true, seccompProfile: {type: RuntimeDefault}}
+      containers:
+        - name: etcd
+          image: $1
+          securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
+          resources: {limits: {memory: 384Mi}}
+          readinessProbe: {$probe, periodSeconds: 2, timeoutSeconds: 5}
+          lifecycle: $lifecycle
+          volumeMounts: [{name: data, mountPath: /bitnami/etcd}]
+          env:
+            - {name: MY_POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            - {name: ETCD_ON_K8S, value: "yes"}
+            - {name: ETCD_NAME, value: "\$(MY_POD_NAME)"}
+            - {name: ETCD_DATA_DIR, value: /bitnami/etcd/data}
+            - {name: ALLOW_NONE_AUTHENTICATION, value: "no"}
+            - {name: ETCD_ROOT_PASSWORD, value: secret}
+            - {name: ETCD_ADVERTISE_CLIENT_URLS, value: "http://\$(MY_POD_NAME).$pods:2379"}
+            - {name: ETCD_LISTEN_CLIENT_URLS, value: "http://0.0.0.0:2379"}
+            - {name: ETCD_INITIAL_ADVERTISE_PEER_URLS, value: "http://\$(MY_POD_NAME).$pods:2380"}
+            - {name: ETCD_LISTEN_PEER_URLS, value: "http://0.0.0.0:2380"}
+            - {name: ETCD_INITIAL_CLUSTER, value: "$(pod_list "$2" 2380)"}
+            - {name: ETCD_CLUSTER_DOMAIN, value: $pods}
+  volumeClaimTemplates: [{metadata: {name: data}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 8Gi}}}}]
+END
+}
+
+# run_job NAME IMAGE COMMAND-AND-ARGS VARIABLES
+run_job() {
+  kubectl apply --filename - >/dev/null <<END
+apiVersion: v1
+kind: Pod
+metadata: {name: $1}
+spec:
+  restartPolicy: Never
+  securityContext: {fsGroup: 1001, runAsUser: 1001, runAsNonRoot: true, seccompProfile: {type: RuntimeDefault}}
+  volumes: [{name: snapshots, emptyDir: {}}]
+  containers:
+    - {name: job, image: "$2", $3, env: [{name: ETCD_ROOT_PASSWORD, value: secret}, $4], volumeMounts: [{name: snapshots, mountPath: /snapshots}],
+       securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}}
+END
+  await kubectl wait "pod/$1" --for 'jsonpath={.status.phase}=Succeeded' --timeout 1s
+}
+
+old() { /usr/bin/etcdctl --endpoints "old-0.$pods:2379" "$@"; }
+old_root() { old --user root:secret "$@"; }
+
+# old_serves REPLICAS
+old_serves() {
+  kubectl rollout status statefulset/old --timeout 1s && [ "$(old_root member list | grep -c ', started, .*, false$')" = "$1" ] &&
+    [ "$(old_root member list | wc -l)" = "$1" ] && [ "$(old_root get written --print-value-only)" = by-go ] && ! old get written
+}
+
+try_bitnami() {
+  local ours
+  ours=$(ctr --namespace k8s.io images list --quiet | grep '^localhost/bitnami-etcd:')
+  import_go_image
+  apply_set localhost/go:1 3
+  await old put written by-go
+  { old user add root:secret; old user grant-role root root; old auth enable; } >/dev/null 2>&1
+  await old_serves 3
+
+  # What Bitnami's image does under chart 8 when the first pod stops.
+  await old_root member remove "$(old_root member list | sed -n 's/, started, old-2,.*//p')"
+  apply_set "$ours" 3
+  await old_serves 3
+  run_job snapshot "$ours" "command: [$scripts/snapshot.sh]" "{name: MY_STS_NAME, value: old}, {name: ETCD_CLUSTER_DOMAIN, value: $pods}"
+  kubectl delete persistentvolumeclaim data-old-0 --wait=false >/dev/null
+  kubectl delete pod old-0 >/dev/null
+  await old_serves 3
+
+  apply_set localhost/go:1 3
+  await old_serves 3
+
+  apply_set "$ours" 3
+  await old_serves 3
+  run_job preupgrade "$ours" "command: [$scripts/entrypoint.sh], args: [$scripts/preupgrade.sh]" \
+    "{name: ETCD_INITIAL_CLUSTER, value: '$(pod_list 1 2379)'}"
+  apply_set "$ours" 1
+  await old_serves 1
+}

@@ -27,6 +27,16 @@ public sealed class FindingTests
         Assert.Equal("member m2 does not answer at http://10.0.0.2:2379: connection refused", finding.What);
     }
 
+    [Theory]
+    [InlineData("m2.peers.shop.svc")]
+    [InlineData("m2.peers.shop.svc.cluster.local")]
+    public void Members_APodDoesNotAnswer_ShowsThePod(string host)
+    {
+        Finding finding = Clusters.With(member => Clusters.Dead(member) with { Machine = host }).OnlyFinding();
+        Assert.Equal("kubectl --namespace shop describe pod m2; kubectl --namespace shop logs m2 --tail=50", finding.Cure);
+        Assert.Empty(finding.Machine);
+    }
+
     [Fact]
     public void Members_OneOfALargeClusterDoesNotAnswer_WarnsOfARestart()
     {

@@ -82,6 +82,9 @@ public sealed partial class RouteTests : IDisposable
         // Only with --ca-dir; ManagedClusterTests of Etcdctl.Tests has its callers.
         new("POST", "/authority", Right.PeerCertificate, Listeners.ManagedPeer),
 
+        // Only with --statefulset; the tests in Pods/ have its callers.
+        new("POST", "/members/pod", Right.PeerCertificate, Listeners.PodPeer),
+
         // What the proxies and the discovery service serve themselves. They have no users; members check what they pass on.
         new("GET", "/proxy/metrics", Right.Nothing, Listeners.OtherProgram),
         new("GET", "/proxy/health", Right.Nothing, Listeners.OtherProgram),
@@ -111,6 +114,7 @@ public sealed partial class RouteTests : IDisposable
         Peer = 4,
         OtherProgram = 8,
         ManagedPeer = 16,
+        PodPeer = 32,
     }
 
     [Fact]
@@ -120,7 +124,9 @@ public sealed partial class RouteTests : IDisposable
         string[] paths = [.. ((string[])["Etcd.Api", "Etcd.Console", "Etcd.Peer", "Etcd.Proxy", "Etcd.Hosting"])
             .SelectMany(project => Directory.EnumerateFiles(Path.Combine(sources, project), "*.cs", SearchOption.AllDirectories))
             .Where(static file => !file.Contains("/obj/", StringComparison.Ordinal))
-            .Where(static file => !file.Contains("/Setup/", StringComparison.Ordinal)) // Those commands name files, and serve nothing.
+            // Those commands name files, and serve nothing.
+            .Where(static file => !file.Contains("/Setup/", StringComparison.Ordinal))
+            .Where(static file => !file.Contains("/Bitnami/", StringComparison.Ordinal))
             .SelectMany(static file => PathLiteral().Matches(File.ReadAllText(file)).Select(static match => match.Groups["path"].Value))];
         Assert.Contains("/v2/members", paths);
         Assert.Empty(paths.Distinct().Where(static path => !s_routes.Any(route => Declares(route.Target, path))).ToList());
@@ -312,7 +318,7 @@ public sealed partial class RouteTests : IDisposable
     }
 
     /// <summary>A string that begins with a slash, other than a file of the system or a gRPC method.</summary>
-    [GeneratedRegex("""(?<!\\)"(?<path>/(?!proc/|sys/|dev/|etc/|etcdserverpb\.|grpc\.|v2/keys/_etcd)[a-z][a-z0-9./_-]*)["{]""")]
+    [GeneratedRegex("""(?<!\\)"(?<path>/(?!proc/|sys/|dev/|etc/|var/|etcdserverpb\.|grpc\.|v2/keys/_etcd)[a-z][a-z0-9./_-]*)["{]""")]
     private static partial Regex PathLiteral();
 
     private sealed record Route(string Method, string Target, Right Right, Listeners On = Listeners.Client, string? Body = null);

@@ -3,6 +3,7 @@ using Etcd.Foundation;
 using Etcd.Server.Storage;
 using Etcd.Server.Workers;
 using Etcd.Store.Backend;
+using Etcd.Store.Mvcc;
 
 namespace Etcd.Server.Encrypting;
 
@@ -31,6 +32,9 @@ internal sealed class DatabaseRewrite(BatchingBackend backend, Defragmenter defr
                 _problem = Describe(failure);
             (_hasGivenWay, _copy) = (failure is NearQuotaException, null);
         }
+        // Or each attempt would take half of the room that the last has left.
+        if (_hasGivenWay && MvccStore.IsCompacting(backend))
+            return _problem;
         if (_problem is null && _copy is null && (_problem = FindLackOfRoom()) is null)
             _copy = defragmenter.RewriteAsync();
         return _problem;

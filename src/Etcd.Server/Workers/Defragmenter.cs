@@ -43,7 +43,7 @@ internal sealed class Defragmenter : IDisposable
     private List<TaskCompletionSource> _served = [];
     private TaskCompletionSource? _rewrite;
     private long _began, _sizeBefore;
-    private bool _isDamaged, _wasNearQuota;
+    private bool _isDamaged;
 
     public Defragmenter(BatchingBackend backend, DiskReserve reserve, MemberOptions options, IMemberObserver observer, MemberEnd end, TimeProvider clock, Logger log, CancellationToken stopping)
     {
@@ -159,14 +159,10 @@ internal sealed class Defragmenter : IDisposable
 
     private IEnumerable<TimeSpan> Rewrite()
     {
-        // Or each attempt would take half of the room that the last has left.
-        while (_wasNearQuota && MvccStore.IsCompacting(_backend))
-            yield return s_wait;
         using IEnumerator<long> steps = BeginCopy();
         IOException? lackOfRoom;
         while (TryCopy(steps, out lackOfRoom))
             yield return TimeSpan.Zero;
-        _wasNearQuota = lackOfRoom is NearQuotaException;
         if (lackOfRoom is not null)
             throw lackOfRoom;
     }

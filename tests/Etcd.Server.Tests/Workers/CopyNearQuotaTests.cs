@@ -1,3 +1,4 @@
+using Etcd.Encryption;
 using Etcd.Foundation.Threading;
 using Etcd.Protocol.Rpc;
 using Etcd.Server.Tests.Clusters;
@@ -6,6 +7,7 @@ using Etcd.Store.Apply;
 using Etcd.Store.Auth;
 using Etcd.TestKit.Cluster;
 using Etcd.TestKit.Disks;
+using Etcd.TestKit.Keys;
 using Google.Protobuf;
 
 namespace Etcd.Server.Tests.Workers;
@@ -22,19 +24,51 @@ public sealed class CopyNearQuotaTests
         await using Member member = await LoneMember.StartAsync(new CrashDisk(1), log.Log, LoneMember.Options with { Executor = executor });
         await member.Ready;
         await FillAsync(member, 3 * Megabyte);
-        executor.Holds = () => member.Rooms.Backend.KeepsRecords;
+        executor.IsCopying = () => member.Rooms.Backend.KeepsRecords;
         Task defragmentation = member.DefragmentAsync(CancellationToken.None).AsTask();
-        await TestCluster.WaitUntilAsync(executor.Holds, "the copy does not begin");
-        await FillAsync(member, 6 * Megabyte);
-        byte[] compaction = new CompactionRequest { Revision = member.Kv.CurrentRevision }.ToByteArray();
-        Assert.Null((await member.ProposeAsync(RequestKind.Compaction, compaction, Identity.None, CancellationToken.None)).Error);
 
-        executor.Release();
+        await FillBesideCopyAsync(member, executor);
         await defragmentation;
 
         Assert.Contains(log.All, static line => line.StartsWith("the database is packed in place", StringComparison.Ordinal));
         await TestCluster.WaitUntilAsync(() => member.Backend.NeededBytes < Megabyte, "the compaction does not run");
         Assert.False(member.Alarms.HasNoSpace);
+    }
+
+    [Fact]
+    public async Task KeyRotation_GivesWayTwice_ReportsOnlyTheSecondTime()
+    {
+        var (executor, log) = (new HeldCopy(), new LogLines());
+        MemberOptions options = LoneMember.Options with { Executor = executor, Keys = new Keyring([new MemoryKeySource()]) };
+        await using Member member = await LoneMember.StartAsync(new CrashDisk(1), log.Log, options);
+        await member.Ready;
+        for (int key = 0; key < 60; key++)
+            await member.PutAsync($"kept/{key}", new string('v', 50_000));
+        member.Rooms.Backend.CommitNow();
+        executor.IsCopying = () => member.Rooms.Backend.KeepsRecords;
+        await member.RotateEncryptionKeyAsync(CancellationToken.None);
+
+        await FillBesideCopyAsync(member, executor);
+        await TestCluster.WaitUntilAsync(() => executor.IsHeld, "the copy does not begin again");
+        Assert.InRange(member.Backend.NeededBytes, 0, 4 * Megabyte);
+        Assert.DoesNotContain(log.All, IsReport);
+
+        await FillBesideCopyAsync(member, executor);
+        await TestCluster.WaitUntilAsync(() => log.All.Any(IsReport), "the second time is not reported");
+        Assert.Contains($"--quota-backend-bytes={16 * Megabyte}", log.All.First(IsReport), StringComparison.Ordinal);
+        Assert.False(member.Alarms.HasNoSpace);
+
+        static bool IsReport(string line) => line.StartsWith("cannot rewrite the database", StringComparison.Ordinal);
+    }
+
+    /// <summary>Takes more than half of the room, asks for a compaction, and lets the copy go on.</summary>
+    private static async Task FillBesideCopyAsync(Member member, HeldCopy executor)
+    {
+        await TestCluster.WaitUntilAsync(() => executor.IsHeld, "the copy does not begin");
+        await FillAsync(member, 13 * Megabyte / 2);
+        byte[] compaction = new CompactionRequest { Revision = member.Kv.CurrentRevision }.ToByteArray();
+        Assert.Null((await member.ProposeAsync(RequestKind.Compaction, compaction, Identity.None, CancellationToken.None)).Error);
+        executor.Release();
     }
 
     private static async Task FillAsync(Member member, long bytes)
@@ -46,12 +80,15 @@ public sealed class CopyNearQuotaTests
         }
     }
 
-    /// <summary>Skips the defragmenter's steps while <see cref="Holds"/> says so.</summary>
+    /// <summary>Skips the defragmenter's steps from the beginning of each copy until <see cref="Release"/>.</summary>
     private sealed class HeldCopy : IExecutor
     {
         private IOwnerLoop? _loop;
+        private volatile bool _isReleased;
 
-        public Func<bool> Holds { get; set; } = static () => false;
+        public Func<bool> IsCopying { get; set; } = static () => false;
+
+        public bool IsHeld => !_isReleased && IsCopying();
 
         public bool HasThreads => true;
 
@@ -67,18 +104,23 @@ public sealed class CopyNearQuotaTests
 
         public void Release()
         {
-            Holds = static () => false;
+            _isReleased = true;
             _loop!.Wake();
+        }
+
+        public void Run(Action step)
+        {
+            if (IsHeld)
+                return;
+            step();
+            if (!IsCopying())
+                _isReleased = false;
         }
     }
 
     private sealed class HeldLoop(IOwnerLoop loop, HeldCopy executor) : IOwnerLoop
     {
-        public void Start(Action step) => loop.Start(() =>
-        {
-            if (!executor.Holds())
-                step();
-        });
+        public void Start(Action step) => loop.Start(() => executor.Run(step));
 
         public void Wake() => loop.Wake();
 

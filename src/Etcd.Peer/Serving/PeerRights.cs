@@ -39,7 +39,7 @@ internal sealed class PeerRights(bool verifiesCallers, Func<IPAddress?, IPAddres
             return true;
         const string Error = "the database goes only to a peer with a verified certificate";
         audit.Reject(
-            DatabaseRequestOf(http), "rejected a request for the database", Error,
+            RequestOf(http, Verbs.Snapshot), "rejected a request for the database", Error,
             "if that is a member that repairs itself, give every member https peer URLs and --peer-trusted-ca-file");
         await PlainReply.ErrorAsync(http, StatusCodes.Status403Forbidden, Error);
         return false;
@@ -47,8 +47,6 @@ internal sealed class PeerRights(bool verifiesCallers, Func<IPAddress?, IPAddres
 
     public bool MayReadDatabase(HttpContext http) =>
         VerifiedOf(http) is not null || isOpenTo(Plain(http.Connection.LocalIpAddress), Plain(http.Connection.RemoteIpAddress));
-
-    public PeerRequest DatabaseRequestOf(HttpContext http) => RequestOf(http, Verbs.Snapshot);
 
     public PeerRequest RequestOf(HttpContext http, Verb verb)
     {

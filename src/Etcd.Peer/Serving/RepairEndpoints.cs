@@ -1,4 +1,5 @@
 using System.Globalization;
+using Etcd.Audit.Records;
 using Etcd.Http;
 using Etcd.Peer.Wire;
 using Etcd.Protocol.Errors;
@@ -30,7 +31,7 @@ internal sealed class RepairEndpoints(IPeerAnswers answers, PeerRights rights, P
             return PlainReply.MethodNotAllowedAsync(http, HttpMethods.Post);
         if (http.Request.Headers[PeerHeaders.ClusterId] != answers.ClusterId.ToString("x", CultureInfo.InvariantCulture))
             return PlainReply.ErrorAsync(http, StatusCodes.Status412PreconditionFailed, "cluster ID mismatch");
-        return RespondAsync(http, () => SendAsync(http, rights.DatabaseRequestOf(http)));
+        return RespondAsync(http, () => SendAsync(http, rights.RequestOf(http, Verbs.Snapshot)));
     }
 
     /// <summary>A damaged member stops serving for a repair, so it has to know beforehand that it would get no database.</summary>

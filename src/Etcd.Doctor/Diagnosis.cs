@@ -86,7 +86,7 @@ public sealed record Diagnosis(string Praise, IReadOnlyList<Finding> Findings)
     }
 
     private static Finding AfterQuorum(Finding finding, Finding quorum) =>
-        finding with { What = $"{finding.What} (the cluster needs a leader first)", Cure = quorum.Cure, Machine = quorum.Machine };
+        finding with { What = $"{finding.What} (the cluster needs a leader first)", Cure = quorum.Cure, Machines = quorum.Machines };
 
     private static string Healthy(ClusterFacts facts) => facts.Members.Count == 1
         ? "healthy: the only member answers"

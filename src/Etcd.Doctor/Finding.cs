@@ -33,6 +33,15 @@ public sealed record Finding(string Check, Severity Severity, string What)
     /// <summary>The command goes through the log. Without a leader it would time out, so the fix for that takes its place.</summary>
     internal bool NeedsQuorum { get; init; }
 
-    /// <summary>The machine on which the command has to run; empty if it can run anywhere.</summary>
-    public string Machine { get; init; } = "";
+    /// <summary>The machines on which the command has to run; empty if it can run anywhere.</summary>
+    public string Machine
+    {
+        get => string.Join(" and ", Machines);
+        init => Machines = value.Length > 0 ? [value] : [];
+    }
+
+    internal IReadOnlyList<string> Machines { get; init; } = [];
+
+    /// <summary>The command concerns the machine's clock or kernel, so for a pod it runs on the node.</summary>
+    internal bool IsForNode { get; init; }
 }

@@ -2,21 +2,28 @@ using Etcd.Pki.Text;
 
 namespace Etcd.Doctor;
 
-/// <summary>A pod has no shell and no systemd, so a command for its machine gives way to one that shows the pod.</summary>
+/// <summary>A pod has no shell and no systemd, so a command for its machine runs on its node, or gives way to one that shows the pod.
+/// </summary>
 internal static class PodAdvice
 {
     public static Finding Adapt(Finding finding)
     {
-        string?[] commands = [.. finding.Machine.Split(" and ").Select(Show)];
-        return commands.Contains(null) ? finding : finding with { Cure = string.Join("; ", commands), Machine = "" };
+        Pod[] pods = [.. finding.Machines.Select(PodOf).OfType<Pod>()];
+        if (pods.Length == 0 || pods.Length < finding.Machines.Count)
+            return finding;
+        return finding.IsForNode
+            ? finding with { Machines = [.. pods.Select(static pod => $"the node of pod {pod.Name}")] }
+            : finding with { Cure = string.Join("; ", pods.Select(Show)), Machines = [] };
     }
 
     /// <returns>Null unless a headless service gives the host that name: POD.SERVICE.NAMESPACE.svc, with or without a domain.</returns>
-    private static string? Show(string host)
+    private static Pod? PodOf(string host) => host.Split('.') is [var name, _, var space, "svc", ..] ? new(name, space) : null;
+
+    private static string Show(Pod pod)
     {
-        if (host.Split('.') is not [var pod, _, var space, "svc", ..])
-            return null;
-        string kubectl = $"kubectl --namespace {ShellWord.Quote(space)}", name = ShellWord.Quote(pod);
+        string kubectl = $"kubectl --namespace {ShellWord.Quote(pod.Namespace)}", name = ShellWord.Quote(pod.Name);
         return $"{kubectl} describe pod {name}; {kubectl} logs {name} --tail=50";
     }
+
+    private sealed record Pod(string Name, string Namespace);
 }

@@ -38,6 +38,14 @@ public sealed class FindingTests
     }
 
     [Fact]
+    public void Clocks_OfAPod_AreSetOnItsNode()
+    {
+        Finding finding = Clusters.With(static pod => pod with { Machine = "m2.peers.shop.svc", ClockAhead = TimeSpan.FromMinutes(1) })
+            .OnlyFinding();
+        Assert.Equal(("the node of pod m2", "timedatectl set-ntp true"), (finding.Machine, finding.Cure));
+    }
+
+    [Fact]
     public void Members_OneOfALargeClusterDoesNotAnswer_WarnsOfARestart()
     {
         ClusterFacts facts = Clusters.With(Clusters.Dead);

@@ -33,5 +33,6 @@ internal static class ClockCheck
             Member = member,
             Cure = "timedatectl set-ntp true",
             Machine = machine,
+            IsForNode = true,
         };
 }

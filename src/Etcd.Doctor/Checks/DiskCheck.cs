@@ -34,6 +34,7 @@ internal static class DiskCheck
                     Member = member.Title,
                     Cure = "journalctl --dmesg --priority=warning --lines=50; cat /proc/pressure/io",
                     Machine = member.Machine,
+                    IsForNode = true,
                 };
             }
             else if (member.Metrics.Sum(LogSyncs) - (member.Earlier?.Sum(LogSyncs) ?? 0) >= FewestSyncs && member.SlowestSyncs is > SlowSeconds and var seconds)
@@ -52,6 +53,12 @@ internal static class DiskCheck
                 "systemctl set-property etcd CPUWeight=1000; top -b -n 1 | head -n 15")
             : (Name, $"the disk of member {member.Title} is slow: {symptom}", "ionice --class=best-effort --classdata=0 --pid $(pidof etcd)");
         Severity severity = seconds > TooSlowSeconds ? Severity.Error : Severity.Warning;
-        return new Finding(check, severity, what) { Member = member.Title, Cure = cure, Machine = member.Machine };
+        return new Finding(check, severity, what)
+        {
+            Member = member.Title,
+            Cure = cure,
+            Machine = member.Machine,
+            IsForNode = !member.IsShortOfCpu,
+        };
     }
 }

@@ -117,6 +117,7 @@ internal static class MemberCheck
                 Member = member.Title,
                 Cure = "timedatectl set-ntp true",
                 Machine = member.Machine,
+                IsForNode = true,
             }
             : null;
     }

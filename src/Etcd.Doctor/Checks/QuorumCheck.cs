@@ -25,7 +25,7 @@ internal static class QuorumCheck
             return new Finding(Name, Severity.Error, Waits)
             {
                 Cure = Cures.ReadLog,
-                Machine = Machines(facts.Answering),
+                Machines = MachinesOf(facts.Answering),
             };
         }
         // With authentication on, the list takes a login, and a login takes a quorum.
@@ -63,16 +63,16 @@ internal static class QuorumCheck
             {
                 Fix = "if they were restored or recovered without this member, stop it, and restore it with the same command or replace it",
                 Cure = Cures.ReadLog,
-                Machine = Machines(facts.Answering),
+                Machines = MachinesOf(facts.Answering),
             };
         }
         return new Finding(Name, Severity.Error, what)
         {
             Cure = Cures.StartServiceOrRecover,
-            Machine = Machines(missing.Length > 0 ? missing : facts.Voters.Where(static member => !member.Answers)),
+            Machines = MachinesOf(missing.Length > 0 ? missing : facts.Voters.Where(static member => !member.Answers)),
         };
     }
 
-    public static string Machines(IEnumerable<MemberFacts> members) =>
-        string.Join(" and ", members.Select(static member => member.Machine).Distinct(StringComparer.Ordinal));
+    public static string[] MachinesOf(IEnumerable<MemberFacts> members) =>
+        [.. members.Select(static member => member.Machine).Where(static host => host.Length > 0).Distinct(StringComparer.Ordinal)];
 }

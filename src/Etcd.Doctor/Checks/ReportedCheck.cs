@@ -43,7 +43,7 @@ internal static class ReportedCheck
         Member = members is [var only] ? only.Title : "",
         Fix = problem.Fix,
         Cure = problem.Etcdctl.Count > 0 ? cures.At(members[0], [.. problem.Etcdctl]) : ReadLog,
-        Machine = problem.Etcdctl.Count > 0 ? "" : QuorumCheck.Machines(members),
+        Machines = problem.Etcdctl.Count > 0 ? [] : QuorumCheck.MachinesOf(members),
     };
 
     private static string Subject(MemberFacts[] members) => members is [var only]

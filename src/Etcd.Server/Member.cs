@@ -233,6 +233,7 @@ public sealed class Member : IMember, IAsyncDisposable
         _upkeep.Timers.Every(FilePurger.Interval, "unfinished snapshot", () => receiver.Look(_applied.Index));
         Health.Add("disk-room", HealthRisk.Service, reserve.FindProblems);
         Health.Add("snapshot-room", HealthRisk.Service, receiver.FindProblems);
+        Health.Add("snapshot-transfer", HealthRisk.Service, snapshotSender.FindProblems);
         var quorum = new QuorumWatch(MemberId, cluster, _view, connections, options, clock, log.For("server/quorum"));
         _upkeep.ScheduleCluster(_stalls, quorum, capabilities);
         _upkeep.ScheduleMemory(memory);

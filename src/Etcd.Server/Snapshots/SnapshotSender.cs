@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Etcd.Foundation.Health;
 using Etcd.Foundation.Logging;
 using Etcd.Protocol.Raft;
 using Etcd.Server.Applying;
@@ -23,8 +24,12 @@ internal sealed class SnapshotSender(
 
     private static readonly TimeSpan s_warningInterval = TimeSpan.FromMinutes(1);
 
+    /// <summary>A transfer that keeps failing does so again much sooner.</summary>
+    private static readonly TimeSpan s_failureLife = TimeSpan.FromSeconds(30);
+
     // By receiver. Raft takes it as a guess of where to go on, so that of a second transfer, which the network rejects, does no harm.
     private readonly ConcurrentDictionary<ulong, ulong> _sentIndexes = new();
+    private readonly ConcurrentDictionary<ulong, (string Cause, long At)> _failures = new();
     private long? _warnedAt;
 
     /// <summary>Lets the apply loop take the snapshot when it is between two entries. Any thread.</summary>
@@ -38,6 +43,16 @@ internal sealed class SnapshotSender(
     /// <summary>A snapshot arrived, or did not. Once for each that the network was given.</summary>
     public void Ended(ulong memberId, bool succeeded) =>
         raft.Tell(new LoopEvent.SnapshotSent(memberId, succeeded ? _sentIndexes[memberId] : null));
+
+    /// <summary>A member without the cluster's data has published no client URL, so nobody can ask it what is wrong. Any thread.</summary>
+    public IEnumerable<HealthProblem> FindProblems() => _failures
+        .Where(failure => clock.GetElapsedTime(failure.Value.At) < s_failureLife
+            && rooms.Cluster.Current.Find(failure.Key) is { IsStarted: false })
+        .Select(static failure => new HealthProblem(HealthLevel.Warning, $"cannot send a snapshot to the new member {failure.Key:x}")
+        {
+            Cause = failure.Value.Cause,
+            Fix = "read the log of the new member, which names the fix; the transfer is repeated by itself",
+        });
 
     private bool TrySend(Message wanted)
     {
@@ -81,7 +96,16 @@ internal sealed class SnapshotSender(
         var upload = new PartUpload(
             wanted.To, whole, buffer => state.Database.Read(buffer.Span), () => view.IsLeader && view.Term == wanted.Term, options,
             clock, log);
-        await upload.RunAsync(post, cancellationToken);
+        try
+        {
+            await upload.RunAsync(post, cancellationToken);
+        }
+        catch (IOException failure) when (view.IsLeader)
+        {
+            _failures[wanted.To] = (failure.Message, clock.GetTimestamp());
+            throw;
+        }
+        _failures.TryRemove(wanted.To, out _);
         return true;
     }
 

@@ -1,4 +1,5 @@
 using Etcd.Foundation.Files;
+using Etcd.Foundation.Health;
 using Etcd.Server.Capabilities;
 using Etcd.Server.Peers;
 using Etcd.Server.Tests.Clusters;
@@ -170,6 +171,26 @@ public sealed class CatchUpTests : IAsyncDisposable
         await MissAsync(50);
         await ReturnAsync();
         Assert.Equal((1, 0), (_cluster.Network.SnapshotsDelivered, Count("a database snapshot is interrupted")));
+    }
+
+    [Fact]
+    public async Task Snapshot_ThatANewMemberRejects_IsReportedByTheLeaderUntilItArrives()
+    {
+        _isOn = false;
+        await StartAsync(keys: 30);
+        _cluster.Network.BeforePart = static _ => throw new IOException("no space left on device");
+        await _leader.ChangeMembershipAsync(new(MembershipAction.AddLearner, 0, [TestCluster.PeerUrl("d")]), CancellationToken.None);
+        Member learner = await _cluster.StartOneAsync("d", TestCluster.InitialCluster("a", "b", "c", "d"), joins: true);
+
+        await TestCluster.WaitUntilAsync(() => Problems().Count > 0, "the leader reports nothing");
+        Assert.Equal(
+            ($"cannot send a snapshot to the new member {learner.MemberId:x}", "no space left on device"),
+            (Problems()[0].Summary, Problems()[0].Cause));
+        _cluster.Network.BeforePart = static _ => Task.CompletedTask;
+        await learner.Ready;
+        Assert.Empty(Problems());
+
+        IReadOnlyList<HealthProblem> Problems() => _leader.Health.Run().Single(static found => found.Check == "snapshot-transfer").Problems;
     }
 
     private int Count(string message) => _lines.Heads.Count(head => head.Message.StartsWith(message, StringComparison.Ordinal));

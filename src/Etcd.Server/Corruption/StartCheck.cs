@@ -27,6 +27,8 @@ internal sealed class StartCheck(
 
     private const int ElectionTimeoutsBetweenRounds = 5;
 
+    private const string CompareHashes = "after a restore, compare the data yourself: etcdctl doctor --command-timeout=1h";
+
     // This member forms its cluster with data of its own, or with none. One that joins takes its data from the leader.
     private readonly bool _isFounder = booted.HadNoLeader && (booted.Bootstrap.Count > 0 || booted.Storage.LastIndex > 0);
     private bool _hasPassed;
@@ -152,7 +154,7 @@ internal sealed class StartCheck(
         else if (peers.Any(static peer => peer.Differs))
             log.Error("another member differs in its data from a quorum that includes this one", ("members", Describe(peers)));
         else if (peers.Any(static peer => peer.Hash?.HashRevision == PeerHash.NoRecords))
-            log.Warn("compared only this member's revision with a quorum, because a hash takes too long");
+            log.Warn("compared only this member's revision with a quorum, because a hash takes too long", ("fix", CompareHashes));
     }
 
     /// <returns>Null while the cluster has no leader, or the database waits for its repair.</returns>

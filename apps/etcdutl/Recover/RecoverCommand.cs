@@ -73,7 +73,8 @@ internal static class RecoverCommand
         };
         Replace(invocation, survivors, source, target, self, recovery);
         StoredMember[] others = [.. source.Members.Where(member => member.Id != self.Id)];
-        foreach (string line in RecoveryText.NextSteps(survivors.Own, target, self, others))
+        bool isPod = invocation.Terminal.Environment.GetValueOrDefault("ETCD_STATEFULSET") == "true";
+        foreach (string line in isPod ? RecoveryText.NextStepsOfPod : RecoveryText.NextSteps(survivors.Own, target, self, others))
             output.WriteLine(line);
     }
 

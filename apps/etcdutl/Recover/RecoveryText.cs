@@ -10,6 +10,12 @@ namespace Etcdutl.Recover;
 /// <summary>What <c>recover</c> tells the operator.</summary>
 internal static class RecoveryText
 {
+    public static IEnumerable<string> NextStepsOfPod =>
+    [
+        "Clear cluster-id in the StatefulSet's Secret, and start the pods (\"Most volumes are lost\" in docs/kubernetes.md).",
+        "The other pods then join by themselves.",
+    ];
+
     public static string Table(SurvivorSet survivors)
     {
         IReadOnlyList<string> RowOf(Survivor each) =>

@@ -19,6 +19,7 @@ spec:
           {{- include "etcd.container" . | nindent 10 }}
           command: [/usr/local/bin/etcdutl, recover, --yes, /var/lib/etcd/data]
           env:
+            - {name: ETCD_STATEFULSET, value: "true"}
             {{- include "etcd.dataEnv" . | nindent 12 }}
           volumeMounts:
             {{- include "etcd.dataMounts" . | nindent 12 }}

@@ -1,4 +1,5 @@
 using Etcd.Encryption;
+using Etcd.Server.Boot;
 using Etcd.Server.Snapshots;
 using Etcd.Wal;
 
@@ -50,6 +51,8 @@ internal sealed class FileRewrite(OutdatedFiles files, DatabaseRewrite database,
     }
 
     private EncryptionProblem? KeptDataProblem() => Outdated is [{ Kind: FileKind.KeptForOperator, Path: var path }, ..]
-        ? new($"{path} is left from a restore, a repair or a move, and may hold plain data", $"when you no longer need it: rm -r {path}")
+        ? new($"{path} is left from a restore, a repair or a move, and may hold plain data", $"when you no longer need it: {Removal(path)}")
         : null;
+
+    private string Removal(string path) => options.IsPod ? Replacement.ByCommand(options) : $"rm -r {path}";
 }

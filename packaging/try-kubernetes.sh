@@ -97,7 +97,19 @@ under_writes() {
   if [ -s failed ]; then tail -n 5 failed failures.log >&2; failed_requests=1; fi
 }
 
-scale_up_and_down() { upgrade_to --set replicas=5; await has_voters 5; upgrade_to --set replicas=3; await has_voters 3; }
+# `check perf` writes for a minute over 50 connections that it keeps. Only its errors count, not its verdict on the speed.
+scale_up_and_down() {
+  local load
+  upgrade_to --set replicas=5
+  await has_voters 5
+  shop check perf --prefix /shop/perf/ >perf.log 2>&1 & load=$!
+  sleep 10
+  upgrade_to --set replicas=3
+  await has_voters 3
+  wait $load || true
+  grep -q Throughput perf.log || fail "check perf has not run to its end"
+  grep -a 'FAIL: ERROR' perf.log >>failed || true
+}
 
 # It switches on every feature, and changes the replicas while the pods are being replaced.
 roll() {
@@ -144,6 +156,7 @@ try_recover() {
   await pod_says etcd-0 'no quorum'
   upgrade_to --set recover=etcd-2
   await kubectl wait job/etcd-recover --for condition=Complete --timeout 1s
+  kubectl logs job/etcd-recover | grep -q 'join by themselves' || fail "the job does not name the steps for pods"
   kubectl patch secret etcd-cluster -p '{"stringData":{"cluster-id":""}}' >/dev/null
   upgrade_to --set recover=
   await has_voters 3

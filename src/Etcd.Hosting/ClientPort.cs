@@ -15,7 +15,7 @@ internal sealed class ClientPort(GrpcHost host, EtcdApi api, WebConsole? console
     private static readonly TimeSpan s_drainTime = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan s_poll = TimeSpan.FromMilliseconds(10);
 
-    private bool _isOpen;
+    private volatile bool _isOpen;
 
     /// <summary>Clients send calls to any member that accepts connections, so the port waits for one that is about to be ready. One that
     /// takes long needs it for probes and snapshots.</summary>
@@ -31,7 +31,7 @@ internal sealed class ClientPort(GrpcHost host, EtcdApi api, WebConsole? console
 
     public async ValueTask CloseAsync()
     {
-        if (_isOpen && member.Cluster.Current.Members.Count > 1 && !member.Stopped.IsCompleted)
+        if (member.Cluster.Current.Members.Count > 1 && !member.Stopped.IsCompleted)
             await DrainAsync();
         // Responses that never end by themselves go first, or the listeners would wait for them.
         await api.EndWaitingRequestsAsync();
@@ -42,9 +42,13 @@ internal sealed class ClientPort(GrpcHost host, EtcdApi api, WebConsole? console
         await host.DisposeAsync();
     }
 
-    /// <summary>Watches go on meanwhile. When they end, their clients already know that they must resume at another member.</summary>
-    private async Task DrainAsync()
+    /// <summary>Sends the clients away, if the port is open. Watches go on meanwhile. When they end, their clients already know that they
+    /// must resume at another member.</summary>
+    public async Task DrainAsync()
     {
+        if (!_isOpen)
+            return;
+        _isOpen = false;
         long started = Stopwatch.GetTimestamp();
         await host.DrainAsync(s_drainTime);
         while (host.Streams.Any(static stream => stream.Method.EndsByItself) && Stopwatch.GetElapsedTime(started) < requestTimeout)

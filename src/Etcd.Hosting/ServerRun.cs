@@ -149,7 +149,7 @@ internal sealed class ServerRun(Lifetime lifetime, Member member, GrpcHost host,
         }
         if (ofPod is not null)
         {
-            lifetime.Run("statefulset", ofPod.RunAsync);
+            lifetime.Run("statefulset", stopping => ofPod.RunAsync(clients.DrainAsync, stopping));
             await ofPod.EnterAsync(() => WaitUntilReadyAsync(member, setup, cancellationToken), cancellationToken);
         }
         await clients.OpenAsync(cancellationToken);

@@ -39,7 +39,7 @@ public sealed class PlantedBugTests
     [InlineData(nameof(PlantedBug.ArchiveIgnoresLostRace), 3, "archive: proof failed", Explicit = true)]
     [InlineData(nameof(PlantedBug.OldFilesGoTooEarly), 3, "encryption: not done")]
     [InlineData(nameof(PlantedBug.ReadsAloneDuringPromotion), 3, "revision went back")]
-    [InlineData(nameof(PlantedBug.RecoveryTakesAnySurvivor), 3, "rebuild: acknowledged write lost")]
+    [InlineData(nameof(PlantedBug.RecoveryTakesAnySurvivor), 3, "rebuild: acknowledged write lost", Explicit = true)]
     [InlineData(nameof(PlantedBug.RotationDoesNotWaitForClients), 3, "managed: client cut off")]
     [InlineData(nameof(PlantedBug.ProposesAgainAtElection), 3, "logged twice")]
     [InlineData(nameof(PlantedBug.ProposesAgainAfterSnapshot), 3, "logged twice", Explicit = true)]

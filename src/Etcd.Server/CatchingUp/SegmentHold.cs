@@ -20,6 +20,9 @@ internal sealed class SegmentHold(EntryIndex index, CatchUpCosts costs, bool isO
     public string? FindOldest(long? freeBytes) => _positions.Select(index.TailFrom)
         .FirstOrDefault(tail => tail is { } missing && costs.IsWorthKeeping(missing, freeBytes))?.SegmentPath;
 
+    /// <summary>Whether a member's segments would stay if the disk had more room. Any thread.</summary>
+    public bool LacksRoom(long? freeBytes) => FindOldest(freeBytes) != FindOldest(freeBytes: null);
+
     private static ulong PositionOf(MemberProgress member) => member.State switch
     {
         ProgressState.Replicate => member.MatchIndex,

@@ -22,7 +22,7 @@ internal sealed class FilePurger(
     private readonly IOwnerLoop _loop = options.Executor.NewLoop("etcd-purge", end.Fail);
     private readonly ConcurrentQueue<(IFile File, long Since)> _discarded = new();
     private Pause? _pause;
-    private volatile bool _isDue;
+    private volatile bool _isDue, _holdsSegments;
 
     public void Start()
     {
@@ -35,6 +35,13 @@ internal sealed class FilePurger(
     {
         _isDue = true;
         _loop.Wake();
+    }
+
+    /// <summary>Called much more often: segments that stay for another member must not fill the disk, or two members are down.</summary>
+    public void LookAtRoom()
+    {
+        if (_holdsSegments && hold.LacksRoom(files.FreeBytes(options.LogDirectory)))
+            Look();
     }
 
     /// <summary>Takes a file that has no name any more, and closes it.</summary>
@@ -98,6 +105,7 @@ internal sealed class FilePurger(
             Purge(options.SnapDirectory, PurgeKind.Databases, options.MaxSnapshotFiles);
             Purge(options.SnapDirectory, PurgeKind.Snapshots, options.MaxSnapshotFiles);
             string? held = hold.FindOldest(files.FreeBytes(options.LogDirectory));
+            _holdsSegments = held is not null;
             if (Purge(options.LogDirectory, PurgeKind.Segments, options.MaxWalFiles, beforeClosing, held) is [.., var newest])
                 entries.Forget(newest);
         }

@@ -54,6 +54,7 @@ internal sealed class Upkeep
         _timers.Every(s_lookInterval, "slow watchers", _watchers.Look);
         _timers.Every(s_lookInterval, "compaction", _compaction.Look);
         _timers.Every(FilePurger.Interval, "file purge", _purger.Look);
+        _timers.Every(s_sweepInterval, "room for kept segments", _purger.LookAtRoom);
     }
 
     public Defragmenter Defragmenter => _defragmenter;

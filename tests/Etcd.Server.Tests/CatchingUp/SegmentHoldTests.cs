@@ -1,6 +1,9 @@
+using Etcd.Foundation.Logging;
 using Etcd.Protocol.Raft;
 using Etcd.Raft;
 using Etcd.Server.CatchingUp;
+using Etcd.Server.Workers;
+using Etcd.TestKit.Cluster;
 using Etcd.TestKit.Disks;
 using Etcd.Wal;
 
@@ -38,6 +41,28 @@ public sealed class SegmentHoldTests : IDisposable
         Kept(
             new MemberOptions { CatchesUpFromDisk = false }, 100_000, null, At(ProgressState.Probe, 2, next: 3),
             At(ProgressState.Snapshot, 0, next: 7)));
+
+    [Fact]
+    public async Task Disk_FillsBetweenTwoPurges_GetsTheKeptSegmentsBack()
+    {
+        var options = new MemberOptions { DataDirectory = "/data", WalDirectory = "/wal", MaxWalFiles = 1 };
+        foreach (string folder in (string[])[options.DataDirectory, options.MemberDirectory, options.SnapDirectory])
+            _disk.CreateDirectory(folder);
+        var hold = new SegmentHold(_log.Index, new CatchUpCosts(static () => 100_000, options), isOn: true);
+        hold.Follow([At(ProgressState.Probe, 0, next: 4)]);
+        _log.ReleaseLockTo(10);
+        var end = new MemberEnd(Logger.None);
+        using var purger = new FilePurger(_disk, _log.Index, hold, options, end, TimeProvider.System, Logger.None, CancellationToken.None);
+        purger.Start();
+        Assert.InRange(Segments(), 8, 9);
+
+        _disk.ReportedFreeBytes = 10_000;
+        purger.LookAtRoom();
+
+        await TestCluster.WaitUntilAsync(() => Segments() <= 3, "the segments stay");
+
+        int Segments() => WalReader.Segments(_disk, "/wal").Count;
+    }
 
     private static MemberProgress At(ProgressState state, ulong match, ulong next) =>
         new() { Id = next, MatchIndex = match, NextIndex = next, State = state };

@@ -42,7 +42,9 @@ internal static class ReportedCheck
     {
         Member = members is [var only] ? only.Title : "",
         Fix = problem.Fix,
-        Cure = problem.Etcdctl.Count > 0 ? cures.At(members[0], [.. problem.Etcdctl]) : ReadLog,
+        Cure = problem.Etcdctl.Count > 0 ? cures.At(members[0], [.. problem.Etcdctl])
+            : members.Any(static member => member.IsNotReady || member.HasNoData) ? Cures.ReadLog // It logs its checks once it is ready.
+            : ReadLog,
         Machines = problem.Etcdctl.Count > 0 ? [] : QuorumCheck.MachinesOf(members),
     };
 

@@ -34,9 +34,19 @@ internal sealed class SnapshotReceiver(
         using IncomingDatabase incoming = directory.ReceiveDatabase();
         byte[] buffer = new byte[BulkWriter.UnsyncedBytes];
         int read;
-        while ((read = await database.ReadAtLeastAsync(buffer, buffer.Length, throwOnEndOfStream: false, cancellationToken)) > 0)
-            await options.Executor.RunBlockingAsync(() => incoming.Write(buffer.AsSpan(0, read)));
-        await options.Executor.RunBlockingAsync(() => Complete(incoming, index, cancellationToken));
+        try
+        {
+            while ((read = await database.ReadAtLeastAsync(buffer, buffer.Length, throwOnEndOfStream: false, cancellationToken)) > 0)
+                await options.Executor.RunBlockingAsync(() => incoming.Write(buffer.AsSpan(0, read)));
+            await options.Executor.RunBlockingAsync(() => Complete(incoming, index, cancellationToken));
+        }
+        catch (IOException full) when (DiskErrors.IsNoSpace(full))
+        {
+            // A stream does not say how long it is.
+            ReportNoRoom($"the disk was full after {incoming.Length} bytes of the database");
+            throw;
+        }
+        _withoutRoom = null;
         return incoming.Length;
     }
 
@@ -98,17 +108,18 @@ internal sealed class SnapshotReceiver(
         Drop();
         if (files.LacksRoom(options.SnapDirectory, first.DatabaseBytes, out long free))
         {
-            if (!FindProblems().Any())
-            {
-                log.Error(
-                    "no room for the leader's snapshot", ("path", options.SnapDirectory), ("needed-bytes", first.DatabaseBytes),
-                    ("free-bytes", free), ("fix", MakeRoom));
-            }
             string cause = $"the database has {first.DatabaseBytes} bytes, and {free} are free";
-            _withoutRoom = new Rejection(cause, clock.GetTimestamp());
+            ReportNoRoom(cause);
             throw new IOException($"no space left on device: {cause}");
         }
         (_incoming, _lastAt, _withoutRoom) = (directory.ReceiveDatabase(), clock.GetTimestamp(), null);
+    }
+
+    private void ReportNoRoom(string cause)
+    {
+        if (!FindProblems().Any())
+            log.Error("no room for the leader's snapshot", ("path", options.SnapDirectory), ("cause", cause), ("fix", MakeRoom));
+        _withoutRoom = new Rejection(cause, clock.GetTimestamp());
     }
 
     private void Append(IncomingDatabase incoming, in SnapshotPart part, ReadOnlySpan<byte> encoded, CancellationToken cancellationToken)

@@ -97,6 +97,19 @@ public sealed class SnapshotReceiverTests : IDisposable
     }
 
     [Fact]
+    public async Task StreamOfAGoLeader_FillsTheDisk_IsReportedUntilItFits()
+    {
+        _disk.Fault = static operation => operation.Kind == DiskOperationKind.Write ? DiskFault.NoSpace : DiskFault.None;
+        await Assert.ThrowsAnyAsync<IOException>(ReceiveAsync);
+        Assert.Equal("has no room for the leader's snapshot", Assert.Single(_receiver.FindProblems()).Summary);
+        _disk.Fault = null;
+        await ReceiveAsync();
+        Assert.Empty(_receiver.FindProblems());
+
+        Task ReceiveAsync() => _receiver.SaveAsync(Index, new MemoryStream(s_database), CancellationToken.None);
+    }
+
+    [Fact]
     public async Task Database_LargerThanTheFreeDisk_IsRejectedAtItsFirstPart()
     {
         using var folder = new TempDirectory();

@@ -119,7 +119,7 @@ internal sealed class BaseUpload(
         if (held > HarmlessBytes && (backend.HasTakenHalfOfTheRoom(held) || held > files.FreeBytes(options.SnapDirectory)))
         {
             throw Rejected(
-                $"the database grew by {held >> 20} MB during the upload, and has little room left",
+                $"the database grew by {held >> 20} MiB during the upload, and has little room left",
                 "give the archive a faster store or network, raise --quota-backend-bytes, or free disk space");
         }
     }

@@ -185,7 +185,7 @@ internal sealed class ProofRun(
         if (!memory.Fits(MemoryUse.State, memory.BytesOf(MemoryUse.State) - _chargedBytes + bytes, eighths: 6))
         {
             throw new ArchiveException(
-                ArchiveError.Rejected, $"the member cannot spare the {bytes >> 20} MB of memory that a second copy of its state takes",
+                ArchiveError.Rejected, $"the member cannot spare the {bytes >> 20} MiB of memory that a second copy of its state takes",
                 $"{MemoryAccountant.Fix}; {Elsewhere}");
         }
         memory.Charge(MemoryUse.State, bytes - _chargedBytes);
@@ -198,8 +198,8 @@ internal sealed class ProofRun(
         if (files.FreeBytes(options.SnapDirectory) is { } free && free < neededBytes + DiskMarginBytes)
         {
             throw new ArchiveException(
-                ArchiveError.Rejected, $"the data directory's disk has {free >> 20} MB free, too little for a second copy of the database",
-                $"keep twice the database's size and {DiskMarginBytes >> 20} MB free; {Elsewhere}");
+                ArchiveError.Rejected, $"the data directory's disk has {free >> 20} MiB free, too little for a second copy of the database",
+                $"keep twice the database's size and {DiskMarginBytes >> 20} MiB free; {Elsewhere}");
         }
     }
 

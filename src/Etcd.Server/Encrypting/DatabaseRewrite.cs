@@ -55,12 +55,12 @@ internal sealed class DatabaseRewrite(BatchingBackend backend, Defragmenter defr
         if (added > 0 && bytes > backend.QuotaBytes - (backend.QuotaBytes / 20))
         {
             return new(
-                $"the encrypted database would take {bytes >> 20} MB of a quota of {backend.QuotaBytes >> 20} MB",
+                $"the encrypted database would take {bytes >> 20} MiB of a quota of {backend.QuotaBytes >> 20} MiB",
                 $"compact the history, or start the member with --quota-backend-bytes={2 * bytes}");
         }
         long needed = bytes + (bytes / 4) + (2 * options.WalSegmentBytes);
         return reserve.HasFree(needed)
             ? null
-            : new("the disk has no room for a copy of the database", $"make {needed >> 20} MB free for {options.SnapDirectory}");
+            : new("the disk has no room for a copy of the database", $"make {(needed >> 20) + 1} MiB free for {options.SnapDirectory}");
     }
 }

@@ -28,7 +28,7 @@ public static class FileCleaning
         {
             long grown = backend.NeededBytes - before;
             if (grown > stepBytes && backend.HasTakenHalfOfTheRoom(grown) && isCompactionWaiting())
-                throw new NearQuotaException($"it grew by {grown >> 20} MB while a compaction waited for the copy, and is near its quota");
+                throw new NearQuotaException($"it grew by {grown >> 20} MiB while a compaction waited for the copy, and nears its quota");
             yield return length;
         }
     }

@@ -100,7 +100,7 @@ internal sealed class StartSurvey(IFileSystem files, MemberOptions options, Snap
     private Snapshot? LoadSnapshot()
     {
         DataDirectory.Create(files, options);
-        foreach (string path in snapshots.RemoveLeftovers())
+        foreach (string path in snapshots.RemoveLeftovers().Where(static path => Path.GetFileName(path) != MemberLayout.Reserve))
             log.Warn("removed an unfinished file that an interrupted write left behind", ("path", path));
         SnapshotLoad load = snapshots.LoadNewest(_valid, _document);
         foreach (BrokenSnapshot broken in load.Broken)

@@ -78,6 +78,14 @@ public sealed class ClientIssuer(
         return new CertificateResponse { Certificate = pem, Trusted = issuer.Authority.ClientBundle };
     }
 
+    /// <summary>Its client's certificates for other keys stop working.</summary>
+    /// <exception cref="EtcdException">There is no quorum.</exception>
+    internal Task EndOtherKeysAsync(X509Certificate2 certificate, CancellationToken cancellationToken) =>
+        list.SetAsync(EntryOf(certificate), cancellationToken);
+
+    /// <summary>It is where its client reads it, so a rotation need not wait for a connection with it.</summary>
+    internal void NoteStored(X509Certificate2 certificate) => visits.Begin(certificate, from: null).Dispose();
+
     private static ListEntry EntryOf(X509Certificate2 certificate) =>
         new(IssuedList.OwnerOf(Holder.Of(certificate)), IssuedList.NameOf(certificate.PublicKey));
 

@@ -88,6 +88,19 @@ public sealed class BitnamiTests : IDisposable
     public void Server_WithoutRootsPassword_DoesNotStart(string variable, string problem) =>
         Assert.Contains(problem, Run("run.sh", 0, variable).Error, StringComparison.Ordinal);
 
+    [Fact]
+    public void Server_ScaledByKubectl_NamesHelm() =>
+        Assert.Contains("change replicaCount with helm", Run("run.sh", 1).Error, StringComparison.Ordinal);
+
+    [Fact]
+    public void Server_WithSnapshotsOnlyInASubfolder_BeginsNoEmptyCluster()
+    {
+        string folder = Directory.CreateDirectory(_servers.File("snapshots/sub")).FullName;
+        File.WriteAllText($"{folder}/db-2026-01-01_10-01", "");
+        ToolResult result = Run("run.sh", 0, "ETCD_DISASTER_RECOVERY=yes", $"ETCD_SNAPSHOTS_DIR={_servers.File("snapshots")}");
+        Assert.Contains($"there is the snapshot {folder}/db-", result.Error, StringComparison.Ordinal);
+    }
+
     private string Script(string name) =>
         File.Exists(_servers.File(name)) ? _servers.File(name)
             : File.CreateSymbolicLink(_servers.File(name), OurProgram.Path("etcd")).FullName;

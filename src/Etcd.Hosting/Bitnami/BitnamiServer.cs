@@ -1,3 +1,4 @@
+using Etcd.Enrollment.Pods;
 using Etcd.Hosting.Configuration;
 using Etcd.Hosting.Configuration.FlagTables;
 using Etcd.Server.Boot;
@@ -7,7 +8,8 @@ namespace Etcd.Hosting.Bitnami;
 /// <summary>Turns what Bitnami's charts give a pod into the settings of a member with <c>--statefulset</c>.</summary>
 internal static class BitnamiServer
 {
-    private const string ConfigFile = "/opt/bitnami/etcd/conf/etcd.conf.yml";
+    /// <summary>The charts' value <c>configuration</c> writes etcd.conf.yml beside it, which their images of etcd 3.5 ignore.</summary>
+    private const string ConfigFile = "/opt/bitnami/etcd/conf/etcd.yaml";
 
     /// <summary>Chart 12 removes a member just before its pod is deleted. Restarted in between, the pod would join again.</summary>
     private static readonly TimeSpan s_pauseAfterRemoval = TimeSpan.FromMinutes(1);
@@ -28,10 +30,18 @@ internal static class BitnamiServer
                 "there is no password for root, and ALLOW_NONE_AUTHENTICATION is not yes",
                 "set auth.rbac.create or auth.rbac.allowNoneAuthentication in the chart's values");
         }
+        if (variables.IsOn("ETCD_DISASTER_RECOVERY"))
+            options.Pod.CheckMayFound = new SnapshotFolder(variables).CheckSubfolders;
         options.Pod.PauseAfterRemoval = s_pauseAfterRemoval;
         options.Pod.AskGoMemberAsync = new GoAdmission(options, variables).AskAsync;
         // For one replica the charts list no pods, and the default is right.
         options.Explicit.Add("initial-cluster");
+        if (StatefulSet.Split(options.Name) is { Ordinal: var ordinal } && ordinal >= options.InitialCluster.Split(',').Length)
+        {
+            throw new BootException(
+                $"{options.Name} is beyond the pods in ETCD_INITIAL_CLUSTER",
+                "change replicaCount with helm upgrade, not with kubectl scale");
+        }
         return PodFlags.Check(options) is { } problem ? parsed with { Failure = problem, ExitCode = 1 } : parsed;
     }
 

@@ -11,6 +11,8 @@ internal static class PodAdvice
         Pod[] pods = [.. finding.Machines.Select(PodOf).OfType<Pod>()];
         if (pods.Length == 0 || pods.Length < finding.Machines.Count)
             return finding;
+        if (finding.Cure == Cures.StartServiceOrRecover)
+            finding = finding with { Fix = "if their volumes are lost for good, see \"Most volumes are lost\" in docs/kubernetes.md" };
         return finding.IsForNode
             ? finding with { Machines = [.. pods.Select(static pod => $"the node of pod {pod.Name}")] }
             : finding with { Cure = string.Join("; ", pods.Select(Show)), Machines = [] };

@@ -18,7 +18,7 @@ internal static class MemberChecks
         member.Health.Add("alarms", HealthRisk.Service, () => OfAlarms(member));
         member.Health.Add("disk", HealthRisk.Service, () => OfDisk(member));
         member.Health.Add("memory", HealthRisk.Service, () => OfMemory(member));
-        member.Health.Add("damage", HealthRisk.Service, () => OfDamage(member.Damage));
+        member.Health.Add("damage", HealthRisk.Service, () => OfDamage(member.Damage, member.HasLeader));
         member.Health.Add("log", HealthRisk.Security, () => OfLog(log.Loss));
     }
 
@@ -47,9 +47,12 @@ internal static class MemberChecks
     private static IEnumerable<HealthProblem> OfMemory(IMember member) =>
         member.IsMemoryFull ? [new(HealthLevel.Error, "rejects writes because its memory is full") { Fix = AskDoctor }] : [];
 
-    private static IEnumerable<HealthProblem> OfDamage(Server.Repairing.DamageStatus damage)
+    private static IEnumerable<HealthProblem> OfDamage(Server.Repairing.DamageStatus damage, bool hasLeader)
     {
         const string ReadRepairs = "read `journalctl --unit=etcd --grep=server/repair --lines=10`";
+        string deleteVolume = hasLeader
+            ? "if the cluster has all that you need: while the other pods are ready, delete this pod's volume claim, then the pod"
+            : "keep its volume while the cluster has no leader";
         if (damage.QuarantinedRecords > 0)
         {
             yield return new(
@@ -67,11 +70,19 @@ internal static class MemberChecks
                 Fix = ReadRepairs,
             };
         }
-        else if (damage is { HasLostItsLog: true, IsPod: true })
+        else if (damage.RecentRepairs > 0)
+        {
+            yield return new(
+                HealthLevel.Warning, "has repaired its database; check its disk and memory, then delete member/damaged.db if it has one")
+            {
+                Fix = damage.IsPod ? deleteVolume : ReadRepairs,
+            };
+        }
+        if (damage is { HasLostItsLog: true, IsPod: true })
         {
             yield return new(HealthLevel.Warning, "has joined anew, and its volume still has the data of an earlier member")
             {
-                Fix = "if the cluster has all that you need: while the other pods are ready, delete this pod's volume claim, then the pod",
+                Fix = deleteVolume,
             };
         }
         else if (damage.HasLostItsLog)
@@ -79,14 +90,6 @@ internal static class MemberChecks
             yield return new(HealthLevel.Warning, "has rejoined because its write-ahead log was damaged or lost")
             {
                 Fix = "check its disk and memory, then delete member.lost-* in its data directory",
-            };
-        }
-        else if (damage.RecentRepairs > 0)
-        {
-            yield return new(
-                HealthLevel.Warning, "has repaired its database; check its disk and memory, then delete member/damaged.db if it has one")
-            {
-                Fix = ReadRepairs,
             };
         }
     }

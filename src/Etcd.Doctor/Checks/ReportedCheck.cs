@@ -26,7 +26,7 @@ internal static class ReportedCheck
             yield return "whether the cluster could be restored: no member has --archive-url, and doctor cannot see your snapshots";
         else if (facts.Answering.Any())
             yield return "the contents of the archive's objects since its last proof; etcdutl archive verify reads them";
-        if (facts.Answering.Any(static member => member.RenewsCertificates)
+        if (facts.Leader is not null && facts.Answering.Any(static member => member.RenewsCertificates)
             && !facts.Answering.Any(static member => member.Metrics.Sum("etcd_archive_keeps_cas") > 0))
         {
             yield return "whether you have a copy of the CAs: only an encrypted archive keeps them, and none has them yet. Copy a "

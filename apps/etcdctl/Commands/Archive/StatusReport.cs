@@ -49,7 +49,8 @@ internal sealed class StatusReport
             : "unknown");
         Line("newest", _status.Spans is [.., var last] ? Moment(last.ToTime, last.ToRevision)
             : _status.Timeline == 0 ? "unknown: no member has found its timeline"
-            : "nothing can be restored");
+            : _status.Timeline == 1 ? "nothing can be restored"
+            : "nothing can be restored from this timeline");
         if (_status.Spans is [var first, ..])
         {
             Line("oldest", Moment(first.FromTime, first.FromRevision));

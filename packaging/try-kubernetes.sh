@@ -151,14 +151,43 @@ try_reinstall() {
   await fetch_client_files
 }
 
+# recover_from POD
+recover_from() {
+  upgrade_to --set "recover=$1"
+  await kubectl wait "job/$1-recover" --for condition=Complete --timeout 1s
+  kubectl logs "job/$1-recover" | tail -n 1 | sh >/dev/null
+}
+
 try_recover() {
   lose 0 1
   await pod_says etcd-0 'no quorum'
-  upgrade_to --set recover=etcd-2
-  await kubectl wait job/etcd-recover --for condition=Complete --timeout 1s
-  kubectl logs job/etcd-recover | grep -q 'join by themselves' || fail "the job does not name the steps for pods"
-  kubectl patch secret etcd-cluster -p '{"stringData":{"cluster-id":""}}' >/dev/null
+  upgrade_to --set recover=etcd-0 # A mistake, which the next command corrects.
+  recover_from etcd-2
   upgrade_to --set recover=
+  await has_voters 3
+
+  # The old cluster has a quorum of volumes, and starts first: another pod has the survivor's name.
+  recover_from etcd-2
+  await has_no_pods
+  kubectl create --filename - >/dev/null <<END
+{"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "etcd-2"}, "spec": {"schedulerName": "none",
+ "securityContext": {"runAsNonRoot": true, "seccompProfile": {"type": "RuntimeDefault"}}, "containers": [{"name": "none", "image": "none",
+ "securityContext": {"allowPrivilegeEscalation": false, "capabilities": {"drop": ["ALL"]}}}]}}
+END
+  upgrade_to --set recover=
+  await pod_says etcd-0 'names cluster'
+  kubectl delete pod etcd-2 >/dev/null
+  await has_voters 3
+
+  # Only the volumes of members that were scaled away are left.
+  upgrade_to --set replicas=1
+  await has_voters 1
+  lose 0
+  upgrade_to --set replicas=3
+  recover_from etcd-1
+  upgrade_to --set recover=
+  await has_voters 3
+  lose 1
   await has_voters 3
   lose 2
   await has_voters 3

@@ -14,6 +14,9 @@ internal static class RecoverCommand
 {
     private const string Yes = "yes", Summary = "summary";
 
+    /// <summary>The chart's job sets it to NAMESPACE/SECRET.</summary>
+    private const string RecordVariable = "STATEFULSET_RECORD";
+
     public static Command Create() => new Command
     {
         Use = "recover [DATA-DIR[:WAL-DIR] | SUMMARY]...",
@@ -71,10 +74,12 @@ internal static class RecoverCommand
             Bump = bump,
             HighestRevision = all.Max(static each => each.Revision),
         };
-        Replace(invocation, survivors, source, target, self, recovery);
+        ulong clusterId = Replace(invocation, survivors, source, target, self, recovery);
         StoredMember[] others = [.. source.Members.Where(member => member.Id != self.Id)];
-        bool isPod = invocation.Terminal.Environment.GetValueOrDefault("ETCD_STATEFULSET") == "true";
-        foreach (string line in isPod ? RecoveryText.NextStepsOfPod : RecoveryText.NextSteps(survivors.Own, target, self, others))
+        IEnumerable<string> steps = invocation.Terminal.Environment.GetValueOrDefault(RecordVariable)?.Split('/') is [var space, var secret]
+            ? RecoveryText.NextStepsOfPod(space, secret, clusterId)
+            : RecoveryText.NextSteps(survivors.Own, target, self, others);
+        foreach (string line in steps)
             output.WriteLine(line);
     }
 
@@ -166,7 +171,8 @@ internal static class RecoverCommand
         return line.ToString();
     }
 
-    private static void Replace(
+    /// <returns>The new cluster's id.</returns>
+    private static ulong Replace(
         Invocation invocation, SurvivorSet survivors, SurvivorDirectory source, Place target, StoredMember self, MemberRecovery recovery)
     {
         try
@@ -190,6 +196,7 @@ internal static class RecoverCommand
                 output.WriteLine($"  encrypted for {key.Envelope.KeyNames}; the member needs that key in --encryption-key");
             foreach (string line in ContentText.Of(recovered.Content, recovered.V2, recovered.Revision))
                 output.WriteLine(line);
+            return recovered.ClusterId;
         }
         catch (IOException problem)
         {

@@ -10,12 +10,6 @@ namespace Etcdutl.Recover;
 /// <summary>What <c>recover</c> tells the operator.</summary>
 internal static class RecoveryText
 {
-    public static IEnumerable<string> NextStepsOfPod =>
-    [
-        "Clear cluster-id in the StatefulSet's Secret, and start the pods (\"Most volumes are lost\" in docs/kubernetes.md).",
-        "The other pods then join by themselves.",
-    ];
-
     public static string Table(SurvivorSet survivors)
     {
         IReadOnlyList<string> RowOf(Survivor each) =>
@@ -92,6 +86,13 @@ internal static class RecoveryText
                 + "etcdctl pki rotate --stolen"
             : "Promote each with `etcdctl member promote ID` before adding the next, unless --auto-promote-learners does.";
     }
+
+    /// <summary>With an empty record, a quorum of the old volumes that starts first would put its cluster in again.</summary>
+    public static IEnumerable<string> NextStepsOfPod(string space, string secret, ulong clusterId) =>
+    [
+        "Name the new cluster in the StatefulSet's Secret, and then start the pods. The others join by themselves.",
+        $$$"""  kubectl patch secret {{{secret}}} --namespace {{{space}}} -p '{"stringData":{"cluster-id":"{{{clusterId:x}}}"}}'""",
+    ];
 
     /// <summary>Names come from files, and a terminal obeys control characters.</summary>
     public static string Printable(string text) => string.Concat(text.Select(static each => char.IsControl(each) ? '?' : each));

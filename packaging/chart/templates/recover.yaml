@@ -7,8 +7,10 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  {{- include "etcd.metadata" (list . "-recover") | nindent 2 }}
+  {{- /* A job cannot be changed, so each pod's has a name of its own. */}}
+  {{- include "etcd.metadata" (list . (printf "%s-recover" (trimPrefix $name .Values.recover))) | nindent 2 }}
 spec:
+  backoffLimit: 2147483647
   template:
     spec:
       restartPolicy: OnFailure
@@ -17,9 +19,14 @@ spec:
       containers:
         - name: recover
           {{- include "etcd.container" . | nindent 10 }}
-          command: [/usr/local/bin/etcdutl, recover, --yes, /var/lib/etcd/data]
+          command: [/usr/local/bin/etcdutl, recover, --yes]
+          # The data of a member that was scaled away does not say who it is.
+          args:
+            - --data-dir=/var/lib/etcd/data
+            - --name={{ .Values.recover }}
+            - --initial-advertise-peer-urls=https://{{ .Values.recover }}.{{ include "etcd.peersDomain" . }}:2380
           env:
-            - {name: ETCD_STATEFULSET, value: "true"}
+            - {name: STATEFULSET_RECORD, value: "{{ .Release.Namespace }}/{{ $name }}-cluster"}
             {{- include "etcd.dataEnv" . | nindent 12 }}
           volumeMounts:
             {{- include "etcd.dataMounts" . | nindent 12 }}

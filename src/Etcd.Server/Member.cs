@@ -229,7 +229,7 @@ public sealed class Member : IMember, IAsyncDisposable
         _firstElection = new FirstElection(options, connections, _inbox, clock);
         var purger = new FilePurger(files, booted.Log.Index, hold, options, _end, clock, log.For("server/purge"), stopping);
         _rooms.Backend.Discard = purger.Discard;
-        _upkeep = new Upkeep(_rooms, purger, reserve, _noSpace, applyInbox, options, observer, _end, clock, log, stopping);
+        _upkeep = new Upkeep(_rooms, booted.Damage, purger, reserve, _noSpace, applyInbox, options, observer, _end, clock, log, stopping);
         _upkeep.Timers.Every(FilePurger.Interval, "unfinished snapshot", () => receiver.Look(_applied.Index));
         Health.Add("disk-room", HealthRisk.Service, reserve.FindProblems);
         Health.Add("snapshot-room", HealthRisk.Service, receiver.FindProblems);

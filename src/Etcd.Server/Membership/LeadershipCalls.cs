@@ -18,6 +18,8 @@ internal sealed class LeadershipCalls(
 
     private LogField Local => LogField.Hex("local-member-id", memberId);
 
+    public bool Leads => view.IsLeader;
+
     /// <summary>Returns when <paramref name="target"/> leads.</summary>
     /// <exception cref="EtcdException">This member does not lead, the target cannot, or it took too long.</exception>
     public async ValueTask MoveAsync(ulong target, CancellationToken cancellationToken)
@@ -50,6 +52,9 @@ internal sealed class LeadershipCalls(
             await ReplaceLeaderAsync(memberId, successor);
         }
     }
+
+    /// <summary>Tries once to give leadership to that voter, if this member has it.</summary>
+    public Task HandOverAsync(ulong successor) => view.IsLeader ? ReplaceLeaderAsync(memberId, successor) : Task.CompletedTask;
 
     /// <summary>Moves leadership away from a member that is about to be removed. If that fails, an election follows the removal.</summary>
     public async ValueTask RelieveAsync(ulong leavingId)

@@ -24,6 +24,9 @@ internal sealed class DamageWatch(
 
     private static readonly TimeSpan s_reminder = TimeSpan.FromMinutes(10);
 
+    /// <summary>A transfer that fails holds the writes up for an election timeout.</summary>
+    private static readonly TimeSpan s_betweenHandovers = TimeSpan.FromSeconds(30);
+
     private readonly DatabaseDamage _database = new(booted.Rooms.Backend);
     private readonly LocalRepair _local = new(booted.Rooms.Backend, options, log);
     private readonly Lock _lock = new();
@@ -31,7 +34,7 @@ internal sealed class DamageWatch(
     private volatile CorruptException? _beyondLocalRepair;
     private long _scrubOffset, _scrubPasses;
     private int _localRepairs = booted.WasRepairedWithoutCopy ? 1 : 0;
-    private long? _reportedAt;
+    private long? _reportedAt, _handoverAt;
     private string _reportedObstacle = "";
 
     public bool IsDamaged => booted.Damage.First is not null || HasQuarantine;
@@ -74,8 +77,8 @@ internal sealed class DamageWatch(
             await StopForRepairAsync(damage);
         else if (damage != _beyondLocalRepair && options.KeepsChecksums)
             RunInBackground(() => RepairHere(damage, isAlone));
-        else if (IsTimeToReport(plan.Obstacle))
-            ReportUnrepaired(damage, plan.Obstacle);
+        else
+            await WaitForRepairAsync(damage, plan.Obstacle);
     }
 
     /// <summary>Returns when nothing reads the database any more. After the member's token was cancelled.</summary>
@@ -109,6 +112,19 @@ internal sealed class DamageWatch(
             return;
         new DamageMarks(files, options).NeedsRepair = true;
         end.Fail(damage);
+    }
+
+    /// <summary>A damaged leader can send no snapshot, and its repair may wait for the very member that needs one.</summary>
+    private async Task WaitForRepairAsync(CorruptException damage, string obstacle)
+    {
+        if (IsTimeToReport(obstacle))
+            ReportUnrepaired(damage, obstacle);
+        if (!leadership.Leads || (_handoverAt is { } last && clock.GetElapsedTime(last) < s_betweenHandovers))
+            return;
+        _handoverAt = clock.GetTimestamp();
+        IEnumerable<StoredMember> voters = Members.Where(other => !other.IsLearner && other.Id != booted.MemberId);
+        if (await RepairPlan.FindUndamagedAsync(voters, questions, options.RequestTimeout, stopping) is { } successor)
+            await leadership.HandOverAsync(successor.Id);
     }
 
     private void RepairHere(CorruptException damage, bool isAlone)

@@ -23,6 +23,21 @@ internal sealed record RepairPlan(StoredMember? Source, string Obstacle = "", bo
         return Decide(ownId, ClusterView.QuorumOf(members), [.. others.Zip(health)], isRunning);
     }
 
+    /// <returns>The first that responds, and knows of no damage of its own; null if none does.</returns>
+    public static async Task<StoredMember?> FindUndamagedAsync(
+        IEnumerable<StoredMember> candidates, PeerQuestions questions, TimeSpan limit, CancellationToken cancellationToken)
+    {
+        foreach (StoredMember member in candidates)
+        {
+            if (await questions.AskAsync("the condition", member.Id, member.PeerUrls, limit, AskAsync, cancellationToken)
+                is { Condition: not DatabaseCondition.Damaged })
+            {
+                return member;
+            }
+        }
+        return null;
+    }
+
     /// <param name="others">With null for those that do not respond, or have no quorum.</param>
     /// <param name="isRunning">The member still votes, so it lets a damaged member with a lower id go first.</param>
     public static RepairPlan Decide(

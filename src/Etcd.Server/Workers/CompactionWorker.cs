@@ -1,6 +1,7 @@
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Threading;
 using Etcd.Server.Applying;
+using Etcd.Server.Repairing;
 using Etcd.Store;
 using Etcd.Store.Backend;
 using Etcd.Store.Mvcc;
@@ -16,6 +17,7 @@ internal sealed class CompactionWorker : IDisposable
     private readonly MvccStore _store;
     private readonly ApplyInbox _apply;
     private readonly BatchingBackend _backend;
+    private readonly DamageReports _damage;
     private readonly MemberOptions _options;
     private readonly IMemberObserver _observer;
     private readonly WorkMeter _meter;
@@ -26,8 +28,11 @@ internal sealed class CompactionWorker : IDisposable
     private readonly Pause _pause;
     private long? _began;
 
-    public CompactionWorker(StoreRooms rooms, ApplyInbox apply, MemberOptions options, IMemberObserver observer, WorkMeter meter, MemberEnd end, TimeProvider clock, Logger log, CancellationToken stopping)
+    public CompactionWorker(
+        StoreRooms rooms, DamageReports damage, ApplyInbox apply, MemberOptions options, IMemberObserver observer, WorkMeter meter,
+        MemberEnd end, TimeProvider clock, Logger log, CancellationToken stopping)
     {
+        _damage = damage;
         (_store, _apply, _backend, _options, _observer, _meter, _clock, _log, _stopping) = (rooms.Mvcc, apply, rooms.Backend, options, observer, meter, clock, log, stopping);
         _loop = options.Executor.NewLoop("etcd-compaction", end.Fail);
         _pause = new Pause(_loop, clock);
@@ -67,6 +72,9 @@ internal sealed class CompactionWorker : IDisposable
     private void Step()
     {
         if (_stopping.IsCancellationRequested || _pause.IsOn || !_store.HasCompactionWork)
+            return;
+        // It would meet the damage again and again. The member goes on voting until its repair.
+        if (_damage.First is not null)
             return;
         if (_store.HasIndexWork || _backend.KeepsRecords)
         {

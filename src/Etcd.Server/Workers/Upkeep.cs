@@ -11,6 +11,7 @@ using Etcd.Server.Leases;
 using Etcd.Server.Loop;
 using Etcd.Server.Proposals;
 using Etcd.Server.Reads;
+using Etcd.Server.Repairing;
 using Etcd.Server.Storage;
 using Etcd.Server.Tokens;
 using Etcd.Server.V2;
@@ -36,15 +37,16 @@ internal sealed class Upkeep
 
     /// <summary>Schedules the care of the database and the data directory.</summary>
     public Upkeep(
-        StoreRooms rooms, FilePurger purger, DiskReserve reserve, NoSpaceAlarm noSpace, ApplyInbox apply, MemberOptions options,
-        IMemberObserver observer, MemberEnd end, TimeProvider clock, Logger log, CancellationToken stopping)
+        StoreRooms rooms, DamageReports damage, FilePurger purger, DiskReserve reserve, NoSpaceAlarm noSpace, ApplyInbox apply,
+        MemberOptions options, IMemberObserver observer, MemberEnd end, TimeProvider clock, Logger log, CancellationToken stopping)
     {
         (_options, _stopping) = (options, stopping);
         var meter = new WorkMeter(observer, clock);
         _timers = new Timers(end, clock, log.For("server/timers"));
         _defragmenter = new Defragmenter(
             rooms.Backend, reserve, options, observer, end, clock, log.For("server/defragmentation"), stopping);
-        _compaction = new CompactionWorker(rooms, apply, options, observer, meter, end, clock, log.For("server/compaction"), stopping);
+        _compaction = new CompactionWorker(
+            rooms, damage, apply, options, observer, meter, end, clock, log.For("server/compaction"), stopping);
         _watchers = new WatcherWorker(rooms.Mvcc, options, end, log.For("server/watches"), stopping);
         _purger = purger;
         _timers.Every(s_sweepInterval, "NOSPACE alarm", noSpace.Look);

@@ -264,15 +264,25 @@ public sealed class BatchingBackend : IBackend, IDisposable
     internal BackendView Pin() => _pending.Pin();
 
     /// <summary>Commits everything pending and, in the same transaction, deletes what the judge does not want to keep.</summary>
-    /// <returns>False if the disk has no room, or a defragmentation is copying the records: nothing was deleted.</returns>
+    /// <returns>False if the disk has no room, a defragmentation is copying the records, or one is damaged: nothing was deleted.</returns>
     internal bool Sweep(RecordSweep sweep, IRecordJudge judge)
     {
+        bool isDamaged = false;
         using (LockCommits())
-            return !KeepsRecords && CommitLocked(force: true, Delete, sweep.LastMain);
+            return !KeepsRecords && CommitLocked(force: true, Delete, sweep.LastMain) && !isDamaged;
 
         int Delete(BoltWriteTransaction transaction)
         {
-            sweep.Run(transaction, Format, judge, Math.Max(_options.MaxPendingBytes() / 2, 1));
+            try
+            {
+                sweep.Run(transaction, Format, judge, Math.Max(_options.MaxPendingBytes() / 2, 1));
+            }
+            catch (CorruptException damage) when (_options.Damaged is not null)
+            {
+                // A sweep reads all its records before it deletes one, so the rest of the transaction is sound.
+                isDamaged = true;
+                _options.Damaged(damage);
+            }
             return sweep.Deleted;
         }
     }

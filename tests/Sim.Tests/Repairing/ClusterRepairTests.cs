@@ -98,6 +98,28 @@ public sealed class ClusterRepairTests
     }
 
     [Theory]
+    [InlineData(0)] // The compaction is the first to meet the damage.
+    [InlineData(1)]
+    public void WithoutAHealthyQuorum_ALeaderThatMustCompact_HandsOverAndKeepsVoting(int scrubSeconds)
+    {
+        var cluster = new DamagedCluster(settings: options => options with { ScrubInterval = TimeSpan.FromSeconds(scrubSeconds) });
+        (SimMember hit, SimMember third) = (cluster.Leader, cluster.Follower);
+        Member running = hit.Running!;
+        third.Kill();
+        Damage(hit, "a");
+        cluster.Cluster.Idle(3);
+
+        cluster.Propose(RequestKind.Compaction, new CompactionRequest { Revision = running.Kv.CurrentRevision });
+        cluster.Cluster.Idle(5);
+
+        Assert.Same(running, hit.Running);
+        Assert.NotSame(hit, cluster.Leader);
+        Assert.Null(cluster.Propose(RequestKind.Put, Put("j")).Error);
+        cluster.Restart(third, seconds: 8);
+        cluster.AssertAllSound();
+    }
+
+    [Theory]
     [InlineData(false)]
     [InlineData(true)]
     public void WithoutRoomForASecondDatabase_TheMemberKeepsRunning(bool diskMayCompress)

@@ -32,7 +32,7 @@ internal sealed class StatusReport
     /// <summary>The endpoints that did not respond.</summary>
     public IReadOnlyList<string> Silent { get; init; } = [];
 
-    private long? RestoreSeconds => _status.LastProof is { Failure: "" } proof ? (proof.TookMs / 1000) + 1 : null;
+    private long? RestoreSeconds => _status.LastProof is { Failure: "" } proof && !HasOutgrown(proof) ? (proof.TookMs / 1000) + 1 : null;
 
     /// <summary>An empty span stands for history that has vanished.</summary>
     private IEnumerable<(ArchiveSpan Before, ArchiveSpan After)> Gaps =>
@@ -69,6 +69,10 @@ internal sealed class StatusReport
             long newer = _status.Spans is [.., var newestSpan] ? newestSpan.ToRevision - proof.Revision : 0;
             string more = newer > 0 ? $", plus the time for the {newer} revisions since" : "";
             Line("restore", $"takes about {Duration(seconds * 1000)} on a machine like {proof.Member}, going by that proof{more}");
+        }
+        else if (_status.LastProof is { Failure: "" })
+        {
+            Line("restore", "its time is unknown until the next proof, because most revisions are newer than the last");
         }
         if (_keepsSettings)
             Line("CAs", _keepsCas ? "in the archive, encrypted" : "not in the archive, which is not encrypted: keep a copy of --ca-dir");
@@ -179,6 +183,10 @@ internal sealed class StatusReport
         }
         json.WriteEndArray();
     }
+
+    /// <summary>As in a new cluster, whose first proof is of an empty database.</summary>
+    private bool HasOutgrown(ArchiveProof proof) =>
+        _status.LastBaseTime > proof.Time && _status.Spans is [.., var newest] && newest.ToRevision > 2 * proof.Revision;
 
     private void WriteProof(Utf8JsonWriter json)
     {

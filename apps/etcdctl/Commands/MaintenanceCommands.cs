@@ -3,6 +3,7 @@ using DowngradeAction = Etcd.Protocol.Rpc.DowngradeRequest.Types.DowngradeAction
 using Etcd.Cli;
 using Etcd.Client;
 using Etcd.Foundation;
+using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
 using Etcdctl.Cli;
 using Etcdctl.Globals;
@@ -81,6 +82,8 @@ internal static class MaintenanceCommands
             {
                 terminal.Error.WriteLine(
                     $"Failed to defragment etcd member[{endpoint}]. took {GoDuration.Format(Stopwatch.GetElapsedTime(started))}. ({problem.Message})");
+                if (problem.Code == StatusCode.DeadlineExceeded)
+                    terminal.Error.WriteLine("A member that has begun goes on. To wait for each member, add --command-timeout=10m");
                 isFine = false;
             }
             terminal.Out.Flush();

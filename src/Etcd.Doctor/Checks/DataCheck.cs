@@ -18,7 +18,7 @@ internal static class DataCheck
     }
 
     public static IEnumerable<string> NotChecked(ClusterFacts facts) => facts.LacksComparableHashes
-        ? ["whether all members have the same data: a hash was rejected or took too long, or their compactions differ"]
+        ? ["whether all members have the same data: a hash was rejected or took longer than --command-timeout, or their compactions differ"]
         : [];
 
     private static Finding OfAlarm(AlarmMember alarm, AlarmMember[] all, ClusterFacts facts, Cures cures)

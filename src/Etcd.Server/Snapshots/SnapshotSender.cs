@@ -51,7 +51,7 @@ internal sealed class SnapshotSender(
         .Select(static failure => new HealthProblem(HealthLevel.Warning, $"cannot send a snapshot to the new member {failure.Key:x}")
         {
             Cause = failure.Value.Cause,
-            Fix = "read the log of the new member, which names the fix; the transfer is repeated by itself",
+            Fix = "the transfer is repeated by itself; if the new member rejects it, the log there names the fix",
         });
 
     private bool TrySend(Message wanted)

@@ -45,6 +45,17 @@ internal sealed class PeerPort(VirtualNetwork network, SimMember self, SimProces
             life.Receive(network.Delay(self, target), message.Type.ToString(), () => Deliver(target, bytes));
     }
 
+    /// <summary>The peer room keeps asking each peer for its stream, and so learns of a removal. A learner without a leader sends nothing
+    /// else.</summary>
+    public void AskForStreams()
+    {
+        foreach (SimMember target in _peers.Keys.Select(Find).OfType<SimMember>())
+        {
+            if (Front is { } own && target.Port?.Front?.IsRemoved(own.MemberId) == true && TryFindLife(target, out _))
+                process.After(network.Delay(target, self), "told of removal", () => own.RemovedFromCluster(target.Name));
+        }
+    }
+
     public void SendSnapshot(OutgoingSnapshot snapshot) => _ = SendSnapshotAsync(snapshot);
 
     public void AddPeer(ulong memberId, IReadOnlyList<string> peerUrls) => UpdatePeer(memberId, peerUrls);

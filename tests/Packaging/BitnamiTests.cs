@@ -38,7 +38,7 @@ public sealed class BitnamiTests : IDisposable
         Assert.Equal(0, Run("prestop.sh", 2).ExitCode);
         Assert.Equal(3, await CountMembersAsync());
         string stays = $"ETCD_INITIAL_CLUSTER=etcd-0=http://127.0.0.1:{_clients[0]}";
-        await Servers.WaitAsync(() => Task.FromResult(Run("preupgrade.sh", 0, stays).ExitCode == 0), "the job succeeds");
+        Run("preupgrade.sh", 0, stays).Succeeded();
         Assert.Equal(1, await CountMembersAsync());
     }
 

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Etcd.Client;
+using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
 using Etcd.Server.Boot;
 using Etcd.Tls;
@@ -75,7 +76,7 @@ internal sealed class BitnamiScripts(BitnamiVariables variables, TextWriter outp
                 MemberListResponse list = await client.Cluster.ListAsync(isSerializable: false);
                 foreach (Member gone in list.Members.Where(member => !pods.Any(pod => IsOf(member, pod[0]))))
                 {
-                    await client.Cluster.RemoveAsync(gone.ID);
+                    await RemoveAsync(client, gone.ID);
                     await output.WriteLineAsync($"removed the member {gone.Name} ({gone.ID:x})");
                 }
                 return true;
@@ -91,6 +92,24 @@ internal sealed class BitnamiScripts(BitnamiVariables variables, TextWriter outp
         // One that is joining has no name yet.
         static bool IsOf(Member member, string pod) =>
             member.Name == pod || member.PeerURLs.Any(url => url.Contains($"://{pod}.", StringComparison.Ordinal));
+    }
+
+    /// <summary>A cluster removes nobody until its members have been connected for five seconds, as right after a rollout.</summary>
+    private static async Task RemoveAsync(EtcdClient client, ulong memberId)
+    {
+        const int MostAttempts = 15;
+        for (int attempt = 1; ; attempt++)
+        {
+            try
+            {
+                await client.Cluster.RemoveAsync(memberId);
+                return;
+            }
+            catch (EtcdClientException failure) when (failure.Is(EtcdError.Unhealthy) && attempt < MostAttempts)
+            {
+                await Task.Delay(TimeSpan.FromSeconds(1));
+            }
+        }
     }
 
     /// <summary>From the first pod that has a leader: one that is cut off has old data.</summary>

@@ -63,6 +63,8 @@ public sealed partial class MonitoringTests : IDisposable
 
         members[1].Kill();
         await Servers.WaitAsync(async () => (await AlertsAsync(port)).Contains("EtcdNoQuorum firing", StringComparer.Ordinal), "no quorum");
+        // The member takes an election timeout to notice, and has this metric only with a problem.
+        await _servers.WaitForAsync($"http://127.0.0.1:{clients[0]}/metrics", "\netcd_health_problem_info");
         await AssertNamesAsync(clients[0]);
     }
 

@@ -264,25 +264,22 @@ public sealed class BatchingBackend : IBackend, IDisposable
     internal BackendView Pin() => _pending.Pin();
 
     /// <summary>Commits everything pending and, in the same transaction, deletes what the judge does not want to keep.</summary>
-    /// <returns>False if the disk has no room, a defragmentation is copying the records, or one is damaged: nothing was deleted.</returns>
+    /// <returns>False if nothing was deleted: the disk has no room, a defragmentation copies the records, or a page is damaged.</returns>
     internal bool Sweep(RecordSweep sweep, IRecordJudge judge)
     {
-        bool isDamaged = false;
-        using (LockCommits())
-            return !KeepsRecords && CommitLocked(force: true, Delete, sweep.LastMain) && !isDamaged;
+        try
+        {
+            using (LockCommits())
+                return !KeepsRecords && CommitLocked(force: true, Delete, sweep.LastMain);
+        }
+        catch (CorruptException) when (Health != BackendHealth.Failed)
+        {
+            return false;
+        }
 
         int Delete(BoltWriteTransaction transaction)
         {
-            try
-            {
-                sweep.Run(transaction, Format, judge, Math.Max(_options.MaxPendingBytes() / 2, 1));
-            }
-            catch (CorruptException damage) when (_options.Damaged is not null)
-            {
-                // A sweep reads all its records before it deletes one, so the rest of the transaction is sound.
-                isDamaged = true;
-                _options.Damaged(damage);
-            }
+            sweep.Run(transaction, Format, judge, Math.Max(_options.MaxPendingBytes() / 2, 1));
             return sweep.Deleted;
         }
     }
@@ -300,6 +297,7 @@ public sealed class BatchingBackend : IBackend, IDisposable
 
     /// <summary>Moves the pages that were found, with everything pending in the same transaction.</summary>
     /// <exception cref="IOException">The disk has no room for a commit, or refuses.</exception>
+    /// <exception cref="CorruptException">A page is damaged: nothing was moved.</exception>
     internal void MovePages(BoltPacker packer)
     {
         using (LockCommits())
@@ -393,9 +391,11 @@ public sealed class BatchingBackend : IBackend, IDisposable
         SealedWrites writes = _pending.Seal();
         if (writes is { Batches: [], ConfState: null } && !force)
             return true;
+        bool isWritten = false;
         try
         {
             CommitReport report = WriteTransaction(writes, also);
+            isWritten = true;
             _options.Observer?.Committed(report);
             _pending.ShowCommitted(writes, new CommittedPages(File.Database.BeginRead(), Format), lastDeletedMain);
             _pending.Health = BackendHealth.Ok;
@@ -406,6 +406,12 @@ public sealed class BatchingBackend : IBackend, IDisposable
             _pending.Health = BackendHealth.OutOfSpace;
             _options.Observer?.OutOfSpace(full);
             return false;
+        }
+        catch (CorruptException damage) when (also is not null && !isWritten && _options.Damaged is not null)
+        {
+            // The additional work can wait for a repair. The writes stay pending, and their own commit may not need that page.
+            _options.Damaged(damage);
+            throw;
         }
         catch (Exception failure)
         {

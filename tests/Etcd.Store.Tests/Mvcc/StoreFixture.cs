@@ -19,9 +19,10 @@ internal sealed class StoreFixture : IDisposable
     private ulong _index;
 
     public StoreFixture(
-        CrashDisk? disk = null, MvccOptions? options = null, FakeLeases? leases = null, bool encrypts = false, bool hasChecksums = false)
+        CrashDisk? disk = null, MvccOptions? options = null, FakeLeases? leases = null, bool encrypts = false, bool hasChecksums = false,
+        Action<Foundation.CorruptException>? damaged = null)
     {
-        _backendOptions = BackendFixture.Options with { ChecksumPath = hasChecksums ? "/data/checksums" : null };
+        _backendOptions = BackendFixture.Options with { ChecksumPath = hasChecksums ? "/data/checksums" : null, Damaged = damaged };
         if (encrypts)
             _backendOptions = _backendOptions with { Keys = MemoryKeySource.NewKeyring() };
         Disk = disk ?? BackendFixture.NewDisk();

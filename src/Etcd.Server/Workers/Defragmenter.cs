@@ -3,6 +3,7 @@ using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Threading;
 using Etcd.Protocol.Errors;
+using Etcd.Server.Repairing;
 using Etcd.Server.Storage;
 using Etcd.Store.Backend;
 using Etcd.Store.Mvcc;
@@ -25,6 +26,7 @@ internal sealed class Defragmenter : IDisposable
     private static readonly TimeSpan s_waitForCompaction = TimeSpan.FromSeconds(1);
 
     private readonly BatchingBackend _backend;
+    private readonly DamageReports _damage;
     private readonly DiskReserve _reserve;
     private readonly MemberOptions _options;
     private readonly IMemberObserver _observer;
@@ -43,10 +45,12 @@ internal sealed class Defragmenter : IDisposable
     private List<TaskCompletionSource> _served = [];
     private TaskCompletionSource? _rewrite;
     private long _began, _sizeBefore;
-    private bool _isDamaged;
 
-    public Defragmenter(BatchingBackend backend, DiskReserve reserve, MemberOptions options, IMemberObserver observer, MemberEnd end, TimeProvider clock, Logger log, CancellationToken stopping)
+    public Defragmenter(
+        BatchingBackend backend, DamageReports damage, DiskReserve reserve, MemberOptions options, IMemberObserver observer, MemberEnd end,
+        TimeProvider clock, Logger log, CancellationToken stopping)
     {
+        _damage = damage;
         (_backend, _reserve, _options, _observer, _clock, _log, _stopping) = (backend, reserve, options, observer, clock, log, stopping);
         _surplus = new Surplus(options.SurplusWindow, clock);
         _loop = options.Executor.NewLoop("etcd-defragmentation", end.Fail);
@@ -122,7 +126,7 @@ internal sealed class Defragmenter : IDisposable
             Begin(Clean());
         else if (_served.Count == 0 && Interlocked.Exchange(ref _wantedRewrite, null) is { } rewrite)
             Begin(Rewrite(), rewrite);
-        else if (_running is null && !_isDamaged && IsSurplusWorthwhile())
+        else if (_running is null && _damage.First is null && IsSurplusWorthwhile())
             Begin(MovePages(Defragmentation.Quick(_backend, PagesPerStep, FreeBytes - _surplus.Bytes), RestPerWork));
         if (_running is null)
             return;
@@ -232,7 +236,7 @@ internal sealed class Defragmenter : IDisposable
         }
         catch (CorruptException damage)
         {
-            _isDamaged = true; // Whoever needs the page will meet it; there is no use in looking at it again and again.
+            _damage.Add(damage);
             _log.Error("defragmentation met a damaged page", LogField.Error(damage));
             Answer(damage);
         }

@@ -44,7 +44,7 @@ internal sealed class Upkeep
         var meter = new WorkMeter(observer, clock);
         _timers = new Timers(end, clock, log.For("server/timers"));
         _defragmenter = new Defragmenter(
-            rooms.Backend, reserve, options, observer, end, clock, log.For("server/defragmentation"), stopping);
+            rooms.Backend, damage, reserve, options, observer, end, clock, log.For("server/defragmentation"), stopping);
         _compaction = new CompactionWorker(
             rooms, damage, apply, options, observer, meter, end, clock, log.For("server/compaction"), stopping);
         _watchers = new WatcherWorker(rooms.Mvcc, options, end, log.For("server/watches"), stopping);

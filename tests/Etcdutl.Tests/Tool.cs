@@ -18,12 +18,16 @@ internal static class Tool
     public static Task<ToolResult> TypeAsync(string answers, params string[] arguments) =>
         RunAsync(new MemoryStream(GoString.Encode(answers)), isTyped: true, arguments);
 
-    private static async Task<ToolResult> RunAsync(Stream input, bool isTyped, string[] arguments)
+    public static Task<ToolResult> RunAsync(Dictionary<string, string> variables, params string[] arguments) =>
+        RunAsync(Stream.Null, isTyped: false, arguments, variables);
+
+    private static async Task<ToolResult> RunAsync(
+        Stream input, bool isTyped, string[] arguments, Dictionary<string, string>? variables = null)
     {
         using var output = new MemoryStream();
         using var error = new MemoryStream();
         using var interruption = new Interruption();
-        var terminal = new Terminal(input, new ByteWriter(output), new ByteWriter(error), new Dictionary<string, string>())
+        var terminal = new Terminal(input, new ByteWriter(output), new ByteWriter(error), variables ?? [])
         {
             IsInputTyped = () => isTyped,
         };

@@ -4,6 +4,7 @@ using Etcd.Offline;
 using Etcd.Offline.Recover;
 using Etcd.Offline.Restore;
 using Etcd.Restoring;
+using Etcd.Settings;
 using Etcd.Store.Membership;
 using Etcdutl.Restore;
 
@@ -77,7 +78,7 @@ internal static class RecoverCommand
         ulong clusterId = Replace(invocation, survivors, source, target, self, recovery);
         StoredMember[] others = [.. source.Members.Where(member => member.Id != self.Id)];
         IEnumerable<string> steps = invocation.Terminal.Environment.GetValueOrDefault(RecordVariable)?.Split('/') is [var space, var secret]
-            ? RecoveryText.NextStepsOfPod(space, secret, clusterId)
+            ? RecoveryText.NextStepsOfPod(new RecordSecret(space, secret), clusterId)
             : RecoveryText.NextSteps(survivors.Own, target, self, others);
         foreach (string line in steps)
             output.WriteLine(line);

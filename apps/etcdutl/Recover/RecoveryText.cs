@@ -2,6 +2,7 @@ using Etcd.Cli.Text;
 using Etcd.Offline.Recover;
 using Etcd.Pki.Text;
 using Etcd.Protocol.Rpc;
+using Etcd.Settings;
 using Etcd.Store.Membership;
 using Etcdutl.Restore;
 
@@ -88,10 +89,10 @@ internal static class RecoveryText
     }
 
     /// <summary>With an empty record, a quorum of the old volumes that starts first would put its cluster in again.</summary>
-    public static IEnumerable<string> NextStepsOfPod(string space, string secret, ulong clusterId) =>
+    public static IEnumerable<string> NextStepsOfPod(RecordSecret secret, ulong clusterId) =>
     [
         "Name the new cluster in the StatefulSet's Secret, and then start the pods. The others join by themselves.",
-        $$$"""  kubectl patch secret {{{secret}}} --namespace {{{space}}} -p '{"stringData":{"cluster-id":"{{{clusterId:x}}}"}}'""",
+        $"  {secret.CommandToRecord(clusterId)}",
     ];
 
     /// <summary>Names come from files, and a terminal obeys control characters.</summary>

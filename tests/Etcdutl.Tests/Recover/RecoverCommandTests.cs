@@ -44,6 +44,19 @@ public sealed class RecoverCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task Recover_InTheChartsJob_PrintsTheCommandThatRecordsTheNewCluster()
+    {
+        (string m1, _, _) = Cluster();
+        var variables = new Dictionary<string, string> { ["STATEFULSET_RECORD"] = "shop/etcd-cluster" };
+
+        string said = (await Tool.RunAsync(variables, "recover", m1, "--yes")).Succeeded().Output;
+
+        string patch = $$$"""{"stringData":{"cluster-id":"{{{Read(m1).Survivor!.ClusterId:x}}}"}}""";
+        Assert.Contains($"  kubectl patch secret etcd-cluster --namespace shop -p '{patch}'\n", said, StringComparison.Ordinal);
+        Assert.DoesNotContain("member add", said, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Recover_OneHasAnUncommittedWrite_KeepsItInANewClusterThatGoRuns()
     {
         (string m1, string m2, _) = Cluster();

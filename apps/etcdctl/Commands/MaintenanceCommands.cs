@@ -82,7 +82,7 @@ internal static class MaintenanceCommands
             {
                 terminal.Error.WriteLine(
                     $"Failed to defragment etcd member[{endpoint}]. took {GoDuration.Format(Stopwatch.GetElapsedTime(started))}. ({problem.Message})");
-                if (problem.Code == StatusCode.DeadlineExceeded)
+                if (problem is { Code: StatusCode.DeadlineExceeded, Fault: null })
                     terminal.Error.WriteLine("A member that has begun goes on. To wait for each member, add --command-timeout=10m");
                 isFine = false;
             }

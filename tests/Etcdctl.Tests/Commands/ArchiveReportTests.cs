@@ -34,6 +34,19 @@ public sealed class ArchiveReportTests
         Assert.False(new StatusReport([other]).IsHealthy);
     }
 
+    [Theory]
+    [InlineData(3000, 200, 8L)]
+    [InlineData(1000, 201, 8L)]
+    [InlineData(3000, 201, null)]
+    public void RestoreTime_AfterANewBaseWithTwiceTheRevisions_IsWithheld(long baseTime, long revision, long? seconds)
+    {
+        ArchiveStatusResponse writer = Status(1, "a", Url, Week);
+        (writer.LastBaseTime, writer.LastProof) = (baseTime, new ArchiveProof { Time = 2000, Revision = 100, TookMs = 7500 });
+        writer.Spans.Add(new ArchiveSpan { ToRevision = revision });
+
+        Assert.Equal(seconds, (long?)JsonNode.Parse(new StatusReport([writer]).ToJson())!["restoreSeconds"]);
+    }
+
     private static ArchiveStatusResponse Status(ulong id, string name, string url, long retentionMs) =>
         new() { Header = new ResponseHeader { MemberId = id }, Member = name, WriterId = 1, Url = url, RetentionMs = retentionMs };
 }

@@ -82,6 +82,22 @@ public sealed class BitnamiTests : IDisposable
         Assert.Equal("a\nb\n", await UntilAsync(0, Root, "get", "a"));
     }
 
+    [Fact]
+    public async Task Server_WithAConfigurationFile_TakesItsSettingsAndRootsPassword()
+    {
+        string client = $"http://127.0.0.1:{_clients[1]}", peer = $"http://127.0.0.1:{_peers[1]}";
+        await File.WriteAllLinesAsync(_servers.File("etcd.yaml"),
+        [
+            "name: etcd-0", $"data-dir: {_servers.File("other")}", $"listen-client-urls: {client}", $"advertise-client-urls: {client}",
+            $"listen-peer-urls: {peer}", $"initial-advertise-peer-urls: {peer}", "bcrypt-cost: 4",
+        ]);
+
+        Start(Script("run.sh"), 0, replicas: 1, more: [$"ETCD_CONF_FILE={_servers.File("etcd.yaml")}"]);
+
+        await UntilAsync(1, Root, "put", "a", "b");
+        Assert.Equal(1, Etcdctl(1, "get", "a").ExitCode);
+    }
+
     [Theory]
     [InlineData("ETCD_ROOT_PASSWORD=", "ALLOW_NONE_AUTHENTICATION is not yes")]
     [InlineData("ETCD_ROOT_PASSWORD_FILE=/missing", "cannot read ETCD_ROOT_PASSWORD_FILE")]

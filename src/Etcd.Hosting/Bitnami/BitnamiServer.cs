@@ -9,7 +9,7 @@ namespace Etcd.Hosting.Bitnami;
 internal static class BitnamiServer
 {
     /// <summary>The charts' value <c>configuration</c> writes etcd.conf.yml beside it, which their images of etcd 3.5 ignore.</summary>
-    private const string ConfigFile = "/opt/bitnami/etcd/conf/etcd.yaml";
+    private const string DefaultConfigFile = "/opt/bitnami/etcd/conf/etcd.yaml";
 
     /// <summary>Chart 12 removes a member just before its pod is deleted. Restarted in between, the pod would join again.</summary>
     private static readonly TimeSpan s_pauseAfterRemoval = TimeSpan.FromMinutes(1);
@@ -18,8 +18,9 @@ internal static class BitnamiServer
     public static ParsedCommandLine Parse(IReadOnlyList<string> flags, BitnamiVariables variables)
     {
         Dictionary<string, string> environment = variables.ForServer;
-        if (File.Exists(ConfigFile))
-            environment.TryAdd("ETCD_CONFIG_FILE", ConfigFile);
+        string configFile = variables.Or("ETCD_CONF_FILE", DefaultConfigFile);
+        if (File.Exists(configFile))
+            environment.TryAdd("ETCD_CONFIG_FILE", configFile);
         ParsedCommandLine parsed = CommandLine.Parse(flags, environment);
         if (parsed is not { Failure: null, ShowHelp: false, ShowVersion: false, Options: var options })
             return parsed;

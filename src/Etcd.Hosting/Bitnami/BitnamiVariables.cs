@@ -12,7 +12,7 @@ internal sealed class BitnamiVariables(IReadOnlyDictionary<string, string> envir
     [
         "ETCD_ON_K8S", "ETCD_ROOT_PASSWORD", "ETCD_ROOT_PASSWORD_FILE", "ETCD_CLUSTER_DOMAIN", "ETCD_START_FROM_SNAPSHOT",
         "ETCD_INIT_SNAPSHOT_FILENAME", "ETCD_INIT_SNAPSHOTS_DIR", "ETCD_DISASTER_RECOVERY", "ETCD_SNAPSHOTS_DIR",
-        "ETCD_SNAPSHOT_HISTORY_LIMIT", "ETCD_EXTRA_AUTH_FLAGS",
+        "ETCD_SNAPSHOT_HISTORY_LIMIT", "ETCD_EXTRA_AUTH_FLAGS", "ETCD_CONF_FILE",
     ];
 
     /// <summary>Without Bitnami's own, which the server would warn of.</summary>

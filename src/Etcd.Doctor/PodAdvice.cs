@@ -1,3 +1,4 @@
+using Etcd.Doctor.Security;
 using Etcd.Pki.Text;
 
 namespace Etcd.Doctor;
@@ -8,24 +9,37 @@ internal static class PodAdvice
 {
     public static Finding Adapt(Finding finding)
     {
-        Pod[] pods = [.. finding.Machines.Select(PodOf).OfType<Pod>()];
-        if (pods.Length == 0 || pods.Length < finding.Machines.Count)
+        if (PodsOf(finding.Machines) is not [_, ..] pods)
             return finding;
         if (finding.Cure == Cures.StartServiceOrRecover)
             finding = finding with { Fix = "if their volumes are lost for good, see \"Most volumes are lost\" in docs/kubernetes.md" };
         return finding.IsForNode
             ? finding with { Machines = [.. pods.Select(static pod => $"the node of pod {pod.Name}")] }
-            : finding with { Cure = string.Join("; ", pods.Select(Show)), Machines = [] };
+            : finding with { Cure = Show(pods), Machines = [] };
     }
+
+    public static Observation Adapt(Observation seen)
+    {
+        if (seen.Fix is not { Command.Length: > 0 } fix || PodsOf(seen.Machines) is not [_, ..] pods)
+            return seen;
+        Fix adapted = fix.Command == Cures.ReadLog
+            ? new(fix.Advice, Show(pods))
+            : new($"a pod has no shell, so change its spec or the chart's values. On a machine you would {fix.Advice}: {fix.Command}");
+        return seen with { Fix = adapted, Machines = [] };
+    }
+
+    /// <returns>None unless all are pods.</returns>
+    private static Pod[] PodsOf(IReadOnlyList<string> machines) =>
+        machines.Select(PodOf).OfType<Pod>().ToArray() is var pods && pods.Length == machines.Count ? pods : [];
 
     /// <returns>Null unless a headless service gives the host that name: POD.SERVICE.NAMESPACE.svc, with or without a domain.</returns>
     private static Pod? PodOf(string host) => host.Split('.') is [var name, _, var space, "svc", ..] ? new(name, space) : null;
 
-    private static string Show(Pod pod)
+    private static string Show(Pod[] pods) => string.Join("; ", pods.Select(static pod =>
     {
         string kubectl = $"kubectl --namespace {ShellWord.Quote(pod.Namespace)}", name = ShellWord.Quote(pod.Name);
         return $"{kubectl} describe pod {name}; {kubectl} logs {name} --tail=50";
-    }
+    }));
 
     private sealed record Pod(string Name, string Namespace);
 }

@@ -146,6 +146,20 @@ public sealed class SecurityTests
         Assert.Equal(expected, Item(Of(second with { Member = renewing }), "expiry").Outcome);
     }
 
+    [Fact]
+    public void Fix_ForAPod_NeedsNoShellInIt()
+    {
+        InspectedMember pod = Good(2) with { Member = Clusters.Member(2) with { Machine = "m2.peers.shop.svc" } };
+        (pod.Report!.Files[3].Mode, pod.Report.Audit.Problem) = (Octal("640"), "no space left on device");
+
+        SecurityReport report = Of(pod);
+
+        Fix ofKey = Item(report, "key-mode").Observations[0].Fix!;
+        Assert.Equal("", ofKey.Command);
+        Assert.Contains("the chart's values", ofKey.Advice, StringComparison.Ordinal);
+        Assert.EndsWith("shop logs m2 --tail=50", Item(report, "audit").Observations[0].Fix!.Command, StringComparison.Ordinal);
+    }
+
     private static SecurityItem Item(SecurityReport report, string id) => report.Items.Single(item => item.Id == id);
 
     private static SecurityReport With(Action<SecurityFactsResponse> change)

@@ -33,6 +33,7 @@ internal sealed record Inspection(SecurityFacts Facts, Cures Cures)
                         .Distinct(StringComparer.Ordinal)]
                     : [],
             })
+            .Select(PodAdvice.Adapt)
             .OrderByDescending(static observation => observation.Outcome),
     ];
 }

@@ -51,7 +51,8 @@ public sealed class FindingTests
         ClusterFacts facts = Clusters.With(Clusters.Dead);
         static MemberFacts Large(MemberFacts member) => member with { DatabaseBytes = 500_000_000, DatabaseInUseBytes = 500_000_000 };
         facts = facts with { Members = [.. facts.Members.Select(Large)] };
-        Assert.StartsWith("if it runs, it may be loading or receiving 500 MB", facts.OnlyFinding().Fix, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "if it runs, it may be loading, receiving or repairing 500 MB", facts.OnlyFinding().Fix, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -137,7 +137,8 @@ internal static class MemberCheck
     {
         const long QuickBytes = 100_000_000;
         return facts.Leader?.DatabaseBytes is > QuickBytes and var bytes
-            ? $"if it runs, it may be loading or receiving {bytes / 1_000_000} MB: read its log first, because a restart begins that again"
+            ? $"if it runs, it may be loading, receiving or repairing {bytes / 1_000_000} MB: read its log first, "
+                + "because a restart begins that again"
             : "";
     }
 }

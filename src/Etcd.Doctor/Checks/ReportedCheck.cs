@@ -29,9 +29,9 @@ internal static class ReportedCheck
         if (facts.Leader is not null && facts.Answering.Any(static member => member.RenewsCertificates)
             && !facts.Answering.Any(static member => member.Metrics.Sum("etcd_archive_keeps_cas") > 0))
         {
-            yield return "whether you have a copy of the CAs: only an encrypted archive keeps them, and none has them yet. Copy a "
-                + "member's --ca-dir to a safe place, again after each rotation, or all clients need new files when all machines are "
-                + "lost";
+            yield return "whether you have a copy of the CAs: only an encrypted archive keeps them, and no member has confirmed "
+                + "that so far. Copy a member's --ca-dir to a safe place, again after each rotation, or all clients need new files when "
+                + "all machines are lost";
         }
     }
 

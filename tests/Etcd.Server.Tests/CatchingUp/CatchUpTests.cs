@@ -180,17 +180,23 @@ public sealed class CatchUpTests : IAsyncDisposable
         await StartAsync(keys: 30);
         _cluster.Network.BeforePart = static _ => throw new IOException("no space left on device");
         await _leader.ChangeMembershipAsync(new(MembershipAction.AddLearner, 0, [TestCluster.PeerUrl("d")]), CancellationToken.None);
+        // Until it responds to questions, a leader would send it one stream instead of parts.
+        ulong id = _leader.Cluster.Current.Members.Single(static member => member.IsLearner).Id;
+        _cluster.Network.Loses = message => message.To == id;
         Member learner = await _cluster.StartOneAsync("d", TestCluster.InitialCluster("a", "b", "c", "d"), joins: true);
+        _cluster.Network.Loses = static _ => false;
 
-        await TestCluster.WaitUntilAsync(() => Problems().Count > 0, "the leader reports nothing");
-        Assert.Equal(
-            ($"cannot send a snapshot to the new member {learner.MemberId:x}", "no space left on device"),
-            (Problems()[0].Summary, Problems()[0].Cause));
+        HealthProblem? problem = null;
+        await TestCluster.WaitUntilAsync(() => (problem = Problems().FirstOrDefault()) is not null, "the leader reports nothing");
+        Assert.Equal(($"cannot send a snapshot to the new member {id:x}", "no space left on device"), (problem!.Summary, problem.Cause));
         _cluster.Network.BeforePart = static _ => Task.CompletedTask;
         await learner.Ready;
+        await _cluster.AssertSameStateAsync();
         Assert.Empty(Problems());
 
-        IReadOnlyList<HealthProblem> Problems() => _leader.Health.Run().Single(static found => found.Check == "snapshot-transfer").Problems;
+        // A busy machine may elect another leader.
+        IEnumerable<HealthProblem> Problems() => _cluster.Running.Values.Where(member => member != learner)
+            .SelectMany(static member => member.Health.Run().Single(static found => found.Check == "snapshot-transfer").Problems);
     }
 
     private int Count(string message) => _lines.Heads.Count(head => head.Message.StartsWith(message, StringComparison.Ordinal));

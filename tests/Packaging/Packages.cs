@@ -23,8 +23,11 @@ public sealed class Packages : IDisposable
                 """);
             File.SetUnixFileMode(path, UnixFileMode.UserRead | UnixFileMode.UserExecute);
         }
-        RealTool.Run(Path.Combine(Sources, "package.sh"), [programs, Output]).Succeeded();
+        RealTool.Run(Path.Combine(Sources, "package.sh"), [programs, Output], limit: Limit).Succeeded();
     }
+
+    /// <summary>For a run of package.sh, which takes more than a minute beside other tests.</summary>
+    public static TimeSpan Limit => TimeSpan.FromMinutes(5);
 
     public static IReadOnlyList<string> Programs { get; } = ["etcd", "etcdctl", "etcdutl", "cfssl", "cfssljson", "cfssl-certinfo"];
 

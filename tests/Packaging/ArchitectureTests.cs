@@ -31,7 +31,8 @@ public sealed class ArchitectureTests
             ["ETCD_FOREIGN_LIBRARIES"] = folder.Combine("root"),
         };
 
-        RealTool.Run(Path.Combine(Packages.Sources, "package.sh"), [$"{own}:{other}", into], environment: environment, limit: Packages.Limit)
+        RealTool.Run(
+            Path.Combine(Packages.Sources, "package.sh"), [$"{own}:{other}", into], environment: environment, limit: Packages.Limit)
             .Succeeded();
 
         string deb = Directory.GetFiles(into, $"*_{s_other}.deb").Single();

@@ -31,9 +31,7 @@ public sealed class ArchitectureTests
             ["ETCD_FOREIGN_LIBRARIES"] = folder.Combine("root"),
         };
 
-        RealTool.Run(
-            Path.Combine(Packages.Sources, "package.sh"), [$"{own}:{other}", into], environment: environment, limit: Packages.Limit)
-            .Succeeded();
+        Packages.Build([$"{own}:{other}", into], environment);
 
         string deb = Directory.GetFiles(into, $"*_{s_other}.deb").Single();
         Assert.Matches(

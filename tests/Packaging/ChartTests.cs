@@ -77,9 +77,7 @@ public sealed partial class ChartTests(Packages packages) : IClassFixture<Packag
         Assert.SkipUnless(Environment.IsPrivilegedProcess, "a kubelet needs root");
         using var folder = new TempDirectory();
         string programs = Path.Combine(Packages.Sources, "..", "out", "bin");
-        RealTool.Run(
-            Path.Combine(Packages.Sources, "package.sh"), [programs, folder.Path, "image", "chart"], limit: TimeSpan.FromMinutes(5))
-            .Succeeded();
+        Packages.Build([programs, folder.Path, "image", "chart"]);
 
         RealTool.Run(Path.Combine(Packages.Sources, "try-kubernetes.sh"), [folder.Path], limit: TimeSpan.FromMinutes(45)).Succeeded();
     }

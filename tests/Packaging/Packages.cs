@@ -23,11 +23,8 @@ public sealed class Packages : IDisposable
                 """);
             File.SetUnixFileMode(path, UnixFileMode.UserRead | UnixFileMode.UserExecute);
         }
-        RealTool.Run(Path.Combine(Sources, "package.sh"), [programs, Output], limit: Limit).Succeeded();
+        Build([programs, Output]);
     }
-
-    /// <summary>For a run of package.sh, which takes more than a minute beside other tests.</summary>
-    public static TimeSpan Limit => TimeSpan.FromMinutes(5);
 
     public static IReadOnlyList<string> Programs { get; } = ["etcd", "etcdctl", "etcdutl", "cfssl", "cfssljson", "cfssl-certinfo"];
 
@@ -39,6 +36,10 @@ public sealed class Packages : IDisposable
     public string Output => _folder.Combine("packages");
 
     public string Deb => Directory.GetFiles(Output, "*.deb").Single();
+
+    /// <summary>Runs package.sh, which may take more than a minute beside other tests.</summary>
+    public static void Build(string[] arguments, Dictionary<string, string>? environment = null) =>
+        RealTool.Run(Path.Combine(Sources, "package.sh"), arguments, environment: environment, limit: TimeSpan.FromMinutes(5)).Succeeded();
 
     /// <summary>The tarball, unpacked for one test.</summary>
     public string Unpack(TempDirectory folder)

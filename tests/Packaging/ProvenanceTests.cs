@@ -38,10 +38,7 @@ public sealed class ProvenanceTests(Packages packages) : IClassFixture<Packages>
         RealTool.Require("openssl", "openssl");
         var environment = new Dictionary<string, string> { ["SIGNING_KEY"] = folder.Combine("key.pem"), ["TZ"] = "Asia/Tokyo" };
 
-        RealTool.Run(
-            Path.Combine(Packages.Sources, "package.sh"), [packages.ProgramFolder, folder.Path], environment: environment,
-            limit: Packages.Limit)
-            .Succeeded();
+        Packages.Build([packages.ProgramFolder, folder.Path], environment);
 
         (byte[] sums, byte[] signature) = (Read(folder.Path, "SHA256SUMS"), Read(folder.Path, "SHA256SUMS.sig"));
         Assert.Equal(Read(packages.Output, "SHA256SUMS"), sums);

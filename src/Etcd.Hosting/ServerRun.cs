@@ -115,6 +115,7 @@ internal sealed class ServerRun(Lifetime lifetime, Member member, GrpcHost host,
         policies.Client.Registry = certificates;
         JoinSide? joins = keeper is null ? null : new JoinSide(options, member, keys, log);
         PodMember? ofPod = pod?.Attach(member, setup, certificates?.Member);
+        await (ofPod?.CheckMembershipAsync(cancellationToken) ?? Task.CompletedTask);
         peers.Pods = ofPod?.Admission;
         await peers.ListenAsync(member, options.ListenPeerUrls, joins, cancellationToken);
 

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Security.Cryptography.X509Certificates;
 using Etcd.Enrollment.Access;
 using Etcd.Enrollment.Authority;
+using Etcd.Enrollment.Pods;
 using Etcd.Enrollment.Renewing;
 using Etcd.Foundation.FailPoints;
 using Etcd.Pki.Errors;
@@ -59,7 +60,8 @@ public sealed class Rotation(IMember member, CertificateKeeper keeper, Replicate
         if (isSettled && own.Next is not null && own.Current.Generation < response.Generation)
         {
             response.CallerMustRenew = own.Step >= RotationStep.Callers && caller is not null && !own.Next.Client.HasIssued(caller);
-            IEnumerable<Obstacle> old = OldCallers.Among(Clients().ToDictionary(static client => client.Client, KeysOf), visits);
+            IEnumerable<Obstacle> old = OldCallers.Among(
+                Clients().ToDictionary(static client => client.Client, KeysOf), visits, name => DeclaredClients.IsDeclared(member, name));
             if (own.Step == RotationStep.Callers && !response.Stolen)
                 (request.SkipClients ? response.Skipped : response.WaitingFor).AddRange(old);
         }

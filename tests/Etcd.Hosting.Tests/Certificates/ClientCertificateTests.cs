@@ -159,6 +159,17 @@ public sealed class ClientCertificateTests : IDisposable
         Assert.Equal(["app"], WaitsFor(otherKeys: "0123"));
     }
 
+    [Theory]
+    [InlineData(false, "run: etcdctl client renew", "there, run: etcdctl client renew")]
+    [InlineData(true, "the leader renews", "a pod that has ended")]
+    public void Rotation_WaitsForAClient_SaysWhoRenewsIt(bool hasSecret, string beforeRenewal, string afterRenewal)
+    {
+        _a.Begin(Issue(_old), new IPEndPoint(IPAddress.Loopback, 1)).Dispose();
+        Assert.Contains(beforeRenewal, Assert.Single(Obstacles(hasSecret)).Reason, StringComparison.Ordinal);
+        _a.Begin(Issue(_new), from: null).Dispose();
+        Assert.Contains(afterRenewal, Assert.Single(Obstacles(hasSecret)).Reason, StringComparison.Ordinal);
+    }
+
     private (string Certificate, string Trusted, ulong MemberId) ResponseOf(ClusterAuthority authority) =>
         (Issue(authority).ExportCertificatePem(), authority.ClientBundle, 1);
 
@@ -166,10 +177,9 @@ public sealed class ClientCertificateTests : IDisposable
         new CertificateIssuer(authority, s_life, _clock).Sign(new PublicKey(_key), EtcdRole.Client, holder ?? s_app, []));
 
     private string[] WaitsFor(params string[] otherKeys) =>
-    [
-        .. OldCallers.Among(
-            new Dictionary<string, string[]> { ["app"] = [IssuedList.NameOf(new PublicKey(_key)), .. otherKeys] },
-            [.. new[] { _a, _b }.SelectMany(log => log.Report(_new.Next!.Client.Subject, static _ => false))])
-            .Select(static obstacle => obstacle.Name),
-    ];
+        [.. Obstacles(hasSecret: false, otherKeys).Select(static obstacle => obstacle.Name)];
+
+    private IEnumerable<Protocol.Certificates.Obstacle> Obstacles(bool hasSecret, params string[] otherKeys) => OldCallers.Among(
+        new Dictionary<string, string[]> { ["app"] = [IssuedList.NameOf(new PublicKey(_key)), .. otherKeys] },
+        [.. new[] { _a, _b }.SelectMany(log => log.Report(_new.Next!.Client.Subject, static _ => false))], _ => hasSecret);
 }

@@ -157,6 +157,8 @@ internal sealed class ServerRun(Lifetime lifetime, Member member, GrpcHost host,
         await WaitUntilReadyAsync(member, setup, cancellationToken);
 
         // What runs while it serves.
+        if (options.Pod.AfterStartAsync is { } afterStartAsync)
+            lifetime.Run("after a pod's start", stopping => afterStartAsync(member, log.For("statefulset"), stopping));
         if (joins is not null)
         {
             lifetime.Run("member record", joins.Record.FollowAsync);

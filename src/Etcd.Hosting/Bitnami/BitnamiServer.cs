@@ -34,7 +34,13 @@ internal static class BitnamiServer
         if (variables.IsOn("ETCD_DISASTER_RECOVERY"))
             options.Pod.CheckMayFound = new SnapshotFolder(variables).CheckSubfolders;
         options.Pod.PauseAfterRemoval = s_pauseAfterRemoval;
-        options.Pod.AskGoMemberAsync = new GoAdmission(options, variables).AskAsync;
+        var admission = new GoAdmission(options, variables);
+        options.Pod.AskGoMemberAsync = admission.AskAsync;
+        options.Pod.AfterStartAsync = (member, log, stopping) =>
+        {
+            MembershipFiles.Update(options.DataDir, member.MemberId, log);
+            return admission.BecomeVoterAsync(member, log, stopping);
+        };
         // For one replica the charts list no pods, and the default is right.
         options.Explicit.Add("initial-cluster");
         if (StatefulSet.Split(options.Name) is { Ordinal: var ordinal } && ordinal >= options.InitialCluster.Split(',').Length)

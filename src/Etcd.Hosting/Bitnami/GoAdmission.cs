@@ -1,4 +1,5 @@
 using Etcd.Client;
+using Etcd.Foundation.Logging;
 using Etcd.Hosting.Configuration;
 using Etcd.Protocol.Joining;
 using Etcd.Protocol.Rpc;
@@ -6,11 +7,41 @@ using Outcome = Etcd.Protocol.Joining.JoinResponse.Types.Outcome;
 
 namespace Etcd.Hosting.Bitnami;
 
-/// <summary>Gets this pod a new id from members that run Go's etcd, as root at their client port. Chart 8 needs that in every takeover,
-/// because Bitnami's image removes a member when its pod stops.</summary>
+/// <summary>Gets this pod a new id and a vote from members that run Go's etcd, as root at their client port. Chart 8 needs that in
+/// every takeover, because Bitnami's image removes a member when its pod stops.</summary>
 internal sealed class GoAdmission(ServerOptions options, BitnamiVariables variables)
 {
-    /// <summary>It joins as a voter, because Go's leader promotes no learner.</summary>
+    private static readonly TimeSpan s_promotionPause = TimeSpan.FromSeconds(1);
+
+    /// <summary>One of our members admits a pod as a learner, which a leader that runs Go's etcd promotes only on request.</summary>
+    public async Task BecomeVoterAsync(Server.IMember member, Logger log, CancellationToken stopping)
+    {
+        string? logged = null;
+        while (options.Member.Autopilot.PromotesLearners && member.Cluster.Current.Find(member.MemberId) is { IsLearner: true })
+        {
+            try
+            {
+                if (member.Cluster.Current.Find(member.LeaderId) is { ClientUrls.Count: > 0 } leader
+                    && member.ConditionOf(leader.Id).IsOurs == false)
+                {
+                    await variables.AsRootAsync(leader.ClientUrls, client => client.Cluster.PromoteAsync(member.MemberId, stopping));
+                }
+            }
+            catch (EtcdClientException failure)
+            {
+                if (failure.Message != logged)
+                {
+                    log.Warn(
+                        "the leader, which runs Go's etcd, has not promoted this pod; trying again", LogField.Error(failure),
+                        ("fix", $"if this goes on, run as root: etcdctl member promote {member.MemberId:x}"));
+                }
+                logged = failure.Message;
+            }
+            await Task.Delay(s_promotionPause, stopping);
+        }
+    }
+
+    /// <summary>It joins as a voter, as under Bitnami's image.</summary>
     /// <param name="member">Another pod's, as its peer port lists it.</param>
     public async Task<JoinResponse> AskAsync(Store.Membership.StoredMember member, CancellationToken cancellationToken)
     {

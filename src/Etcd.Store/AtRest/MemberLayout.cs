@@ -33,6 +33,9 @@ public static class MemberLayout
     /// <summary>What the printed steps of a replacement append to <see cref="Member"/> and to <c>--wal-dir</c>.</summary>
     public const string ReplacedSuffix = ".old";
 
+    /// <summary>Written only under Bitnami's charts, for their own image.</summary>
+    public const string BitnamiMemberId = "member_id";
+
     /// <summary>The first row that matches a name counts.</summary>
     public static IReadOnlyList<LayoutRow> Rows { get; } =
     [
@@ -40,6 +43,7 @@ public static class MemberLayout
         new(Place.Data, Audit, Content.None, Deleter.Nobody),
         new(Place.Data, Fixtures, Content.None, Deleter.Nobody),
         new(Place.Data, Proxy, Content.None, Deleter.Nobody),
+        new(Place.Data, BitnamiMemberId, Content.None, Deleter.Nobody),
         new(Place.Data, RestoreDraft, Content.Files, Deleter.Operator),
         new(Place.Data, MemberBeforeRestorePrefix + "*", Content.Files, Deleter.Operator),
         new(Place.Data, LostPrefix + "*", Content.Files, Deleter.Operator),

@@ -56,6 +56,10 @@ internal static class RecoveryText
         int sound = voters.Count(voter => all.Any(each => each.MemberId == voter.Id && !each.IsDamaged));
         if (sound > voters.Length / 2)
             yield return $"  note       {sound} of {voters.Length} voters are a quorum: if they can be started, no recovery is needed";
+        if (source.Members.All(member => member.Id != chosen.MemberId))
+            yield return "  warning    this survivor was not a member when it stopped: it lacks every write since its removal";
+        if (source.WasArchived)
+            yield return "  archive    compare the revision with `etcdutl archive list`: if the archive is ahead, restore that instead";
         if (source.Content!.Alarms.Contains(AlarmType.Corrupt))
             yield return "  warning    the cluster had a CORRUPT alarm: its members' data differed, and this copy may be the wrong one";
     }

@@ -49,6 +49,9 @@ public sealed class SurvivorDirectory
     /// <summary>Its log has changes of membership that <see cref="Members"/> does not show.</summary>
     public bool HasUncommittedMembership { get; private set; }
 
+    /// <summary>Its cluster has written to an archive.</summary>
+    public bool WasArchived => _files.FileExists(InMember(MemberLayout.ArchiveClaim));
+
     /// <exception cref="OfflineException">It is not a member's, or the member runs.</exception>
     /// <exception cref="KeyException">It is encrypted, and the keys do not open it.</exception>
     public static SurvivorDirectory Read(

@@ -88,6 +88,15 @@ old_serves() {
     [ "$(old_root member list | wc -l)" = "$1" ] && [ "$(old_root get written --print-value-only)" = by-go ] && ! old get written
 }
 
+# recover_old IMAGE: after the loss of all volumes but that of old-2.
+recover_old() {
+  kubectl scale statefulset old --replicas 0
+  sed "s|SURVIVOR|old-2|; s|IMAGE|$1|" "${manifests:?}/bitnami-recover.yaml" | kubectl create --filename -
+  await kubectl wait job/etcd-recover --for condition=Complete --timeout 1s
+  kubectl delete job/etcd-recover persistentvolumeclaim/data-old-{0,1}
+  kubectl scale statefulset old --replicas 3
+} >/dev/null
+
 try_bitnami() {
   local ours
   ours=$(ctr --namespace k8s.io images list --quiet | grep '^localhost/bitnami-etcd:')
@@ -110,6 +119,8 @@ try_bitnami() {
   await old_serves 3
 
   apply_set "$ours" 3
+  await old_serves 3
+  recover_old "$ours"
   await old_serves 3
   run_job preupgrade "$ours" "command: [$scripts/entrypoint.sh], args: [$scripts/preupgrade.sh]" \
     "{name: ETCD_INITIAL_CLUSTER, value: '$(pod_list 1 2379)'}"

@@ -6,8 +6,8 @@
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-packages=$(realpath "${1:-out/packages}") peers=$PWD/.peers trials=("${@:2}")
-[ ${#trials[@]} -gt 0 ] || trials=(scale upgrade delete_pods lose_volumes delete_all reinstall recover restore own_secrets bitnami kubeadm)
+packages=$(realpath "${1:-out/packages}") peers=$PWD/.peers manifests=$PWD/packaging/kubernetes trials=("${@:2}")
+[ ${#trials[@]} -gt 0 ] || trials=(scale upgrade delete_pods lose_volumes delete_all enlarge reinstall recover restore own_secrets bitnami kubeadm)
 source packaging/kubernetes-node.sh
 source packaging/try-bitnami.sh
 

@@ -15,7 +15,7 @@ internal static class RecoverCommand
 {
     private const string Yes = "yes", Summary = "summary";
 
-    /// <summary>The chart's job sets it to NAMESPACE/SECRET.</summary>
+    /// <summary>The chart's job sets it to NAMESPACE/SECRET, and the job for Bitnami's charts to "none".</summary>
     private const string RecordVariable = "STATEFULSET_RECORD";
 
     public static Command Create() => new Command
@@ -77,9 +77,12 @@ internal static class RecoverCommand
         };
         ulong clusterId = Replace(invocation, survivors, source, target, self, recovery);
         StoredMember[] others = [.. source.Members.Where(member => member.Id != self.Id)];
-        IEnumerable<string> steps = invocation.Terminal.Environment.GetValueOrDefault(RecordVariable)?.Split('/') is [var space, var secret]
-            ? RecoveryText.NextStepsOfPod(new RecordSecret(space, secret), clusterId)
-            : RecoveryText.NextSteps(survivors.Own, target, self, others);
+        IEnumerable<string> steps = invocation.Terminal.Environment.GetValueOrDefault(RecordVariable)?.Split('/') switch
+        {
+            [var space, var secret] => RecoveryText.NextStepsOfPod(new RecordSecret(space, secret), clusterId),
+            ["none"] => RecoveryText.NextStepsOfPodWithoutRecord,
+            _ => RecoveryText.NextSteps(survivors.Own, target, self, others),
+        };
         foreach (string line in steps)
             output.WriteLine(line);
     }

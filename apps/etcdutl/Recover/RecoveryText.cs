@@ -99,6 +99,12 @@ internal static class RecoveryText
         $"  {secret.CommandToRecord(clusterId)}",
     ];
 
+    public static IEnumerable<string> NextStepsOfPodWithoutRecord =>
+    [
+        "Delete the volume claims of all other pods: nothing tells those that their cluster was replaced.",
+        "Then start the pods. The others join by themselves.",
+    ];
+
     /// <summary>Names come from files, and a terminal obeys control characters.</summary>
     public static string Printable(string text) => string.Concat(text.Select(static each => char.IsControl(each) ? '?' : each));
 

@@ -57,6 +57,18 @@ public sealed class RecoverCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task Recover_InTheJobForBitnamisCharts_PrintsTheStepsForPods()
+    {
+        (string m1, _, _) = Cluster();
+        var variables = new Dictionary<string, string> { ["STATEFULSET_RECORD"] = "none" };
+
+        string said = (await Tool.RunAsync(variables, "recover", m1, "--yes")).Succeeded().Output;
+
+        Assert.Contains("Delete the volume claims of all other pods", said, StringComparison.Ordinal);
+        Assert.DoesNotContain("member add", said, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Recover_OneHasAnUncommittedWrite_KeepsItInANewClusterThatGoRuns()
     {
         (string m1, string m2, _) = Cluster();

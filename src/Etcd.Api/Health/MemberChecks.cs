@@ -18,7 +18,7 @@ internal static class MemberChecks
         member.Health.Add("alarms", HealthRisk.Service, () => OfAlarms(member));
         member.Health.Add("disk", HealthRisk.Service, () => OfDisk(member));
         member.Health.Add("memory", HealthRisk.Service, () => OfMemory(member));
-        member.Health.Add("damage", HealthRisk.Service, () => OfDamage(member.Damage, member.HasLeader));
+        member.Health.Add("damage", HealthRisk.Service, () => OfDamage(member));
         member.Health.Add("log", HealthRisk.Security, () => OfLog(log.Loss));
     }
 
@@ -47,12 +47,14 @@ internal static class MemberChecks
     private static IEnumerable<HealthProblem> OfMemory(IMember member) =>
         member.IsMemoryFull ? [new(HealthLevel.Error, "rejects writes because its memory is full") { Fix = AskDoctor }] : [];
 
-    private static IEnumerable<HealthProblem> OfDamage(Server.Repairing.DamageStatus damage, bool hasLeader)
+    private static IEnumerable<HealthProblem> OfDamage(IMember member)
     {
         const string ReadRepairs = "read `journalctl --unit=etcd --grep=server/repair --lines=10`";
-        string deleteVolume = hasLeader
+        Server.Repairing.DamageStatus damage = member.Damage;
+        // With fewer voters, the others are not a quorum that could replace it.
+        string deleteVolume = member.HasLeader && member.Cluster.Current.Voters.Count() >= 3
             ? "if the cluster has all that you need: while the other pods are ready, delete this pod's volume claim, then the pod"
-            : "keep its volume while the cluster has no leader";
+            : "keep its volume until the cluster has a leader and three voters";
         if (damage.QuarantinedRecords > 0)
         {
             yield return new(
@@ -78,9 +80,9 @@ internal static class MemberChecks
                 Fix = damage.IsPod ? deleteVolume : ReadRepairs,
             };
         }
-        if (damage is { HasLostItsLog: true, IsPod: true })
+        if (damage is { IsPod: true } and ({ HasLostItsLog: true } or { HasDataBeforeRestore: true }))
         {
-            yield return new(HealthLevel.Warning, "has joined anew, and its volume still has the data of an earlier member")
+            yield return new(HealthLevel.Warning, "still has the data of an earlier member in its volume")
             {
                 Fix = deleteVolume,
             };

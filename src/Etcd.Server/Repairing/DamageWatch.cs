@@ -45,10 +45,13 @@ internal sealed class DamageWatch(
         IsDamaged || booted.OwesRepair, _database.QuarantinedCount, Volatile.Read(ref _scrubPasses),
         Volatile.Read(ref _localRepairs) + (files.FileExists(options.DamagedDatabasePath) ? 1 : 0))
     {
-        HasLostItsLog = files.DirectoryExists(options.DataDirectory) && files.List(options.DataDirectory)
-            .Any(static name => Path.GetFileName(name).StartsWith(MemberLayout.LostPrefix, StringComparison.Ordinal)),
+        HasLostItsLog = HasFolder(MemberLayout.LostPrefix),
+        HasDataBeforeRestore = HasFolder(MemberLayout.MemberBeforeRestorePrefix),
         IsPod = options.IsPod,
     };
+
+    private bool HasFolder(string prefix) => files.DirectoryExists(options.DataDirectory)
+        && files.List(options.DataDirectory).Any(name => Path.GetFileName(name).StartsWith(prefix, StringComparison.Ordinal));
 
     private IReadOnlyList<StoredMember> Members => booted.Rooms.Cluster.Current.Members;
 
@@ -218,6 +221,9 @@ public readonly record struct DamageStatus(bool IsDamaged, int QuarantinedRecord
 {
     /// <summary>It has rejoined under a new id, and still keeps what was left of its data.</summary>
     public bool HasLostItsLog { get; init; }
+
+    /// <summary>It still keeps the data that a restore or a recovery has replaced.</summary>
+    public bool HasDataBeforeRestore { get; init; }
 
     /// <summary>A pod also rejoins after a scale-down, without any damage.</summary>
     public bool IsPod { get; init; }

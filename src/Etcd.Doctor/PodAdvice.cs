@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Etcd.Doctor.Security;
 using Etcd.Pki.Text;
 
@@ -5,7 +6,7 @@ namespace Etcd.Doctor;
 
 /// <summary>A pod has no shell and no systemd, so a command for its machine runs on its node, or gives way to one that shows the pod.
 /// </summary>
-internal static class PodAdvice
+internal static partial class PodAdvice
 {
     public static Finding Adapt(Finding finding)
     {
@@ -13,6 +14,7 @@ internal static class PodAdvice
             return finding;
         if (finding.Cure == Cures.StartServiceOrRecover)
             finding = finding with { Fix = "if their volumes are lost for good, see \"Most volumes are lost\" in docs/kubernetes.md" };
+        finding = finding with { Fix = ReadsJournal().Replace(finding.Fix, _ => pods[0].Kubectl("logs")) };
         return finding.IsForNode
             ? finding with { Machines = [.. pods.Select(static pod => $"the node of pod {pod.Name}")] }
             : finding with { Cure = Show(pods), Machines = [] };
@@ -35,11 +37,15 @@ internal static class PodAdvice
     /// <returns>Null unless a headless service gives the host that name: POD.SERVICE.NAMESPACE.svc, with or without a domain.</returns>
     private static Pod? PodOf(string host) => host.Split('.') is [var name, _, var space, "svc", ..] ? new(name, space) : null;
 
-    private static string Show(Pod[] pods) => string.Join("; ", pods.Select(static pod =>
-    {
-        string kubectl = $"kubectl --namespace {ShellWord.Quote(pod.Namespace)}", name = ShellWord.Quote(pod.Name);
-        return $"{kubectl} describe pod {name}; {kubectl} logs {name} --tail=50";
-    }));
+    private static string Show(Pod[] pods) =>
+        string.Join("; ", pods.Select(static pod => $"{pod.Kubectl("describe pod")}; {pod.Kubectl("logs")} --tail=50"));
 
-    private sealed record Pod(string Name, string Namespace);
+    /// <summary>In a fix that a member has written, with its flags.</summary>
+    [GeneratedRegex(@"journalctl (-u |--unit=)etcd( -[^ `]+)*", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
+    private static partial Regex ReadsJournal();
+
+    private sealed record Pod(string Name, string Namespace)
+    {
+        public string Kubectl(string verb) => $"kubectl --namespace {ShellWord.Quote(Namespace)} {verb} {ShellWord.Quote(Name)}";
+    }
 }

@@ -16,21 +16,35 @@ internal static class PodFlags
         Text("statefulset-restore-from", Clustering, "",
             "With --statefulset: the archive URL or snapshot file from which the cluster is restored if no pod has data.",
             static (o, v) => o.Pod.RestoreFrom = v) with { Since = Setting.OnlyHere },
-        Text("statefulset-restore-at", Clustering, "",
-            "The time in that archive to restore, in RFC 3339. Without it, the newest moment.",
-            static (o, v) => o.Pod.RestoreAt = v) with { Since = Setting.OnlyHere },
+        Moment("at", "The time in that archive to restore, in RFC 3339. Without it, the newest moment."),
+        Moment("rev", "The revision in that archive to restore, in place of a time."),
+        Moment("timeline", "The timeline of that archive to restore, if several have that moment."),
     ];
 
     /// <returns>Why the server must not start, or null.</returns>
     public static string? Check(ServerOptions options)
     {
-        if (options.Pod is { RestoreFrom.Length: 0, RestoreAt.Length: > 0 })
-            return "--statefulset-restore-at needs --statefulset-restore-from";
+        if (options.Pod is { RestoreFrom.Length: 0, RestoreMoment.Count: > 0 })
+            return $"--statefulset-restore-{options.Pod.RestoreMoment.Keys.First()} needs --statefulset-restore-from";
         if (!options.Pod.IsOn)
             return options.Pod.RestoreFrom.Length > 0 ? "--statefulset-restore-from needs --statefulset" : null;
         // A pod that joins would stay a learner.
         options.Member.Autopilot.PromotesLearners |= !options.Explicit.Contains("auto-promote-learners");
         return CheckNames(options) ?? CheckOthers(options);
+    }
+
+    /// <param name="flag">Of <c>etcd init --from</c>, which gets the value.</param>
+    private static Setting Moment(string flag, string help)
+    {
+        return Text($"statefulset-restore-{flag}", Clustering, "", help, Keep) with { Since = Setting.OnlyHere };
+
+        void Keep(ServerOptions options, string value)
+        {
+            if (value.Length > 0)
+                options.Pod.RestoreMoment[flag] = value;
+            else
+                options.Pod.RestoreMoment.Remove(flag);
+        }
     }
 
     private static string? CheckNames(ServerOptions options)

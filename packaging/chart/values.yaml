@@ -44,11 +44,15 @@ restore:
   from: ""
   # A time in RFC 3339. By default the newest moment.
   at: ""
+  # A revision in place of that time, and the timeline if several have that moment. 0 for none.
+  rev: 0
+  timeline: 0
 
 # After most volumes are lost: the pod whose volume becomes a new cluster, such as etcd-2. All pods are stopped while it is set.
 recover: ""
 
 storage:
+  # The write-ahead log alone takes about 450Mi. For a later change, see "Enlarge the volumes".
   size: 10Gi
   # By default the cluster's.
   className: null

@@ -8,7 +8,7 @@ public sealed partial class ChartTests(Packages packages) : IClassFixture<Packag
 {
     private const string Everything = "archive.url=s3://backups/etcd,archive.secret=bucket,encryption.secret=key,audit.enabled=true,"
         + "restore.from=s3://backups/etcd,restore.at=2026-01-01T00:00:00Z,monitoring.rules=true,monitoring.serviceMonitor=true,"
-        + "clients.shop.prefixes={/shop/},tls.otherNames={etcd.example.com},flags.quota-backend-bytes=8589934592,"
+        + "clients.shop.prefixes={/shop/},tls.otherNames={etcd.example.com,10.0.0.1,fd00::1},flags.quota-backend-bytes=8589934592,"
         + "spread.requireSeparateNodes=true,storage.className=fast,networkPolicy.clientsFrom[0].ipBlock.cidr=10.0.0.0/8";
 
     private static string Helm => RealTool.RequireFromConda("helm", "kubernetes-helm");
@@ -18,6 +18,7 @@ public sealed partial class ChartTests(Packages packages) : IClassFixture<Packag
     [Theory]
     [InlineData("replicas=3")]
     [InlineData("replicas=0,recover=etcd-0")]
+    [InlineData("restore.from=s3://backups/etcd,restore.rev=6000000177,restore.timeline=2")]
     [InlineData(Everything)]
     [InlineData(Everything + ",tls.mode=secrets")]
     [InlineData(Everything + ",tls.mode=certManager,tls.issuerRef.name=ca")]
@@ -45,8 +46,12 @@ public sealed partial class ChartTests(Packages packages) : IClassFixture<Packag
     [InlineData("clients.shop.prefixes={/a},clients.shop.readonly=true", "'readonly' not allowed")]
     [InlineData("clients.shop.roles={root},clients.shop.readOnly=true", "does not limit roles")]
     [InlineData("clients.Shop.prefixes={/a}", "Shop")]
+    [InlineData("tls.otherNames={https://etcd.example.com}", "/tls/otherNames")]
+    [InlineData("tls.otherNames={10.0.0.1:2379}", "/tls/otherNames")]
+    [InlineData("storage.size=100Mi", "no room for the write-ahead log")]
     [InlineData("archive.url=backups", "/archive/url")]
     [InlineData("restore.at=2026-01-01T00:00:00Z", "needs restore.from")]
+    [InlineData(Everything + ",restore.rev=5", "either restore.at or restore.rev")]
     [InlineData("recover=data-etcd-0", "must name a pod")]
     [InlineData("tls.mode=certManager", "needs tls.issuerRef.name")]
     public void Values_ThatCannotWork_AreRejected(string values, string problem)
@@ -64,6 +69,11 @@ public sealed partial class ChartTests(Packages packages) : IClassFixture<Packag
         Assert.Contains($"image: localhost/etcd:{tag}\n", manifests, StringComparison.Ordinal);
         Assert.Contains("alert: EtcdMemberDown\n", manifests, StringComparison.Ordinal);
     }
+
+    [Fact]
+    public void Revision_ThatArrivesAsAFloat_KeepsItsDigits() => Assert.Contains(
+        "\"--statefulset-restore-rev=6000000177\"",
+        Render("restore.from=s3://backups/etcd", "--set-json=restore.rev=6000000177").Succeeded().Output, StringComparison.Ordinal);
 
     [Fact]
     public void PlainManifests_AreWhatTheChartRenders() => Assert.Equal(

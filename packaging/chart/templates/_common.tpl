@@ -44,6 +44,12 @@ labels:
 {{- merge (dict "helm-test" (dict "prefixes" (list "/helm-test/"))) .Values.clients | toJson }}
 {{- end }}
 
+{{/* list NAME VALUE. YAML's numbers arrive as floats, which would be printed as 8e+09. */}}
+{{- define "etcd.flag" -}}
+{{- $value := last . }}
+{{- printf "--%s=%v" (first .) (kindIs "float64" $value | ternary (int64 $value) $value) | quote }}
+{{- end }}
+
 {{/* What every pod of the chart has. */}}
 {{- define "etcd.pod" -}}
 enableServiceLinks: false

@@ -4,6 +4,9 @@
 {{- range include "etcd.clients" . | fromJson | keys | sortAlpha }}
 {{- $secrets = append $secrets (printf "%s-client-%s" $name .) }}
 {{- end }}
+{{- else if lookup "v1" "Secret" .Release.Namespace (first $secrets) | dig "data" "cas" "" }}
+{{- /* Helm would delete the clients' Secrets, and a pod with other CAs could not reach the members. */}}
+{{- fail (printf "the Secret %s has the CAs of a managed cluster: keep tls.mode=managed, or restore a backup into another release" (first $secrets)) }}
 {{- end -}}
 apiVersion: v1
 kind: ServiceAccount

@@ -4,7 +4,13 @@
 {{- if and (gt $replicas 0) (eq (mod $replicas 2) 0) }}
 {{- fail (printf "%d replicas survive no more failures than %d: set replicas to an odd number" $replicas (sub $replicas 1)) }}
 {{- end }}
-{{- if and .Values.restore.at (not .Values.restore.from) }}{{ fail "restore.at needs restore.from" }}{{ end -}}
+{{- if regexMatch "^[0-4]?[0-9]{1,2}(Mi?)?$" .Values.storage.size }}
+{{- fail (printf "%s has no room for the write-ahead log: set storage.size to 1Gi or more" .Values.storage.size) }}
+{{- end }}
+{{- range $key, $value := .Values.restore }}
+{{- if and $value (not $.Values.restore.from) }}{{ fail (printf "restore.%s needs restore.from" $key) }}{{ end }}
+{{- end }}
+{{- if and .Values.restore.at .Values.restore.rev }}{{ fail "set either restore.at or restore.rev" }}{{ end -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -74,16 +80,15 @@ spec:
             - --peer-cert-allowed-hostname={{ $name }}-0.{{ include "etcd.peersDomain" . }}
             {{- end }}
             {{- $optional := dict "archive-url" .Values.archive.url "audit-log-path" (ternary "-" "" .Values.audit.enabled) }}
-            {{- $_ := merge $optional (dict "statefulset-restore-from" .Values.restore.from "statefulset-restore-at" .Values.restore.at) }}
+            {{- range $key, $value := .Values.restore }}{{ $_ := set $optional (printf "statefulset-restore-%s" $key) $value }}{{ end }}
             {{- range $flag, $value := $optional }}
             {{- if $value }}
-            - {{ printf "--%s=%s" $flag $value | quote }}
+            - {{ include "etcd.flag" (list $flag $value) }}
             {{- end }}
             {{- end }}
             {{- range $flag, $value := .Values.flags }}
             {{- if not (kindIs "invalid" $value) }}
-            {{- /* YAML's numbers arrive as floats, which would be printed as 8e+09. */}}
-            - {{ printf "--%s=%v" $flag (kindIs "float64" $value | ternary (int64 $value) $value) | quote }}
+            - {{ include "etcd.flag" (list $flag $value) }}
             {{- end }}
             {{- end }}
           {{- with .Values.archive.secret }}

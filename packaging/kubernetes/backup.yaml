@@ -22,6 +22,7 @@ spec:
           initContainers:
             - name: save
               image: localhost/etcd:VERSION
+              securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
               # The pod's name has the time of the run in it.
               env: [{name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}]
               command: [/usr/local/bin/etcdctl]
@@ -37,6 +38,7 @@ spec:
           containers:
             - name: delete-old
               image: busybox:stable
+              securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
               command: [find, /backup, -name, "*.db", -mtime, "+14", -delete]
               volumeMounts: [{name: backup, mountPath: /backup}]
           volumes:

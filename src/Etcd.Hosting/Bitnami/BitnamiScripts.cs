@@ -52,7 +52,7 @@ internal sealed class BitnamiScripts(BitnamiVariables variables, TextWriter outp
         {
             using HttpResponseMessage response = await http.GetAsync(url);
             if (!response.IsSuccessStatusCode)
-                throw new BootException($"not ready: {(await response.Content.ReadAsStringAsync()).Trim()}", "run etcdctl doctor");
+                throw new BootException($"not ready: {(await response.Content.ReadAsStringAsync()).Trim()}", "read the pod's log");
         }
         catch (HttpRequestException failure)
         {
@@ -84,9 +84,12 @@ internal sealed class BitnamiScripts(BitnamiVariables variables, TextWriter outp
         }
         catch (EtcdClientException failure)
         {
+            string fix = failure.Is(EtcdError.AuthFailed)
+                ? "give root the chart's password with etcdctl user passwd; a restored cluster has that of its snapshot"
+                : "repeat the upgrade when the cluster has a quorum";
             throw new BootException(
                 $"cannot make the members agree with the replicas: {failure.Message}",
-                "repeat the upgrade when the cluster has a quorum; if the replicas do not shrink, helm upgrade --no-hooks skips this");
+                $"{fix}; if the replicas do not shrink, helm upgrade --no-hooks skips this");
         }
 
         // One that is joining has no name yet.
@@ -122,7 +125,8 @@ internal sealed class BitnamiScripts(BitnamiVariables variables, TextWriter outp
             if (await RunEtcdctlAsync(endpoint, "endpoint", "health") && await RunEtcdctlAsync(endpoint, "snapshot", "save", path))
                 return;
         }
-        throw new BootException("no pod gave a snapshot", "the lines above say why");
+        throw new BootException(
+            "no pod gave a snapshot", $"the first lines of this log say why; it tries {MostPods} pods, even if there are fewer");
     }
 
     private async Task<bool> RunEtcdctlAsync(params string[] arguments)

@@ -49,7 +49,12 @@ internal static class BitnamiServer
                 $"{options.Name} is beyond the pods in ETCD_INITIAL_CLUSTER",
                 "change replicaCount with helm upgrade, not with kubectl scale");
         }
-        return PodFlags.Check(options) is { } problem ? parsed with { Failure = problem, ExitCode = 1 } : parsed;
+        if (PodFlags.Check(options) is not { } problem)
+            return parsed;
+        string fix = options.ConfigFile.Length == 0 ? ""
+            : $". {options.ConfigFile} replaces all of the chart's variables: move its settings to extraEnvVars, or for one replica, "
+                + $"give it \"name: {variables["ETCD_NAME"]}\", data-dir and the URLs";
+        return parsed with { Failure = problem + fix, ExitCode = 1 };
     }
 
     /// <summary>After a loss, the cluster's own snapshots are newer than the one that it began with.</summary>

@@ -87,7 +87,8 @@ internal sealed class CheckpointCopier(Func<AuditLine?> newest, IObjectStore sto
             yield return new HealthProblem(HealthLevel.Warning, "has an audit log that contradicts the archive")
             {
                 Cause = conflict,
-                Fix = "its files were set back or copied; etcdutl audit verify with --archive-url shows which lines are affected",
+                Fix = "its files were set back or copied, or its last run could not save its checkpoint, as on a full disk; "
+                    + "etcdutl audit verify with --archive-url shows which lines are affected. This warning stays until it restarts",
             };
         }
     }

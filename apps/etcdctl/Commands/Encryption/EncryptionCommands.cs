@@ -59,7 +59,10 @@ internal static class EncryptionCommands
         var cluster = new ClusterEncryption(invocation, await invocation.ConnectAsync());
         MemberEncryption[] members = await cluster.AskAllAsync();
         if (Array.Find(members, static member => member.Status is not { Location.Length: > 0 }) is { } unfit)
-            throw new ExitException(ExitCode.Error, $"no key was rotated: {unfit.Summary}");
+        {
+            string fix = unfit.Endpoint.Length == 0 ? $"; start it, or if it cannot start: etcdctl member remove {unfit.Id:x}" : "";
+            throw new ExitException(ExitCode.Error, $"no key was rotated: {unfit.Summary}{fix}");
+        }
         for (int i = 0; i < members.Length; i++)
         {
             try

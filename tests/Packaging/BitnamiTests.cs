@@ -9,6 +9,8 @@ public sealed class BitnamiTests : IDisposable
 {
     private const string Root = "--user=root:secret";
 
+    private static readonly string[] s_withoutPassword = ["ETCD_ROOT_PASSWORD=", "ALLOW_NONE_AUTHENTICATION=yes"];
+
     private readonly Servers _servers = new();
     private readonly int[] _clients = [Ports.Next(), Ports.Next(), Ports.Next()], _peers = [Ports.Next(), Ports.Next(), Ports.Next()];
 
@@ -22,22 +24,31 @@ public sealed class BitnamiTests : IDisposable
         await UntilAsync(0, "put", "a", "b");
         await UntilAsync(0, "user", "add", "root:secret");
         await UntilAsync(0, "auth", "enable");
-        // Under chart 8, their image removes a member when its pod stops.
-        await UntilAsync(0, Root, "member", "remove", "etcd-2");
+        // So that Go's etcd leads while one of our pods admits the next.
+        await UntilAsync(0, Root, $"--endpoints=127.0.0.1:{_clients[1]},127.0.0.1:{_clients[2]}", "move-leader", "etcd-0");
 
         for (int pod = 2; pod >= 0; pod--)
         {
-            pods[pod].Kill();
-            await pods[pod].WaitForExitAsync();
+            // Under chart 8, their image removes a member when its pod stops. Pod 0 stays a member, as under chart 12.
+            if (pod > 0)
+            {
+                string id = await IdOfAsync($"etcd-{pod}");
+                await File.WriteAllTextAsync(_servers.File($"{pod}/data/member_id"), id);
+                await File.WriteAllTextAsync(_servers.File($"{pod}/member_removal.log"), await UntilAsync(0, Root, "member", "remove", id));
+            }
+            await KillAsync(pods[pod]);
             Start(Script("entrypoint.sh"), pod, replicas: 3, [Script("run.sh")]);
             await UntilReadyAsync(pod);
         }
 
         Assert.Equal("a\nb\n", await UntilAsync(2, Root, "get", "a"));
         Assert.Equal(1, Etcdctl(2, "get", "a").ExitCode);
+        Assert.False(File.Exists(_servers.File("2/member_removal.log")), "their image would empty the data directory");
+        Assert.Equal($"{await IdOfAsync("etcd-2")}\n", await File.ReadAllTextAsync(_servers.File("2/data/member_id")));
         Assert.Equal(0, Run("prestop.sh", 2).ExitCode);
         Assert.Equal(3, await CountMembersAsync());
         string stays = $"ETCD_INITIAL_CLUSTER=etcd-0=http://127.0.0.1:{_clients[0]}";
+        Assert.Contains("user passwd", Run("preupgrade.sh", 0, stays, "ETCD_ROOT_PASSWORD=other").Error, StringComparison.Ordinal);
         Run("preupgrade.sh", 0, stays).Succeeded();
         Assert.Equal(1, await CountMembersAsync());
     }
@@ -57,8 +68,7 @@ public sealed class BitnamiTests : IDisposable
             await UntilAsync(0, Root, "snapshot", "save", $"{folder}/db-2026-01-01_10-{minute}");
         }
         await File.WriteAllTextAsync($"{folder}/db-2026-01-01_10-03.part", "");
-        first.Kill();
-        await first.WaitForExitAsync();
+        await KillAsync(first);
         Directory.Delete(_servers.File("0"), recursive: true);
 
         Start(Script("run.sh"), 0, replicas: 1, more: recovers);
@@ -69,7 +79,7 @@ public sealed class BitnamiTests : IDisposable
     [Fact]
     public async Task FirstSnapshot_OfAClusterWithoutAuthentication_GetsRootsPassword()
     {
-        Start(Script("run.sh"), 1, replicas: 1, more: ["ETCD_NAME=etcd-0", "ETCD_ROOT_PASSWORD=", "ALLOW_NONE_AUTHENTICATION=yes"]);
+        Start(Script("run.sh"), 1, replicas: 1, more: ["ETCD_NAME=etcd-0", .. s_withoutPassword]);
         await UntilAsync(1, "put", "a", "b");
         await UntilAsync(1, "snapshot", "save", _servers.File("open.db"));
         string[] from =
@@ -80,6 +90,61 @@ public sealed class BitnamiTests : IDisposable
         await UntilReadyAsync(0);
         Assert.Equal(1, Etcdctl(0, "get", "a").ExitCode);
         Assert.Equal("a\nb\n", await UntilAsync(0, Root, "get", "a"));
+    }
+
+    [Fact]
+    public async Task OnePod_ListedAtAnotherPeerUrl_CanGrow()
+    {
+        Process alone = Start(Script("run.sh"), 0, replicas: 1);
+        await UntilAsync(0, Root, "member", "update", "etcd-0", $"--peer-urls=http://localhost:{Ports.Next()}");
+        await UntilAsync(0, Root, "put", "a", "b");
+        await KillAsync(alone);
+
+        Start(Script("run.sh"), 0, replicas: 3);
+        Start(Script("run.sh"), 1, replicas: 3);
+
+        Assert.Equal("a\nb\n", await UntilAsync(1, Root, "get", "a"));
+    }
+
+    [Fact]
+    public async Task Password_ForAClusterThatRunsWithout_IsReportedUntilAuthenticationIsOn()
+    {
+        const string Warning = "is given a password for root, but authentication is off";
+        Process open = Start(Script("run.sh"), 0, replicas: 1, more: s_withoutPassword);
+        await UntilAsync(0, "put", "a", "b");
+        Assert.DoesNotContain(Warning, await MetricsAsync(), StringComparison.Ordinal);
+        await KillAsync(open);
+
+        Start(Script("run.sh"), 0, replicas: 1);
+
+        await UntilReadyAsync(0);
+        Assert.Contains(Warning, Etcdctl(0, "doctor").Output, StringComparison.Ordinal);
+        await UntilAsync(0, "user", "add", "root:secret");
+        await UntilAsync(0, "auth", "enable");
+        Assert.DoesNotContain(Warning, await MetricsAsync(), StringComparison.Ordinal);
+
+        Task<string> MetricsAsync() => _servers.Http.GetStringAsync($"http://127.0.0.1:{_clients[0]}/metrics");
+    }
+
+    [Theory]
+    [InlineData("member.lost-1")]
+    [InlineData("member.before-restore-1")]
+    public async Task OldData_InTheOnlyVolume_IsReportedWithoutAdviceToDeleteIt(string folder)
+    {
+        Start(Script("run.sh"), 0, replicas: 1, more: s_withoutPassword);
+        await UntilReadyAsync(0);
+
+        Directory.CreateDirectory(_servers.File($"0/data/{folder}"));
+
+        Assert.Contains("keep its volume until", Etcdctl(0, "doctor").Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Server_WithAConfigurationFileThatNamesNoPod_BlamesTheFile()
+    {
+        File.WriteAllText(_servers.File("etcd.yaml"), "quota-backend-bytes: 4000000000");
+        ToolResult result = Run("run.sh", 0, $"ETCD_CONF_FILE={_servers.File("etcd.yaml")}");
+        Assert.Contains("etcd.yaml replaces all of the chart's variables", result.Error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -117,6 +182,15 @@ public sealed class BitnamiTests : IDisposable
         Assert.Contains($"there is the snapshot {folder}/db-", result.Error, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void Server_WithADamagedSnapshot_NamesIt()
+    {
+        string file = _servers.File("db-2026-01-01_10-01");
+        File.WriteAllText(file, "cut off");
+        ToolResult result = Run("run.sh", 0, "ETCD_DISASTER_RECOVERY=yes", $"ETCD_SNAPSHOTS_DIR={_servers.File("")}");
+        Assert.Contains($"cannot restore {file}: ", result.Error, StringComparison.Ordinal);
+    }
+
     private string Script(string name) =>
         File.Exists(_servers.File(name)) ? _servers.File(name)
             : File.CreateSymbolicLink(_servers.File(name), OurProgram.Path("etcd")).FullName;
@@ -148,6 +222,22 @@ public sealed class BitnamiTests : IDisposable
         ToolResult? result = null;
         await Servers.WaitAsync(() => Task.FromResult((result = Etcdctl(pod, words)).ExitCode == 0), string.Join(' ', words));
         return result!.Output;
+    }
+
+    private async Task<string> IdOfAsync(string name)
+    {
+        string? id = null;
+        await Servers.WaitAsync(
+            async () => (id = (await UntilAsync(0, Root, "member", "list")).Split('\n').Select(static line => line.Split(", "))
+                .FirstOrDefault(fields => fields.Contains(name))?[0]) is not null,
+            $"{name} is listed");
+        return id!;
+    }
+
+    private static Task KillAsync(Process pod)
+    {
+        pod.Kill();
+        return pod.WaitForExitAsync();
     }
 
     private async Task<int> CountMembersAsync() => (await UntilAsync(0, Root, "member", "list")).Count(static letter => letter == '\n');

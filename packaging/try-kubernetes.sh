@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # try-kubernetes.sh [PACKAGES [TRIAL …]]: the chart and the image on a real Kubernetes node, as docs/kubernetes.md uses them. Needs root, and
 # what `./dev test --long Packaging` installs. The trials, which share one release (all by default):
-#   scale upgrade delete_pods lose_volumes delete_all reinstall recover restore own_secrets bitnami kubeadm
+#   scale upgrade delete_pods lose_volumes delete_all enlarge reinstall recover restore own_secrets bitnami kubeadm
 # DELETIONS=50 LOSSES=5 DRAIN_SECONDS=10
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
@@ -142,6 +142,17 @@ try_delete_pods() { under_writes delete_some_pods; }
 try_lose_volumes() { under_writes lose_some_volumes; }
 try_delete_all() { kubectl delete pods --selector app=etcd >/dev/null; await has_voters 3; }
 
+enlarge_volumes() {
+  kubectl delete statefulset etcd --cascade=orphan >/dev/null
+  upgrade_to --set storage.size=20Gi
+  await has_voters 3
+  lose 1
+  await has_voters 3
+  kubectl get persistentvolumeclaim data-etcd-1 --output 'jsonpath={.spec.resources}' | grep -q 20Gi || fail "the new claim has the old size"
+}
+
+try_enlarge() { under_writes enlarge_volumes; }
+
 try_reinstall() {
   helm get values etcd --output yaml >values.yaml
   helm uninstall etcd >/dev/null
@@ -151,10 +162,15 @@ try_reinstall() {
   await fetch_client_files
 }
 
-# recover_from POD
-recover_from() {
+# run_recovery POD
+run_recovery() {
   upgrade_to --set "recover=$1"
   await kubectl wait "job/$1-recover" --for condition=Complete --timeout 1s
+}
+
+# recover_from POD
+recover_from() {
+  run_recovery "$1"
   kubectl logs "job/$1-recover" | tail -n 1 | sh >/dev/null
 }
 
@@ -165,6 +181,12 @@ try_recover() {
   recover_from etcd-2
   upgrade_to --set recover=
   await has_voters 3
+
+  # The operator backs out, and leaves the Secret as it is.
+  run_recovery etcd-1
+  upgrade_to --set recover=
+  await has_voters 3
+  if grep -rq 'has been removed from the cluster' /var/log/pods/etcd_etcd-[02]_*; then fail "the recovered pod has stopped a member"; fi
 
   # The old cluster has a quorum of volumes, and starts first: another pod has the survivor's name.
   recover_from etcd-2
@@ -198,6 +220,7 @@ try_restore() {
   upgrade_to "${protection[@]}"
   patience=400 await has_voters 3
   await is_archived
+  kubectl exec etcd-0 -- etcdutl archive export "$archive" /tmp/trial.db >/dev/null
   kubectl delete namespace etcd >/dev/null
   create_namespace
   install_release "${protection[@]}"
@@ -272,6 +295,9 @@ await fetch_client_files
 await shop put /shop/first x
 echo /shop/first >acknowledged
 await as_root doctor
+if upgrade_to --set tls.mode=secrets 2>mode.log || ! grep -q 'keep tls.mode' mode.log; then fail "a change of tls.mode is not rejected"; fi
+# The namespace's restricted profile only warns of a job whose pods it would reject.
+kubectl create --dry-run=server --warnings-as-errors --filename "$manifests/backup.yaml" >/dev/null
 say "  ok after $((SECONDS - began)) s"
 
 for trial in "${trials[@]}"; do

@@ -131,7 +131,26 @@ tarball() {
   halt
 }
 
+tarball_and_back() {
+  say "A machine that goes from Debian's etcd to the tarball and back"; boot back
+  cp "$packages"/etcd-*-"$(dpkg --print-architecture)".tar.gz "$machine/debs/etcd.tar.gz"
+  install ./etcd-server.deb ./etcd-client.deb >/dev/null; inside etcdctl put hello world >/dev/null
+  inside sh -c 'cd /debs && tar -xzf etcd.tar.gz && etcd-*/install.sh && systemctl daemon-reload && systemctl restart etcd' >/dev/null
+  check 'ours runs' '"etcdserver":"3.7' inside curl -s 127.0.0.1:2379/version
+  inside systemctl daemon-reload; sleep 70
+  check 'and feeds the watchdog' '^NRestarts=0' inside systemctl show -p NRestarts etcd
+  inside systemctl kill --signal=STOP etcd; sleep 100
+  check 'which restarts it when it hangs' 'Watchdog timeout' inside journalctl -u etcd
+  inside sh -c 'systemctl stop etcd && install /usr/bin/etcd /usr/local/bin/etcd && systemctl start etcd'; sleep 70
+  check "Go's program keeps running under our unit" '^NRestarts=0' inside systemctl show -p NRestarts etcd
+  check 'with the data' world inside etcdctl get hello
+  inside sh -c 'systemctl disable --now etcd && /debs/etcd-*/install.sh --remove && systemctl daemon-reload && systemctl enable --now etcd' >&2
+  check "Debian's unit takes over again" 'path=/usr/bin/etcd' inside systemctl show -p ExecStart etcd
+  check 'with the data' world inside etcdctl get hello
+  halt
+}
+
 make_base
-for part in ${PARTS:-clean_machine takeover refusals tarball}; do $part; done
+for part in ${PARTS:-clean_machine takeover refusals tarball tarball_and_back}; do $part; done
 say "$passed right, $failed wrong"
 [ $failed -eq 0 ]

@@ -27,6 +27,15 @@ public sealed class PackagingTests
         Assert.Equivalent(environment.Options, file.Options);
     }
 
+    /// <summary>Go's etcd never reports to a watchdog, and must run under this unit on the way back.</summary>
+    [Fact]
+    public void Unit_LeavesTheWatchdogToTheServer()
+    {
+        string[] unit = File.ReadAllLines(Path.Combine(s_folder, "etcd.service"));
+        Assert.DoesNotContain(unit, static line => line.StartsWith("WatchdogSec", StringComparison.Ordinal));
+        Assert.Contains("Environment=REQUEST_WATCHDOG_SEC=60", unit);
+    }
+
     /// <summary>systemd itself reads the unit.</summary>
     [Fact]
     public void Unit_Systemd_FindsNoFault()

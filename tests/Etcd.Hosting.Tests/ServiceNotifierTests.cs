@@ -59,6 +59,27 @@ public sealed class ServiceNotifierTests : IDisposable
         Assert.StartsWith("STOPPING=1", Receive(), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("60", null, "WATCHDOG_USEC=60000000")]
+    [InlineData("60", "90000000", "STOPPING=1")]
+    [InlineData("0", null, "STOPPING=1")]
+    [InlineData("soon", null, "STOPPING=1")]
+    public async Task Watchdog_IsRequested_UnlessTheUnitHasOneOrItIsOff(string requested, string? ofTheUnit, string first)
+    {
+        string name = _folder.Combine("notify");
+        _socket.Bind(new UnixDomainSocketEndPoint(name));
+        Dictionary<string, string> environment = Environment(name);
+        environment["REQUEST_WATCHDOG_SEC"] = requested;
+        if (ofTheUnit is not null)
+            environment["WATCHDOG_USEC"] = ofTheUnit;
+        var notifier = new ServiceNotifier(environment, TimeProvider.System, Logger.None);
+
+        await Task.WhenAny(notifier.WatchAsync(static () => 0, new CancellationToken(canceled: true)));
+        notifier.Stopping();
+
+        Assert.Equal(first, Receive().Split('\n')[0]);
+    }
+
     [Fact]
     public async Task WithoutSystemd_NothingHappens()
     {

@@ -7,15 +7,17 @@ namespace Etcd.Hosting.Systemd;
 
 /// <summary>Tells systemd how the service is (<c>Type=notify</c>, sd_notify(3)): one datagram per state to the socket named in
 /// <c>NOTIFY_SOCKET</c>. Does nothing where there is none.</summary>
-/// <remarks>With <c>WatchdogSec=</c> in the unit, systemd restarts a service that stops sending <c>WATCHDOG=1</c>.</remarks>
+/// <remarks>With <c>WatchdogSec=</c> in the unit, systemd restarts a service that stops sending <c>WATCHDOG=1</c>. Go's etcd never
+/// sends that, so a unit that must run both servers sets <c>REQUEST_WATCHDOG_SEC</c>, and this server asks for the watchdog.</remarks>
 public sealed class ServiceNotifier
 {
     private readonly UnixDomainSocketEndPoint? _socket;
     private readonly TimeSpan _watchdog;
+    private readonly bool _requestsWatchdog;
     private readonly TimeProvider _clock;
     private readonly Logger _log;
 
-    /// <param name="environment">Of the process: <c>NOTIFY_SOCKET</c>, <c>WATCHDOG_USEC</c>, <c>WATCHDOG_PID</c>.</param>
+    /// <param name="environment">The variables of the process.</param>
     public ServiceNotifier(IReadOnlyDictionary<string, string> environment, TimeProvider clock, Logger log)
     {
         (_clock, _log) = (clock, log.For("systemd"));
@@ -27,6 +29,12 @@ public sealed class ServiceNotifier
         bool isForUs = watched.Length == 0 || watched == Environment.ProcessId.ToString(CultureInfo.InvariantCulture);
         if (isForUs && long.TryParse(environment.GetValueOrDefault("WATCHDOG_USEC", ""), CultureInfo.InvariantCulture, out long microseconds))
             _watchdog = TimeSpan.FromMicroseconds(microseconds);
+        if (environment.ContainsKey("WATCHDOG_USEC") || environment.GetValueOrDefault("REQUEST_WATCHDOG_SEC") is not [_, ..] requested)
+            return;
+        if (ushort.TryParse(requested, CultureInfo.InvariantCulture, out ushort seconds))
+            (_watchdog, _requestsWatchdog) = (TimeSpan.FromSeconds(seconds), true);
+        else
+            _log.Warn("REQUEST_WATCHDOG_SEC is not a number of seconds up to 65535, so there is no watchdog", ("value", requested));
     }
 
     public void Starting(string status) => Send($"STATUS={status}");
@@ -57,6 +65,8 @@ public sealed class ServiceNotifier
     {
         if (_watchdog <= TimeSpan.Zero)
             return;
+        if (_requestsWatchdog)
+            Send($"WATCHDOG_USEC={(long)_watchdog.TotalMicroseconds}");
         using var timer = new PeriodicTimer(_watchdog / 2, _clock);
         long last = -1;
         while (await timer.WaitForNextTickAsync(cancellationToken))

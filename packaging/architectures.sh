@@ -22,11 +22,7 @@ libraries_for() {
   if [ -n "${ETCD_FOREIGN_LIBRARIES:-}" ]; then echo "$ETCD_FOREIGN_LIBRARIES"; return; fi
   packaging=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
   folder=${packaging%/*}/.peers/libraries-$1
-  if [ ! -d "$folder" ]; then
-    rm -rf "$folder.part"
-    "$packaging/fetch-debian.sh" "bookworm/$1" "$folder.part" libc6 libssl3 libsqlite3-0 || return 1
-    mv "$folder.part" "$folder"
-  fi
+  [ -d "$folder" ] || "$packaging/fetch-debian.sh" "bookworm/$1" "$folder" libc6 libssl3 libsqlite3-0 || return 1
   echo "$folder"
 }
 

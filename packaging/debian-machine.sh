@@ -4,7 +4,7 @@
 # A machine to copy, with Debian's etcd in /debs. apt says where this machine gets its packages.
 make_base() {
   if [ -e "$base/debs/done" ]; then return; fi
-  local mirror; mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Created-By: Packages' 'Origin: Debian' | grep -v security | head -n 1)
+  local mirror; mirror=$(packaging/debian-archives.sh | sed -n 1p)
   rm -rf "$base"; mkdir -p "$work"
   say "making a Debian $release in $base"
   debootstrap --variant=minbase --include=systemd,systemd-sysv,dbus,init-system-helpers,adduser,curl,openssl,procps "$release" "$base" "$mirror" >"$work/debootstrap.log"

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
-# older-linker.sh COMPILER [ARCH]: prints the path of a compiler that links programs for systems older than this one, or COMPILER if that cannot be had.
-# For another architecture than this machine's, COMPILER is a cross compiler, and there is nothing to fall back on.
+# older-linker.sh COMPILER [ARCH]: prints the path of a compiler that links programs for systems older than this one. It prints COMPILER if
+# this machine does not run Debian, or if ETCD_OWN_GLIBC is set. For another architecture than this machine's, COMPILER is a cross compiler,
+# and there is nothing to fall back on.
 #
 # A program needs at least the glibc that it was linked with. So packages are linked with that of Debian 11 (2.31, as in Ubuntu 20.04), which any newer
 # system can stand in for. older-math.c lowers that further, for RHEL 8.
@@ -11,8 +12,16 @@ source packaging/architectures.sh
 arch=${2:-$(own_architecture)}
 root=$PWD/.peers/glibc-2.31-$arch
 if [ -z "$1" ]; then exit 0; fi
-if [ ! -x "$root/link" ] && ! packaging/fetch-debian.sh "bullseye/$arch" "$root" libc6 libc6-dev; then
-  if [ "$arch" != "$(own_architecture)" ]; then echo "older-linker.sh: glibc for $arch could not be fetched" >&2; exit 1; fi
+status=0 not_debian=3
+if [ -n "${ETCD_OWN_GLIBC:-}" ] && [ "$arch" = "$(own_architecture)" ]; then echo "$1"; exit 0; fi
+[ -d "$root" ] || packaging/fetch-debian.sh "bullseye/$arch" "$root" libc6 libc6-dev || status=$?
+if [ $status -ne 0 ]; then
+  echo "older-linker.sh: Debian 11's glibc for $arch could not be fetched" >&2
+  if [ "$arch" != "$(own_architecture)" ]; then exit 1; fi
+  if [ $status -ne $not_debian ]; then
+    echo "older-linker.sh: for packages that need this machine's glibc or a newer one: ETCD_OWN_GLIBC=1 ./dev package" >&2
+    exit 1
+  fi
   echo "older-linker.sh: the programs will need this machine's glibc or a newer one" >&2
   echo "$1"; exit 0
 fi

@@ -59,7 +59,8 @@ make_tree() {
   "$packaging/manual.sh" "$stage/share/doc/etcd"
   # Of .NET's runtime, which the programs contain.
   notices=$(find "${NUGET_PACKAGES:-$HOME/.nuget/packages}" -maxdepth 3 -path '*ilcompiler/*' -name THIRD-PARTY-NOTICES.TXT | sort -V | tail -n 1)
-  if [ -n "$notices" ]; then install -m 0644 "$notices" "$stage/share/doc/etcd/THIRD-PARTY-NOTICES.txt"; fi
+  if [ -n "$notices" ]; then install -m 0644 "$notices" "$stage/share/doc/etcd/THIRD-PARTY-NOTICES.txt"
+  else say "NuGet's folder has no notices of .NET's runtime: the packages lack THIRD-PARTY-NOTICES.txt"; fi
 
   mkdir -p "$stage"/share/{bash-completion/completions,zsh/vendor-completions,fish/vendor_completions.d}
   for name in etcdctl etcdutl; do
@@ -121,12 +122,15 @@ add_libraries() {
   local from='' library named opened program
   if [ ${#emulator[@]} -eq 0 ]; then
     named=$(ldd "$1"/usr/local/bin/* || true)
-    opened=$(ldconfig -p)
+    opened=$(PATH=$PATH:/usr/sbin:/sbin ldconfig -p)
   else
     from=$(libraries_for "$arch")
     named=$(for program in "$1"/usr/local/bin/*; do "${emulator[@]}" -E LD_TRACE_LOADED_OBJECTS=1 "$program"; done)
     opened=$(find "$from" -name 'lib*.so.*' ! -name '*.so.*.*' -printf '/%P\n')
   fi
+  for library in libssl libsqlite3; do
+    [[ $opened == *"/$library.so."* ]] || say "no $library for $arch here: the image lacks it, and what needs it will fail there"
+  done
   for library in $(grep -oE '/[^ :]+\.so[^ :]*' <<<"$named") $(grep -oE '/.*/lib(ssl|crypto|sqlite3)\.so\.[0-9.]+$' <<<"$opened"); do
     install -D "$from$library" "$1$library"
   done

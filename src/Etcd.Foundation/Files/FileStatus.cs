@@ -37,10 +37,15 @@ public readonly unsafe partial record struct FileStatus(uint UserId, int Mode)
 
     /// <summary>What tells a file or folder from a copy under the same name.</summary>
     /// <returns>Null if it is not there, or the system does not say.</returns>
-    public static (ulong Device, ulong Inode)? IdentityOf(string path)
+    public static (ulong Device, ulong Inode)? IdentityOf(string path) => IdentityOf(CurrentDirectory, path, 0);
+
+    internal static (ulong Device, ulong Inode)? IdentityOf(SafeHandle file) =>
+        IdentityOf((int)file.DangerousGetHandle(), "", OfDescriptor);
+
+    private static (ulong Device, ulong Inode)? IdentityOf(int folder, string path, int flags)
     {
         byte* status = stackalloc byte[StatusBytes];
-        return OperatingSystem.IsLinux() && statx(CurrentDirectory, path, 0, BasicFields, status) == 0
+        return OperatingSystem.IsLinux() && statx(folder, path, flags, BasicFields, status) == 0
             ? (*(ulong*)(status + DeviceOffset), *(ulong*)(status + InodeOffset))
             : null;
     }

@@ -7,6 +7,7 @@ namespace Etcd.Foundation.Files;
 internal sealed class RealFile(string path, SafeFileHandle handle) : IFile
 {
     private readonly SafeFileHandle _handle = handle;
+    private readonly FileUse _use = new(handle);
     private bool _hasFlock;
 
     public string Path { get; } = path;
@@ -16,8 +17,10 @@ internal sealed class RealFile(string path, SafeFileHandle handle) : IFile
     /// <summary>Whether <see cref="Path"/> still leads to this file; true if the system does not say.</summary>
     public bool HasItsName => FileStatus.IsAt(_handle, Path);
 
-    // A map counts as a descriptor.
-    public bool HasOtherUsers => FileStatus.HasNoName(_handle) && Posix.IsOnlyDescriptor(_handle) == false;
+    public bool HasOtherUsers => FileStatus.HasNoName(_handle) && IsOnlyUser == false;
+
+    /// <summary>Whether nobody else has the file open or mapped; null if the kernel does not say that of other processes.</summary>
+    private bool? IsOnlyUser => _use.IsOnlyOne ? Posix.IsOnlyDescriptor(_handle) : false;
 
     public int Read(long offset, Span<byte> buffer)
     {
@@ -107,7 +110,7 @@ internal sealed class RealFile(string path, SafeFileHandle handle) : IFile
     public void FreeSlowly(CancellationToken hurry)
     {
         const int PieceBytes = 2 << 20, PauseMilliseconds = 2;
-        if (Length <= PieceBytes || !FileStatus.HasNoName(_handle) || Posix.IsOnlyDescriptor(_handle) != true)
+        if (Length <= PieceBytes || !FileStatus.HasNoName(_handle) || IsOnlyUser != true)
             return;
         Posix.SyncDirectory(System.IO.Path.GetDirectoryName(System.IO.Path.GetFullPath(Path))!); // A power cut must not bring half of it back.
         for (long length = Length - PieceBytes; length > 0 && !hurry.IsCancellationRequested; length -= PieceBytes)
@@ -123,5 +126,6 @@ internal sealed class RealFile(string path, SafeFileHandle handle) : IFile
         if (_hasFlock && !_handle.IsClosed)
             Posix.Unlock(_handle);
         _handle.Dispose();
+        _use.Dispose();
     }
 }

@@ -14,6 +14,9 @@ internal sealed unsafe class RealFileMapping(SafeFileHandle handle, long length,
 
     public byte* Pointer { get; private set; } = Posix.Map(handle, length, path);
 
+    // Initialized after the map, so that a map that fails is not counted.
+    private readonly FileUse _use = new(handle);
+
     public long Length => length;
 
     public long CacheBytes { get; } = PageCache.Bytes;
@@ -43,6 +46,7 @@ internal sealed unsafe class RealFileMapping(SafeFileHandle handle, long length,
             return;
         Posix.Unmap(Pointer, Length);
         Pointer = null;
+        _use.Dispose();
     }
 
     private void GiveBack((long Offset, long Length) run)

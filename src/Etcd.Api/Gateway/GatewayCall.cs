@@ -20,6 +20,7 @@ internal sealed class GatewayCall : ServerCall, IDisposable
     private readonly JsonObjectReader _requests;
     private readonly Lock _abortLock = new();
     private readonly CancellationTokenSource _ending;
+    private readonly MessageChunks? _chunks;
     private OpenResponse? _response;
     private byte[] _message = [];
     private long _countedBytes, _flushes;
@@ -35,7 +36,10 @@ internal sealed class GatewayCall : ServerCall, IDisposable
         _ending = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
         Connection = context.Features.Get<ClientConnection>() ?? new ClientConnection();
         if (Method.IsStreaming)
+        {
             PlainReply.ForbidBuffering(context.Response);
+            _chunks = MessageChunks.TryStart(context);
+        }
         // A stream may be silent for hours.
         if (!Method.HasSingleRequest && context.Features.Get<IHttpMinRequestBodyDataRateFeature>() is { } rate)
             rate.MinDataRate = null;
@@ -59,6 +63,8 @@ internal sealed class GatewayCall : ServerCall, IDisposable
     public bool AcceptsCertificate { get; init; }
 
     public override Credentials Accepts => AcceptsCertificate ? Credentials.Token | Credentials.Certificate : Credentials.Token;
+
+    public override bool WantsPreview => _chunks is not null;
 
     protected override string Via => "gateway";
 
@@ -97,13 +103,24 @@ internal sealed class GatewayCall : ServerCall, IDisposable
         ResponseBytes += messageBytes;
         Metrics?.Sent.Increment();
         var text = new ArrayBufferWriter<byte>();
-        _response = new OpenResponse(new ArrayBufferWriter<byte>(), new ResponseJson(text, _route.Response, messageBytes, Method.IsStreaming), text);
+        _response = new OpenResponse(messageBytes, new ResponseJson(text, _route.Response, messageBytes, Method.IsStreaming), text);
         return _response.Encoded;
+    }
+
+    public override void Preview(Action<IBufferWriter<byte>> writeRest)
+    {
+        OpenResponse open = _response!;
+        using var length = new JsonLength(_route.Response, open.MessageBytes);
+        length.Write(open.Encoded.WrittenSpan);
+        writeRest(length);
+        open.TextBytes = length.Bytes;
     }
 
     public override async ValueTask FlushAsync()
     {
         WriteStarted();
+        if (_chunks is not null && _response is { TextBytes: null })
+            return;
         await _context.Response.BodyWriter.FlushAsync(CancellationToken);
         // Each part is a system call that does not wait. Thousands of calls in small parts would keep the pool from the other members.
         if (++_flushes % FlushesPerTurn == 0)
@@ -151,8 +168,10 @@ internal sealed class GatewayCall : ServerCall, IDisposable
             response.ContentType ??= "application/json";
             var refusal = new ArrayBufferWriter<byte>();
             GatewayJson.WriteError(refusal, status, Method.IsStreaming);
+            _chunks?.BeginMessage(refusal.WrittenCount);
             Write(refusal.WrittenSpan, isWhole: true);
         }
+        _chunks?.EndResponse();
         await response.BodyWriter.FlushAsync(_context.RequestAborted);
     }
 
@@ -177,17 +196,30 @@ internal sealed class GatewayCall : ServerCall, IDisposable
             _context.Response.ContentType = "application/json";
             _context.Response.Headers["Grpc-Metadata-Content-Type"] = GrpcHeaders.ContentType;
         }
-        byte[] unused = open.Encoded.WrittenSpan[open.Json.Write(open.Encoded.WrittenSpan)..].ToArray();
-        open.Encoded.ResetWrittenCount();
-        open.Encoded.Write(unused);
-        Write(open.Text.WrittenSpan, open.Json.IsComplete);
-        open.Text.ResetWrittenCount();
+        open.Json.Take(open.Encoded);
+        if (open.Json.IsComplete)
+            open.TextBytes ??= open.SentBytes + open.Text.WrittenCount;
+        // A chunk begins with its length, so the text stays here until that is known.
+        if (_chunks is null || open.TextBytes is not null)
+            WriteText(open);
         // A WebSocket's writer has one more copy of the text.
         CountBuffers(open.Json.IsComplete ? 0 : open.Encoded.Capacity + (2L * open.Text.Capacity));
         if (!open.Json.IsComplete)
             return;
         open.Json.Dispose();
         _response = null;
+    }
+
+    private void WriteText(OpenResponse open)
+    {
+        if (open.SentBytes == 0 && open.TextBytes is { } length)
+            _chunks?.BeginMessage(length);
+        open.SentBytes += open.Text.WrittenCount;
+        // Events that are read from the database can differ from their preview if a compaction has come in between.
+        if (open.SentBytes > open.TextBytes || (open.Json.IsComplete && open.SentBytes < open.TextBytes))
+            _context.Abort();
+        Write(open.Text.WrittenSpan, open.Json.IsComplete);
+        open.Text.ResetWrittenCount();
     }
 
     private void CountBuffers(long bytes)
@@ -204,8 +236,18 @@ internal sealed class GatewayCall : ServerCall, IDisposable
             _context.Response.ContentLength = json.Length;
         _hasWritten = true;
         _context.Response.BodyWriter.Write(json);
+        if (isWhole)
+            _chunks?.EndMessage();
     }
 
-    /// <summary>A response message on its way: the handler writes to <paramref name="Encoded"/>, <paramref name="Json"/> to <paramref name="Text"/>.</summary>
-    private sealed record OpenResponse(ArrayBufferWriter<byte> Encoded, ResponseJson Json, ArrayBufferWriter<byte> Text);
+    /// <summary>A response message on its way: the handler writes to <see cref="Encoded"/>, <paramref name="Json"/> to <paramref name="Text"/>.</summary>
+    private sealed record OpenResponse(int MessageBytes, ResponseJson Json, ArrayBufferWriter<byte> Text)
+    {
+        public ArrayBufferWriter<byte> Encoded { get; } = new();
+
+        /// <summary>The length of the whole JSON; null until the message has been previewed or is complete.</summary>
+        public long? TextBytes { get; set; }
+
+        public long SentBytes { get; set; }
+    }
 }

@@ -54,6 +54,14 @@ internal sealed class ResponseJson : IDisposable
         return _position - start;
     }
 
+    /// <summary>Converts the bytes in a buffer, and leaves there those that must be given again.</summary>
+    public void Take(ArrayBufferWriter<byte> encoded)
+    {
+        byte[] unused = encoded.WrittenSpan[Write(encoded.WrittenSpan)..].ToArray();
+        encoded.ResetWrittenCount();
+        encoded.Write(unused);
+    }
+
     public void Dispose() => _json.Dispose();
 
     private bool TryWriteNext(ReadOnlySpan<byte> bytes)

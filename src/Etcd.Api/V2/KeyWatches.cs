@@ -32,11 +32,13 @@ internal sealed class KeyWatches(IMember member, V2Reply reply, V2Callers caller
             reply.SetIndexes(context, watcher!.StartIndex);
             context.Response.ContentType = "application/json";
             PlainReply.ForbidBuffering(context.Response);
+            var chunks = MessageChunks.TryStart(context);
             using CancellationTokenRegistration clientLeaves = context.RequestAborted.UnsafeRegister(static signal => ((WakeSignal)signal!).Set(), wake);
             using CancellationTokenRegistration serverStops = _ending.Token.UnsafeRegister(static signal => ((WakeSignal)signal!).Set(), wake);
             // When clients get the head, they know that the watch has begun.
             await context.Response.BodyWriter.FlushAsync(context.RequestAborted);
-            await SendAsync(context, watcher, wake);
+            await SendAsync(context, chunks, watcher, wake);
+            chunks?.EndResponse();
         }
         catch (OperationCanceledException) when (context.RequestAborted.IsCancellationRequested)
         {
@@ -50,13 +52,21 @@ internal sealed class KeyWatches(IMember member, V2Reply reply, V2Callers caller
 
     public void Dispose() => _ending.Dispose();
 
-    private static void WriteNext(HttpContext context, V2Watcher watcher)
+    private static void WriteNext(HttpContext context, MessageChunks? chunks, V2Watcher watcher)
     {
-        if (watcher.TryRead(out V2Event? happened))
-            V2Reply.WriteLine(context.Response.BodyWriter, happened, withNodes: true);
+        if (!watcher.TryRead(out V2Event? happened))
+            return;
+        if (chunks is not null)
+        {
+            var length = new ByteCounter();
+            V2Reply.WriteLine(length, happened, withNodes: true);
+            chunks.BeginMessage(length.Count);
+        }
+        V2Reply.WriteLine(context.Response.BodyWriter, happened, withNodes: true);
+        chunks?.EndMessage();
     }
 
-    private async Task SendAsync(HttpContext context, V2Watcher watcher, WakeSignal wake)
+    private async Task SendAsync(HttpContext context, MessageChunks? chunks, V2Watcher watcher, WakeSignal wake)
     {
         CallMemory memory = HttpCall.Of(context).Memory;
         while (!context.RequestAborted.IsCancellationRequested && !_ending.IsCancellationRequested)
@@ -69,7 +79,7 @@ internal sealed class KeyWatches(IMember member, V2Reply reply, V2Callers caller
                 // A change of users is visible before any later event is. The client's next request is told why the watch ended.
                 if (!member.IsReady || !await callers.PassesV3Async(context, V2Right.Keys))
                     return;
-                WriteNext(context, watcher);
+                WriteNext(context, chunks, watcher);
                 unsentBytes += bytes;
                 if (unsentBytes > CallMemory.SmallBodyBytes)
                 {

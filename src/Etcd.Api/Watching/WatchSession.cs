@@ -131,6 +131,8 @@ internal sealed class WatchSession : IAsyncDisposable
                 throw new EtcdException(new EtcdError(refusal.Code, refusal.Message));
             await _output.MakeRoomAsync(eventBytes);
             IBufferWriter<byte> message = WatchResponseWriter.Begin(_call, _headers, piece, eventBytes);
+            if (_output.NeedsPreview(eventBytes))
+                await PreviewAsync(piece);
             if (piece.Stored is { } stored)
                 await _output.WriteAsync(message, stored);
             for (int i = 0; piece.Stored is null && i < piece.EventCount; i++)
@@ -143,6 +145,17 @@ internal sealed class WatchSession : IAsyncDisposable
             _times.Sent(sent, _clock.GetElapsedTime(began));
         }
         _drained.Set();
+    }
+
+    private async ValueTask PreviewAsync(WatchPiece piece)
+    {
+        await ScanThreads.EnterFor(piece.EventCount, _call.CancellationToken);
+        _call.Preview(output =>
+        {
+            piece.Stored?.Preview(output);
+            for (int i = 0; piece.Stored is null && i < piece.EventCount; i++)
+                output.Write(piece.Event(i).Span);
+        });
     }
 
     private async Task ReadAsync()

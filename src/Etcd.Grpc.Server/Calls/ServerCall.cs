@@ -41,6 +41,15 @@ public abstract class ServerCall : Call
     /// Nothing is sent before <see cref="Call.FlushAsync"/> or the end of the call.</summary>
     public abstract IBufferWriter<byte> StartMessage(int messageBytes);
 
+    /// <summary>Whether the transport keeps a message in memory until it is whole, unless it gets a <see cref="Preview"/>.</summary>
+    public virtual bool WantsPreview => false;
+
+    /// <summary>Shows the transport the rest of the message that was just begun, so that it can send the message in parts.</summary>
+    /// <param name="writeRest">Writes the same bytes that the handler will write afterwards.</param>
+    public virtual void Preview(Action<IBufferWriter<byte>> writeRest)
+    {
+    }
+
     /// <summary>Ends a streaming call from outside: its token fires, and the client gets this status and not the one that
     /// the handler returns. Thread-safe; does nothing for a unary call or one that has ended.</summary>
     public abstract void Abort(GrpcStatus status);

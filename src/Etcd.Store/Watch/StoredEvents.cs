@@ -55,6 +55,9 @@ public sealed class StoredEvents
         return wanted;
     }
 
+    /// <summary>Writes the rest of the present response's events, and leaves them to be written again.</summary>
+    public void Preview(IBufferWriter<byte> output) => ((StoredEvents)MemberwiseClone()).WriteNext(output, int.MaxValue);
+
     /// <summary>Instead of <see cref="WriteNext"/>, for a reader that needs no values: once for each event.</summary>
     public (bool IsDelete, byte[] Key, long Revision) ReadKey()
     {

@@ -21,10 +21,11 @@ internal sealed class GatewayCall : ServerCall, IDisposable
     private readonly Lock _abortLock = new();
     private readonly CancellationTokenSource _ending;
     private readonly MessageChunks? _chunks;
+    private ITimer? _deadline;
     private OpenResponse? _response;
     private byte[] _message = [];
     private long _countedBytes, _flushes;
-    private bool _hasWritten;
+    private bool _hasRead, _hasWritten;
     private bool _isOver;
 
     /// <param name="maxJsonBytes">Of one request message.</param>
@@ -75,6 +76,18 @@ internal sealed class GatewayCall : ServerCall, IDisposable
         _ => First(MetadataPrefix + name),
     };
 
+    /// <summary>Lets the call end when the time in its <c>Grpc-Timeout</c> header is over.</summary>
+    /// <exception cref="RpcException">The header is malformed.</exception>
+    public void StartDeadline()
+    {
+        if (First(GrpcHeaders.Timeout) is not { Length: > 0 } text)
+            return;
+        if (!GrpcTimeout.TryParse(text, out TimeSpan timeout, out _))
+            throw new RpcException(new GrpcStatus(StatusCode.InvalidArgument, $"invalid grpc-timeout: {text}"));
+        if (timeout > TimeSpan.Zero && timeout.TotalMilliseconds < int.MaxValue)
+            _deadline = TimeProvider.System.CreateTimer(_ => Cancel(CallStatus.DeadlineExceeded), null, timeout, Timeout.InfiniteTimeSpan);
+    }
+
     public override async ValueTask<bool> ReadAsync()
     {
         _message = [];
@@ -84,7 +97,12 @@ internal sealed class GatewayCall : ServerCall, IDisposable
                 return false;
             _message = GatewayJson.ParseRequest(json, _route.Request);
             Metrics?.Received.Increment();
+            _hasRead = true;
             return true;
+        }
+        catch (Exception problem) when (_hasRead && problem is JsonException or RpcException { Status.Code: StatusCode.InvalidArgument })
+        {
+            return false; // Compat: Go's gateway stops reading at a malformed message, and the watches before it go on.
         }
         catch (JsonException problem)
         {
@@ -129,9 +147,15 @@ internal sealed class GatewayCall : ServerCall, IDisposable
 
     public override void Abort(GrpcStatus status)
     {
+        if (Method.IsStreaming)
+            Cancel(status);
+    }
+
+    private void Cancel(GrpcStatus status)
+    {
         lock (_abortLock)
         {
-            if (!Method.IsStreaming || _isOver)
+            if (_isOver)
                 return;
             _isOver = true;
             AbortStatus = status;
@@ -163,6 +187,8 @@ internal sealed class GatewayCall : ServerCall, IDisposable
         {
             if (!response.HasStarted)
                 response.StatusCode = GatewayJson.HttpStatusOf(status.Code);
+            if (status.Code == StatusCode.Unauthenticated && !Method.IsStreaming)
+                response.Headers.WWWAuthenticate = status.Message;
             if (RetryAfter > TimeSpan.Zero)
                 response.Headers.RetryAfter = Math.Ceiling(RetryAfter.TotalSeconds).ToString(CultureInfo.InvariantCulture);
             response.ContentType ??= "application/json";
@@ -179,6 +205,7 @@ internal sealed class GatewayCall : ServerCall, IDisposable
     {
         lock (_abortLock)
             _isOver = true;
+        _deadline?.Dispose();
         _response?.Json.Dispose();
         CountBuffers(0);
         _ending.Dispose();

@@ -5,6 +5,7 @@ using Etcd.Grpc;
 using Etcd.Protocol.Errors;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
+using Microsoft.AspNetCore.WebUtilities;
 
 namespace Etcd.Api.Gateway;
 
@@ -41,6 +42,7 @@ internal static class GatewayJson
             json.WriteStartObject("error");
             json.WriteNumber("grpc_code", (int)status.Code);
             json.WriteNumber("http_code", HttpStatusOf(status.Code));
+            json.WriteString("http_status", ReasonPhrases.GetReasonPhrase(HttpStatusOf(status.Code)));
         }
         else
         {
@@ -51,6 +53,9 @@ internal static class GatewayJson
         if (isPart)
             json.WriteEndObject();
         json.WriteEndObject();
+        json.Flush();
+        if (isPart)
+            output.Write("\n"u8);
     }
 
     /// <summary>The HTTP status of a gRPC code (docs/formats/api.md#gateway-errors).</summary>

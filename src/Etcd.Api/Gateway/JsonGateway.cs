@@ -134,6 +134,7 @@ public sealed class JsonGateway
     {
         try
         {
+            call.StartDeadline();
             if (call.Method.HasSingleRequest)
                 await call.ReadAsync(); // An empty body is an empty message.
             GrpcStatus entry = _gate.Enter(call);

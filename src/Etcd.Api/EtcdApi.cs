@@ -57,7 +57,12 @@ public sealed class EtcdApi : IDisposable
         Traffic = new TrafficCounter(member, clock);
         Records.Add(Traffic);
         Routes = [.. CreateRoutes(callers, metrics, registry)];
-        Gate = new MemberGate(member, metrics, Routes) { Cures = new RefusalCures(member, options) };
+        var gate = new MemberGate(member, metrics, Routes)
+        {
+            Cures = new RefusalCures(member, options),
+            ServesBeforeReady = options.ServesBeforeReady,
+        };
+        Gate = gate;
         Records.Know(Routes);
         Methods = new ServerMethodTable(Routes.Select(route => route.Through(pipeline)));
         var access = new AccessPolicy(options.HostWhitelist, options.CorsOrigins);
@@ -68,7 +73,7 @@ public sealed class EtcdApi : IDisposable
             "etcd_server_v2_keys_open",
             "Whether --enable-v2 leaves v2 keys open to anybody although authentication is enabled. 1 if it does, 0 otherwise.",
             () => _openKeys is { IsOpen: true } ? 1 : 0);
-        _gateway = options.EnableGateway ? new JsonGateway(member, Gate, Recorder, Methods, options) : null;
+        _gateway = options.EnableGateway ? new JsonGateway(member, gate, Recorder, Methods, options) : null;
         Http = new HttpEndpoints(member, new MemberProbe(member, Health), pipeline, callers, registry, metrics, access, _v2, options);
         Http.Add(_gateway?.Routes ?? []);
         MemberChecks.Declare(member, options.Log);
@@ -78,6 +83,9 @@ public sealed class EtcdApi : IDisposable
     }
 
     public ICallGate Gate { get; }
+
+    /// <summary>Completes when stock gRPC clients may use this member.</summary>
+    public Task Ready => _options.ServesBeforeReady ? Task.CompletedTask : _member.Ready;
 
     internal Rpc[] Routes { get; }
 

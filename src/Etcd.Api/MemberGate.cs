@@ -23,6 +23,9 @@ internal sealed class MemberGate(IMember member, ApiMetrics metrics, IEnumerable
 
     internal RefusalCures? Cures { get; init; }
 
+    /// <inheritdoc cref="ApiOptions.ServesBeforeReady"/>
+    internal bool ServesBeforeReady { get; init; }
+
     public string? CureFor(GrpcStatus refusal) => Cures?.For(refusal);
 
     public ValueTask<GrpcStatus>? Delay(GrpcStatus refusal) => refusal == EtcdError.NotReady ? new(RefuseLaterAsync(refusal)) : null;
@@ -33,7 +36,7 @@ internal sealed class MemberGate(IMember member, ApiMetrics metrics, IEnumerable
     public GrpcStatus Enter(ServerCall call)
     {
         if (member.Readiness is not Readiness.Ready and var readiness)
-            return readiness >= RouteOf(call).From && AcceptsOldData(call) ? GrpcStatus.Ok : EtcdError.NotReady;
+            return IsServedEarly(call, readiness) ? GrpcStatus.Ok : EtcdError.NotReady;
         if (member.Cluster.Current.Version is null)
             return EtcdError.NotCapable;
         bool isLearner = member.Cluster.Current.Find(member.MemberId) is { IsLearner: true };
@@ -58,11 +61,18 @@ internal sealed class MemberGate(IMember member, ApiMetrics metrics, IEnumerable
         return GrpcStatus.Ok;
     }
 
+    /// <summary>Whether the caller wants a response from this very member, even if it is not ready.</summary>
+    internal bool MeansThisMember(ServerCall call) => ServesBeforeReady || call.GetHeader(GrpcHeaders.ThisMember) is "true";
+
     private static async Task<GrpcStatus> RefuseLaterAsync(GrpcStatus refusal)
     {
         await Task.Delay(s_pause);
         return refusal;
     }
+
+    /// <summary>Whether a member that is not ready serves the call. Its keys may be days old, so no caller gets them by chance.</summary>
+    private bool IsServedEarly(ServerCall call, Readiness readiness) =>
+        readiness >= RouteOf(call).From && AcceptsOldData(call) && (RouteOf(call).From < Readiness.Readable || MeansThisMember(call));
 
     private Rpc RouteOf(ServerCall call) => _routes[call.Method.Path];
 

@@ -17,6 +17,9 @@ internal static class Calls
 
     public static readonly CallOptions RequireLeader = new() { Metadata = s_requireLeader };
 
+    /// <summary>For a serializable read by a client that has one endpoint. The member serves it even if it has no quorum.</summary>
+    public static readonly CallOptions OfThisMember = Repeatable with { Metadata = new Metadata { { GrpcHeaders.ThisMember, "true" } } };
+
     public static async Task<TResponse> SendAsync<TRequest, TResponse>(
         this ICallInvoker invoker, GrpcMethod<TRequest, TResponse> method, TRequest request, CallOptions options, CancellationToken cancellationToken)
         where TRequest : IMessage

@@ -15,6 +15,9 @@ public static class GrpcHeaders
     /// <remarks>Not <c>grpc-status-details-bin</c>: in Go, a status with details is not equal to the same one without.</remarks>
     public const string Cure = "etcd-cure";
 
+    /// <summary>Our own request header, with the value <c>true</c>: the caller means this very member, even if it is not ready.</summary>
+    public const string ThisMember = "etcd-this-member";
+
     /// <summary>Whether a content type is <c>application/grpc</c>, alone or followed by <c>+subtype</c> or <c>;parameters</c>.</summary>
     public static bool IsGrpc(string? contentType) =>
         contentType is not null

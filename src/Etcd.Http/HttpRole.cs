@@ -9,6 +9,9 @@ public record HttpRole(RequestDelegate? Http)
     /// <summary>Gets small requests before <see cref="Http"/>; null if there is none.</summary>
     public IQuickHandler? Quick { get; init; }
 
+    /// <summary>Completes when the server wants gRPC clients. Until then, those that wait for its HTTP/2 preface get none.</summary>
+    public Task Ready { get; init; } = Task.CompletedTask;
+
     /// <summary>Its connections have a limit of their own and are evicted last, so that a full server answers health checks.</summary>
     public bool IsForMonitoring { get; init; }
 

@@ -32,6 +32,9 @@ public interface IMember
     /// <summary>Whether it serves every call.</summary>
     bool IsReady => Readiness == Readiness.Ready;
 
+    /// <summary>Completes when <see cref="IsReady"/> becomes true, and fails if it never will.</summary>
+    Task Ready => Task.CompletedTask;
+
     /// <summary>It does not serve because another member has other data, and no quorum confirms its own.</summary>
     bool DiffersFromPeers => false;
 

@@ -68,12 +68,14 @@ public sealed class GateTests(GateTests.RealRoutes routes) : IClassFixture<GateT
         const string Members = "/etcdserverpb.Cluster/MemberList", Maintenance = "/etcdserverpb.Maintenance/";
         IMember member = InterceptedMember.Wrap(new ScriptedMember(), "get_" + nameof(IMember.Readiness), _ => readiness);
         var gate = new MemberGate(member, new ApiMetrics(_registry), routes.All);
+        var serializable = new RangeRequest { Serializable = true };
         (string Name, GateCall Call)[] calls =
         [
             ("members", new GateCall(Members, MethodKind.Unary, new MemberListRequest())),
             ("snapshot", new GateCall(Maintenance + "Snapshot", MethodKind.ServerStreaming)),
             ("hash", new GateCall(Maintenance + "HashKV", MethodKind.Unary)),
-            ("local-read", new GateCall(RangePath, MethodKind.Unary, new RangeRequest { Serializable = true })),
+            ("local-read", new GateCall(RangePath, MethodKind.Unary, serializable, (GrpcHeaders.ThisMember, "true"))),
+            ("read-of-any-member", new GateCall(RangePath, MethodKind.Unary, serializable)),
             ("status", new GateCall(Maintenance + "Status", MethodKind.Unary)),
             ("read", new GateCall(RangePath, MethodKind.Unary, new RangeRequest())),
             ("agreed-members", new GateCall(Members, MethodKind.Unary, new MemberListRequest { Linearizable = true })),

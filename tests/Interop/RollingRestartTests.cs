@@ -15,7 +15,7 @@ public sealed class RollingRestartTests : IDisposable
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false });
     private volatile bool _isOver;
 
-    // On a busy machine its port opens before it is ready, and plain HTTP clients do not retry that rejection.
+    // On a busy machine its port opens before it is ready, and it then cuts the connections of v2 clients.
     private volatile EtcdProcess? _starting;
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;

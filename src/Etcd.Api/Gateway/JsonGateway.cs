@@ -29,15 +29,15 @@ public sealed class JsonGateway
 
     private readonly IMember _member;
     private readonly bool _isManaged;
-    private readonly ICallGate _gate;
+    private readonly MemberGate _gate;
     private readonly int _maxJsonBytes;
     private readonly CallRecorder _recorder;
     private readonly FrozenDictionary<string, GatewayRoute> _routes;
     private readonly GatewaySockets _sockets;
     private readonly ConcurrentDictionary<GatewayCall, bool> _streams = new();
-    private volatile bool _isStopping;
+    private readonly TaskCompletionSource _stopping = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    public JsonGateway(IMember member, ICallGate gate, CallRecorder recorder, ServerMethodTable methods, ApiOptions options)
+    internal JsonGateway(IMember member, MemberGate gate, CallRecorder recorder, ServerMethodTable methods, ApiOptions options)
     {
         (_member, _gate, _recorder, _isManaged) = (member, gate, recorder, options.IsManaged);
         _maxJsonBytes = (int)Math.Min(options.WatchFragmentBytes * 4 / 3, int.MaxValue); // Base64 makes four bytes of three.
@@ -63,7 +63,7 @@ public sealed class JsonGateway
     /// <summary>Ends all streams, also those that begin from now on; the server stops.</summary>
     public void EndStreams()
     {
-        _isStopping = true;
+        _stopping.TrySetResult();
         foreach (GatewayCall stream in _streams.Keys)
             stream.Abort(EtcdError.Stopped);
     }
@@ -112,7 +112,7 @@ public sealed class JsonGateway
         try
         {
             // Checked after the stream was added: a stop that began before is seen here, a later one finds the stream.
-            if (_isStopping)
+            if (_stopping.Task.IsCompleted)
                 call.Abort(EtcdError.Stopped);
             call.Start();
             GrpcStatus status = await AnswerAsync(call);
@@ -138,6 +138,8 @@ public sealed class JsonGateway
             if (call.Method.HasSingleRequest)
                 await call.ReadAsync(); // An empty body is an empty message.
             GrpcStatus entry = _gate.Enter(call);
+            if (entry == EtcdError.NotReady && !_gate.MeansThisMember(call))
+                entry = await EnterWhenReadyAsync(call);
             return entry.IsOk ? await call.Method.Handler(call) : entry;
         }
         catch (Exception problem) when (CallStatus.Of(problem, call.AbortStatus) is { } status)
@@ -148,6 +150,18 @@ public sealed class JsonGateway
         {
             call.Memory.Release();
         }
+    }
+
+    /// <summary>Keeps a call without a response until the member is ready, as Go's etcd does. Clients such as Patroni try another member
+    /// after a timeout or a broken connection, but not after an error.</summary>
+    private async Task<GrpcStatus> EnterWhenReadyAsync(GatewayCall call)
+    {
+        await Task.WhenAny(_member.Ready, _stopping.Task, Task.Delay(Timeout.Infinite, call.CancellationToken))
+            .ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        call.CancellationToken.ThrowIfCancellationRequested();
+        if (!_member.IsReady)
+            call.CutOff();
+        return _gate.Enter(call);
     }
 
     private static async Task RefuseAsync(HttpContext context, GrpcStatus status)

@@ -76,7 +76,9 @@ public sealed class KvClient : IKvClient
 
     /// <summary>A range read with every option that the request message has.</summary>
     public Task<RangeResponse> RangeAsync(RangeRequest request, CancellationToken cancellationToken = default) =>
-        _connection.SendAsync(KvMethods.Range, request, Calls.Repeatable, cancellationToken);
+        _connection.SendAsync(
+            KvMethods.Range, request, request.Serializable && _connection.Endpoints.Count == 1 ? Calls.OfThisMember : Calls.Repeatable,
+            cancellationToken);
 
     /// <summary>The same as <see cref="RangeAsync(RangeRequest, CancellationToken)"/>, as a stream of parts (etcd 3.7 and later).</summary>
     /// <remarks>Header, <c>more</c> and <c>count</c> come with the last part.</remarks>

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
+using Etcd.Networking;
 
 namespace Etcd.Grpc.Client;
 
@@ -25,7 +26,7 @@ internal sealed class PlainStream(Socket socket, GrpcTarget target, IWebProxy? p
     {
         try
         {
-            await base.WriteAsync(buffer, cancellationToken);
+            await base.WriteAsync(EarlyPreface.AskFor(buffer), cancellationToken);
         }
         catch (IOException) when (!cancellationToken.IsCancellationRequested)
         {

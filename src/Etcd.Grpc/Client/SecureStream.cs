@@ -61,7 +61,7 @@ internal sealed class SecureStream(Stream transport) : SslStream(transport)
     {
         try
         {
-            await base.WriteAsync(buffer, cancellationToken);
+            await base.WriteAsync(EarlyPreface.AskFor(buffer), cancellationToken);
         }
         catch (Exception problem) when (problem is IOException or InvalidOperationException)
         {

@@ -18,7 +18,7 @@ internal static class ClientListeners
         bool isSplit = options.ListenClientHttpUrls.Count > 0;
         bool namesUsers = options.ClientTls.ClientCertAuth;
         ListenerRole clients = isSplit ? ListenerRole.GrpcOnly : api.Http.ForClients(servesGrpc: true);
-        Add(options.ListenClientUrls, clients with { CertificateNamesUser = namesUsers }, ListenerKind.Client);
+        Add(options.ListenClientUrls, clients with { CertificateNamesUser = namesUsers, Ready = api.Ready }, ListenerKind.Client);
         Add(options.ListenClientHttpUrls, api.Http.ForClients(servesGrpc: false) with { CertificateNamesUser = namesUsers }, ListenerKind.Client);
         Add(options.ListenMetricsUrls, new ListenerRole(ServesGrpc: false, api.Http.HandleMetricsAsync) { IsForMonitoring = true }, ListenerKind.Metrics);
 

@@ -72,6 +72,8 @@ internal sealed class ConnectionMux(
         HttpRouter? http = role.Http is null ? null : new HttpRouter(role, connection.Features, client, log);
         IRequestRouter router = onTop?.Open(client, http) ?? http ?? throw new InvalidOperationException("the listener has nothing to serve");
         using var leaving = CancellationTokenSource.CreateLinkedTokenSource(closing, draining);
+        if (!role.Ready.IsCompleted && !await PrefaceDelay.WaitAsync(input, role.Ready, clock, leaving.Token))
+            return;
         await new Http2Connection(connection.Transport, socket, memory, connection.Abort, router, limits, clock, log)
             .RunAsync(leaving.Token);
     }

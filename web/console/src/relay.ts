@@ -11,6 +11,8 @@ export async function fetchFromMember(url: string, init: RequestInit = {}): Prom
   const headers = new Headers(init.headers);
   const secret = sessionStorage.getItem(secretKey);
   if (secret) headers.set(header, secret);
+  // Without it, a member that is not ready stays silent.
+  headers.set('Grpc-Metadata-Etcd-This-Member', 'true');
   const response = await fetch(url, { ...init, headers });
   relayed = response.headers.has(header);
   return response;

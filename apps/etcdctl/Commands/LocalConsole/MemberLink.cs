@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using Etcd.Cli;
 using Etcd.Client.Connections;
 using Etcd.Cryptography.Certificates;
+using Etcd.Grpc;
 using Etcd.Networking;
 using Etcd.Networking.Dialling;
 using Etcdctl.Globals;
@@ -48,6 +49,7 @@ internal sealed class MemberLink : IDisposable
             message.Content = new ByteArrayContent(request.Body);
         if (request.ContentType is not null)
             message.Content?.Headers.TryAddWithoutValidation("Content-Type", request.ContentType);
+        message.Headers.Add($"Grpc-Metadata-{GrpcHeaders.ThisMember}", "true");
         if (token is not null)
             message.Headers.TryAddWithoutValidation("Authorization", token);
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);

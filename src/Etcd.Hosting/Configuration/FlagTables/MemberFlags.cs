@@ -41,6 +41,10 @@ internal static class MemberFlags
         Integer("max-request-bytes", Member, 1_572_864, "Maximum client request size in bytes the server will accept.", static (o, v) => o.MaxRequestBytes = v),
         Unsigned("max-concurrent-streams", Member, uint.MaxValue, "Maximum concurrent streams that each client can open at a time.", static (o, v) => o.Grpc.MaxConcurrentStreams = (uint)Math.Min(v, uint.MaxValue)) with { Since = "3.4" },
         Bool("enable-grpc-gateway", Member, true, "Serve the v3 API as JSON under /v3/.", static (o, v) => o.Api.EnableGateway = v) with { Since = "3.4" },
+        Bool(
+            "serve-before-ready", Member, false,
+            "Let any client read and save this member's own data before it has reached its cluster. Clients then do not avoid it.",
+            static (o, v) => o.Api.ServesBeforeReady = v) with { Since = Setting.OnlyHere },
         Bool("enable-console", Member, true, "Serve a page about the cluster under /console/.", static (o, v) => o.Console.IsEnabled = v) with { Since = Setting.OnlyHere },
         Duration("grpc-keepalive-min-time", Member, "5s", "Minimum duration interval that a client should wait before pinging server.", static (o, v) => o.Grpc.KeepAliveMinTime = v),
         Duration("grpc-keepalive-interval", Member, "2h", "Frequency duration of server-to-client ping to check if a connection is alive (0 to disable).", static (o, v) => o.Grpc.KeepAliveInterval = v),

@@ -26,6 +26,7 @@ public sealed class EtcdApi : IDisposable
     private readonly IMember _member;
     private readonly ApiOptions _options;
     private readonly TimeProvider _clock;
+    private readonly WatchService _watches;
     private readonly V2Endpoints? _v2;
     private readonly OpenKeysWarning? _openKeys;
     private readonly JsonGateway? _gateway;
@@ -56,7 +57,9 @@ public sealed class EtcdApi : IDisposable
         Security = new SecurityFacts(member, options, clock);
         Traffic = new TrafficCounter(member, clock);
         Records.Add(Traffic);
-        Routes = [.. CreateRoutes(callers, metrics, registry)];
+        var headers = new ResponseHeaders(member);
+        _watches = new WatchService(member, callers, Records, headers, metrics, options, clock);
+        Routes = [.. CreateRoutes(callers, headers, metrics, registry)];
         var gate = new MemberGate(member, metrics, Routes)
         {
             Cures = new RefusalCures(member, options),
@@ -120,11 +123,13 @@ public sealed class EtcdApi : IDisposable
     public Task WatchLeaderAsync(GrpcHost host, CancellationToken cancellationToken) =>
         new LeaderWatchdog(_member, () => host.Streams.Concat(_gateway?.Streams ?? []), _options.ElectionTimeout, _clock).RunAsync(cancellationToken);
 
-    /// <summary>Ends HTTP watches and the waits for locks, which the host does not know as streams; the server stops.</summary>
-    public Task EndWaitingRequestsAsync()
+    /// <summary>Prepares all watches for the server's stop. Then ends HTTP watches and the waits for locks, which the host does not know as
+    /// streams.</summary>
+    public async Task EndWaitingRequestsAsync()
     {
+        await _watches.NotifyBeforeEndAsync();
         _gateway?.EndStreams();
-        return Task.WhenAll(_stopping.CancelAsync(), _v2?.EndWatchesAsync() ?? Task.CompletedTask);
+        await Task.WhenAll(_stopping.CancelAsync(), _v2?.EndWatchesAsync() ?? Task.CompletedTask);
     }
 
     public void Dispose()
@@ -133,10 +138,9 @@ public sealed class EtcdApi : IDisposable
         _v2?.Dispose();
     }
 
-    private IEnumerable<Rpc> CreateRoutes(Callers callers, ApiMetrics metrics, MetricRegistry registry)
+    private IEnumerable<Rpc> CreateRoutes(Callers callers, ResponseHeaders headers, ApiMetrics metrics, MetricRegistry registry)
     {
         var times = new ReadTimes(registry, _options, _clock);
-        var headers = new ResponseHeaders(_member);
         var space = new SpaceGuard(_member);
         var requests = new KvRequests(_member, callers, space, times, _options);
         var ownKv = new InProcessKv(_member, requests, callers, _stopping.Token);
@@ -144,7 +148,7 @@ public sealed class EtcdApi : IDisposable
         return
         [
             .. new KvService(_member, requests, Rights, callers, headers, times, _options, sender).Routes,
-            .. new WatchService(_member, callers, Records, headers, metrics, _options, _clock).Routes,
+            .. _watches.Routes,
             .. new LeaseService(_member, Rights, callers, headers, space, metrics).Routes,
             .. new ClusterService(_member, Rights, callers, headers).Routes,
             .. new InvitationService(_options.Inviter, Rights, headers).Routes,

@@ -12,6 +12,8 @@ namespace Etcd.Api.Watching;
 /// <summary>etcdserverpb.Watch (docs/formats/api.md#watch).</summary>
 internal sealed class WatchService
 {
+    private static readonly TimeSpan s_notificationLimit = TimeSpan.FromSeconds(1);
+
     private readonly IMember _member;
     private readonly Callers _callers;
     private readonly CallRecords _records;
@@ -39,6 +41,11 @@ internal sealed class WatchService
             Verb = Verbs.WatchStream,
         },
     ];
+
+    /// <summary>Tells the clients of quiet watches where they can resume, because the server is about to end their streams.</summary>
+    public async Task NotifyBeforeEndAsync() =>
+        await Task.WhenAll(_sessions.Keys.Select(static session => session.NotifyBeforeEndAsync()))
+            .WaitAsync(s_notificationLimit, _clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     private async ValueTask<GrpcStatus> WatchAsync(ServerCall call)
     {

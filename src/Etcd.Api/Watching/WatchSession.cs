@@ -42,6 +42,7 @@ internal sealed class WatchSession : IAsyncDisposable
     private readonly WatchStream _stream;
     private readonly WatchGuard _guard;
     private ITimer? _progressTimer;
+    private TaskCompletionSource? _lastNotification;
     private Exception? _readFailure;
     private Task _reading = Task.CompletedTask;
 
@@ -72,7 +73,9 @@ internal sealed class WatchSession : IAsyncDisposable
         {
             try
             {
+                TaskCompletionSource? queued = Volatile.Read(ref _lastNotification);
                 await SendQueuedAsync();
+                queued?.TrySetResult();
             }
             catch (EtcdException failure)
             {
@@ -93,6 +96,18 @@ internal sealed class WatchSession : IAsyncDisposable
 
     /// <summary>Users, roles or rights changed: watches without events must be checked, too. Thread-safe.</summary>
     public void AuthChanged() => _wake.Set();
+
+    /// <summary>Sends the notifications of <see cref="WatchStream.NotifyBeforeEnd"/>. Thread-safe.</summary>
+    /// <returns>A task that completes when they are sent. It never does if the client has left or does not read.</returns>
+    public Task NotifyBeforeEndAsync()
+    {
+        if (!_stream.NotifyBeforeEnd())
+            return Task.CompletedTask;
+        var sent = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Volatile.Write(ref _lastNotification, sent);
+        _wake.Set();
+        return sent.Task;
+    }
 
     public async ValueTask DisposeAsync()
     {

@@ -205,7 +205,8 @@ public sealed class Watcher : IAsyncDisposable
             NextRevision = response.Events[^1].Kv.ModRevision + 1;
         else if (response.Header.Revision >= NextRevision)
             NextRevision = response.Header.Revision + 1;
-        return true;
+        // A stopping member reports progress unasked. A response to a request for progress has the id -1.
+        return response.Events.Count > 0 || _options.ProgressNotify || response.WatchId < 0;
     }
 
     // Before the watch has worked, Unknown is more likely the answer of a server that is not etcd.

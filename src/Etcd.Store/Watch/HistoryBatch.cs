@@ -69,6 +69,7 @@ internal sealed class HistoryBatch
         if (!_events.TryGetValue(watcher, out var events))
             return Math.Max(watcher.NextRevision, _nextRevision);
         watcher.HadEvent = true;
+        watcher.KnownRevision = events[^1].Revision.Main;
         for (int end = 0; end < events.Count;)
         {
             (int first, long revision) = (end, events[end].Revision.Main);

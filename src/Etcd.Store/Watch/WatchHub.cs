@@ -213,7 +213,10 @@ public sealed class WatchHub : IDisposable
                 return -1;
             }
             long id = request.WatchId != 0 ? request.WatchId : TakeId(stream);
-            var watcher = new Watcher(stream, id, key, end, single, request.Flags, request.StartRevision);
+            var watcher = new Watcher(stream, id, key, end, single, request.Flags, request.StartRevision)
+            {
+                KnownRevision = request.StartRevision > 0 ? request.StartRevision - 1 : _revision,
+            };
             stream.Watchers.Add(id, watcher);
             stream.Queue.Add(new WatchPiece { Created = true, WatchId = id, HeaderRevision = _revision }, closesPieces: false);
             Tell(WatchChange.Created, watcher);
@@ -261,6 +264,18 @@ public sealed class WatchHub : IDisposable
                     stream.Queue.Add(new WatchPiece { WatchId = watcher.Id, HeaderRevision = _revision }, closesPieces: true);
                 watcher.HadEvent = false;
             }
+        }
+    }
+
+    internal bool NotifyBeforeEnd(WatchStream stream)
+    {
+        long compacted = Store.CompactedRevision;
+        lock (_lock)
+        {
+            Watcher[] quiet = [.. stream.Watchers.Values.Where(watcher => watcher.KnownRevision < compacted && IsInSync(watcher))];
+            foreach (Watcher watcher in quiet)
+                stream.Queue.Add(new WatchPiece { WatchId = watcher.Id, HeaderRevision = _revision }, closesPieces: true);
+            return quiet.Length > 0;
         }
     }
 
@@ -444,6 +459,7 @@ public sealed class WatchHub : IDisposable
     private void Queue(Watcher watcher, ReadOnlySpan<FoundEvent> events)
     {
         watcher.HadEvent = true;
+        watcher.KnownRevision = events[0].Revision.Main;
         if (watcher.Stream.Queue.TryAdd(watcher, events))
             return;
         FallBehind(watcher, events[0].Revision.Main);

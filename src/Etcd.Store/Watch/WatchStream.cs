@@ -60,6 +60,11 @@ public sealed class WatchStream : IDisposable
             _hub.NotifyProgress(this);
     }
 
+    /// <summary>Queues a progress notification for each watch whose client would otherwise resume at a compacted revision. Other watches
+    /// get none, because their clients may not expect a response without events.</summary>
+    /// <returns>Whether there was such a watch.</returns>
+    public bool NotifyBeforeEnd() => _hub.NotifyBeforeEnd(this);
+
     /// <summary>Takes the next response. One that is <see cref="WatchPiece.Stored"/> must go through <see cref="Measure"/>.</summary>
     /// <returns>False if none waits; the callback given to <see cref="WatchHub.OpenStream"/> tells when one does.</returns>
     public bool TryRead(out WatchPiece piece)

@@ -56,6 +56,9 @@ internal sealed class Watcher(WatchStream stream, long id, byte[] key, byte[]? e
     /// <summary>An event was queued since the last progress tick.</summary>
     public bool HadEvent { get; set; }
 
+    /// <summary>The revision up to which its client knows that it has all events: that of its start, or of its last event.</summary>
+    public long KnownRevision { get; set; }
+
     /// <summary>Its neighbours in a <see cref="WatcherList"/>.</summary>
     public Watcher? Before { get; set; }
 

@@ -42,6 +42,9 @@ public sealed record ApiOptions
     /// <summary>The operator has set <c>--enable-v2</c>, so v2 keys stay open under v3's authentication, as in Go's etcd.</summary>
     public bool IsV2Explicit { get; init; }
 
+    /// <summary><c>--auth-legacy-clients</c>.</summary>
+    public bool AdmitsLegacyClients { get; set; }
+
     /// <summary><c>--serve-before-ready</c>.</summary>
     public bool ServesBeforeReady { get; set; }
 

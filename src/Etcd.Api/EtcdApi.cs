@@ -53,7 +53,7 @@ public sealed class EtcdApi : IDisposable
         }
         var pipeline = new RequestPipeline(member, Limits, Recorder, Records);
         var callers = new Callers(member);
-        Rights = new Rights(member, callers, options);
+        Rights = new Rights(member, callers, options, clock);
         Security = new SecurityFacts(member, options, clock);
         Traffic = new TrafficCounter(member, clock);
         Records.Add(Traffic);
@@ -81,6 +81,7 @@ public sealed class EtcdApi : IDisposable
         Http.Add(_gateway?.Routes ?? []);
         MemberChecks.Declare(member, options.Log);
         _openKeys?.Declare(member.Health);
+        Rights.Legacy.Declare(member.Health);
         HealthMetrics.Register(member.Health, registry, Http.AdminMetrics);
         registry.AddSampledCounter("etcd_server_log_lines_lost_total", "Log lines that an output rejected.", () => options.Log.Loss.Lines);
     }
@@ -150,7 +151,7 @@ public sealed class EtcdApi : IDisposable
             .. new KvService(_member, requests, Rights, callers, headers, times, _options, sender).Routes,
             .. _watches.Routes,
             .. new LeaseService(_member, Rights, callers, headers, space, metrics).Routes,
-            .. new ClusterService(_member, Rights, callers, headers).Routes,
+            .. new ClusterService(_member, Rights, headers).Routes,
             .. new InvitationService(_options.Inviter, Rights, headers).Routes,
             .. new MaintenanceService(_member, Rights, callers, headers, metrics, _clock, _options.Log).Routes,
             .. new EncryptionService(_member, Rights, headers).Routes,

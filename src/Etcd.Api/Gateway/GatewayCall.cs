@@ -73,6 +73,7 @@ internal sealed class GatewayCall : ServerCall, IDisposable
     public override string? GetHeader(string name) => name switch
     {
         "authorization" => First("Authorization") ?? First(MetadataPrefix + name),
+        "user-agent" => First(name),
         _ => First(MetadataPrefix + name),
     };
 

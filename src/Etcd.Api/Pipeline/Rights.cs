@@ -1,3 +1,4 @@
+using Etcd.Api.Security;
 using Etcd.Grpc.Server;
 using Etcd.Protocol.Auth;
 using Etcd.Protocol.Errors;
@@ -11,8 +12,10 @@ namespace Etcd.Api.Pipeline;
 
 /// <summary>The rights that routes can need while authentication is on (docs/security.md#routes).</summary>
 /// <remarks>They keep callers from the member's memory and log. What applies an entry, or reads after a barrier, checks again.</remarks>
-public sealed class Rights(IMember member, Callers callers, ApiOptions options)
+public sealed class Rights(IMember member, Callers callers, ApiOptions options, TimeProvider clock)
 {
+    internal LegacyClients Legacy { get; } = new(options.AdmitsLegacyClients, clock);
+
     public static Right Anybody { get; } = static _ => default;
 
     /// <summary>It carries requests that are authorized one by one: the messages of a stream, or the calls of the JSON gateway.</summary>

@@ -59,6 +59,7 @@ public sealed class SecurityFacts(IMember member, ApiOptions options, TimeProvid
             Enabled = view.Enabled,
             HasRootUser = view.Users.ContainsKey("root"),
             UsersWithPassword = view.Users.Values.Count(static user => !user.Password.IsEmpty),
+            AdmitsLegacyClients = options.AdmitsLegacyClients,
             ServesV2 = options.EnableV2,
             V2KeysOpen = options.EnableV2 && (options.IsV2Explicit || !view.Enabled) && guestsHaveRights,
         };

@@ -9,9 +9,11 @@ using Etcd.Store.Membership;
 namespace Etcd.Api.Services;
 
 /// <summary>etcdserverpb.Cluster. Compat: its response headers carry no revision.</summary>
-internal sealed class ClusterService(IMember member, Rights rights, Callers callers, ResponseHeaders headers)
+internal sealed class ClusterService(IMember member, Rights rights, ResponseHeaders headers)
 {
     private const string Service = "etcdserverpb.Cluster";
+
+    private readonly Right _mayList = rights.Legacy.ForMemberList(rights.User);
 
     public IEnumerable<Rpc> Routes =>
     [
@@ -20,7 +22,7 @@ internal sealed class ClusterService(IMember member, Rights rights, Callers call
         new(Service, "MemberUpdate", UpdateAsync) { Right = rights.RootAfterCatchingUp, Cost = Costs.Small, Verb = Verbs.MemberUpdate },
         new(Service, "MemberList", ListAsync)
         {
-            Right = rights.User, Cost = Costs.Small, Verb = Verbs.MemberList, From = Readiness.HasData,
+            Right = _mayList, Cost = Costs.Small, Verb = Verbs.MemberList, From = Readiness.HasData,
             AcceptsOldData = static call => !call.Parse(MemberListRequest.Parser).Linearizable,
         },
         new(Service, "MemberPromote", PromoteAsync) { Right = rights.RootAfterCatchingUp, Cost = Costs.Small, Verb = Verbs.MemberPromote },
@@ -32,7 +34,9 @@ internal sealed class ClusterService(IMember member, Rights rights, Callers call
         if (request.Linearizable)
         {
             await member.ReadBarrierAsync(call.CancellationToken);
-            await callers.RequireUserAsync(call); // Authentication may have been enabled in what was applied meanwhile.
+            // Authentication may have been enabled in what was applied meanwhile.
+            if (await _mayList(call) is { } denial)
+                return denial;
         }
         var response = new MemberListResponse { Header = headers.Create(0) };
         response.Members.AddRange(member.Cluster.Current.Members.Select(ToMessage));

@@ -35,7 +35,10 @@ internal sealed class KvService(
             NeedsLeader = true,
             EndsByItself = true,
         },
-        new(Service, "Compact", CompactAsync) { Right = rights.Compactor, Cost = Costs.Small, Verb = Verbs.Compact },
+        new(Service, "Compact", CompactAsync)
+        {
+            Right = rights.Legacy.ForCompaction(rights.Compactor), Cost = Costs.Small, Verb = Verbs.Compact,
+        },
     ];
 
     private static Verb VerbOfTxn(Call call)

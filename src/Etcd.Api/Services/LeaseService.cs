@@ -73,10 +73,16 @@ internal sealed class LeaseService(IMember member, Rights rights, Callers caller
     /// <exception cref="RpcException">What the client sends is not a message.</exception>
     private async ValueTask<GrpcStatus> RenewAllAsync(ServerCall call)
     {
+        Right mayRenew = rights.Legacy.ForRenewal(async _ =>
+        {
+            await RequireLeaseKeysAsync(call, call.Parse(LeaseKeepAliveRequest.Parser).ID, write: true);
+            return null;
+        });
         while (await call.ReadAsync())
         {
             LeaseKeepAliveRequest request = call.Parse(LeaseKeepAliveRequest.Parser);
-            await RequireLeaseKeysAsync(call, request.ID, write: true);
+            if (member.Auth.Current.Enabled && await mayRenew(call) is { } denial)
+                return denial;
             // Compat: the header shows the revision from before the renewal.
             var response = new LeaseKeepAliveResponse { Header = headers.Create(), ID = request.ID };
             response.TTL = await member.RenewLeaseAsync(request.ID, call.CancellationToken);

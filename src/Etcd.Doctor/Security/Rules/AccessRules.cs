@@ -11,6 +11,7 @@ internal static class AccessRules
     public static IEnumerable<Rule> All =>
     [
         new("authentication", "Authentication is on", ["TOB-ETCD-016"], static cluster => [Authenticates(cluster)]),
+        new("legacy-clients", "No call is exempt from authentication for old clients", [], ClosesLegacyCalls),
         new("v2-api", "The v2 API is off, or needs a user", [], ClosesV2),
         new("password-length", "No user has a short password", ["TOB-ETCD-008"], static cluster => [HasNoShortPasswords(cluster)]),
         new("passwords-in-log", "Passwords are hashed before they enter the write-ahead log", ["TOB-ETCD-012"], HashesPasswords),
@@ -35,6 +36,16 @@ internal static class AccessRules
             "every client that can connect may read and change everything",
             new Fix("give every client a user first (docs/users.md), because requests without one are rejected afterwards", command));
     }
+
+    private static IReadOnlyList<Observation> ClosesLegacyCalls(Inspection cluster) => cluster.Each(static report =>
+    {
+        if (!report.Auth.AdmitsLegacyClients)
+            return Passed("--auth-legacy-clients is off");
+        Fix fix = Fixes.Set(report.Process, [new("auth-legacy-clients", "false")]);
+        return Failed(
+            "--auth-legacy-clients lets callers without a login list the members and renew any lease",
+            fix with { Advice = $"upgrade the clients that need it (Patroni to 4.1.1 or later), then {fix.Advice}" });
+    });
 
     private static IReadOnlyList<Observation> ClosesV2(Inspection cluster) => cluster.Each(
         static report => report.Auth switch

@@ -48,6 +48,10 @@ internal static class SecurityFlags
         Set("host-whitelist", Security, "*", "Acceptable hostnames from HTTP client requests, if server is not secure (empty or * means allow all).", static (o, v) => o.HostWhitelist = v),
         Text("auth-token", Security, "simple", "Specify a v3 authentication token type and its options ('simple' or 'jwt').", static (o, v) => o.Member.AuthToken = v),
         Integer("auth-token-ttl", Security, 300, "Time (in seconds) of the auth-token-ttl.", static (o, v) => o.AuthTokenTtl = v) with { Since = "3.4" },
+        Bool(
+            "auth-legacy-clients", Security, false,
+            "Let callers without a valid login list the members and renew leases, as Patroni before 4.1.1 does.",
+            static (o, v) => o.Api.AdmitsLegacyClients = v) with { Since = Setting.OnlyHere },
         Integer("bcrypt-cost", Security, 10, "Specify the cost / strength of the bcrypt algorithm for hashing auth passwords. Valid values are between 4 and 31.", static (o, v) => o.Member.BcryptCost = v) with { Since = "3.4" },
     ];
 }

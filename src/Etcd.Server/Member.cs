@@ -219,7 +219,7 @@ public sealed class Member : IMember, IAsyncDisposable
         Tokens = tokens.CreateDirectory(() => _rooms.Auth.Current, () => _applied.Index, options.RequestTimeout);
 
         // What happens by the clock.
-        var leaseWorker = new LeaseWorker(_rooms.Leases, _proposer, uptime, _end, clock, log.For("server/leases"));
+        var leaseWorker = new LeaseWorker(_rooms.Leases, _proposer, capabilities, uptime, _end, clock, log.For("server/leases"));
         var autoCompactor = new AutoCompactor(
             options.AutoCompactionPeriod,
             options.AutoCompactionRevisions,

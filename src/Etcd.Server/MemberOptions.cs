@@ -208,6 +208,9 @@ public sealed record MemberOptions
     /// <summary>How long a client waits for its proposal at most: 5 s + 2 × election timeout.</summary>
     public TimeSpan RequestTimeout => TimeSpan.FromSeconds(5) + 2 * ElectionTimeout;
 
+    /// <summary>How often the remaining time of long leases is logged. Only tests and the simulator change it.</summary>
+    public TimeSpan LeaseCheckpointInterval { get; init; } = TimeSpan.FromMinutes(5);
+
     /// <summary>A lease must outlive an election.</summary>
     public long MinimumLeaseSeconds => (long)Math.Ceiling(1.5 * ElectionTimeout.TotalSeconds);
 

@@ -62,6 +62,7 @@ internal sealed class LeaseClient(int number, World world)
         for (int left = _chance.Below(12); left > 0 && !world.LoadIsOver; left--)
         {
             await world.PauseAsync(_process, lease.Ttl * _chance.Between(10, 60) / 100);
+            CheckCheckpoint(lease);
             TimeSpan invoked = world.Scheduler.Now;
             CallAnswer<long> answer = await CallAsync(member => member.RenewLeaseAsync(lease.Id, CancellationToken.None).AsTask());
             if (answer is { Fate: CallFate.Answered, Value: > 0 })
@@ -71,6 +72,20 @@ internal sealed class LeaseClient(int number, World world)
             else if (answer is { Fate: CallFate.Answered, Value: 0 })
                 return;
         }
+    }
+
+    /// <summary>Checks that the lease would last as promised if the leader changed at this moment.</summary>
+    private void CheckCheckpoint(LeaseLife lease)
+    {
+        // Any member but the undisputed leader may still have a checkpoint that the log has reset.
+        if (world.Leader?.Running is not { Leases.IsPrimary: true } leader
+            || !world.Members.TrueForAll(machine => machine.Running?.RaftTerm == leader.RaftTerm))
+        {
+            return;
+        }
+        TimeSpan promised = lease.PromisedUntil - world.Scheduler.Now;
+        if (leader.Leases.ListCheckpoints().Exists(saved => saved.LeaseId == lease.Id && saved.RemainingSeconds < promised.TotalSeconds))
+            world.Findings.Add("lease: checkpoint undoes a renewal", $"lease {lease.Id:x} was promised {promised.TotalSeconds:F3} s more");
     }
 
     private async Task RevokeAsync(LeaseLife lease)

@@ -48,6 +48,9 @@ internal enum PlantedBug
     /// <summary>A new leader lets leases run on with less than their TTL.</summary>
     LeaseEndsEarlyAfterPromotion,
 
+    /// <summary>A renewal is acknowledged while an older checkpoint of its lease is on its way into the log.</summary>
+    RenewalOvertakesCheckpoint,
+
     /// <summary>A new leader lets the leases that it finds run on for a day.</summary>
     LeaseNeverEndsAfterPromotion,
 

@@ -186,6 +186,7 @@ internal sealed class ClusterRun
         InitialCluster = cluster,
         SnapshotCount = (ulong)chance.Between(10, 400),
         SnapshotCatchUpEntries = (ulong)chance.Between(1, 100),
+        LeaseCheckpointInterval = TimeSpan.FromSeconds(1),
         WalSegmentBytes = chance.Between(8, 200) << 10,
         Backend = new BackendOptions { BatchInterval = TimeSpan.FromMilliseconds(chance.Between(5, 400)), BatchLimit = chance.Between(5, 2000) },
         CompactionBatchLimit = chance.Between(2, 100),

@@ -13,7 +13,7 @@ internal static class FeatureGates
     /// <param name="Get">What <paramref name="Set"/> has set.</param>
     private sealed record Gate(string Name, bool IsOn, Action<ServerOptions, bool>? Set, string? WhyFixed = null, Func<ServerOptions, bool>? Get = null);
 
-    private const string Checkpoints = "the remaining time of a lease is always saved every five minutes; "
+    private const string Checkpoints = "the remaining time of a lease is saved every five minutes unless a member runs Go's etcd; "
         + "a new leader restarts a lease from the last saved time, and a shorter lease from its full TTL";
 
     private static readonly Gate[] s_gates =

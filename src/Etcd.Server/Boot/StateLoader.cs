@@ -143,6 +143,7 @@ internal sealed class StateLoader(
         {
             MinimumTtlSeconds = options.MinimumLeaseSeconds,
             ExpiredRetryInterval = options.RequestTimeout,
+            CheckpointInterval = options.LeaseCheckpointInterval,
             Granted = observer.LeaseGranted,
         };
         var keys = new MvccOptions { CompactionBatchLimit = options.CompactionBatchLimit, Memory = memory };

@@ -29,6 +29,9 @@ internal sealed class ClusterCapabilities(
     /// <summary>Every member is connected and has said that it runs this program, in whatever build.</summary>
     public bool AreAllOurs => Others.All(member => CurrentProgram(member) is { Features: not null });
 
+    /// <summary>Some member ran Go's etcd when it last responded.</summary>
+    public bool HasGoMember => Others.Any(member => _findings.GetValueOrDefault(member.Id)?.Program is { Features: null });
+
     private IEnumerable<StoredMember> Others => cluster.Current.Members.Where(member => member.Id != memberId);
 
     /// <summary>To be called before each use of a feature. Asks only the members that are not known to have it.</summary>

@@ -99,7 +99,7 @@ internal sealed class LeaseCalls(
                 case RenewOutcome.NeedsCheckpointReset:
                     await ResetCheckpointAsync(leaseId, cancellationToken);
                     break;
-                case RenewOutcome.NotPrimary or RenewOutcome.Expired:
+                case RenewOutcome.NotPrimary or RenewOutcome.Expired or RenewOutcome.CheckpointPending:
                     return null;
                 default:
                     throw new InvalidOperationException("unknown renewal outcome");
@@ -145,7 +145,7 @@ internal sealed class LeaseCalls(
             throw new EtcdException(error);
     }
 
-    /// <summary>No leader here yet, or a revocation is on its way.</summary>
+    /// <summary>No leader here yet, or a revocation or checkpoint is on its way.</summary>
     private async ValueTask WaitAsync(long started, CancellationToken cancellationToken)
     {
         if (clock.GetElapsedTime(started) > patience)

@@ -2,22 +2,26 @@ using Etcd.Foundation;
 using Etcd.Foundation.Logging;
 using Etcd.Protocol.Rpc;
 using Etcd.Server.Applying;
+using Etcd.Server.Capabilities;
 using Etcd.Server.Leading;
 using Etcd.Server.Proposals;
 using Etcd.Server.Workers;
 using Etcd.Store.Apply;
 using Etcd.Store.Lease;
 using Google.Protobuf;
-using LeaseCheckpoint = Etcd.Protocol.Rpc.LeaseCheckpoint;
+using LeaseCheckpoint = Etcd.Store.Lease.LeaseCheckpoint;
 
 namespace Etcd.Server.Leases;
 
 /// <summary>What the leader does for leases: turns expired ones into LeaseRevoke proposals and long ones into
 /// checkpoints, so that a lease never lives longer because the leader changed.</summary>
-internal sealed class LeaseWorker(Lessor leases, Proposer proposer, Uptime uptime, MemberEnd end, TimeProvider clock, Logger log)
+internal sealed class LeaseWorker(
+    Lessor leases, Proposer proposer, ClusterCapabilities capabilities, Uptime uptime, MemberEnd end, TimeProvider clock, Logger log)
 {
     /// <summary>etcd's scan interval.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
+
+    private const int CheckpointsPerScan = 1000;
 
     // Revocations go in small rounds, each after the one before is applied: a client's write waits for one round at most.
     private const int RevocationsPerRound = 100;
@@ -33,13 +37,32 @@ internal sealed class LeaseWorker(Lessor leases, Proposer proposer, Uptime uptim
     public void Scan(LeaderTerm term)
     {
         RevokeExpiredAsync(Interlocked.Increment(ref _scans), term).ReportFailure("lease expiry", end, log);
-        List<Store.Lease.LeaseCheckpoint> due = leases.DueCheckpoints(uptime.Now);
-        if (due.Count == 0)
-            return;
+        CheckpointAsync(term).ReportFailure("lease checkpoints", end, log);
+    }
+
+    private static LeaseCheckpoint Reset(LeaseCheckpoint checkpoint) => checkpoint with { RemainingSeconds = 0 };
+
+    private async Task CheckpointAsync(LeaderTerm term)
+    {
+        List<LeaseCheckpoint> due = leases.DueCheckpoints(uptime.Now, CheckpointsPerScan);
+        // Compat: by default a Go leader never resets a checkpoint. It would confirm each renewal, and extend by the old remainder only.
+        List<LeaseCheckpoint> proposed =
+            capabilities.HasGoMember ? [.. due.Concat(leases.ListCheckpoints().Take(CheckpointsPerScan)).Select(Reset)] : due;
+        while (proposed.Count > 0 && !await ProposeAsync(proposed, term))
+        {
+            // A proposal that has timed out may still be applied. Only a later reset makes sure that it does not count.
+            proposed = due.ConvertAll(Reset);
+            await Task.Delay(Interval, clock, term.Cancellation);
+        }
+        leases.SettleCheckpoints(due);
+    }
+
+    private Task<bool> ProposeAsync(List<LeaseCheckpoint> checkpoints, LeaderTerm term)
+    {
         var request = new LeaseCheckpointRequest();
-        request.Checkpoints.AddRange(due.Select(static c => new LeaseCheckpoint { ID = c.LeaseId, RemainingTTL = c.RemainingSeconds }));
-        ProposeAsync(RequestKind.LeaseCheckpoint, request, term, "failed to checkpoint leases", ("leases", due.Count))
-            .ReportFailure("lease checkpoints", end, log);
+        foreach ((long id, long seconds) in checkpoints)
+            request.Checkpoints.Add(new Protocol.Rpc.LeaseCheckpoint { ID = id, RemainingTTL = seconds });
+        return ProposeAsync(RequestKind.LeaseCheckpoint, request, term, "failed to checkpoint leases", ("leases", checkpoints.Count));
     }
 
     private async Task RevokeExpiredAsync(int scan, LeaderTerm term)
@@ -54,23 +77,26 @@ internal sealed class LeaseWorker(Lessor leases, Proposer proposer, Uptime uptim
         }
     }
 
-    private Task RevokeAsync(long id, LeaderTerm term)
+    private Task<bool> RevokeAsync(long id, LeaderTerm term)
     {
         LogField lease = ("lease-id", $"{id:x16}");
         log.Debug("a lease has expired; revoking it", lease);
         return ProposeAsync(RequestKind.LeaseRevoke, new LeaseRevokeRequest { ID = id }, term, "failed to revoke lease", lease);
     }
 
-    /// <summary>A proposal that fails is made again by a later scan, so the failure is only logged.</summary>
-    private async Task ProposeAsync(RequestKind kind, IMessage request, LeaderTerm term, string failure, LogField about)
+    /// <summary>A proposal that fails is made again later, so the failure is only logged.</summary>
+    /// <returns>Whether it was applied.</returns>
+    private async Task<bool> ProposeAsync(RequestKind kind, IMessage request, LeaderTerm term, string failure, LogField about)
     {
         try
         {
             await proposer.CarryOutAsLeaderAsync(kind, request, term);
+            return true;
         }
         catch (Exception problem) when (problem is not (OperationCanceledException or InvariantException))
         {
             log.Warn(failure, about, ("error", problem.Message));
+            return false;
         }
     }
 }

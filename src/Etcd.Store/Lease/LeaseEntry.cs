@@ -27,6 +27,9 @@ internal sealed class LeaseEntry(long id, long ttlSeconds, long checkpointSecond
     /// <summary>When the next checkpoint is due. Queued times that differ from it are stale.</summary>
     public TimeSpan CheckpointAt { get; set; } = Forever;
 
+    /// <summary>A checkpoint has been taken and may still be on its way into the log.</summary>
+    public bool HasPendingCheckpoint { get; set; }
+
     /// <summary>Place in the expiry heap; -1 if it is not there.</summary>
     public int HeapIndex { get; set; } = -1;
 
@@ -37,7 +40,9 @@ internal sealed class LeaseEntry(long id, long ttlSeconds, long checkpointSecond
 
     public void Refresh(TimeSpan now, TimeSpan extend) => Expiry = now + extend + TimeSpan.FromSeconds(RemainingSeconds);
 
-    public void NeverExpire() => Expiry = Forever;
+    public void Renew(TimeSpan now) => Expiry = now + TimeSpan.FromSeconds(TtlSeconds);
+
+    public void NeverExpire() => (Expiry, HasPendingCheckpoint) = (Forever, false);
 
     public void AddKey(byte[] key)
     {

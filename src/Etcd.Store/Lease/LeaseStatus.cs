@@ -25,6 +25,9 @@ public enum RenewOutcome
     /// <summary>The lease carries a checkpoint. Propose LeaseCheckpoint with remaining TTL 0 first, then renew again:
     /// a new leader would otherwise start from the old remainder.</summary>
     NeedsCheckpointReset,
+
+    /// <summary>A checkpoint from before this renewal is on its way into the log. Ask again: a reset could overtake it.</summary>
+    CheckpointPending,
 }
 
 /// <summary>One entry of a LeaseCheckpoint request.</summary>

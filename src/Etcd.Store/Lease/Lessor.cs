@@ -150,7 +150,8 @@ public sealed class Lessor : ILeaseKeys
             if (!_leases.TryGetValue(checkpoint.LeaseId, out LeaseEntry? lease))
                 return;
             lease.CheckpointSeconds = checkpoint.RemainingSeconds;
-            if (persist)
+            // After a downgrade, the database may hold a checkpoint although new ones are not stored.
+            if (persist || checkpoint.RemainingSeconds == 0)
                 Store(lease, checkpoint.RemainingSeconds);
             if (_isPrimary)
                 ScheduleCheckpoint(lease, now);
@@ -256,10 +257,15 @@ public sealed class Lessor : ILeaseKeys
             // Its revocation may be in the log already: renewing now would promise time that the lease does not have.
             if (lease.Expiry <= now)
                 return RenewOutcome.Expired;
+            // Extended at once, so that it does not expire while the response waits for the log.
+            lease.Renew(now);
+            _expiries.AddOrMove(lease, lease.Expiry);
+            bool isPending = lease.HasPendingCheckpoint;
+            Planted.Bug("RenewalOvertakesCheckpoint", ref isPending, wrong: false);
+            if (isPending)
+                return RenewOutcome.CheckpointPending;
             if (_options.CheckpointInterval is not null && lease.CheckpointSeconds > 0)
                 return RenewOutcome.NeedsCheckpointReset;
-            lease.Refresh(now, TimeSpan.Zero);
-            _expiries.AddOrMove(lease, lease.Expiry);
             ttlSeconds = lease.TtlSeconds;
             _counts = _counts with { Renewed = _counts.Renewed + 1 };
             return RenewOutcome.Renewed;
@@ -349,7 +355,8 @@ public sealed class Lessor : ILeaseKeys
         return expired;
     }
 
-    /// <summary>Checkpoints to propose now, each at most once until it was applied.</summary>
+    /// <summary>Checkpoints to propose now, each at most once until it was applied. Renewals of their leases wait for
+    /// <see cref="SettleCheckpoints"/>.</summary>
     public List<LeaseCheckpoint> DueCheckpoints(TimeSpan now, int maximum = 1000)
     {
         List<LeaseCheckpoint> due = [];
@@ -361,14 +368,37 @@ public sealed class Lessor : ILeaseKeys
                 if (!_leases.TryGetValue(leaseId, out LeaseEntry? lease) || lease.CheckpointAt != at || lease.Expiry <= now)
                     continue;
                 lease.CheckpointAt = LeaseEntry.Forever;
+                if (lease.HasPendingCheckpoint)
+                    continue;
                 long remainingSeconds = CeilingSeconds(lease.Expiry - now);
-                if (remainingSeconds < lease.TtlSeconds)
+                lease.HasPendingCheckpoint = remainingSeconds < lease.TtlSeconds;
+                if (lease.HasPendingCheckpoint)
                     due.Add(new LeaseCheckpoint(leaseId, remainingSeconds));
                 else
                     ScheduleCheckpoint(lease, now); // Just renewed; etcd forgets such a lease until the next leader.
             }
         }
         return due;
+    }
+
+    /// <summary>Lets renewals continue, because these checkpoints, or resets that follow them in the log, have been applied.</summary>
+    public void SettleCheckpoints(IEnumerable<LeaseCheckpoint> checkpoints)
+    {
+        lock (_lock)
+        {
+            foreach (LeaseCheckpoint checkpoint in checkpoints)
+                _leases.GetValueOrDefault(checkpoint.LeaseId)?.HasPendingCheckpoint = false;
+        }
+    }
+
+    /// <summary>The applied checkpoints from which a new leader would start.</summary>
+    public List<LeaseCheckpoint> ListCheckpoints()
+    {
+        lock (_lock)
+        {
+            return [.. _leases.Values.Where(static lease => lease.CheckpointSeconds > 0)
+                .Select(static lease => new LeaseCheckpoint(lease.Id, lease.CheckpointSeconds))];
+        }
     }
 
     // Many leases that run out in the same second would keep the revocations busy for long. From the second on in

@@ -5,11 +5,15 @@ public sealed class ReadOnlyLeases(Lessor lessor)
 {
     public int Count => lessor.Count;
 
+    public bool IsPrimary => lessor.IsPrimary;
+
     public long Bytes => lessor.Bytes;
 
     public LeaseCounts Counts => lessor.Counts;
 
     public long[] List() => lessor.List();
+
+    public List<LeaseCheckpoint> ListCheckpoints() => lessor.ListCheckpoints();
 
     public IReadOnlyList<ReadOnlyMemory<byte>>? KeysOf(long leaseId) => lessor.KeysOf(leaseId);
 

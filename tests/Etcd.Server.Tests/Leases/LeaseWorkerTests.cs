@@ -20,4 +20,30 @@ public sealed class LeaseWorkerTests
         Assert.All(granted, static result => Assert.Null(result.Error));
         await TestCluster.WaitUntilAsync(() => member.Leases.List().Length == 0, "leases stay");
     }
+
+    [Fact]
+    public async Task Checkpoints_AMemberGoesBackToGo_AreReset()
+    {
+        await using var cluster = new TestCluster
+        {
+            Settings = static options => options with { LeaseCheckpointInterval = TimeSpan.FromSeconds(1) },
+        };
+        await cluster.StartAsync("a", "b", "c");
+        await GrantAsync(cluster["a"], ttlSeconds: 1000);
+        await TestCluster.WaitUntilAsync(() => cluster["a"].Leases.ListCheckpoints().Count == 1, "no checkpoint is logged");
+
+        await cluster.StopAsync("c");
+        cluster.Network.Disguises = static (url, versions) =>
+            url == TestCluster.PeerUrl("c") ? versions with { Features = null } : versions;
+        await cluster.WaitForLeaderAsync();
+        await cluster.StartOneAsync("c", TestCluster.InitialCluster("a", "b", "c"));
+        await TestCluster.WaitUntilAsync(() => cluster["a"].Leases.ListCheckpoints().Count == 0, "the checkpoint stays");
+        Assert.Equal(1000, await cluster["a"].RenewLeaseAsync(1, CancellationToken.None));
+    }
+
+    private static async Task GrantAsync(Member member, long ttlSeconds)
+    {
+        byte[] request = new LeaseGrantRequest { ID = 1, TTL = ttlSeconds }.ToByteArray();
+        Assert.Null((await member.ProposeAsync(RequestKind.LeaseGrant, request, Identity.None, CancellationToken.None)).Error);
+    }
 }

@@ -106,6 +106,29 @@ public sealed class LessorTests
     }
 
     [Fact]
+    public void Renew_WhileACheckpointIsProposed_WaitsForItAndForItsReset()
+    {
+        _lessor.Promote(At(0), TimeSpan.Zero);
+        Assert.Null(Grant(1, 330));
+        List<LeaseCheckpoint> due = _lessor.DueCheckpoints(At(300));
+        Assert.Equal(RenewOutcome.CheckpointPending, _lessor.Renew(1, At(300), out _));
+        Assert.Empty(_lessor.Advance(At(340)));
+        _lessor.Checkpoint(due[0], persist: true, At(340));
+        _lessor.SettleCheckpoints(due);
+        Assert.Equal(RenewOutcome.NeedsCheckpointReset, _lessor.Renew(1, At(340), out _));
+    }
+
+    [Fact]
+    public void Checkpoint_ResetAfterADowngrade_LeavesNoneInTheDatabase()
+    {
+        Assert.Null(Grant(1, 300));
+        _lessor.Checkpoint(new LeaseCheckpoint(1, 5), persist: true, At(0));
+        _lessor.Checkpoint(new LeaseCheckpoint(1, 0), persist: false, At(1));
+        _lessor.Reload();
+        Assert.Empty(_lessor.ListCheckpoints());
+    }
+
+    [Fact]
     public void TimeToLive_RoundsDown_NullWhenExpiredOrUnknown()
     {
         _lessor.Promote(At(0), TimeSpan.Zero);
@@ -245,8 +268,10 @@ public sealed class LessorTests
         Assert.Equal([new LeaseCheckpoint(1, 699)], _lessor.DueCheckpoints(At(301.5)));
         Assert.Empty(_lessor.DueCheckpoints(At(400)));
         _lessor.Checkpoint(new LeaseCheckpoint(1, 699), persist: false, At(302));
+        _lessor.SettleCheckpoints([new LeaseCheckpoint(1, 699)]);
         Assert.Equal([new LeaseCheckpoint(1, 398)], _lessor.DueCheckpoints(At(602)));
         _lessor.Checkpoint(new LeaseCheckpoint(1, 398), persist: false, At(602));
+        _lessor.SettleCheckpoints([new LeaseCheckpoint(1, 398)]);
         Assert.Equal([new LeaseCheckpoint(1, 98)], _lessor.DueCheckpoints(At(902)));
         _lessor.Checkpoint(new LeaseCheckpoint(1, 98), persist: false, At(902));
         Assert.Empty(_lessor.DueCheckpoints(At(5000)));

@@ -201,7 +201,7 @@ public sealed class Member : IMember, IAsyncDisposable
         var installer = new SnapshotInstaller(files, _rooms, machine, booted.Snapshots, meter, clock, log.For("server/snapshots"));
         _noSpace = new NoSpaceAlarm(MemberId, _rooms, quota, _proposer, _view, stopping, log.For("server/space"));
         var dialect = new DialectSwitch(ClusterId, cluster, booted.Log, log.For("server/versions"));
-        var takeover = new LeaderTakeover(_view, _inbox, _rooms.Leases, uptime, options);
+        var takeover = new LeaderTakeover(_view, _inbox, _rooms.Leases, cluster, uptime, options);
         _effects = new EntryEffects(cluster, _roster, _snapshots, _noSpace, dialect, takeover, _retirement, new ChangesInLog(log.For("server/applying")));
         var applyTimes = new ApplyTimes(options, observer, meter, clock, log.For("server/applying"));
         _applyLoop = new ApplyLoop(machine, _rooms, applyInbox, _inbox, _applied, _clients, _barrier, installer, _effects, applyTimes, _stalls, uptime, clock, options.Executor);

@@ -5,8 +5,8 @@ namespace Etcd.Simulation.Checkers;
 /// <summary>etcd's promises about leases: one that was renewed lives for its TTL from then on; one that nobody renews ends, with its key.</summary>
 internal sealed class LeaseChecker(RevisionLog log, Findings findings)
 {
-    /// <summary>What a change of the leader may add: the leases start over with an election timeout on top; then scans of half a second.</summary>
-    private static readonly TimeSpan s_slack = TimeSpan.FromSeconds(4);
+    /// <summary>What a change of the leader may add: the leases start over with two election timeouts on top; then scans of half a second.</summary>
+    private static readonly TimeSpan s_slack = TimeSpan.FromSeconds(5);
 
     /// <param name="leases">All of them.</param>
     /// <param name="calmSince">No fault and no change of the leader since.</param>

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Etcd.Protocol.Rpc;
 using Etcd.Server.Tests.Crashes;
 using Etcd.Store.Apply;
@@ -39,6 +40,21 @@ public sealed class LeaseWorkerTests
         await cluster.StartOneAsync("c", TestCluster.InitialCluster("a", "b", "c"));
         await TestCluster.WaitUntilAsync(() => cluster["a"].Leases.ListCheckpoints().Count == 0, "the checkpoint stays");
         Assert.Equal(1000, await cluster["a"].RenewLeaseAsync(1, CancellationToken.None));
+    }
+
+    [Fact]
+    public async Task NewLeader_OfSeveralMembers_AddsTwoElectionTimeouts()
+    {
+        TimeSpan timeout = TimeSpan.FromSeconds(2);
+        await using var cluster = new TestCluster { Settings = options => options with { ElectionTimeout = timeout } };
+        await cluster.StartAsync("a", "b");
+        Member old = await cluster.WaitForLeaderAsync(), next = cluster.Running.Values.Single(member => member != old);
+        await GrantAsync(old, ttlSeconds: 100);
+
+        long started = Stopwatch.GetTimestamp();
+        await old.MoveLeaderAsync(next.MemberId, CancellationToken.None);
+        long left = (await next.LeaseTimeToLiveAsync(1, withKeys: false, CancellationToken.None))!.Value.RemainingSeconds;
+        Assert.InRange(left, (long)(100 + ((2 * timeout) - Stopwatch.GetElapsedTime(started)).TotalSeconds), 104);
     }
 
     private static async Task GrantAsync(Member member, long ttlSeconds)

@@ -45,6 +45,15 @@ public sealed class GatewayTests
         Assert.Contains("\"message\":\"", answer.Body, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Renewal_WhileTheServerStops_IsServed()
+    {
+        await using ApiServer server = await ApiServer.StartAsync();
+        await PostAsync(server, "lease/grant", """{"ID":7,"TTL":60}""");
+        await server.Api.EndWaitingRequestsAsync();
+        Assert.Equal("60", (string?)JsonNode.Parse((await PostAsync(server, "lease/keepalive", """{"ID":7}""")).Body)!["result"]?["TTL"]);
+    }
+
     /// <summary>The texts of etcd 3.5, which people search for.</summary>
     [Theory]
     [InlineData("key=foo", "invalid character 'k' looking for beginning of value")]

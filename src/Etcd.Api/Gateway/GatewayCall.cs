@@ -4,6 +4,8 @@ using System.Text.Json;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
 using Etcd.Http;
+using Etcd.Protocol.Errors;
+using Etcd.Protocol.Rpc;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 
@@ -33,6 +35,7 @@ internal sealed class GatewayCall : ServerCall, IDisposable
     {
         _context = context;
         _route = route;
+        EndsByItself = route.Request == LeaseKeepAliveRequest.Descriptor && context.Request.ContentLength is not null;
         _requests = new JsonObjectReader(this, gate, context.Request, Method.HasSingleRequest ? context.Request.ContentLength : null, maxJsonBytes);
         _ending = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
         Connection = context.Features.Get<ClientConnection>() ?? new ClientConnection();
@@ -64,6 +67,10 @@ internal sealed class GatewayCall : ServerCall, IDisposable
     public bool AcceptsCertificate { get; init; }
 
     public override Credentials Accepts => AcceptsCertificate ? Credentials.Token | Credentials.Certificate : Credentials.Token;
+
+    /// <summary>Whether it renews leases with a body of known length. A stopping server finishes such a stream like a unary call, because
+    /// Patroni gives up its lock at any error from it.</summary>
+    public bool EndsByItself { get; }
 
     public override bool WantsPreview => _chunks is not null;
 

@@ -64,7 +64,7 @@ public sealed class JsonGateway
     public void EndStreams()
     {
         _stopping.TrySetResult();
-        foreach (GatewayCall stream in _streams.Keys)
+        foreach (GatewayCall stream in _streams.Keys.Where(static stream => !stream.EndsByItself))
             stream.Abort(EtcdError.Stopped);
     }
 
@@ -112,7 +112,7 @@ public sealed class JsonGateway
         try
         {
             // Checked after the stream was added: a stop that began before is seen here, a later one finds the stream.
-            if (_stopping.Task.IsCompleted)
+            if (_stopping.Task.IsCompleted && !call.EndsByItself)
                 call.Abort(EtcdError.Stopped);
             call.Start();
             GrpcStatus status = await AnswerAsync(call);

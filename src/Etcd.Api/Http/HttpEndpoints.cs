@@ -80,7 +80,7 @@ public sealed class HttpEndpoints
             if (route.Serves(context.Request.Path))
                 return route.ServeAsync(context, _pipeline);
         }
-        return PlainReply.NotFoundAsync(context);
+        return RequestTarget.RedirectOrRejectAsync(context);
     }
 
     private async Task WriteMetricsAsync(HttpContext context, bool isForAdmin)

@@ -1,4 +1,3 @@
-using System.Text;
 using Etcd.Api.Http;
 using Etcd.Api.Pipeline;
 using Etcd.Api.V2.Auth;
@@ -9,7 +8,6 @@ using Etcd.Protocol.Errors;
 using Etcd.Server;
 using Etcd.Store.V2;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Http.Features;
 
 namespace Etcd.Api.V2;
 
@@ -46,7 +44,7 @@ internal sealed class V2Endpoints : IDisposable
         Cost accounts = Costs.Whole(_ => V2Reply.CostOf(member.V2.AnswerBytes(V2Path.AuthRoot, recursive: true, long.MaxValue)));
         _routes =
         [
-            Route(Keys, static (_, _) => V2Right.Keys, Costs.ReservedByHandler, (context, key) => keys.HandleAsync(context, key, TargetOf(context).Query)),
+            Route(Keys, static (_, _) => V2Right.Keys, Costs.ReservedByHandler, (context, key) => keys.HandleAsync(context, key, RequestTarget.Of(context).Query)),
             Route(Members, static (isGet, _) => isGet ? V2Right.Status : V2Right.Membership, Costs.Small, members.HandleAsync),
             Route(Auth, static (isGet, rest) => isGet && Auth + rest == "/v2/auth/enable" ? V2Right.Status : V2Right.Accounts, accounts, auth.HandleAsync),
             Route(Stats, static (_, _) => V2Right.Status, Costs.Small, (context, rest) => stats.HandleAsync(context, rest.Length > 0 ? rest[1..] : "")),
@@ -65,10 +63,11 @@ internal sealed class V2Endpoints : IDisposable
     public bool TryHandle(HttpContext context, out Task answering)
     {
         answering = Task.CompletedTask;
-        if (context.Request.Path.Value?.Contains("/v2/", StringComparison.Ordinal) != true || TargetOf(context) is not ({ } path, var query))
+        if (context.Request.Path.Value?.Contains("/v2/", StringComparison.Ordinal) != true
+            || RequestTarget.Of(context) is not ({ } path, var query))
             return false;
         if (GoUrl.CleanPath(path) is var clean && clean != path)
-            answering = RedirectAsync(context, clean, query);
+            answering = RequestTarget.RedirectAsync(context, clean, query);
         else if (Array.Find(_routes, route => IsBelow(path, route.Path)) is { } route)
             answering = route.ServeAsync(context, _pipeline);
         else
@@ -81,22 +80,9 @@ internal sealed class V2Endpoints : IDisposable
     private static bool IsBelow(string path, string root) =>
         path.StartsWith(root, StringComparison.Ordinal) && (path.Length == root.Length || path[root.Length] == '/');
 
-    /// <returns>The decoded path, null if it has a bad escape, and the query without its question mark.</returns>
-    private static (string? Path, string Query) TargetOf(HttpContext context)
-    {
-        // Kestrel's path is cleaned already, and has escaped slashes left in it.
-        string target = context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget;
-        int question = target.IndexOf('?', StringComparison.Ordinal);
-        string escapedPath = question < 0 ? target : target[..question];
-        if (escapedPath.Length == 0 || escapedPath[0] != '/')
-            escapedPath = new Uri(escapedPath).AbsolutePath; // A client that takes us for a proxy names the whole URL.
-        bool isValid = GoUrl.Unescape(Encoding.UTF8.GetBytes(escapedPath), plusIsBlank: false, out string path) is null;
-        return (isValid ? path : null, question < 0 ? "" : target[(question + 1)..]);
-    }
-
     private static Verb VerbOf(string route, HttpContext context) => route switch
     {
-        Keys when context.Request.Method == "GET" && KeyRequest.AsksToWait(TargetOf(context).Query) => Verbs.V2Watch,
+        Keys when context.Request.Method == "GET" && KeyRequest.AsksToWait(RequestTarget.Of(context).Query) => Verbs.V2Watch,
         Keys => V2Records.OfKeys(context.Request.Method),
         Members => V2Records.OfMembers(context.Request.Method),
         Auth => V2Records.OfAuth(context.Request.Method),
@@ -150,7 +136,7 @@ internal sealed class V2Endpoints : IDisposable
             Reject = RejectAsync,
         };
 
-        string RestOf(HttpContext context) => TargetOf(context).Path![path.Length..];
+        string RestOf(HttpContext context) => RequestTarget.Of(context).Path![path.Length..];
 
         async ValueTask<EtcdError?> CheckAsync(HttpContext context) =>
             !_member.IsReady ? EtcdError.NotReady
@@ -164,18 +150,4 @@ internal sealed class V2Endpoints : IDisposable
     private bool IsOriginAllowed(HttpRequest request) =>
         _options.IsV2Explicit || request.Headers.Origin.Count == 0 || _access.Names(request.Headers.Origin.ToString())
         || (_options.EnableGateway && _access.IsAnyOriginAllowed);
-
-    /// <summary>As Go's request multiplexer answers a path that is not clean.</summary>
-    private static Task RedirectAsync(HttpContext context, string cleanPath, string query)
-    {
-        string location = new PathString(cleanPath).ToUriComponent() + (query.Length > 0 ? "?" + query : "");
-        context.Response.StatusCode = StatusCodes.Status301MovedPermanently;
-        context.Response.Headers.Location = location;
-        if (!HttpMethods.IsGet(context.Request.Method) && !HttpMethods.IsHead(context.Request.Method))
-            return Task.CompletedTask;
-        context.Response.ContentType = "text/html; charset=utf-8";
-        byte[] body = Encoding.UTF8.GetBytes($"<a href=\"{System.Net.WebUtility.HtmlEncode(location)}\">Moved Permanently</a>.\n\n");
-        context.Response.ContentLength = body.Length;
-        return context.Response.Body.WriteAsync(body, 0, body.Length, context.RequestAborted);
-    }
 }

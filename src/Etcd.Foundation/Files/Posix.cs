@@ -13,6 +13,7 @@ internal static unsafe partial class Posix
     private const int OpenReadOnly = 0, OpenReadWrite = 2, OpenCreate = 0x40, OpenTruncate = 0x200, OpenCloseOnExec = 0x80000;
     private const int OpenAppend = 0x400, OpenExclusive = 0x80;
     private const int NotFound = 2, Interrupted = 4, TryAgain = 11, AccessDenied = 13, NoSpace = 28, NotSupported = 95;
+    private const int InvalidArgument = 22, NotImplemented = 38;
 
     /// <summary>Opens a file and nothing else: .NET would take a shared flock with it, which keeps a Go etcd, and other handles of
     /// this process, from the exclusive one, and would refuse to open a file that somebody holds exclusively.</summary>
@@ -58,8 +59,15 @@ internal static unsafe partial class Posix
 
     public static void SyncData(SafeFileHandle handle, string path)
     {
-        if (fdatasync(handle) != 0)
-            throw Failure("fdatasync", path);
+        while (fdatasync(handle) != 0)
+            ThrowUnlessInterrupted("fdatasync", path);
+    }
+
+    /// <summary>Calls fsync. .NET's own call does not report its errors.</summary>
+    public static void Sync(SafeFileHandle handle, string path)
+    {
+        while (fsync(handle) != 0)
+            ThrowUnlessInterrupted("fsync", path);
     }
 
     /// <returns>False where the file system cannot reserve blocks; the caller then extends with zeros.</returns>
@@ -68,7 +76,7 @@ internal static unsafe partial class Posix
         if (fallocate(handle, 0, 0, length) == 0)
             return true;
         int error = Marshal.GetLastPInvokeError();
-        if (error is NotSupported or Interrupted)
+        if (error is NotSupported or NotImplemented or Interrupted)
             return false;
         throw new IOException(error == NoSpace ? "no space left on device" : $"fallocate: {Marshal.GetPInvokeErrorMessage(error)}", error);
     }
@@ -96,7 +104,9 @@ internal static unsafe partial class Posix
         byte* description = stackalloc byte[32];
         new Span<byte>(description, 32).Clear();
         *(short*)description = WriteLock;
-        return fcntl(handle, OfdSetLock, description);
+        int result = fcntl(handle, OfdSetLock, description);
+        // Compat: where the kernel lacks these locks, as some sandboxes do, Go's etcd takes a flock too.
+        return result != 0 && Marshal.GetLastPInvokeError() == InvalidArgument ? flock(handle, LockExclusive | LockNonBlocking) : result;
     }
 
     /// <summary>Whether nobody else has the file open: only then does Linux grant a write lease.</summary>
@@ -127,8 +137,7 @@ internal static unsafe partial class Posix
         if (descriptor < 0)
             throw Failure("open", path);
         using var handle = new SafeFileHandle(descriptor, ownsHandle: true);
-        if (fsync(handle) != 0)
-            throw Failure("fsync", path);
+        Sync(handle, path);
     }
 
     /// <returns>Null if the path does not exist or cannot be followed.</returns>
@@ -138,6 +147,13 @@ internal static unsafe partial class Posix
         string? text = Marshal.PtrToStringUTF8((nint)resolved);
         NativeMemory.Free(resolved);
         return text;
+    }
+
+    /// <summary>Throws the last error, except EINTR: on FUSE and network file systems a signal can end a sync that has lost nothing.</summary>
+    private static void ThrowUnlessInterrupted(string call, string path)
+    {
+        if (Marshal.GetLastPInvokeError() != Interrupted)
+            throw Failure(call, path);
     }
 
     private static IOException Failure(string call, string path)

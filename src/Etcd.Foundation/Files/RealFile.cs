@@ -75,7 +75,10 @@ internal sealed class RealFile(string path, SafeFileHandle handle) : IFile
     public void Sync()
     {
         ThreadRules.AssertMayBlock("a file is synced");
-        RandomAccess.FlushToDisk(_handle);
+        if (OperatingSystem.IsLinux())
+            Posix.Sync(_handle, Path);
+        else
+            RandomAccess.FlushToDisk(_handle);
     }
 
     public bool TryLock(FileLockKind kind)

@@ -12,6 +12,7 @@ public sealed class SecurityTests
 
     private static readonly Dictionary<string, Action<SecurityFactsResponse>> s_faults = new(StringComparer.Ordinal)
     {
+        ["legacy-clients"] = static r => r.Auth.AdmitsLegacyClients = true,
         ["v2-api"] = static r => (r.Auth.ServesV2, r.Auth.V2KeysOpen) = (true, true),
         ["passwords-in-log"] = static r => r.ClusterVersion = "3.4",
         ["client-tls"] = static r => r.Client.IsGenerated = true,

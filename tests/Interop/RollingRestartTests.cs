@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Text;
 using System.Text.Json.Nodes;
 using Etcd.Client;
@@ -73,6 +74,37 @@ public sealed class RollingRestartTests : IDisposable
         Assert.Equal(1, await CountWaitersAsync());
 
         async Task<long> CountWaitersAsync() => (await client.Kv.RangeAsync(KeyRange.Prefix("lock/"), Cancellation)).Count;
+    }
+
+    [Fact]
+    public async Task QuietWatch_HistoryIsCompactedAndItsMemberRestarts_Resumes()
+    {
+        EtcdProcess member = _cluster.Members[0];
+        using var client = new EtcdClient(member.Endpoint);
+        await client.Kv.PutAsync("quiet", "first", Cancellation);
+        using Process go = member.Ctl.Start("watch", "quiet", "--rev", "2");
+        try
+        {
+            await using Watcher ours = client.Watch.Open(KeyRange.Prefix("quiet"), new WatchOptions { StartRevision = 2 });
+            await AssertBothSeeAsync(ours, "first");
+            for (int i = 0; i < 3; i++)
+                await client.Kv.PutAsync("other", "v", Cancellation);
+            member.Ctl.Run("compaction", "5");
+            Restart(member);
+            member.Ctl.Run("put", "quiet", "second");
+            await AssertBothSeeAsync(ours, "second");
+        }
+        finally
+        {
+            go.Kill();
+        }
+
+        async Task AssertBothSeeAsync(Watcher ours, string value)
+        {
+            Assert.Equal(value, Assert.Single((await ours.NextAsync(Cancellation)).Events).Kv.Value.ToStringUtf8());
+            while (await go.StandardOutput.ReadLineAsync(Cancellation) is var line && line != value)
+                Assert.NotNull(line);
+        }
     }
 
     private void Restart(EtcdProcess member)

@@ -36,5 +36,6 @@ public sealed class MessageChunks
 
     public void EndMessage() => _response.BodyWriter.Write("\r\n"u8);
 
+    /// <summary>Writes the last chunk. The caller must flush it, because Kestrel does not.</summary>
     public void EndResponse() => _response.BodyWriter.Write("0\r\n\r\n"u8);
 }

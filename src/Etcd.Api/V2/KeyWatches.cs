@@ -39,6 +39,7 @@ internal sealed class KeyWatches(IMember member, V2Reply reply, V2Callers caller
             await context.Response.BodyWriter.FlushAsync(context.RequestAborted);
             await SendAsync(context, chunks, watcher, wake);
             chunks?.EndResponse();
+            await context.Response.BodyWriter.FlushAsync(context.RequestAborted);
         }
         catch (OperationCanceledException) when (context.RequestAborted.IsCancellationRequested)
         {

@@ -1,3 +1,4 @@
+using System.Security.Cryptography.X509Certificates;
 using Etcd.Enrollment.Authority;
 using Etcd.Enrollment.Joining;
 using Etcd.Foundation.Logging;
@@ -65,6 +66,9 @@ public sealed record ApiOptions
 
     /// <summary>Null without <c>--ca-dir</c>.</summary>
     public CertificateServices? Certificates { get; init; }
+
+    /// <summary>Says why the certificate of an open connection has expired or was revoked; null if it is still valid.</summary>
+    public Func<X509Certificate2, string?>? WhyCertificateEnded { get; init; }
 
     /// <summary>The member runs with <c>--ca-dir</c>, which no unit file of Go's etcd has.</summary>
     public bool IsManaged => Certificates is not null;

@@ -248,6 +248,7 @@ internal sealed class ServerRun(Lifetime lifetime, Member member, GrpcHost host,
             IsV2Explicit = options.Explicit.Contains("enable-v2"),
             Forecast = certificates is null ? expiry.Warnings : certificates.PublicWarnings,
             Certificates = certificates?.Services,
+            WhyCertificateEnded = policies.Client.WhyEnded,
             AddHostFacts = new HostFacts(options, policies).AddTo,
             CommandLine = CommandLine.WithoutSecrets(Environment.GetCommandLineArgs()),
         };

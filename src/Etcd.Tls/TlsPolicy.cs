@@ -137,6 +137,9 @@ public sealed class TlsPolicy : IDisposable
             ? null
             : await new RemoteAddressCheck(_lookup).CheckAsync(certificate, caller, CancellationToken.None));
 
+    /// <inheritdoc cref="CertificateVerifier.WhyEnded"/>
+    public string? WhyEnded(X509Certificate2 certificate) => _verifier.WhyEnded(certificate);
+
     /// <summary>What a listener with these files says to the certificate with which they dial; null if it accepts that.</summary>
     public TlsRefusal? CheckOwnCertificate() => Settings.DemandsClientCertificate && _dialIdentity?.Current is { } own
         ? _verifier.CheckCaller(own.Certificate.RawDataMemory.Span, () => [.. own.Intermediates.Select(static ca => ca.RawData)]).Refusal

@@ -25,15 +25,15 @@ internal sealed class CertificateService(CertificateServices? managed, Rights ri
     [
         new(Service, "Issue", call => RespondAsync(call, IssueAsync))
         {
-            Right = rights.RootAfterCatchingUp, Cost = Costs.Small, Verb = Verbs.IssueCertificate,
+            Right = rights.WithValidCertificate(rights.RootAfterCatchingUp), Cost = Costs.Small, Verb = Verbs.IssueCertificate,
         },
         new(Service, "Renew", call => RespondAsync(call, RenewAsync))
         {
-            Right = rights.User, Cost = Costs.Small, Verb = Verbs.RenewCertificate,
+            Right = rights.WithValidCertificate(rights.User), Cost = Costs.Small, Verb = Verbs.RenewCertificate,
         },
         new(Service, "Rotate", call => RespondAsync(call, RotateAsync))
         {
-            Right = rights.RootAfterCatchingUp, Cost = Costs.Small, Verb = Verbs.RotateCas,
+            Right = rights.WithValidCertificate(rights.RootAfterCatchingUp), Cost = Costs.Small, Verb = Verbs.RotateCas,
         },
     ];
 

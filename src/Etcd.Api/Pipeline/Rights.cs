@@ -41,6 +41,13 @@ public sealed class Rights(IMember member, Callers callers, ApiOptions options, 
         return await Root(call);
     };
 
+    /// <summary>For routes that hand out certificates or tokens. A connection outlives the certificate of its handshake, as in Go's etcd,
+    /// and its holder must not use it to get a new one.</summary>
+    internal Right WithValidCertificate(Right right) => call =>
+        options.IsManaged && call.Connection.ClientCertificate is { } shown && options.WhyCertificateEnded?.Invoke(shown) is { } cause
+            ? new(EtcdError.CertificateEnded(cause))
+            : right(call);
+
     /// <summary>Rights to all keys that the request names.</summary>
     public Right Keys(RequestOpKind kind)
     {

@@ -17,7 +17,7 @@ internal sealed class InvitationService(Inviter? inviter, Rights rights, Respons
     [
         new("joinpb.Invitations", "Invite", InviteAsync)
         {
-            Right = rights.RootAfterCatchingUp,
+            Right = rights.WithValidCertificate(rights.RootAfterCatchingUp),
             Cost = Costs.Small,
             Verb = Verbs.MemberInvite,
         },

@@ -108,6 +108,12 @@ public sealed record EtcdError(StatusCode Code, string Message)
     public static readonly EtcdError KeptValuesTooLarge = new(StatusCode.ResourceExhausted, Prefix + "the values that this transaction writes again (ignore_value) are too large for this member's memory; put fewer keys at once");
     public static readonly EtcdError AuditUnavailable =
         new(StatusCode.Unavailable, Prefix + "this member cannot write its audit log, so the request was not carried out");
+
+    /// <summary>The caller's certificate has expired or was revoked since its connection began.</summary>
+    public static EtcdError CertificateEnded(string cause) => new(
+        StatusCode.FailedPrecondition,
+        $"{Prefix}the certificate of this connection is no longer valid: {cause}; "
+            + "connect again with a valid one. For a new one, root runs: etcdctl client add NAME");
     public static readonly EtcdError EventsCompacted = new(StatusCode.Unavailable, Prefix + "a compaction has removed events before this client had read them; watch again from the last revision that arrived");
     public static readonly EtcdError EventsReadTooSlowly = new(StatusCode.Unavailable, Prefix + "unread events take too much of this member's memory; watch again from the last revision that arrived");
     public static readonly EtcdError DeletionTooLarge = new(StatusCode.ResourceExhausted, Prefix + "the deletion has too many keys for this member's memory; delete the range in parts");

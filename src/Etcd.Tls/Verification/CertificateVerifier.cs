@@ -110,6 +110,11 @@ internal sealed class CertificateVerifier(
 
     private static SubjectName NameOf(ReadOnlyMemory<byte> certificate) => SubjectName.FromDer(X509CertificateLoader.LoadCertificate(certificate.Span).SubjectName);
 
+    /// <summary>Why a certificate that has passed a handshake would not pass one any more; null if nothing has ended it.</summary>
+    public string? WhyEnded(X509Certificate2 leaf) => leaf.NotAfter.ToUniversalTime() < clock.GetUtcNow().UtcDateTime
+        ? $"it expired at {leaf.NotAfter.ToUniversalTime():u}"
+        : revoked?.Current.Failure?.Message ?? revoked?.Current.Problem([leaf]) ?? Registry?.WhyRejected(leaf);
+
     /// <summary>What may change without the chain changing: the revocation list, and which of the verified callers may connect.</summary>
     private TlsRefusal? CheckRules(VerifiedCertificate verified, bool isCaller)
     {

@@ -49,6 +49,7 @@ public sealed class EtcdApi : IDisposable
             var audit = new CallAudit(log, clock);
             audit.Register(registry);
             Records.Add(audit);
+            Records.Audit = audit;
             Records.Blocking = audit.Blocks ? audit : null;
         }
         var pipeline = new RequestPipeline(member, Limits, Recorder, Records);
@@ -150,7 +151,7 @@ public sealed class EtcdApi : IDisposable
         [
             .. new KvService(_member, requests, Rights, callers, headers, times, _options, sender).Routes,
             .. _watches.Routes,
-            .. new LeaseService(_member, Rights, callers, headers, space, metrics).Routes,
+            .. new LeaseService(_member, Rights, callers, headers, space, metrics) { Audit = Records.Audit }.Routes,
             .. new ClusterService(_member, Rights, headers).Routes,
             .. new InvitationService(_options.Inviter, Rights, headers).Routes,
             .. new MaintenanceService(_member, Rights, callers, headers, metrics, _clock, _options.Log).Routes,
@@ -161,7 +162,7 @@ public sealed class EtcdApi : IDisposable
             .. new TrafficService(Traffic, Rights).Routes,
             .. new AuthService(_member, Rights, callers, headers, space).Routes,
             .. new LockService(_member, ownKv, Rights, callers, headers, _clock).Routes,
-            .. new ElectionService(_member, ownKv, Rights, sender, callers, headers, _clock).Routes,
+            .. new ElectionService(_member, ownKv, Rights, sender, callers, headers, _clock) { Audit = Records.Audit }.Routes,
             .. new HealthService(Health).Routes,
         ];
     }

@@ -4,6 +4,7 @@ using Etcd.Api.Tests.Support;
 using Etcd.Audit.Format;
 using Etcd.Audit.Policies;
 using Etcd.Audit.Reading;
+using Etcd.Audit.Records;
 using Etcd.Audit.Writing;
 using Etcd.Grpc.Server;
 using Etcd.Protocol.Errors;
@@ -34,6 +35,24 @@ public sealed class AuditTests : IDisposable
     ];
 
     public void Dispose() => _folder.Dispose();
+
+    [Theory]
+    [InlineData("election/leader", """{"name":"L3M="}""", "election.get")]
+    [InlineData("election/leader", "{}", "election.get")]
+    [InlineData("election/observe", """{"name":"L3M="}""", "election.get")]
+    [InlineData("lease/timetolive", """{"ID":7,"keys":true}""", "lease.get")]
+    public async Task ReadThatDoesNotNameItsKeys_HasALine_BeforeItsClientLeaves(string path, string body, string verb)
+    {
+        _audit.Policy = new([new PolicyRule(Records: true) { Verbs = new HashSet<Verb> { Verbs.Get }, Prefixes = [[.. "/s/"u8]] }]);
+        await using ApiServer server = await ApiServer.StartAsync(configure: Audited);
+        await server.Client.StatusAsync("/etcdserverpb.Lease/LeaseGrant", new LeaseGrantRequest { ID = 7, TTL = 600 });
+        await server.Client.StatusAsync(PutPath, new PutRequest { Key = ByteString.CopyFromUtf8("/s/a"), Lease = 7 });
+
+        using var request = new HttpRequestMessage(HttpMethod.Post, $"/v3/{path}") { Content = new StringContent(body) };
+        using HttpResponseMessage response = await server.Http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
+
+        await Eventually(() => Lines.Any(line => line.Verb == verb && line.Text("result") == "OK"));
+    }
 
     [Fact]
     public async Task EveryMethod_CalledWithoutAUser_HasALine()

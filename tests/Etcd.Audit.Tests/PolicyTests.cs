@@ -23,6 +23,17 @@ public sealed class PolicyTests
     [InlineData("+get@s/ -", "txn", "Put:b Get:s/a", true)]
     [InlineData("+get@s/ -", "txn", "Compare:s/a Put:b", true)]
     [InlineData("+get@s/ -", "snapshot", "", true)]
+    [InlineData("+get@s/", "election.get", "Name:s", true)]
+    [InlineData("+get@st/", "election.get", "Name:s", false)]
+    [InlineData("+watch@s/t/", "election.get", "Name:s", true)]
+    [InlineData("+put@s/ -", "lock", "Name:s", true)]
+    [InlineData("+put@s/ -", "election.campaign", "Name:s", true)]
+    [InlineData("+put@s/ -", "election.proclaim", "Name:s/a", true)]
+    [InlineData("+delete@s/ -", "election.resign", "Name:s/a", true)]
+    [InlineData("+delete@s/ -", "unlock", "Name:s/a", true)]
+    [InlineData("-lock", "lock", "Name:s", false)]
+    [InlineData("+get@/s/ -", "v2.set", "Put:/s/a", true)]
+    [InlineData("+get@/s/ -", "v2.delete", "Delete:/s/a", true)]
     [InlineData("+get@/s/", "v2.get", "Get:/", true)]
     [InlineData("+get@/s/t/", "v2.get", "Get:/s", true)]
     [InlineData("+get@/st/", "v2.get", "Get:/s", false)]
@@ -69,6 +80,20 @@ public sealed class PolicyTests
         Subject put = SubjectOf(Verbs.Put, new PutRequest { Key = key, PrevKv = returns });
         Subject delete = SubjectOf(Verbs.Delete, new DeleteRangeRequest { Key = key, PrevKv = returns });
         Assert.Equal((returns, returns), (Records("+get@s/ -", Verbs.Put, put), Records("+get@s/ -", Verbs.Delete, delete)));
+    }
+
+    [Fact]
+    public void Watch_AfterADiscardedCreateRequest_IsJudgedByTheLast()
+    {
+        WatchRequest[] parts =
+        [
+            new() { CreateRequest = new() { Key = ByteString.CopyFromUtf8("z") } },
+            new() { ProgressRequest = new() },
+            new() { CreateRequest = new() { RangeEnd = ByteString.CopyFrom(0) } },
+        ];
+        Subject subject = NewSubject();
+        RequestReader.Read(Verbs.Watch, [.. parts.SelectMany(static part => part.ToByteArray())], branches: null, subject);
+        Assert.True(Records("+watch@s/", Verbs.Watch, subject));
     }
 
     [Fact]

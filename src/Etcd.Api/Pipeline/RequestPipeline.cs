@@ -12,6 +12,9 @@ namespace Etcd.Api.Pipeline;
 /// (docs/development/pipeline.md).</summary>
 internal sealed class RequestPipeline(IMember member, RateLimiter limits, CallRecorder recorder, CallRecords records)
 {
+    /// <inheritdoc cref="CallRecords.Audit"/>
+    public CallAudit? Audit => records.Audit;
+
     /// <summary>Runs a call whose transport records it and releases its memory, when its status is final.</summary>
     public ValueTask<GrpcStatus> RunAsync(Route route, Call call)
     {

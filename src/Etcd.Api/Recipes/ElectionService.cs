@@ -1,5 +1,6 @@
 using System.Buffers;
 using Etcd.Api.Pipeline;
+using Etcd.Api.Records;
 using Etcd.Api.Services;
 using Etcd.Api.Watching;
 using Etcd.Audit.Records;
@@ -22,6 +23,8 @@ internal sealed class ElectionService(
     IMember member, InProcessKv kv, Rights rights, ReplySender sender, Callers callers, ResponseHeaders headers, TimeProvider clock)
 {
     private const string Service = "v3electionpb.Election";
+    public CallAudit? Audit { get; init; }
+
     public IEnumerable<Rpc> Routes =>
     [
         RecipeErrors.Route(Service, "Campaign", Verbs.Campaign, CampaignAsync, rights, Costs.Parked),
@@ -93,12 +96,14 @@ internal sealed class ElectionService(
     {
         LeaderRequest request = call.Parse(LeaderRequest.Parser);
         var queue = new KeyQueue(kv, request.Name);
-        while (true)
+        for (bool isFirst = true; ; isFirst = false)
         {
             ByteString key;
             long revision;
             using (RangeReply owner = await queue.OpenOwnerAsync(call))
             {
+                if (isFirst)
+                    Audit?.RecordStart(call, Verbs.ElectionGet);
                 (key, revision) = (ByteString.CopyFrom(owner.LastKey), owner.Revision);
                 if (!key.IsEmpty && await ShowAsync(call, owner, revision) is { IsOk: false } failure)
                     return failure;

@@ -42,13 +42,27 @@ internal sealed class CallAudit(AuditLog log, TimeProvider clock) : IRecordListe
 
     /// <summary>In the blocking modes: waits until the log's disk has the intent of a call that is about to run.</summary>
     /// <returns>Null if it may run.</returns>
-    public ValueTask<EtcdError?> AnnounceAsync(Call call, Verb verb)
+    public ValueTask<EtcdError?> AnnounceAsync(Call call, Verb verb, IEnumerable<ReadOnlyMemory<byte>>? shown = null)
     {
         if (verb.Kind == VerbKind.Probe || !log.Policy.MayRecord(verb, call.Caller?.Name, isRejected: false))
             return default;
-        var record = new CallRecord(call, verb, GrpcStatus.Ok);
+        var record = new CallRecord(call, verb, GrpcStatus.Ok) { Shown = shown };
         AuditEvent happened = EventOf(record) with { Stage = Stage.Received };
         return DecideAsync(log.AddDurablyAsync(ref happened, record.ReadSubject(log.MaxSubjectBytes)));
+    }
+
+    /// <summary>Records a stream that has begun to show keys. Its end, which has a line too, may be months away.</summary>
+    public void RecordStart(Call call, Verb verb) => Recorded(new CallRecord(call, verb, GrpcStatus.Ok));
+
+    /// <summary>Records a call by the keys that its response is about to show, in place of the line at its end.</summary>
+    /// <returns>Null if it may show them.</returns>
+    public async ValueTask<EtcdError?> RecordShownAsync(Call call, Verb verb, IReadOnlyList<ReadOnlyMemory<byte>> keys)
+    {
+        if (Blocks && await AnnounceAsync(call, verb, keys) is { } unrecorded)
+            return unrecorded;
+        Recorded(new CallRecord(call, verb, GrpcStatus.Ok) { Shown = keys });
+        call.RecordedAs = verb.Name;
+        return null;
     }
 
     private int MaxBytesOf(Verb verb) => verb.Kind == VerbKind.Change ? log.MaxSubjectBytes : Math.Min(CallBytes, log.MaxSubjectBytes);

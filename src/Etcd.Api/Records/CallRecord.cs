@@ -29,6 +29,9 @@ public readonly ref struct CallRecord(Call call, Verb verb, GrpcStatus status)
 
     public Requester Requester => call.Requester;
 
+    /// <summary>Keys that its response shows, although its request does not name them.</summary>
+    internal IEnumerable<ReadOnlyMemory<byte>>? Shown { get; init; }
+
     /// <summary>In plain HTTP, the nearest to its status.</summary>
     public StatusCode Code => status.IsOk && call.HttpStatus is { } sent ? HttpResults.CodeOf(sent) : status.Code;
 
@@ -46,8 +49,10 @@ public readonly ref struct CallRecord(Call call, Verb verb, GrpcStatus status)
         subject.Begin(maxBytes);
         if (call is PlainCall plain)
             plain.Describe(subject);
-        else if (!call.Message.IsEmpty)
+        else if (!call.Message.IsEmpty || verb == Verbs.ElectionGet) // The election without a name has all keys under "/".
             RequestReader.Read(verb, call.Message.Span, call.Branches, subject);
+        foreach (ReadOnlyMemory<byte> key in Shown ?? [])
+            subject.Add(KeyUse.Get, key.Span);
         return subject;
     }
 }

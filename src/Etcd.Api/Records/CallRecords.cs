@@ -13,6 +13,9 @@ public sealed class CallRecords(CallRecorder recorder) : ICallListener
     private FrozenDictionary<string, Rpc> _methods = FrozenDictionary<string, Rpc>.Empty;
     private IRecordListener[] _listeners = [];
 
+    /// <summary>Null without an audit log.</summary>
+    internal CallAudit? Audit { get; set; }
+
     /// <summary>Set in the blocking modes of the audit log.</summary>
     internal CallAudit? Blocking { get; set; }
 

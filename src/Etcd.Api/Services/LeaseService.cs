@@ -1,4 +1,5 @@
 using Etcd.Api.Pipeline;
+using Etcd.Api.Records;
 using Etcd.Audit.Records;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
@@ -18,6 +19,8 @@ internal sealed class LeaseService(IMember member, Rights rights, Callers caller
     private const string Service = "etcdserverpb.Lease";
     private const long MaxTtlSeconds = 9_000_000_000;
     private const long ListedLeaseBytes = 128;
+
+    public CallAudit? Audit { get; init; }
 
     public IEnumerable<Rpc> Routes =>
     [
@@ -105,6 +108,8 @@ internal sealed class LeaseService(IMember member, Rights rights, Callers caller
         // Once more, since the answer may show keys that were put on the lease after the check.
         if (found is { } shown && member.Auth.Current.CheckLeaseKeys(identity, shown.Keys, write: false) is { } refusal)
             return refusal;
+        if (Audit is not null && found is { Keys: [_, ..] keys } && await Audit.RecordShownAsync(call, Verbs.LeaseGet, keys) is { } failure)
+            return failure;
         var response = new LeaseTimeToLiveResponse { Header = headers.Create(), ID = request.ID, TTL = -1 };
         if (found is { } lease)
         {

@@ -1,4 +1,6 @@
 using Etcd.Api.Pipeline;
+using Etcd.Api.Records;
+using Etcd.Audit.Records;
 using Etcd.Foundation.Threading;
 using Etcd.Grpc.Server;
 using Etcd.Http;
@@ -11,7 +13,7 @@ namespace Etcd.Api.V2;
 
 /// <summary>Requests that wait for changes: one event (long poll), or one after the other (<c>stream=true</c>)
 /// (docs/formats/v2.md#watches).</summary>
-internal sealed class KeyWatches(IMember member, V2Reply reply, V2Callers callers, V2Metrics metrics) : IDisposable
+internal sealed class KeyWatches(IMember member, V2Reply reply, V2Callers callers, V2Metrics metrics, CallAudit? audit) : IDisposable
 {
     private readonly CancellationTokenSource _ending = new();
 
@@ -33,6 +35,8 @@ internal sealed class KeyWatches(IMember member, V2Reply reply, V2Callers caller
             context.Response.ContentType = "application/json";
             PlainReply.ForbidBuffering(context.Response);
             var chunks = MessageChunks.TryStart(context);
+            if (request.Stream)
+                audit?.RecordStart(HttpCall.Of(context), Verbs.V2Watch);
             using CancellationTokenRegistration clientLeaves = context.RequestAborted.UnsafeRegister(static signal => ((WakeSignal)signal!).Set(), wake);
             using CancellationTokenRegistration serverStops = _ending.Token.UnsafeRegister(static signal => ((WakeSignal)signal!).Set(), wake);
             // When clients get the head, they know that the watch has begun.

@@ -34,7 +34,7 @@ internal sealed class V2Endpoints : IDisposable
         var calls = new KeyCalls(member, metrics, clock);
         var documents = new AuthDocuments(member, clock);
         V2Callers callers = _callers = new V2Callers(member, documents, v3Callers, options.IsV2Explicit);
-        _watches = new KeyWatches(member, reply, callers, metrics);
+        _watches = new KeyWatches(member, reply, callers, metrics, pipeline.Audit);
         Quick = access.CommonHeaders is { } headers ? new QuickKeys(member, pipeline, reply, calls, callers, documents, clock, headers) : null;
         var keys = new KeysEndpoint(reply, calls, callers, _watches, clock);
         var members = new MembersEndpoint(member, reply, callers);

@@ -37,6 +37,11 @@ public sealed class AuditPolicy(IEnumerable<PolicyRule> rules)
         {
             if (item.Use == KeyUse.None)
                 continue;
+            foreach (Verb implied in verb.Implied)
+            {
+                if (Decide(caller, new Operation(verb, implied, Reach.Item) { Item = item }) == true)
+                    return true;
+            }
             bool? decision = Decide(caller, Operation.Of(verb, item));
             // Kubernetes guards each put with a compare, and with a get in case that fails. These alone do not call for a line.
             if (decision is null && (item.Use == KeyUse.Compare || item is { Use: KeyUse.Get, IsSkipped: true }))

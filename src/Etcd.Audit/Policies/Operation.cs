@@ -25,7 +25,7 @@ internal readonly ref struct Operation(Verb request, Verb own, Reach reach)
 
     public Reach Reach => reach;
 
-    public SubjectItem Item { get; private init; }
+    public SubjectItem Item { get; init; }
 
     public static Operation Of(Verb request, SubjectItem item)
     {

@@ -51,6 +51,9 @@ internal sealed record RequestField(int Number, FieldKind Kind, Detail Detail = 
                 bytes = FindLast(reader.ReadBytes(type), Number + offset, bytes, ref number);
             else
                 reader.Skip(type);
+            // A watch request is a oneof: a cancel or progress request discards the create request before it.
+            if (Use == KeyUse.Watch && field is 2 or 3 && type == WireType.LengthDelimited)
+                bytes = default;
         }
         return bytes;
     }

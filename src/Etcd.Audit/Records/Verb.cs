@@ -31,7 +31,10 @@ public sealed class Verb
     /// <summary>The verbs of what it may do to keys.</summary>
     internal Verb[] Operations { get; set; } = [];
 
-    /// <summary>Its key may be a v2 directory, which stands for all keys in it.</summary>
+    /// <summary>Those of its operations that it does to each key of its request, although the request does not spell them out.</summary>
+    internal Verb[] Implied { get; set; } = [];
+
+    /// <summary>Its key may be a v2 directory, or the name of a lock or an election, which stands for all keys in it.</summary>
     internal bool HasFolders { get; set; }
 
     /// <summary>The only fields of its request that are ever recorded.</summary>

@@ -37,7 +37,7 @@ public static class Verbs
 
     public static Verb LeaseKeepAlive { get; } = Probe("lease.keep-alive", Lease(1));
 
-    public static Verb LeaseGet { get; } = Read("lease.get", Lease(1));
+    public static Verb LeaseGet { get; } = Read("lease.get", Lease(1)).Doing(Get);
 
     public static Verb LeaseList { get; } = Read("lease.list");
 
@@ -122,25 +122,26 @@ public static class Verbs
 
     public static Verb RoleList { get; } = Read("role.list");
 
-    public static Verb Lock { get; } = Change("lock", Name(1), Lease(2));
+    public static Verb Lock { get; } = Change("lock", Name(1), Lease(2)).Implying(Get, Put).OnFolders();
 
-    public static Verb Unlock { get; } = Change("unlock", Name(1));
+    public static Verb Unlock { get; } = Change("unlock", Name(1)).Implying(Delete);
 
-    public static Verb Campaign { get; } = Change("election.campaign", Name(1), Lease(2));
+    public static Verb Campaign { get; } = Change("election.campaign", Name(1), Lease(2)).Implying(Get, Put).OnFolders();
 
-    public static Verb Proclaim { get; } = Change("election.proclaim", Name(2) with { Inside = 1 });
+    public static Verb Proclaim { get; } = Change("election.proclaim", Name(2) with { Inside = 1 }).Implying(Put);
 
-    public static Verb Resign { get; } = Change("election.resign", Name(2) with { Inside = 1 });
+    public static Verb Resign { get; } = Change("election.resign", Name(2) with { Inside = 1 }).Implying(Delete);
 
-    public static Verb ElectionGet { get; } = Read("election.get", Name(1));
+    public static Verb ElectionGet { get; } = Read("election.get", Name(1)).Implying(Get, Watch).OnFolders();
 
     public static Verb V2Get { get; } = Read("v2.get").Doing(Get).OnFolders();
 
     public static Verb V2Watch { get; } = Read("v2.watch").Doing(Watch).OnFolders();
 
-    public static Verb V2Set { get; } = Change("v2.set").Doing(Put, Delete);
+    /// <summary>Its response has the previous value, as has that of a deletion.</summary>
+    public static Verb V2Set { get; } = Change("v2.set").Doing(Put, Delete).Implying(Get);
 
-    public static Verb V2Delete { get; } = Change("v2.delete").Doing(Delete).OnFolders();
+    public static Verb V2Delete { get; } = Change("v2.delete").Doing(Delete).Implying(Get).OnFolders();
 
     public static Verb V2Expire { get; } = Change("v2.expire").Doing(Delete);
 
@@ -179,6 +180,12 @@ public static class Verbs
     {
         verb.Operations = operations;
         return verb;
+    }
+
+    private static Verb Implying(this Verb verb, params Verb[] operations)
+    {
+        verb.Implied = operations;
+        return verb.Doing([.. verb.Operations, .. operations]);
     }
 
     private static Verb OnFolders(this Verb verb)

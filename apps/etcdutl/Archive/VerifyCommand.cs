@@ -90,6 +90,8 @@ internal static class VerifyCommand
             throw new ArchiveException(ArchiveError.Damaged, $"the archive is damaged in {Plural.Of(damage.Count, "place")}", fix);
         if (wrongKey is not null)
             throw wrongKey;
+        if (scratch is null)
+            archive.Progress.Print("not vouched for: that the newest moment can be restored, because of --skip-replay");
         archive.Progress.Print("no damage found");
     }
 

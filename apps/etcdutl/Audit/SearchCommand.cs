@@ -74,6 +74,10 @@ internal static class SearchCommand
         Verification verified = found.Verification;
         if (verified.Chains.Count == 0)
             yield return "warning: the files have no line of an audit log";
+        foreach (string file in verified.Chains.Count > 0 ? verified.EmptyFiles : [])
+            yield return $"warning: {file} has no line";
+        foreach (AuditLine kept in verified.Absent.Where(kept => !(kept.Time < since)))
+            yield return $"warning: chain {kept.Chain} of {kept.Text("member")} is in none of the files, and was not searched";
         foreach (AuditLine gap in verified.Gaps.Where(gap => !(gap.Time < since)))
             yield return $"warning: {AuditCommands.DescribeGap(gap)}";
         foreach (ChainReport chain in verified.Chains.Where(chain => chain.FirstSequence > 1 && !(chain.First.Time <= since)))

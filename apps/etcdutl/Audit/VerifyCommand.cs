@@ -1,4 +1,5 @@
 using Etcd.Audit;
+using Etcd.Audit.Format;
 using Etcd.Audit.Reading;
 using Etcd.Cli.Text;
 using Etcd.Cryptography;
@@ -29,10 +30,11 @@ internal static class VerifyCommand
         [
             .. found.Chains.SelectMany(Describe),
             .. found.Notes.Select(static note => $"note: {note}"),
-            .. files.Where(static file => !file.Read().Any()).Select(static file => $"note: {file.Name} has no line"),
+            .. found.EmptyFiles.Select(static file => $"note: {file} has no line"),
             .. found.Gaps.Select(static gap => $"gap: {AuditCommands.DescribeGap(gap)}"),
             .. found.Absent.Select(static kept =>
                 $"not given: chain {kept.Chain} of {kept.Text("member")}, signed up to seq {kept.Sequence}, {kept.Text("time")}"),
+            .. found.UnusedKeys.Select(static key => $"not given: the log of the key {key}"),
             // Without a problem the list is complete: it is all that tells which lines were accepted.
             .. found.Unverified.Take(found.Problems.Count > 0 ? Shown : int.MaxValue)
                 .Select(static each => $"not verified: {each.Lines}: {Explain(each.Why)}"),
@@ -48,8 +50,12 @@ internal static class VerifyCommand
         }
         if (found.Chains.Count == 0)
             throw new AuditException("the files are empty", "name the members' --audit-log-path and the rotated files beside it");
-        bool isWhole = found.Unverified.Count == 0 && found.Chains.All(static chain => chain.FirstSequence <= 1);
-        invocation.Terminal.Out.WriteLine(isWhole ? "no problem found" : "no problem found in the lines that could be verified");
+        string[] unseen = [.. MembersOf(found.Absent).Except(MembersOf(found.Chains.Select(static chain => chain.First)))];
+        invocation.Terminal.Out.WriteLine(AuditCommands.Printable(
+            (unseen.Length > 0 ? $"the logs of {string.Join(", ", unseen)} were not checked; " : "")
+            + (found.IsComplete ? "no problem found" : "no problem found in the lines that could be verified")));
+
+        static IEnumerable<string> MembersOf(IEnumerable<AuditLine> signed) => signed.Select(static line => line.Text("member"));
     }
 
     private static string Explain(Doubt why) => why switch

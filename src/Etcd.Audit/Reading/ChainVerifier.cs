@@ -12,6 +12,7 @@ public sealed class ChainVerifier
     private readonly OrderedDictionary<string, RecentLinks> _chains = new(StringComparer.Ordinal);
     private readonly Findings _findings = new();
     private readonly Action<AuditLine?, Place>? _seen;
+    private readonly List<string> _emptyFiles = [];
     private long _lines;
 
     private ChainVerifier(Action<AuditLine?, Place>? seen) => _seen = seen;
@@ -70,10 +71,19 @@ public sealed class ChainVerifier
                 $"{later.Text("member")} signed seq {later.Sequence} of chain {later.Chain} at {later.Text("time")}, which is in none of "
                 + "the files: the end of its log was cut off, or a later file was not given");
         }
+        string[] unusedKeys = [.. publicKeys.Except(Chains.Select(static one => one.First.PublicKey), StringComparer.OrdinalIgnoreCase)];
+        // Without an empty file, these may be the logs of members that the caller has left out.
+        IEnumerable<string> missing = absent.Where(line => !ContinuesAGivenLog(line))
+            .Select(static line => $"chain {line.Chain} of {line.Text("member")}, signed up to seq {line.Sequence},")
+            .Concat(unusedKeys.Select(static key => $"the log of the key {key}"));
+        foreach (string log in _emptyFiles.Count > 0 ? missing : [])
+            _findings.Problem($"{log} is in none of the files, and {_emptyFiles[0]} has no line: a log may have been emptied");
         return new Verification([.. Chains], _findings.Problems, _findings.Notes)
         {
             Unverified = [.. _findings.Unverified],
             Absent = absent,
+            UnusedKeys = unusedKeys,
+            EmptyFiles = _emptyFiles,
             Gaps = [.. Checks.SelectMany(static check => check.Gaps)],
             Verified = [.. Checks.SelectMany(static check => check.Covered).OrderBy(static lines => lines.First.Ordinal)],
         };
@@ -95,6 +105,8 @@ public sealed class ChainVerifier
 
     private void ReadFile(AuditFile file, AuditLine? head)
     {
+        if (head is null && !file.Read().Any())
+            _emptyFiles.Add(file.Name);
         RecentLinks? chain = head is null ? null : ChainOf(head);
         long before = _lines;
         bool hasSigned = false;

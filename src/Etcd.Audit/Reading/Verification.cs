@@ -30,6 +30,16 @@ public sealed record Verification(IReadOnlyList<ChainReport> Chains, IReadOnlyLi
     /// <summary>The newest kept checkpoint of each chain that is in none of the files.</summary>
     public required IReadOnlyList<AuditLine> Absent { get; init; }
 
+    /// <summary>The given public keys that have signed none of the files.</summary>
+    public required IReadOnlyList<string> UnusedKeys { get; init; }
+
+    /// <summary>The names of the files that have no whole line.</summary>
+    public required IReadOnlyList<string> EmptyFiles { get; init; }
+
+    /// <summary>Every line is verified, and nothing shows that the members wrote, or should have written, others.</summary>
+    public bool IsComplete => Unverified.Count + Absent.Count + UnusedKeys.Count + EmptyFiles.Count + Gaps.Count == 0
+        && Chains.All(static chain => chain is { FirstSequence: <= 1, Lost: 0, LostAtMost: 0 });
+
     /// <summary>The <c>audit.gap</c> lines of all chains.</summary>
     public required IReadOnlyList<AuditLine> Gaps { get; init; }
 

@@ -106,6 +106,22 @@ public sealed class AuditCommandTests
     }
 
     [Fact]
+    public async Task LogThatTheEvidenceHasAndTheFilesLack_IsNeverVouchedFor()
+    {
+        using var folder = new TempDirectory();
+        string kept = folder.Combine("kept"), emptied = folder.Combine("c.log");
+        File.WriteAllLines(kept, [File.ReadLines(GoldenLog("audit.log")).First(), File.ReadLines(GoldenLog("gaps.log")).First()]);
+        File.WriteAllText(emptied, "");
+        string[] given = ["--checkpoint", kept, GoldenLog("audit.log")];
+
+        Assert.Matches("the logs of c were not checked", (await Tool.RunAsync(["audit", "verify", .. given])).Succeeded().Output);
+        Assert.Matches("of c is in none of the files", (await Tool.RunAsync(["audit", "search", .. given])).Error);
+        ToolResult found = await Tool.RunAsync(["audit", "verify", .. given, emptied]);
+        Assert.Equal(1, found.ExitCode);
+        Assert.Matches(@"problem: chain \w+ of c, .* emptied", found.Output);
+    }
+
+    [Fact]
     public async Task Search_InAnEmptyFile_Warns()
     {
         using var folder = new TempDirectory();

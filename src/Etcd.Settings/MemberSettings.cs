@@ -17,8 +17,17 @@ public sealed class MemberSettings
     ];
 
     private readonly Dictionary<string, string> _values = [];
+    private readonly List<string> _otherNames = [];
 
     private MemberSettings(IReadOnlyDictionary<string, string> variables) => Variables = variables;
+
+    /// <summary>The settings that are read.</summary>
+    public static IReadOnlyList<string> Names => s_names;
+
+    /// <summary>The skipped keys of the config file, or else the skipped <c>ETCD_*</c> variables, spelt like flags.</summary>
+    public IEnumerable<string> OtherNames => FilePath is not null ? _otherNames
+        : Variables.Keys.Where(static name => name.StartsWith("ETCD_", StringComparison.Ordinal))
+            .Select(static name => name["ETCD_".Length..].ToLowerInvariant().Replace('_', '-')).Where(static name => !IsKnown(name));
 
     /// <summary>The server's, with those that its config file adds.</summary>
     public IReadOnlyDictionary<string, string> Variables { get; private set; }
@@ -93,7 +102,10 @@ public sealed class MemberSettings
     private void Take(string key, YamlItem item)
     {
         if (!IsKnown(key))
+        {
+            _otherNames.Add(key);
             return;
+        }
         Set(key.ToLowerInvariant(), item switch
         {
             YamlText text => text.IsNull ? null : text.Value,

@@ -66,6 +66,11 @@ internal sealed record RestoredMember(
         Source From(ServerLaunch launch)
         {
             MemberSettings settings = launch.ReadSettings(warning => run.Terminal.Error.WriteLine($"warning: {warning}"));
+            foreach (string name in settings.OtherNames)
+            {
+                if (NameSuggestion.For(name.Replace('_', '-'), MemberSettings.Names, "") is { Length: > 0 } hint)
+                    run.Terminal.Error.WriteLine($"warning: {settings.FilePath ?? launch.Origin}: {name} is not a setting{hint}");
+            }
             return new Source(settings.FilePath ?? launch.Origin, settings, launch.Unit);
         }
         Source Required(Source source) =>

@@ -1,3 +1,5 @@
+using Etcd.Foundation.Logging;
+
 namespace Etcd.Hosting.Configuration;
 
 /// <summary>What came of reading a command line, an environment and perhaps a config file.</summary>
@@ -19,4 +21,8 @@ public sealed record ParsedCommandLine
 
     /// <summary>Lines for the log, once there is one.</summary>
     public IReadOnlyList<Notice> Notices { get; init; } = [];
+
+    /// <summary>Those of the notices that every command shows which reads the settings.</summary>
+    internal IEnumerable<string> Warnings =>
+        Notices.Where(static notice => notice.Level >= LogLevel.Warn).Select(static notice => notice.Text);
 }

@@ -19,39 +19,39 @@ internal static class CheckCommand
             Tries a member's encryption key, its archive, the files that its settings name, and its ports unless it is running.
             Without arguments it takes the settings and the user of etcd.service. After -- it takes flags and ETCD_* variables as
             the server does. It creates and deletes one object in the archive; only `etcdctl archive status` can tell whether that
-            archive is this cluster's. Exit code 1 if something fails.
+            archive is this cluster's. Exit code 1 if something fails. Warnings, such as for a misspelt setting, do not change it.
             """,
         Run = RunAsync,
     }.With(Flag.Text(MemberSettings.ConfigFile, "", "check the member of this file"));
 
     /// <param name="configFile">Empty for the service.</param>
-    /// <returns>Lines for the operator; empty if all works.</returns>
-    public static Task<string> FindProblemsAsync(CommandRun run, string configFile) =>
+    public static Task<CheckReport> CheckAsync(CommandRun run, string configFile) =>
         configFile.Length > 0 ? CheckHereAsync(run, ["--config-file", configFile]) : CheckServiceAsync(run.Interrupted);
-
-    public static string Describe(BootException problem) => $"  problem  {problem.Message}\n  fix      {problem.Cure}\n";
 
     private static async Task RunAsync(CommandRun run)
     {
         run.RejectEmpty(MemberSettings.ConfigFile);
-        string problems = await (run.Flags.ArgumentsBeforeDash >= 0 || run.Arguments.Count > 0
+        CheckReport report = await (run.Flags.ArgumentsBeforeDash >= 0 || run.Arguments.Count > 0
             ? CheckHereAsync(run, run.Arguments)
-            : FindProblemsAsync(run, run.Flags.Text(MemberSettings.ConfigFile)));
-        run.Terminal.Out.Write(problems.Length > 0 ? problems : "Found no problem with its key, files, ports or access to the archive.\n");
-        run.ExitCode = problems.Length > 0 ? ExitCode.Error : ExitCode.Success;
+            : CheckAsync(run, run.Flags.Text(MemberSettings.ConfigFile)));
+        string verdict =
+            $"Found no {(report.Warnings.Length > 0 ? "other " : "")}problem with its key, files, ports or access to the archive";
+        run.Terminal.Out.Write(report.Warnings + (report.Problems.Length > 0 ? report.Problems : verdict + ".\n"));
+        run.ExitCode = report.Problems.Length > 0 ? ExitCode.Error : ExitCode.Success;
     }
 
-    private static async Task<string> CheckHereAsync(CommandRun run, IReadOnlyList<string> arguments)
+    private static async Task<CheckReport> CheckHereAsync(CommandRun run, IReadOnlyList<string> arguments)
     {
         ParsedCommandLine parsed = CommandLine.Parse(arguments, run.Terminal.Environment);
+        CheckReport report = new CheckReport().WithWarnings(parsed.Warnings);
         if (parsed.Failure is { } mistake)
-            return Describe(new BootException(mistake, "correct the settings"));
+            return report.WithProblems(new BootException(mistake, "correct the settings"));
         LocalMember.UseVariables(parsed.Options.Variables, run.Terminal);
-        return string.Concat((await StartCheck.RunAsync(parsed.Options, run.Interrupted)).Select(Describe));
+        return await StartCheck.RunAsync(parsed.Options, report, run.Interrupted);
     }
 
     /// <summary>In another process, because root's shell has rights, files and variables that the service lacks.</summary>
-    private static async Task<string> CheckServiceAsync(CancellationToken cancellationToken)
+    private static async Task<CheckReport> CheckServiceAsync(CancellationToken cancellationToken)
     {
         try
         {
@@ -59,15 +59,20 @@ internal static class CheckCommand
             using Process check = StartAs(service);
             string output = await check.StandardOutput.ReadToEndAsync(cancellationToken);
             await check.WaitForExitAsync(cancellationToken);
-            return FindHiddenPaths(service) + (check.ExitCode == 0 ? "" : output.Length > 0 ? output : NotRun($"exit {check.ExitCode}"));
+            return check.ExitCode != 0 && output.Length == 0
+                ? NotRun($"exit {check.ExitCode}")
+                : CheckReport.Parse(output, hasFailed: check.ExitCode != 0).WithProblems(FindHiddenPaths(service));
         }
         catch (Exception failure) when (failure is Win32Exception or SettingsException)
         {
             return NotRun(failure.Message);
         }
 
-        static string NotRun(string cause) => Describe(new BootException(
-            $"cannot check the service: {cause}", "run `etcd check` as root, or give it --config-file or the server's flags"));
+        static CheckReport NotRun(string cause) => new CheckReport().WithProblems(new BootException(
+            $"cannot check the service: {cause}",
+            Environment.IsPrivilegedProcess
+                ? "correct that, or as the service's user run `etcd check` with --config-file, or with the server's flags after --"
+                : "run `etcd check` as root, or give it --config-file or the server's flags"));
     }
 
     private static Process StartAs(ServerLaunch service)
@@ -87,9 +92,9 @@ internal static class CheckCommand
     }
 
     /// <summary>That process is not in the unit's sandbox.</summary>
-    private static string FindHiddenPaths(ServerLaunch service) => string.Concat(service.Variables
+    private static IEnumerable<BootException> FindHiddenPaths(ServerLaunch service) => service.Variables
         .Where(each => (ServiceVariables.Paths.Contains(each.Key) || each.Key.StartsWith("ETCD_", StringComparison.Ordinal))
             && each.Value.Split(',', ':', '=').Any(part => part.StartsWith('/') && service.Unit!.Hides(Path.GetFullPath(part))))
-        .Select(static each => Describe(new BootException(
-            $"{each.Key} names a path that the service's sandbox hides", "move it out of /home, /root and /tmp"))));
+        .Select(static each => new BootException(
+            $"{each.Key} names a path that the service's sandbox hides", "move it out of /home, /root and /tmp"));
 }

@@ -130,8 +130,10 @@ internal sealed class MemberSetup(MemberPlan plan, CommandRun run)
         string flag = Folder.IsPackaged ? "" : $" --config-file {Quote(Folder.ConfigFile)}";
         string start = Folder.IsPackaged ? "systemctl enable --now etcd" : $"etcd{flag}";
         known ??= Folder.IsPackaged ? PackagedService.FindUnreadSettings(Folder) : null;
-        string problems = (known is null ? "" : CheckCommand.Describe(known))
-            + await CheckCommand.FindProblemsAsync(run, Folder.IsPackaged ? "" : Folder.ConfigFile);
+        CheckReport report = await CheckCommand.CheckAsync(run, Folder.IsPackaged ? "" : Folder.ConfigFile);
+        string problems = (known is null ? report : report.WithProblems(known)).Problems;
+        if (report.Warnings.Length > 0)
+            run.Terminal.Out.Write($"\nBefore you start it, read these warnings about {Folder.Settings.Path}:\n{report.Warnings}");
         run.Terminal.Out.WriteLine(problems.Length == 0 ? $"\nStart it:\n  {start}" : $"""
 
             It is not ready to start. Its settings and variables are in {Folder.Settings.Path}.

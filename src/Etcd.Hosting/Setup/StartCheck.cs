@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Etcd.Archive;
 using Etcd.Archive.Reading;
 using Etcd.Archive.Stores;
@@ -8,6 +9,7 @@ using Etcd.Hosting.Configuration;
 using Etcd.Hosting.Health;
 using Etcd.Hosting.Listening;
 using Etcd.Server.Boot;
+using Etcd.Server.Tokens;
 using static Etcd.Pki.Text.ShellWord;
 
 namespace Etcd.Hosting.Setup;
@@ -15,18 +17,23 @@ namespace Etcd.Hosting.Setup;
 /// <summary>Tries the key, the archive, the files and the ports of a member, with the user and the variables of this process.</summary>
 internal static class StartCheck
 {
-    public static async Task<IEnumerable<BootException>> RunAsync(ServerOptions options, CancellationToken cancellationToken)
+    /// <param name="report">What was found so far.</param>
+    public static async Task<CheckReport> RunAsync(ServerOptions options, CheckReport report, CancellationToken cancellationToken)
     {
+        var warnings = new WarningSink();
+        var log = new Logger(warnings, LogLevel.Warn, TimeProvider.System);
         Task[] checks =
         [
-            Task.Run(() => CheckKey(options, cancellationToken), cancellationToken),
+            Task.Run(() => CheckKey(options, log, cancellationToken), cancellationToken),
+            Task.Run(() => TokenSetting.Check(options.Member.AuthToken, log), cancellationToken),
             CheckArchiveAsync(options, cancellationToken),
             Task.Run(() => StartFiles.CheckFiles(options, peersShareFiles: false), cancellationToken),
             Task.Run(() => CheckPorts(options), cancellationToken),
         ];
         await Task.WhenAll(checks).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         cancellationToken.ThrowIfCancellationRequested();
-        return checks.Select(static check => check.Exception?.InnerException).OfType<Exception>().Select(StartFailure.Explain);
+        return report.WithWarnings(warnings.Lines).WithProblems(
+            checks.Select(static check => check.Exception?.InnerException).OfType<Exception>().Select(StartFailure.Explain));
     }
 
     private static void CheckPorts(ServerOptions options)
@@ -36,9 +43,9 @@ internal static class StartCheck
             ReservedListeners.Take(options).Dispose();
     }
 
-    private static void CheckKey(ServerOptions options, CancellationToken cancellationToken)
+    private static void CheckKey(ServerOptions options, Logger log, CancellationToken cancellationToken)
     {
-        using Keyring keys = EncryptionSetup.OpenKeys(options, Logger.None);
+        using Keyring keys = EncryptionSetup.OpenKeys(options, log);
         if (!keys.IsEmpty)
             keys.Create(TimeProvider.System.GetUtcNow(), cancellationToken);
     }
@@ -59,5 +66,19 @@ internal static class StartCheck
         string probe = $"check-{Guid.NewGuid():N}";
         await store.CreateAsync(probe, "etcd check\n"u8.ToArray(), cancellationToken);
         await store.DeleteAsync([probe], cancellationToken);
+    }
+
+    /// <summary>Collects the warnings that the member would log at its start.</summary>
+    private sealed class WarningSink : ILogSink
+    {
+        public ConcurrentQueue<string> Lines { get; } = [];
+
+        public void Write(LogLevel level, DateTimeOffset time, string caller, string message, ReadOnlySpan<LogField> fields)
+        {
+            IEnumerable<object?> values =
+                fields.ToArray().Select(static one => one.Value is string[] all ? string.Join(", ", all) : one.Value);
+            if (level == LogLevel.Warn)
+                Lines.Enqueue(string.Join(": ", values.Prepend(message)));
+        }
     }
 }

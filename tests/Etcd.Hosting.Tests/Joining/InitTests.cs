@@ -10,6 +10,20 @@ public sealed class InitTests
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
+    [Theory]
+    [InlineData("encryption_key: file:/key", "encryption_key is not a setting")]
+    [InlineData("archive-retention: 48h", "nothing is archived")]
+    [InlineData("auth-token: jwt,sign-method=ES257", "invalid auth options")]
+    public async Task MistakeInTheSettings_IsShownByInitAndCheck(string line, string expected)
+    {
+        await using var cluster = new ManagedCluster();
+        Directory.CreateDirectory(cluster.PathOf("a"));
+        await File.WriteAllTextAsync(cluster.PathOf("a", "etcd.yaml"), line + "\n", Cancellation);
+
+        Assert.Matches(expected, await cluster.InitAsync("a"));
+        Assert.Matches(expected, await ManagedCluster.RunAsync("check", "--config-file", cluster.PathOf("a", "etcd.yaml")));
+    }
+
     [Fact]
     public async Task FirstStart_TheFirstResponseThatAClientGets_HasAuthenticationOn()
     {

@@ -25,9 +25,11 @@ internal sealed class ExistingMember
     public ExistingMember(CommandRun run)
     {
         _launch = FindLaunch(run);
-        string? configFile = _launch.ReadSettings(run.Note).FilePath;
+        string? configFile = _launch.ReadSettings(warn: static _ => { }).FilePath;
         ParsedCommandLine parsed =
             CommandLine.Parse(configFile is null ? _launch.Arguments : ["--config-file", configFile], _launch.Variables);
+        foreach (string warning in parsed.Warnings)
+            run.Note($"warning: {warning}");
         Options = parsed.Failure is null ? parsed.Options : throw new SettingsException($"{_launch.Origin}: {parsed.Failure}");
         foreach (TransportSecurity side in new[] { Options.ClientTls, Options.PeerTls })
             (side.CertFile, side.KeyFile, side.TrustedCaFile) = (PathOf(side.CertFile), PathOf(side.KeyFile), PathOf(side.TrustedCaFile));

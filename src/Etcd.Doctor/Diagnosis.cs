@@ -43,7 +43,7 @@ public sealed record Diagnosis(string Praise, IReadOnlyList<Finding> Findings)
             findings = [.. findings.Select(finding => finding.NeedsQuorum ? AfterQuorum(finding, quorum) : finding)];
         return new Diagnosis(Healthy(facts), [.. findings.Select(PodAdvice.Adapt)])
         {
-            NotChecked = [.. ReportedCheck.NotChecked(facts), .. DataCheck.NotChecked(facts)],
+            NotChecked = [.. ReportedCheck.NotChecked(facts), .. DataCheck.NotChecked(facts), .. SettingsCheck.NotChecked(facts)],
         };
     }
 

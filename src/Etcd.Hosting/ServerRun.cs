@@ -122,7 +122,7 @@ internal sealed class ServerRun(Lifetime lifetime, Member member, GrpcHost host,
         // The client port.
         ProcessMetrics.Register(registry);
         FeatureGates.Measure(registry, options);
-        SharedSettings.Measure(registry, options);
+        ComparedSettings.Measure(registry, options, member.Tokens.Kind);
         MemberMetrics.Sample(registry, member);
         var expiry = new CertificateExpiry([policies.Client, policies.Peer], registry, log, TimeProvider.System)
         {

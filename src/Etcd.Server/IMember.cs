@@ -206,6 +206,9 @@ public interface IMember
 /// <summary>Tokens of logged-in users, as the API looks them up.</summary>
 public interface ITokenDirectory
 {
+    /// <summary>The same on members that accept each other's tokens. It holds no secret, so it does not tell HMAC keys apart.</summary>
+    string Kind => "simple";
+
     /// <summary>The user of a token, or null if it is invalid or expired. A use extends a simple token's life.</summary>
     /// <param name="token">As in the metadata, without <c>Bearer </c>.</param>
     /// <param name="cancellationToken">A simple token names the log index of its login; until that is applied here the call waits.</param>

@@ -30,6 +30,11 @@ internal static class SettingsCheck
         }
     }
 
+    public static IEnumerable<string> NotChecked(ClusterFacts facts) => facts.Answering.SelectMany(static one => one.Metrics.All(Info))
+        .Where(static sample => sample.Label("value").StartsWith("jwt HS", StringComparison.Ordinal)).Skip(1).Any()
+            ? ["whether all members have the same secret in --auth-token"]
+            : [];
+
     private static string Names(IEnumerable<MemberFacts> members) =>
         string.Join(", ", members.Select(static member => member.Title).Order(StringComparer.Ordinal));
 }

@@ -1,9 +1,7 @@
-using System.Globalization;
 using Etcd.Encryption.Sources;
 using Etcd.Enrollment.Joining;
-using Etcd.Foundation;
 using Etcd.Foundation.Files;
-using Etcd.Foundation.Metrics;
+using Etcd.Hosting.Configuration.FlagTables;
 using Etcd.Pki.Pem;
 using Etcd.Settings;
 using Google.Protobuf;
@@ -15,8 +13,10 @@ internal static class SharedSettings
 {
     public const string ArchiveUrl = "archive-url", Key = "encryption-key", RecoveryKey = "encryption-recovery-key";
 
+    /// <summary>Precedes one of <see cref="ManualFlags"/> in a cluster's settings. Earlier releases skip such a name.</summary>
+    public const string ManualPrefix = "manual:";
+
     private const string FileScheme = "file:";
-    private const long DefaultQuota = 2L << 30;
 
     /// <summary>A new member takes these over, if they are set.</summary>
     public static IReadOnlyList<string> Flags { get; } =
@@ -26,6 +26,11 @@ internal static class SharedSettings
         "auto-compaction-mode", "auto-compaction-retention", "watch-progress-notify-interval", "enable-v2",
         "cipher-suites", "tls-min-version", "tls-max-version", "auth-token-ttl", "bcrypt-cost",
         "audit-log-mode", "audit-log-maxsize", "audit-log-maxbackup", "audit-log-maxage",
+        "enable-grpc-gateway", "enable-console", "cors", "client-cert-allowed-cn", "client-cert-allowed-hostname", "v2-deprecation",
+        "max-concurrent-streams", "grpc-keepalive-min-time", "grpc-keepalive-interval", "grpc-keepalive-timeout", "metrics",
+        "pre-vote", "strict-reconfig-check", "transfer-leadership-on-slow-disk", "catch-up-from-disk", "wait-for-slow-followers",
+        "elect-on-leader-exit", "wait-for-next-leader", "auto-defrag", "auto-disarm-nospace", "auto-repair",
+        "corrupt-check-time", "compact-hash-check", "compact-hash-check-time", "auth-legacy-clients", "serve-before-ready",
         ArchiveUrl, "archive-retention", "archive-base-interval", "archive-proof-interval", Key, RecoveryKey,
     ];
 
@@ -33,12 +38,22 @@ internal static class SharedSettings
     public static IReadOnlyList<string> FileFlags { get; } =
         [RecoveryKey, "client-crl-file", "peer-crl-file", "audit-policy-file", "limits-file"];
 
+    /// <summary>A new member is told if it lacks one of these. They are not copied, because they name private keys or other machines, or
+    /// switch a check off.</summary>
+    public static IReadOnlyList<string> ManualFlags { get; } =
+        ["auth-token", "host-whitelist", "peer-cert-allowed-cn", "peer-cert-allowed-hostname", "peer-skip-client-san-verification"];
+
     /// <exception cref="IOException">A file cannot be read.</exception>
     public static ClusterSettings Read(ServerOptions options)
     {
         var shared = new ClusterSettings();
         foreach (string flag in Flags.Where(flag => options.Given.GetValueOrDefault(flag, "").Length > 0))
             shared.Flags[flag] = options.Given[flag];
+        foreach (string flag in ManualFlags)
+        {
+            if (options.Given.GetValueOrDefault(flag) is { Length: > 0 } value && value != FlagTable.Find(flag)!.Default)
+                shared.Flags[ManualPrefix + flag] = value;
+        }
         // An adopted cluster has Go's defaults, which those of `etcd init` must not replace.
         shared.Flags.TryAdd("auto-compaction-retention", "0");
         // Unset, it is closed while only v3 has authentication, and "true" would open it.
@@ -60,32 +75,6 @@ internal static class SharedSettings
 
     /// <summary>The value of one of <see cref="FileFlags"/>.</summary>
     public static string ValueFor(string flag, string path) => flag == RecoveryKey ? FileScheme + path : path;
-
-    /// <summary>Shows those in which members must not differ, for doctor. Anybody may read them.</summary>
-    public static void Measure(MetricRegistry registry, ServerOptions options)
-    {
-        string[][] rows =
-        [
-            ["heartbeat-interval", Number(options.HeartbeatInterval.TotalMilliseconds)],
-            ["election-timeout", Number(options.ElectionTimeout.TotalMilliseconds)],
-            ["quota-backend-bytes", Number(options.QuotaBackendBytes == 0 ? DefaultQuota : options.QuotaBackendBytes)],
-            ["max-request-bytes", Number(options.MaxRequestBytes)],
-            ["max-txn-ops", Number(options.Api.MaxTxnOps)],
-            ["max-learners", Number(options.MaxLearners)],
-            ["auto-compaction-retention", options.Member.AutoCompactionRevisions is > 0 and var revisions
-                ? $"{Number(revisions)} revisions"
-                : GoDuration.Format(options.Member.AutoCompactionPeriod)],
-            ["auto-promote-learners", options.Member.Autopilot.PromotesLearners ? "true" : "false"],
-            ["auto-remove-dead-members-after", GoDuration.Format(options.Member.Autopilot.RemovesDeadAfter)],
-            ["ca-dir", Presence(options.CaDir)],
-            [RecoveryKey, Presence(options.EncryptionRecoveryKey)],
-        ];
-        registry.AddSampledInfo(
-            "etcd_server_shared_setting_info", "Settings that must be the same on all members.", ["flag", "value"], () => rows);
-
-        static string Number(double value) => value.ToString(CultureInfo.InvariantCulture);
-        static string Presence(string value) => value.Length > 0 ? "set" : "not set";
-    }
 
     /// <summary>A revocation list may share its file with the key that signs it.</summary>
     private static ByteString WithoutPrivateKeys(byte[] content) =>

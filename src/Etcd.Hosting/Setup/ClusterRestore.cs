@@ -164,9 +164,12 @@ internal sealed class ClusterRestore(BackupFlags from, MemberFolder folder, Dict
             return new ClusterSettings { Flags = { ["auto-compaction-retention"] = SettingOf("auto-compaction-retention") ?? "0" } };
         return new ClusterSettings
         {
-            Flags = setup.Settings.Where(each => SharedSettings.Flags.Contains(each.Key) && Applies(each.Key)).ToDictionary(),
+            Flags = setup.Settings.Where(each => IsShared(each.Key) && Applies(each.Key)).ToDictionary(),
             Files = setup.Files.Where(each => Applies(each.Key)).ToDictionary(),
         };
+
+        static bool IsShared(string name) =>
+            SharedSettings.Flags.Contains(name) || name.StartsWith(SharedSettings.ManualPrefix, StringComparison.Ordinal);
 
         bool Applies(string flag) => flag switch
         {

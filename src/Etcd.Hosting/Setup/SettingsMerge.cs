@@ -32,6 +32,14 @@ internal sealed class SettingsMerge(SettingsFile file, MemberFolder folder, Comm
         }
         foreach ((string flag, string value) in Defaults().ExceptBy(file.Values.Keys.Concat(cluster.Flags.Keys), static one => one.Flag))
             file.Set(flag, value);
+        foreach (string flag in SharedSettings.ManualFlags.Where(flag => !file.Values.ContainsKey(flag)))
+        {
+            if (cluster.Flags.TryGetValue(SharedSettings.ManualPrefix + flag, out string? value))
+            {
+                run.Note($"warning: the cluster has --{flag}={value}; without it this member would treat callers differently. "
+                    + $"Before you start it, set that in {file.Path}, and copy any key that it names");
+            }
+        }
         AddVariablesOfShell();
         foreach ((string name, string value) in cluster.Variables.Where(each => IsNeeded(each.Key) && !file.Values.ContainsKey(each.Key)))
             file.Set(name, value);

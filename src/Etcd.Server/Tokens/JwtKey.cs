@@ -25,6 +25,9 @@ internal sealed class JwtKey
     /// <summary>What is wrong with keys that Go's etcd 3.5 starts with all the same; null if nothing is.</summary>
     public string? Warning { get; private init; }
 
+    /// <summary>Null for a shared secret.</summary>
+    public byte[]? PublicKey { get; private init; }
+
     public bool CanSign => _sign is not null;
 
     public static bool IsMethod(string name) => MethodNames.Split(", ").Contains(name);
@@ -79,7 +82,7 @@ internal sealed class JwtKey
             method,
             privateKey is null ? null : text => privateKey.SignData(text, hash, padding),
             (text, signature) => verifier.VerifyData(text, signature, hash, padding))
-        { Warning = warning };
+        { Warning = warning, PublicKey = verifier.ExportSubjectPublicKeyInfo() };
     }
 
     private static JwtKey Ecdsa(string method, byte[] publicPem, byte[] privatePem)
@@ -102,7 +105,7 @@ internal sealed class JwtKey
             method,
             privateKey is null ? null : text => privateKey.SignData(text, hash, DSASignatureFormat.IeeeP1363FixedFieldConcatenation),
             (text, signature) => verifier.VerifyData(text, signature, hash, DSASignatureFormat.IeeeP1363FixedFieldConcatenation))
-        { Warning = warning };
+        { Warning = warning, PublicKey = verifier.ExportSubjectPublicKeyInfo() };
     }
 
     private static JwtKey EdDsa(string method, byte[] publicPem, byte[] privatePem)
@@ -112,7 +115,7 @@ internal sealed class JwtKey
         string? warning = Mismatch(publicKey?.ExportPublic(), privateKey?.ExportPublic());
         Ed25519Key verifier = privateKey ?? publicKey!;
         return new JwtKey(method, privateKey is null ? null : text => privateKey.Sign(text), (text, signature) => verifier.Verify(text, signature))
-        { Warning = warning };
+        { Warning = warning, PublicKey = verifier.ExportPublic() };
     }
 
     private static TKey Import<TKey>(TKey key, byte[] pem, string kind)

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Buffers.Text;
 using System.Collections.Concurrent;
+using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using Etcd.Foundation.Logging;
@@ -25,6 +26,10 @@ internal sealed class JwtTokens(JwtKey key, TimeSpan ttl, TimeProvider clock, Lo
 
     private readonly ConcurrentDictionary<string, Claims> _verified = new(StringComparer.Ordinal);
     private readonly string _header = Base64Url.EncodeToString(Encoding.UTF8.GetBytes($$"""{"alg":"{{key.Method}}","typ":"JWT"}"""));
+
+    public string Kind => key.PublicKey is { } bytes
+        ? $"jwt {key.Method} with key {Convert.ToHexStringLower(SHA256.HashData(bytes), 0, 4)}"
+        : $"jwt {key.Method}";
 
     public override EtcdError? WhyNobodyCanLogIn => key.CanSign ? null : EtcdError.VerifyOnlyKey;
 

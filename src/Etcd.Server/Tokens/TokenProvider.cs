@@ -98,6 +98,8 @@ internal abstract class TokenProvider : IAuthTokens
     /// <summary><c>--auth-token ""</c>: only client certificates name users.</summary>
     private sealed class NoTokens : TokenProvider, ITokenDirectory
     {
+        public string Kind => "none";
+
         public override EtcdError WhyNobodyCanLogIn => EtcdError.AuthFailed;
 
         public override ITokenDirectory CreateDirectory(Func<AuthView> auth, Func<ulong> appliedIndex, TimeSpan patience) => this;

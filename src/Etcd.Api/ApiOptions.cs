@@ -73,6 +73,9 @@ public sealed record ApiOptions
     /// <summary>The member runs with <c>--ca-dir</c>, which no unit file of Go's etcd has.</summary>
     public bool IsManaged => Certificates is not null;
 
+    /// <summary>The listeners of <c>--listen-client-http-urls</c>.</summary>
+    public IReadOnlyList<string> HttpUrls { get; init; } = [];
+
     /// <summary>Further lines of <c>/readyz?verbose</c>, about what will go wrong soon. They do not make it fail.</summary>
     public Func<IReadOnlyList<string>> Forecast { get; init; } = static () => [];
 }

@@ -159,6 +159,7 @@ public sealed class EtcdApi : IDisposable
             .. new CertificateService(_options.Certificates, Rights, headers).Routes,
             .. new ArchiveService(_member, Rights, headers, _clock).Routes,
             .. new SecurityService(Security, Rights).Routes,
+            .. new MonitorService(_member, Rights, headers, text => Http.WriteMetrics(text, isForAdmin: true), _options, _clock).Routes,
             .. new TrafficService(Traffic, Rights).Routes,
             .. new AuthService(_member, Rights, callers, headers, space).Routes,
             .. new LockService(_member, ownKv, Rights, callers, headers, _clock).Routes,

@@ -249,6 +249,7 @@ internal sealed class ServerRun(Lifetime lifetime, Member member, GrpcHost host,
             Forecast = certificates is null ? expiry.Warnings : certificates.PublicWarnings,
             Certificates = certificates?.Services,
             WhyCertificateEnded = policies.Client.WhyEnded,
+            HttpUrls = [.. options.ListenClientHttpUrls.Select(static url => $"{url.Scheme}://{ListenAddress.Print(url)}")],
             AddHostFacts = new HostFacts(options, policies).AddTo,
             CommandLine = CommandLine.WithoutSecrets(Environment.GetCommandLineArgs()),
         };

@@ -37,7 +37,7 @@ internal static class LeaderQuestion
         try
         {
             using var limit = new CancellationTokenSource(s_timeToAsk);
-            return await ServerMetric.HasLeader.ReadAsync(endpoint, settings.Tls.Load(), terminal, limit.Token) switch
+            return await ServerMetric.HasLeader.ReadAsync(endpoint, settings.Tls.Load(), terminal, client: null, limit.Token) switch
             {
                 null => LeaderAnswer.Refused,
                 0 => LeaderAnswer.NoLeader,

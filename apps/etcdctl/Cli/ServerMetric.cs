@@ -1,8 +1,10 @@
 using System.Globalization;
 using System.Net.Security;
 using Etcd.Cli;
+using Etcd.Client;
 using Etcd.Cryptography.Certificates;
 using Etcd.Networking.Dialling;
+using Etcd.Protocol.Monitoring;
 using Etcdctl.Globals;
 
 namespace Etcdctl.Cli;
@@ -14,12 +16,12 @@ internal sealed class ServerMetric(string name)
 
     public static ServerMetric HasLeader { get; } = new("etcd_server_has_leader");
 
-    /// <returns>Null if the page does not have it, or if the endpoint is a unix socket.</returns>
+    /// <returns>Null if there is no page, or it does not have the number.</returns>
     /// <exception cref="ExitException">The page cannot be read.</exception>
     public async Task<double?> ReadAsync(
-        string endpoint, SslClientAuthenticationOptions? tls, Terminal terminal, CancellationToken cancellationToken)
+        string endpoint, SslClientAuthenticationOptions? tls, Terminal terminal, EtcdClient? client, CancellationToken cancellationToken)
     {
-        string page = await ReadPageAsync(endpoint, tls, terminal, cancellationToken) ?? "";
+        string page = await ReadPageAsync(endpoint, tls, terminal, client, cancellationToken) ?? "";
         foreach (ReadOnlySpan<char> line in page.AsSpan().EnumerateLines())
         {
             if (line.StartsWith(name)
@@ -29,9 +31,38 @@ internal sealed class ServerMetric(string name)
         return null;
     }
 
-    /// <returns>Null if the endpoint is a unix socket.</returns>
+    /// <param name="client">Asks over gRPC if the endpoint does not serve the page.</param>
+    /// <returns>Null if the endpoint is a unix socket, and the client cannot ask.</returns>
     /// <exception cref="ExitException">The page cannot be read.</exception>
     public static async Task<string?> ReadPageAsync(
+        string endpoint, SslClientAuthenticationOptions? tls, Terminal terminal, EtcdClient? client, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await GetAsync(endpoint, tls, terminal, cancellationToken) ?? await AskAsync(endpoint, client, cancellationToken);
+        }
+        catch (ExitException)
+        {
+            if (await AskAsync(endpoint, client, cancellationToken) is { } page)
+                return page;
+            throw;
+        }
+    }
+
+    private static async Task<string?> AskAsync(string endpoint, EtcdClient? client, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return client is null ? null
+                : (await client.Maintenance.MetricsAsync(endpoint, new MetricsRequest(), cancellationToken)).Text.ToStringUtf8();
+        }
+        catch (EtcdClientException)
+        {
+            return null;
+        }
+    }
+
+    private static async Task<string?> GetAsync(
         string endpoint, SslClientAuthenticationOptions? tls, Terminal terminal, CancellationToken cancellationToken)
     {
         string address = endpoint.Contains("://", StringComparison.Ordinal) ? endpoint : $"{(tls is null ? "http" : "https")}://{endpoint}";

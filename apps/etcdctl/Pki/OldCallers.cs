@@ -2,6 +2,7 @@ using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.RegularExpressions;
 using Etcd.Cli;
+using Etcd.Client;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Files;
 using Etcd.Pki.Inspection;
@@ -35,9 +36,11 @@ internal static partial class OldCallers
         string problem;
         try
         {
+            using var client = new EtcdClient(
+                new EtcdClientOptions { Endpoints = [endpoint], Tls = tls, Proxy = ClientSettings.ProxyOf(invocation.Terminal) });
             // This very connection is listed, so a member without any such line does not keep the list.
             MatchCollection callers = Caller().Matches(
-                await ServerMetric.ReadPageAsync(endpoint, tls, invocation.Terminal, limit.Token) ?? "");
+                await ServerMetric.ReadPageAsync(endpoint, tls, invocation.Terminal, client, limit.Token) ?? "");
             if (callers.Count > 0)
             {
                 return [.. callers.Select(static caller => caller.Groups)
@@ -49,10 +52,10 @@ internal static partial class OldCallers
             }
             problem = "it does not list its callers (Go's etcd does not)";
         }
-        catch (Exception failed) when (failed is ExitException or OperationCanceledException
+        catch (Exception failed) when (failed is ExitException or FormatException or OperationCanceledException
             && !invocation.Interrupted.IsCancellationRequested)
         {
-            problem = failed is ExitException ? failed.Message : "no response in time";
+            problem = failed is OperationCanceledException ? "no response in time" : failed.Message;
         }
         return [$"cannot tell which callers of {endpoint} still use the old CA: {problem}. --endpoints names other addresses"];
     }

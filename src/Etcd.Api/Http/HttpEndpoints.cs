@@ -1,3 +1,4 @@
+using System.Buffers;
 using Etcd.Api.Pipeline;
 using Etcd.Api.V2;
 using Etcd.Audit.Records;
@@ -64,6 +65,13 @@ public sealed class HttpEndpoints
     /// <summary>For metrics listeners: metrics and health, whatever the host and origin.</summary>
     public Task HandleMetricsAsync(HttpContext context) => ServeAsync(context, _forMonitoring);
 
+    internal void WriteMetrics(IBufferWriter<byte> output, bool isForAdmin)
+    {
+        _metrics.WriteText(output);
+        if (isForAdmin)
+            AdminMetrics.WriteText(output);
+    }
+
     /// <summary>These never wait for memory: they are how an operator learns that it is short.</summary>
     private static HttpRoute Open(string path, Verb verb, Func<HttpContext, Task> handler, bool isPrefix = false) =>
         new(path, call => handler(call.Context)) { Right = Rights.Anybody, Cost = Costs.Small, Verb = verb, IsPrefix = isPrefix };
@@ -89,9 +97,7 @@ public sealed class HttpEndpoints
         try
         {
             context.Response.ContentType = MetricRegistry.TextContentType;
-            _metrics.WriteText(context.Response.BodyWriter);
-            if (isForAdmin)
-                AdminMetrics.WriteText(context.Response.BodyWriter);
+            WriteMetrics(context.Response.BodyWriter, isForAdmin);
             await context.Response.BodyWriter.FlushAsync(context.RequestAborted);
             _api.Scrapes.With("200").Increment();
         }

@@ -3,6 +3,7 @@ using Etcd.Protocol.Archiving;
 using Etcd.Protocol.Certificates;
 using Etcd.Protocol.Encrypting;
 using Etcd.Protocol.Joining;
+using Etcd.Protocol.Monitoring;
 using Etcd.Protocol.Rpc;
 using Etcd.Protocol.Security;
 using Etcd.Protocol.Traffic;
@@ -77,6 +78,7 @@ internal static class MaintenanceMethods
     public static readonly GrpcMethod<SecurityFactsRequest, SecurityFactsResponse> SecurityFacts =
         new("/securitypb.Security/Facts", SecurityFactsResponse.Parser);
     public static readonly GrpcMethod<TopRequest, TopResponse> Top = new("/trafficpb.Traffic/Top", TopResponse.Parser);
+    public static readonly GrpcMethod<MetricsRequest, MetricsResponse> Metrics = new("/monitorpb.Monitor/Metrics", MetricsResponse.Parser);
 }
 
 internal static class AuthMethods

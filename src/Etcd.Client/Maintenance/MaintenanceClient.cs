@@ -2,6 +2,7 @@ using Etcd.Client.Connections;
 using Etcd.Protocol.Archiving;
 using Etcd.Protocol.Certificates;
 using Etcd.Protocol.Encrypting;
+using Etcd.Protocol.Monitoring;
 using Etcd.Protocol.Rpc;
 using Etcd.Protocol.Security;
 using Etcd.Protocol.Traffic;
@@ -40,6 +41,10 @@ public sealed class MaintenanceClient
     public Task<ArchiveStatusResponse> ArchiveStatusAsync(string endpoint, CancellationToken cancellationToken = default) =>
         _connection.For(endpoint)
             .SendAsync(MaintenanceMethods.ArchiveStatus, new ArchiveStatusRequest(), Calls.Repeatable, cancellationToken);
+
+    /// <summary>The member's metrics, also where it serves only gRPC. Go's etcd responds with <c>Unimplemented</c>.</summary>
+    public Task<MetricsResponse> MetricsAsync(string endpoint, MetricsRequest request, CancellationToken cancellationToken = default) =>
+        _connection.For(endpoint).SendAsync(MaintenanceMethods.Metrics, request, Calls.Repeatable, cancellationToken);
 
     /// <summary>The member's security settings, certificates and file modes. Go's etcd responds with <c>Unimplemented</c>.</summary>
     public Task<SecurityFactsResponse> SecurityFactsAsync(string endpoint, CancellationToken cancellationToken = default) =>

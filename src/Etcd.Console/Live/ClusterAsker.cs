@@ -1,8 +1,10 @@
 using System.Buffers;
 using System.Net.Security;
+using Etcd.Client;
 using Etcd.Doctor.Facts;
 using Etcd.Doctor.Reading;
 using Etcd.Foundation.Metrics;
+using Etcd.Protocol.Monitoring;
 using Etcd.Protocol.Rpc;
 using Etcd.Server;
 using Etcd.Store.Membership;
@@ -16,7 +18,13 @@ public sealed class ClusterAsker(IMember member, MetricRegistry metrics, Func<Ss
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(3), s_wait = TimeSpan.FromMilliseconds(400);
     private static readonly TimeSpan s_raftPatience = TimeSpan.FromSeconds(1), s_raftWait = TimeSpan.FromMilliseconds(100);
 
-    private readonly Lazy<MemberReader> _reader = new(() => new MemberReader(tls(), s_patience, clock));
+    private readonly Lazy<MemberReader> _reader = new(() => new MemberReader(tls(), s_patience, clock)
+    {
+        // All users of the console see the result, and this member is not root.
+        AskOverGrpc = async (endpoint, request, token) =>
+            member.Auth.Current.Enabled ? null : await AskMetricsAsync(endpoint, tls(), request, token),
+    });
+
     private readonly ArrayBufferWriter<byte> _ownMetrics = new();
     private Questions<MemberFacts>? _questions;
     private Questions<RaftFacts?>? _raftQuestions;
@@ -68,6 +76,19 @@ public sealed class ClusterAsker(IMember member, MetricRegistry metrics, Func<Ss
     {
         if (_reader.IsValueCreated)
             _reader.Value.Dispose();
+    }
+
+    private static async Task<MetricsResponse> AskMetricsAsync(
+        string endpoint, SslClientAuthenticationOptions? tls, MetricsRequest request, CancellationToken cancellationToken)
+    {
+        using var client = new EtcdClient(new EtcdClientOptions
+        {
+            Endpoints = [endpoint],
+            Tls = endpoint.Split(':')[0] is "https" or "unixs" ? tls : null,
+            DialTimeout = s_patience,
+            RequestTimeout = s_patience,
+        });
+        return await client.Maintenance.MetricsAsync(endpoint, request, cancellationToken);
     }
 
     private MemberFacts[] OthersOf(MemberFacts[] members) => [.. members.Where(one => one.Id != member.MemberId && one.HasStarted)];

@@ -1,4 +1,5 @@
 using Etcd.Doctor.Facts;
+using Etcd.Doctor.Reading;
 using Etcd.Foundation.Health;
 
 namespace Etcd.Doctor.Checks;
@@ -17,11 +18,26 @@ internal static class ReportedCheck
         .GroupBy(static row => (row.Check, row.Problem.Level, row.Problem.Summary, row.Problem.Cause))
         .Select(same => Describe(same.Key.Check, same.First().Problem, [.. same.Select(static row => row.Member).Distinct()], cures));
 
+    /// <summary>Most checks need a member's metrics, so a cluster is not called healthy without them.</summary>
+    public static IEnumerable<Finding> OfUnseen(ClusterFacts facts, Cures cures) => facts.Answering
+        .Where(static member => member.WhyUnseen is not null)
+        .GroupBy(static member => member.WhyUnseen, StringComparer.Ordinal)
+        .Select(same => new Finding(
+            "access", Severity.Warning, $"{Subject([.. same])} was not checked: its endpoint gave no metrics over HTTP or gRPC: {same.Key}")
+        {
+            Fix = same.Key == MemberCall.NeedsRoot
+                ? "run doctor as root"
+                : "read /metrics and /readyz at its --listen-client-http-urls or --listen-metrics-urls, or upgrade it",
+            Cure = same.Key == MemberCall.NeedsRoot ? cures.Anywhere("--user=root", "doctor") : cures.Anywhere("endpoint", "health"),
+        });
+
     /// <summary>What "healthy" does not cover in this cluster.</summary>
     public static IEnumerable<string> NotChecked(ClusterFacts facts)
     {
-        if (facts.Answering.Where(static member => !member.ReportsHealth).ToArray() is [_, ..] silent)
+        if (facts.Answering.Where(static member => member is { ReportsHealth: false, WhyUnseen: null }).ToArray() is [_, ..] silent)
             yield return $"certificates, backups and the next start: {Subject(silent)} runs Go's etcd or an older version";
+        else if (facts.Answering.Any(static member => member.WhyUnseen is not null))
+            yield return "certificates, backups and the next start of the members whose metrics could not be read";
         else if (facts.Answering.Any() && facts.Answering.All(static member => member.Metrics.All("etcd_archive_info").Count == 0))
             yield return "whether the cluster could be restored: no member has --archive-url, and doctor cannot see your snapshots";
         else if (facts.Answering.Any())

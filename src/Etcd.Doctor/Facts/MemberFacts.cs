@@ -29,6 +29,9 @@ public sealed record MemberFacts
     /// <summary>Why it does not answer; null if it does.</summary>
     public string? Problem { get; init; }
 
+    /// <summary>Why its metrics could not be read although it answers; null if they could.</summary>
+    public string? WhyUnseen { get; init; }
+
     public string Version { get; init; } = "";
 
     public ulong Term { get; init; }

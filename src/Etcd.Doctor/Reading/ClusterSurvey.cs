@@ -156,11 +156,12 @@ public sealed class ClusterSurvey(EtcdClient client, MemberReader reader, TimeSp
             using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
             patience.CancelAfter(limit);
             StatusResponse status = await client.Maintenance.StatusAsync(member.Endpoint, patience.Token);
-            return facts.Problem is not null && member.Id != 0 && status.Header.MemberId != member.Id ? facts : With(facts, status);
+            return member.Id == 0 || status.Header.MemberId == member.Id ? With(facts, status)
+                : facts with { Problem = facts.Problem ?? $"{MemberReader.AnotherMember}, with the ID {status.Header.MemberId:x}" };
         }
         catch (EtcdClientException refused) when (refused.Fault is null && (refused.Is(EtcdError.UserEmpty) || refused.Is(EtcdError.InvalidAuthToken) || refused.Is(EtcdError.PermissionDenied)))
         {
-            return facts with { Problem = null };
+            return facts.IsAnother ? facts : facts with { Problem = null, WhyUnseen = facts.WhyUnseen ?? facts.Problem };
         }
         catch (EtcdClientException unreachable)
         {
@@ -175,6 +176,7 @@ public sealed class ClusterSurvey(EtcdClient client, MemberReader reader, TimeSp
     private static MemberFacts With(MemberFacts facts, StatusResponse status) => facts with
     {
         Problem = null,
+        WhyUnseen = facts.WhyUnseen ?? facts.Problem,
         Id = status.Header.MemberId,
         IsLearner = status.IsLearner,
         Version = status.Version,

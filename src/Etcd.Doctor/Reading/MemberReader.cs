@@ -3,15 +3,18 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Client;
 using Etcd.Cryptography.Certificates;
 using Etcd.Doctor.Facts;
 using Etcd.Networking;
 using Etcd.Networking.Dialling;
+using Etcd.Protocol.Errors;
+using Etcd.Protocol.Monitoring;
 
 namespace Etcd.Doctor.Reading;
 
 /// <summary>Asks members what they tell everybody over HTTP: <c>/metrics</c> and <c>/debug/vars</c>. Members in Go have the same.</summary>
-/// <remarks>Thread-safe. It sends no credentials, so what it learns may be shown to everybody who reaches the member.</remarks>
+/// <remarks>Thread-safe. Over HTTP it sends no token or password.</remarks>
 public sealed class MemberReader : IDisposable
 {
     internal const string Refused = "connection refused", AnotherMember = "another member answers there";
@@ -46,34 +49,19 @@ public sealed class MemberReader : IDisposable
     /// <summary>Members first repeat the health checks that they run only from time to time. For a reader who asks once.</summary>
     public bool RefreshesChecks { get; init; }
 
+    /// <summary>Calls <c>monitorpb.Monitor/Metrics</c> at an endpoint that serves no metrics over HTTP. It returns null if it has no
+    /// right to.</summary>
+    public Func<string, MetricsRequest, CancellationToken, Task<MetricsResponse?>>? AskOverGrpc { get; init; }
+
+    private string Silence => $"no answer within {_patience.TotalSeconds:0} s";
+
     /// <summary>Completes what is known of a member with what it says. Never throws for a member's faults: they are its <see cref="MemberFacts.Problem"/>.</summary>
     /// <param name="known">With its endpoint, a URL.</param>
     public async Task<MemberFacts> ReadAsync(MemberFacts known, CancellationToken cancellationToken)
     {
-        if (!Uri.TryCreate(known.Endpoint, UriKind.Absolute, out Uri? url) || url.Scheme is not ("http" or "https"))
-            return known;
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        limit.CancelAfter(_patience);
-        try
-        {
-            using HttpResponseMessage metrics =
-                await _http.GetAsync(new Uri(url, RefreshesChecks ? "/metrics?refresh" : "/metrics"), limit.Token);
-            TimeSpan? ahead = metrics.Headers.Date - _clock.GetUtcNow();
-            MemberFacts facts = With(known, MetricSamples.Parse(metrics.IsSuccessStatusCode ? await metrics.Content.ReadAsByteArrayAsync(limit.Token) : []));
-            if (RaftFacts.Hex(facts.Metrics.Label("etcd_server_id", "server_id")) is not 0 and var claimed && claimed != facts.Id)
-                return known with { Problem = $"{AnotherMember}, with the ID {claimed:x}" };
-            if (await ReadRaftAsync(url, limit.Token) is { } raft)
-                facts = facts with { Id = facts.Id != 0 ? facts.Id : raft.Id, Term = raft.Term, LeaderId = raft.LeaderId };
-            return facts with { ClockAhead = ahead, Certificate = CertificateOf(url) };
-        }
-        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
-        {
-            return known with { Problem = $"no answer within {_patience.TotalSeconds:0} s", Certificate = CertificateOf(url) };
-        }
-        catch (Exception problem) when (problem is HttpRequestException or IOException)
-        {
-            return known with { Problem = Describe(problem), Certificate = CertificateOf(url) };
-        }
+        MemberFacts facts = await ReadPagesAsync(known with { WhyUnseen = null }, cancellationToken);
+        bool isFinal = !facts.Metrics.IsEmpty || facts.Problem == Refused || facts.Problem == Silence || facts.IsAnother || facts.FailsTls;
+        return isFinal || !known.HasStarted || AskOverGrpc is null ? facts : await ReadOverGrpcAsync(facts, cancellationToken);
     }
 
     /// <summary>What a member says about raft alone, which is a small answer.</summary>
@@ -130,6 +118,64 @@ public sealed class MemberReader : IDisposable
         DatabaseInUseBytes = Bytes(metrics, "etcd_mvcc_db_total_size_in_use_in_bytes"),
         QuotaBytes = Bytes(metrics, "etcd_server_quota_backend_bytes"),
     };
+
+    private async Task<MemberFacts> ReadPagesAsync(MemberFacts known, CancellationToken cancellationToken)
+    {
+        if (!Uri.TryCreate(known.Endpoint, UriKind.Absolute, out Uri? url) || url.Scheme is not ("http" or "https"))
+            return known;
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        limit.CancelAfter(_patience);
+        try
+        {
+            using HttpResponseMessage metrics =
+                await _http.GetAsync(new Uri(url, RefreshesChecks ? "/metrics?refresh" : "/metrics"), limit.Token);
+            TimeSpan? ahead = metrics.Headers.Date - _clock.GetUtcNow();
+            byte[] text = metrics.IsSuccessStatusCode ? await metrics.Content.ReadAsByteArrayAsync(limit.Token) : [];
+            MemberFacts facts = With(known, MetricSamples.Parse(text));
+            if (RaftFacts.Hex(facts.Metrics.Label("etcd_server_id", "server_id")) is not 0 and var claimed && claimed != facts.Id)
+                return known with { Problem = $"{AnotherMember}, with the ID {claimed:x}" };
+            if (await ReadRaftAsync(url, limit.Token) is { } raft)
+                facts = facts with { Id = facts.Id != 0 ? facts.Id : raft.Id, Term = raft.Term, LeaderId = raft.LeaderId };
+            return facts with { ClockAhead = ahead, Certificate = CertificateOf(url) };
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            return known with { Problem = Silence, Certificate = CertificateOf(url) };
+        }
+        catch (Exception problem) when (problem is HttpRequestException or IOException)
+        {
+            return known with { Problem = Describe(problem), Certificate = CertificateOf(url) };
+        }
+    }
+
+    private async Task<MemberFacts> ReadOverGrpcAsync(MemberFacts known, CancellationToken cancellationToken)
+    {
+        try
+        {
+            if (await AskOverGrpc!(known.Endpoint, new MetricsRequest { Refresh = RefreshesChecks }, cancellationToken) is not { } reply)
+                return known with { Problem = null, WhyUnseen = MemberCall.NeedsRoot };
+            if (known.Id != 0 && reply.Header.MemberId != known.Id)
+                return known with { Problem = $"{AnotherMember}, with the ID {reply.Header.MemberId:x}" };
+            return With(known, MetricSamples.Parse(reply.Text.Span)) with
+            {
+                Problem = null,
+                Term = reply.Header.RaftTerm,
+                LeaderId = reply.Leader,
+                ClockAhead = DateTimeOffset.FromUnixTimeMilliseconds(reply.Now) - _clock.GetUtcNow(),
+            };
+        }
+        catch (EtcdClientException failure)
+        {
+            string? why = MemberCall.IsDenial(failure) ? MemberCall.NeedsRoot
+                : failure.Code == StatusCode.Unimplemented ? "Go's etcd and earlier releases cannot send them"
+                : null;
+            return known with { Problem = why is null ? failure.Cause : null, WhyUnseen = why ?? failure.Cause };
+        }
+        catch (FormatException malformed)
+        {
+            return known with { Problem = malformed.Message };
+        }
+    }
 
     private async Task<RaftFacts?> ReadRaftAsync(Uri url, CancellationToken cancellationToken)
     {

@@ -20,6 +20,7 @@ internal static class PassedMethods
         ("archivepb.Archive", ["Status"]),
         ("securitypb.Security", ["Facts"]),
         ("trafficpb.Traffic", ["Top"]),
+        ("monitorpb.Monitor", ["Metrics"]),
     ];
 
     private static readonly (string Service, string[] Names)[] s_writes =

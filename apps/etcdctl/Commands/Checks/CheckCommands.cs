@@ -126,7 +126,8 @@ internal static class CheckCommands
 
     private static async Task<double> MemoryOrFailAsync(string endpoint, SslClientAuthenticationOptions? tls, string when, Invocation invocation)
     {
-        double bytes = await ServerMetric.MemoryBytes.ReadAsync(endpoint, tls, invocation.Terminal, invocation.Interrupted) ?? 0;
+        using EtcdClient client = invocation.Settings!.Create(invocation.Terminal);
+        double bytes = await ServerMetric.MemoryBytes.ReadAsync(endpoint, tls, invocation.Terminal, client, invocation.Interrupted) ?? 0;
         if (bytes == 0)
         {
             invocation.Terminal.Out.WriteLine($"FAIL: Could not read process_resident_memory_bytes {when} the put operations.");

@@ -32,7 +32,11 @@ internal sealed class ClusterView : IDisposable
         Limit = Settings.CommandTimeout ?? TimeSpan.FromSeconds(5);
         Tls = Settings.Tls.Load();
         Client = (Settings with { CommandTimeout = Limit + wait }).Create(invocation.Terminal);
-        Reader = new MemberReader(Tls, Limit, TimeProvider.System, ClientSettings.ProxyOf(invocation.Terminal)) { RefreshesChecks = true };
+        Reader = new MemberReader(Tls, Limit, TimeProvider.System, ClientSettings.ProxyOf(invocation.Terminal))
+        {
+            RefreshesChecks = true,
+            AskOverGrpc = async (endpoint, request, token) => await Client.Maintenance.MetricsAsync(endpoint, request, token),
+        };
         _survey = new ClusterSurvey(Client, Reader, Limit, TimeProvider.System);
     }
 

@@ -68,6 +68,14 @@ internal sealed class MemberLink : IDisposable
         }
     }
 
+    /// <summary>The endpoint of another listener of the same member.</summary>
+    /// <returns>Null if credentials would go to another host than the user has named, or without TLS.</returns>
+    public string? OnSameHost(string listenUrl) =>
+        Uri.TryCreate(listenUrl, UriKind.Absolute, out Uri? url) && (url.Scheme == "https" || (url.Scheme == "http" && _tls is null))
+            && new Uri(_origin) is var own && (own.IsLoopback || !url.IsLoopback)
+            ? $"{url.Scheme}://{own.Host}:{url.Port}"
+            : null;
+
     public void Dispose() => _http.Dispose();
 
     private async ValueTask<Stream> ConnectAsync(CancellationToken cancellationToken)

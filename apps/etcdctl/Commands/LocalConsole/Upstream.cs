@@ -1,4 +1,6 @@
+using System.Collections.Concurrent;
 using System.Net;
+using System.Net.Sockets;
 using System.Text.Json;
 using Etcd.Cli;
 using Etcd.Client;
@@ -6,6 +8,7 @@ using Etcd.Client.Connections;
 using Etcd.Grpc;
 using Etcd.Grpc.Client;
 using Etcd.Protocol.Errors;
+using Etcd.Protocol.Monitoring;
 using Etcdctl.Globals;
 
 namespace Etcdctl.Commands.LocalConsole;
@@ -21,6 +24,7 @@ internal sealed class Upstream(ClientSettings settings, EtcdClient client, Termi
     private readonly TimeSpan _limit = settings.CommandTimeout ?? TimeSpan.FromSeconds(5);
     private readonly TokenSource _tokens =
         new(new EtcdClientOptions { Endpoints = client.Endpoints, Credentials = settings.Credentials, AuthToken = settings.AuthToken });
+    private readonly ConcurrentDictionary<string, MemberLink> _httpLinks = new(StringComparer.Ordinal);
     private volatile Visit? _current;
 
     /// <exception cref="RelayException">No endpoint serves the console to this user.</exception>
@@ -31,7 +35,7 @@ internal sealed class Upstream(ClientSettings settings, EtcdClient client, Termi
         Visit? starting = null;
         var problems = new List<string>();
         // All at once, or each dead machine would add its timeout.
-        foreach ((MemberLink link, Task<Visit> probe) in _links.Select(link => (link, ProbeAsync(link, cancellationToken))).ToArray())
+        foreach ((MemberLink link, Task<Visit> probe) in _links.Select(link => (link, LocateAsync(link, cancellationToken))).ToArray())
         {
             try
             {
@@ -75,9 +79,42 @@ internal sealed class Upstream(ClientSettings settings, EtcdClient client, Termi
 
     public void Dispose()
     {
-        foreach (MemberLink link in _links)
+        foreach (MemberLink link in _links.Concat(_httpLinks.Values))
             link.Dispose();
         _tokens.Dispose();
+    }
+
+    /// <summary>Tries the endpoint itself, and then the listener for HTTP that its member names.</summary>
+    private async Task<Visit> LocateAsync(MemberLink link, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await ProbeAsync(link, cancellationToken);
+        }
+        catch (Exception problem) when (problem is RelayException
+            or HttpRequestException { InnerException: not (OperationCanceledException or { InnerException: SocketException }) })
+        {
+            if (await FindHttpUrlAsync(link, cancellationToken) is not { } url)
+                throw;
+            return await ProbeAsync(_httpLinks.GetOrAdd(url, LinkTo), cancellationToken);
+        }
+
+        MemberLink LinkTo(string url) => new(url, settings, terminal);
+    }
+
+    /// <returns>Null if the member has no such listener, or does not say.</returns>
+    private async Task<string?> FindHttpUrlAsync(MemberLink link, CancellationToken cancellationToken)
+    {
+        try
+        {
+            IList<string> urls = (await client.Maintenance.MetricsAsync(link.Endpoint, new MetricsRequest(), cancellationToken)).HttpUrls;
+            return urls.Count == 0 ? null : urls.Select(link.OnSameHost).OfType<string>().FirstOrDefault() ?? throw new RelayException(
+                $"it serves HTTP only at {string.Join(", ", urls)}; where that can be reached, add it to --endpoints");
+        }
+        catch (EtcdClientException)
+        {
+            return null;
+        }
     }
 
     private async Task<Visit> ProbeAsync(MemberLink link, CancellationToken cancellationToken)

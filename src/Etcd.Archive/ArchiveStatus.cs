@@ -54,6 +54,9 @@ public sealed record ArchiveStatus
     /// <summary>What this member, as the writer, has stored of its cluster's present set-up.</summary>
     public KeptSetup Setup { get; init; }
 
+    /// <summary>That set-up was current at this entry or later; 0 if there is none, and null if the cluster is not managed.</summary>
+    public ulong? SetupIndex { get; init; }
+
     /// <summary>Since the member started.</summary>
     public long WrittenBytes { get; init; }
 

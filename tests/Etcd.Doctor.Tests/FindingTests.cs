@@ -12,6 +12,14 @@ public sealed class FindingTests
     private const string AtTheOthers = "etcdctl --endpoints=http://10.0.0.1:2379,http://10.0.0.3:2379";
 
     [Fact]
+    public void TwoVoters_AreAWarning()
+    {
+        MemberFacts[] two =
+            [.. Clusters.Healthy.Members.Take(2).Select(static one => one with { PeerUrls = [$"http://{one.Machine}:2380"] })];
+        Assert.Matches("two voters", (Clusters.Healthy with { Members = two }).OnlyFinding().What);
+    }
+
+    [Fact]
     public void Healthy_NothingIsWrong_SaysWhoLeads()
     {
         var diagnosis = Diagnosis.Of(Clusters.Healthy, ["etcdctl"]);

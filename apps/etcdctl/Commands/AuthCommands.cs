@@ -2,6 +2,7 @@ using Etcd.Cli;
 using Etcd.Client;
 using Etcd.Protocol.Errors;
 using Etcdctl.Cli;
+using Etcdctl.Commands.Archive;
 
 namespace Etcdctl.Commands;
 
@@ -34,6 +35,7 @@ internal static class AuthCommands
             await client.Auth.EnableAsync(invocation.Interrupted);
         }
         invocation.Terminal.Out.WriteLine("Authentication Enabled");
+        await ArchiveWait.AfterRevocationAsync(invocation, client);
     }
 
     private static async Task GrantRootAsync(EtcdClient client, CancellationToken cancellationToken)

@@ -4,6 +4,7 @@ using Etcd.Client;
 using Etcd.Protocol.Auth;
 using Etcd.Protocol.Rpc;
 using Etcdctl.Cli;
+using Etcdctl.Commands.Archive;
 
 namespace Etcdctl.Commands;
 
@@ -42,6 +43,7 @@ internal static class RoleCommands
         string role = OnlyRole(invocation, "delete");
         EtcdClient client = await invocation.ConnectAsync();
         invocation.Printer.RoleDelete(role, await client.Auth.RoleDeleteAsync(role, invocation.Interrupted));
+        await ArchiveWait.AfterRevocationAsync(invocation, client);
     }
 
     private static async Task GetAsync(Invocation invocation)
@@ -98,6 +100,7 @@ internal static class RoleCommands
         AuthRoleRevokePermissionResponse response =
             await client.Auth.RoleRevokePermissionAsync(arguments[0], range.Key, range.End, invocation.Interrupted);
         invocation.Printer.RoleRevokePermission(arguments[0], arguments[1], GoString.Decode(range.End.Span), response);
+        await ArchiveWait.AfterRevocationAsync(invocation, client);
     }
 
     private static string OnlyRole(Invocation invocation, string command) => invocation.Arguments.Count == 1

@@ -2,6 +2,7 @@ using Etcd.Cli;
 using Etcd.Client;
 using Etcd.Protocol.Rpc;
 using Etcdctl.Cli;
+using Etcdctl.Commands.Archive;
 using Etcdctl.Globals;
 
 namespace Etcdctl.Commands;
@@ -63,6 +64,7 @@ internal static class UserCommands
         string user = OnlyUser(invocation, "delete");
         EtcdClient client = await invocation.ConnectAsync();
         invocation.Printer.UserDelete(user, await client.Auth.UserDeleteAsync(user, invocation.Interrupted));
+        await ArchiveWait.AfterRevocationAsync(invocation, client);
     }
 
     private static async Task GetAsync(Invocation invocation)
@@ -98,6 +100,7 @@ internal static class UserCommands
         string password = ReadPassword(invocation, user);
         EtcdClient client = await invocation.ConnectAsync();
         invocation.Printer.UserChangePassword(await client.Auth.UserChangePasswordAsync(user, password, invocation.Interrupted));
+        await ArchiveWait.AfterRevocationAsync(invocation, client);
     }
 
     private static async Task GrantRoleAsync(Invocation invocation)
@@ -112,6 +115,7 @@ internal static class UserCommands
         (string user, string role) = UserAndRole(invocation, "revoke-role");
         EtcdClient client = await invocation.ConnectAsync();
         invocation.Printer.UserRevokeRole(user, role, await client.Auth.UserRevokeRoleAsync(user, role, invocation.Interrupted));
+        await ArchiveWait.AfterRevocationAsync(invocation, client);
     }
 
     private static string OnlyUser(Invocation invocation, string command) => invocation.Arguments.Count == 1

@@ -4,6 +4,7 @@ using Etcd.Pki.Text;
 using Etcd.Protocol.Certificates;
 using Etcd.Protocol.Errors;
 using Etcdctl.Cli;
+using Etcdctl.Commands.Archive;
 using Etcdctl.Commands.Clients;
 using Etcdctl.Globals;
 
@@ -60,6 +61,8 @@ internal sealed class ManagedRotation(Invocation invocation)
                 CheckUnderstood(request, response);
                 request.Generation = response.Generation;
                 request.Stolen |= response.Stolen;
+                if (response.Step >= LastStep)
+                    await ConfirmBackupAsync(settings);
                 Tell(request, response);
             }
             if (response is { CallerMustRenew: true, Stolen: true })
@@ -101,6 +104,15 @@ internal sealed class ManagedRotation(Invocation invocation)
             Tell($"waiting for the cluster: {line}");
             return null;
         }
+    }
+
+    private async Task ConfirmBackupAsync(ClientSettings settings)
+    {
+        using EtcdClient client = settings.Create(invocation.Terminal);
+        var wait = new ArchiveWait(invocation, client);
+        await wait.RunAsync("would bring the earlier CAs back");
+        if (wait.Status is null or { KeepsSettings: true, KeepsCas: false })
+            Tell("no encrypted archive keeps the CAs: copy a member's --ca-dir to a safe place, because earlier copies are outdated");
     }
 
     /// <summary>An earlier release overlooks these two fields, and reports success.</summary>

@@ -23,13 +23,15 @@ internal sealed class ArchiveService(IMember member, Rights rights, ResponseHead
         },
     ];
 
-    private ValueTask<GrpcStatus> StatusAsync(ServerCall call)
+    private async ValueTask<GrpcStatus> StatusAsync(ServerCall call)
     {
+        if (call.Parse(ArchiveStatusRequest.Parser).Linearizable && member.Archive is not null)
+            await member.ReadBarrierAsync(call.CancellationToken);
         var response = new ArchiveStatusResponse { Header = headers.Create(), Member = NameOf(member.MemberId) };
         if (member.Archive is { } status)
             Describe(status, response);
         call.WriteMessage(response);
-        return new(GrpcStatus.Ok);
+        return GrpcStatus.Ok;
     }
 
     private void Describe(ArchiveStatus status, ArchiveStatusResponse response)
@@ -61,6 +63,9 @@ internal sealed class ArchiveService(IMember member, Rights rights, ResponseHead
         };
         response.BeginsWithGap = status.Spans is [{ FollowsGap: true }, ..];
         (response.KeepsSettings, response.KeepsCas) = (status.Setup != KeptSetup.None, status.Setup == KeptSetup.SettingsAndCas);
+        (response.AppliedIndex, response.RestorableIndex) = (member.AppliedIndex, status.Spans is [.., var last] ? last.To.Index : 0);
+        if (status.SetupIndex is { } setupIndex)
+            response.SetupIndex = setupIndex;
         response.Starting = ArchiveHealth.IsStarting(status);
         response.Problems.AddRange(ArchiveHealth.ProblemsOf(status, clock.GetUtcNow())
             .Select(static problem => new ArchiveFault { Message = problem.Message, Fix = problem.Fix }));

@@ -109,4 +109,8 @@ public sealed class MaintenanceClient
     private Task<AlarmResponse> DeactivateAsync(ulong memberId, AlarmType alarm, CancellationToken cancellationToken) =>
         _connection.SendAsync(MaintenanceMethods.Alarm,
             new AlarmRequest { Action = AlarmRequest.Types.AlarmAction.Deactivate, MemberID = memberId, Alarm = alarm }, Calls.Repeatable, cancellationToken);
+
+    /// <summary>The archive's status at any of the endpoints.</summary>
+    internal Task<ArchiveStatusResponse> AnyArchiveStatusAsync(ArchiveStatusRequest request, CancellationToken cancellationToken) =>
+        _connection.SendAsync(MaintenanceMethods.ArchiveStatus, request, Calls.Repeatable, cancellationToken);
 }

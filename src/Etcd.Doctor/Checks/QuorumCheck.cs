@@ -10,6 +10,20 @@ internal static class QuorumCheck
     public static IEnumerable<Finding> Of(ClusterFacts facts, Cures cures) =>
         !facts.Voters.Any() || facts.Answering.Any(static member => member.LeaderId != 0) ? [] : [WithoutLeader(facts, cures)];
 
+    /// <summary>Two voters are a step on the way to three, and fail more often than one.</summary>
+    public static IEnumerable<Finding> OfSize(ClusterFacts facts, Cures cures)
+    {
+        // Without peer URLs, these are the user's endpoints and not the cluster's list.
+        if (facts.Leader is not { } leader || facts.Voters.Count(static voter => voter.PeerUrls.Count > 0) != 2)
+            yield break;
+        yield return new Finding("members", Severity.Warning, "the cluster has two voters, so it stops taking writes if either fails")
+        {
+            Fix = facts.Members.Any(static member => member.IsLearner) ? "start its learner, and promote it"
+                : $"add a third: `etcdctl member {(leader.RenewsCertificates ? "invite NAME" : "add NAME --learner --peer-urls URL")}`",
+            Cure = cures.Anywhere("member", "list", "--write-out=table"),
+        };
+    }
+
     private static Finding WithoutLeader(ClusterFacts facts, Cures cures)
     {
         int voters = facts.Voters.Count(), answering = facts.Voters.Count(static member => member.Answers);

@@ -103,6 +103,7 @@ internal sealed class Archiver
                 MissingKey = _survey.MissingKey,
                 Versioning = _survey.Versioning,
                 Setup = _setup?.Kept ?? KeptSetup.None,
+                SetupIndex = _setup?.Index,
                 WrittenBytes = _segments.WrittenBytes + _bases.WrittenBytes,
                 Failures = jobs.Sum(static job => job.Failures),
             };

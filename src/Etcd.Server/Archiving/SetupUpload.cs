@@ -20,16 +20,21 @@ internal sealed class SetupUpload(IObjectStore store, ArchiveSource source, Desc
         _ => KeptSetup.SettingsAndCas,
     };
 
+    /// <summary>The last entry at which the stored set-up was found to be current. Any thread.</summary>
+    public ulong Index => _stored?.Index ?? 0;
+
     /// <summary>Another member writes, and replaces what this one has stored.</summary>
     public void Forget() => _stored = null;
 
     public async Task RunAsync(TimelineName timeline, CancellationToken cancellationToken)
     {
         var names = new ObjectNames(timeline.Number);
+        ulong index = source.AppliedIndex;
         DataKey? key = keys.Current;
         if (_stored is { } last && last.Object.Header.Timeline == timeline && last.Key == key && last.Payload == Describe(key)
             && await IsInPlaceAsync(names, last.Object, cancellationToken))
         {
+            _stored = last with { Index = index };
             return;
         }
         Forget();
@@ -42,7 +47,7 @@ internal sealed class SetupUpload(IObjectStore store, ArchiveSource source, Desc
         using var objects = new ObjectWriter(store);
         if (await objects.CreateAsync(names.Setup(header.Number), header, payload, key, cancellationToken) is not (var created, true))
             return;
-        (_stored, _checkedAt) = (new Stored(created, payload, key), clock.GetTimestamp());
+        (_stored, _checkedAt) = (new Stored(created, payload, key, index), clock.GetTimestamp());
         if (older.Length > 0)
             await store.DeleteAsync([.. older.Select(names.Setup)], cancellationToken);
     }
@@ -78,5 +83,5 @@ internal sealed class SetupUpload(IObjectStore store, ArchiveSource source, Desc
         }
     }
 
-    private sealed record Stored(Hashed<SetupHeader> Object, byte[] Payload, DataKey? Key);
+    private sealed record Stored(Hashed<SetupHeader> Object, byte[] Payload, DataKey? Key, ulong Index);
 }

@@ -101,6 +101,8 @@ internal sealed class RevertCommand(Invocation invocation, EtcdClient client, Op
             throw;
         }
         archive.Progress.Hide();
+        if (_isApplied && report[Outcome.Reverted] > 0)
+            await new ArchiveWait(invocation, client).RunAsync("would undo this revert");
         archive.Progress.Print(report.Summary);
         if (report[Outcome.LeaseEnded] > 0 && !_regrants)
             archive.Progress.Print($"With --{Regrant}, keys whose lease has ended come back, too, for that lease's time to live.");

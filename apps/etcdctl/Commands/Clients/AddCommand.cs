@@ -9,6 +9,7 @@ using Etcd.Protocol.Auth;
 using Etcd.Protocol.Certificates;
 using Etcd.Protocol.Rpc;
 using Etcdctl.Cli;
+using Etcdctl.Commands.Archive;
 using Etcdctl.Pki;
 
 namespace Etcdctl.Commands.Clients;
@@ -96,6 +97,7 @@ internal sealed class AddCommand(Invocation invocation, EtcdClient client, strin
         }
         MemberListResponse list = await client.Cluster.ListAsync(isSerializable: true, invocation.Interrupted);
         PkiCommands.Guard(() => folder.WriteSettings(EndpointsOf(list)));
+        await new ArchiveWait(invocation, client).RunAsync("would reject the new certificate");
         Report((await _accounts.FindAsync(name))?.Rights, existing is not null, end, hasKey: csr is null);
         if (kubernetes is not null)
             invocation.Terminal.Out.Write(kubernetes.DescribeFlags(folder, EndpointsOf(list)));

@@ -7,6 +7,7 @@ using Etcd.Pki.Managed;
 using Etcd.Protocol.Certificates;
 using Etcd.Protocol.Errors;
 using Etcdctl.Cli;
+using Etcdctl.Commands.Archive;
 using Etcdctl.Pki;
 
 namespace Etcdctl.Commands.Clients;
@@ -63,11 +64,13 @@ internal static class ClientCommands
     private static async Task RemoveAsync(Invocation invocation)
     {
         string name = invocation.Arguments[0];
-        var accounts = new ClientAccounts((await invocation.ConnectAsync()).Auth, invocation.Interrupted);
+        EtcdClient client = await invocation.ConnectAsync();
+        var accounts = new ClientAccounts(client.Auth, invocation.Interrupted);
         if (RenewCommand.OwnHolder(invocation) is Holder { Generation.Length: > 0 } own && own.Name == name)
             throw new ExitException(ExitCode.Error, $"client {name} cannot remove itself; use root's etcdctl.env on a member");
         if (!await accounts.RemoveAsync(name))
             throw new ExitException(ExitCode.Error, $"there is no client \"{name}\"; see: etcdctl client list");
+        await new ArchiveWait(invocation, client).RunAsync("would bring the client back");
         invocation.Terminal.Out.Write($"Client {name} removed: its certificates are no longer accepted\n");
     }
 

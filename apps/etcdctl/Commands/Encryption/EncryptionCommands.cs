@@ -1,6 +1,7 @@
 using Etcd.Cli;
 using Etcd.Client;
 using Etcdctl.Cli;
+using Etcdctl.Commands.Archive;
 
 namespace Etcdctl.Commands.Encryption;
 
@@ -56,7 +57,8 @@ internal static class EncryptionCommands
     private static async Task RotateAsync(Invocation invocation)
     {
         bool writesJson = WritesJson(invocation), waits = invocation.Flags.IsOn(Wait);
-        var cluster = new ClusterEncryption(invocation, await invocation.ConnectAsync());
+        EtcdClient client = await invocation.ConnectAsync();
+        var cluster = new ClusterEncryption(invocation, client);
         MemberEncryption[] members = await cluster.AskAllAsync();
         if (Array.Find(members, static member => member.Status is not { Location.Length: > 0 }) is { } unfit)
         {
@@ -80,6 +82,8 @@ internal static class EncryptionCommands
                 invocation.Terminal.Out.Write($"{members[i].Summary}, with the new data key {members[i].Status!.DataKeyId}\n");
             invocation.Terminal.Out.Flush();
         }
+        if (waits)
+            await new ArchiveWait(invocation, client).RunAsync("would use only what was written with the earlier keys");
         var report = new EncryptionReport(members);
         if (writesJson)
             invocation.Terminal.Out.Write(report.ToJson());

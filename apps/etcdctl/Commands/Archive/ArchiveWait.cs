@@ -1,0 +1,72 @@
+using Etcd.Client;
+using Etcd.Protocol.Archiving;
+using Etcd.Protocol.Errors;
+using Etcd.Protocol.Rpc;
+using Etcdctl.Cli;
+
+namespace Etcdctl.Commands.Archive;
+
+/// <summary>Waits until a cluster's archive has a change that was just made, or warns. The archive follows the cluster, so until then a
+/// restore would undo the change.</summary>
+internal sealed class ArchiveWait(Invocation invocation, EtcdClient client)
+{
+    private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(10), s_pause = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>The last that was read; null if the cluster has no archive, or does not tell this user.</summary>
+    public ArchiveStatusResponse? Status { get; private set; }
+
+    /// <summary>For commands that Go's etcdctl has too. They make no further call unless the cluster is a managed one.</summary>
+    public static Task AfterRevocationAsync(Invocation invocation, EtcdClient client) => InviteCommands.IsManaged(invocation)
+        ? new ArchiveWait(invocation, client).RunAsync("would give the access back")
+        : Task.CompletedTask;
+
+    /// <param name="loss">What a restore without the change does, such as <c>would bring the client back</c>.</param>
+    public async Task RunAsync(string loss)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(invocation.Interrupted);
+        limit.CancelAfter(s_limit);
+        string? obstacle;
+        try
+        {
+            obstacle = await FindObstacleAsync(limit.Token);
+        }
+        catch (EtcdClientException failure)
+        {
+            obstacle = Status is not null || failure.Code is StatusCode.Unavailable or StatusCode.DeadlineExceeded ? failure.Cause : null;
+        }
+        catch (OperationCanceledException) when (!invocation.Interrupted.IsCancellationRequested)
+        {
+            obstacle = Status?.Problems.FirstOrDefault()?.Message ?? $"it took more than {s_limit.TotalSeconds:0} s";
+        }
+        if (obstacle is not null)
+        {
+            invocation.Terminal.Error.WriteLine(
+                $"warning: the archive has not confirmed this change: {obstacle}. Until it has it, a restore {loss}; "
+                + "see: etcdctl archive status");
+        }
+    }
+
+    private async Task<string?> FindObstacleAsync(CancellationToken cancellationToken)
+    {
+        if (await client.Maintenance.AnyArchiveStatusAsync(new(), cancellationToken) is not { Url.Length: > 0 } first)
+            return null;
+        Status = first;
+        if (first.AppliedIndex == 0)
+            return $"member {first.Member} runs an earlier release";
+        // Listing alarms writes an entry, which then follows a change that has none of its own, such as one of the CAs.
+        await client.Maintenance.AlarmListAsync(cancellationToken);
+        ArchiveStatusResponse status = await client.Maintenance.AnyArchiveStatusAsync(new() { Linearizable = true }, cancellationToken);
+        ulong index = Math.Max(first.AppliedIndex, status.AppliedIndex);
+        IList<Member> members = (await client.Cluster.ListAsync(isSerializable: true, cancellationToken)).Members;
+        while (status.RestorableIndex < index || (status.HasSetupIndex && status.SetupIndex < index))
+        {
+            await Task.Delay(s_pause, cancellationToken);
+            // Only the writer knows of the set-up. The user's endpoint may be the only way to it.
+            Status = status = members.FirstOrDefault(one => one.ID == status.WriterId) is { ClientURLs: [var url, ..] } writer
+                && (writer.ID != first.Header.MemberId || client.Endpoints.Count > 1)
+                ? await client.Maintenance.ArchiveStatusAsync(url, cancellationToken)
+                : await client.Maintenance.AnyArchiveStatusAsync(new(), cancellationToken);
+        }
+        return null;
+    }
+}

@@ -11,6 +11,22 @@ public sealed class FindingTests
     private const string StartOrRecover = Start + " # if most members are lost for good: etcdutl recover --help";
     private const string AtTheOthers = "etcdctl --endpoints=http://10.0.0.1:2379,http://10.0.0.3:2379";
 
+    [Theory]
+    [InlineData(1, Severity.Warning, "cannot be reached from here")]
+    [InlineData(0, Severity.Error, "its peers are not connected to it")]
+    public void MemberThatAdvertisesLoopback_IsJudgedByItsPeers(int connections, Severity severity, string text)
+    {
+        const string Url = "http://127.0.0.1:2379";
+        var peers = MetricSamples.Parse($"etcd_network_active_peers{{Local=\"1\",Remote=\"2\"}} {connections}\n");
+        MemberFacts here = Clusters.Member(1) with { ClientUrls = [Url], Metrics = peers };
+        MemberFacts there = Clusters.Member(2) with { Endpoint = Url, Problem = MemberReader.AnotherMember };
+
+        Finding found = (Clusters.Healthy with { Members = LocalUrls.Explain([here, there, Clusters.Member(3)]) }).OnlyFinding();
+
+        Assert.Equal(severity, found.Severity);
+        Assert.Matches(text, found.What);
+    }
+
     [Fact]
     public void TwoVoters_AreAWarning()
     {

@@ -60,7 +60,8 @@ public sealed class ClusterAsker(IMember member, MetricRegistry metrics, Func<Ss
         return new ClusterFacts
         {
             AskedAt = clock.GetUtcNow(),
-            Members = [.. members.Select(known => answers.TryGetValue(known.Id, out MemberFacts? answer) ? answer ?? known with { Problem = "no answer yet" } : known)],
+            Members = LocalUrls.Explain([.. members.Select(known =>
+                answers.TryGetValue(known.Id, out MemberFacts? answer) ? answer ?? known with { Problem = "no answer yet" } : known)]),
             Alarms = [.. member.Alarms.Get(AlarmType.None)],
         };
     }

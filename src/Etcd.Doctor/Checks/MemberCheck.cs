@@ -30,6 +30,8 @@ internal static class MemberCheck
                 NeedsQuorum = true,
             };
         }
+        if (member.IsOutOfReach)
+            return OfOutOfReach(member, cures);
         if (member.Problem is { } problem)
         {
             if (facts.Answering.Any(static other => other.RenewsCertificates) && OfManagedTls(member, problem, cures) is { } explained)
@@ -121,6 +123,15 @@ internal static class MemberCheck
             }
             : null;
     }
+
+    private static Finding OfOutOfReach(MemberFacts member, Cures cures) =>
+        new(Name, Severity.Warning, $"member {member.Title} was not checked, because it {member.Problem}")
+        {
+            Member = member.Title,
+            Fix = "run doctor on its machine too, or add an address that leads to it to --endpoints",
+            Cure = cures.At(member, "doctor"),
+            Machine = member.Machine,
+        };
 
     /// <summary>Starting it could make a second cluster of former members.</summary>
     private static Finding OfUnlisted(MemberFacts endpoint, Cures cures) => new(

@@ -29,6 +29,9 @@ public sealed record MemberFacts
     /// <summary>Why it does not answer; null if it does.</summary>
     public string? Problem { get; init; }
 
+    /// <summary>It may well run, but its client URL does not lead to it from this machine.</summary>
+    public bool IsOutOfReach { get; init; }
+
     /// <summary>Why its metrics could not be read although it answers; null if they could.</summary>
     public string? WhyUnseen { get; init; }
 

@@ -26,7 +26,7 @@ public sealed class ClusterSurvey(EtcdClient client, MemberReader reader, TimeSp
         return new ClusterFacts
         {
             AskedAt = clock.GetUtcNow(),
-            Members = [.. members, .. Unlisted(given, members)],
+            Members = [.. LocalUrls.Explain(members), .. Unlisted(given, members)],
             Refusal = members.Any(static member => member.Answers) ? refusal : null,
         };
     }

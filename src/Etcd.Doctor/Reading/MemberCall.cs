@@ -22,6 +22,8 @@ public static class MemberCall
         MemberFacts member, Func<MemberFacts, CancellationToken, Task<T>> call, string lackedByGo, CancellationToken cancellationToken)
         where T : class
     {
+        if (member.IsOutOfReach)
+            return new(member, null, $"it {member.Problem}");
         if (!member.Answers)
             return new(member, null, member.HasStarted ? $"it does not answer: {member.Problem}" : "it has never started");
         try

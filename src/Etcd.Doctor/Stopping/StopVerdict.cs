@@ -66,6 +66,7 @@ public sealed record StopVerdict(bool IsOk, string Reason)
     private static string? ProblemOf(MemberFacts voter, ClusterFacts facts, ulong index) => voter switch
     {
         { HasStarted: false } => "has never started",
+        { IsOutOfReach: true } => voter.Problem,
         { Answers: false } => $"does not respond ({voter.Problem})",
         { HasNoData: true } => "is still starting",
         { AppliedIndex: 0 } => "does not report its state to this user",

@@ -31,8 +31,9 @@ public sealed record ServerLaunch(
             ?? throw new SettingsException($"found no settings of a member: this machine has no unit {name}");
         string folder = Path.GetDirectoryName(path)!;
         ServiceUnit unit = ServiceUnit.Read(path, ServiceUnit.Folders.Contains(folder) ? ServiceUnit.Folders : [folder], Dns.GetHostName());
-        return IsEtcd(unit.Command[0].TrimStart('-', '+', '!', ':'))
-            ? new(path, [.. unit.Command.Skip(1)], unit.Variables, unit)
+        IReadOnlyList<string> command = ShellCommand.Unwrap(unit.Command) ?? unit.Command;
+        return IsEtcd(command[0].TrimStart('-', '+', '!', ':'))
+            ? new(path, [.. command.Skip(1)], unit.Variables, unit)
             : throw new SettingsException($"{path} starts {unit.Command[0]}, so the settings of its etcd are unknown");
     }
 

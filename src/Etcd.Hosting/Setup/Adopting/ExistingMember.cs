@@ -24,7 +24,18 @@ internal sealed class ExistingMember
     /// <exception cref="SettingsException">The settings cannot be found or used.</exception>
     public ExistingMember(CommandRun run)
     {
-        _launch = FindLaunch(run);
+        try
+        {
+            _launch = FindLaunch(run);
+        }
+        catch (SettingsException unknown) when (!run.Flags.IsChanged(EnvFile))
+        {
+            throw new BootException(
+                unknown.Message,
+                "name the file that has all its settings: etcd adopt --env-file FILE, or --config-file FILE. If a script gives it flags, "
+                    + "first move them into such a file. For another unit or pod, use --unit or --manifest",
+                cause: unknown);
+        }
         string? configFile = _launch.ReadSettings(warn: static _ => { }).FilePath;
         ParsedCommandLine parsed =
             CommandLine.Parse(configFile is null ? _launch.Arguments : ["--config-file", configFile], _launch.Variables);

@@ -49,7 +49,7 @@ public sealed class ClientIssuer(
         await list.RemoveAsync(list.Current.Of(entry.Owner).Where(static other => other.Value == IssuedList.NoKey), cancellationToken);
         // A new key has no earlier certificate that a rotation would have to wait for.
         if (isNewKey)
-            visits.Begin(certificate, from).Dispose();
+            visits.NoteIssued(certificate, from);
         return new CertificateResponse { Certificate = pem, Trusted = issuer.Authority.ClientBundle };
     }
 

@@ -44,9 +44,21 @@ public sealed class VisitLog(TimeProvider clock)
                 _visits[visitor] = visit = new Visit();
             }
             (visit.Began, visit.NotAfter, visit.OverdueAt) = (clock.GetTimestamp(), end, issued + (end - issued) * OverdueShare);
+            visit.IsOnlyIssued = false;
             var connection = new Connection(this, visit, drain, close);
             visit.Open.Add(connection);
             return connection;
+        }
+    }
+
+    /// <summary>Notes a certificate for a new key, so that a rotation does not wait for that key. It is not a use of the certificate: the
+    /// machine on which root has asked for it may never connect with it.</summary>
+    internal void NoteIssued(X509Certificate2 certificate, EndPoint? from)
+    {
+        lock (_lock)
+        {
+            using var connection = (Connection)Begin(certificate, from);
+            connection.Visit.IsOnlyIssued = true;
         }
     }
 
@@ -86,7 +98,7 @@ public sealed class VisitLog(TimeProvider clock)
                         && (row.Value.Open.Count > 0 || clock.GetElapsedTime(row.Value.Ended) < s_comeBack),
                     // Its renewal proves nothing about a program that was asked to reconnect, only a later connection does.
                     AgeMs = (long)clock.GetElapsedTime(Math.Max(row.Value.Began, row.Value.Asked ?? long.MinValue)).TotalMilliseconds,
-                    IsSuperseded = now > row.Value.NotAfter || row.Key.Holder.MemberId != 0,
+                    IsSuperseded = now > row.Value.NotAfter || row.Key.Holder.MemberId != 0 || row.Value.IsOnlyIssued,
                 })];
         }
     }
@@ -135,6 +147,8 @@ public sealed class VisitLog(TimeProvider clock)
         /// <summary>When it was last asked to reconnect.</summary>
         public long? Asked { get; set; }
 
+        public bool IsOnlyIssued { get; set; }
+
         public long Ended { get; set; }
 
         public long Began { get; set; }
@@ -147,6 +161,8 @@ public sealed class VisitLog(TimeProvider clock)
     private sealed class Connection(VisitLog log, Visit visit, Action? drain, Action? close) : IDisposable
     {
         private ITimer? _deadline;
+
+        public Visit Visit => visit;
 
         public void Drain()
         {

@@ -1,7 +1,10 @@
+using System.Net;
+using System.Net.NetworkInformation;
 using Etcd.Cli;
 using Etcd.Cryptography;
 using Etcd.Enrollment.Authority;
 using Etcd.Enrollment.Joining;
+using Etcd.Networking.Sockets;
 using Etcd.Server.Boot;
 using Etcd.Store.Membership;
 
@@ -32,6 +35,8 @@ internal static class InitCommand
             throw new BootException("etcd init takes only flags", "put a time with spaces in quotes; to use a token, run etcd join");
         PlanFlags.Check(plan, run);
         var from = BackupFlags.Read(run);
+        if (from is { IsCopy: true } && plan.Directory.Length > 0)
+            AvoidUsedPorts(plan, run);
         var setup = new MemberSetup(plan, run);
         MemberFolder folder = setup.Folder;
         using FileStream held = setup.Lock();
@@ -62,5 +67,19 @@ internal static class InitCommand
         run.Terminal.Out.WriteLine(done);
         await setup.PrintNextStepsAsync();
         run.Terminal.Out.WriteLine("Add a member:\n  etcdctl member invite NAME");
+    }
+
+    /// <summary>A drill often runs beside the package's service, which has the default ports.</summary>
+    private static void AvoidUsedPorts(MemberPlan plan, CommandRun run)
+    {
+        HashSet<int> used = [.. IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners()
+            .Where(other => !IPAddress.TryParse(plan.Address, out IPAddress? own) || other.Address.Equals(own)
+                || HostAddresses.IsWildcard(other.Address) || (!IPAddress.IsLoopback(own) && other.Address.Equals(IPAddress.Loopback)))
+            .Select(static other => other.Port)];
+        if (run.Flags.IsChanged("client-port") || run.Flags.IsChanged("peer-port") || !used.Overlaps([plan.ClientPort, plan.PeerPort]))
+            return;
+        while (used.Overlaps([plan.ClientPort, plan.PeerPort]))
+            (plan.ClientPort, plan.PeerPort) = (plan.ClientPort + 100, plan.PeerPort + 100);
+        run.Note($"note: the default ports are in use, so the copy gets {plan.ClientPort} and {plan.PeerPort}");
     }
 }

@@ -14,7 +14,7 @@ namespace Etcd.Hosting.Setup;
 /// <param name="archive">Has just been opened.</param>
 internal sealed class LostCluster(OpenArchive archive, CancellationToken cancellationToken)
 {
-    private const string ForDrill = "for a drill, add --copy";
+    private const string ForDrill = "for a drill, add --copy --dir drill";
 
     private static readonly TimeSpan s_connectLimit = TimeSpan.FromSeconds(2), s_lookInterval = TimeSpan.FromMilliseconds(500);
 

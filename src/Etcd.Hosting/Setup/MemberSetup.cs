@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Etcd.Cli;
 using Etcd.Enrollment.Joining;
+using Etcd.Hosting.Configuration.FlagTables;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Files;
 using Etcd.Pki.Managed;
@@ -45,8 +46,7 @@ internal sealed class MemberSetup(MemberPlan plan, CommandRun run)
         string[] own = [Folder.ClientFile, .. Folder.ManagedFolders];
         if (own.FirstOrDefault(HasContent) is { } found)
         {
-            // Without a record the folder is the operator's, and may have the encryption key.
-            string move = MoveAside(record is null ? found : Folder.Root);
+            string move = record is null ? MoveAside(found) : SetMemberAside(own);
             throw new JoinException(
                 $"{found} exists, and {command} does not overwrite a member's files",
                 Folder.IsPackaged
@@ -161,8 +161,24 @@ internal sealed class MemberSetup(MemberPlan plan, CommandRun run)
         }
     }
 
-    private static string MoveAside(string path) =>
-        $"mv {Quote(path)} {Quote($"{path}.old-{TimeProvider.System.GetUtcNow():yyyyMMdd-HHmmss}")}";
+    /// <summary>The command that frees the folder for another member. The operator's files and settings stay, such as the encryption key
+    /// and the line that names it.</summary>
+    private string SetMemberAside(string[] own)
+    {
+        string aside = Quote(Path.Combine(Folder.Root, OldName())), data = Path.Combine(Folder.DataDirectory, "member");
+        List<string> steps = [$"mkdir -m 700 {aside}", $"mv {string.Join(' ', own.Where(Path.Exists).Select(Quote))} {aside}"];
+        foreach (SettingsFile file in Folder.AllSettings.Where(static file => s_ofMember.Any(file.Values.ContainsKey)))
+        {
+            IEnumerable<string> names = s_ofMember.Where(file.Values.ContainsKey)
+                .Select(flag => file.Path == Folder.ConfigFile ? flag : FlagTable.Find(flag)?.Variable ?? flag);
+            steps.Add($"sed -i -E 's/^ *(export )?({string.Join('|', names)}) *[:=]/#&/' {Quote(file.Path)}");
+        }
+        return string.Join(" && ", HasContent(data) ? steps.Append(MoveAside(data)) : steps);
+    }
+
+    private static string MoveAside(string path) => $"mv {Quote(path)} {Quote($"{path}.{OldName()}")}";
+
+    private static string OldName() => $"old-{TimeProvider.System.GetUtcNow():yyyyMMdd-HHmmss}";
 
     private static bool HasContent(string path) => File.Exists(path) || (Directory.Exists(path)
         && Directory.EnumerateFiles(path, "*", SearchOption.AllDirectories).Any(static file => Path.GetExtension(file) != ".tmp"));

@@ -38,6 +38,15 @@ public sealed class ClientCertificateTests : IDisposable
     }
 
     [Fact]
+    public void Rotation_DoesNotWaitForTheMachineThatOnlyAskedForTheCertificate()
+    {
+        _a.NoteIssued(Issue(_old), s_here);
+        Assert.Equal(["app"], WaitsFor());
+        _b.Begin(Issue(_new), s_there).Dispose();
+        Assert.Empty(WaitsFor());
+    }
+
+    [Fact]
     public void Rotation_WaitsForAClientThatNeverConnected_UntilAnyMemberHasSeenItsNewCertificate()
     {
         Assert.Equal(["app"], WaitsFor());

@@ -34,7 +34,10 @@ public sealed record ServerLaunch(
         IReadOnlyList<string> command = ShellCommand.Unwrap(unit.Command) ?? unit.Command;
         return IsEtcd(command[0].TrimStart('-', '+', '!', ':'))
             ? new(path, [.. command.Skip(1)], unit.Variables, unit)
-            : throw new SettingsException($"{path} starts {unit.Command[0]}, so the settings of its etcd are unknown");
+            : throw new SettingsException($"{path} starts {unit.Command[0]}, so the settings of its etcd are unknown")
+            {
+                StartsOtherProgram = true,
+            };
     }
 
     /// <summary>A static pod, as kubeadm writes it. Its paths are taken for this machine's.</summary>

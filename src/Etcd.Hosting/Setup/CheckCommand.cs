@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Diagnostics;
 using Etcd.Cli;
+using Etcd.Foundation.Files;
 using Etcd.Hosting.Configuration;
 using Etcd.Restoring;
 using Etcd.Server.Boot;
@@ -55,13 +56,13 @@ internal static class CheckCommand
     {
         try
         {
-            var service = ServerLaunch.FromUnit(ServerLaunch.UsualUnit);
+            ServerLaunch service = FindService(out string[] doubts);
             using Process check = StartAs(service);
             string output = await check.StandardOutput.ReadToEndAsync(cancellationToken);
             await check.WaitForExitAsync(cancellationToken);
             return check.ExitCode != 0 && output.Length == 0
                 ? NotRun($"exit {check.ExitCode}")
-                : CheckReport.Parse(output, hasFailed: check.ExitCode != 0).WithProblems(FindHiddenPaths(service));
+                : CheckReport.Parse(output, hasFailed: check.ExitCode != 0).WithProblems(FindHiddenPaths(service)).WithWarnings(doubts);
         }
         catch (Exception failure) when (failure is Win32Exception or SettingsException)
         {
@@ -75,11 +76,27 @@ internal static class CheckCommand
                 : "run `etcd check` as root, or give it --config-file or the server's flags"));
     }
 
+    /// <summary>For a unit that starts a script or a container, the settings that <c>init</c> or <c>join</c> wrote stand in.</summary>
+    private static ServerLaunch FindService(out string[] doubts)
+    {
+        const string Settings = $"{PackagedService.Folder}/etcd.conf";
+        try
+        {
+            doubts = [];
+            return ServerLaunch.FromUnit(ServerLaunch.UsualUnit);
+        }
+        catch (SettingsException unknown) when (unknown.StartsOtherProgram && Environment.IsPrivilegedProcess && File.Exists(Settings))
+        {
+            doubts = [$"{unknown.Message}; only {Settings} was checked, as root. Make sure that etcd gets the variables in that file"];
+            return ServerLaunch.FromEnvironmentFile(Settings);
+        }
+    }
+
     private static Process StartAs(ServerLaunch service)
     {
         var start = new ProcessStartInfo(Environment.ProcessPath!, ["check", "--", .. service.Arguments])
         {
-            UserName = service.Unit!.User,
+            UserName = FileOwner.Find(service.Unit?.User ?? "") is { } owner ? NameUnlessCurrent(owner) : service.Unit?.User ?? "",
             WorkingDirectory = Directory.Exists(service.WorkingDirectory) ? service.WorkingDirectory : "/",
             RedirectStandardOutput = true,
             UseShellExecute = false,
@@ -89,12 +106,14 @@ internal static class CheckCommand
         foreach ((string name, string value) in service.Variables)
             start.Environment[name] = value;
         return Process.Start(start)!;
+
+        static string NameUnlessCurrent(FileOwner owner) => owner.IsCurrentUser ? "" : owner.Name;
     }
 
     /// <summary>That process is not in the unit's sandbox.</summary>
     private static IEnumerable<BootException> FindHiddenPaths(ServerLaunch service) => service.Variables
         .Where(each => (ServiceVariables.Paths.Contains(each.Key) || each.Key.StartsWith("ETCD_", StringComparison.Ordinal))
-            && each.Value.Split(',', ':', '=').Any(part => part.StartsWith('/') && service.Unit!.Hides(Path.GetFullPath(part))))
+            && each.Value.Split(',', ':', '=').Any(part => part.StartsWith('/') && service.Unit?.Hides(Path.GetFullPath(part)) == true))
         .Select(static each => new BootException(
             $"{each.Key} names a path that the service's sandbox hides", "move it out of /home, /root and /tmp"));
 }

@@ -2,6 +2,7 @@ using System.ComponentModel;
 using System.Diagnostics;
 using System.Text;
 using Etcd.Enrollment.Joining;
+using Etcd.Foundation.Files;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Files;
 using Etcd.Settings;
@@ -92,11 +93,14 @@ internal static class PackagedService
         string text = $"[Service]\n{paths}LogsDirectory=etcd\nLogsDirectoryMode=0700\n";
         AtomicFile.Write($"{DropIns}/managed.conf", Encoding.UTF8.GetBytes(text), AtomicFile.PublicMode);
         string data = Path.Combine(folder.DataDirectory, "member");
+        // Even root needs to own them, because the packaged unit drops its capabilities.
+        (string user, string group) = TryReadUnit()?.Unit!.User is { } name and not "etcd"
+            && FileOwner.Find(name.Length > 0 ? name : "root") is { } owner ? ($"{owner.UserId}", $"{owner.GroupId}") : ("etcd", "etcd");
         Run($"""
             set -e
             getent passwd etcd >/dev/null || useradd --system --user-group etcd
-            install -d -m 700 -o etcd -g etcd {Quote(folder.DataDirectory)} {LogFolder}
-            chown -hR etcd:etcd {string.Join(' ', folder.ManagedFolders.Append(data).Where(Path.Exists).Select(Quote))}
+            install -d -m 700 -o {user} -g {group} {Quote(folder.DataDirectory)} {LogFolder}
+            chown -hR {user}:{group} {string.Join(' ', folder.ManagedFolders.Append(data).Where(Path.Exists).Select(Quote))}
             [ ! -d {folder.SharedFolder} ] || chmod -R a+rX {folder.SharedFolder}
             systemctl daemon-reload
             """);

@@ -38,6 +38,6 @@ internal static partial class KeyPath
         ? path
         : $"'{path.Replace("'", "'\\''", StringComparison.Ordinal)}'";
 
-    [GeneratedRegex(@"(?<=(^|,) *file:|[?&](token-file|pin-source)=(file:)?)(?!file:)[^/$%,&][^,&]*", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"(?<=(^|,) *file:|[?&](token-file|pin-source)=(file:)?)(?!file:)[^/$%,&][^,&]*", RegexOptions.ExplicitCapture, 60_000)]
     private static partial Regex RelativePath();
 }

@@ -20,6 +20,9 @@ public sealed class SecuritySurvey(MemberReader reader, SslClientAuthenticationO
     /// <summary>Is asked if no member's response shows whether authentication is on.</summary>
     public required Func<CancellationToken, Task<bool?>> AskAuthSwitch { get; init; }
 
+    /// <summary>Whether it tries handshakes at the URLs of members that give no report. Members log those that they reject.</summary>
+    public bool ProbesListeners { get; init; } = true;
+
     public async Task<SecurityFacts> AskAsync(ClusterFacts cluster, CancellationToken cancellationToken)
     {
         InspectedMember[] members = await Task.WhenAll(cluster.Members.Select(member => InspectAsync(member, cancellationToken)));
@@ -50,9 +53,8 @@ public sealed class SecuritySurvey(MemberReader reader, SslClientAuthenticationO
         IEnumerable<string> clientUrls = member.ClientUrls.Count > 0 ? member.ClientUrls : member.Answers ? [member.Endpoint] : [];
         // Our members would count the rejected certificate, and doctor would warn of it for ten minutes.
         bool triesOwnCertificate = member is { Answers: true, IsOurs: false };
-        Task<ListenerFacts[]> clients = Task.WhenAll(clientUrls.Select(url => _probe.ProbeAsync(url, false, cancellationToken)));
-        Task<ListenerFacts[]> peers =
-            Task.WhenAll(member.PeerUrls.Select(url => _probe.ProbeAsync(url, triesOwnCertificate, cancellationToken)));
+        Task<ListenerFacts[]> clients = ProbeAsync(clientUrls, triesOwnCertificate: false, cancellationToken);
+        Task<ListenerFacts[]> peers = ProbeAsync(member.PeerUrls, triesOwnCertificate, cancellationToken);
         return new InspectedMember(member)
         {
             Obstacle = reply.Response is null ? reply.Obstacle : "its report is incomplete",
@@ -63,6 +65,9 @@ public sealed class SecuritySurvey(MemberReader reader, SslClientAuthenticationO
             V2 = member.Answers ? await ReadV2Async(member, cancellationToken) : V2State.Unknown,
         };
     }
+
+    private Task<ListenerFacts[]> ProbeAsync(IEnumerable<string> urls, bool triesOwnCertificate, CancellationToken cancellationToken) =>
+        Task.WhenAll(ProbesListeners ? urls.Select(url => _probe.ProbeAsync(url, triesOwnCertificate, cancellationToken)) : []);
 
     private async Task<string[]> ReadCommandLineAsync(MemberFacts member, CancellationToken cancellationToken) =>
         await reader.GetAsync(member, "/debug/vars", cancellationToken) is (HttpStatusCode.OK, var body)

@@ -74,11 +74,12 @@ internal sealed class ClusterView : IDisposable
         return await _survey.FindMembersAsync(Settings.Endpoints, Tls is not null, _invocation.Interrupted);
     }
 
-    public async Task<SecurityFacts> AskSecurityAsync()
+    public async Task<SecurityFacts> AskSecurityAsync(bool probesListeners = true)
     {
         var survey = new SecuritySurvey(Reader, Tls, Limit, ClientSettings.ProxyOf(_invocation.Terminal))
         {
             AskMember = (member, token) => Client.Maintenance.SecurityFactsAsync(member.Endpoint, token),
+            ProbesListeners = probesListeners,
             AskAuthSwitch = token => AuthSwitch.IsOnAsync(Client, IsAnonymous, token),
         };
         return await survey.AskAsync(await FindMembersAsync(), _invocation.Interrupted);

@@ -3,6 +3,7 @@ using System.Text;
 using Etcd.Cli;
 using Etcd.Doctor;
 using Etcd.Doctor.Facts;
+using Etcd.Doctor.Moving;
 using Etcd.Doctor.Security;
 using Etcdctl.Cli;
 using static Etcdctl.Commands.Doctor.ClusterView;
@@ -31,24 +32,44 @@ internal static class DoctorCommand
             Each item is passed, failed or not checked, with its evidence and its fix. Call it as root.
 
             Exit code 0: no item failed; 1: an item failed; 2: none failed, but a member gave no report.
+
+            With --before-move it asks a cluster that runs Go's etcd, and lists what will differ under this server, the
+            setting that avoids each difference, and what it could not see.
+
+            Exit code 0: it saw nothing to do first; 1: it did; 2: it did not, but the report is incomplete.
             """,
         Group = CommandGroup.Maintenance,
         Run = RunAsync,
         CheckArguments = static arguments => arguments.Count == 0 ? null : "doctor command accepts no arguments",
     }.With(
         Flag.Bool("security", value: false, "check the security of the set-up instead of the cluster's health"),
+        Flag.Bool("before-move", value: false, "list what will differ when this cluster moves from Go's etcd to this server"),
         Flag.List("skip", "", "with --security: ids of items that count as not checked, comma-separated"));
 
     private static async Task RunAsync(Invocation invocation)
     {
         IReadOnlyList<string> skipped = invocation.Globals.List("skip");
-        bool checksSecurity = invocation.Globals.IsOn("security");
+        bool checksSecurity = invocation.Globals.IsOn("security"), checksMove = invocation.Globals.IsOn("before-move");
+        if (checksSecurity && checksMove)
+            throw Invocation.BadArguments("--security and --before-move are separate reports; give one of them");
         if (skipped.Count > 0 && !checksSecurity)
             throw Invocation.BadArguments("--skip needs --security");
         if (skipped.Except(SecurityReport.Ids, StringComparer.Ordinal).FirstOrDefault() is { } unknown)
             throw Invocation.BadArguments($"--skip: there is no item \"{unknown}\"; the ids are {string.Join(", ", SecurityReport.Ids)}");
         using var cluster = new ClusterView(invocation);
-        await (checksSecurity ? CheckSecurityAsync(invocation, cluster, skipped) : CheckHealthAsync(invocation, cluster));
+        await (checksSecurity ? CheckSecurityAsync(invocation, cluster, skipped)
+            : checksMove ? CheckMoveAsync(invocation, cluster)
+            : CheckHealthAsync(invocation, cluster));
+    }
+
+    private static async Task CheckMoveAsync(Invocation invocation, ClusterView cluster)
+    {
+        var report = MoveReport.Of(await cluster.AskSecurityAsync(probesListeners: false));
+        invocation.Terminal.Out.Write(cluster.WritesJson ? ToJson(report.WriteTo) : MoveText.Of(report));
+        if (report.ActionCount > 0)
+            invocation.ExitCode = FailedCode;
+        else if (report.Gaps.Count > 0)
+            invocation.ExitCode = IncompleteCode;
     }
 
     private static async Task CheckHealthAsync(Invocation invocation, ClusterView cluster)

@@ -1,0 +1,69 @@
+using System.Text.Json;
+using Etcd.Doctor.Facts;
+
+namespace Etcd.Doctor.Moving;
+
+/// <summary>What will differ when a cluster's members move from Go's etcd to this server, and what could not be seen.</summary>
+/// <param name="Differences">Those that need action come first.</param>
+/// <param name="Gaps">Members and facts that this run has missed, and another one might get.</param>
+/// <param name="NotSeen">What no client can see, each with the way to check it.</param>
+/// <param name="Moved">The names of the members that run this server already.</param>
+public sealed record MoveReport(
+    IReadOnlyList<MoveDifference> Differences, IReadOnlyList<string> Gaps, IReadOnlyList<string> NotSeen, IReadOnlyList<string> Moved)
+{
+    public int ActionCount => Differences.Count(static difference => difference.NeedsAction);
+
+    public static MoveReport Of(SecurityFacts facts)
+    {
+        InspectedMember[] all = [.. facts.Members.OrderBy(static one => one.Member.Title, StringComparer.Ordinal)];
+        GoMember[] go = [.. all.Where(static one => one.Member.Answers && !IsOurs(one)).Select(static one => new GoMember(one))];
+        IEnumerable<MoveDifference> differences =
+            from member in go
+            from difference in (facts.IsAuthEnabled == false ? [] : MoveRules.OfAuthentication(member))
+                .Concat(MoveRules.OfSetup(member)).Concat(MoveRules.OfOperation(member))
+            group (Difference: difference, Member: member) by difference.Id into same
+            // Clients move between members, so the worst finding holds for all of them.
+            let worst = same.MaxBy(static one => (one.Difference.NeedsAction, one.Member.NeededMemoryBytes)).Difference
+            orderby worst.NeedsAction descending
+            select worst with { Members = [.. same.Select(static one => one.Member.Facts.Title)] };
+
+        List<string> gaps = [.. all.Where(static one => !IsOurs(one)).Select(GapOf).OfType<string>()];
+        if (facts.IsAuthEnabled is null && go.Length > 0)
+            gaps.Add("the cluster has not said whether authentication is on; this report assumes that it is");
+        return new MoveReport([.. differences], gaps, [.. NotSeenOf(go)], [.. all.Where(IsOurs).Select(static one => one.Member.Title)]);
+    }
+
+    public void WriteTo(Utf8JsonWriter json)
+    {
+        json.WriteObjects("differences", Differences, difference =>
+        {
+            json.WriteString("id", difference.Id);
+            json.WriteBoolean("needsAction", difference.NeedsAction);
+            json.WriteString("what", difference.What);
+            json.WriteString("fix", difference.Fix);
+            json.WriteStrings("members", difference.Members);
+        });
+        json.WriteStrings("incomplete", Gaps);
+        json.WriteStrings("notSeen", NotSeen);
+        json.WriteStrings("moved", Moved);
+    }
+
+    private static bool IsOurs(InspectedMember one) => one.Member.IsOurs || one.Report is not null;
+
+    private static string? GapOf(InspectedMember one) =>
+        !one.Member.Answers ? $"{one.Member.Title}: {one.Obstacle}"
+        : one.CommandLine.Count == 0 || one.Member.Metrics.All("etcd_server_id").Count == 0
+            ? $"{one.Member.Title}: its endpoint does not serve a member's /metrics and /debug/vars, so its flags and size are unknown"
+        : null;
+
+    private static IEnumerable<string> NotSeenOf(GoMember[] members)
+    {
+        if (members.Length == 0)
+            yield break;
+        yield return "ETCD_* variables, also those advised above. Remove ETCD_CA_FILE and ETCD_PEER_CA_FILE unless callers have "
+            + "certificates: Go's etcd ignores them, and this server does not";
+        if (members.Any(static member => member.HasFlag("config-file")))
+            yield return "the config file. For the keys that count only here, run on each machine: etcd check --config-file FILE";
+        yield return "the clients' programs and versions, memory limits, and backup jobs";
+    }
+}

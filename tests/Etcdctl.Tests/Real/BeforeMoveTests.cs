@@ -1,0 +1,41 @@
+using System.Text.Json.Nodes;
+using Etcd.TestKit;
+
+namespace Etcdctl.Tests.Real;
+
+/// <summary><c>doctor --before-move</c> against Go's etcd; the rules are tested in Etcd.Doctor.Tests.</summary>
+public sealed class BeforeMoveTests
+{
+    [Theory]
+    [InlineData("3.4")]
+    [InlineData("3.5")]
+    public async Task Report_NamesTheFlagForOldClients_OnceAuthenticationIsOn(string release)
+    {
+        string program = release == "3.4" ? RealTool.Require("etcd", "etcd-server") : RealTool.RequireEtcd35("etcd");
+        await using RealEtcd server = await RealEtcd.StartAsync(program, static _ => ["--bcrypt-cost=4"]);
+        ToolResult open = await RunAsync("doctor --before-move");
+        Assert.Equal(0, open.Code);
+        Assert.Matches("(?s)^differs .*ETCD_ENABLE_V2=false.*\nnot seen ", open.Output);
+
+        foreach (string command in (string[])["put k v", "compaction 2", "user add root:pw", "auth enable"])
+            Assert.Equal(0, (await RunAsync(command)).Code);
+        ToolResult anonymous = await RunAsync("doctor --before-move");
+        Assert.Equal(1, anonymous.Code);
+        Assert.Matches("^act first .*Patroni.*\n +fix: .*ETCD_AUTH_LEGACY_CLIENTS=true", anonymous.Output);
+        JsonArray differences = JsonNode.Parse((await RunAsync("doctor --before-move --user=root:pw -w json")).Output)!["differences"]!.AsArray();
+        Assert.Equal(
+            ["legacy-clients", "compaction"],
+            differences.Where(static one => (bool)one!["needsAction"]!).Select(static one => (string?)one!["id"]));
+
+        Task<ToolResult> RunAsync(string command) => Tool.RunAsync([$"--endpoints={server.Endpoint}", .. command.Split(' ')]);
+    }
+
+    [Fact]
+    public async Task Report_NobodyResponds_IsIncomplete()
+    {
+        ToolResult result =
+            await Tool.RunAsync("doctor", "--before-move", "--endpoints", $"127.0.0.1:{Ports.Next()}", "--command-timeout=300ms");
+        Assert.Equal(2, result.Code);
+        Assert.StartsWith("incomplete ", result.Output, StringComparison.Ordinal);
+    }
+}

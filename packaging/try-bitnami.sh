@@ -31,6 +31,7 @@ spec:
   serviceName: old-headless
   replicas: $2
   podManagementPolicy: Parallel
+  persistentVolumeClaimRetentionPolicy: {whenScaled: Delete, whenDeleted: Delete}
   selector: {matchLabels: {app: old}}
   template:
     metadata: {labels: {app: old}}
@@ -90,11 +91,13 @@ old_serves() {
 
 # recover_old IMAGE: after the loss of all volumes but that of old-2.
 recover_old() {
-  kubectl scale statefulset old --replicas 0
+  kubectl get statefulset old --output yaml >statefulset.yaml
+  kubectl delete statefulset old --cascade=orphan
+  kubectl delete pod old-{0,1,2}
   sed "s|SURVIVOR|old-2|; s|IMAGE|$1|" "${manifests:?}/bitnami-recover.yaml" | kubectl create --filename -
   await kubectl wait job/etcd-recover --for condition=Complete --timeout 1s
   kubectl delete job/etcd-recover persistentvolumeclaim/data-old-{0,1}
-  kubectl scale statefulset old --replicas 3
+  kubectl create --filename statefulset.yaml
 } >/dev/null
 
 try_bitnami() {

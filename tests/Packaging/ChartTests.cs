@@ -19,6 +19,7 @@ public sealed partial class ChartTests(Packages packages) : IClassFixture<Packag
     [InlineData("replicas=3")]
     [InlineData("replicas=0,recover=etcd-0")]
     [InlineData("restore.from=s3://backups/etcd,restore.rev=6000000177,restore.timeline=2")]
+    [InlineData("flags.client-cert-auth=true,flags.enable-v2=false,flags.listen-metrics-urls=http://[::]:2381,flags.name=null")]
     [InlineData(Everything)]
     [InlineData(Everything + ",tls.mode=secrets")]
     [InlineData(Everything + ",tls.mode=certManager,tls.issuerRef.name=ca")]
@@ -54,6 +55,16 @@ public sealed partial class ChartTests(Packages packages) : IClassFixture<Packag
     [InlineData(Everything + ",restore.rev=5", "either restore.at or restore.rev")]
     [InlineData("recover=data-etcd-0", "must name a pod")]
     [InlineData("tls.mode=certManager", "needs tls.issuerRef.name")]
+    [InlineData("flags.client-cert-auth=false", "set clients.NAME.roles={root}")]
+    [InlineData("flags.peer-client-cert-auth=0", "remove flags.peer-client-cert-auth")]
+    [InlineData("flags.listen-client-urls=http://0.0.0.0:2379", "known by their certificates")]
+    [InlineData("flags.listen-metrics-urls=http://127.0.0.1:2381", "the probes need")]
+    [InlineData("flags.data-dir=/tmp/data", "without their data")]
+    [InlineData("flags.other-names=etcd.example.com", "Set tls.otherNames")]
+    [InlineData("flags.cert-file=/a", "set tls.mode")]
+    [InlineData("tls.mode=secrets,flags.peer-cert-allowed-hostname=", "could use the peer port")]
+    [InlineData(Everything + ",flags.archive-url=", "would override archive.url")]
+    [InlineData("extraEnv[0].name=ETCD_CONFIG_FILE,extraEnv[0].value=/a", "remove ETCD_CONFIG_FILE from extraEnv")]
     public void Values_ThatCannotWork_AreRejected(string values, string problem)
     {
         ToolResult rendering = Render(values);
@@ -74,6 +85,14 @@ public sealed partial class ChartTests(Packages packages) : IClassFixture<Packag
     public void Revision_ThatArrivesAsAFloat_KeepsItsDigits() => Assert.Contains(
         "\"--statefulset-restore-rev=6000000177\"",
         Render("restore.from=s3://backups/etcd", "--set-json=restore.rev=6000000177").Succeeded().Output, StringComparison.Ordinal);
+
+    [Fact]
+    public void Recovery_UnderAnyChart_KeepsTheVolumes()
+    {
+        Assert.Contains("whenScaled: Retain", Render("recover=etcd-0").Succeeded().Output, StringComparison.Ordinal);
+        string guide = File.ReadAllText(Path.Combine(Packages.Sources, "..", "docs", "kubernetes.md"));
+        Assert.DoesNotMatch("(--replicas|replicaCount)[ =]0", guide);
+    }
 
     [Fact]
     public void PlainManifests_AreWhatTheChartRenders() => Assert.Equal(

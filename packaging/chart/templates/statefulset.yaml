@@ -1,6 +1,7 @@
 {{- $name := include "etcd.name" . }}
 {{- $replicas := int .Values.replicas }}
 {{- $isManaged := eq .Values.tls.mode "managed" }}
+{{- include "etcd.checkFlags" . }}
 {{- if and (gt $replicas 0) (eq (mod $replicas 2) 0) }}
 {{- fail (printf "%d replicas survive no more failures than %d: set replicas to an odd number" $replicas (sub $replicas 1)) }}
 {{- end }}
@@ -18,6 +19,8 @@ metadata:
 spec:
   serviceName: {{ $name }}-peers
   replicas: {{ empty .Values.recover | ternary $replicas 0 }}
+  # A pause and a recovery stop all pods, and need their volumes afterwards.
+  persistentVolumeClaimRetentionPolicy: {whenScaled: Retain, whenDeleted: Retain}
   # No pod is ready without the others.
   podManagementPolicy: Parallel
   selector:

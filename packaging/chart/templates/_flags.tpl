@@ -1,0 +1,38 @@
+{{/* Fails for a flag or a variable that would undo what the chart sets up. */}}
+{{- define "etcd.checkFlags" -}}
+{{- $given := list }}
+{{- range $flag, $value := .Values.flags }}
+{{- if not (kindIs "invalid" $value) }}
+{{- $given = append $given (dict "flag" $flag "value" (toString $value) "place" (printf "flags.%s" $flag)) }}
+{{- end }}
+{{- end }}
+{{- range .Values.extraEnv }}
+{{- if hasPrefix "ETCD_" (toString .name) }}
+{{- $flag := trimPrefix "ETCD_" .name | lower | replace "_" "-" }}
+{{- $given = append $given (dict "flag" $flag "value" (toString .value) "place" (printf "%s from extraEnv" .name)) }}
+{{- end }}
+{{- end }}
+
+{{- $rules := .Files.Get "files/reserved-flags.yaml" | fromYamlArray }}
+{{- with .Values.archive.url }}
+{{- $rules = append $rules (dict "flags" "archive-url" "allowed" (regexQuoteMeta .) "because" "it would override archive.url") }}
+{{- end }}
+{{- with .Values.restore.from }}
+{{- $rules = append $rules (dict "flags" "statefulset-restore-from" "allowed" (regexQuoteMeta .) "because" "it would override restore.from") }}
+{{- end }}
+{{- if .Values.audit.enabled }}
+{{- $rules = append $rules (dict "flags" "audit-log-path" "allowed" ".+" "because" "it would undo audit.enabled") }}
+{{- end }}
+{{- if .Values.encryption.secret }}
+{{- $rules = append $rules (dict "flags" "encryption-key" "allowed" ".+" "because" "it would undo encryption.secret") }}
+{{- end }}
+
+{{- range $rule := $rules }}
+{{- range $given }}
+{{- $applies := and (regexMatch (printf "^(%s)$" $rule.flags) .flag) (eq ($rule.mode | default $.Values.tls.mode) $.Values.tls.mode) }}
+{{- if and $applies (not (and $rule.allowed (regexMatch (printf "^(%s)$" $rule.allowed) .value))) }}
+{{- fail (printf "remove %s: %s" .place $rule.because) }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}

@@ -70,7 +70,7 @@ public sealed class EtcdServer : IRunningServer
     {
         try
         {
-            using PodSide? pod = _options.Pod.IsOn ? new PodSide(_options, _log) : null;
+            await using PodSide? pod = _options.Pod.IsOn ? new PodSide(_options, _log) : null;
             var runner = new MemberRunner(pod?.NewStart() ?? JoinSide.StartOf(_options, _log), TimeProvider.System, _log);
             await runner.RunAsync(_options.Member, setup => ServeAsync(setup, pod), _stopping.Token);
             await Task.Delay(_options.Pod.PauseAfterRemoval, _stopping.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -88,11 +88,18 @@ public sealed class EtcdServer : IRunningServer
     {
         // A restart for a repair must not remove the members that have joined since.
         setup = setup with { ForceNewCluster = setup.ForceNewCluster && _run is null };
-        await using ServerRun run = await ServerRun.StartAsync(_options, setup, pod, _log, _stopping.Token);
-        _run = run;
-        _ready.TrySetResult();
-        await ((Task)run.Member.Stopped).WaitAsync(_stopping.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (run.Member.Stopped is { IsCompleted: true, Result: { } broke })
-            ExceptionDispatchInfo.Throw(broke);
+        try
+        {
+            await using ServerRun run = await ServerRun.StartAsync(_options, setup, pod, _log, _stopping.Token);
+            _run = run;
+            _ready.TrySetResult();
+            await ((Task)run.Member.Stopped).WaitAsync(_stopping.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (run.Member.Stopped is { IsCompleted: true, Result: { } broke })
+                ExceptionDispatchInfo.Throw(broke);
+        }
+        finally
+        {
+            pod?.Liveness.Open(); // A repair or a new join may follow.
+        }
     }
 }

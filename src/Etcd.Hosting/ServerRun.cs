@@ -84,7 +84,7 @@ internal sealed class ServerRun(Lifetime lifetime, Member member, GrpcHost host,
         LimitsFile? limits = options.LimitsFile.Length > 0 ? new LimitsFile(options.LimitsFile, log.For("hosting")) : null;
         if (setup.Audit.Path.Length > 0 && options.AuditPolicyFile.Length > 0)
             setup.Audit.Policy = PolicyFile.Read(options.AuditPolicyFile);
-        using ListenSockets sockets = ReservedListeners.Take(options);
+        using ListenSockets sockets = pod is null ? ReservedListeners.Take(options) : ReservedListeners.TakeForPeers(options);
         CertificateKeeper? keeper = KeeperSetup.Start(lifetime, options, TimeProvider.System, log);
         TransportPolicies policies = lifetime.Own(LoadPolicies(options, keeper, log));
         CallTraces? traces = lifetime.Own(CallTraces.Start(options.Tracing, log));
@@ -150,8 +150,11 @@ internal sealed class ServerRun(Lifetime lifetime, Member member, GrpcHost host,
         }
         if (ofPod is not null)
         {
+            pod!.GateReadiness(member, peers, api);
             lifetime.Run("statefulset", stopping => ofPod.RunAsync(clients.DrainAsync, stopping));
             await ofPod.EnterAsync(() => WaitUntilReadyAsync(member, setup, cancellationToken), cancellationToken);
+            await pod.Liveness.CloseAsync();
+            ReservedListeners.AddForClients(sockets, options);
         }
         await clients.OpenAsync(cancellationToken);
         await WaitUntilReadyAsync(member, setup, cancellationToken);

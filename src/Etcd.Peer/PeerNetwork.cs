@@ -119,6 +119,9 @@ public sealed class PeerNetwork : IPeerNetwork
         return links.Remotes.TryGetValue(memberId, out RemoteLink? remote) ? remote.ActiveFor : null;
     }
 
+    /// <summary>Whether this member and that one have each dialled the other successfully. Raft also runs if only one has.</summary>
+    public bool IsConnectedBothWays(ulong memberId) => Find(memberId)?.IsConnectedBothWays == true;
+
     public IReadOnlyList<string> UrlsOf(ulong memberId)
     {
         Links links = _links;

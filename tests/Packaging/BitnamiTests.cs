@@ -54,6 +54,41 @@ public sealed class BitnamiTests : IDisposable
     }
 
     [Fact]
+    public async Task Pod_ThatWaitsForTheOthers_IsAliveAndNotReady()
+    {
+        int metrics = Ports.Next();
+        Start(Script("run.sh"), 1, replicas: 3, more: [$"ETCD_LISTEN_METRICS_URLS=http://127.0.0.1:{metrics}"]);
+
+        string curl = RealTool.Require("curl", "curl");
+        foreach (int port in (int[])[_clients[1], metrics])
+            await Servers.WaitAsync(() => Task.FromResult(RealTool.Run(curl, ["-f", $"127.0.0.1:{port}/livez"]).ExitCode == 0), "alive");
+
+        Assert.Equal(1, Run("healthcheck.sh", 1).ExitCode);
+        await Assert.ThrowsAsync<HttpRequestException>(() => _servers.Http.GetAsync($"http://127.0.0.1:{_clients[1]}/version"));
+        Start(Script("run.sh"), 0, replicas: 3);
+        Start(Script("run.sh"), 2, replicas: 3);
+        await UntilReadyAsync(1);
+    }
+
+    [Fact]
+    public async Task Pod_WithPeerTlsSwitchedOn_IsNotReadyUntilItsPeersReachIt()
+    {
+        string[] settings = [.. s_withoutPassword, "ETCD_PEER_AUTO_TLS=true"];
+        Process[] pods = [.. Enumerable.Range(0, 3).Select(pod => Start(OurProgram.Path("etcd"), pod, replicas: 3, more: settings))];
+        await UntilAsync(2, "put", "a", "b");
+        await KillAsync(pods[2]);
+        IEnumerable<string> secure = Variables(2, replicas: 3).Where(each => each.Contains($":{_peers[2]}", StringComparison.Ordinal))
+            .Select(static each => each.Replace("http:", "https:", StringComparison.Ordinal));
+
+        Start(Script("run.sh"), 2, replicas: 3, more: [.. settings, .. secure]);
+
+        await UntilAsync(2, "put", "a", "c");
+        Assert.Contains("[-]peers failed", Run("healthcheck.sh", 2).Error, StringComparison.Ordinal);
+        await UntilAsync(0, "member", "update", "etcd-2", $"--peer-urls=https://127.0.0.1:{_peers[2]}");
+        await UntilReadyAsync(2);
+    }
+
+    [Fact]
     public async Task OnePod_BeginsWithRootsPassword_AndAfterALossFromTheNewestSnapshot()
     {
         string folder = Directory.CreateDirectory(_servers.File("snapshots")).FullName;

@@ -12,8 +12,8 @@ namespace Etcd.Api.Http;
 /// (docs/formats/api.md#http-endpoints).</summary>
 internal sealed class CheckEndpoints
 {
-    private readonly Check[] _live;
-    private readonly Check[] _ready;
+    private readonly List<Check> _live;
+    private readonly List<Check> _ready;
     private readonly ApiMetrics _metrics;
     private readonly Func<IEnumerable<string>> _warnings;
 
@@ -42,11 +42,14 @@ internal sealed class CheckEndpoints
         ];
     }
 
+    /// <inheritdoc cref="HttpEndpoints.AddReadinessCheck"/>
+    public void AddToReady(string name, Func<string?> findProblem) => _ready.Add(new Check(name, _ => ValueTask.FromResult(findProblem())));
+
     public Task LiveAsync(HttpContext context) => HandleAsync(context, "livez", _live);
 
     public Task ReadyAsync(HttpContext context) => HandleAsync(context, "readyz", _ready);
 
-    private Task HandleAsync(HttpContext context, string kind, Check[] checks)
+    private Task HandleAsync(HttpContext context, string kind, List<Check> checks)
     {
         context.Request.Path.StartsWithSegments("/" + kind, StringComparison.Ordinal, out PathString name);
         if (name.HasValue)

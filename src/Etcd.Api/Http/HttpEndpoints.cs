@@ -14,6 +14,7 @@ namespace Etcd.Api.Http;
 /// <summary>The HTTP side of the client and metrics listeners (docs/formats/api.md#http-endpoints).</summary>
 public sealed class HttpEndpoints
 {
+    private readonly CheckEndpoints _checks;
     private readonly RequestPipeline _pipeline;
     private readonly MetricRegistry _metrics;
     private readonly ApiMetrics _api;
@@ -28,12 +29,12 @@ public sealed class HttpEndpoints
         AccessPolicy access, V2Endpoints? v2, ApiOptions options)
     {
         (_pipeline, _metrics, _api, _access, _v2) = (pipeline, registry, metrics, access, v2);
-        var checks = new CheckEndpoints(member, probe, metrics, () => SpaceWarnings.Of(member).Concat(options.Forecast()));
+        _checks = new CheckEndpoints(member, probe, metrics, () => SpaceWarnings.Of(member).Concat(options.Forecast()));
         HttpRoute[] health =
         [
             Open("/health", Verbs.Health, new HealthEndpoint(member, probe, metrics).HandleAsync),
-            Open("/livez", Verbs.Health, checks.LiveAsync, isPrefix: true),
-            Open("/readyz", Verbs.Health, checks.ReadyAsync, isPrefix: true),
+            Open("/livez", Verbs.Health, _checks.LiveAsync, isPrefix: true),
+            Open("/readyz", Verbs.Health, _checks.ReadyAsync, isPrefix: true),
         ];
         _forMonitoring = [.. health, Open("/metrics", Verbs.Metrics, context => WriteMetricsAsync(context, isForAdmin: false))];
         _forClients =
@@ -58,6 +59,10 @@ public sealed class HttpEndpoints
 
     /// <summary>What a client listener serves.</summary>
     public ListenerRole ForClients(bool servesGrpc) => new(servesGrpc, HandleClientAsync) { Quick = _v2?.Quick };
+
+    /// <summary>Adds a check to <c>/readyz</c>, before the listeners open.</summary>
+    /// <param name="findProblem">Returns null if the check passes.</param>
+    public void AddReadinessCheck(string name, Func<string?> findProblem) => _checks.AddToReady(name, findProblem);
 
     /// <summary>Adds routes of the client listeners, before these start. The first route that serves a path gets it.</summary>
     public void Add(IEnumerable<HttpRoute> routes) => _forClients = [.. _forClients, .. routes];

@@ -48,6 +48,9 @@ internal sealed class PeerSide : IAsyncDisposable
     /// <summary>Null without <c>--statefulset</c>; set before <see cref="ListenAsync"/>.</summary>
     public PodAdmission? Pods { get; set; }
 
+    /// <inheritdoc cref="PeerNetwork.IsConnectedBothWays"/>
+    public bool IsConnectedBothWays(ulong memberId) => _network.IsConnectedBothWays(memberId);
+
     /// <summary>Opens the peer URLs; the member runs.</summary>
     /// <exception cref="IOException">An address is in use or not ours.</exception>
     public async Task ListenAsync(Member member, IReadOnlyList<Uri> urls, JoinSide? joins, CancellationToken cancellationToken)

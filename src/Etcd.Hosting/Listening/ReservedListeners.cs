@@ -10,17 +10,28 @@ namespace Etcd.Hosting.Listening;
 internal static class ReservedListeners
 {
     /// <exception cref="BootException">An address cannot be listened on; names it and its flag.</exception>
-    public static ListenSockets Take(ServerOptions options) => Take(
-        options.SocketReusePort,
-        ("--listen-peer-urls", options.ListenPeerUrls),
-        ("--listen-client-urls", options.ListenClientUrls),
-        ("--listen-client-http-urls", options.ListenClientHttpUrls),
-        ("--listen-metrics-urls", options.ListenMetricsUrls));
+    public static ListenSockets Take(ServerOptions options) => Take(options.SocketReusePort, [OfPeers(options), .. OfClients(options)]);
+
+    /// <summary>Takes only the peer addresses, for a pod, which responds to probes on the others while it starts.</summary>
+    public static ListenSockets TakeForPeers(ServerOptions options) => Take(options.SocketReusePort, OfPeers(options));
+
+    /// <summary>Takes the addresses that <see cref="TakeForPeers"/> has left out.</summary>
+    public static void AddForClients(ListenSockets sockets, ServerOptions options) => Add(sockets, OfClients(options));
 
     /// <inheritdoc cref="Take(ServerOptions)"/>
-    public static ListenSockets Take(bool isShared, params IEnumerable<(string Flag, IReadOnlyList<Uri> Urls)> listeners)
+    public static ListenSockets Take(bool isShared, params IEnumerable<(string Flag, IReadOnlyList<Uri> Urls)> listeners) =>
+        Add(new ListenSockets(isShared), listeners);
+
+    private static (string, IReadOnlyList<Uri>) OfPeers(ServerOptions options) => ("--listen-peer-urls", options.ListenPeerUrls);
+
+    private static (string, IReadOnlyList<Uri>)[] OfClients(ServerOptions options) =>
+    [
+        ("--listen-client-urls", options.ListenClientUrls), ("--listen-client-http-urls", options.ListenClientHttpUrls),
+        ("--listen-metrics-urls", options.ListenMetricsUrls),
+    ];
+
+    private static ListenSockets Add(ListenSockets sockets, IEnumerable<(string Flag, IReadOnlyList<Uri> Urls)> listeners)
     {
-        var sockets = new ListenSockets(isShared);
         var flags = new Dictionary<EndPoint, string>();
         (string Flag, Uri Url)[] all = [.. listeners.SelectMany(static each => each.Urls.Select(url => (each.Flag, url)))];
         int[] portsOfIPv6 = [.. all.Where(static each => IsIPv6(each.Url)).Select(static each => each.Url.Port)];

@@ -37,6 +37,9 @@ internal sealed class IncomingStream(
     // Timestamp; null while the member is heard, or closes its connections in order.
     private long? _silentSince;
 
+    /// <summary>Whether the stream is open. Any thread may ask.</summary>
+    public bool IsConnected { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
+
     private string Name => StreamKinds.Name(kind);
 
     /// <summary>Ends when <paramref name="stopping"/> fires, never with an exception.</summary>
@@ -57,6 +60,7 @@ internal sealed class IncomingStream(
                 if (!stopping.IsCancellationRequested)
                     context.Log.Error("stream reader failed", [.. Fields(), LogField.Error(e)]);
             }
+            IsConnected = false;
             // A process that is exiting may still accept a connection, and then reset it. The next attempt shows that it has ended.
             if (_wasConnected && _failedDials is > 0 and <= QuickDials)
                 await Task.Delay(s_quickPause, context.Clock, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -90,7 +94,7 @@ internal sealed class IncomingStream(
         {
             status.Activate();
             pace.Heard();
-            (_wasConnected, _failedDials) = (true, 0);
+            (IsConnected, _wasConnected, _failedDials) = (true, true, 0);
             if (_silentSince is { } since)
                 heardAgain(since);
             _silentSince = null;

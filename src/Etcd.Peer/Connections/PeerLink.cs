@@ -20,6 +20,7 @@ internal sealed class PeerLink
     private readonly RetryPace _pace;
     private readonly OutgoingStream _append;
     private readonly OutgoingStream _general;
+    private readonly IncomingStream _incomingGeneral;
     private readonly Pipeline _pipeline;
     private readonly SnapshotPost _snapshots;
     private readonly CancellationTokenSource _stopping = new();
@@ -40,9 +41,10 @@ internal sealed class PeerLink
         _general = new OutgoingStream(StreamKind.General, id, _status, context);
         _pipeline = new Pipeline(id, _urls, _status, _pace, () => _dialect, context);
         _snapshots = new SnapshotPost(id, _urls, _status, () => _dialect, context);
+        _incomingGeneral = Incoming(StreamKind.General);
         _loops = Task.WhenAll(
             Incoming(StreamKind.Append).RunAsync(_stopping.Token),
-            Incoming(StreamKind.General).RunAsync(_stopping.Token),
+            _incomingGeneral.RunAsync(_stopping.Token),
             WarnWhileUnreachedAsync(_stopping.Token),
             new Prober(Prober.StreamClient, context.Dialer.Streams, id, _urls, context).RunAsync(_stopping.Token),
             new Prober(Prober.RequestClient, context.Dialer.Requests, id, _urls, context).RunAsync(_stopping.Token));
@@ -52,6 +54,8 @@ internal sealed class PeerLink
     public IReadOnlyList<string> Urls => _urls.Urls;
 
     public TimeSpan? ActiveFor => _status.ActiveFor;
+
+    public bool IsConnectedBothWays => _general.IsConnected && _incomingGeneral.IsConnected;
 
     /// <summary>Sends a message by the first way that is open (docs/formats/peer.md#routes-of-messages). Never waits.</summary>
     public void Send(Message message)

@@ -1,13 +1,14 @@
 #!/usr/bin/env bash
 # try-kubernetes.sh [PACKAGES [TRIAL …]]: the chart and the image on a real Kubernetes node, as docs/kubernetes.md uses them. Needs root, and
 # what `./dev test --long Packaging` installs. The trials, which share one release (all by default):
-#   scale upgrade delete_pods lose_volumes delete_all enlarge reinstall recover restore own_secrets bitnami kubeadm
+#   scale upgrade replace delete_pods lose_volumes delete_all enlarge reinstall recover restore own_secrets bitnami kubeadm
 # DELETIONS=50 LOSSES=5 DRAIN_SECONDS=10
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
 packages=$(realpath "${1:-out/packages}") peers=$PWD/.peers manifests=$PWD/packaging/kubernetes trials=("${@:2}")
-[ ${#trials[@]} -gt 0 ] || trials=(scale upgrade delete_pods lose_volumes delete_all enlarge reinstall recover restore own_secrets bitnami kubeadm)
+[ ${#trials[@]} -gt 0 ] ||
+  trials=(scale upgrade replace delete_pods lose_volumes delete_all enlarge reinstall recover restore own_secrets bitnami kubeadm)
 source packaging/kubernetes-node.sh
 source packaging/try-bitnami.sh
 
@@ -141,6 +142,15 @@ try_upgrade() { under_writes roll; }
 try_delete_pods() { under_writes delete_some_pods; }
 try_lose_volumes() { under_writes lose_some_volumes; }
 try_delete_all() { kubectl delete pods --selector app=etcd >/dev/null; await has_voters 3; }
+
+# The client keeps the files that it has.
+replace_objects() {
+  upgrade_to --force-replace --server-side=false
+  await kubectl wait secret/etcd-client-shop --for 'jsonpath={.data.tls\.key}' --timeout 1s
+  await has_voters 3
+}
+
+try_replace() { under_writes replace_objects; }
 
 enlarge_volumes() {
   kubectl delete statefulset etcd --cascade=orphan >/dev/null

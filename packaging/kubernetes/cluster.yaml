@@ -53,7 +53,8 @@ metadata:
     app: etcd
     app.kubernetes.io/name: etcd
     app.kubernetes.io/instance: "etcd"
-  annotations: {helm.sh/resource-policy: keep}
+  annotations:
+    helm.sh/resource-policy: keep
 ---
 # The leader fills it, and renews the certificate.
 apiVersion: v1
@@ -151,6 +152,8 @@ metadata:
 spec:
   serviceName: etcd-peers
   replicas: 3
+  # A pause and a recovery stop all pods, and need their volumes afterwards.
+  persistentVolumeClaimRetentionPolicy: {whenScaled: Retain, whenDeleted: Retain}
   # No pod is ready without the others.
   podManagementPolicy: Parallel
   selector:

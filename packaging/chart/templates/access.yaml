@@ -1,10 +1,11 @@
 {{- $name := include "etcd.name" . }}
 {{- $secrets := list (printf "%s-cluster" $name) }}
+{{- $record := lookup "v1" "Secret" .Release.Namespace (first $secrets) }}
 {{- if eq .Values.tls.mode "managed" }}
 {{- range include "etcd.clients" . | fromJson | keys | sortAlpha }}
 {{- $secrets = append $secrets (printf "%s-client-%s" $name .) }}
 {{- end }}
-{{- else if lookup "v1" "Secret" .Release.Namespace (first $secrets) | dig "data" "cas" "" }}
+{{- else if dig "data" "cas" "" $record }}
 {{- /* Helm would delete the clients' Secrets, and a pod with other CAs could not reach the members. */}}
 {{- fail (printf "the Secret %s has the CAs of a managed cluster: keep tls.mode=managed, or restore a backup into another release" (first $secrets)) }}
 {{- end -}}
@@ -43,4 +44,9 @@ apiVersion: v1
 kind: Secret
 metadata:
   {{- include "etcd.metadata" (list . "-cluster") | nindent 2 }}
-  annotations: {helm.sh/resource-policy: keep}
+  annotations:
+    helm.sh/resource-policy: keep
+    {{- /* A forced upgrade empties the Secret. Pods without data must still know that there was a cluster. */}}
+    {{- if dig "data" "cluster-id" (dig "metadata" "annotations" "etcd/has-begun" "" $record) $record }}
+    etcd/has-begun: "true"
+    {{- end }}

@@ -22,14 +22,24 @@ internal sealed class MemoryCalls(MemoryNetwork network) : IPeerCalls
     public async Task<bool> DowngradeEnabledAsync(string peerUrl, CancellationToken cancellationToken) =>
         await network.Ask(peerUrl).IsDowngradeEnabledAsync(cancellationToken);
 
-    public async Task<long?> RenewLeaseAsync(string peerUrl, long leaseId, CancellationToken cancellationToken) =>
-        await network.Ask(peerUrl).RenewLeaseHereAsync(leaseId, cancellationToken);
+    public async Task<long?> RenewLeaseAsync(string peerUrl, long leaseId, CancellationToken cancellationToken)
+    {
+        long? granted = await network.Ask(peerUrl).RenewLeaseHereAsync(leaseId, cancellationToken);
+        if (granted is not null)
+            await network.BeforeResponse(cancellationToken);
+        return granted;
+    }
 
     public async Task<PeerLease> LeaseTimeToLiveAsync(string peerUrl, long leaseId, bool withKeys, CancellationToken cancellationToken) =>
         await network.Ask(peerUrl).LeaseTimeToLiveHereAsync(leaseId, withKeys, cancellationToken);
 
-    public async Task<EtcdError?> PromoteAsync(string peerUrl, ulong memberId, string token, CancellationToken cancellationToken) =>
-        await network.Ask(peerUrl).PromoteHereAsync(memberId, token, cancellationToken);
+    public async Task<EtcdError?> PromoteAsync(string peerUrl, ulong memberId, string token, CancellationToken cancellationToken)
+    {
+        EtcdError? refusal = await network.Ask(peerUrl).PromoteHereAsync(memberId, token, cancellationToken);
+        if (refusal is null)
+            await network.BeforeResponse(cancellationToken);
+        return refusal;
+    }
 
     public async Task<PeerHash> HashKvAsync(string peerUrl, ulong clusterId, long revision, CancellationToken cancellationToken)
     {

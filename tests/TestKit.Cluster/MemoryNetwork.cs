@@ -34,6 +34,9 @@ public sealed class MemoryNetwork
     /// <summary>Whether questions to this URL fail, while raft's messages arrive.</summary>
     public Func<string, bool> BlocksQuestions { get; set; } = static _ => false;
 
+    /// <summary>Runs after a forwarded renewal or promotion has succeeded, and may lose its response.</summary>
+    public Func<CancellationToken, Task> BeforeResponse { get; set; } = static _ => Task.CompletedTask;
+
     /// <summary>The links of a member that is about to start.</summary>
     public PeerLinks NewLinks() => new(new MemoryPeer(this), new MemoryCalls(this));
 

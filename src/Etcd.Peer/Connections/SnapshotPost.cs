@@ -21,6 +21,10 @@ internal sealed class SnapshotPost(ulong peerId, UrlPicker urls, PeerStatus stat
     private Task _running = Task.CompletedTask;
     private long _postedBytes; // Of the transfer that runs.
 
+    /// <summary>How long the response to a part may take. It begins short, because a proxy that loses a response keeps the connection
+    /// open. It doubles each time that it runs out, for slow disks and links, until a transfer succeeds.</summary>
+    private TimeSpan _partPatience = context.Options.ReadTimeout;
+
     /// <summary>Begins to send; ends with one report, whatever happens.</summary>
     public void Send(OutgoingSnapshot snapshot)
     {
@@ -64,7 +68,7 @@ internal sealed class SnapshotPost(ulong peerId, UrlPicker urls, PeerStatus stat
         try
         {
             long bytes = await TransferAsync(snapshot);
-            succeeded = true;
+            (succeeded, _partPatience) = (true, context.Options.ReadTimeout);
             status.Activate();
             context.Log.Info(
                 "sent database snapshot",
@@ -117,7 +121,9 @@ internal sealed class SnapshotPost(ulong peerId, UrlPicker urls, PeerStatus stat
     {
         string url = urls.Pick();
         using var cancel = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var limit = new StallLimit(cancel, context.Options.SnapshotStallTimeout, context.Options.SnapshotAnswerTimeout);
+        TimeSpan longest = context.Options.SnapshotAnswerTimeout;
+        TimeSpan patience = path != Path && _partPatience < longest ? _partPatience : longest;
+        var limit = new StallLimit(cancel, context.Options.SnapshotStallTimeout, patience);
         limit.Progress();
         using HttpRequestMessage request = PeerDialer.Request(HttpMethod.Post, url, path);
         context.Sign(request);
@@ -134,6 +140,8 @@ internal sealed class SnapshotPost(ulong peerId, UrlPicker urls, PeerStatus stat
         }
         catch
         {
+            if (cancel.IsCancellationRequested)
+                _partPatience = patience * 2;
             urls.Unreachable(url);
             throw;
         }

@@ -83,6 +83,8 @@ internal sealed class PeerDialer : IDisposable
             : new NetworkStream(socket, ownsSocket: true);
         try
         {
+            if (file is null && !isForPolling)
+                ProbeWhileSilent(socket);
             // No ALPN: Go's members offer only HTTP/2 there, and speak HTTP/1.1 to clients without it.
             return _options.Tls is { } tls && IsSecure(context)
                 ? await tls.DialAsync(stream, NameOf(target.Host), [], cancellationToken)
@@ -93,6 +95,17 @@ internal sealed class PeerDialer : IDisposable
             await stream.DisposeAsync();
             throw;
         }
+    }
+
+    /// <summary>Makes TCP probe a silent connection every second. A member that waits for a response sends nothing else, so it would not
+    /// learn that the connection is gone. A peer that is merely slow passes the probes.</summary>
+    private void ProbeWhileSilent(Socket socket)
+    {
+        const int FewestProbes = 5, MostProbes = 127; // Linux takes no more.
+        int probes = Math.Clamp((int)_options.ReadTimeout.TotalSeconds, FewestProbes, MostProbes);
+        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, 1);
+        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, 1);
+        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, probes);
     }
 
     /// <summary>Whether TLS begins on this very connection; one to a proxy is a tunnel first.</summary>

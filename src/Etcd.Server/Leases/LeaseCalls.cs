@@ -116,7 +116,8 @@ internal sealed class LeaseCalls(
         TimeSpan left = patience - clock.GetElapsedTime(started);
         if (left <= TimeSpan.Zero)
             return null;
-        using var deadline = new CancellationTokenSource(left, clock);
+        // An early attempt leaves time for another, in case its response is lost.
+        using var deadline = new CancellationTokenSource(left > patience * 0.75 ? patience / 3 : left, clock);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, replaced, cancellationToken);
         foreach (string url in member.PeerUrls)
         {

@@ -152,13 +152,20 @@ internal sealed class MembershipCalls(
     private async ValueTask TryPromoteAsync(MembershipRequest request, CancellationToken cancellationToken)
     {
         long started = clock.GetTimestamp();
-        while (true)
+        bool wasLearner = cluster.Current.Find(request.MemberId) is { IsLearner: true };
+        for (bool isRepeat = false; ; isRepeat = true)
         {
             EtcdError? refusal = view.IsLeader
                 ? await PromoteHereAsync(request.MemberId, cancellationToken)
                 : await AskLeaderAsync(request, cancellationToken);
             if (refusal is null)
                 return;
+            if (refusal == EtcdError.MemberNotLearner && wasLearner && isRepeat)
+            {
+                // An earlier attempt has promoted it, and its response was lost.
+                await barrier.WaitAsync(cancellationToken);
+                return;
+            }
             if (refusal != EtcdError.NotLeader)
                 throw new EtcdException(refusal);
             if (clock.GetElapsedTime(started) > options.RequestTimeout)

@@ -36,6 +36,9 @@ internal sealed class FakeMember(ulong id, ulong clusterId) : IPeerMember
     /// <summary>Saves a part of a database.</summary>
     public Func<byte[], SnapshotPart?> OnPart { get; set; } = static _ => null;
 
+    /// <summary>How long it takes to save a part.</summary>
+    public TimeSpan PartTime { get; set; }
+
     /// <summary>Fails a save, if set.</summary>
     public IOException? DiskError { get; set; }
 
@@ -66,8 +69,11 @@ internal sealed class FakeMember(ulong id, ulong clusterId) : IPeerMember
         return copy.Length;
     }
 
-    public Task<SnapshotPart?> SaveSnapshotPartAsync(ReadOnlyMemory<byte> part, CancellationToken cancellationToken) =>
-        Task.FromResult(OnPart(part.ToArray()));
+    public async Task<SnapshotPart?> SaveSnapshotPartAsync(ReadOnlyMemory<byte> part, CancellationToken cancellationToken)
+    {
+        await Task.Delay(PartTime, cancellationToken);
+        return OnPart(part.ToArray());
+    }
 
     public bool HasSnapshotDatabase(ulong index) => Databases.ContainsKey(index);
 

@@ -59,6 +59,25 @@ public sealed class SnapshotTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Send_PartGetsNoResponseInTime_IsGivenUpEarly_AndGetsLongerNextTime()
+    {
+        FakeMember receiver = _nodes[1].Member;
+        receiver.PartTime = TimeSpan.FromSeconds(3);
+        receiver.OnPart = bytes => new SnapshotPart(1, 77, (receiver.Databases[77] = bytes).Length, 0, bytes.Length, 0);
+        _nodes[0].Network.SendSnapshot(Snapshot([]) with
+        {
+            TrySendPartsAsync = async (post, token) =>
+            {
+                await Assert.ThrowsAsync<PeerCallException>(() => post(new byte[1], token));
+                while (await Record.ExceptionAsync(() => post(new byte[1], token)) is not null)
+                    token.ThrowIfCancellationRequested();
+                return true;
+            },
+        });
+        await ReportedAsync(succeeded: true);
+    }
+
+    [Fact]
     public async Task Send_MessageWithoutItsParts_DoesNotReachRaft()
     {
         _nodes[0].Network.SendSnapshot(Snapshot([]) with { TrySendPartsAsync = static (_, _) => Task.FromResult(true) });

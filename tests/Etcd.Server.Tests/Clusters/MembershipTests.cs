@@ -1,5 +1,6 @@
 using Etcd.Protocol.Errors;
 using Etcd.Server.Boot;
+using Etcd.Server.Peers;
 using Etcd.Store.Membership;
 using Etcd.TestKit.Cluster;
 
@@ -24,8 +25,10 @@ public sealed class MembershipTests
         Assert.Equal("d", cluster["a"].Cluster.Current.Find(joined.MemberId)!.Name);
     }
 
-    [Fact]
-    public async Task Learner_CaughtUp_IsPromotedThroughAFollower()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Learner_CaughtUp_IsPromotedThroughAFollower(bool losesResponse)
     {
         await using var cluster = new TestCluster();
         await cluster.StartAsync("a", "b", "c");
@@ -39,6 +42,8 @@ public sealed class MembershipTests
         Assert.Same(EtcdError.TooManyLearners, second.Error);
         Member learner = await cluster.StartOneAsync("d", TestCluster.InitialCluster("a", "b", "c", "d"), joins: true);
         await learner.Ready;
+        if (losesResponse)
+            cluster.Network.BeforeResponse = static _ => throw new PeerCallException("connection reset by peer");
         members = await PromoteSoonAsync(follower, id);
         Assert.All(members, static member => Assert.False(member.IsLearner));
         EtcdException again = await Assert.ThrowsAsync<EtcdException>(() => ChangeAsync(follower, MembershipAction.Promote, id));

@@ -142,6 +142,10 @@ public sealed class ReplicationTests
         Assert.Equal(0, await follower.RenewLeaseAsync(8, CancellationToken.None));
         Assert.Equal(60, (await follower.LeaseTimeToLiveAsync(7, withKeys: false, CancellationToken.None))!.Value.GrantedSeconds);
         Assert.Null(await follower.PeerAnswers.RenewLeaseHereAsync(7, CancellationToken.None)); // It does not ask on.
+
+        int responses = 0;
+        cluster.Network.BeforeResponse = token => Task.Delay(++responses == 1 ? Timeout.Infinite : 0, token); // The first one is lost.
+        Assert.Equal(60, await follower.RenewLeaseAsync(7, CancellationToken.None));
     }
 
     [Fact]

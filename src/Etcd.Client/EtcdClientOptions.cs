@@ -66,6 +66,13 @@ public sealed record EtcdClientOptions
     /// a connection.</summary>
     public TimeSpan? RequestTimeout { get; init; }
 
+    /// <summary>Time limit of a login; null: <see cref="RequestTimeout"/>.</summary>
+    internal TimeSpan? LoginTimeout { get; init; }
+
+    /// <summary>How long the endpoint whose turn it is may stay silent before a call goes to any other that responds. Null: for
+    /// <see cref="DialTimeout"/>, one endpoint after the other.</summary>
+    internal TimeSpan? HeadStart { get; init; }
+
     /// <summary>Time for one attempt to connect.</summary>
     public TimeSpan DialTimeout { get; init; } = TimeSpan.FromSeconds(5);
 

@@ -8,27 +8,24 @@ namespace Etcdctl.Cli;
 /// <summary>Asks a member whether it has a leader, to explain a call that timed out.</summary>
 internal static class LeaderQuestion
 {
-    private static readonly TimeSpan s_timeToAsk = TimeSpan.FromSeconds(1);
-
     /// <summary>Does not log in, because a log-in needs a leader.</summary>
     public static async Task<LeaderAnswer> AskAsync(string endpoint, ClientSettings settings, Terminal terminal)
     {
+        Task<LeaderAnswer> byMetrics = AskMetricsAsync(endpoint, settings, terminal); // At the same time, because the exit waits.
         try
         {
             using EtcdClient client = (settings with { Credentials = null, AuthToken = null, CommandTimeout = null }).Create(terminal);
-            using var limit = new CancellationTokenSource(s_timeToAsk);
+            using var limit = new CancellationTokenSource(TimeLimits.OfDiagnosis(settings.CommandTimeout));
             return (await client.Maintenance.StatusAsync(endpoint, limit.Token)).Leader == 0 ? LeaderAnswer.NoLeader : LeaderAnswer.HasLeader;
         }
         catch (EtcdClientException refusal) when (refusal.Is(EtcdError.UserEmpty) || refusal.Is(EtcdError.PermissionDenied) || refusal.Is(EtcdError.UserNotFound))
         {
-            return await AskMetricsAsync(endpoint, settings, terminal);
+            return await byMetrics;
         }
         catch (Exception problem) when (problem is EtcdClientException or OperationCanceledException)
         {
             // A member that has not joined its cluster yet reports no status.
-            return await AskMetricsAsync(endpoint, settings, terminal) == LeaderAnswer.NoLeader
-                ? LeaderAnswer.NoLeader
-                : LeaderAnswer.Silent;
+            return await byMetrics == LeaderAnswer.NoLeader ? LeaderAnswer.NoLeader : LeaderAnswer.Silent;
         }
     }
 
@@ -36,7 +33,7 @@ internal static class LeaderQuestion
     {
         try
         {
-            using var limit = new CancellationTokenSource(s_timeToAsk);
+            using var limit = new CancellationTokenSource(TimeLimits.OfDiagnosis(settings.CommandTimeout));
             return await ServerMetric.HasLeader.ReadAsync(endpoint, settings.Tls.Load(), terminal, client: null, limit.Token) switch
             {
                 null => LeaderAnswer.Refused,

@@ -21,6 +21,8 @@ internal sealed record ClientSettings
 
     public TimeSpan DialTimeout { get; init; }
 
+    public TimeSpan? LoginTimeout { get; init; }
+
     public TimeSpan KeepAliveTime { get; init; }
 
     public TimeSpan KeepAliveTimeout { get; init; }
@@ -87,7 +89,9 @@ internal sealed record ClientSettings
                 Tls = tls,
                 Credentials = Credentials,
                 AuthToken = AuthToken,
-                DialTimeout = DialTimeout,
+                DialTimeout = TimeLimits.OfConnection(DialTimeout, CommandTimeout),
+                HeadStart = TimeLimits.OfHeadStart(CommandTimeout),
+                LoginTimeout = LoginTimeout,
                 KeepAliveTime = KeepAliveTime,
                 KeepAliveTimeout = KeepAliveTimeout,
                 RequestTimeout = CommandTimeout,
@@ -123,7 +127,7 @@ internal sealed record ClientSettings
     private static ClientSettings From(Invocation invocation, IReadOnlyList<string> endpoints, EtcdCredentials? credentials)
     {
         FlagSet flags = invocation.Globals;
-        string token = flags.Text("auth-jwt-token");
+        string token = flags.Text("auth-jwt-token").Trim();
         return new ClientSettings
         {
             Endpoints = endpoints,
@@ -133,7 +137,8 @@ internal sealed record ClientSettings
             DialTimeout = flags.Duration("dial-timeout"),
             KeepAliveTime = flags.Duration("keepalive-time"),
             KeepAliveTimeout = flags.Duration("keepalive-timeout"),
-            CommandTimeout = flags.Duration("command-timeout"),
+            CommandTimeout = TimeLimits.OfCall(invocation),
+            LoginTimeout = TimeLimits.OfLogin(flags),
             MaxSendBytes = (int)flags.Number("max-request-bytes"),
             MaxReceiveBytes = (int)flags.Number("max-recv-bytes"),
             WaitsForHostNames = flags.IsChanged("command-timeout") || flags.IsChanged("dial-timeout"),

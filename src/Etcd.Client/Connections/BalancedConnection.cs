@@ -198,7 +198,7 @@ internal sealed class BalancedConnection : IConnection
         endpoint is null || (endpoint.Problem is not null && outage is not null && outage == endpoint.Channel.Outage) ? _pool.Problem() : new StuckCall(endpoint.Text);
 
     private Task FetchTokenAsync(string? stale, CancellationToken cancellationToken) =>
-        _tokens.FetchAsync(stale, this, Calls.Repeatable, cancellationToken);
+        _tokens.FetchAsync(stale, this, Calls.Repeatable with { Timeout = _options.LoginTimeout }, cancellationToken);
 
     private Metadata Headers(Metadata? fromCaller, string? token)
     {

@@ -1,6 +1,7 @@
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using Etcd.Cryptography.Certificates;
+using Etcd.Grpc;
 using Etcd.Grpc.Client;
 using Etcd.Protocol.Errors;
 
@@ -18,6 +19,7 @@ internal sealed class Endpoint : IDisposable
     private TimeSpan _pause;
     private long _notBefore;
     private long _avoidedUntil;
+    private volatile Task<NoConnectionException?>? _probe;
 
     public Endpoint(string text, EtcdClientOptions options, TimeProvider time)
     {
@@ -55,6 +57,18 @@ internal sealed class Endpoint : IDisposable
     /// <summary>It gets calls only if no other member can take them.</summary>
     public bool IsAvoided => Volatile.Read(ref _avoidedUntil) is not 0 and var until && _time.GetTimestamp() < until;
 
+    public bool IsBeingProbed => _probe is { IsCompleted: false };
+
+    public bool HasPassedProbe => _probe is { IsCompletedSuccessfully: true, Result: null };
+
+    /// <summary>Connects and waits for any response. That happens once, and again after the member could not be reached.</summary>
+    /// <returns>Null if it has responded.</returns>
+    public Task<NoConnectionException?> ProbeAsync()
+    {
+        lock (_lock)
+            return _probe ??= Task.Run(CheckHealthAsync);
+    }
+
     public void Avoid(TimeSpan time) => Volatile.Write(ref _avoidedUntil, _time.GetTimestamp() + (long)(time.TotalSeconds * _time.TimestampFrequency));
 
     /// <summary>A call has failed. A member that hangs or has no leader still accepts connections, so only its calls show the fault.</summary>
@@ -85,6 +99,7 @@ internal sealed class Endpoint : IDisposable
         lock (_lock)
         {
             Problem = problem;
+            _probe = null;
             _pause = _pause == TimeSpan.Zero ? s_firstPause : _pause * 2;
             if (_pause > s_longestPause)
                 _pause = s_longestPause;
@@ -104,6 +119,24 @@ internal sealed class Endpoint : IDisposable
     }
 
     public void Dispose() => Channel.Dispose();
+
+    private async Task<NoConnectionException?> CheckHealthAsync()
+    {
+        try
+        {
+            await Channel.UnaryAsync(HealthMethods.Check, new(), Calls.Once, CancellationToken.None);
+            return null;
+        }
+        catch (NoConnectionException problem)
+        {
+            ReportUnreachable(problem);
+            return problem;
+        }
+        catch (RpcException)
+        {
+            return null; // A proxy may lack the service. If it is more than that, the real call shows it.
+        }
+    }
 
     private static SslClientAuthenticationOptions? TlsFor(EndpointAddress address, SslClientAuthenticationOptions? tls)
     {

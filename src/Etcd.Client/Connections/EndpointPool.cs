@@ -26,7 +26,36 @@ internal sealed class EndpointPool : IDisposable
     public IReadOnlyList<string> Texts => Array.ConvertAll(_endpoints, endpoint => endpoint.Text);
 
     /// <summary>Waits until some member may be tried and returns it.</summary>
-    public async ValueTask<Endpoint> NextAsync(CancellationToken cancellationToken)
+    /// <exception cref="NoConnectionException">With a head start: the member whose turn it was cannot be reached.</exception>
+    public ValueTask<Endpoint> NextAsync(CancellationToken cancellationToken) => _options.HeadStart is { } headStart && Count > 1
+        ? NextThatRespondsAsync(headStart, cancellationToken)
+        : NextInTurnAsync(cancellationToken);
+
+    /// <summary>Chooses among the members that have responded, so silent ones cost a call one head start, however many they are.</summary>
+    private async ValueTask<Endpoint> NextThatRespondsAsync(TimeSpan headStart, CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            Endpoint inTurn = await NextInTurnAsync(cancellationToken);
+            if (inTurn.HasPassedProbe)
+                return inTurn;
+            if (!inTurn.IsBeingProbed)
+            {
+                Task<NoConnectionException?> probe = inTurn.ProbeAsync();
+                if (await Task.WhenAny(probe, Task.Delay(headStart, _time, cancellationToken)) == probe)
+                    return await probe is { } problem ? throw problem : inTurn;
+            }
+            Endpoint[] due = [.. Volatile.Read(ref _endpoints).Where(static each => each.RemainingPause() == TimeSpan.Zero)];
+            Task[] events = [.. due.Select(static each => each.ProbeAsync()), Task.Delay(headStart, _time, cancellationToken)];
+            await await Task.WhenAny(events);
+            if (due.Where(static each => each.HasPassedProbe).MinBy(static each => each.IsAvoided) is { } responding)
+                return responding;
+            if (IsHopeless && inTurn.Problem is { } lasting)
+                throw lasting;
+        }
+    }
+
+    private async ValueTask<Endpoint> NextInTurnAsync(CancellationToken cancellationToken)
     {
         while (true)
         {

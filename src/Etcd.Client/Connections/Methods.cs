@@ -102,3 +102,9 @@ internal static class AuthMethods
     public static readonly GrpcMethod<AuthRoleGrantPermissionRequest, AuthRoleGrantPermissionResponse> RoleGrantPermission = new(Service + "RoleGrantPermission", AuthRoleGrantPermissionResponse.Parser);
     public static readonly GrpcMethod<AuthRoleRevokePermissionRequest, AuthRoleRevokePermissionResponse> RoleRevokePermission = new(Service + "RoleRevokePermission", AuthRoleRevokePermissionResponse.Parser);
 }
+
+internal static class HealthMethods
+{
+    /// <summary>The request for the whole server has no field, and the response is not read.</summary>
+    public static readonly GrpcMethod<StatusRequest, StatusRequest> Check = new("/grpc.health.v1.Health/Check", StatusRequest.Parser);
+}

@@ -13,7 +13,7 @@ namespace Etcd.Proxy;
 public sealed record UpstreamDialer(
     TimeSpan DialTimeout, TimeSpan WriteTimeout, TimeSpan ReadTimeout, Func<Stream, string, CancellationToken, ValueTask<Stream>>? SecureAsync)
 {
-    /// <summary>A client that changes nothing: no redirects, no cookies, no decompression, no proxy of the environment.</summary>
+    /// <summary>A client that changes nothing: no redirects, no cookies, no decompression.</summary>
     public HttpMessageInvoker Create()
     {
         var handler = new SocketsHttpHandler
@@ -26,7 +26,8 @@ public sealed record UpstreamDialer(
             MaxConnectionsPerServer = int.MaxValue,
             AllowAutoRedirect = false,
             UseCookies = false,
-            UseProxy = false,
+            // ConnectAsync makes the tunnel for https, because it also does the handshake.
+            Proxy = new EnvironmentProxy(static url => url.Scheme == Uri.UriSchemeHttps),
             AutomaticDecompression = DecompressionMethods.None,
             ActivityHeadersPropagator = null,
         };
@@ -35,10 +36,11 @@ public sealed record UpstreamDialer(
 
     private async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancellationToken)
     {
-        Stream stream = await Dialer.Default.OpenAsync(context, cancellationToken);
+        bool isSecure = context.InitialRequestMessage.RequestUri?.Scheme == Uri.UriSchemeHttps;
+        Stream stream = await (isSecure ? Dialer.Tunnelling : Dialer.Default).OpenAsync(context, cancellationToken);
         if (WriteTimeout > TimeSpan.Zero || ReadTimeout > TimeSpan.Zero)
             stream = new TimedStream(stream, ReadTimeout, WriteTimeout);
-        return SecureAsync is not null && context.InitialRequestMessage.RequestUri?.Scheme == "https"
+        return SecureAsync is not null && isSecure
             ? await SecureAsync(stream, context.DnsEndPoint.Host, cancellationToken)
             : stream;
     }

@@ -216,7 +216,7 @@ public sealed class TlsPolicy : IDisposable
                 return refusal is null;
             },
             // Without this, .NET would build a chain of its own and look on the network for what is missing.
-            CertificateChainPolicy = new X509ChainPolicy { RevocationMode = X509RevocationMode.NoCheck, DisableCertificateDownloads = true },
+            CertificateChainPolicy = ServerCertificateCheck.NoLookups,
         };
         if (_dialIdentity is not null)
         {

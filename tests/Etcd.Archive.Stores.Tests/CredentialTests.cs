@@ -5,7 +5,7 @@ namespace Etcd.Archive.Stores.Tests;
 
 public sealed class CredentialTests : IDisposable
 {
-    private const string Granted = """
+    internal const string Granted = """
         <AssumeRoleWithWebIdentityResponse><AssumeRoleWithWebIdentityResult><Credentials>
         <AccessKeyId>role-key</AccessKeyId><SecretAccessKey>role-secret</SecretAccessKey><SessionToken>role-token</SessionToken>
         <Expiration>2100-01-01T00:00:00Z</Expiration></Credentials></AssumeRoleWithWebIdentityResult></AssumeRoleWithWebIdentityResponse>

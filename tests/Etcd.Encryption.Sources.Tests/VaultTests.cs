@@ -16,7 +16,12 @@ public sealed class VaultTests : SourceTests
         using RealVault vault = await RealVault.StartAsync(Folder);
         (Variables["VAULT_ADDR"], Variables["VAULT_CLIENT_TIMEOUT"]) = (vault.Address, "2m");
         AssertFails(KeyError.Invalid, "VAULT_CACERT", () => Create(Key));
-        Variables["VAULT_CACERT"] = vault.Authority;
+        using var cas = new TempDirectory();
+        string bundle = new string('\n', 200_000) + await File.ReadAllTextAsync(vault.Authority); // As large as a machine's.
+        await File.WriteAllTextAsync(cas.Combine("bundle"), bundle);
+        Variables["VAULT_CAPATH"] = cas.Path;
+        AssertFails(KeyError.Invalid, "needs a token", () => Create(Key));
+        Variables["VAULT_CACERT"] = cas.Combine("bundle");
         AssertFails(KeyError.Invalid, "needs a token", () => Create(Key));
         Variables["VAULT_TOKEN"] = RealVault.RootToken;
         AssertFails(KeyError.Invalid, "vault secrets enable", () => Create(Key));

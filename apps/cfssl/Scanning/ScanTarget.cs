@@ -50,6 +50,7 @@ internal sealed class ScanTarget(string host, string? address, X509Certificate2C
             var options = new SslClientAuthenticationOptions
             {
                 TargetHost = _server.Name,
+                CertificateChainPolicy = ServerCertificateCheck.NoLookups,
                 RemoteCertificateValidationCallback = (_, certificate, chain, _) =>
                 {
                     complaint = ServerCertificateCheck.Problem(certificate, chain, _trusted, _server.Name) ?? "";

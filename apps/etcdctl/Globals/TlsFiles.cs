@@ -44,8 +44,7 @@ internal sealed record TlsFiles(string Cert, string Key, string CaCert, string S
         HomeFolder.Ensure();
         var options = new SslClientAuthenticationOptions
         {
-            // Without this, .NET would look on the network for certificates that are missing in a chain.
-            CertificateChainPolicy = new X509ChainPolicy { RevocationMode = X509RevocationMode.NoCheck, DisableCertificateDownloads = true },
+            CertificateChainPolicy = ServerCertificateCheck.NoLookups,
         };
         if (ServerName.Length > 0)
             options.TargetHost = ServerName;

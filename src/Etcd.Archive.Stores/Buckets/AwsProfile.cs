@@ -14,6 +14,26 @@ internal sealed record AwsProfile(string? CaBundle, string? AddressingStyle)
         return Parse(File.Exists(path) ? File.ReadLines(path) : [], Variable("AWS_PROFILE") ?? "default");
     }
 
+    /// <summary>Removes the white space around AWS's variables before the SDK reads them. A Secret that was made with echo ends with a
+    /// line break.</summary>
+    /// <exception cref="ArchiveException">A credential has a line break inside.</exception>
+    public static void TrimVariables()
+    {
+        foreach (string name in Environment.GetEnvironmentVariables().Keys)
+        {
+            if (name.StartsWith("AWS_", StringComparison.Ordinal) && Variable(name) is { } value && value != value.Trim())
+                Environment.SetEnvironmentVariable(name, value.Trim());
+        }
+        foreach (string name in (string[])["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN"])
+        {
+            if (Variable(name)?.Any(char.IsControl) == true)
+            {
+                throw new ArchiveException(
+                    ArchiveError.Unavailable, $"{name} has a line break or another control character inside", "write it on one line");
+            }
+        }
+    }
+
     public static string? Variable(string name) => Environment.GetEnvironmentVariable(name) is { Length: > 0 } value ? value : null;
 
     internal static AwsProfile Parse(IEnumerable<string> lines, string name)

@@ -1,6 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
 using Amazon;
 using Amazon.Runtime;
 using Amazon.Runtime.Credentials;
@@ -77,27 +75,6 @@ internal sealed class BucketConnection : IDisposable
                 "write it like AWS_ENDPOINT_URL=https://s3.example.com:9000");
     }
 
-    /// <summary>AWS's other tools read this variable; its SDK for .NET does not.</summary>
-    private static X509ChainPolicy? FindAuthorities(AwsProfile profile)
-    {
-        if ((Variable("AWS_CA_BUNDLE") ?? profile.CaBundle) is not { } path)
-            return null;
-        var policy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
-        string problem = "it has no certificate";
-        try
-        {
-            policy.CustomTrustStore.ImportFromPemFile(path);
-        }
-        catch (Exception error) when (error is IOException or UnauthorizedAccessException or CryptographicException)
-        {
-            problem = error.Message;
-        }
-        string setting = Variable("AWS_CA_BUNDLE") is null ? "ca_bundle" : "AWS_CA_BUNDLE";
-        return policy.CustomTrustStore.Count > 0
-            ? policy
-            : throw Unavailable($"cannot use {setting}={path}: {problem}", "name a PEM file with the certificate of the server's CA");
-    }
-
     // For roles and web identities the SDK makes these by reflection. A factory registered with it would not get a role's source
     // credentials.
     [DynamicDependency(DynamicallyAccessedMemberTypes.PublicConstructors, typeof(AmazonSecurityTokenServiceClient))]
@@ -106,6 +83,7 @@ internal sealed class BucketConnection : IDisposable
     {
         if (!OpenSslLibrary.IsPresent)
             throw Unavailable(OpenSslLibrary.Problem, OpenSslLibrary.Cure);
+        TrimVariables();
         _client ??= Connect();
         try
         {
@@ -138,14 +116,7 @@ internal sealed class BucketConnection : IDisposable
 
     private AmazonS3Config Configure(RegionEndpoint region, AwsProfile profile)
     {
-        _http ??= new HttpClient(new SocketsHttpHandler
-        {
-            AllowAutoRedirect = false,
-            ActivityHeadersPropagator = null,
-            // The addresses behind a bucket's name change.
-            PooledConnectionLifetime = TimeSpan.FromMinutes(5),
-            SslOptions = { CertificateChainPolicy = FindAuthorities(profile) },
-        });
+        _http ??= AwsHttp.Install(profile).NewClient();
         var config = new AmazonS3Config
         {
             IgnoreConfiguredEndpointUrls = true,

@@ -1,11 +1,11 @@
 using System.Net;
-using System.Security.Authentication;
 using System.Text.RegularExpressions;
 using System.Xml;
 using Amazon.Runtime;
 using Amazon.Runtime.Internal;
 using Etcd.Foundation;
 using Etcd.Foundation.Logging;
+using Etcd.Networking.Dialling;
 
 namespace Etcd.Archive.Stores.Buckets;
 
@@ -32,8 +32,8 @@ internal sealed partial class BucketErrors(string url, string bucket, Uri? endpo
     public ArchiveException Explain(Exception error) => error switch
     {
         AmazonServiceException { StatusCode: >= HttpStatusCode.OK } response => ExplainResponse(response),
-        _ when Find<AuthenticationException>(error) is { } tls => Unavailable(
-            $"TLS with {Server} fails: {OneLine(tls.Message)}",
+        _ when OutgoingHttp.TlsProblemIn(error) is { } tls => Unavailable(
+            $"TLS with {Server} fails: {OneLine(tls)}",
             "set AWS_CA_BUNDLE to the PEM file of the server's CA; for a server without TLS, write http:// in AWS_ENDPOINT_URL"),
         HttpRequestException { HttpRequestError: HttpRequestError.InvalidResponse } => IsNotS3(),
         _ when Find<IOException>(error) is not null => Unavailable($"the connection to {Server} was cut during a request", CheckServer),

@@ -3,6 +3,7 @@ using Amazon.Runtime.CredentialManagement;
 using Amazon.RuntimeDependencies;
 using Amazon.SecurityToken;
 using Etcd.Foundation;
+using Etcd.Networking.Dialling;
 
 namespace Etcd.Archive.Stores.Buckets;
 
@@ -21,6 +22,9 @@ internal static class CredentialErrors
             _ when BucketErrors.Find<AmazonSecurityTokenServiceException>(error) is { } rejection => Unavailable(
                 $"the token service does not grant the role for the archive: {BucketErrors.StatusOf(rejection)}",
                 "check AWS_ROLE_ARN, and that the role's trust policy admits this identity"),
+            _ when OutgoingHttp.TlsProblemIn(error) is { } tls => Unavailable(
+                $"TLS with the service that issues credentials for the archive fails: {BucketErrors.OneLine(tls)}",
+                "set AWS_CA_BUNDLE to a PEM file with the CAs of that service and of the bucket"),
             _ when BucketErrors.Find<HttpRequestException>(error) is { } failure => Unavailable(
                 $"cannot reach the service that issues credentials for the archive: {BucketErrors.OneLine(failure.Message)}",
                 "check the network, AWS_REGION and AWS_ENDPOINT_URL_STS"),

@@ -21,8 +21,7 @@ internal static class TlsSettings
         CertificatePool? trusted = authorityFile is null ? null : new CertificatePool(ReadCertificates(authorityFile));
         var tls = new SslClientAuthenticationOptions
         {
-            // Without this, .NET would look on the network for certificates that are missing in a chain.
-            CertificateChainPolicy = new X509ChainPolicy { RevocationMode = X509RevocationMode.NoCheck, DisableCertificateDownloads = true },
+            CertificateChainPolicy = ServerCertificateCheck.NoLookups,
             RemoteCertificateValidationCallback = ServerCertificateCheck.By(trusted),
         };
         if (certificateFile is not null)

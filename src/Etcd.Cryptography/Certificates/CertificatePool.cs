@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 
@@ -27,6 +28,23 @@ public sealed class CertificatePool
     public CertificatePool(IEnumerable<X509Certificate2> certificates)
         : this(certificates.Select(static certificate => certificate.RawDataMemory))
     {
+    }
+
+    public bool IsEmpty => _bySubject.Count == 0;
+
+    /// <summary>Reads the certificates of PEM texts. As in Go, other blocks and damaged ones are skipped.</summary>
+    public static CertificatePool FromPem(IEnumerable<string> texts)
+    {
+        HashSet<string> blocks = new(StringComparer.Ordinal);
+        foreach (string text in texts)
+        {
+            for (ReadOnlySpan<char> rest = text; PemEncoding.TryFind(rest, out PemFields fields); rest = rest[fields.Location.End..])
+            {
+                if (rest[fields.Label] is "CERTIFICATE")
+                    blocks.Add(rest[fields.Base64Data].ToString());
+            }
+        }
+        return new(blocks.Select(static block => new ReadOnlyMemory<byte>(Convert.FromBase64String(block))));
     }
 
     internal bool Contains(CertificateFields certificate) =>

@@ -7,18 +7,26 @@ namespace Etcd.Cryptography.Certificates;
 /// <summary>Lets the framework's TLS judge servers by <see cref="ChainVerifier"/>.</summary>
 public static class ServerCertificateCheck
 {
+    /// <summary>The chain policy of every handshake. Without it, .NET fetches the issuers whose URLs a certificate names.</summary>
+    public static X509ChainPolicy NoLookups => new() { RevocationMode = X509RevocationMode.NoCheck, DisableCertificateDownloads = true };
+
     /// <summary>For <see cref="SslClientAuthenticationOptions.RemoteCertificateValidationCallback"/>.</summary>
     /// <param name="trusted">Null: the authorities of this machine.</param>
+    /// <param name="acceptsCommonName">A certificate without alternative names counts for its common name, as in curl.</param>
     /// <returns>Throws an <see cref="AuthenticationException"/> with Go's text if the server is refused, because false would lose the
     /// reason.</returns>
-    public static RemoteCertificateValidationCallback By(CertificatePool? trusted)
+    public static RemoteCertificateValidationCallback By(CertificatePool? trusted, bool acceptsCommonName = false)
     {
         if (!OpenSslLibrary.IsPresent)
             throw new AuthenticationException($"tls: {OpenSslLibrary.Problem}; {OpenSslLibrary.Cure}");
         HomeFolder.Ensure();
-        return (sender, certificate, chain, _) => Problem(certificate, chain, trusted, ((SslStream)sender).TargetHostName) is { } problem
-            ? throw new AuthenticationException("tls: failed to verify certificate: " + problem)
-            : true;
+        return (sender, certificate, chain, errors) =>
+        {
+            bool isNameChecked = acceptsCommonName && !errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch);
+            return Problem(certificate, chain, trusted, isNameChecked ? "" : ((SslStream)sender).TargetHostName) is { } problem
+                ? throw new AuthenticationException("tls: failed to verify certificate: " + problem)
+                : true;
+        };
     }
 
     /// <summary>For a client without TLS settings that may meet an https address: the authorities of this machine count.</summary>
@@ -28,8 +36,7 @@ public static class ServerCertificateCheck
         HomeFolder.Ensure();
         return new SslClientAuthenticationOptions
         {
-            // Without this, .NET would look on the network for certificates that are missing in a chain.
-            CertificateChainPolicy = new X509ChainPolicy { RevocationMode = X509RevocationMode.NoCheck, DisableCertificateDownloads = true },
+            CertificateChainPolicy = NoLookups,
             RemoteCertificateValidationCallback = static (sender, certificate, chain, errors) => By(trusted: null)(sender, certificate, chain, errors),
         };
     }

@@ -1,7 +1,5 @@
 using System.Runtime.InteropServices;
-using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using System.Text;
 
 namespace Etcd.Cryptography.Certificates;
 
@@ -48,33 +46,21 @@ public static partial class SystemAuthorities
             return new CertificatePool(store.Certificates);
         }
         string? file = Environment.GetEnvironmentVariable("SSL_CERT_FILE"), folders = Environment.GetEnvironmentVariable("SSL_CERT_DIR");
-        var certificates = new List<ReadOnlyMemory<byte>>();
-        string? present = (string.IsNullOrEmpty(file) ? s_files : [file]).FirstOrDefault(File.Exists);
-        if (present is not null)
-            certificates.AddRange(ReadFile(present));
-        // Compat: the folders have what the file has, so they are read only if there is no file or if somebody names them.
-        if (certificates.Count == 0 || !string.IsNullOrEmpty(folders))
-            certificates.AddRange((string.IsNullOrEmpty(folders) ? s_folders : folders.Split(':')).Where(Directory.Exists).SelectMany(Directory.EnumerateFiles).SelectMany(ReadFile));
-        return new CertificatePool(certificates);
+        IEnumerable<string> bundle = (string.IsNullOrEmpty(file) ? s_files : [file]).Where(File.Exists).Take(1);
+        IEnumerable<string> others = (string.IsNullOrEmpty(folders) ? s_folders : folders.Split(':')).Where(Directory.Exists)
+            .SelectMany(static folder => Directory.EnumerateFiles(folder, "*", new EnumerationOptions { IgnoreInaccessible = true }));
+        return CertificatePool.FromPem(bundle.Union(others, StringComparer.Ordinal).Select(ReadFile));
     }
 
-    private static List<ReadOnlyMemory<byte>> ReadFile(string path)
+    private static string ReadFile(string path)
     {
-        var certificates = new List<ReadOnlyMemory<byte>>();
         try
         {
-            ReadOnlySpan<char> rest = Encoding.Latin1.GetString(File.ReadAllBytes(path));
-            while (PemEncoding.TryFind(rest, out PemFields fields))
-            {
-                if (rest[fields.Label] is "CERTIFICATE")
-                    certificates.Add(Convert.FromBase64String(rest[fields.Base64Data].ToString()));
-                rest = rest[fields.Location.End..];
-            }
+            return File.ReadAllText(path);
         }
         catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
         {
-            // Broken links and files of other users are skipped.
+            return ""; // Broken links and files of other users are skipped.
         }
-        return certificates;
     }
 }

@@ -2,11 +2,11 @@ using System.Net;
 using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
 using Etcd.Cryptography.Certificates;
 using Etcd.Encryption.Sources.Files;
 using Etcd.Foundation;
+using Etcd.Networking.Dialling;
 
 namespace Etcd.Encryption.Sources.Vault;
 
@@ -49,7 +49,8 @@ internal sealed class VaultClient
     {
         string token = ReadToken();
         byte[] body = JsonSerializer.SerializeToUtf8Bytes(new() { [field] = value }, VaultJson.Default.DictionaryStringString);
-        using var handler = new SocketsHttpHandler { AllowAutoRedirect = false, UseProxy = !Address.IsLoopback, SslOptions = ReadTls() };
+        using SocketsHttpHandler handler = OutgoingHttp.NewHandler(ReadCas());
+        handler.SslOptions.ClientCertificateContext = ReadOwnCertificate();
         using var http = new HttpClient(handler) { Timeout = _timeout, MaxResponseContentBufferSize = MostResponseBytes };
         var url = new Uri(Address, "v1/" + path);
         for (int redirects = 0; ; redirects++)
@@ -87,13 +88,15 @@ internal sealed class VaultClient
         catch (HttpRequestException failure) when (failure.InnerException is AuthenticationException tls)
         {
             throw Invalid.Key(
-                $"no TLS connection to {this}: {tls.Message}", "check VAULT_ADDR, and set VAULT_CACERT to the certificate of Vault's CA", failure);
+                $"no TLS connection to {this}: {tls.GetBaseException().Message}",
+                "check VAULT_ADDR, and set VAULT_CACERT to the certificate of Vault's CA", failure);
         }
         catch (Exception failure) when (failure is HttpRequestException or IOException or OperationCanceledException)
         {
             cancellationToken.ThrowIfCancellationRequested();
             string reason = failure is OperationCanceledException
                 ? $"does not respond within {GoDuration.Format(_timeout)}"
+                : OutgoingHttp.TlsProblemIn(failure) is { } alert ? $"rejects the TLS connection: {alert}"
                 : $"cannot be reached: {failure.GetBaseException().Message}";
             throw new KeyException(
                 KeyError.Unavailable, $"{this} {reason}",
@@ -119,26 +122,32 @@ internal sealed class VaultClient
             : throw new KeyException(KeyError.Unavailable, $"{TokenFile} is missing or empty", "check the path, and that Vault Agent runs");
     }
 
-    private SslClientAuthenticationOptions ReadTls()
+    /// <returns>Null to trust the CAs of this machine.</returns>
+    private RemoteCertificateValidationCallback? ReadCas()
     {
-        SslClientAuthenticationOptions tls = ServerCertificateCheck.DefaultOptions();
+        string name = Variable("VAULT_CACERT").Length > 0 ? "VAULT_CACERT" : "VAULT_CAPATH";
         try
         {
-            if (ReadPem("VAULT_CACERT") is { } authorities)
-            {
-                X509Certificate2Collection trusted = [];
-                trusted.ImportFromPem(authorities);
-                tls.RemoteCertificateValidationCallback = ServerCertificateCheck.By(new CertificatePool(trusted));
-            }
-            if (ReadPem("VAULT_CLIENT_CERT") is { } chain)
-                tls.ClientCertificateContext = OwnCertificate.FromPem(chain, ReadPem("VAULT_CLIENT_KEY") ?? chain);
-            return tls;
+            return Variable(name) is { Length: > 0 } path ? ServerCertificateCheck.By(OutgoingHttp.ReadCas(path)) : null;
+        }
+        catch (AuthenticationException failure)
+        {
+            throw Invalid.Key(
+                $"cannot use {name}: {failure.Message}", "set VAULT_CACERT to a PEM file with Vault's CA that this user may read", failure);
+        }
+    }
+
+    private SslStreamCertificateContext? ReadOwnCertificate()
+    {
+        try
+        {
+            return ReadPem("VAULT_CLIENT_CERT") is { } chain ? OwnCertificate.FromPem(chain, ReadPem("VAULT_CLIENT_KEY") ?? chain) : null;
         }
         catch (Exception failure) when (failure is CryptographicException or ArgumentException)
         {
             throw Invalid.Key(
                 $"cannot use the certificates for {this}: {failure.Message}",
-                "VAULT_CACERT, VAULT_CLIENT_CERT and VAULT_CLIENT_KEY must name PEM files, and the key must be the certificate's", failure);
+                "VAULT_CLIENT_CERT and VAULT_CLIENT_KEY must name PEM files, and the key must be the certificate's", failure);
         }
     }
 

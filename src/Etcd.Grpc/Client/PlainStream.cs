@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
+using Etcd.Cryptography.Certificates;
 using Etcd.Networking;
 
 namespace Etcd.Grpc.Client;
@@ -73,7 +74,12 @@ internal sealed class PlainStream(Socket socket, GrpcTarget target, IWebProxy? p
             Socket second = await target.DialAsync(proxy, limit.Token);
             await using var secure = new SslStream(new NetworkStream(second, ownsSocket: true));
             // Only whether it speaks TLS is asked, so any certificate will do.
-            var anyone = new SslClientAuthenticationOptions { TargetHost = target.Host, RemoteCertificateValidationCallback = static (_, _, _, _) => true };
+            var anyone = new SslClientAuthenticationOptions
+            {
+                TargetHost = target.Host,
+                CertificateChainPolicy = ServerCertificateCheck.NoLookups,
+                RemoteCertificateValidationCallback = static (_, _, _, _) => true,
+            };
             await secure.AuthenticateAsClientAsync(anyone, limit.Token);
         }
         catch (Exception problem) when (problem is IOException or SocketException or OperationCanceledException or System.Security.Authentication.AuthenticationException)

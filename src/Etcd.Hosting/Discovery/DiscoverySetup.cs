@@ -2,6 +2,7 @@ using Etcd.Client;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Hosting.Configuration;
+using Etcd.Networking.Dialling;
 using Etcd.Networking.Dns;
 using Etcd.Server;
 using Etcd.Server.Boot;
@@ -88,6 +89,7 @@ internal static class DiscoverySetup
             return new EtcdClient(new EtcdClientOptions
             {
                 Endpoints = flags.Endpoints,
+                Proxy = new EnvironmentProxy(),
                 DialTimeout = flags.DialTimeout,
                 KeepAliveTime = flags.KeepAliveTime,
                 KeepAliveTimeout = flags.KeepAliveTimeout,

@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Net;
 using System.Text.Json;
-using Etcd.Cryptography.Certificates;
 using Etcd.Foundation.Logging;
 using Etcd.Networking.Dialling;
 
@@ -35,16 +34,15 @@ internal sealed class KeysRegistry : IRegistry
     {
         Name = Secrets.HidePath(url);
         _directory = url.GetLeftPart(UriPartial.Path).TrimEnd('/');
-        var handler = new SocketsHttpHandler
-        {
-            ConnectCallback = Dialer.Default.OpenAsync,
-            ConnectTimeout = s_dialLimit,
-            SslOptions = ServerCertificateCheck.DefaultOptions(),
-            UseProxy = proxy.Length > 0,
-            UseCookies = false,
-        };
+        SocketsHttpHandler handler = OutgoingHttp.NewHandler();
+        (handler.ConnectTimeout, handler.AllowAutoRedirect, handler.UseProxy) = (s_dialLimit, true, proxy.Length > 0);
         if (proxy.Length > 0)
-            handler.Proxy = new WebProxy(proxy.Contains("://", StringComparison.Ordinal) ? proxy : "http://" + proxy);
+        {
+            handler.Proxy = new WebProxy(proxy.Contains("://", StringComparison.Ordinal) ? proxy : "http://" + proxy)
+            {
+                Credentials = EnvironmentProxy.ForServices, // It takes them from the proxy's URL.
+            };
+        }
         _client = new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan, MaxResponseContentBufferSize = LargestAnswerBytes };
     }
 

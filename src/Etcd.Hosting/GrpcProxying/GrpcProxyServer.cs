@@ -42,7 +42,12 @@ public sealed class GrpcProxyServer : IRunningServer
         ProcessMetrics.Register(_registry);
         _tls = new GrpcProxyTls(settings, log);
         _cluster = Connect(endpoints);
-        _members = new HttpMessageInvoker(new SocketsHttpHandler { ConnectCallback = Dialer.Default.OpenAsync, UseProxy = false, SslOptions = _tls.Options });
+        _members = new HttpMessageInvoker(new SocketsHttpHandler
+        {
+            ConnectCallback = Dialer.Tunnelling.OpenAsync,
+            UseProxy = false,
+            SslOptions = _tls.Options,
+        });
         _proxy = new GrpcProxy(settings.Proxy with { MembersUseTls = _tls.MembersUseTls }, _cluster, _members, _registry, TimeProvider.System, log);
         var options = new GrpcServerOptions
         {
@@ -99,6 +104,7 @@ public sealed class GrpcProxyServer : IRunningServer
             return new EtcdClient(new EtcdClientOptions
             {
                 Endpoints = endpoints,
+                Proxy = new EnvironmentProxy(),
                 Tls = _tls.MembersUseTls ? _tls.Options : null,
                 KeepAliveTime = _settings.DialKeepAliveTime > TimeSpan.Zero ? _settings.DialKeepAliveTime : null,
                 KeepAliveTimeout = _settings.DialKeepAliveTimeout,

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Etcd.Foundation.Logging;
 using Etcd.Grpc;
 using Etcd.Grpc.Server;
+using Etcd.Networking.Dialling;
 using Etcd.Server.Boot;
 using OpenTelemetry;
 using OpenTelemetry.Exporter;
@@ -31,7 +32,11 @@ internal sealed class CallTraces : ICallListener, IDisposable
             .SetSampler(sampler)
             .SetResourceBuilder(ResourceBuilder.CreateEmpty().AddService(
                 settings.ServiceName, autoGenerateServiceInstanceId: false, serviceInstanceId: settings.InstanceId.Length > 0 ? settings.InstanceId : null))
-            .AddOtlpExporter(exporter => (exporter.Endpoint, exporter.Protocol) = (collector, OtlpExportProtocol.Grpc))
+            .AddOtlpExporter(exporter =>
+            {
+                (exporter.Endpoint, exporter.Protocol) = (collector, OtlpExportProtocol.Grpc);
+                exporter.HttpClientFactory = () => NewClient(TimeSpan.FromMilliseconds(exporter.TimeoutMilliseconds));
+            })
             .Build();
     }
 
@@ -72,4 +77,7 @@ internal sealed class CallTraces : ICallListener, IDisposable
         _provider.Dispose();
         _source.Dispose();
     }
+
+    private static HttpClient NewClient(TimeSpan limit) =>
+        new(new SocketsHttpHandler { ConnectCallback = Dialer.Tunnelling.OpenAsync, UseProxy = false }) { Timeout = limit };
 }

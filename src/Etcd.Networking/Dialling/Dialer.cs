@@ -21,6 +21,9 @@ public sealed class Dialer
     /// <summary>Without a limit of its own.</summary>
     public static Dialer Default { get; } = new();
 
+    /// <summary>Goes through <c>HTTPS_PROXY</c> with or without TLS, as Go's gRPC does.</summary>
+    public static Dialer Tunnelling { get; } = new() { Proxy = new EnvironmentProxy() };
+
     /// <summary>For looking up the name and connecting together.</summary>
     public TimeSpan Limit { get; init; } = Timeout.InfiniteTimeSpan;
 

@@ -11,18 +11,23 @@ namespace Etcd.Networking.Dialling;
 /// <param name="variables">Null: those of this process.</param>
 public sealed class EnvironmentProxy(Func<Uri, bool>? isLocal = null, Func<string, string?>? variables = null) : IWebProxy, ICredentials
 {
+    /// <summary>The proxy for services other than etcd. As in curl, <c>ALL_PROXY</c> stands in for a variable that is not set.</summary>
+    public static EnvironmentProxy ForServices { get; } = new(variables: Environment.GetEnvironmentVariable) { ObeysAllProxy = true };
+
     public ICredentials? Credentials
     {
         get => LeavesToSystem ? HttpClient.DefaultProxy.Credentials : this;
         set => throw new NotSupportedException("credentials come with the proxy's address");
     }
 
+    private bool ObeysAllProxy { get; init; }
+
     /// <summary>Without variables, a proxy that the program or the desktop has set counts.</summary>
     private bool LeavesToSystem => variables is null && (Read("HTTP_PROXY") + Read("HTTPS_PROXY") + Read("ALL_PROXY")).Length == 0;
 
     public Uri? GetProxy(Uri destination) => LeavesToSystem
         ? HttpClient.DefaultProxy.GetProxy(destination)
-        : Address(destination.Scheme == Uri.UriSchemeHttps ? "HTTPS_PROXY" : "HTTP_PROXY");
+        : Address(destination.Scheme == Uri.UriSchemeHttps ? "HTTPS_PROXY" : "HTTP_PROXY") ?? (ObeysAllProxy ? Address("ALL_PROXY") : null);
 
     public bool IsBypassed(Uri host)
     {
@@ -37,7 +42,7 @@ public sealed class EnvironmentProxy(Func<Uri, bool>? isLocal = null, Func<strin
     /// <param name="uri">The proxy's.</param>
     public NetworkCredential? GetCredential(Uri uri, string authType)
     {
-        Uri? proxy = new[] { uri, Address("HTTPS_PROXY"), Address("HTTP_PROXY") }
+        Uri? proxy = new[] { uri, Address("HTTPS_PROXY"), Address("HTTP_PROXY"), Address("ALL_PROXY") }
             .FirstOrDefault(each => each is { UserInfo.Length: > 0 } && each.Authority == uri.Authority);
         return proxy?.UserInfo.Split(':', 2) is [var user, .. var password]
             ? new NetworkCredential(Uri.UnescapeDataString(user), Uri.UnescapeDataString(string.Concat(password)))
@@ -84,6 +89,6 @@ public sealed class EnvironmentProxy(Func<Uri, bool>? isLocal = null, Func<strin
     private string Read(string name)
     {
         Func<string, string?> read = variables ?? Environment.GetEnvironmentVariable;
-        return read(name) is { Length: > 0 } value ? value : read(name.ToLowerInvariant()) ?? "";
+        return read(name)?.Trim() is { Length: > 0 } value ? value : read(name.ToLowerInvariant())?.Trim() ?? "";
     }
 }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Networking.Dialling;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Files;
 using Etcd.Pki.Inspection;
@@ -172,7 +173,9 @@ public sealed class Bundler
     // Follows the "issuer is at this address" pointers of certificates, a few steps only and http only, as RFC 5280 §4.2.2.1 has it.
     private async Task<bool> FetchIssuersAsync(X509Certificate2 last, List<X509Certificate2> pool, CancellationToken cancellation)
     {
-        using var http = new HttpClient { Timeout = s_fetchTimeout, MaxResponseContentBufferSize = LargestFetchBytes };
+        using SocketsHttpHandler handler = OutgoingHttp.NewHandler();
+        handler.AllowAutoRedirect = true;
+        using var http = new HttpClient(handler) { Timeout = s_fetchTimeout, MaxResponseContentBufferSize = LargestFetchBytes };
         bool hasNew = false;
         X509Certificate2? current = last;
         for (int fetches = 0; current is not null && fetches < MostFetches; fetches++)

@@ -86,6 +86,7 @@ internal sealed class EndpointCheck(
                 new SslClientAuthenticationOptions
                 {
                     TargetHost = host,
+                    CertificateChainPolicy = ServerCertificateCheck.NoLookups,
                     ClientCertificateContext = context,
                     // Accepts anything on purpose: what the server shows is judged below, with a sentence for each fault.
                     RemoteCertificateValidationCallback = (_, certificate, chain, _) => Collect(shown, certificate, chain),

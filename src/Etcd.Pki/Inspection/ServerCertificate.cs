@@ -2,6 +2,7 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Cryptography.Certificates;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Remote;
 
@@ -46,6 +47,7 @@ public static class ServerCertificate
                 new SslClientAuthenticationOptions
                 {
                     TargetHost = host,
+                    CertificateChainPolicy = ServerCertificateCheck.NoLookups,
                     RemoteCertificateValidationCallback = (_, certificate, presented, _) => Collect(chain, certificate, presented),
                 },
                 limit.Token);

@@ -15,7 +15,7 @@ public sealed record RemoteTls(X509Certificate2Collection? Authorities, X509Cert
     {
         var options = new SslClientAuthenticationOptions
         {
-            CertificateChainPolicy = new X509ChainPolicy { RevocationMode = X509RevocationMode.NoCheck, DisableCertificateDownloads = true },
+            CertificateChainPolicy = ServerCertificateCheck.NoLookups,
             RemoteCertificateValidationCallback = ServerCertificateCheck.By(Authorities is null ? null : new CertificatePool(Authorities)),
         };
         if (ClientCertificate is { } certificate)

@@ -56,12 +56,14 @@ public sealed class BitnamiTests : IDisposable
     [Fact]
     public async Task Pod_ThatWaitsForTheOthers_IsAliveAndNotReady()
     {
-        int metrics = Ports.Next();
-        Start(Script("run.sh"), 1, replicas: 3, more: [$"ETCD_LISTEN_METRICS_URLS=http://127.0.0.1:{metrics}"]);
+        string metrics = $"https://127.0.0.1:{Ports.Next()}", pair = _servers.File("pki/a/ssl/server");
+        RealTool.Run(OurProgram.Path("etcdctl"), ["pki", "up", "--members=a=127.0.0.1", "--out", _servers.File("pki")]).Succeeded();
+        string[] settings = [$"ETCD_LISTEN_METRICS_URLS={metrics}", $"ETCD_CERT_FILE={pair}.pem", $"ETCD_KEY_FILE={pair}-key.pem"];
+        Start(Script("run.sh"), 1, replicas: 3, more: settings);
 
         string curl = RealTool.Require("curl", "curl");
-        foreach (int port in (int[])[_clients[1], metrics])
-            await Servers.WaitAsync(() => Task.FromResult(RealTool.Run(curl, ["-f", $"127.0.0.1:{port}/livez"]).ExitCode == 0), "alive");
+        foreach (string url in (string[])[$"http://127.0.0.1:{_clients[1]}", metrics])
+            await Servers.WaitAsync(() => Task.FromResult(RealTool.Run(curl, ["-fk", $"{url}/livez"]).ExitCode == 0), $"{url} is alive");
 
         Assert.Equal(1, Run("healthcheck.sh", 1).ExitCode);
         await Assert.ThrowsAsync<HttpRequestException>(() => _servers.Http.GetAsync($"http://127.0.0.1:{_clients[1]}/version"));

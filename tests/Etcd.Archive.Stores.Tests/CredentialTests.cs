@@ -46,7 +46,7 @@ public sealed class CredentialTests : IDisposable
         using IObjectStore store = OpenWithWebIdentity(tokens);
         Assert.Null(await store.ReadAsync("a", 1, Token));
         Assert.Null(await store.ReadAsync("b", 1, Token));
-        Assert.Contains($"WebIdentityToken={RealS3.SecretKey}", Assert.Single(tokens.Requests).Body, StringComparison.Ordinal);
+        Assert.Contains($"WebIdentityToken={RealS3.SecretKey}", Assert.Single(tokens.Requests).Body.Split('&'));
         Assert.Contains("Credential=role-key/", _bucket.Requests.Last().Headers["Authorization"], StringComparison.Ordinal);
         Assert.Equal("role-token", _bucket.Requests.Last().Headers["x-amz-security-token"]);
     }
@@ -83,7 +83,7 @@ public sealed class CredentialTests : IDisposable
 
     private IObjectStore OpenWithWebIdentity(ScriptedServer tokens, TimeSpan? limit = null)
     {
-        File.WriteAllText(_folder.Combine("token"), RealS3.SecretKey);
+        File.WriteAllText(_folder.Combine("token"), RealS3.SecretKey + "\n");
         UseWithoutKeys(
             ("AWS_WEB_IDENTITY_TOKEN_FILE", _folder.Combine("token")),
             ("AWS_ROLE_ARN", "arn:aws:iam::123456789012:role/etcd"),

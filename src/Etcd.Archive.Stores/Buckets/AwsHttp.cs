@@ -24,14 +24,14 @@ internal sealed class AwsHttp(CertificatePool? trusted) : HttpClientFactory
         return http;
     }
 
-    public HttpClient NewClient()
+    public SocketsHttpHandler NewHandler()
     {
         SocketsHttpHandler handler = OutgoingHttp.NewHandler(ServerCertificateCheck.By(trusted, acceptsCommonName: true));
         handler.PooledConnectionLifetime = TimeSpan.FromMinutes(5); // The addresses behind a bucket's name change.
-        return new HttpClient(handler);
+        return handler;
     }
 
-    public override HttpClient CreateHttpClient(IClientConfig clientConfig) => NewClient();
+    public override HttpClient CreateHttpClient(IClientConfig clientConfig) => new(new WebTokenTrimmer(NewHandler()));
 
     public override bool UseSDKHttpClientCaching(IClientConfig clientConfig) => false;
 

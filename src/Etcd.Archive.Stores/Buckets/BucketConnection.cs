@@ -116,7 +116,7 @@ internal sealed class BucketConnection : IDisposable
 
     private AmazonS3Config Configure(RegionEndpoint region, AwsProfile profile)
     {
-        _http ??= AwsHttp.Install(profile).NewClient();
+        _http ??= new HttpClient(AwsHttp.Install(profile).NewHandler());
         var config = new AmazonS3Config
         {
             IgnoreConfiguredEndpointUrls = true,

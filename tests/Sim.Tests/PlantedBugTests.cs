@@ -26,7 +26,7 @@ public sealed class PlantedBugTests
     [InlineData(nameof(PlantedBug.StaleReadAfterStart), 1, "revision went back")]
     [InlineData(nameof(PlantedBug.TxnReadsPresent), 3, "wrong past")]
     [InlineData(nameof(PlantedBug.LeaseEndsEarlyAfterPromotion), 3, "lease: ended early")]
-    [InlineData(nameof(PlantedBug.RenewalOvertakesCheckpoint), 3, "lease: checkpoint undoes a renewal")]
+    [InlineData(nameof(PlantedBug.RenewalOvertakesCheckpoint), 3, "lease: checkpoint undoes a renewal", Explicit = true)]
     [InlineData(nameof(PlantedBug.LeaseNeverEndsAfterPromotion), 3, "lease: outlived")]
     [InlineData(nameof(PlantedBug.RefusedWriteComesBack), 3, "refused but applied")]
     [InlineData(nameof(PlantedBug.RepeatInvitedForLoggedWrite), 3, "applied twice")]

@@ -29,15 +29,15 @@ public sealed class LeaseWorkerTests
         {
             Settings = static options => options with { LeaseCheckpointInterval = TimeSpan.FromSeconds(1) },
         };
-        await cluster.StartAsync("a", "b", "c");
+        await cluster.StartAsync("a", "b");
         await GrantAsync(cluster["a"], ttlSeconds: 1000);
         await TestCluster.WaitUntilAsync(() => cluster["a"].Leases.ListCheckpoints().Count == 1, "no checkpoint is logged");
 
-        await cluster.StopAsync("c");
-        cluster.Network.Disguises = static (url, versions) =>
-            url == TestCluster.PeerUrl("c") ? versions with { Features = null } : versions;
-        await cluster.WaitForLeaderAsync();
-        await cluster.StartOneAsync("c", TestCluster.InitialCluster("a", "b", "c"));
+        // On this network a member asks for its peers' programs only when it starts.
+        await cluster.StopAsync("a");
+        await cluster.StopAsync("b");
+        cluster.Network.Disguises = static (_, versions) => versions with { Features = null };
+        await cluster.StartAsync("a", "b");
         await TestCluster.WaitUntilAsync(() => cluster["a"].Leases.ListCheckpoints().Count == 0, "the checkpoint stays");
         Assert.Equal(1000, await cluster["a"].RenewLeaseAsync(1, CancellationToken.None));
     }

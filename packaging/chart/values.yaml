@@ -82,7 +82,7 @@ monitoring:
   labels: {}
 
 # Further flags of the server (docs/flags.md), by name and with their values as text. null removes one.
-# The chart rejects those that would undo its TLS, authentication, ports, volumes or membership.
+# The chart rejects values with which its TLS, authentication, ports, volumes or membership cannot work.
 flags:
   auto-compaction-retention: 1h
 

@@ -14,11 +14,15 @@
 {{- end }}
 
 {{- $rules := .Files.Get "files/reserved-flags.yaml" | fromYamlArray }}
+{{- if not .Values.extraVolumeMounts }}
+{{- $outside := "only /var/lib/etcd is in the volume, so the pods would start without their data. For another volume, set storage.className" }}
+{{- $rules = append $rules (dict "flags" "data-dir|wal-dir" "allowed" "/var/lib/etcd(/.*)?" "because" $outside) }}
+{{- end }}
 {{- with .Values.archive.url }}
-{{- $rules = append $rules (dict "flags" "archive-url" "allowed" (regexQuoteMeta .) "because" "it would override archive.url") }}
+{{- $rules = append $rules (dict "flags" "archive-url" "allowed" ".+" "because" "it would undo archive.url") }}
 {{- end }}
 {{- with .Values.restore.from }}
-{{- $rules = append $rules (dict "flags" "statefulset-restore-from" "allowed" (regexQuoteMeta .) "because" "it would override restore.from") }}
+{{- $rules = append $rules (dict "flags" "statefulset-restore-from" "allowed" ".+" "because" "it would undo restore.from") }}
 {{- end }}
 {{- if .Values.audit.enabled }}
 {{- $rules = append $rules (dict "flags" "audit-log-path" "allowed" ".+" "because" "it would undo audit.enabled") }}

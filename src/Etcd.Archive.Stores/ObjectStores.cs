@@ -9,6 +9,9 @@ public static class ObjectStores
     /// <summary>For one call. It lets the largest object pass at about 300 kB a second.</summary>
     private static readonly TimeSpan s_timeLimit = TimeSpan.FromSeconds(30);
 
+    /// <summary>Set by a member inside another program. The process-wide HTTP settings of AWS's SDK then stay that program's.</summary>
+    public static bool SharesProcess { get; set; }
+
     /// <exception cref="ArchiveException">The URL is malformed. The message repeats no part that may be a secret.</exception>
     public static void Check(string url) => ArchiveUrl.Parse(url.Trim());
 

@@ -95,6 +95,7 @@ internal sealed class ServerRun(Lifetime lifetime, Member member, GrpcHost host,
         lifetime.AwaitOnStop(peers.DisposeAsync);
         (setup, IRegistry? found) = await DiscoverySetup.PrepareAsync(options, setup, log, cancellationToken);
         using IRegistry? registryOfMembers = found;
+        ObjectStores.SharesProcess = !options.OwnsProcess;
         IObjectStore? archive = lifetime.Own(options.ArchiveUrl.Length > 0 ? ObjectStores.Open(options.ArchiveUrl) : null);
         ArchiveOptions archiving = setup.Archive with
         {

@@ -17,6 +17,8 @@ internal sealed class AwsHttp(CertificatePool? trusted) : HttpClientFactory
     public static AwsHttp Install(AwsProfile profile)
     {
         var http = new AwsHttp(ReadBundle(profile));
+        if (ObjectStores.SharesProcess)
+            return http;
         AWSConfigs.HttpClientFactory = http;
         // The clients for a container's or a machine's role do not come from the factory.
         if (s_proxyVariables.Any(static name => (AwsProfile.Variable(name) ?? AwsProfile.Variable(name.ToLowerInvariant())) is not null))

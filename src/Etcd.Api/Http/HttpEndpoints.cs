@@ -5,7 +5,6 @@ using Etcd.Audit.Records;
 using Etcd.Foundation.Health;
 using Etcd.Foundation.Metrics;
 using Etcd.Grpc.Server;
-using Etcd.Http;
 using Etcd.Server;
 using Microsoft.AspNetCore.Http;
 

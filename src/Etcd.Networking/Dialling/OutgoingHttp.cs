@@ -38,7 +38,7 @@ public static class OutgoingHttp
         }
         catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
         {
-            throw new AuthenticationException(unreadable.Message);
+            throw new AuthenticationException(unreadable.Message, unreadable);
         }
     }
 

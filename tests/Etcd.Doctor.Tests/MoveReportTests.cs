@@ -47,7 +47,7 @@ public sealed class MoveReportTests
     }
 
     private static InspectedMember Member(string version, string metric = "") =>
-        new(new MemberFacts { Endpoint = "http://a:2379", Version = version, Metrics = MetricSamples.Parse($"etcd_server_id 1\n{metric}\n") })
+        new(Member: new() { Endpoint = "http://a:2379", Version = version, Metrics = MetricSamples.Parse($"etcd_server_id 1\n{metric}\n") })
         {
             CommandLine = ["etcd"],
         };

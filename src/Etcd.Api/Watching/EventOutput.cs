@@ -32,7 +32,7 @@ internal sealed class EventOutput(ServerCall call)
         return SendPartAsync();
     }
 
-    /// <summary>Whether so many bytes would be sent in parts, by a transport that needs <see cref="ServerCall.Preview"/> for that.</summary>
+    /// <summary>Whether so many bytes would be sent in parts, by a transport that needs a preview for that.</summary>
     public bool NeedsPreview(long bytes) => _unsentBytes + bytes > _partBytes && call.WantsPreview;
 
     public ValueTask WriteAsync(IBufferWriter<byte> message, ReadOnlyMemory<byte> bytes)

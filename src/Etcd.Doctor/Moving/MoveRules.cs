@@ -14,7 +14,8 @@ internal static class MoveRules
         if (member.SkipsLoginChecks)
         {
             yield return new(
-                "legacy-clients", "listing members and renewing leases will need a valid login; Patroni before 4.1.1 then loses its primary",
+                "legacy-clients",
+                "listing members and renewing leases will need a valid login; Patroni before 4.1.1 then loses its primary",
                 "unless you have no such client, set ETCD_AUTH_LEGACY_CLIENTS=true on every member")
             { NeedsAction = true };
             bool compacts = member.HasServed("Compact");
@@ -61,7 +62,7 @@ internal static class MoveRules
         if (member.Release < new Version(3, 6))
             yield return new("peer-port", "the peer port will not serve gRPC", "give clients that use it a client URL");
         if (member.Release < new Version(3, 5))
-            yield return new("json-status", "a failed precondition in the JSON API will have status 400, as in later releases, and not 412");
+            yield return new("json-status", "a failed precondition in the JSON API will have status 400 instead of 412");
     }
 
     /// <summary>The differences in what a member needs, shows and does by itself.</summary>

@@ -149,7 +149,7 @@ internal static unsafe partial class Posix
         return text;
     }
 
-    /// <summary>Throws the last error, except EINTR: on FUSE and network file systems a signal can end a sync that has lost nothing.</summary>
+    /// <summary>Throws the last error, except EINTR: on FUSE and NFS, a signal can end a sync that has lost nothing.</summary>
     private static void ThrowUnlessInterrupted(string call, string path)
     {
         if (Marshal.GetLastPInvokeError() != Interrupted)

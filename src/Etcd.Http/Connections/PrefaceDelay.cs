@@ -4,7 +4,7 @@ using Etcd.Networking;
 
 namespace Etcd.Http;
 
-/// <summary>Keeps a new HTTP/2 connection silent until the server is ready, unless its client wants an <see cref="EarlyPreface"/>.</summary>
+/// <summary>Keeps an HTTP/2 connection silent until the server is ready, unless its client wants an <see cref="EarlyPreface"/>.</summary>
 internal static class PrefaceDelay
 {
     /// <summary>A client that waits has sent a few short frames. One that sends more does not wait.</summary>

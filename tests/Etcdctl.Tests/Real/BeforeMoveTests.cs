@@ -22,7 +22,8 @@ public sealed class BeforeMoveTests
         ToolResult anonymous = await RunAsync("doctor --before-move");
         Assert.Equal(1, anonymous.Code);
         Assert.Matches("^act first .*Patroni.*\n +fix: .*ETCD_AUTH_LEGACY_CLIENTS=true", anonymous.Output);
-        JsonArray differences = JsonNode.Parse((await RunAsync("doctor --before-move --user=root:pw -w json")).Output)!["differences"]!.AsArray();
+        ToolResult asRoot = await RunAsync("doctor --before-move --user=root:pw -w json");
+        JsonArray differences = JsonNode.Parse(asRoot.Output)!["differences"]!.AsArray();
         Assert.Equal(
             ["legacy-clients", "compaction"],
             differences.Where(static one => (bool)one!["needsAction"]!).Select(static one => (string?)one!["id"]));

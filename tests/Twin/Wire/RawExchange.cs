@@ -56,7 +56,8 @@ internal sealed class RawExchange : IDisposable
     public async Task<string> ReadAsync(int bytes)
     {
         char[] text = new char[bytes];
-        return bytes == 0 || await _reader.ReadBlockAsync(text, _limit.Token) == bytes ? new string(text) : throw new EndOfStreamException();
+        int read = bytes == 0 ? 0 : await _reader.ReadBlockAsync(text, _limit.Token);
+        return read == bytes ? new string(text) : throw new EndOfStreamException();
     }
 
     public void Dispose()

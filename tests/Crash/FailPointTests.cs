@@ -13,7 +13,10 @@ public sealed class FailPointTests(ITestOutputHelper output)
 {
     private const int Members = 3, Clients = 4;
 
-    /// <summary>A busy machine may come by too late.</summary>
+    /// <summary>CI fires one of this many shares of the fail points.</summary>
+    private const int Shares = 9;
+
+    /// <summary>A busy machine may come by too late, so each attempt waits longer.</summary>
     private const int Attempts = 3;
 
     /// <summary>Requests between two deaths.</summary>
@@ -32,8 +35,8 @@ public sealed class FailPointTests(ITestOutputHelper output)
     /// <summary>Most places are passed all the time; some only by a leader, or only by who starts or is behind.</summary>
     private static readonly TimeSpan s_reachLimit = TimeSpan.FromMilliseconds(700), s_startLimit = TimeSpan.FromSeconds(15);
 
-    [Fact(Explicit = true)]
-    public async Task EveryFailPoint_FiresInAClusterOfThree_LosesNothing()
+    [Fact]
+    public async Task FailPoints_FireInAClusterOfThree_LoseNothing()
     {
         using TestCluster cluster = await TestCluster.StartAsync(
             Members, Programs.OursWithFailPoints,
@@ -41,7 +44,8 @@ public sealed class FailPointTests(ITestOutputHelper output)
         using var control = new FailPointControl();
         string[] names = await control.NamesAsync(cluster.Members[0]);
         int rounds = RunLength.Rounds;
-        string[] chosen = RunLength.FailPoints.Count > 0 ? [.. names.Where(RunLength.FailPoints.Contains)] : names;
+        string[] chosen = Choose(names);
+        output.WriteLine($"To repeat this run: ETCD_CRASH_POINTS={string.Join(',', chosen)} ./dev test FailPointTests");
         Assert.NotEmpty(chosen);
         var figures = new FailPointFigures(chosen);
         for (int round = 0; round < rounds; round++)
@@ -57,6 +61,12 @@ public sealed class FailPointTests(ITestOutputHelper output)
         Assert.All(figures.Names, name => Assert.True(figures.Panics(name) >= rounds, $"{name} fired only {figures.Panics(name)} times"));
     }
 
+    /// <remarks>Related names are neighbours in the list, so each share gets some of each kind.</remarks>
+    private static string[] Choose(string[] names) =>
+        RunLength.FailPoints.Count > 0 ? [.. names.Where(RunLength.FailPoints.Contains)]
+        : RunLength.Share < 0 ? names
+        : [.. names.Where(static (_, place) => place % Shares == RunLength.Share % Shares)];
+
     private static async Task FireAllAsync(TestCluster cluster, FailPointControl control, Load load, FailPointFigures figures, int round)
     {
         using var stopping = new CancellationTokenSource();
@@ -68,7 +78,8 @@ public sealed class FailPointTests(ITestOutputHelper output)
             bool died = false;
             for (int attempt = 0; attempt < Attempts && !died; attempt++)
             {
-                died = await DieAtAsync(cluster, control, member, name) || await DieBehindAsync(cluster, load, name);
+                TimeSpan patience = s_reachLimit * Math.Pow(4, attempt);
+                died = await DieAtAsync(cluster, control, member, name, patience) || await DieBehindAsync(cluster, load, name);
                 await RecoverAsync(cluster, load);
             }
             if (died)
@@ -94,15 +105,16 @@ public sealed class FailPointTests(ITestOutputHelper output)
 
     /// <summary>Lets one member die at a place where the others are slow; if it does not come by, whoever does.</summary>
     /// <returns>Whether one died.</returns>
-    private static async Task<bool> DieAtAsync(TestCluster cluster, FailPointControl control, MemberProcess member, string name)
+    private static async Task<bool> DieAtAsync(
+        TestCluster cluster, FailPointControl control, MemberProcess member, string name, TimeSpan patience)
     {
         foreach (MemberProcess other in cluster.Members)
             await control.SetAsync(other, name, other == member ? "panic" : "sleep(20)");
-        if (!await WaitForDeathAsync([member], s_reachLimit))
+        if (!await WaitForDeathAsync([member], patience))
         {
             foreach (MemberProcess other in cluster.Members)
                 await control.SetAsync(other, name, "panic");
-            await WaitForDeathAsync(cluster.Members, s_reachLimit);
+            await WaitForDeathAsync(cluster.Members, patience);
         }
         foreach (MemberProcess other in cluster.Members)
             await control.ClearAsync(other, name);

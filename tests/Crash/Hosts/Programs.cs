@@ -10,6 +10,6 @@ internal static class Programs
 
     public static string Ours { get; } = Environment.GetEnvironmentVariable(Override) is { Length: > 0 } other ? other : OurProgram.Path("etcd");
 
-    /// <summary>Only <c>./dev test --long</c> builds it, so a test that uses it must be explicit.</summary>
+    /// <summary><c>./dev test</c> builds it.</summary>
     public static string OursWithFailPoints { get; } = OurProgram.Built("etcd", "bin/failpoints");
 }

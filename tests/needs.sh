@@ -1,0 +1,60 @@
+# shellcheck shell=bash
+# Installs what test projects declare in tests/needs.txt; part of ./dev.
+
+# ensure_needs normal|long PROJECT …
+ensure_needs() {
+  local need needs packages=()
+  needs=$(awk -v size="$1" -v projects=" ${*:2} " '
+    index(projects, " " $1 " ") && ($2 != "--long" || size == "long") { for (i = 2; i <= NF; i++) if ($i != "--long") print $i }
+  ' tests/needs.txt | sort -u)
+  for need in $needs; do if [[ $need != @* ]]; then packages+=("$need"); fi; done
+  ensure_packages ${packages[@]+"${packages[@]}"}
+  for need in $needs; do if [[ $need == @* ]]; then ensure_peer "${need#@}"; fi; done
+}
+
+# ensure_peer NAME: a program that this machine's Debian release lacks.
+ensure_peer() {
+  case $1 in
+    etcd-3.5) ensure_from_trixie "$1" etcd-server etcd-client ;;
+    trixie-consumers) ensure_from_trixie "$1" patroni python3-etcd3gw vip-manager2 ;;
+    coredns) ensure_from_conda "$1" 1.8.4 coredns ;;
+    kubernetes-client) ensure_from_conda "$1" 1.34.3 kubectl ;;
+    kubernetes-helm) ensure_from_conda "$1" 4.2.0 helm ;;
+    kubernetes-server) ensure_from_conda "$1" 1.34.3 kube-apiserver ;;
+    minio-server) ensure_from_conda "$1" 2025.01.20.14.49.07 minio ;;
+    seaweedfs) ensure_from_conda "$1" 4.18 weed ;;
+    traefik) ensure_from_conda "$1" 3.7.1 traefik ;;
+    vault) ensure_from_conda "$1" 2.0.1 vault ;;
+    npm-etcd3) ensure_node_client ;;
+    *) fail "tests/needs.txt names @$1, which tests/needs.sh cannot install" ;;
+  esac
+}
+
+# ensure_from_trixie NAME PACKAGE …: packages of Debian 13, unpacked in .peers/NAME.
+ensure_from_trixie() {
+  if [ -d ".peers/$1" ]; then return; fi
+  say "unpacking ${*:2} of Debian 13 in .peers/$1"
+  packaging/fetch-debian.sh trixie ".peers/$1" "${@:2}" || say "${*:2} could not be fetched; tests with them will say so"
+}
+
+# ensure_from_conda PACKAGE VERSION PROGRAM: a program that Debian lacks, from conda-forge into .peers/PACKAGE.
+ensure_from_conda() {
+  local folder=$PWD/.peers/$1
+  if [ -x "$folder/bin/$3" ]; then return; fi
+  if [ -n "${ETCD_NO_INSTALL:-}" ] || ! command -v micromamba >/dev/null; then
+    say "$1 is missing, and only micromamba installs it; tests with it will say so"
+    return
+  fi
+  say "installing $1 $2 from conda-forge into .peers/$1"
+  rm -rf "$folder"
+  micromamba create --quiet --yes --prefix "$folder" --override-channels --channel conda-forge "$1=$2" >&2 ||
+    say "$1 could not be installed; tests with it will say so"
+}
+
+ensure_node_client() {
+  local folder=tests/Consumers/node
+  if [ -d $folder/node_modules ]; then return; fi
+  ensure_packages npm:npm
+  if ! command -v npm >/dev/null; then return; fi
+  (cd $folder && npm ci --no-audit --no-fund --silent) || say "npm could not install the etcd3 client; its tests will say so"
+}

@@ -1,7 +1,10 @@
 # Runs test projects and adds up their results; part of ./dev.
 #
 # Two projects run side by side (TEST_JOBS), except those that take several servers and measure how fast these react.
-projects_that_run_alone=" Crash Interop Documents Year "
+projects_that_run_alone=" Crash Interop Year "
+
+# These need a calm machine too, but leave most of it idle. They run beside each other.
+projects_that_run_together=" Consumers Documents "
 
 # These wait for timeouts, and use a third to a half of a core. One more worker runs them beside the others.
 projects_that_mostly_wait=" Etcd.Server.Tests Etcd.Grpc.Server.Tests Etcd.Archive.Stores.Tests Etcd.Client.Extensions.Tests "
@@ -13,12 +16,12 @@ projects_that_start_first="DotnetSamples Sim.Tests Cfssl.Tests Etcd.Store.Tests 
 projects_that_start_first+=" Etcd.Console.Tests Etcdctl.Tests Twin Packaging Setup Etcd.Hosting.Tests Etcdutl.Tests"
 
 # These listen on wildcard addresses or run other makers' servers, so they get a network namespace that has only loopback.
-projects_with_a_private_network=" Twin Etcd.Archive.Stores.Tests Etcd.Encryption.Sources.Tests Etcd.Hosting.Tests Setup Year "
+projects_with_a_private_network=" Twin Etcd.Archive.Stores.Tests Etcd.Encryption.Sources.Tests Etcd.Hosting.Tests Setup Year Consumers "
 
 # run_tests LINES quick|normal|long [COMMAND]: each line is "PROJECT [FILTER]". The long tests are those that xunit calls explicit. The first
 # worker runs COMMAND before any project. Ends with "N passed, N failed, N skipped" alone on a line.
 run_tests() {
-  local selected=$1 size=$2 first_job=${3:-true} projects side_by_side= waiting= alone= project
+  local selected=$1 size=$2 first_job=${3:-true} projects side_by_side= waiting= together= alone= project
   work=$(mktemp -d)
   projects=$(cut -d' ' -f1 <<<"$selected" | uniq)
   # No test runs long enough to gain from profile-guided compilation, which costs a quarter of their processor time.
@@ -26,6 +29,7 @@ run_tests() {
   for project in $projects_that_mostly_wait $projects_that_start_first $projects; do
     if ! grep -qxF "$project" <<<"$projects"; then continue; fi
     if [[ $projects_that_run_alone == *" $project "* ]]; then alone+=" $project"
+    elif [[ $projects_that_run_together == *" $project "* ]]; then together+=" $project"
     elif [[ $projects_that_mostly_wait == *" $project "* ]]; then waiting+=" $project"
     else side_by_side+=" $project"; fi
   done
@@ -36,6 +40,8 @@ run_tests() {
   { $first_job || touch "$work/first-job-failed"; run_each "$side_by_side $waiting"; } &
   for ((worker = 1; worker < ${TEST_JOBS:-2}; worker++)); do run_each "$side_by_side $waiting" & done
   if [ "${TEST_JOBS:-2}" -gt 1 ]; then run_each "$waiting" & fi
+  wait
+  for ((worker = 0; worker < ${TEST_JOBS:-2}; worker++)); do run_each "$together" & done
   wait
   run_each "$alone" &
   wait
@@ -103,7 +109,7 @@ run_project() {
     if [ $status -eq 124 ]; then say "$name did not end; the log names the test that hangs"; fi
     if [ $status -ne 0 ] || [ -z "$summary" ]; then cat "$folder/log"; fi
     grep -aE '\[SKIP\]' -A 1 "$folder/log" || true
-    # A table that the tests print (Documents) is for who asks for these tests.
+    # A table that the tests print (Documents, Consumers) is for who asks for these tests.
     if [ "$(wc -l <<<"$selected")" -eq 1 ]; then grep -aE '^\| ' "$folder/log" || true; fi
     printf '%s\n' "${summary:-   $name: no summary, exit $status}"
     if [[ $summary == *"Total: 0" ]]; then say "$name: no test ran"; fi

@@ -34,6 +34,17 @@ public static class RealTool
     public static string RequireFromConda(string name, string package, string installer = "./dev setup") =>
         FindPeer($"{package}/bin/{name}") ?? throw Missing($"{package} is not installed in .peers ({installer}, which needs micromamba)");
 
+    /// <summary>The path of a file of Debian 13's Patroni, etcd3gw or vip-manager, which <c>./dev setup</c> unpacks.</summary>
+    public static string RequireFromDebian13(string file) =>
+        FindPeer($"trixie-consumers/{file}") ?? throw Missing($"{file} of Debian 13 is not unpacked in .peers (./dev setup)");
+
+    /// <summary>For a test that runs programs as other users. The root of a user namespace cannot do that.</summary>
+    public static void RequireRoot()
+    {
+        if (!Environment.IsPrivilegedProcess || File.ReadAllText("/proc/self/setgroups").Trim() == "deny")
+            throw Missing("this test needs root");
+    }
+
     /// <summary>For a test that listens on a wildcard address: it runs only where no other machine can connect.</summary>
     public static void RequirePrivateNetwork()
     {

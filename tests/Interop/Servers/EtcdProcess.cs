@@ -53,6 +53,9 @@ internal sealed partial class EtcdProcess : IDisposable
 
     public string Endpoint => $"127.0.0.1:{ClientPort}";
 
+    /// <summary>A command that replaces itself with the server, such as <c>env NAME=VALUE</c>. It applies from the next launch.</summary>
+    public IReadOnlyList<string> Wrapper { get; set; } = [];
+
     /// <summary>All that its runs wrote so far, outputs and errors together.</summary>
     public string Log
     {
@@ -177,7 +180,13 @@ internal sealed partial class EtcdProcess : IDisposable
         Program = program ?? Program;
         lock (_log)
             _runStart = _log.Length;
-        var start = new ProcessStartInfo(Program, Flags) { RedirectStandardOutput = true, RedirectStandardError = true, UseShellExecute = false };
+        string[] command = [.. Wrapper, Program, .. Flags];
+        var start = new ProcessStartInfo(command[0], command[1..])
+        {
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+            UseShellExecute = false,
+        };
         foreach (string inherited in start.Environment.Keys.Where(static key => key.StartsWith("ETCD", StringComparison.Ordinal)).ToArray())
             start.Environment.Remove(inherited);
         _process = Process.Start(start)!;

@@ -4,7 +4,7 @@ using System.Net;
 using System.Text.Json.Nodes;
 using Etcd.TestKit;
 
-namespace Interop.Servers;
+namespace Consumers.Programs;
 
 /// <summary>Patroni and the PostgreSQL that it looks after. The name of the leader stands in etcd.</summary>
 internal sealed class PatroniNode : IDisposable
@@ -14,43 +14,65 @@ internal sealed class PatroniNode : IDisposable
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = TimeSpan.FromSeconds(5) };
     private readonly string _folder;
     private readonly string _logFile;
+    private readonly string _settingsFile;
+    private readonly string _store;
     private readonly string _programFolder = FindPostgres();
     private readonly int _restPort = Ports.Next();
     private readonly int _sqlPort = Ports.Next();
     private Process? _patroni;
 
-    /// <param name="section">Patroni's section for the cluster state: <c>etcd</c> speaks v2, <c>etcd3</c> the JSON of v3.</param>
-    /// <param name="endpoints">All members of etcd.</param>
-    /// <param name="clientFiles">The folder of <c>etcdctl client add</c>; null without TLS.</param>
-    public PatroniNode(TempDirectory folder, string name, string section, string endpoints, string? clientFiles = null)
+    /// <param name="store">Patroni's section for the cluster state: <c>etcd: {…}</c> speaks v2, <c>etcd3: {…}</c> the JSON of v3.</param>
+    public PatroniNode(string folder, string name, string store)
     {
-        (Name, _folder) = (name, folder.Combine(name));
-        _logFile = folder.Combine($"{name}.log");
+        (Name, _folder, _store) = (name, Path.Combine(folder, name), store);
+        (_logFile, _settingsFile) = ($"{_folder}.log", $"{_folder}.yml");
         // PostgreSQL refuses to run as root, so it runs as the user postgres, which needs access.
-        File.SetUnixFileMode(folder.Path, Mode("755"));
+        File.SetUnixFileMode(folder, Mode("755"));
         Directory.CreateDirectory(_folder);
         File.SetUnixFileMode(_folder, Mode("777"));
-        Settings = folder.Combine($"{name}.yml");
-        File.WriteAllText(Settings, SettingsText(section, endpoints, clientFiles is null ? "" : TlsSettings(clientFiles)));
     }
 
     public string Name { get; }
 
-    /// <summary>The configuration file, also for <c>patronictl</c>.</summary>
-    public string Settings { get; }
+    public string Scope { get; init; } = "demo";
+
+    /// <summary>Whether it is the Patroni of Debian 13, in place of the installed one.</summary>
+    public bool IsOfDebian13 { get; init; }
+
+    public int TtlSeconds { get; init; } = 30;
+
+    public int RetrySeconds { get; init; } = 10;
 
     /// <summary>What Patroni and PostgreSQL wrote so far.</summary>
     public string Log => File.Exists(_logFile) ? File.ReadAllText(_logFile) : "";
 
+    /// <summary>The TLS settings of a store. Also lets the user postgres read the files, which are in one folder.</summary>
+    public static string TlsSettings(string authority, string certificate, string key)
+    {
+        foreach (string path in new[] { Path.GetDirectoryName(key)!, authority, certificate, key })
+            File.SetUnixFileMode(path, Mode("755"));
+        return $"protocol: https, cacert: '{authority}', cert: '{certificate}', key: '{key}'";
+    }
+
     public void Start()
     {
-        string patroni = RealTool.Require("patroni", "patroni");
-        string[] asPostgres = Environment.IsPrivilegedProcess ? ["setpriv", "--reuid=postgres", "--regid=postgres", "--init-groups"] : [];
+        RealTool.RequireRoot();
+        RealTool.Require("patroni", "patroni");
+        File.WriteAllText(_settingsFile, SettingsText());
+        // A copy, because the user postgres may have no access to the repository.
+        if (IsOfDebian13)
+            RealTool.Run("/bin/cp", ["-r", Scripts.RequireModulesOfDebian13(), $"{_folder}/modules"]).Succeeded();
+        string[] command = ["setpriv", "--reuid=postgres", "--regid=postgres", "--init-groups", .. Python(), "-m", "patroni", _settingsFile];
         // A file, not a pipe: PostgreSQL outlives Patroni and would hold a pipe open. Each exec keeps the process id.
-        var start = new ProcessStartInfo("/bin/sh", ["-c", "exec \"$@\" >\"$0\" 2>&1", _logFile, .. asPostgres, patroni, Settings]) { WorkingDirectory = _folder };
+        var start = new ProcessStartInfo("/bin/sh", ["-c", "exec \"$@\" >\"$0\" 2>&1", _logFile, .. command]) { WorkingDirectory = _folder };
         start.Environment["HOME"] = _folder;
         _patroni = Process.Start(start)!;
     }
+
+    /// <summary>Runs <c>patronictl</c>.</summary>
+    /// <param name="variables">Settings as <c>NAME=VALUE</c>.</param>
+    public ToolResult Control(string[] arguments, params string[] variables) => RealTool.Run(
+        "/usr/bin/env", [.. variables, .. Python(), "-c", "from patroni.ctl import ctl; ctl()", "-c", _settingsFile, .. arguments]);
 
     /// <summary>Whether it leads by its own word, which load balancers trust.</summary>
     public async Task<bool> LeadsAsync(CancellationToken cancellationToken)
@@ -126,27 +148,21 @@ internal sealed class PatroniNode : IDisposable
             ?? Path.GetDirectoryName(RealTool.Require("postgres", "postgresql"))!;
     }
 
-    /// <summary>Also lets the user postgres read the files.</summary>
-    private static string TlsSettings(string files)
-    {
-        foreach (string path in Directory.GetFiles(files).Append(files))
-            File.SetUnixFileMode(path, Mode("755"));
-        return $"protocol: https, cacert: '{files}/ca.pem', cert: '{files}/client.pem', key: '{files}/client-key.pem', ";
-    }
+    private string[] Python() => ["env", $"PYTHONPATH={_folder}/modules", Scripts.Python];
 
     private static UnixFileMode Mode(string octal) => (UnixFileMode)Convert.ToInt32(octal, 8);
 
     /// <remarks>Patroni's rule: ttl ≥ loop_wait + 2 × retry_timeout. Shorter, and an election of etcd could cost the leader its place.</remarks>
-    private string SettingsText(string section, string endpoints, string tls) => $$$"""
-        scope: demo
+    private string SettingsText() => $$$"""
+        scope: {{{Scope}}}
         name: {{{Name}}}
         restapi: {listen: '127.0.0.1:{{{_restPort}}}', connect_address: '127.0.0.1:{{{_restPort}}}'}
-        {{{section}}}: { {{{tls}}}hosts: '{{{endpoints}}}' }
+        {{{_store}}}
         bootstrap:
           dcs:
-            ttl: 10
+            ttl: {{{TtlSeconds}}}
             loop_wait: 1
-            retry_timeout: 4
+            retry_timeout: {{{RetrySeconds}}}
             postgresql: {use_pg_rewind: false, parameters: {max_connections: 20, shared_buffers: 16MB, fsync: 'off'}}
           initdb: [{auth-host: trust}, {auth-local: trust}, {encoding: UTF8}, {locale: C}, no-sync]
         postgresql:

@@ -1,9 +1,10 @@
 using System.Runtime.CompilerServices;
 using System.Text.Json.Nodes;
+using Consumers.Programs;
 using Etcd.TestKit;
 using Interop.Servers;
 
-namespace Interop;
+namespace Consumers;
 
 /// <summary>Patroni keeps a PostgreSQL cluster alive with our members as its memory.</summary>
 public sealed class PatroniTests : IDisposable
@@ -20,12 +21,12 @@ public sealed class PatroniTests : IDisposable
     [InlineData("etcd3")]
     public async Task Patroni_LeaderDies_FailsOverButNotWhenOurLeaderDoes(string section)
     {
-        string control = RealTool.Require("patronictl", "patroni");
         string ours = EtcdProgram.Ours;
         using var etcd = new ProcessCluster([ours, ours, ours], "--enable-v2");
-        PatroniNode first = Start("pg1", section, etcd);
+        string store = $"{section}: {{hosts: '{etcd.Endpoints}'}}";
+        PatroniNode first = Start("pg1", store);
         await WaitForAsync(first.LeadsAsync);
-        PatroniNode second = Start("pg2", section, etcd);
+        PatroniNode second = Start("pg2", store);
         await WaitForAsync(Streams(first));
         Assert.Equal("", first.Sql("CREATE TABLE t (a int); INSERT INTO t VALUES (1)"));
         await WaitForAsync(Has(second, rows: 1));
@@ -36,9 +37,9 @@ public sealed class PatroniTests : IDisposable
         await WaitForAsync(HeardEtcdAfter(first, killed));
         await WaitForAsync(HeardEtcdAfter(second, killed));
         await WaitForAsync(first.LeadsAsync);
-        await WaitForAsync(Lists(control, first, "pg1 Leader 1, pg2 Replica 1"));
+        await WaitForAsync(Lists(first, "pg1 Leader 1, pg2 Replica 1"));
 
-        ToolResult switchover = RealTool.Run(control, ["-c", first.Settings, "switchover", "--master", "pg1", "--candidate", "pg2", "--force"]);
+        ToolResult switchover = first.Control(["switchover", "--master", "pg1", "--candidate", "pg2", "--force"]);
         Assert.Contains("Successfully switched over to \"pg2\"", switchover.Succeeded().Output, StringComparison.Ordinal);
         await WaitForAsync(second.LeadsAsync);
         await WaitForAsync(TakesWrites(second));
@@ -57,18 +58,17 @@ public sealed class PatroniTests : IDisposable
     [Fact]
     public async Task Patroni_WithTheFilesOfClientAdd_Leads()
     {
-        string control = RealTool.Require("patronictl", "patroni");
         using var etcd = new InitializedMember(_folder);
         etcd.Etcdctl("client", "add", "patroni", "--prefix=/service/demo/").Succeeded();
-        var node = new PatroniNode(_folder, "pg1", "etcd3", etcd.Endpoint, _folder.Combine("patroni"));
-        _nodes.Add(node);
+        string files = _folder.Combine("patroni");
+        string tls = PatroniNode.TlsSettings($"{files}/ca.pem", $"{files}/client.pem", $"{files}/client-key.pem");
 
-        node.Start();
+        PatroniNode node = Start("pg1", $"etcd3: {{{tls}, hosts: '{etcd.Endpoint}'}}");
 
         await WaitForAsync(node.LeadsAsync);
-        await WaitForAsync(Lists(control, node, "pg1 Leader 1"));
+        await WaitForAsync(Lists(node, "pg1 Leader 1"));
         // It learns of this through its watch.
-        RealTool.Run(control, ["-c", node.Settings, "pause"]).Succeeded();
+        node.Control(["pause"]).Succeeded();
         await WaitForAsync(async cancellation => (bool?)(await node.StateAsync(cancellation))?["pause"] == true);
         Assert.DoesNotContain("permission denied", node.Log, StringComparison.Ordinal);
     }
@@ -80,9 +80,9 @@ public sealed class PatroniTests : IDisposable
         _folder.Dispose();
     }
 
-    private PatroniNode Start(string name, string section, ProcessCluster etcd)
+    private PatroniNode Start(string name, string store)
     {
-        var node = new PatroniNode(_folder, name, section, etcd.Endpoints);
+        var node = new PatroniNode(_folder.Path, name, store) { TtlSeconds = 10, RetrySeconds = 4 };
         _nodes.Add(node);
         node.Start();
         return node;
@@ -103,9 +103,9 @@ public sealed class PatroniTests : IDisposable
         async cancellation => (long?)(await node.StateAsync(cancellation))?["dcs_last_seen"] > unixSeconds;
 
     /// <summary>Whether <c>patronictl list</c> has these names, roles and timelines; a replica that has just begun shows no timeline yet.</summary>
-    private static Func<CancellationToken, Task<bool>> Lists(string control, PatroniNode node, string members) => _ =>
+    private static Func<CancellationToken, Task<bool>> Lists(PatroniNode node, string members) => _ =>
     {
-        ToolResult list = RealTool.Run(control, ["-c", node.Settings, "list", "-f", "json"]);
+        ToolResult list = node.Control(["list", "-f", "json"]);
         return Task.FromResult(members == string.Join(
             ", ", JsonNode.Parse(list.Succeeded().Output)!.AsArray().Select(static member => $"{member!["Member"]} {member["Role"]} {member["TL"]}")));
     };

@@ -34,6 +34,7 @@ public sealed class SwapTests
             Outcome[] both = await Task.WhenAll(
                 Trial.RunAsync(Cluster.Go, hasPassword, Chosen()), Trial.RunAsync(EtcdProgram.Ours, hasPassword, Chosen()));
             trials.AddRange(both);
+            Console.WriteLine(string.Join('\n', both[0].Failures()));
             failures.AddRange(both[1].Failures());
         }
 

@@ -2,7 +2,7 @@ using Etcd.TestKit;
 
 namespace Packaging;
 
-/// <summary>The scripts that fetch from Debian, where apt has sources but no package lists. The sources are folders that do not exist.</summary>
+/// <summary>The scripts that fetch from Debian, where apt has sources but no package lists. The sources are missing folders.</summary>
 public sealed class FreshMachineTests : IDisposable
 {
     private readonly TempDirectory _folder = new();

@@ -2,7 +2,7 @@ using Consumers.Scenario;
 
 namespace Consumers.Programs;
 
-/// <summary>A script that keeps writing a leased key with a client library, and watches it. Every event arrives once and in order.</summary>
+/// <summary>A script that writes and watches a leased key with a client library. Every event arrives once and in order.</summary>
 /// <remarks>The script prints <c>event VERSION</c> for each event. If the lease ends, the deletion has the version 0.</remarks>
 internal sealed class ClientLibrary(string name, string interpreter, string script) : DaemonConsumer
 {
@@ -11,7 +11,9 @@ internal sealed class ClientLibrary(string name, string interpreter, string scri
     public override string Name => name;
 
     public static ClientLibrary Etcd3gw() => new(
-        "etcd3gw", $"env PYTHONPATH='{Scripts.RequireModulesOfDebian13()}' {Scripts.RequirePython("etcd3gw")} -B", "python/with_etcd3gw.py");
+        "etcd3gw",
+        $"env PYTHONPATH='{Scripts.RequireModulesOfDebian13()}' {Scripts.RequirePython("etcd3gw")} -B",
+        "python/with_etcd3gw.py");
 
     public static ClientLibrary PythonEtcd3() => new("python3-etcd3", $"{Scripts.RequirePython("etcd3")} -B", "python/with_etcd3.py");
 

@@ -25,15 +25,13 @@ internal sealed class Patroni(int debian) : Consumer
         return Task.FromResult(hasAdvanced);
     }
 
-    public override async Task CheckAfterStageAsync()
+    public override async Task CheckAfterStageAsync(string stage)
     {
         Assert.Equal("", _primary.Sql($"CREATE TABLE t{++_tables} AS SELECT 1"));
         await Wait.UntilAsync(() => _replica.Sql($"TABLE t{_tables}") == "1", "the replica has the primary's row");
-        if (!Cluster.IsFirstCutOff)
-            return;
-        // A new process picks a member at random from the member list. With use_proxies it picks the first host, which is cut off.
-        AssertControlWrites(usesProxies: false);
-        AssertControlWrites(usesProxies: true);
+        // A new process lists the members before it logs in, and then begins at the first. Its login does not get past a silent one.
+        if (stage == "swap" || (stage == "cut" && !Cluster.HasPassword))
+            AssertControlWrites(stage);
     }
 
     protected override async Task StartAsync()
@@ -43,10 +41,9 @@ internal sealed class Patroni(int debian) : Consumer
         _replica = StartNode("replica");
     }
 
-    private void AssertControlWrites(bool usesProxies)
+    private void AssertControlWrites(string note)
     {
-        ToolResult edit = _primary.Control(
-            ["edit-config", "--force", "--quiet", $"--set=note={usesProxies}"], $"PATRONI_ETCD3_USE_PROXIES={usesProxies}");
+        ToolResult edit = _primary.Control(["edit-config", "--force", "--quiet", $"--set=note={note}"]);
         Assert.True(edit.ExitCode == 0, $"patronictl fails:\n{string.Join('\n', edit.Error.Split('\n').TakeLast(5))}");
     }
 

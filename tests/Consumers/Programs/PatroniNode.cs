@@ -62,17 +62,20 @@ internal sealed class PatroniNode : IDisposable
         // A copy, because the user postgres may have no access to the repository.
         if (IsOfDebian13)
             RealTool.Run("/bin/cp", ["-r", Scripts.RequireModulesOfDebian13(), $"{_folder}/modules"]).Succeeded();
-        string[] command = ["setpriv", "--reuid=postgres", "--regid=postgres", "--init-groups", .. Python(), "-m", "patroni", _settingsFile];
+        string[] command =
+            ["setpriv", "--reuid=postgres", "--regid=postgres", "--init-groups", .. Python(), "-m", "patroni", _settingsFile];
         // A file, not a pipe: PostgreSQL outlives Patroni and would hold a pipe open. Each exec keeps the process id.
-        var start = new ProcessStartInfo("/bin/sh", ["-c", "exec \"$@\" >\"$0\" 2>&1", _logFile, .. command]) { WorkingDirectory = _folder };
-        start.Environment["HOME"] = _folder;
+        var start = new ProcessStartInfo("/bin/sh", ["-c", "exec \"$@\" >\"$0\" 2>&1", _logFile, .. command]);
+        start.WorkingDirectory = start.Environment["HOME"] = _folder;
         _patroni = Process.Start(start)!;
     }
 
-    /// <summary>Runs <c>patronictl</c>.</summary>
-    /// <param name="variables">Settings as <c>NAME=VALUE</c>.</param>
-    public ToolResult Control(string[] arguments, params string[] variables) => RealTool.Run(
-        "/usr/bin/env", [.. variables, .. Python(), "-c", "from patroni.ctl import ctl; ctl()", "-c", _settingsFile, .. arguments]);
+    /// <summary>Runs <c>patronictl</c>. It tries the members in the order of their ports, and not in a random one.</summary>
+    public ToolResult Control(string[] arguments)
+    {
+        const string program = "import random; random.shuffle = list.sort; from patroni.ctl import ctl; ctl()";
+        return RealTool.Run("/usr/bin/env", [.. Python(), "-c", program, "-c", _settingsFile, .. arguments]);
+    }
 
     /// <summary>Whether it leads by its own word, which load balancers trust.</summary>
     public async Task<bool> LeadsAsync(CancellationToken cancellationToken)

@@ -25,7 +25,7 @@ internal sealed class VipManager : DaemonConsumer
     /// <summary>A bridge that leads nowhere, because vip-manager rejects the loopback device.</summary>
     private string Link => $"vip{_number}";
 
-    public override async Task CheckAfterStageAsync()
+    public override async Task CheckAfterStageAsync(string stage)
     {
         await MoveLeaderAsync(isHere: false);
         await MoveLeaderAsync(isHere: true);

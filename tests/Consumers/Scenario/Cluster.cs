@@ -56,9 +56,6 @@ internal sealed class Cluster : IDisposable
 
     public IEnumerable<string> Urls => _processes.Members.Select(static member => $"https://{member.Endpoint}");
 
-    /// <summary>Whether the first member runs without contact to its peers.</summary>
-    public bool IsFirstCutOff { get; private set; }
-
     /// <summary>A client with all rights, of a member that serves.</summary>
     public EtcdClient Root => _clients[(_lastStopped + Members - 1) % Members];
 
@@ -114,7 +111,6 @@ internal sealed class Cluster : IDisposable
             }
             """);
         Launch(0, program);
-        IsFirstCutOff = true;
         // Long enough for the member to give up its first elections, and for clients to dial it again.
         await Task.Delay(TimeSpan.FromSeconds(8));
     }
@@ -122,7 +118,6 @@ internal sealed class Cluster : IDisposable
     public Task ReconnectFirstAsync()
     {
         Firewall($"delete table ip cut{_peerPorts[0]}");
-        IsFirstCutOff = false;
         return WaitUntilServingAsync(0);
     }
 

@@ -24,7 +24,7 @@ internal abstract class Consumer : IDisposable
     public abstract Task<bool> TryJobAsync(int number);
 
     /// <summary>Makes the checks that are too costly or too disturbing for each job. No job runs meanwhile.</summary>
-    public virtual Task CheckAfterStageAsync() => Task.CompletedTask;
+    public virtual Task CheckAfterStageAsync(string stage) => Task.CompletedTask;
 
     public virtual void Dispose()
     {

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Net.Sockets;
 using Etcd.Client;
 using Xunit.Sdk;
 
@@ -28,7 +27,7 @@ internal sealed class Judge(Consumer consumer)
         await DoJobAsync();
     });
 
-    public Task CheckAfterAsync(string stage) => RecordAsync(stage, consumer.CheckAfterStageAsync);
+    public Task CheckAfterAsync(string stage) => RecordAsync(stage, () => consumer.CheckAfterStageAsync(stage));
 
     private async Task RecordAsync(string stage, Func<Task> work)
     {
@@ -62,8 +61,7 @@ internal sealed class Judge(Consumer consumer)
         {
             return await consumer.TryJobAsync(_jobs) ? null : "";
         }
-        catch (Exception failure) when (
-            failure is HttpRequestException or SocketException or OperationCanceledException or EtcdClientException)
+        catch (Exception failure) when (failure is HttpRequestException or OperationCanceledException or EtcdClientException)
         {
             return failure.Message;
         }

@@ -3,8 +3,8 @@ using Year;
 
 namespace Consumers.Scenario;
 
-/// <summary>The scenario of docs/consumers.md, on one cluster that several consumers share.</summary>
-internal sealed class Trial(Cluster cluster, Judge[] judges, string folder)
+/// <summary>One run of the <see cref="Stages"/>, on a cluster that several consumers share.</summary>
+internal static class Trial
 {
     /// <param name="program">What the members are swapped for. With Go's etcd, the run shows how the consumers fare without us.</param>
     public static async Task<Outcome> RunAsync(string program, bool hasPassword, Consumer[] consumers)
@@ -21,7 +21,7 @@ internal sealed class Trial(Cluster cluster, Judge[] judges, string folder)
                 await cluster.EnableAuthenticationAsync();
             var shell = new Shell(folder, new Dictionary<string, string>());
             await Task.WhenAll(consumers.Select(consumer => Task.Run(() => consumer.StartAsync(cluster, shell))));
-            await new Trial(cluster, judges, folder).RunStagesAsync(program);
+            await new Stages(cluster, judges, folder).RunAsync(program);
         }
         finally
         {
@@ -29,30 +29,5 @@ internal sealed class Trial(Cluster cluster, Judge[] judges, string folder)
             cluster.SaveLogs(folder);
         }
         return new Outcome(title, judges, folder);
-    }
-
-    private async Task RunStagesAsync(string program)
-    {
-        int killed = 0;
-        await RunStageAsync("start", static () => Task.CompletedTask);
-        await RunStageAsync("swap", RestartsWith(program));
-        await RunStageAsync("restart", [cluster.CompactAsync, .. RestartsWith(program)]);
-        await RunStageAsync("kill", async () => killed = await cluster.KillLeaderAsync(), () => cluster.StartAsync(killed, program));
-        await RunStageAsync("cut", () => cluster.RestartFirstCutOffAsync(program));
-        await RunStageAsync("back", [cluster.ReconnectFirstAsync, .. RestartsWith(Cluster.Go)]);
-    }
-
-    private Func<Task>[] RestartsWith(string program) =>
-        [.. Enumerable.Range(0, Cluster.Members).Select<int, Func<Task>>(member => () => cluster.RestartAsync(member, program))];
-
-    private async Task RunStageAsync(string stage, params Func<Task>[] steps)
-    {
-        TestContext.Current.TestOutputHelper?.WriteLine($"{DateTime.UtcNow:HH:mm:ss} {stage}, with logs in {folder}");
-        foreach (Func<Task> step in steps)
-        {
-            Task running = step();
-            await Task.WhenAll([running, .. judges.Select(judge => judge.WorkThroughAsync(stage, running))]);
-        }
-        await Task.WhenAll(judges.Select(judge => judge.CheckAfterAsync(stage)));
     }
 }

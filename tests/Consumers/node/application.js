@@ -18,6 +18,8 @@ function connect() {
     hosts: endpoints.split(',').map(endpoint => `https://${endpoint}`),
     credentials: { rootCertificate: readFileSync(ca), certChain: readFileSync(certificate), privateKey: readFileSync(key) },
     auth: username && { username, password },
+    // A call that logs in again during the trial call of a half-open circuit breaker waits for itself, so passwords go without breakers.
+    faultHandling: username && { host: () => ({ execute: async call => call() }) },
     defaultCallOptions: call => (call.isStream ? {} : { deadline: Date.now() + 5000 }),
   });
 }

@@ -87,12 +87,13 @@ public sealed class RollingRestartTests : IDisposable
         {
             await using Watcher ours = client.Watch.Open(KeyRange.Prefix("quiet"), new WatchOptions { StartRevision = 2 });
             await AssertBothSeeAsync(ours, "first");
+            Task resumed = AssertBothSeeAsync(ours, "second");
             for (int i = 0; i < 3; i++)
                 await client.Kv.PutAsync("other", "v", Cancellation);
             member.Ctl.Run("compaction", "5");
             Restart(member);
             member.Ctl.Run("put", "quiet", "second");
-            await AssertBothSeeAsync(ours, "second");
+            await resumed;
         }
         finally
         {

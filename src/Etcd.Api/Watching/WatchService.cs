@@ -14,6 +14,9 @@ internal sealed class WatchService
 {
     private static readonly TimeSpan s_notificationLimit = TimeSpan.FromSeconds(1);
 
+    /// <summary>Some clients, such as .NET's, discard what they have not read when their connection ends.</summary>
+    private static readonly TimeSpan s_timeToRead = TimeSpan.FromMilliseconds(500);
+
     private readonly IMember _member;
     private readonly Callers _callers;
     private readonly CallRecords _records;
@@ -43,9 +46,14 @@ internal sealed class WatchService
     ];
 
     /// <summary>Tells the clients of quiet watches where they can resume, because the server is about to end their streams.</summary>
-    public async Task NotifyBeforeEndAsync() =>
-        await Task.WhenAll(_sessions.Keys.Select(static session => session.NotifyBeforeEndAsync()))
-            .WaitAsync(s_notificationLimit, _clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    public async Task NotifyBeforeEndAsync()
+    {
+        Task[] sending = [.. _sessions.Keys.Select(static session => session.NotifyBeforeEnd()?.Task).OfType<Task>()];
+        if (sending.Length == 0)
+            return;
+        await Task.WhenAll(sending).WaitAsync(s_notificationLimit, _clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.Delay(s_timeToRead, _clock);
+    }
 
     private async ValueTask<GrpcStatus> WatchAsync(ServerCall call)
     {

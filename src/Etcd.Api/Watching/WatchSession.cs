@@ -98,15 +98,15 @@ internal sealed class WatchSession : IAsyncDisposable
     public void AuthChanged() => _wake.Set();
 
     /// <summary>Sends the notifications of <see cref="WatchStream.NotifyBeforeEnd"/>. Thread-safe.</summary>
-    /// <returns>A task that completes when they are sent. It never does if the client has left or does not read.</returns>
-    public Task NotifyBeforeEndAsync()
+    /// <returns>Null if there are none. It completes when they are sent, which is never if the client does not read.</returns>
+    public TaskCompletionSource? NotifyBeforeEnd()
     {
         if (!_stream.NotifyBeforeEnd())
-            return Task.CompletedTask;
+            return null;
         var sent = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         Volatile.Write(ref _lastNotification, sent);
         _wake.Set();
-        return sent.Task;
+        return sent;
     }
 
     public async ValueTask DisposeAsync()

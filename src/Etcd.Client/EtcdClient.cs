@@ -66,6 +66,8 @@ public sealed class EtcdClient : IEtcdClient, IDisposable
 
     internal bool HasCredentials => _connection.HasCredentials;
 
+    internal bool HasLoggedIn => HasCredentials && _connection.Token is not null;
+
     /// <inheritdoc cref="WatchClient.WatchKeyAsync"/>
     public IAsyncEnumerable<KeyChange> WatchKeyAsync(string key, CancellationToken cancellationToken = default) => Watch.WatchKeyAsync(key, cancellationToken);
 

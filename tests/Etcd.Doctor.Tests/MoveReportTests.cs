@@ -25,6 +25,14 @@ public sealed class MoveReportTests
         Assert.Equal(actions, ActionsOf(Report(isAuthEnabled: false, Member("3.5.16") with { CommandLine = flags.Split(' ') })));
 
     [Fact]
+    public void Advice_ForAMemberWithAConfigFile_NamesNoVariable()
+    {
+        MoveReport report = Report(isAuthEnabled: true, Member("3.5.16") with { CommandLine = ["etcd", "--config-file", "etcd.yml"] });
+        Assert.Contains("auth-legacy-clients: true", report.Differences[0].Fix, StringComparison.Ordinal);
+        Assert.DoesNotContain(report.Differences, static one => one.Fix.Contains("ETCD_", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public void Memory_OfTheLargestMember_IsAdvised()
     {
         MoveReport report = Report(isAuthEnabled: false, Member("3.7.1"), Member("3.7.1", "etcd_debugging_mvcc_keys_total 4000000"));

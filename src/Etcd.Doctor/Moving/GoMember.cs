@@ -41,6 +41,11 @@ internal sealed class GoMember(InspectedMember seen)
     /// <summary>Whether its command line has a flag, with any value.</summary>
     public bool HasFlag(string name) => seen.CommandLine.Any(word => word.StartsWith('-') && word.TrimStart('-').Split('=')[0] == name);
 
+    /// <summary>The advice to change a setting, in a form that Go's etcd ignores. Beside a config file, variables do not count.</summary>
+    public string Set(string flag, string value) => HasFlag("config-file")
+        ? $"put \"{flag}: {value}\" into the config file"
+        : $"set ETCD_{flag.ToUpperInvariant().Replace('-', '_')}={value}";
+
     private static Version Parse(string text) =>
         Version.TryParse(text.TrimStart('g', 'o').Split('-', '+', ' ')[0], out Version? version) ? version : new Version(0, 0);
 }

@@ -53,17 +53,18 @@ public sealed record MoveReport(
     private static string? GapOf(InspectedMember one) =>
         !one.Member.Answers ? $"{one.Member.Title}: {one.Obstacle}"
         : one.CommandLine.Count == 0 || one.Member.Metrics.All("etcd_server_id").Count == 0
-            ? $"{one.Member.Title}: its endpoint does not serve a member's /metrics and /debug/vars, so its flags and size are unknown"
+            ? $"{one.Member.Title}: its endpoint does not serve a member's /metrics and /debug/vars, so its flags and size are unknown; "
+                + "compare them with the table in docs/migrating.md"
         : null;
 
     private static IEnumerable<string> NotSeenOf(GoMember[] members)
     {
         if (members.Length == 0)
             yield break;
-        yield return "ETCD_* variables, also those advised above. Remove ETCD_CA_FILE and ETCD_PEER_CA_FILE unless callers have "
-            + "certificates: Go's etcd ignores them, and this server does not";
-        if (members.Any(static member => member.HasFlag("config-file")))
-            yield return "the config file. For the keys that count only here, run on each machine: etcd check --config-file FILE";
+        yield return "settings in variables or a config file, also those advised above. A member with a config file ignores variables, "
+            + "so write each as a key there, such as \"enable-v2: false\". On each machine, `etcd check` warns of settings that differ";
+        yield return "ETCD_CA_FILE, ETCD_PEER_CA_FILE, or a trusted CA beside auto-tls. Go's etcd ignores those, and this server "
+            + "demands certificates: remove them if callers have none";
         yield return "the clients' programs and versions, memory limits, and backup jobs";
     }
 }

@@ -16,7 +16,7 @@ internal static class MoveRules
             yield return new(
                 "legacy-clients",
                 "listing members and renewing leases will need a valid login; Patroni before 4.1.1 then loses its primary",
-                "unless you have no such client, set ETCD_AUTH_LEGACY_CLIENTS=true on every member")
+                $"if you have such a client, {member.Set("auth-legacy-clients", "true")} on every member")
             { NeedsAction = true };
             bool compacts = member.HasServed("Compact");
             yield return new(
@@ -57,7 +57,7 @@ internal static class MoveRules
         {
             yield return new(
                 "v2-api", "the v2 API will be on by default, and a single v2 write rules out Go's etcd 3.6 and later",
-                "unless you use that API, set ETCD_ENABLE_V2=false");
+                $"unless you use that API, {member.Set("enable-v2", "false")}");
         }
         if (member.Release < new Version(3, 6))
             yield return new("peer-port", "the peer port will not serve gRPC", "give clients that use it a client URL");
@@ -75,14 +75,14 @@ internal static class MoveRules
         { NeedsAction = member.NeededMemoryBytes > Math.Max(LeastMemoryBytes, member.Facts.Metrics.Sum("process_resident_memory_bytes")) };
         yield return new(
             "shrinking", "the database file will shrink while the member runs, which can spoil a plain copy of it",
-            "back up with snapshots, or set ETCD_AUTO_DEFRAG=false");
+            $"back up with snapshots, or {member.Set("auto-defrag", "false")}");
         if (!member.Seen.HasSwitch("experimental-initial-corrupt-check"))
         {
             yield return new(
                 "corruption-checks", "a member whose data differs from the others' will not serve",
                 "run etcdctl doctor first, which compares the members");
         }
-        yield return new("console", "the client port will serve a page under /console/", "set ETCD_ENABLE_CONSOLE=false");
+        yield return new("console", "the client port will serve a page under /console/", member.Set("enable-console", "false"));
         yield return new("go-metrics", "most go_* metrics will be missing", "use the process_* metrics in dashboards and alerts");
     }
 }

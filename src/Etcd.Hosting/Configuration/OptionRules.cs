@@ -19,6 +19,11 @@ internal static class OptionRules
         DefaultHost.Advertise(options, notices, findHost ?? DefaultHost.Find);
         FillDefaults(options);
         WarnOfLostPorts(options, notices);
+        if (options.ClientTls is { AutoTls: true, CertFile.Length: 0, TrustedCaFile.Length: > 0 })
+        {
+            notices.Add(Notice.Warn(
+                "clients need a certificate from --trusted-ca-file, which Go's etcd ignores beside --auto-tls; remove it if they have none"));
+        }
         return CheckTimes(options)
             ?? options.ListenPeerUrls.Concat(options.ListenClientUrls).Concat(options.ListenClientHttpUrls).Concat(options.ListenMetricsUrls)
                 .Select(CheckBinding).FirstOrDefault(static r => r is not null)

@@ -23,6 +23,7 @@ public sealed class BeforeMoveTests
         Assert.Equal(1, anonymous.Code);
         Assert.Matches("^act first .*Patroni.*\n +fix: .*ETCD_AUTH_LEGACY_CLIENTS=true", anonymous.Output);
         ToolResult asRoot = await RunAsync("doctor --before-move --user=root:pw -w json");
+        Assert.Contains("\"incomplete\":[]", asRoot.Output, StringComparison.Ordinal);
         JsonArray differences = JsonNode.Parse(asRoot.Output)!["differences"]!.AsArray();
         Assert.Equal(
             ["legacy-clients", "compaction"],

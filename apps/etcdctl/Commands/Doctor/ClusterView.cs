@@ -80,7 +80,7 @@ internal sealed class ClusterView : IDisposable
         {
             AskMember = (member, token) => Client.Maintenance.SecurityFactsAsync(member.Endpoint, token),
             ProbesListeners = probesListeners,
-            AskAuthSwitch = token => AuthSwitch.IsOnAsync(Client, IsAnonymous, token),
+            AskAuthSwitch = async token => Client.HasLoggedIn ? true : await AuthSwitch.IsOnAsync(Client, IsAnonymous, token),
         };
         return await survey.AskAsync(await FindMembersAsync(), _invocation.Interrupted);
     }

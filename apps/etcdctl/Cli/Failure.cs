@@ -13,6 +13,7 @@ internal static class Failure
     private const string Quorum = "quorum: the cluster has no leader, because too few members are running, or they cannot reach each other";
     private const string QuorumCure = "start the missing members; `etcdctl endpoint status -w table` with all members in --endpoints names them";
     private const string Slow = "the cluster did not finish the call in time, and a write may still take effect";
+    private const string NotReady = "the member has not reached a leader since its start, which this call or its login needs";
     private const string DoctorCure = "`etcdctl doctor` finds slow disks and missing members";
 
     /// <summary>The line, from what is known of the call.</summary>
@@ -43,6 +44,7 @@ internal static class Failure
         LeaderAnswer best = answers.Max();
         (string where, string cure) = best switch
         {
+            _ when failure.Cause == EtcdError.NotReady.Message => (NotReady, DoctorCure),
             LeaderAnswer.NoLeader => (Quorum, QuorumCure),
             LeaderAnswer.HasLeader when isDeadline => ("the server did not finish the call in time", "raise --command-timeout"),
             LeaderAnswer.Silent when isDeadline => ("the server does not answer", "look at its log, or name other members in --endpoints"),

@@ -8,7 +8,9 @@ internal static class QuorumCheck
     public const string Name = "quorum";
 
     public static IEnumerable<Finding> Of(ClusterFacts facts, Cures cures) =>
-        !facts.Voters.Any() || facts.Answering.Any(static member => member.LeaderId != 0) ? [] : [WithoutLeader(facts, cures)];
+        !facts.Voters.Any() || facts.Answering.Any(static member => member.LeaderId != 0) || IsLeaderHidden(facts)
+            ? []
+            : [WithoutLeader(facts, cures)];
 
     /// <summary>Two voters are a step on the way to three, and fail more often than one.</summary>
     public static IEnumerable<Finding> OfSize(ClusterFacts facts, Cures cures)
@@ -23,6 +25,10 @@ internal static class QuorumCheck
             Cure = cures.Anywhere("member", "list", "--write-out=table"),
         };
     }
+
+    /// <summary>Whether a quorum responds, but has told this caller nothing about Raft. Another check reports that.</summary>
+    private static bool IsLeaderHidden(ClusterFacts facts) => facts.Voters.Count(static voter => voter.Answers) >= facts.Majority
+        && facts.Answering.All(static member => member is { WhyUnseen: not null, Term: 0 });
 
     private static Finding WithoutLeader(ClusterFacts facts, Cures cures)
     {

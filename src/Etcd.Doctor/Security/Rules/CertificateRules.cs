@@ -81,6 +81,12 @@ internal static class CertificateRules
     /// <summary>A name that is missing in the list would cut its member off, so all must be known.</summary>
     private static Fix AdmitOnlyMembers(Inspection cluster, SecurityFactsResponse report)
     {
+        if (cluster.Facts.Members.All(static one => one.Member.RenewsCertificates))
+        {
+            return new Fix(
+                "the members reject them only while they have a leader. Give every client the files of etcdctl client add, and then "
+                + "the peers a CA of their own with etcdctl pki rotate");
+        }
         string[] names =
         [
             .. cluster.Facts.Members

@@ -106,6 +106,20 @@ internal static class InviteCommands
         }
     }
 
+    /// <summary>Asks for an invitation unless the cluster makes none. An adopted cluster does, although its clients may have
+    /// certificates from before.</summary>
+    private static async Task<InviteResponse?> AskIfManagedAsync(Invocation invocation, EtcdClient client, InviteRequest request)
+    {
+        try
+        {
+            return invocation.Globals.Text("cert").Length == 0 ? null : await AskAsync(client, request, invocation.Interrupted);
+        }
+        catch (ExitException rejection) when (!IsManaged(invocation) && rejection.Message.Contains(" no tokens;", StringComparison.Ordinal))
+        {
+            return null;
+        }
+    }
+
     private static async Task ReplaceAsync(Invocation invocation)
     {
         InviteRequest request = RequestFor(invocation, invocation.Arguments[0]);
@@ -121,7 +135,7 @@ internal static class InviteCommands
         await CheckAsync(invocation, client, members, old);
         (request.Name, request.RemovingId) = (old.Name.Length > 0 ? old.Name : request.Name, old.ID);
         // First: the removal may end this client's certificate.
-        InviteResponse? invitation = IsManaged(invocation) ? await AskAsync(client, request, invocation.Interrupted) : null;
+        InviteResponse? invitation = await AskIfManagedAsync(invocation, client, request);
         if (invitation is not null && urls is not null)
             throw Invocation.BadArguments("--peer-urls has no use in this cluster: `etcd join --address` gives the new address");
         if (invitation is null && members.FirstOrDefault(other => other.ID != old.ID && other.IsLearner) is { } learner
@@ -152,7 +166,7 @@ internal static class InviteCommands
         ulong? id = MemberArgument.Find(word, [.. members.Select(static member => (member.ID, member.Name))], ExitCode.Error);
         // One that has joined and never started is not listed by name, but its cluster can tell.
         if (id is null && members.Any(static member => member.Name.Length == 0)
-            && IsManaged(invocation) && await AskAsync(client, request, invocation.Interrupted) is { Replaced: { } unstarted })
+            && await AskIfManagedAsync(invocation, client, request) is { Replaced: { } unstarted })
         {
             id = unstarted.ID;
         }

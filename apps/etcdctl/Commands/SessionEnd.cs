@@ -6,6 +6,8 @@ namespace Etcdctl.Commands;
 /// <summary>Waits while a session is held, and ends it.</summary>
 internal static class SessionEnd
 {
+    private const int Attempts = 4;
+
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(5);
 
     /// <summary>Waits until the user interrupts or the session is lost.</summary>
@@ -28,14 +30,20 @@ internal static class SessionEnd
     /// longer.</summary>
     public static async Task GiveUpAsync(Func<CancellationToken, Task> release)
     {
-        using var limit = new CancellationTokenSource(s_patience);
-        try
+        // An attempt goes on in the background, and the next one asks another member.
+        for (int attempt = 0; attempt < Attempts; attempt++)
         {
-            await release(limit.Token);
+            using var limit = new CancellationTokenSource(s_patience / Attempts);
+            try
+            {
+                await release(limit.Token);
+                return;
+            }
+            catch (OperationCanceledException)
+            {
+                // That member may be frozen.
+            }
         }
-        catch (OperationCanceledException)
-        {
-            throw new ExitException(ExitCode.Error, "the server did not answer; the lock or leadership ends when its lease expires");
-        }
+        throw new ExitException(ExitCode.Error, "the server did not answer; the lock or leadership ends when its lease expires");
     }
 }

@@ -53,7 +53,14 @@ public sealed class Session : IAsyncDisposable
     {
         LeaseTerm asked = LeaseTerm.Begin() with { Margin = margin };
         LeaseGrantResponse granted = await client.Lease.GrantAsync(ttlSeconds, leaseId: 0, cancellationToken);
-        return new Session(client, granted.ID, asked with { Length = TimeSpan.FromSeconds(granted.TTL) });
+        LeaseTerm term = asked with { Length = TimeSpan.FromSeconds(granted.TTL) };
+        if (term.Left < term.RenewalInterval)
+        {
+            // The request has waited for the cluster, so the lease is younger than it seems. A renewal shows that.
+            term = LeaseTerm.Begin(term.Length) with { Margin = margin };
+            await client.Lease.KeepAliveOnceAsync(granted.ID, cancellationToken);
+        }
+        return new Session(client, granted.ID, term);
     }
 
     /// <summary>Keeps an existing lease alive.</summary>

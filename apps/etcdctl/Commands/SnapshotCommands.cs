@@ -1,9 +1,11 @@
 using System.Diagnostics;
+using System.Runtime.CompilerServices;
 using Etcd.Cli;
 using Etcd.Cli.Text;
 using Etcd.Client;
 using Etcd.Foundation.Logging;
 using Etcd.Offline;
+using Etcd.Protocol.Errors;
 using Etcd.Protocol.Rpc;
 using Etcd.Protocol.Wire;
 using Etcdctl.Cli;
@@ -81,7 +83,8 @@ internal static class SnapshotCommands
         SnapshotResponse last;
         try
         {
-            last = await DownloadAsync(client, target, settings.Endpoints[0], ClientLog.For(invocation.Terminal), limit.Token);
+            TimeSpan patience = invocation.Globals.Duration("command-timeout");
+            last = await DownloadAsync(client, target, settings.Endpoints[0], patience, ClientLog.For(invocation.Terminal), limit.Token);
         }
         catch (OperationCanceledException) when (!invocation.Interrupted.IsCancellationRequested)
         {
@@ -102,14 +105,14 @@ internal static class SnapshotCommands
 
     /// <returns>The last response.</returns>
     private static async Task<SnapshotResponse> DownloadAsync(
-        EtcdClient client, SnapshotTarget target, string endpoint, Logger log, CancellationToken cancellationToken)
+        EtcdClient client, SnapshotTarget target, string endpoint, TimeSpan patience, Logger log, CancellationToken cancellationToken)
     {
         var last = new SnapshotResponse();
         long started = Stopwatch.GetTimestamp();
         if (target.PartPath is { } part)
             log.Info("created temporary db file", ("path", part));
         log.Info("fetching snapshot", ("endpoint", endpoint));
-        await foreach (SnapshotResponse piece in client.Maintenance.SnapshotAsync(cancellationToken))
+        await foreach (SnapshotResponse piece in ReadWhenReadyAsync(client, patience, cancellationToken))
         {
             if (last.Blob.IsEmpty)
                 target.RequireRoom(piece.Blob.Length + (long)piece.RemainingBytes);
@@ -126,6 +129,28 @@ internal static class SnapshotCommands
         target.Keep();
         log.Info("saved", ("path", target.Path));
         return last;
+    }
+
+    /// <summary>Reads a snapshot. A member that has no data yet is asked again, because Go's etcd lets the call wait.</summary>
+    private static async IAsyncEnumerable<SnapshotResponse> ReadWhenReadyAsync(
+        EtcdClient client, TimeSpan patience, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        for (long started = Stopwatch.GetTimestamp(); ;)
+        {
+            await using var pieces = client.Maintenance.SnapshotAsync(cancellationToken).GetAsyncEnumerator(cancellationToken);
+            bool hasPiece;
+            try
+            {
+                hasPiece = await pieces.MoveNextAsync();
+            }
+            catch (EtcdClientException early) when (early.Is(EtcdError.NotReady) && Stopwatch.GetElapsedTime(started) < patience)
+            {
+                continue; // The member delays this rejection, so no pause is needed.
+            }
+            for (; hasPiece; hasPiece = await pieces.MoveNextAsync())
+                yield return pieces.Current;
+            yield break;
+        }
     }
 
     /// <summary>A member in Go sends no warnings, but its status tells whether it has a leader.</summary>

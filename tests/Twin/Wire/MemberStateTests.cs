@@ -108,6 +108,20 @@ public sealed class MemberStateTests
             RealTool.Run(etcdctl, ["--endpoints", endpoints, "--command-timeout", limit, "get", "k", "--consistency=s"]);
     }
 
+    [Fact]
+    public async Task Etcdctl_StartedBeforeTheCluster_WaitsForIt()
+    {
+        using WireMember a = new(Programs.Ours, "a"), b = new(Programs.Ours, "b");
+        Pair(a, b);
+        await LaunchAloneAsync(a);
+        string[][] commands = [["lock", "--ttl=5", "name", "true"], ["snapshot", "save", Path.Combine(a.Plan.Folder, "saved.db")]];
+        Task<ToolResult[]> waiting = Task.WhenAll(commands.Select(command => Task.Run(() => RealTool.Run(
+            OurProgram.Path("etcdctl"), [$"--endpoints=127.0.0.1:{a.Plan.ClientPort}", "--command-timeout=50s", .. command]))));
+        await Task.Delay(TimeSpan.FromSeconds(6)); // Longer than the lock's TTL.
+        b.Launch();
+        Assert.All(await waiting, static result => result.Succeeded());
+    }
+
     private static void Pair(WireMember a, WireMember b)
     {
         a.Plan.Complete([a.Plan, b.Plan]);

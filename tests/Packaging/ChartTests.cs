@@ -20,6 +20,7 @@ public sealed partial class ChartTests(Packages packages) : IClassFixture<Packag
     [InlineData("replicas=0,recover=etcd-0")]
     [InlineData("restore.from=s3://backups/etcd,restore.rev=6000000177,restore.timeline=2")]
     [InlineData("flags.client-cert-auth=true,flags.enable-v2=false,flags.listen-metrics-urls=http://[::]:2381,flags.name=null")]
+    [InlineData("flags.wal-dir=,extraEnv[0].name=ETCD_DATA_DIR,extraEnv[0].value=/data")]
     [InlineData("flags.enable-v2=true,flags.wal-dir=/var/lib/etcd/wal,flags.other-names=a.example,flags.strict-reconfig-check=false")]
     [InlineData(Everything)]
     [InlineData(Everything + ",tls.mode=secrets")]

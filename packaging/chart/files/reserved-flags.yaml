@@ -1,4 +1,4 @@
-# Values of flags with which a release cannot work. The chart rejects them under `flags`, and as ETCD_ variables under `extraEnv`.
+# Values of flags with which a release cannot work. The chart rejects them under `flags`, and under `extraEnv` where they count.
 # A value that is merely unwise does not belong here, because releases that have it must still upgrade.
 # "flags" and "allowed" are regular expressions for whole names and values. "mode" limits a row to one tls.mode.
 - flags: client-cert-auth

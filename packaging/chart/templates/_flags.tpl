@@ -7,7 +7,8 @@
 {{- end }}
 {{- end }}
 {{- range .Values.extraEnv }}
-{{- if hasPrefix "ETCD_" (toString .name) }}
+{{- /* The chart's own flags override the other variables. */}}
+{{- if and .value (has .name (list "ETCD_CONFIG_FILE" "ETCD_FORCE_NEW_CLUSTER" "ETCD_WAL_DIR")) }}
 {{- $flag := trimPrefix "ETCD_" .name | lower | replace "_" "-" }}
 {{- $given = append $given (dict "flag" $flag "value" (toString .value) "place" (printf "%s from extraEnv" .name)) }}
 {{- end }}
@@ -16,7 +17,8 @@
 {{- $rules := .Files.Get "files/reserved-flags.yaml" | fromYamlArray }}
 {{- if not .Values.extraVolumeMounts }}
 {{- $outside := "only /var/lib/etcd is in the volume, so the pods would start without their data. For another volume, set storage.className" }}
-{{- $rules = append $rules (dict "flags" "data-dir|wal-dir" "allowed" "/var/lib/etcd(/.*)?" "because" $outside) }}
+{{- $rules = append $rules (dict "flags" "data-dir" "allowed" "/var/lib/etcd(/.*)?" "because" $outside) }}
+{{- $rules = append $rules (dict "flags" "wal-dir" "allowed" "|/var/lib/etcd(/.*)?" "because" $outside) }}
 {{- end }}
 {{- with .Values.archive.url }}
 {{- $rules = append $rules (dict "flags" "archive-url" "allowed" ".+" "because" "it would undo archive.url") }}

@@ -16,7 +16,7 @@ internal sealed class LegacyClients(bool areAdmitted, TimeProvider clock)
     private const int MaxCallers = 32, MaxProgramLength = 40;
 
     private const string SetTheFlag =
-        "upgrade those clients (Patroni to 4.1.1 or later), or set --auth-legacy-clients (ETCD_AUTH_LEGACY_CLIENTS=true) on every member";
+        "upgrade those clients (Patroni to 4.1.1 or later), or set --auth-legacy-clients on every member (docs/users.md)";
 
     private static readonly TimeSpan s_timeReported = TimeSpan.FromMinutes(10);
 

@@ -67,6 +67,7 @@ internal sealed class ArchiveWait(Invocation invocation, EtcdClient client)
                 ? await client.Maintenance.ArchiveStatusAsync(url, cancellationToken)
                 : await client.Maintenance.AnyArchiveStatusAsync(new(), cancellationToken);
         }
-        return null;
+        // An archive that has a problem may be the wrong one, such as a bare mount point.
+        return status.Problems.FirstOrDefault()?.Message;
     }
 }

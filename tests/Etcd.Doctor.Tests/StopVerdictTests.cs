@@ -15,6 +15,10 @@ public sealed class StopVerdictTests
     public void HealthyCluster_KeepsItsQuorumWithoutOneMember(bool isOk, string reason, params ulong[] stopping) =>
         AssertVerdict(isOk, reason, Clusters.Healthy, stopping);
 
+    [Fact]
+    public void MemberThatShowsItsChecksOnlyToRoot_MayNotStop() => AssertVerdict(
+        false, "ask as root", Clusters.With(static member => member with { WhyUnseen = Reading.MemberCall.NeedsRoot }), 2);
+
     [Theory]
     [InlineData("m2 does not respond (connection refused)")]
     [InlineData("m2 has never started")]

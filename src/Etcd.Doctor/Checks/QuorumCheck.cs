@@ -1,4 +1,5 @@
 using Etcd.Doctor.Facts;
+using Etcd.Protocol.Errors;
 
 namespace Etcd.Doctor.Checks;
 
@@ -28,7 +29,7 @@ internal static class QuorumCheck
 
     /// <summary>Whether a quorum responds, but has told this caller nothing about Raft. Another check reports that.</summary>
     private static bool IsLeaderHidden(ClusterFacts facts) => facts.Voters.Count(static voter => voter.Answers) >= facts.Majority
-        && facts.Answering.All(static member => member is { WhyUnseen: not null, Term: 0 });
+        && facts.Answering.All(static member => member is { WhyUnseen: { } why, Term: 0 } && why != EtcdError.NotReady.Message);
 
     private static Finding WithoutLeader(ClusterFacts facts, Cures cures)
     {

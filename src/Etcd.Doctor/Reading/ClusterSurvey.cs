@@ -163,6 +163,11 @@ public sealed class ClusterSurvey(EtcdClient client, MemberReader reader, TimeSp
         {
             return facts.IsAnother ? facts : facts with { Problem = null, WhyUnseen = facts.WhyUnseen ?? facts.Problem };
         }
+        catch (Exception failure) when (failure is EtcdClientException or OperationCanceledException
+            && facts.WhyUnseen == EtcdError.NotReady.Message && !cancellationToken.IsCancellationRequested)
+        {
+            return facts with { Problem = null }; // It runs, and has had no leader for the login.
+        }
         catch (EtcdClientException unreachable)
         {
             return facts with { Problem = facts.Problem ?? unreachable.Cause };

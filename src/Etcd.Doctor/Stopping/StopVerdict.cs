@@ -1,4 +1,5 @@
 using Etcd.Doctor.Facts;
+using Etcd.Doctor.Reading;
 using Etcd.Foundation.Health;
 using Etcd.Protocol.Rpc;
 
@@ -19,7 +20,12 @@ public sealed record StopVerdict(bool IsOk, string Reason)
         if (!quorum.IsOk)
             return quorum;
         MemberFacts[] running = [.. facts.Answering.Where(member => stopping.Contains(member.Id))];
-        string[] obstacles = [.. running.SelectMany(static member => RestartProblems(member, isFatal: true))];
+        string[] obstacles =
+        [
+            .. running.SelectMany(static member => RestartProblems(member, isFatal: true)),
+            .. running.Where(static member => member.WhyUnseen == MemberCall.NeedsRoot)
+                .Select(static member => $"{member.Title} tells only root whether it could start again; ask as root"),
+        ];
         if (obstacles.Length > 0)
             return new(false, string.Join("; ", obstacles));
         string[] remarks =

@@ -16,9 +16,6 @@
 - flags: statefulset
   allowed: *isOn
   because: the pods could not join and leave by themselves
-- flags: name|initial-advertise-peer-urls
-  allowed: .*\$\(.+
-  because: each pod needs its own, and gets it from the StatefulSet
 - flags: (experimental-)?max-learners
   allowed: '[1-9][0-9]*'
   because: pods join as learners

@@ -44,7 +44,7 @@ internal static class Failure
         LeaderAnswer best = answers.Max();
         (string where, string cure) = best switch
         {
-            _ when failure.Cause == EtcdError.NotReady.Message => (NotReady, DoctorCure),
+            LeaderAnswer.Silent when failure.Cause == EtcdError.NotReady.Message => (NotReady, DoctorCure),
             LeaderAnswer.NoLeader => (Quorum, QuorumCure),
             LeaderAnswer.HasLeader when isDeadline => ("the server did not finish the call in time", "raise --command-timeout"),
             LeaderAnswer.Silent when isDeadline => ("the server does not answer", "look at its log, or name other members in --endpoints"),

@@ -8,6 +8,7 @@ into=$(cd "$1" && pwd)
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
 find CHANGELOG.md docs apps/*/README.md benchmarks/RESULTS.md packaging/{etcd.conf,etcd.yaml,kubernetes} \
+  packaging/chart/files/reserved-flags.yaml \
   packaging/monitoring/{alerts.yml,grafana.json} -type f -exec cp --parents --no-preserve=mode -t "$into" {} +
 
 cd "$into"

@@ -13,6 +13,7 @@ public sealed class FileSystemTests
     /// <summary>With <see cref="ValueBytes"/>, more than the sockets hold of a download that has paused.</summary>
     private const int Keys = 150, ValueBytes = 100_000;
 
+    private static readonly TimeSpan s_requestLimit = TimeSpan.FromSeconds(15);
     private static readonly string s_value = new('v', ValueBytes);
 
     /// <summary>A container's file system runs in CI, and all of them in the long tests.</summary>
@@ -94,16 +95,23 @@ public sealed class FileSystemTests
         member.Start();
         await PutKeysAsync(member);
         await WaitUntilAsync(member, () => Task.FromResult(File.Exists(volume.Combine("data/member/snap/db.tmp.reserve"))));
-        using var client = new EtcdClient(member.Endpoint);
+        using var client = new EtcdClient(new EtcdClientOptions { Endpoints = [member.Endpoint], RequestTimeout = s_requestLimit });
         int acknowledged = 0;
+        // This driver reports a full disk only at the sync, and a failed sync stops the member.
+        bool stops = kind == "fuse";
 
         volume.Fill();
         await WaitUntilAsync(member, async () => !await TryPutAsync());
-        await AssertKeysAsync(member);
+        if (stops)
+            member.WaitForEnd();
+        else
+            await AssertKeysAsync(member);
         volume.MakeRoom();
+        if (stops)
+            member.Start();
         await WaitUntilAsync(member, TryPutAsync);
         await AssertKeysAfterAKillAsync(member);
-        Assert.Equal(acknowledged, (await client.Kv.GetAsync("more", Cancellation))!.Version);
+        Assert.InRange((await client.Kv.GetAsync("more", Cancellation))!.Version, acknowledged, acknowledged + (stops ? 1 : 0));
 
         async Task<bool> TryPutAsync()
         {
@@ -115,7 +123,8 @@ public sealed class FileSystemTests
             }
             catch (EtcdClientException failure)
             {
-                Assert.True(failure.Message.Contains("no space left on device", StringComparison.Ordinal), $"{failure}\n{member.Log}");
+                Assert.True(
+                    stops || failure.Message.Contains("no space left on device", StringComparison.Ordinal), $"{failure}\n{member.Log}");
                 return false;
             }
         }

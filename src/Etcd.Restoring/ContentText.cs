@@ -1,17 +1,23 @@
 using Etcd.Protocol.Rpc;
+using Etcd.Restoring.Job;
 using Etcd.Store.AtRest;
-using Etcd.Store.V2;
 
 namespace Etcd.Restoring;
 
 /// <summary>Tells the operator what a new cluster begins with.</summary>
 internal static class ContentText
 {
+    public const string UnknownClients = "  clients   as in the backup; repeat each later `etcdctl client add` and `etcdctl client remove`";
+
     private const int MostUsersShown = 20;
 
-    /// <param name="revision">The raised one.</param>
-    public static IEnumerable<string> Of(StoredContent content, V2Store v2, long revision)
+    public static IEnumerable<string> Of(SourceData data)
     {
+        (StoredContent content, long revision) = (data.Content, data.RaisedRevision);
+        if (data.LaterClients is { Removed: [_, ..] removed })
+            yield return $"  clients   removed after that moment, and still removed: {string.Join(", ", removed)}";
+        if (data.LaterClients is { Added: [_, ..] added })
+            yield return $"  clients   added after that moment; repeat `etcdctl client add` for: {string.Join(", ", added)}";
         yield return $"  revision  raised to {revision} and marked compacted, so that watchers read everything again";
         string more = content.Users.Count > MostUsersShown ? $" and {content.Users.Count - MostUsersShown} more" : "";
         string users = content.Users.Count == 0 ? "none"
@@ -19,7 +25,7 @@ internal static class ContentText
         yield return $"  users     {users}; authentication is {(content.IsAuthEnabled ? "on" : "off")}";
         yield return "  leases    "
             + (content.Leases == 0 ? "none" : $"{content.Leases}, with their keys and locks; their time to live begins again at the start");
-        if (v2.HasKeys)
+        if (data.V2.HasKeys)
             yield return "  v2 keys   kept";
         if (content.Version is { } version)
             yield return $"  version   {version.Major}.{version.Minor}, as the old cluster had";

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Etcd.Archive.Format;
 using Etcd.Cli;
 
@@ -20,8 +19,7 @@ internal sealed class LocalTime(Terminal terminal)
     public DateTimeOffset Parse(string typed) =>
         new TypedTime(TimeProvider.System.GetUtcNow(), Zone, note => terminal.Error.WriteLine($"note: {note}")).Parse(typed);
 
-    public string Print(DateTimeOffset time) =>
-        TimeZoneInfo.ConvertTime(time, Zone).ToString("yyyy-MM-dd HH:mm:ss.fff zzz", CultureInfo.InvariantCulture);
+    public string Print(DateTimeOffset time) => TypedTime.Print(time, Zone);
 
     public string Print(Mark mark) => $"{Print(mark.Time)} (revision {mark.Revision})";
 }

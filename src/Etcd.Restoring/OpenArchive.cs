@@ -3,9 +3,9 @@ using Etcd.Archive.Reading;
 using Etcd.Archive.Recovery;
 using Etcd.Archive.Stores;
 using Etcd.Cli;
-using Etcd.Cli.Text;
 using Etcd.Encryption;
 using Etcd.Foundation.Files;
+using Etcd.Restoring.Job;
 using Etcd.Settings;
 
 namespace Etcd.Restoring;
@@ -14,9 +14,6 @@ namespace Etcd.Restoring;
 internal sealed class OpenArchive : IDisposable, IProgress<ArchiveProgress>
 {
     public const string AllowPlain = "allow-plain";
-
-    /// <summary>Between the segments of a cluster that runs. An idle one writes every 10 s.</summary>
-    public static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(15);
 
     private readonly CommandRun _run;
     private readonly MemberSettings? _writer;
@@ -35,8 +32,8 @@ internal sealed class OpenArchive : IDisposable, IProgress<ArchiveProgress>
     /// <summary>Oldest first; at least one.</summary>
     public IReadOnlyList<Timeline> Timelines { get; private set; } = [];
 
-    /// <summary>Those of the flag or of this machine's member, unless others are set.</summary>
-    public Keyring Keys { get => field ??= KeyFlag.ReadOrBorrow(_run, _writer); set; }
+    /// <summary>Those of the flag or of this machine's member.</summary>
+    public Keyring Keys => field ??= KeyFlag.ReadOrBorrow(_run, _writer);
 
     public LocalTime Time { get; }
 
@@ -56,10 +53,8 @@ internal sealed class OpenArchive : IDisposable, IProgress<ArchiveProgress>
         try
         {
             archive.Progress.Show(static () => "reading the archive's timelines");
-            archive.Timelines = await Timeline.ReadAllAsync(archive.Store, run.Interrupted);
-            return archive.Timelines.Count > 0 ? archive : throw new ArchiveException(
-                ArchiveError.Rejected, $"{url} holds no archive",
-                "use the members' --archive-url; `etcdctl archive status` shows it, and whether they write to it");
+            archive.Timelines = await ArchiveReplay.ReadTimelinesAsync(archive.Store, run.Interrupted);
+            return archive;
         }
         catch
         {
@@ -72,33 +67,14 @@ internal sealed class OpenArchive : IDisposable, IProgress<ArchiveProgress>
         new RecoveryPlanner(Store, Timelines).PlanAsync(target, _run.Interrupted);
 
     /// <param name="path">Becomes the database of that moment.</param>
-    public async Task<ReplayedState> ReplayAsync(RecoveryPlan plan, string path)
-    {
-        // Encrypted segments may follow a plain base, and what they hold must not reach the disk as plain text.
-        if (!Keys.IsEmpty && plan.Timeline.Head.EncryptedSince is not null && plan.Bases.Any(static start => start.KeyNames is null))
-            Keys.Use(Keys.Create(TimeProvider.System.GetUtcNow(), _run.Interrupted));
-        var replay = new Replay(plan, RealFileSystem.Instance, path, TimeProvider.System)
-        {
-            Keys = Keys,
-            AllowsPlain = AllowsPlain,
-            Progress = this,
-            SkippedBase = damage => Progress.Warn($"{damage.Message}; an older base is used instead"),
-        };
-        ReplayedState state = await replay.RunAsync(_run.Interrupted);
-        if (!Keys.IsEmpty && replay.PlainObjects > 0)
-            Progress.Warn($"this moment comes from {Plural.Of(replay.PlainObjects, "plain object")}, for which no key can vouch");
-        return state;
-    }
+    public Task<ReplayedState> ReplayAsync(RecoveryPlan plan, string path) =>
+        new ArchiveReplay(RealFileSystem.Instance, Keys, TimeProvider.System, Progress.Warn, this)
+            .RunAsync(plan, path, AllowsPlain, _run.Interrupted);
 
     public string Describe(RecoveryPlan plan, long revision) =>
         $"revision {revision} of timeline {plan.Timeline.Name.Number}, {Time.Print(plan.Time)}";
 
-    public void Report(ArchiveProgress value) => Progress.Show(() => value.Step switch
-    {
-        ArchiveStep.Base => $"reading a base: {ByteCount.Format((ulong)value.Done)} of {ByteCount.Format((ulong)value.Total)}",
-        ArchiveStep.Index => "indexing the keys",
-        _ => $"reading the log: segment {value.Done} of {value.Total}",
-    });
+    public void Report(ArchiveProgress value) => new ShownProgress(Progress).Report(value);
 
     public void Dispose()
     {

@@ -13,6 +13,10 @@ internal sealed partial class TypedTime(DateTimeOffset now, TimeZoneInfo zone, A
     private const int MatchMilliseconds = 10_000;
     private const RegexOptions Options = RegexOptions.ExplicitCapture | RegexOptions.IgnoreCase | RegexOptions.IgnorePatternWhitespace;
 
+    /// <summary>Writes a time in a form that <see cref="Parse"/> reads.</summary>
+    public static string Print(DateTimeOffset time, TimeZoneInfo inZone) =>
+        TimeZoneInfo.ConvertTime(time, inZone).ToString("yyyy-MM-dd HH:mm:ss.fff zzz", CultureInfo.InvariantCulture);
+
     /// <exception cref="FormatException">With the cause and what to write instead.</exception>
     public DateTimeOffset Parse(string typed)
     {

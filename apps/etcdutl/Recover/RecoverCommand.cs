@@ -1,9 +1,10 @@
+using Etcd.Archive;
 using Etcd.Cli;
-using Etcd.Foundation.Files;
 using Etcd.Offline;
 using Etcd.Offline.Recover;
 using Etcd.Offline.Restore;
 using Etcd.Restoring;
+using Etcd.Restoring.Job;
 using Etcd.Settings;
 using Etcd.Store.Membership;
 using Etcdutl.Restore;
@@ -24,6 +25,7 @@ internal static class RecoverCommand
         Short = "After a quorum is lost for good, makes a new cluster of the freshest surviving member",
         Long = """
             Compares stopped members of one cluster, picks the one with the freshest log, says what would be lost, and asks.
+            If the cluster's archive has later writes than that member, it takes the data from the archive.
             The result is a cluster of one member with a new cluster ID and a raised revision. The old data is kept beside it.
 
             On one machine, give the survivors' data directories, or copies: the freshest is recovered where it is.
@@ -38,15 +40,17 @@ internal static class RecoverCommand
     }.With(
     [
         .. SurvivorSet.SettingsFlags(),
+        .. RecoveryArchive.Flags(),
         Flag.Bool(Summary, value: false, "Only print one word that describes the survivor, for `recover` on another machine"),
         Flag.Bool(Yes, value: false, "Do not ask"),
-        Flag.Number(RestoreSource.Bump, RestorePoint.UsualBump, "Raise the revision by at least this much"),
+        Flag.Number(RestoreFlags.Bump, RestorePoint.UsualBump, "Raise the revision by at least this much"),
     ]);
 
     private static async Task RunAsync(Invocation invocation)
     {
         invocation.RequireSimpleFormat();
-        long bump = MomentFlags.Positive(invocation.Flags, RestoreSource.Bump, long.MaxValue / 4) ?? RestorePoint.UsualBump;
+        long bump = RestoreFlags.ReadBump(invocation.Flags);
+        int? timeline = (int?)MomentFlags.Positive(invocation.Flags, RecoveryArchive.Timeline, int.MaxValue);
         var survivors = new SurvivorSet(invocation);
         await UndoInterruptionsAsync(invocation, survivors);
         Survey(invocation, survivors);
@@ -66,20 +70,22 @@ internal static class RecoverCommand
         StoredMember self = ChooseSelf(survivors, source, target);
         string among = all.Any(static each => each.IsDamaged) ? " of those with a sound database" : "";
         output.WriteLine($"{RecoveryText.Printable(chosen.Title)} has the freshest log{among}.");
-        foreach (string line in RecoveryText.Consequences(source, all))
-            output.WriteLine(line);
+        using IObjectStore? archive = RecoveryArchive.Open(invocation, survivors.Own, source);
+        var from = new SurvivorSource(source)
+        {
+            HighestRevision = all.Max(static each => each.Revision),
+            Archive = archive,
+            Timeline = timeline,
+        };
+        await PreviewAsync(invocation, from, all);
         await ConfirmAsync(invocation, $"Make it a new cluster of one member, {RecoveryText.Printable(self.Name)}, in {target.Data}?");
 
-        var recovery = new MemberRecovery(Invocation.Files, source, self, survivors.Keys, TimeProvider.System)
-        {
-            Bump = bump,
-            HighestRevision = all.Max(static each => each.Revision),
-        };
-        ulong clusterId = Replace(invocation, survivors, source, target, self, recovery);
-        StoredMember[] others = [.. source.Members.Where(member => member.Id != self.Id)];
+        var request = new RestoreJobRequest(from, target.Data, NewMembers.Alone(self)) { WalDirectory = target.Wal, Bump = bump };
+        RestoreReport report = await ReplaceAsync(invocation, survivors, chosen, request);
+        StoredMember[] others = [.. report.Data.Content.Members.Where(member => member.Id != self.Id)];
         IEnumerable<string> steps = invocation.Terminal.Environment.GetValueOrDefault(RecordVariable)?.Split('/') switch
         {
-            [var space, var secret] => RecoveryText.NextStepsOfPod(new RecordSecret(space, secret), clusterId),
+            [var space, var secret] => RecoveryText.NextStepsOfPod(new RecordSecret(space, secret), report.ClusterId),
             ["none"] => RecoveryText.NextStepsOfPodWithoutRecord,
             _ => RecoveryText.NextSteps(survivors.Own, target, self, others),
         };
@@ -87,13 +93,23 @@ internal static class RecoverCommand
             output.WriteLine(line);
     }
 
+    private static async Task PreviewAsync(Invocation invocation, SurvivorSource source, IReadOnlyList<Survivor> all)
+    {
+        using var progress = new ProgressLine(invocation.Terminal, TimeProvider.System);
+        progress.Show(static () => "comparing the survivor with the archive");
+        ArchiveComparison? archive = await ArchiveComparison.MakeAsync(source, Invocation.Files, invocation.Interrupted);
+        foreach (string line in RecoveryText.Consequences(source.Directory, all, archive, new LocalTime(invocation.Terminal)))
+            progress.Print(line);
+        if (invocation.Flags.IsOn(RecoveryArchive.Ignore))
+            progress.Print("  archive    not compared: writes that only the archive has are lost");
+    }
+
     private static async Task UndoInterruptionsAsync(Invocation invocation, SurvivorSet survivors)
     {
         foreach (Place place in survivors.Places.Where(static place => MemberReplacement.IsInterrupted(Invocation.Files, place.Data)))
         {
             await ConfirmAsync(invocation, $"A recovery or restore in {place.Data} was interrupted. Put its old data back first?");
-            using var replacement = new MemberReplacement(Invocation.Files, place.Data, place.Wal);
-            replacement.PutOldDataBack();
+            MemberReplacement.UndoInterruption(Invocation.Files, place.Data, place.Wal);
         }
     }
 
@@ -175,32 +191,27 @@ internal static class RecoverCommand
         return line.ToString();
     }
 
-    /// <returns>The new cluster's id.</returns>
-    private static ulong Replace(
-        Invocation invocation, SurvivorSet survivors, SurvivorDirectory source, Place target, StoredMember self, MemberRecovery recovery)
+    private static async Task<RestoreReport> ReplaceAsync(
+        Invocation invocation, SurvivorSet survivors, Survivor chosen, RestoreJobRequest request)
     {
         try
         {
-            FileOwner? placeOwner = DataOwner.OfPlace(target.Data);
-            using var replacement = new MemberReplacement(Invocation.Files, target.Data, target.Wal);
-            // The replacement has locked its own.
-            using IFile? locked =
-                source.DataDirectory == target.Data ? null : SurvivorDirectory.Lock(Invocation.Files, source.Folders.Database);
-            FileOwner? owner = DataOwner.Choose(survivors.Own?.Unit, replacement, placeOwner);
-            Recovered recovered = recovery.Build(replacement, invocation.Interrupted);
-            IReadOnlyList<string> asides = replacement.Complete(TimeProvider.System.GetUtcNow(), path => owner?.Take(path));
+            (RestoreReport report, _, IReadOnlyList<string> asides) =
+                await FinishedRestore.RunAsync(invocation, request, survivors.Keys, survivors.Own?.Unit);
 
             ByteWriter output = invocation.Terminal.Out;
-            output.WriteLine($"Recovered revision {recovered.Content.Revision}, at index {source.Survivor!.LastIndex}");
-            output.WriteLine($"  member    {RecoveryText.Printable(self.Name)} ({self.Id:x})");
-            output.WriteLine($"  cluster   {recovered.ClusterId:x}, which rejects the members of {source.Survivor.ClusterId:x}");
-            output.WriteLine($"  data      {target.Data}{(target.Wal.Length > 0 ? $", log in {target.Wal}" : "")}");
+            string wal = request.WalDirectory.Length > 0 ? $", log in {request.WalDirectory}" : "";
+            string origin = report.Data.Plan is null ? "" : ", from the archive";
+            output.WriteLine($"Recovered revision {report.Data.Content.Revision}, at index {report.Data.Index}{origin}");
+            output.WriteLine($"  member    {RecoveryText.Printable(request.Members.OwnName)} ({report.MemberId:x})");
+            output.WriteLine($"  cluster   {report.ClusterId:x}, which rejects the members of {chosen.ClusterId:x}");
+            output.WriteLine($"  data      {request.DataDirectory}{wal}");
             output.WriteLine($"  old data  {(asides.Count > 0 ? string.Join(", ", asides) : "none")}");
             if (survivors.Keys.Current is { } key)
                 output.WriteLine($"  encrypted for {key.Envelope.KeyNames}; the member needs that key in --encryption-key");
-            foreach (string line in ContentText.Of(recovered.Content, recovered.V2, recovered.Revision))
+            foreach (string line in ContentText.Of(report.Data))
                 output.WriteLine(line);
-            return recovered.ClusterId;
+            return report;
         }
         catch (IOException problem)
         {

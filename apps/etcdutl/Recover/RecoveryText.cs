@@ -2,6 +2,8 @@ using Etcd.Cli.Text;
 using Etcd.Offline.Recover;
 using Etcd.Pki.Text;
 using Etcd.Protocol.Rpc;
+using Etcd.Restoring;
+using Etcd.Restoring.Job;
 using Etcd.Settings;
 using Etcd.Store.Membership;
 using Etcdutl.Restore;
@@ -24,7 +26,37 @@ internal static class RecoveryText
     }
 
     /// <summary>What a recovery from this survivor keeps, loses, and leaves uncertain.</summary>
-    public static IEnumerable<string> Consequences(SurvivorDirectory source, IReadOnlyList<Survivor> all)
+    /// <param name="archive">Null if none was compared.</param>
+    public static IEnumerable<string> Consequences(
+        SurvivorDirectory source, IReadOnlyList<Survivor> all, ArchiveComparison? archive, LocalTime time)
+    {
+        IEnumerable<string> lines = archive switch
+        {
+            null => OfSurvivors(source, all),
+            { Plan: { } plan } =>
+            [
+                $"  archive    is ahead of this survivor, so the data comes from there, up to {time.Print(plan.Time)}",
+                "  uncertain  writes after that moment are lost; nothing here tells whether there were any",
+                .. QuorumNote(source, all),
+            ],
+            { IsForeign: true } =>
+                [.. OfSurvivors(source, all), "  archive    belongs to another cluster; the new cluster will not write to it"],
+            _ => [.. OfSurvivors(source, all), "  archive    has no write that this survivor lacks"],
+        };
+        return source.Content!.Alarms.Contains(AlarmType.Corrupt)
+            ? lines.Append("  warning    the cluster had a CORRUPT alarm: its members' data differed, and this copy may be the wrong one")
+            : lines;
+    }
+
+    private static IEnumerable<string> QuorumNote(SurvivorDirectory source, IReadOnlyList<Survivor> all)
+    {
+        StoredMember[] voters = [.. source.Members.Where(static member => !member.IsLearner)];
+        int sound = voters.Count(voter => all.Any(each => each.MemberId == voter.Id && !each.IsDamaged));
+        if (sound > voters.Length / 2)
+            yield return $"  note       {sound} of {voters.Length} voters are a quorum: if they can be started, no recovery is needed";
+    }
+
+    private static IEnumerable<string> OfSurvivors(SurvivorDirectory source, IReadOnlyList<Survivor> all)
     {
         Survivor chosen = source.Survivor!;
         if (chosen.LastIndex - chosen.CommittedIndex is > 0 and var tail)
@@ -53,15 +85,10 @@ internal static class RecoveryText
         else if (fresher.Length == 0)
             yield return "  lost       no acknowledged write: each one reached at least one of these survivors";
 
-        int sound = voters.Count(voter => all.Any(each => each.MemberId == voter.Id && !each.IsDamaged));
-        if (sound > voters.Length / 2)
-            yield return $"  note       {sound} of {voters.Length} voters are a quorum: if they can be started, no recovery is needed";
+        foreach (string note in QuorumNote(source, all))
+            yield return note;
         if (source.Members.All(member => member.Id != chosen.MemberId))
             yield return "  warning    this survivor was not a member when it stopped: it lacks every write since its removal";
-        if (source.WasArchived)
-            yield return "  archive    compare the revision with `etcdutl archive list`: if the archive is ahead, restore that instead";
-        if (source.Content!.Alarms.Contains(AlarmType.Corrupt))
-            yield return "  warning    the cluster had a CORRUPT alarm: its members' data differed, and this copy may be the wrong one";
     }
 
     /// <param name="others">The members of the lost cluster that are not in the new one.</param>
@@ -81,10 +108,11 @@ internal static class RecoveryText
         yield return "Then add them one at a time, after moving each one's DATA-DIR/member away, and the files in its --wal-dir:";
         foreach (StoredMember other in others)
         {
-            string name = ShellWord.Quote(TitleOf(other));
+            string name = other.IsStarted ? ShellWord.Quote(Printable(other.Name)) : "NAME", urls = string.Join(',', other.PeerUrls);
+            string remark = other.IsStarted ? "" : $"    # the member at {Printable(urls)} has not published its name";
             yield return own is { ManagesCertificates: true }
-                ? $"  etcdctl member invite {name}"
-                : $"  etcdctl member add {name} --learner --peer-urls {ShellWord.Quote(string.Join(',', other.PeerUrls))}";
+                ? $"  etcdctl member invite {name}{remark}"
+                : $"  etcdctl member add {name} --learner --peer-urls {ShellWord.Quote(urls)}{remark}";
         }
         yield return own is { ManagesCertificates: true }
             ? "The lost machines' disks have the CAs' keys. Unless they were wiped, end with this, which cuts off every client: "

@@ -1,6 +1,5 @@
 using Etcd.Foundation.Files;
 using Etcd.Offline;
-using Etcd.Offline.Restore;
 using Etcd.Settings;
 
 namespace Etcdutl.Restore;
@@ -12,9 +11,9 @@ internal static class DataOwner
     public static FileOwner? OfPlace(string path) => Path.Exists(path) ? FileOwner.Of(path) : OfPlace(Path.GetDirectoryName(path)!);
 
     /// <returns>Null if the files stay with the user who runs this.</returns>
-    public static FileOwner? Choose(ServiceUnit? unit, MemberReplacement replacement, FileOwner? placeOwner)
+    public static FileOwner? Choose(ServiceUnit? unit, string? oldMember, FileOwner? placeOwner)
     {
-        FileOwner? known = (replacement.OldMember is { } old ? FileOwner.Of(old) : null)
+        FileOwner? known = (oldMember is null ? null : FileOwner.Of(oldMember))
             ?? (unit is { User.Length: > 0 } ? FileOwner.Find(unit.User) : null);
         if (FileOwner.CanBeSet)
             return (known ?? placeOwner) is { IsCurrentUser: false } other ? other : null;

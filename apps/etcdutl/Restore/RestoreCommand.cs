@@ -1,12 +1,12 @@
+using Etcd.Archive;
 using Etcd.Archive.Recovery;
 using Etcd.Cli;
 using Etcd.Encryption;
 using Etcd.Foundation.Files;
 using Etcd.Offline;
-using Etcd.Offline.Restore;
 using Etcd.Pki.Text;
-using Etcd.Protocol.Raft;
 using Etcd.Restoring;
+using Etcd.Restoring.Job;
 using Etcd.Settings;
 using Etcd.Store.Membership;
 
@@ -26,8 +26,9 @@ internal static class RestoreCommand
         .. MomentFlags.All(),
         .. RestoredMember.Flags(),
         OpenArchive.PlainFlag(),
-        Flag.Text(RestoreSource.Point, "", "The point that another member was restored to, as its restore printed it"),
-        .. RestoreSource.Flags(),
+        Flag.Text(RestoreFlags.Point, "", "The point that another member was restored to, as its restore printed it"),
+        Flag.Bool(RestoreFlags.ReviveClients, value: false, "Bring back the clients and users that a managed cluster has removed since"),
+        .. RestoreFlags.All(),
     ]);
 
     private static async Task ExplainAsync(Invocation invocation)
@@ -49,95 +50,73 @@ internal static class RestoreCommand
         FlagSet flags = invocation.Flags;
         CheckArguments(invocation);
         RecoveryTarget moment = MomentFlags.Read(invocation);
-        RestorePoint? pinned = flags.IsChanged(RestoreSource.Point) ? RestorePoint.Parse(flags.Text(RestoreSource.Point)) : null;
-        long bump = RestoreSource.ReadBump(flags);
+        long bump = RestoreFlags.ReadBump(flags);
         string? given = flags.IsChanged(MemberSettings.InitialCluster) ? flags.Text(MemberSettings.InitialCluster) : null;
         var member = RestoredMember.Read(invocation);
         MemberChoice.CheckEarly(member, given);
         LocalMember.UseVariables(member.Variables, invocation.Terminal);
 
         Keyring keys = KeyFlag.Read(invocation, member.EncryptionKey, member.Variables);
-        FileOwner? placeOwner = DataOwner.OfPlace(member.DataDirectory);
-        using var replacement = new MemberReplacement(Invocation.Files, member.DataDirectory, member.WalDirectory);
-        FileOwner? owner = DataOwner.Choose(member.Unit, replacement, placeOwner);
-        var restore = new MemberRestore(Invocation.Files, replacement.Draft, invocation.Interrupted) { Keys = keys };
-        RestoreSource source = RestoreSource.IsArchive(invocation.Arguments[0])
-            ? await FromArchiveAsync(invocation, moment, pinned, restore, replacement, bump)
-            : RestoreSource.FromSnapshot(invocation, invocation.Arguments[0], restore, bump);
-        CheckRevision(replacement.OldRevision, source, isPinned: pinned is not null);
-        InitialCluster cluster = MemberChoice.Choose(member, given, source.Content.Members);
-        if (!cluster.TryMakeMembers(source.Token, out IReadOnlyList<StoredMember>? members, out string? error))
-            throw new OfflineException(error);
-        restore.Removed = source.Content.Removed;
-        MemberMetadata ids = restore.Write(members, member.Name, source.Revision, source.V2, source.Content.Version);
-        source.Claim.Write(Invocation.Files, replacement.DraftMember);
-        invocation.Interrupted.ThrowIfCancellationRequested();
-        IReadOnlyList<string> asides = replacement.Complete(TimeProvider.System.GetUtcNow(), path => owner?.Take(path));
+        using IObjectStore? store = RestoreFlags.OpenStore(invocation, invocation.Arguments[0], member.ArchiveUrl);
+        RestoreSource source = RestoreFlags.ReadSource(invocation, invocation.Arguments[0], moment, store);
+        InitialCluster ChooseMembers(IReadOnlyList<StoredMember> old) => MemberChoice.Choose(member, given, old);
+        var request = new RestoreJobRequest(source, member.DataDirectory, NewMembers.Together(member.Name, ChooseMembers))
+        {
+            WalDirectory = member.WalDirectory,
+            Bump = bump,
+            KeepsMemberCertificates = true,
+            RevivesClients = flags.IsOn(RestoreFlags.ReviveClients),
+            ComparesOldData = true,
+        };
+        (RestoreReport report, FileOwner? owner, IReadOnlyList<string> asides) =
+            await FinishedRestore.RunAsync(invocation, request, keys, member.Unit);
 
+        InitialCluster cluster = ChooseMembers(report.Data.Content.Members);
         ByteWriter output = invocation.Terminal.Out;
-        output.WriteLine($"Restored {source.Moment}");
-        output.WriteLine($"  member    {member.Name} ({ids.NodeId:x}), from {member.Origin}");
-        output.WriteLine($"  cluster   {ids.ClusterId:x}: {cluster}");
+        output.WriteLine($"Restored {report.Data.DescribeMoment(new LocalTime(invocation.Terminal).Zone)}");
+        output.WriteLine($"  member    {member.Name} ({report.MemberId:x}), from {member.Origin}");
+        output.WriteLine($"  cluster   {report.ClusterId:x}: {cluster}");
         output.WriteLine($"  data      {member.DataDirectory}{(member.WalDirectory.Length > 0 ? $", log in {member.WalDirectory}" : "")}"
             + (owner is { } user ? $", owner {user.Name}" : ""));
         output.WriteLine($"  old data  {(asides.Count > 0 ? string.Join(", ", asides) : "none")}");
         if (keys.Current is { } key)
             output.WriteLine($"  encrypted for {key.Envelope.KeyNames}; the member needs that key in --encryption-key");
-        if (member.ManagesCertificates)
-            output.WriteLine("  clients   as in the backup; repeat each later `etcdctl client add` and `etcdctl client remove`");
-        IEnumerable<string> content = ContentText.Of(source.Content, source.V2, source.Revision);
-        foreach (string line in content.Concat(DescribeNextSteps(invocation, member, source, cluster)))
+        if (member.ManagesCertificates && report.Setup is null && !flags.IsChanged(RestoreFlags.Point))
+            output.WriteLine(ContentText.UnknownClients);
+        foreach (string line in ContentText.Of(report.Data).Concat(DescribeNextSteps(invocation, member, report.Data, cluster)))
             output.WriteLine(line);
-    }
-
-    private static async Task<RestoreSource> FromArchiveAsync(
-        Invocation invocation, RecoveryTarget moment, RestorePoint? pinned, MemberRestore restore, MemberReplacement replacement, long bump)
-    {
-        using OpenArchive archive = await OpenArchive.OpenAsync(invocation, invocation.Arguments[0]);
-        archive.Keys = restore.Keys;
-        if (pinned is not null)
-        {
-            ArchiveGuards.CheckPoint(archive, pinned, invocation.Flags.Text(RestoreSource.Point));
-            moment = new RecoveryTarget { Timeline = pinned.Timeline, Index = pinned.Index };
-        }
-        ArchiveGuards.WarnIfWritten(archive, pinned);
-        RecoveryPlan plan = await archive.PlanAsync(moment);
-        if (moment.Timeline is null && replacement.OldMember is { } old)
-            ArchiveGuards.CheckIsOwn(archive, plan.Timeline, old);
-        return RestoreSource.FromReplay(archive, plan, await archive.ReplayAsync(plan, replacement.Draft.Database), restore, pinned, bump);
     }
 
     private static void CheckArguments(Invocation invocation)
     {
         MomentFlags.RequireArguments(invocation, 1, "etcdutl restore (ARCHIVE-URL | SNAPSHOT-FILE) [--rev N | --at TIME]");
         invocation.RequireSimpleFormat();
-        RestoreSource.CheckFlags(invocation.Flags, invocation.Arguments[0]);
+        RestoreFlags.Check(invocation.Flags, invocation.Arguments[0]);
     }
 
-    /// <summary>Clients that saw a higher revision would miss every change up to it.</summary>
-    private static void CheckRevision(long? old, RestoreSource source, bool isPinned)
+    /// <summary>The flags with which another member restores the same data.</summary>
+    private static string PinOf(SourceData data, FlagSet flags)
     {
-        if (old is not { } reached || reached <= source.Revision)
-            return;
-        long needed = RestorePoint.Raise(reached, RestorePoint.UsualBump);
-        throw new OfflineException(
-            $"this member's present data has revision {reached}, and the restored cluster would continue at {source.Revision}",
-            (isPinned ? "if it has already run in the restored cluster, replace it with `etcdctl member remove` and `add`. Otherwise " : "")
-            + $"restore all members, the first one with --{RestoreSource.Bump} {needed}");
+        string IfOn(string name) => flags.IsOn(name) ? $" --{name}" : "";
+        string bump = flags.IsChanged(RestoreFlags.Bump) ? $" --{RestoreFlags.Bump} {flags.Number(RestoreFlags.Bump)}" : "";
+        return data.Point is { } point
+            ? $" --{RestoreFlags.Point} {point}{IfOn(OpenArchive.AllowPlain)}"
+            : bump + IfOn(RestoreFlags.SkipHashCheck);
     }
 
     private static IEnumerable<string> DescribeNextSteps(
-        Invocation invocation, RestoredMember member, RestoreSource source, InitialCluster cluster)
+        Invocation invocation, RestoredMember member, SourceData data, InitialCluster cluster)
     {
         string how = member.Unit is not { } unit ? "" : $": systemctl start --no-block {Path.GetFileNameWithoutExtension(unit.Name)}";
         FlagSet flags = invocation.Flags;
         string[] others = [.. cluster.PeerUrlsByName.Keys.Where(name => name != member.Name)];
-        if (others.Length == 0 || flags.IsChanged(RestoreSource.Point))
+        if (others.Length == 0 || flags.IsChanged(RestoreFlags.Point))
         {
             yield return $"Start the member{how}";
             yield break;
         }
-        string CommandFor(string other) => $"  etcdutl restore {ShellWord.Quote(invocation.Arguments[0])}{source.Pin}" + string.Concat(
+        string pin = PinOf(data, flags);
+        string CommandFor(string other) => $"  etcdutl restore {ShellWord.Quote(invocation.Arguments[0])}{pin}" + string.Concat(
             RestoredMember.Flags().Select(static flag => flag.Name)
                 .Where(name => name == MemberSettings.InitialCluster || flags.IsChanged(name))
                 .Select(name => $" --{name} " + ShellWord.Quote(name switch

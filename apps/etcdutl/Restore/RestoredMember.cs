@@ -22,6 +22,9 @@ internal sealed record RestoredMember(
     /// <summary>The YAML file that its settings are from, if they are.</summary>
     public string? ConfigFile { get; init; }
 
+    /// <summary>The archive in its settings; null if they name none.</summary>
+    public string? ArchiveUrl { get; init; }
+
     /// <summary>Its cluster is a managed one.</summary>
     public bool ManagesCertificates { get; init; }
 
@@ -116,6 +119,7 @@ internal sealed record RestoredMember(
             source.Origin, isOwnData ? source.Unit : null, settings.Variables, settings[MemberSettings.EncryptionKey])
         {
             ConfigFile = isOwnData ? settings.FilePath : null,
+            ArchiveUrl = settings[MemberSettings.ArchiveUrl],
             ManagesCertificates = (settings[MemberSettings.CaDirectory] ?? settings[MemberSettings.ManagedDirectory]) is not null,
             HasNewCas = settings[MemberSettings.CaDirectory] is { } cas && IsFounding(InServer(Path.Combine(cas, "../ssl/member.state"))),
         };

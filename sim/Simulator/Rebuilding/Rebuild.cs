@@ -1,5 +1,4 @@
 using Etcd.Archive;
-using Etcd.Archive.Format;
 using Etcd.Archive.Reading;
 using Etcd.Archive.Recovery;
 using Etcd.Encryption;
@@ -8,16 +7,15 @@ using Etcd.Enrollment.Authority;
 using Etcd.Enrollment.Joining;
 using Etcd.Offline;
 using Etcd.Offline.Recover;
-using Etcd.Offline.Restore;
 using Etcd.Pki.Managed;
-using Etcd.Restoring;
+using Etcd.Restoring.Job;
 using Etcd.Simulation.Archiving;
 using Etcd.Simulation.Cluster;
 using Etcd.Simulation.Managed;
 using Etcd.Simulation.Runs;
 using Etcd.Simulation.Scheduling;
 using Etcd.Store.Membership;
-using Etcdutl.Recover;
+using Etcd.TestKit.Disks;
 
 namespace Etcd.Simulation.Rebuilding;
 
@@ -27,9 +25,12 @@ namespace Etcd.Simulation.Rebuilding;
 /// <param name="MemberId">Of its only member; null after a restore.</param>
 internal sealed record Promise(long Revision, bool HasAllAcknowledged, ulong? MemberId);
 
-/// <summary>Does to the disks of a lost cluster what <c>etcdutl</c> does, in the same steps, and starts the new members.</summary>
+/// <summary>Runs the commands' <see cref="RestoreJob"/> on the disks of a lost cluster, and starts the new members.</summary>
 internal sealed class Rebuild(Disaster lost, World world)
 {
+    private const int MostDiskOperations = 90;
+
+    private readonly SimRandom _faults = SimRandom.For(world.Plan.Seed, "failed restores");
     private readonly SimRandom _chance = SimRandom.For(world.Plan.Seed, "rebuild");
     private readonly TimeProvider _clock = new StoppedClock(world.Began);
 
@@ -73,16 +74,36 @@ internal sealed class Rebuild(Disaster lost, World world)
         int freshest = Array.IndexOf(all, SurvivorChoice.Choose(all));
         SimMember chosen = survivors[freshest];
         var self = new StoredMember(chosen.MemberId) { Name = chosen.Name, PeerUrls = chosen.Options.PeerUrls };
-        using (var replacement = new MemberReplacement(chosen.Disk, chosen.Options.DataDirectory, ""))
+        IObjectStore? archive = ChooseArchive(chosen, directories[freshest]);
+        long archived = archive is null ? 0 : Restored.Timelines(archive).Select(static each => each.Head.Mark.Revision).LastOrDefault();
+        RestoreReport report = RunJob(chosen, jobKeys =>
         {
-            long highest = all.Max(static each => each.Revision);
-            new MemberRecovery(chosen.Disk, directories[freshest], self, keys, _clock) { HighestRevision = highest }
-                .Build(replacement, default);
-            replacement.Complete(_clock.GetUtcNow(), static _ => { });
-        }
-        chosen.CutPower(); // The command has ended, so its result must be durable.
+            var source = SurvivorSource.InPlace(chosen.Disk, chosen.Options.DataDirectory, "", jobKeys, default);
+            source = source with { HighestRevision = all.Max(static each => each.Revision), Archive = archive };
+            return new RestoreJobRequest(source, chosen.Options.DataDirectory, NewMembers.Alone(self));
+        });
+        if (report.Data.Plan is not null)
+            world.Reached.Add("recovered writes from the archive");
         Start(chosen);
-        return PromiseOf(survivors, chosen);
+        Promise promise = PromiseOf(survivors, chosen);
+        return promise with { Revision = Math.Max(promise.Revision, archived) };
+    }
+
+    /// <summary>The operator goes on without an archive that ends in a gap. Any other rejection is a finding.</summary>
+    private IObjectStore? ChooseArchive(SimMember survivor, SurvivorDirectory directory)
+    {
+        var source = new SurvivorSource(directory) { Archive = world.Bucket?.Objects };
+        try
+        {
+            ArchiveComparison.MakeAsync(source, survivor.Disk, default).GetAwaiter().GetResult();
+            return source.Archive;
+        }
+        catch (OfflineException) when (Restored.Timelines(source.Archive!) is [.., var last] && !HasBaseAfterLastGap(last))
+        {
+            return null;
+        }
+
+        static bool HasBaseAfterLastGap(Timeline timeline) => timeline.Bases.Any(one => one.Anchor.ChainStart == timeline.Head.ChainStart);
     }
 
     /// <summary>What a member has shown to readers is in its log, and each acknowledged write is in the logs of most voters.</summary>
@@ -97,37 +118,40 @@ internal sealed class Rebuild(Disaster lost, World world)
     {
         IReadOnlyList<Timeline> timelines = Restored.Timelines(store);
         long? wanted = PickRevision(timelines);
-        var target = new RecoveryTarget { Revision = wanted };
-        long replayed = 0;
+        string listed = string.Join(',', lost.Machines.Select(static each => $"{each.Name}={each.Options.PeerUrls[0]}"));
+        if (!InitialCluster.TryParse(listed, out InitialCluster? cluster, out string? error))
+            throw new OfflineException(error);
+        SourceData? data = null;
         foreach (SimMember machine in lost.Machines)
         {
-            RecoveryPlan plan = new RecoveryPlanner(store, timelines).PlanAsync(target, default).GetAwaiter().GetResult();
-            (RestorePoint point, _, replayed) = Restore(machine, lost.Machines, plan, timelines, setup: null);
-            target = new RecoveryTarget { Timeline = point.Timeline, Index = point.Index }; // The printed --point.
-            machine.CutPower();
+            var source = new ArchiveMoment(store, new RecoveryTarget { Revision = wanted }) { Point = data?.Point };
+            var request = new RestoreJobRequest(source, machine.Options.DataDirectory, NewMembers.Together(machine.Name, _ => cluster))
+            {
+                KeepsMemberCertificates = true,
+                ComparesOldData = true,
+            };
+            data = RunJob(machine, _ => request).Data;
             Start(machine);
         }
-        return PromiseOf(timelines, wanted, replayed);
+        return PromiseOf(timelines, wanted, data!.Content.Revision);
     }
 
     private Promise InitFrom(IObjectStore store)
     {
         IReadOnlyList<Timeline> timelines = Restored.Timelines(store);
-        var target = new RecoveryTarget { Revision = PickRevision(timelines) };
-        RecoveryPlan plan = new RecoveryPlanner(store, timelines).PlanAsync(target, default).GetAwaiter().GetResult();
-        using Keyring keys = NewKeys();
-        StoredSetup setup = StoredSetup.FindAsync(timelines, plan.Timeline, keys, default).GetAwaiter().GetResult()
-            ?? throw new OfflineException("the archive has no set-up");
-        var authority = ClusterAuthority.Parse(SetupSource.Parse(setup.Payload.Span).Authority);
+        var source = new ArchiveMoment(store, new RecoveryTarget { Revision = PickRevision(timelines) });
         SimMember old = _chance.Pick(lost.Machines), machine = world.Reinstall(old);
+        var alone = NewMembers.Alone(machine.Name, machine.Options.PeerUrls, token: "restored");
+        // It does not wait for the archive's silence, because no time passes here.
+        RestoreReport report = RunJob(machine, _ => new RestoreJobRequest(source, machine.Options.DataDirectory, alone));
+        ClusterAuthority authority = new CaChoice(_clock) { ArchiveUrl = store.Url }.Choose(report.Setup).Authority;
         if (authority != AuthorityFolder.Read(ManagedMachine.Layout.AuthorityFolder, new ManagedFiles(old.Disk)))
             throw new OfflineException($"the archive has other CAs than {old.Name} had");
 
-        (_, ulong id, long replayed) = Restore(machine, [machine], plan, timelines, setup);
-        machine.Managed!.SetUp(authority, new MemberRecord(MemberStage.Running, id, []), _clock);
+        machine.Managed!.SetUp(authority, new MemberRecord(MemberStage.Running, report.MemberId, []), _clock);
         machine.CutPower();
         machine.Boot(TimeSpan.FromMilliseconds(1));
-        return PromiseOf(timelines, target.Revision, replayed);
+        return PromiseOf(timelines, source.Moment.Revision, report.Data.Content.Revision);
     }
 
     /// <summary>The newest state may be later than the last mark, if a segment filled up before the next one.</summary>
@@ -141,34 +165,33 @@ internal sealed class Rebuild(Disaster lost, World world)
         return _chance.Chance(5000) ? null : _chance.Between((int)span.From.Revision, (int)span.To.Revision + 1);
     }
 
-    private (RestorePoint Point, ulong MemberId, long Revision) Restore(
-        SimMember machine, IEnumerable<SimMember> all, RecoveryPlan plan, IReadOnlyList<Timeline> timelines, StoredSetup? setup)
+    /// <summary>Runs a restore. The disk may fail or lose power in it, and the operator then repeats it.</summary>
+    private RestoreReport RunJob(SimMember machine, Func<Keyring, RestoreJobRequest> request)
     {
-        using Keyring keys = NewKeys();
-        using var replacement = new MemberReplacement(machine.Disk, machine.Options.DataDirectory, "");
-        if (!keys.IsEmpty && plan.Timeline.Head.EncryptedSince is not null && plan.Bases.Any(static start => start.KeyNames is null))
-            keys.Use(keys.Create(_clock.GetUtcNow(), default));
-        var replay = new Replay(plan, machine.Disk, replacement.Draft.Database, _clock) { Keys = keys };
-        ReplayedState state = replay.RunAsync(default).GetAwaiter().GetResult();
-        TimelineName name = plan.Timeline.Name;
-        var point = RestorePoint.After(timelines, name.Number, state.Index, RestorePoint.UsualBump);
-        if (setup?.IsAfter(name, state.Index) == true)
-            LaterClients.Apply(state.Auth, SetupSource.Parse(setup.Payload.Span));
-        long revision = state.Kv.AppliedRevision;
-        state.Dispose();
-
-        string listed = string.Join(',', all.Select(static each => $"{each.Name}={each.Options.PeerUrls[0]}"));
-        if (!InitialCluster.TryParse(listed, out InitialCluster? cluster, out string? error)
-            || !cluster.TryMakeMembers(point.Token(name.Id), out IReadOnlyList<StoredMember>? members, out error))
+        while (true)
         {
-            throw new OfflineException(error);
+            var disk = (CrashDisk)machine.Disk;
+            long failing = _faults.Chance(6000) ? disk.Operations + _faults.Between(1, MostDiskOperations) : long.MaxValue;
+            DiskFault fault = _faults.Pick<DiskFault>([DiskFault.PowerCut, DiskFault.NoSpace, DiskFault.Error]);
+            disk.Fault = operation => operation.Ordinal == failing ? fault : DiskFault.None;
+            try
+            {
+                using Keyring keys = NewKeys();
+                using var job = new RestoreJob(request(keys), disk, keys, _clock);
+                RestoreReport report = job.PrepareAsync(default).GetAwaiter().GetResult();
+                job.Complete();
+                return report;
+            }
+            catch (Exception failure) when (disk.Operations >= failing && (disk.IsOff || RestoreJob.Explain(failure) is not null))
+            {
+                world.Reached.Add("repeated a failed restore");
+            }
+            finally
+            {
+                disk.Fault = null;
+                machine.CutPower(); // The result of a command that has ended must be durable.
+            }
         }
-        var restore = new MemberRestore(machine.Disk, replacement.Draft, default) { Keys = keys, Removed = state.Cluster.Current.Removed };
-        restore.ReadContent(); // Takes the database's data key.
-        ulong id = restore.Write(members, machine.Name, point.Revision, state.V2, state.Cluster.Current.Version).NodeId;
-        Claim.RestoredFrom(plan.Timeline.Reader.Store.Url, name, timelines[^1].End.Head).Write(machine.Disk, replacement.DraftMember);
-        replacement.Complete(_clock.GetUtcNow(), static _ => { });
-        return (point, id, revision);
     }
 
     private Keyring NewKeys() => new(world.KeySources, random: _chance.Bytes);

@@ -5,7 +5,6 @@ using Etcd.Enrollment.Joining;
 using Etcd.Enrollment.Renewing;
 using Etcd.Pki.Managed;
 using Etcd.Protocol.Joining;
-using Etcd.Server.Boot;
 using Etcd.Store.Auth;
 using Google.Protobuf;
 
@@ -20,23 +19,6 @@ internal sealed class SetupSource(CertificateKeeper keeper, Func<ClusterSettings
     private ClusterAuthority? _authority;
     private bool _withPrivateKeys;
     private byte[] _payload = [];
-
-    /// <exception cref="BootException">It is of a later version, or forged.</exception>
-    public static ArchivedSetup Parse(ReadOnlySpan<byte> payload)
-    {
-        const string Fix = "use the version of etcd that wrote the archive, or a newer one; `etcdutl restore` reads the data alone";
-        try
-        {
-            ArchivedSetup setup = ArchivedSetup.Parser.ParseFrom(payload);
-            return setup.Version == Version
-                ? setup
-                : throw new BootException($"the archive's set-up has version {setup.Version}, and this program reads {Version}", Fix);
-        }
-        catch (InvalidProtocolBufferException malformed)
-        {
-            throw new BootException("the archive's set-up is malformed", Fix, cause: malformed);
-        }
-    }
 
     /// <inheritdoc cref="Server.Archiving.DescribeSetup"/>
     public byte[] Describe(AuthView auth, bool withPrivateKeys)

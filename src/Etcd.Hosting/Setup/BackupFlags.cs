@@ -1,7 +1,7 @@
 using Etcd.Archive.Recovery;
 using Etcd.Cli;
-using Etcd.Enrollment.Authority;
 using Etcd.Restoring;
+using Etcd.Restoring.Job;
 
 namespace Etcd.Hosting.Setup;
 
@@ -16,9 +16,6 @@ internal sealed record BackupFlags(string Source, RecoveryTarget Moment, long Bu
 
     public bool IsForced { get; private init; }
 
-    /// <summary>They take the place of CAs that the backup lacks.</summary>
-    public ClusterAuthority? SpareCas { get; init; }
-
     public bool IsArchive => RestoreSource.IsArchive(Source);
 
     public static Flag[] All() =>
@@ -30,7 +27,7 @@ internal sealed record BackupFlags(string Source, RecoveryTarget Moment, long Bu
         Flag.Bool("force", value: false, "with --from: go on although an old member's address responds, or another restore has begun"),
         .. MomentFlags.All(),
         OpenArchive.PlainFlag(),
-        .. RestoreSource.Flags(),
+        .. RestoreFlags.All(),
     ];
 
     /// <returns>Null without <c>--from</c>.</returns>
@@ -46,11 +43,11 @@ internal sealed record BackupFlags(string Source, RecoveryTarget Moment, long Bu
                 ? throw new UsageException($"--{idle.Name} needs --from")
                 : null;
         }
-        RestoreSource.CheckFlags(flags, source);
+        RestoreFlags.Check(flags, source);
         bool makesCas = flags.IsOn("copy") || flags.IsOn("new-cas");
         if (makesCas && flags.IsChanged("ca-from"))
             throw new UsageException("--ca-from cannot be used with --copy or --new-cas, which make new CAs");
-        return new BackupFlags(source, MomentFlags.Read(run), RestoreSource.ReadBump(flags), flags.Text("ca-from"))
+        return new BackupFlags(source, MomentFlags.Read(run), RestoreFlags.ReadBump(flags), flags.Text("ca-from"))
         {
             IsCopy = flags.IsOn("copy"),
             MakesCas = makesCas,

@@ -42,10 +42,6 @@ internal static class InitCommand
         using FileStream held = setup.Lock();
         MemberRecord? record = setup.ReadRecord();
         setup.CheckNoSettings(record, "etcd init");
-        // What an interrupted restore has left is moved aside.
-        if (from is null || record is null)
-            setup.CheckNoData();
-        setup.WarnOfHostName();
 
         // Random, so that two clusters from the same backup differ even at the same address.
         string token = "etcd-" + Convert.ToHexStringLower(SecureRandom.GetBytes(8));
@@ -53,9 +49,16 @@ internal static class InitCommand
         var self = new StoredMember(ClusterIdentity.InitialMemberId(urls ?? [], token)) { Name = plan.Name, PeerUrls = urls ?? [] };
         Dictionary<string, string> own = folder.OwnSettings();
         own["initial-cluster-token"] = token;
-        using ClusterRestore? restore = from is null ? null : new ClusterRestore(from, folder, own, run);
+        await using ClusterRestore? restore = from is null ? null : new ClusterRestore(from, folder, own, run);
+        // First, because the next step stops the package's unused service and moves its store aside.
+        if (restore is not null)
+            await restore.OpenAsync(self);
+        // What an interrupted restore has left is moved aside.
+        if (from is null || record is null)
+            setup.CheckNoData();
+        setup.WarnOfHostName();
         (ClusterAuthority authority, ClusterSettings shared) =
-            restore is null ? (ClusterAuthority.Create(TimeProvider.System), new ClusterSettings()) : await restore.PrepareAsync(self);
+            restore is null ? (ClusterAuthority.Create(TimeProvider.System), new ClusterSettings()) : await restore.PrepareAsync(plan.Name);
         // The four members that make a cluster of five can join before any of them is promoted.
         shared.Flags.TryAdd("max-learners", folder.Settings.Values.GetValueOrDefault("max-learners", "4"));
 
@@ -64,6 +67,7 @@ internal static class InitCommand
         folder.WriteCertificates(authority, self.Id, otherEndpoints: []);
         string done = restore?.Complete() ?? $"Created a cluster in {folder.Root}, with {plan.Name} as its first member.";
         setup.Finish(new MemberRecord(restore is null ? MemberStage.Founding : MemberStage.Running, self.Id, []));
+        restore?.KeepReservation();
         run.Terminal.Out.WriteLine(done);
         await setup.PrintNextStepsAsync();
         run.Terminal.Out.WriteLine("Add a member:\n  etcdctl member invite NAME");

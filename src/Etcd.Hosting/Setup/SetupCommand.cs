@@ -64,7 +64,7 @@ internal static class SetupCommand
     }
 
     /// <param name="seeHelp">The fix for a mistake in the flags.</param>
-    public static BootException Explain(Exception problem, string seeHelp) => problem switch
+    private static BootException Explain(Exception problem, string seeHelp) => problem switch
     {
         UsageException or ExitException or SettingsException => new(problem.Message, seeHelp, cause: problem),
         OfflineException known => new(known.Message, known.Cure.Length > 0 ? known.Cure : seeHelp, cause: known),

@@ -49,8 +49,7 @@ public sealed class SurvivorDirectory
     /// <summary>Its log has changes of membership that <see cref="Members"/> does not show.</summary>
     public bool HasUncommittedMembership { get; private set; }
 
-    /// <summary>Its cluster has written to an archive.</summary>
-    public bool WasArchived => _files.FileExists(InMember(MemberLayout.ArchiveClaim));
+    public bool IsEncrypted { get; private set; }
 
     /// <exception cref="OfflineException">It is not a member's, or the member runs.</exception>
     /// <exception cref="KeyException">It is encrypted, and the keys do not open it.</exception>
@@ -178,6 +177,7 @@ public sealed class SurvivorDirectory
             throw new CorruptException(Database, -1, $"{fault}");
         using BoltReadTransaction transaction = database.BeginRead();
         DatabaseFormat format = DatabaseFormat.Read(transaction, _keys, Database);
+        IsEncrypted = format.Key is not null;
         _ = DatabaseSummary.Read(transaction, format); // Decodes every record.
         StoredContent content = StoredContent.Read(transaction, format);
 

@@ -76,8 +76,16 @@ public sealed class MemberReplacement : IDisposable
     /// <summary>Whether a replacement has moved the old data aside, and has not put the new data in its place.</summary>
     public static bool IsInterrupted(IFileSystem files, string dataDirectory) => FindInterruptedStamp(files, dataDirectory) is not null;
 
-    /// <summary>Undoes steps 3 and 2 of an interrupted replacement. After a crash, repeat it.</summary>
-    public void PutOldDataBack()
+    /// <summary>Undoes steps 3 and 2 if a replacement was interrupted. After a crash, repeat it.</summary>
+    public static void UndoInterruption(IFileSystem files, string dataDirectory, string walDirectory)
+    {
+        if (!IsInterrupted(files, dataDirectory))
+            return;
+        using var replacement = new MemberReplacement(files, dataDirectory, walDirectory);
+        replacement.PutOldDataBack();
+    }
+
+    private void PutOldDataBack()
     {
         if (_interruptedStamp is null)
             return;

@@ -23,7 +23,7 @@ public sealed class MemberRestore(IFileSystem files, MemberFolders draft, Cancel
     public Keyring Keys { get; init; } = Keyring.None;
 
     /// <summary>Null derives it from the members' ids.</summary>
-    public ulong? ClusterId { get; init; }
+    public ulong? ClusterId { get; set; }
 
     /// <inheritdoc cref="NewCluster.Removed"/>
     public IReadOnlyCollection<ulong> Removed { get; set; } = [];

@@ -4,11 +4,11 @@ using Etcd.Archive.Reading;
 using Etcd.Archive.Stores;
 using Etcd.Encryption;
 using Etcd.Encryption.Sources;
-using Etcd.Enrollment.Archiving;
 using Etcd.Enrollment.Authority;
 using Etcd.Hosting.Configuration;
 using Etcd.Pki.Inspection;
 using Etcd.Protocol.Joining;
+using Etcd.Restoring.Job;
 using Etcd.TestKit;
 
 namespace Etcd.Hosting.Tests.Joining;
@@ -41,7 +41,7 @@ public sealed class ArchivedSetupTests : IDisposable
     [Fact]
     public async Task Version1_HasTheCasClientsAndSettings()
     {
-        ArchivedSetup setup = SetupSource.Parse((await FindAsync())!.Payload.Span);
+        ArchivedSetup setup = NewestSetup.Parse((await FindAsync())!).Content;
 
         Ca ca = ClusterAuthority.Parse(setup.Authority).Current.Client;
         Assert.True(ca.HasIssued(CertificateReader.ReadOne(File.ReadAllText($"{s_golden}-client.pem"))));

@@ -218,16 +218,15 @@ public sealed class RecoverCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task Recover_FromARemovedMemberOfAnArchivedCluster_WarnsOfBoth()
+    public async Task Recover_FromARemovedMember_Warns()
     {
         (string m1, string m2, _) = Cluster();
         var removal = new ConfChange(0, ConfChangeType.RemoveNode, Read(m1).Survivor!.MemberId, Array.Empty<byte>());
         Append(m1, commits: true, new Entry(0, 0, EntryType.ConfChange, ConfChangeCodec.Encode(removal, WireDialect.Gogo)));
-        await File.WriteAllTextAsync(Path.Combine(m1, "member", "archive.json"), "{}");
 
         ToolResult result = await Tool.RunAsync("recover", $"--data-dir={m1}", "--name=m1", "--initial-advertise-peer-urls=http://m1:1");
 
-        Assert.Matches("since its removal\n.*if the archive is ahead", result.Output);
+        Assert.Contains("since its removal", result.Output, StringComparison.Ordinal);
         Assert.DoesNotMatch("removal|archive", (await Tool.RunAsync("recover", m2)).Output);
     }
 

@@ -2,10 +2,10 @@ using Etcd.Encryption;
 using Etcd.Foundation.Files;
 using Etcd.Offline.Recover;
 using Etcd.Offline.Restore;
+using Etcd.Restoring.Job;
 using Etcd.Store.Membership;
 using Etcd.TestKit.Disks;
 using Etcd.Wal;
-using Etcdutl.Recover;
 
 namespace Etcdutl.Tests.Recover;
 
@@ -57,24 +57,19 @@ public sealed class RecoverInterruptionTests
     {
         SurvivorDirectory source = Read(disk);
         var self = new StoredMember(source.Survivor!.MemberId) { Name = "m1", PeerUrls = ["http://a:1"] };
-        using var replacement = new MemberReplacement(disk, Data, Log);
-        new MemberRecovery(disk, source, self, Keyring.None, TimeProvider.System).Build(replacement, CancellationToken.None);
+        var request = new RestoreJobRequest(new SurvivorSource(source), Data, NewMembers.Alone(self)) { WalDirectory = Log };
+        using var job = new RestoreJob(request, disk, Keyring.None, TimeProvider.System);
+        job.PrepareAsync(CancellationToken.None).GetAwaiter().GetResult();
         // Every cut would read its 64 MB of zeros.
-        using (IFile log = disk.OpenFile(WalReader.Segments(disk, replacement.Draft.Wal)[0], FileOpenMode.ReadWrite))
+        using (IFile log = disk.OpenFile(WalReader.Segments(disk, $"{Data}/member.restoring/wal")[0], FileOpenMode.ReadWrite))
         {
             log.SetLength(4096);
             log.Sync();
         }
-        replacement.Complete(DateTimeOffset.UnixEpoch, static _ => { });
+        job.Complete();
     }
 
-    private static void PutBack(CrashDisk disk)
-    {
-        if (!MemberReplacement.IsInterrupted(disk, Data))
-            return;
-        using var replacement = new MemberReplacement(disk, Data, Log);
-        replacement.PutOldDataBack();
-    }
+    private static void PutBack(CrashDisk disk) => MemberReplacement.UndoInterruption(disk, Data, Log);
 
     private static CrashDisk NewDisk()
     {

@@ -5,31 +5,45 @@ using Etcd.Pki.Managed;
 using Etcd.Protocol.Joining;
 using Etcd.Server.Boot;
 
-namespace Etcd.Hosting.Setup;
+namespace Etcd.Enrollment.Archiving;
 
-/// <summary>The CAs of a restored cluster. They are its newest whatever the moment, because the clients' files are.</summary>
-/// <param name="Origin">For the operator.</param>
-internal sealed record RestoredCas(ClusterAuthority Authority, string Origin)
+/// <summary>The CAs of a restored cluster.</summary>
+/// <param name="Origin">Tells the operator where they are from, and what is left to do.</param>
+internal sealed record RestoredCas(ClusterAuthority Authority, string Origin);
+
+/// <summary>Chooses the CAs of a restored cluster. They are its newest whatever the moment, because the clients' files are.</summary>
+internal sealed class CaChoice(TimeProvider clock)
 {
     private const string NewOnes = "--new-cas, after which every client needs new files";
 
+    /// <summary>The URL of the restored archive, for messages; null for a snapshot.</summary>
+    public string? ArchiveUrl { get; init; }
+
+    public bool MakesNew { get; init; }
+
+    /// <summary>A folder with the operator's copy of the CAs; empty for none.</summary>
+    public string CopyFolder { get; init; } = "";
+
+    /// <summary>The CAs to use if the backup has none.</summary>
+    public ClusterAuthority? Spare { get; init; }
+
     /// <param name="setup">Null if the backup has none.</param>
-    /// <exception cref="BootException">There are none that the clients would accept.</exception>
-    public static RestoredCas Choose(BackupFlags from, ArchivedSetup? setup)
+    /// <exception cref="BootException">There are no CAs that the clients would accept.</exception>
+    public RestoredCas Choose(ArchivedSetup? setup)
     {
-        if (from.MakesCas)
-            return new(ClusterAuthority.Create(TimeProvider.System), "new; `etcdctl client add NAME` gives a client its new files");
-        RestoredCas kept = from.CaFolder.Length > 0 ? FromCopy(from.CaFolder, setup)
+        if (MakesNew)
+            return new(ClusterAuthority.Create(clock), "new; `etcdctl client add NAME` gives a client its new files");
+        RestoredCas kept = CopyFolder.Length > 0 ? FromCopy(CopyFolder, setup)
             : setup is { Authority.Length: > 0 }
                 ? new(ClusterAuthority.Parse(setup.Authority), "from the archive; clients keep their files")
-            : from.SpareCas is { } spare ? new(spare, "not in the backup")
+            : Spare is { } spare ? new(spare, "not in the backup")
             : throw new BootException(
-                !from.IsArchive ? "a snapshot has no CAs"
-                : setup is null ? $"{from.Source} has no CAs: they were deleted, or its cluster was unmanaged or ran an earlier release"
-                : $"{from.Source} has no CAs, because it is not encrypted",
+                ArchiveUrl is null ? "a snapshot has no CAs"
+                : setup is null ? $"{ArchiveUrl} has no CAs: they were deleted, or its cluster was unmanaged or ran an earlier release"
+                : $"{ArchiveUrl} has no CAs, because it is not encrypted",
                 $"add --ca-from with your copy of a member's ca folder; or {NewOnes}");
         using X509Certificate2 ca = kept.Authority.Trusted[^1].Client.ReadCertificate();
-        if (TimeProvider.System.GetUtcNow() is var now && !ca.IsValidAt(now))
+        if (clock.GetUtcNow() is var now && !ca.IsValidAt(now))
         {
             throw new BootException(
                 $"the cluster's CA is valid from {ca.Start():u} to {ca.End():u}, and this machine's clock says {now:u}",

@@ -1,25 +1,32 @@
-using Etcd.Enrollment.Access;
+using System.Text;
+using Etcd.Foundation;
 using Etcd.Pki.Managed;
 using Etcd.Protocol.Auth;
 using Etcd.Protocol.Joining;
 using Etcd.Store.Auth;
 using Google.Protobuf;
 
-namespace Etcd.Enrollment.Archiving;
+namespace Etcd.Restoring.Job;
 
 /// <summary>How the clients have changed since a restored moment.</summary>
 /// <param name="Removed">They stay removed.</param>
 /// <param name="Added">They are not restored: the operator may be going back to get rid of one.</param>
-internal sealed record LaterClients(IReadOnlyList<string> Removed, IReadOnlyList<string> Added)
+/// <param name="Checksum">Identifies the changes that were made to the restored users and roles; null if none were needed.</param>
+internal sealed record LaterClients(IReadOnlyList<string> Removed, IReadOnlyList<string> Added, uint? Checksum)
 {
     /// <summary>Removes the users that the cluster has removed since, and gives the others the keys that they had last.</summary>
     /// <param name="restored">Of a member that has not started yet.</param>
     public static LaterClients Apply(AuthStore restored, ArchivedSetup newest)
     {
-        ClientRole[] then = [.. ReplicatedList.ClientsIn(restored.Current)];
+        AuthView auth = restored.Current;
+        ClientRole[] then = [.. auth.Users.Select(static user => ClientRole.Of(user.Key, user.Value.Roles)).OfType<ClientRole>()];
         ClientRole[] last = [.. newest.ClientRoles.Select(ClientRole.Parse).OfType<ClientRole>()];
         // The clients of an adopted CA are plain users.
-        string[] removed = [.. restored.Current.Users.Keys.Except(newest.Users).Except(["root"]).Union(NamesOf(then.Except(last)))];
+        string[] removed = [.. auth.Users.Keys.Except(newest.Users).Except(["root"]).Union(NamesOf(then.Except(last)))];
+        string[] added = NamesOf(last.Except(then));
+        IEnumerable<Permission> lines = auth.Roles.GetValueOrDefault(IssuedList.RoleName)?.KeyPermission ?? [];
+        if (removed.Length == 0 && lines.Select(static line => line.Key.ToStringUtf8()).SequenceEqual(newest.List))
+            return new LaterClients([], added, Checksum: null);
         foreach (string user in removed)
             restored.DeleteUser(user);
         foreach (ClientRole role in then.Except(last))
@@ -32,8 +39,9 @@ internal sealed record LaterClients(IReadOnlyList<string> Removed, IReadOnlyList
             restored.GrantPermission(
                 IssuedList.RoleName, new Permission { PermType = Permission.Types.Type.Read, Key = ByteString.CopyFromUtf8(line) });
         }
-        string[] added = NamesOf(last.Except(then));
-        return new LaterClients([.. removed.Except(added).Order(StringComparer.Ordinal)], added);
+        IEnumerable<string> changes = removed.Order(StringComparer.Ordinal).Concat(NamesOf(then.Except(last))).Concat(newest.List);
+        uint checksum = Crc32C.Compute(Encoding.UTF8.GetBytes(string.Join('\n', changes)));
+        return new LaterClients([.. removed.Except(added).Order(StringComparer.Ordinal)], added, checksum);
     }
 
     private static string[] NamesOf(IEnumerable<ClientRole> clients) =>

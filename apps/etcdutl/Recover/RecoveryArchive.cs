@@ -1,0 +1,51 @@
+using Etcd.Archive;
+using Etcd.Archive.Format;
+using Etcd.Archive.Stores;
+using Etcd.Cli;
+using Etcd.Offline;
+using Etcd.Offline.Recover;
+using Etcd.Restoring;
+using Etcd.Restoring.Job;
+using Etcd.Settings;
+using Etcdutl.Restore;
+
+namespace Etcdutl.Recover;
+
+/// <summary>Finds the archive that <c>recover</c> compares with the survivor.</summary>
+internal static class RecoveryArchive
+{
+    public const string Ignore = "ignore-archive", Timeline = "timeline";
+
+    private const string Url = MemberSettings.ArchiveUrl, Variable = "ETCD_ARCHIVE_URL";
+
+    public static Flag[] Flags() =>
+    [
+        Flag.Text(Url, "", $"The cluster's archive (default: that of the member's settings, or ${Variable})"),
+        Flag.Number(Timeline, 0, "The cluster's timeline in that archive, if the command asks for it"),
+        Flag.Bool(Ignore, value: false, "Use the survivor's data alone, and lose the writes that only the archive has"),
+    ];
+
+    /// <returns>Null if the cluster has no archive, or the operator goes on without it.</returns>
+    /// <exception cref="OfflineException">The cluster has an archive, and nothing says where.</exception>
+    public static IObjectStore? Open(Invocation invocation, RestoredMember? own, SurvivorDirectory survivor)
+    {
+        if (invocation.Flags.IsOn(Ignore))
+            return null;
+        Terminal terminal = invocation.Terminal;
+        Claim? claim = ArchiveComparison.ClaimOf(survivor, Invocation.Files);
+        string?[] given = [invocation.Flags.Text(Url), own?.ArchiveUrl, terminal.Environment.GetValueOrDefault(Variable)];
+        if ((given.FirstOrDefault(static each => !string.IsNullOrEmpty(each)) ?? FindOnThisMachine(terminal, claim)) is not { } url)
+        {
+            return claim?.Timeline is null && !invocation.Flags.IsChanged(Timeline) ? null : throw new OfflineException(
+                "nothing was changed: this cluster has an archive, which may have later writes than the survivor, and its URL is not known",
+                $"add --{Url} URL, or set {Variable}. {ArchiveComparison.WithoutArchive}");
+        }
+        LocalMember.UseVariables(own?.Variables, terminal);
+        LocalMember.UseVariables(LocalMember.FindWriterOf(url, terminal)?.Variables, terminal);
+        return ObjectStores.Open(url);
+    }
+
+    /// <summary>The archive of this machine's member, if the survivor has written to the same URL.</summary>
+    private static string? FindOnThisMachine(Terminal terminal, Claim? claim) =>
+        claim?.UrlHash is { } hash && LocalMember.Find(terminal)?[Url] is { } url && Claim.HashOf(url) == hash ? url : null;
+}

@@ -1,0 +1,24 @@
+using Etcd.Cli;
+using Etcd.Encryption;
+using Etcd.Foundation.Files;
+using Etcd.Restoring;
+using Etcd.Restoring.Job;
+using Etcd.Settings;
+
+namespace Etcdutl.Restore;
+
+/// <summary>The result of a <see cref="RestoreJob"/> that <c>restore</c> or <c>recover</c> has run to its end.</summary>
+/// <param name="Owner">The owner of the new files; null if that is the user who runs the command.</param>
+/// <param name="Asides">The folders that have the old data.</param>
+internal sealed record FinishedRestore(RestoreReport Report, FileOwner? Owner, IReadOnlyList<string> Asides)
+{
+    public static async Task<FinishedRestore> RunAsync(CommandRun run, RestoreJobRequest request, Keyring keys, ServiceUnit? unit)
+    {
+        FileOwner? placeOwner = DataOwner.OfPlace(request.DataDirectory);
+        using var progress = new ProgressLine(run.Terminal, TimeProvider.System);
+        using RestoreJob job = new ShownProgress(progress).NewJob(request, keys);
+        RestoreReport report = await job.PrepareAsync(run.Interrupted);
+        FileOwner? owner = DataOwner.Choose(unit, job.OldMember, placeOwner);
+        return new FinishedRestore(report, owner, job.Complete(owner));
+    }
+}

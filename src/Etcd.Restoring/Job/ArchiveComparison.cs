@@ -1,0 +1,128 @@
+using Etcd.Archive;
+using Etcd.Archive.Format;
+using Etcd.Archive.Reading;
+using Etcd.Archive.Recovery;
+using Etcd.Encryption;
+using Etcd.Foundation.Files;
+using Etcd.Offline;
+using Etcd.Offline.Recover;
+using Etcd.Pki.Text;
+using Etcd.Store.AtRest;
+
+namespace Etcd.Restoring.Job;
+
+/// <summary>How a survivor's log relates to its cluster's archive. Making the comparison reads only headers, and needs no key.</summary>
+/// <param name="Own">The timeline of the survivor's cluster; null if the archive has none.</param>
+/// <param name="Plan">The replay of the archive's newest moment; null unless the archive has entries that the survivor lacks.</param>
+/// <param name="HighestRevision">The highest revision of any timeline, which clients may have seen.</param>
+/// <param name="IsForeign">The archive is another cluster's, so the recovered cluster must not write to it.</param>
+internal sealed record ArchiveComparison(Timeline? Own, RecoveryPlan? Plan, long HighestRevision, bool IsForeign)
+{
+    public const string WithoutArchive = "To go on with the survivor's data alone, and lose any later writes, add --ignore-archive";
+
+    /// <returns>Null if the source names no archive.</returns>
+    /// <exception cref="OfflineException">The archive may have later writes, and they cannot be taken without the operator.</exception>
+    public static async Task<ArchiveComparison?> MakeAsync(SurvivorSource source, IFileSystem files, CancellationToken cancellationToken)
+    {
+        if (source.Archive is not { } store)
+            return null;
+        try
+        {
+            return await CompareAsync(source, store, ClaimOf(source.Directory, files), cancellationToken);
+        }
+        catch (ArchiveException failure)
+        {
+            throw Unreadable(failure);
+        }
+    }
+
+    public static Claim? ClaimOf(SurvivorDirectory directory, IFileSystem files) =>
+        Claim.Read(files, Path.Combine(directory.DataDirectory, MemberLayout.Member));
+
+    /// <summary>Explains a failure of the archive, or of its key, to the operator of a recovery.</summary>
+    public static OfflineException Unreadable(Exception failure) => Stop(
+        $"the archive may have later writes than the survivor, and cannot be read: {failure.Message}",
+        failure switch
+        {
+            KeyException key => key.Fix,
+            ArchiveException { Error: ArchiveError.Unavailable } outage => outage.Fix,
+            _ => "`etcdutl archive list URL` shows what it can still restore; if that is later, use `etcdutl restore URL --rev N`",
+        });
+
+    private static OfflineException Stop(string cause, string fix) => new($"nothing was changed: {cause}", $"{fix}. {WithoutArchive}");
+
+    private static async Task<ArchiveComparison> CompareAsync(
+        SurvivorSource source, IObjectStore store, Claim? claim, CancellationToken cancellationToken)
+    {
+        IReadOnlyList<Timeline> all = await Timeline.ReadAllAsync(store, cancellationToken);
+        if (FindOwn(source, store, all, claim) is not { } own)
+        {
+            // A restored cluster may be lost before it has begun its timeline.
+            return new ArchiveComparison(Own: null, Plan: null, 0, IsForeign: all.Count > 0 && claim is not { Timeline: null });
+        }
+        int number = own.Name.Number;
+        string restore = $"etcdutl restore {ShellWord.Quote(store.Url)} --timeline";
+        if (source.Timeline is null && all.LastOrDefault(each => each.Name.Number > number && !IsClaimed(each, claim)) is { } later)
+        {
+            throw Stop(
+                $"this cluster has already been restored or recovered: it wrote {Describe(own)}, and the archive has {Describe(later)}",
+                $"if that cluster runs, add this machine to it. If it is lost too, take its data: {restore} {later.Name.Number}. "
+                + $"If it was only a drill, add --timeline {number}");
+        }
+        var log = new SurvivorLog(source.Directory);
+        bool? isSame = await log.SharesHistoryAsync(own, cancellationToken);
+        if (isSame == false)
+        {
+            throw Stop(
+                $"the survivor and the archive's {Describe(own)} have different writes, so one of them is a copy or another cluster",
+                $"to take the archive's data: {restore} {number}");
+        }
+        if (own.End.Damage is { } damage)
+            throw damage;
+        var comparison = new ArchiveComparison(own, Plan: null, RestorePoint.HighestRevisionOf(all), IsForeign: false);
+        if (!log.LacksEntriesOf(own))
+            return comparison;
+        // Clusters that are founded with the same flags have the same id.
+        if (isSame is null && source.Timeline is null && !IsClaimed(own, claim))
+        {
+            throw Stop(
+                $"the archive's {Describe(own)} is ahead of the survivor, and only the cluster id shows that they belong together",
+                $"to take its writes, add --timeline {number}");
+        }
+        if (source.Directory.IsEncrypted && own.Head.EncryptedSince is null)
+        {
+            throw Stop(
+                $"the survivor is encrypted, and the archive's later {Describe(own)} is not, so it may be forged",
+                $"if you trust it: {restore} {number}");
+        }
+        return comparison with { Plan = await new RecoveryPlanner(store, all).PlanAsync(new() { Timeline = number }, cancellationToken) };
+    }
+
+    private static Timeline? FindOwn(SurvivorSource source, IObjectStore store, IReadOnlyList<Timeline> all, Claim? claim)
+    {
+        ulong clusterId = source.Directory.Survivor!.ClusterId;
+        Timeline[] ofCluster = [.. all.Where(each => each.Name.ClusterId == clusterId)];
+        if (source.Timeline is { } named)
+        {
+            return ofCluster.FirstOrDefault(each => each.Name.Number == named) ?? throw Stop(
+                $"{store.Url} has no timeline {named} of the survivor's cluster {clusterId:x}",
+                $"see its timelines: etcdutl archive list {ShellWord.Quote(store.Url)}");
+        }
+        // --force-new-cluster keeps the cluster id, and leaves the timelines up to the former one.
+        Timeline? own = ofCluster.Where(each => IsClaimed(each, claim)).MaxBy(static each => each.Head.LastIndex)
+            ?? ofCluster.Reverse().TakeWhile(each => each.Name != claim?.Former).FirstOrDefault();
+        // An empty hash marks a timeline that may never have been created.
+        return own is null && claim is { Timeline: { } missing, UrlHash: not "" }
+            ? throw Stop(
+                $"the survivor's cluster has archived timeline {missing.Number}, and {store.Url} "
+                    + (all.Count == 0 ? "is empty" : "holds the archive of another cluster"),
+                "mount the archive's share, or give the right --archive-url")
+            : own;
+    }
+
+    private static bool IsClaimed(Timeline timeline, Claim? claim) => claim?.Timeline is { } claimed
+        && (timeline.Name == claimed || timeline.Head.Lost == claimed || claim.Earlier?.Contains(timeline.Name) == true);
+
+    private static string Describe(Timeline timeline) => $"timeline {timeline.Name.Number} (cluster {timeline.Name.ClusterId:x}, "
+        + $"up to revision {timeline.Head.Mark.Revision} at {TypedTime.Print(timeline.Head.Mark.Time, TimeZoneInfo.Utc)})";
+}

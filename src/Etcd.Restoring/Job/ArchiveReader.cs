@@ -1,0 +1,92 @@
+using Etcd.Archive;
+using Etcd.Archive.Format;
+using Etcd.Archive.Reading;
+using Etcd.Archive.Recovery;
+using Etcd.Protocol.Joining;
+using Etcd.Store.AtRest;
+
+namespace Etcd.Restoring.Job;
+
+/// <summary>Reads a moment of an archive, without the clients that were removed after it.</summary>
+internal sealed class ArchiveReader(ArchiveMoment source, RestoreContext context) : ISourceReader
+{
+    private readonly RestorePoint? _pinned = source.Point is null ? null : RestorePoint.Parse(source.Point);
+    private IReadOnlyList<Timeline> _timelines = [];
+    private RecoveryPlan? _plan;
+    private NewestSetup? _setup;
+
+    private RecoveryTarget Moment => _pinned is null ? source.Moment : new() { Timeline = _pinned.Timeline, Index = _pinned.Index };
+
+    public async Task<ArchivedSetup?> OpenAsync(CancellationToken cancellationToken)
+    {
+        _timelines = await ArchiveReplay.ReadTimelinesAsync(source.Store, cancellationToken);
+        if (_pinned is not null && (Find(_pinned.Timeline) is not { } timeline || _pinned.Print(timeline.Name.Id) != source.Point))
+        {
+            throw new ArchiveException(
+                ArchiveError.Rejected, $"--point {source.Point} is not a point of {source.Store.Url}",
+                "copy the whole command from the output of the first member's restore");
+        }
+        // The timeline that the other members have begun is written, as it should be.
+        if (context.Request is { RequiresSilentArchive: false, IsCopy: false })
+            ArchiveActivity.WarnIfRecent(_timelines.LastOrDefault(each => each.Name.Number != _pinned?.NextTimeline), context);
+        _plan = await new RecoveryPlanner(source.Store, _timelines).PlanAsync(Moment, cancellationToken);
+        _setup = context.Request.RevivesClients ? null : await FindSetupAsync(_plan.Timeline, cancellationToken);
+        return _setup?.Content;
+    }
+
+    public async Task<SourceData> ReadAsync(Draft draft, CancellationToken cancellationToken)
+    {
+        Timeline timeline = _plan!.Timeline;
+        if (context.Request.ComparesOldData && Moment.Timeline is null && draft.Replacement.OldMember is { } old)
+            CheckIsOwn(timeline, old);
+        ReplayedState state = await context.Replay.RunAsync(_plan, draft.Database, source.AllowsPlain, cancellationToken);
+        (ulong index, TimelineName name) = (state.Index, timeline.Name);
+        (StoredContent content, LaterClients? later) = draft.Close(state, _setup?.IfAfter(timeline, index));
+        ClientEdit? edit = later?.Checksum is { } checksum ? new(_setup!.Stored.Header.Timeline.Number, checksum) : null;
+        RestorePoint point = _pinned ?? RestorePoint.After(_timelines, name.Number, index, context.Request.Bump) with { Clients = edit };
+        if (point.Clients != edit)
+        {
+            throw new ArchiveException(
+                ArchiveError.Rejected, "the archive's list of clients has changed since the first member was restored",
+                "stop all old members, and restore all members again. If the restored cluster already serves, add this member to it");
+        }
+        return new SourceData(content, state.V2, point.Revision, point.Token(name.Id), $"timeline {name.Number}")
+        {
+            Claim = Claim.RestoredFrom(source.Store.Url, name, _timelines[^1].End.Head),
+            Index = index,
+            Plan = _plan,
+            Timelines = _timelines,
+            Point = point.Print(name.Id),
+            LaterClients = later,
+        };
+    }
+
+    private Timeline? Find(int? number) => _timelines.FirstOrDefault(each => each.Name.Number == number);
+
+    private async Task<NewestSetup?> FindSetupAsync(Timeline restored, CancellationToken cancellationToken)
+    {
+        if (_pinned is not null)
+            return Find(_pinned.Clients?.Timeline) is { } used ? await NewestSetup.FindAsync(used, [], context, cancellationToken) : null;
+        // An operator who names a timeline may be rejecting the later ones.
+        NewestSetup? setup = await NewestSetup.FindAsync(restored, Moment.Timeline is null ? _timelines : [], context, cancellationToken);
+        if (setup?.Stored.Header.Timeline is { } found && found != _timelines[^1].Name)
+        {
+            context.Warn($"the CAs and clients are those at the end of timeline {found.Number}. "
+                + "Repeat each removal of a client and each rotation, also for stolen keys, that a later timeline has seen");
+        }
+        return setup;
+    }
+
+    /// <summary>Rejects the timeline of a drill that ran while this member's cluster was down. No overlap in time shows that.</summary>
+    /// <param name="member">The folder of the data that is to be replaced.</param>
+    private void CheckIsOwn(Timeline wanted, string member)
+    {
+        TimelineName? claimed = Claim.Read(context.Files, member)?.Timeline;
+        if (_timelines.FirstOrDefault(each => each.Name == claimed) is { } own && own.Name.Number < wanted.Name.Number
+            && wanted.Head.Lost != claimed)
+        {
+            throw RecoveryPlanner.Fork(
+                $"this member has written timeline {own.Name.Number}, and another cluster timeline {wanted.Name.Number}", own, wanted);
+        }
+    }
+}

@@ -1,0 +1,124 @@
+using Etcd.Archive;
+using Etcd.Bolt;
+using Etcd.Cli;
+using Etcd.Encryption;
+using Etcd.Foundation;
+using Etcd.Foundation.Files;
+using Etcd.Offline;
+using Etcd.Offline.Restore;
+using Etcd.Protocol.Joining;
+using Etcd.Protocol.Raft;
+using Etcd.Store.Membership;
+
+namespace Etcd.Restoring.Job;
+
+/// <summary>Makes a member of a new cluster from an archive, a snapshot or a stopped member (docs/adr/0071-one-restore.md).</summary>
+/// <remarks><see cref="PrepareAsync"/> builds a draft and changes nothing else. <see cref="Complete"/> puts the draft in place. Disposing
+/// of the job before that deletes the draft. The job never writes to an archive. Its methods block, and have one caller.</remarks>
+internal sealed class RestoreJob(RestoreJobRequest request, IFileSystem files, Keyring keys, TimeProvider clock) : IDisposable
+{
+    private readonly List<string> _warnings = [];
+    private ISourceReader? _reader;
+    private ArchivedSetup? _setup;
+    private MemberReplacement? _replacement;
+    private bool _isPrepared;
+
+    /// <summary>Gets each warning of the report when it arises, so that a restore that fails shows its warnings too.</summary>
+    public Action<string>? Warned { get; init; }
+
+    public IProgress<ArchiveProgress>? Progress { get; init; }
+
+    /// <summary>The folder with the data that a prepared job replaces; null if there is none.</summary>
+    public string? OldMember => _replacement?.OldMember;
+
+    /// <summary>Gives every expected failure of a job one type. Its fix is empty if the request has to be corrected.</summary>
+    /// <returns>Null for any other exception.</returns>
+    public static OfflineException? Explain(Exception problem) => problem switch
+    {
+        OfflineException known => known,
+        ArchiveException archive => new(archive.Message, archive.Fix, archive),
+        KeyException key => new(key.Message, key.Fix, key),
+        CorruptException or BoltException => new(problem.Message, "the backup is damaged: use another copy", problem),
+        IOException or UnauthorizedAccessException => new(problem.Message, "check that file, and the free space of its disk", problem),
+        ExitException => new(problem.Message, cause: problem),
+        _ => null,
+    };
+
+    /// <summary>Opens the source, and writes nothing. Only a caller that must clear the data directory first needs to call it.</summary>
+    public async Task OpenAsync(CancellationToken cancellationToken)
+    {
+        _reader = request.Source.NewReader(new RestoreContext(request, files, keys, clock, Warn, Progress));
+        _setup = await _reader.OpenAsync(cancellationToken);
+        request.CheckSetup?.Invoke(_setup);
+    }
+
+    /// <summary>Builds the new member in a draft. The old member cannot start until the job is disposed of.</summary>
+    public async Task<RestoreReport> PrepareAsync(CancellationToken cancellationToken)
+    {
+        if (_reader is null)
+            await OpenAsync(cancellationToken);
+        long opened = clock.GetTimestamp();
+        _replacement = new MemberReplacement(files, request.DataDirectory, request.WalDirectory);
+        var restore = new MemberRestore(files, _replacement.Draft, cancellationToken) { Keys = keys };
+        SourceData data = await _reader!.ReadAsync(new Draft(_replacement, restore), cancellationToken);
+        if (request.ComparesOldData && _replacement.OldRevision is { } old)
+            CompareRevisions(old, data);
+        if (request.CheckOldMembersAsync is { } check)
+            await check(data.Content.Members, cancellationToken);
+        if (request is { RequiresSilentArchive: true, IsCopy: false, Source: ArchiveMoment archive })
+            await ArchiveActivity.RequireSilenceAsync(archive.Store, data.Timelines, opened, clock, cancellationToken);
+
+        IReadOnlyList<StoredMember> members = request.Members.Choose(data);
+        IEnumerable<ulong> replaced = request.KeepsMemberCertificates ? [] : data.Content.Members.Select(static member => member.Id);
+        restore.Removed = [.. data.Content.Removed.Union(replaced).Except(members.Select(static member => member.Id))];
+        restore.ClusterId = data.ClusterId;
+        MemberMetadata ids = restore.Write(members, request.Members.OwnName, data.RaisedRevision, data.V2, data.Content.Version);
+        // Without a claim, a cluster writes only to an archive that is empty.
+        if (!request.IsCopy)
+            data.Claim?.Write(files, _replacement.DraftMember);
+        cancellationToken.ThrowIfCancellationRequested();
+        _isPrepared = true;
+        return new RestoreReport(ids.ClusterId, ids.NodeId, data, _setup, _warnings);
+    }
+
+    /// <summary>Moves the old data aside and puts the draft in its place. The result is durable when this returns.</summary>
+    /// <param name="owner">The user who gets the new files; null leaves them with this process's user.</param>
+    /// <returns>The folders that have the old data.</returns>
+    public IReadOnlyList<string> Complete(FileOwner? owner = null)
+    {
+        Invariant.Holds(_isPrepared, "only a prepared restore can be completed");
+        return _replacement!.Complete(clock.GetUtcNow(), path => owner?.Take(path));
+    }
+
+    public void Dispose()
+    {
+        (_reader as IDisposable)?.Dispose();
+        _replacement?.Dispose();
+    }
+
+    private void Warn(string warning)
+    {
+        _warnings.Add(warning);
+        Warned?.Invoke(warning);
+    }
+
+    private void CompareRevisions(long old, SourceData data)
+    {
+        // Clients that saw a higher revision would miss every change up to it.
+        if (old > data.RaisedRevision)
+        {
+            string ifJoined = request.Source is not ArchiveMoment { Point: not null } ? ""
+                : "if it has already run in the restored cluster, replace it with `etcdctl member remove` and `add`. Otherwise ";
+            throw new OfflineException(
+                $"this member's present data has revision {old}, and the restored cluster would continue at {data.RaisedRevision}",
+                $"{ifJoined}restore all members, the first one with --bump-revision {RestorePoint.Raise(old, RestorePoint.UsualBump)}");
+        }
+        // A round revision is that of an earlier restore, after which nothing was written.
+        if (request.Source is ArchiveMoment { Point: null, Moment: { Revision: null, Time: null, Timeline: null } }
+            && old > data.Content.Revision && old % RestorePoint.UsualBump != 0)
+        {
+            Warn($"the archive ends at revision {data.Content.Revision}, and this member's old data at revision {old}. "
+                + "To keep those later writes, move the old data back before you start the member, and use `etcdutl recover`");
+        }
+    }
+}

@@ -1,0 +1,35 @@
+using Etcd.Protocol.Joining;
+using Etcd.Store.Membership;
+
+namespace Etcd.Restoring.Job;
+
+/// <summary>What a <see cref="RestoreJob"/> is to do. Each difference between its callers is a field here or in the source.</summary>
+internal sealed record RestoreJobRequest(RestoreSource Source, string DataDirectory, NewMembers Members)
+{
+    /// <summary>The directory of the log; empty if the log is in the data directory.</summary>
+    public string WalDirectory { get; init; } = "";
+
+    /// <summary>The revision rises by at least this much.</summary>
+    public long Bump { get; init; } = RestorePoint.UsualBump;
+
+    /// <summary>The new cluster runs beside the original. It gets no claim on the archive, which the original may still write.</summary>
+    public bool IsCopy { get; init; }
+
+    /// <summary>The old members' ids are not marked as removed, because the new members use certificates that carry those ids.</summary>
+    public bool KeepsMemberCertificates { get; init; }
+
+    /// <summary>Clients and users that were removed after the restored moment come back.</summary>
+    public bool RevivesClients { get; init; }
+
+    /// <summary>The data that is replaced is of the same cluster, so the source must fit its timeline and its revision.</summary>
+    public bool ComparesOldData { get; init; }
+
+    /// <summary>Watches the source archive for up to 15 s, and fails if it grows. Otherwise a recent write only causes a warning.</summary>
+    public bool RequiresSilentArchive { get; init; }
+
+    /// <summary>Gets the source's set-up, or null, before any data is read. It throws to reject the source, as for missing CAs.</summary>
+    public Action<ArchivedSetup?>? CheckSetup { get; init; }
+
+    /// <summary>Gets the old cluster's members, and throws if one of them still runs. The job itself dials nobody.</summary>
+    public Func<IReadOnlyList<StoredMember>, CancellationToken, Task>? CheckOldMembersAsync { get; init; }
+}

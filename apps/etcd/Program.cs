@@ -1,6 +1,7 @@
 using System.Collections;
 using System.Runtime.InteropServices;
 using System.Text;
+using Etcd.App.Commands;
 using Etcd.Foundation;
 using Etcd.Foundation.FailPoints;
 using Etcd.Foundation.Files;
@@ -12,7 +13,6 @@ using Etcd.Hosting.Configuration;
 using Etcd.Hosting.DiscoveryServing;
 using Etcd.Hosting.Gateway;
 using Etcd.Hosting.GrpcProxying;
-using Etcd.Hosting.Setup;
 using Etcd.Hosting.Systemd;
 using Etcd.Server;
 using Etcd.Server.Boot;

@@ -1,10 +1,10 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Text;
+using Etcd.App.Commands;
 using Etcd.Client;
 using Etcd.Foundation.Logging;
 using Etcd.Hosting.Configuration;
-using Etcd.Hosting.Setup;
 using Etcd.Protocol.Joining;
 using Etcd.Protocol.Rpc;
 using Etcd.TestKit;

@@ -1,4 +1,4 @@
-using Etcd.Hosting.Setup;
+using Etcd.App.Commands;
 using Etcd.Server.Boot;
 using Etcd.TestKit;
 

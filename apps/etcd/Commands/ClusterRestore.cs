@@ -15,7 +15,7 @@ using Etcd.Restoring.Job;
 using Etcd.Server.Boot;
 using Etcd.Store.Membership;
 
-namespace Etcd.Hosting.Setup;
+namespace Etcd.App.Commands;
 
 /// <summary>The part of <c>etcd init</c> that <c>--from</c> adds (docs/adr/0062-the-worst-night.md). Everything that can be rejected
 /// happens in a draft.</summary>

@@ -11,7 +11,7 @@ using Etcd.Server.Boot;
 using Google.Protobuf;
 using Outcome = Etcd.Protocol.Joining.JoinResponse.Types.Outcome;
 
-namespace Etcd.Hosting.Setup;
+namespace Etcd.App.Commands;
 
 /// <summary><c>etcd join</c> (docs/adr/0054-init-and-join.md).</summary>
 internal sealed class JoinCommand(MemberPlan plan, CommandRun run)

@@ -2,7 +2,7 @@ using System.Net.Sockets;
 using Etcd.Server.Boot;
 using Etcd.Store.Membership;
 
-namespace Etcd.Hosting.Setup;
+namespace Etcd.App.Commands;
 
 /// <summary>Checks that no member of a lost cluster responds. The archive's silence does not show that: archiving may fail.</summary>
 internal static class LostCluster

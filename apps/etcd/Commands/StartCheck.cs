@@ -5,6 +5,7 @@ using Etcd.Archive.Stores;
 using Etcd.Encryption;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
+using Etcd.Hosting;
 using Etcd.Hosting.Configuration;
 using Etcd.Hosting.Health;
 using Etcd.Hosting.Listening;
@@ -12,7 +13,7 @@ using Etcd.Server.Boot;
 using Etcd.Server.Tokens;
 using static Etcd.Pki.Text.ShellWord;
 
-namespace Etcd.Hosting.Setup;
+namespace Etcd.App.Commands;
 
 /// <summary>Tries the key, the archive, the files and the ports of a member, with the user and the variables of this process.</summary>
 internal static class StartCheck

@@ -3,7 +3,7 @@ using Etcd.Archive.Format;
 using Etcd.Archive.Reading;
 using Etcd.Server.Boot;
 
-namespace Etcd.Hosting.Setup;
+namespace Etcd.App.Commands;
 
 /// <summary>The object in an archive that tells a second <c>etcd init --from</c> where the first has restored the cluster.</summary>
 /// <remarks>It counts until somebody writes to the archive. The archive's safety does not rest on it, but on the claim.</remarks>

@@ -8,7 +8,7 @@ using Etcd.Server.Boot;
 using Etcd.Settings;
 using CommandLine = Etcd.Hosting.Configuration.CommandLine;
 
-namespace Etcd.Hosting.Setup;
+namespace Etcd.App.Commands;
 
 /// <summary><c>etcd check</c>, which <c>init</c> and <c>join</c> run before they say "Start it".</summary>
 internal static class CheckCommand

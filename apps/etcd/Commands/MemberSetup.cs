@@ -10,7 +10,7 @@ using Etcd.Server.Boot;
 using Etcd.Server.Peers;
 using static Etcd.Pki.Text.ShellWord;
 
-namespace Etcd.Hosting.Setup;
+namespace Etcd.App.Commands;
 
 /// <summary>The steps that <c>etcd init</c> and <c>etcd join</c> share. Either can be killed at any point and repeated.</summary>
 /// <remarks>The record is written first, as "preparing", and last. A member does not start in between.</remarks>

@@ -8,7 +8,7 @@ using Etcd.Networking.Sockets;
 using Etcd.Server.Boot;
 using Etcd.Store.Membership;
 
-namespace Etcd.Hosting.Setup;
+namespace Etcd.App.Commands;
 
 /// <summary><c>etcd init</c> (docs/adr/0054-init-and-join.md).</summary>
 internal static class InitCommand

@@ -9,7 +9,7 @@ using Etcd.Server.Peers;
 using Etcd.Store.Membership;
 using Etcd.Tls;
 
-namespace Etcd.Hosting.Setup.Adopting;
+namespace Etcd.App.Commands.Adopting;
 
 /// <summary>The cluster of a member that is to be adopted. It is asked at its peer ports, which need no user.</summary>
 internal sealed record ExistingCluster(StoredMember Self, IReadOnlyList<StoredMember> Others)

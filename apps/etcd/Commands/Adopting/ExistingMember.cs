@@ -8,7 +8,7 @@ using Etcd.Server.Boot;
 using Etcd.Settings;
 using CommandLine = Etcd.Hosting.Configuration.CommandLine;
 
-namespace Etcd.Hosting.Setup.Adopting;
+namespace Etcd.App.Commands.Adopting;
 
 /// <summary>A member that somebody else has set up: its settings, and the place where one more can go.</summary>
 internal sealed class ExistingMember

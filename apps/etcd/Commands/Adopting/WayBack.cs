@@ -6,7 +6,7 @@ using Etcd.Pki.Managed;
 using Etcd.Server.Boot;
 using Etcd.Settings;
 
-namespace Etcd.Hosting.Setup.Adopting;
+namespace Etcd.App.Commands.Adopting;
 
 /// <summary><c>etcd adopt --undo</c>: the member uses the files of its TLS flags again, if the other members will accept those.</summary>
 internal static class WayBack

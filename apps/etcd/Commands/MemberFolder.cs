@@ -6,7 +6,7 @@ using Etcd.Pki.Cluster;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Managed;
 
-namespace Etcd.Hosting.Setup;
+namespace Etcd.App.Commands;
 
 /// <summary>The files of one member: those that <c>pki up</c> writes for it, with the CAs and root's certificate beside them.</summary>
 /// <remarks><code>

@@ -7,7 +7,7 @@ using Etcd.Pki.Files;
 using Etcd.Server.Boot;
 using Etcd.Settings;
 
-namespace Etcd.Hosting.Setup;
+namespace Etcd.App.Commands;
 
 /// <summary>A member's environment file or config file, which need not exist yet. A change keeps every line of the operator's.</summary>
 /// <remarks>A name is that of a flag, or of one of <see cref="ServiceVariables"/>.</remarks>

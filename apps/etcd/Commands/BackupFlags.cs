@@ -3,7 +3,7 @@ using Etcd.Cli;
 using Etcd.Restoring;
 using Etcd.Restoring.Job;
 
-namespace Etcd.Hosting.Setup;
+namespace Etcd.App.Commands;
 
 /// <summary>What <c>etcd init</c> was told about a backup.</summary>
 /// <param name="Source">An archive's URL, or a snapshot file.</param>

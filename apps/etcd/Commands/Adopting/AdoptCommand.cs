@@ -17,7 +17,7 @@ using Etcd.Server.Boot;
 using Etcd.Settings;
 using static Etcd.Pki.Text.ShellWord;
 
-namespace Etcd.Hosting.Setup.Adopting;
+namespace Etcd.App.Commands.Adopting;
 
 /// <summary><c>etcd adopt</c> (docs/adr/0063-adopt.md). The setting is written last, so it can be killed and repeated.</summary>
 internal sealed class AdoptCommand(ExistingMember member, CommandRun run)

@@ -6,7 +6,7 @@ using Etcd.Hosting.Configuration;
 using Etcd.Hosting.Configuration.FlagTables;
 using static Etcd.Cli.OptionFlags<Etcd.Enrollment.Joining.MemberPlan>;
 
-namespace Etcd.Hosting.Setup;
+namespace Etcd.App.Commands;
 
 /// <summary>The flags with which <c>etcd init</c> and <c>etcd join</c> describe the member.</summary>
 internal static class PlanFlags

@@ -1,13 +1,14 @@
+using Etcd.App.Commands.Adopting;
 using Etcd.Bolt;
 using Etcd.Cli;
 using Etcd.Cryptography;
 using Etcd.Foundation;
-using Etcd.Hosting.Setup.Adopting;
+using Etcd.Hosting;
 using Etcd.Offline;
 using Etcd.Server.Boot;
 using Etcd.Settings;
 
-namespace Etcd.Hosting.Setup;
+namespace Etcd.App.Commands;
 
 /// <summary>Runs <c>etcd init</c>, <c>join</c>, <c>adopt</c> and <c>check</c>, and gives each failure its fix.</summary>
 internal static class SetupCommand

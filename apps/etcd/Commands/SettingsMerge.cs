@@ -7,7 +7,7 @@ using Etcd.Pki.Files;
 using Etcd.Settings;
 using Google.Protobuf;
 
-namespace Etcd.Hosting.Setup;
+namespace Etcd.App.Commands;
 
 /// <summary>Adds a member's settings to its file. What the command was told replaces what the file has; that counts before the cluster's
 /// settings, and those before the defaults.</summary>

@@ -9,7 +9,7 @@ using Etcd.Pki.Managed;
 using Etcd.Pki.Pem;
 using Etcd.Server.Boot;
 
-namespace Etcd.Hosting.Setup.Adopting;
+namespace Etcd.App.Commands.Adopting;
 
 /// <summary>Finds the CAs that have issued a member's certificates, and their keys.</summary>
 internal static class ExistingCas

@@ -8,7 +8,7 @@ using Etcd.Pki.Files;
 using Etcd.Settings;
 using static Etcd.Pki.Text.ShellWord;
 
-namespace Etcd.Hosting.Setup;
+namespace Etcd.App.Commands;
 
 /// <summary>Makes packaging/etcd.service run the member of a <see cref="MemberFolder"/>.</summary>
 internal static class PackagedService

@@ -1,6 +1,6 @@
 using Etcd.Server.Boot;
 
-namespace Etcd.Hosting.Setup;
+namespace Etcd.App.Commands;
 
 /// <summary>What <c>etcd check</c> has found, as lines for the operator. A member starts in spite of warnings.</summary>
 internal sealed record CheckReport(string Problems = "", string Warnings = "")

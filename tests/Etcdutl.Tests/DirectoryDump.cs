@@ -20,7 +20,7 @@ internal static class DirectoryDump
 
     public static string[] Database(string path) => Database(RealFileSystem.Instance, path);
 
-    private static string[] Database(IFileSystem files, string path)
+    public static string[] Database(IFileSystem files, string path)
     {
         List<string> lines = [];
         using BoltDatabase database = BoltDatabase.Open(files, path, new BoltOptions { ReadOnly = true, InitialMapBytes = 0 });

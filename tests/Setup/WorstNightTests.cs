@@ -28,6 +28,10 @@ public sealed class WorstNightTests
         await site.FailAsync($"{Restore} --encryption-key file:other", "wrong encryption key");
         await site.FailAsync($"{Restore} --encryption-key file:recovery.pem", "a key for daily use");
         Assert.Empty(Directory.GetFileSystemEntries(site.PathOf("a")));
+        await RestoreTwoMembersAsync(site);
+        // This one fails after it has reserved the archive.
+        await site.RunAsync("mkdir y && touch y/shared");
+        await site.FailAsync("etcd init --name y --address $NET.8 --dir y --from $URL $KEY", "y/shared");
         await site.RunAsync($"{Restore} $KEY", "Restored revision 3 ");
         await site.FailAsync("etcd init --name x --address $NET.9 --dir x --from $URL $KEY", "already been restored");
         await site.FailAsync($"{Restore} $KEY", "does not overwrite");
@@ -48,6 +52,21 @@ public sealed class WorstNightTests
         await site.RunAsync("cat b/etcd.yaml", "max-txn-ops: 500", "/other'\n", "b/shared/encryption-recovery-key");
         await site.UntilAsync(As("b", "archive status"), "timeline 2\nstatus   healthy");
         await site.FailAsync("etcdutl archive verify $URL --encryption-key file:other", "replayed the newest", "wrong encryption key");
+    }
+
+    private static async Task RestoreTwoMembersAsync(Machines site)
+    {
+        const string First = "etcdutl restore $URL $KEY --rev 2 --data-dir p --name p --initial-cluster p=http://p:1,q=http://q:1";
+        static string ClusterIn(string report) =>
+            report.Split('\n').Single(static line => line.StartsWith("  cluster ", StringComparison.Ordinal));
+
+        string first = await site.RunAsync($"{First} | tee report", "still removed: gone, plain");
+        string second = await site.RunAsync("grep -e --point report | sh", "still removed: gone, plain");
+        string revived = await site.RunAsync($"{First} --revive-clients", "gone");
+        Assert.DoesNotContain("still removed", revived, StringComparison.Ordinal);
+
+        Assert.Equal(ClusterIn(first), ClusterIn(second));
+        Assert.NotEqual(ClusterIn(first), ClusterIn(revived));
     }
 
     private static async Task ChangeClientsAndCasAsync(Machines site)

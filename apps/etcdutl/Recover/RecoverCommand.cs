@@ -70,7 +70,7 @@ internal static class RecoverCommand
         StoredMember self = ChooseSelf(survivors, source, target);
         string among = all.Any(static each => each.IsDamaged) ? " of those with a sound database" : "";
         output.WriteLine($"{RecoveryText.Printable(chosen.Title)} has the freshest log{among}.");
-        using IObjectStore? archive = RecoveryArchive.Open(invocation, survivors.Own, source);
+        using IObjectStore? archive = RecoveryArchive.Open(invocation, survivors, source);
         var from = new SurvivorSource(source)
         {
             HighestRevision = all.Max(static each => each.Revision),
@@ -102,6 +102,8 @@ internal static class RecoverCommand
             progress.Print(line);
         if (invocation.Flags.IsOn(RecoveryArchive.Ignore))
             progress.Print("  archive    not compared: writes that only the archive has are lost");
+        else if (archive is null && ArchiveComparison.ClaimOf(source.Directory, Invocation.Files)?.Timeline is not null)
+            progress.Print("  archive    not compared: if these directories are older copies, add --archive-url to get the later writes");
     }
 
     private static async Task UndoInterruptionsAsync(Invocation invocation, SurvivorSet survivors)

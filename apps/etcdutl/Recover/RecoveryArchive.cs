@@ -25,18 +25,19 @@ internal static class RecoveryArchive
         Flag.Bool(Ignore, value: false, "Use the survivor's data alone, and lose the writes that only the archive has"),
     ];
 
-    /// <returns>Null if the cluster has no archive, or the operator goes on without it.</returns>
-    /// <exception cref="OfflineException">The cluster has an archive, and nothing says where.</exception>
-    public static IObjectStore? Open(Invocation invocation, RestoredMember? own, SurvivorDirectory survivor)
+    /// <returns>Null if the recovery goes on without an archive.</returns>
+    /// <exception cref="OfflineException">The cluster has an archive that may be ahead, and nothing says where it is.</exception>
+    public static IObjectStore? Open(Invocation invocation, SurvivorSet survivors, SurvivorDirectory survivor)
     {
         if (invocation.Flags.IsOn(Ignore))
             return null;
-        Terminal terminal = invocation.Terminal;
+        (Terminal terminal, RestoredMember? own) = (invocation.Terminal, survivors.Own);
         Claim? claim = ArchiveComparison.ClaimOf(survivor, Invocation.Files);
         string?[] given = [invocation.Flags.Text(Url), own?.ArchiveUrl, terminal.Environment.GetValueOrDefault(Variable)];
         if ((given.FirstOrDefault(static each => !string.IsNullOrEmpty(each)) ?? FindOnThisMachine(terminal, claim)) is not { } url)
         {
-            return claim?.Timeline is null && !invocation.Flags.IsChanged(Timeline) ? null : throw new OfflineException(
+            bool mayBeAhead = claim?.Timeline is not null && !SurvivorChoice.HasEveryAcknowledgedWrite(survivor, survivors.All);
+            return !mayBeAhead && !invocation.Flags.IsChanged(Timeline) ? null : throw new OfflineException(
                 "nothing was changed: this cluster has an archive, which may have later writes than the survivor, and its URL is not known",
                 $"add --{Url} URL, or set {Variable}. {ArchiveComparison.WithoutArchive}");
         }

@@ -29,6 +29,12 @@ public static class SurvivorChoice
                 + "--force-new-cluster: it corrects what it can, and names the keys that are damaged");
     }
 
+    /// <summary>Whether the survivors prove that the chosen one lacks nothing. Old copies of their files prove nothing.</summary>
+    public static bool HasEveryAcknowledgedWrite(SurvivorDirectory chosen, IEnumerable<Survivor> all) =>
+        !chosen.HasUncommittedMembership && MeetEveryQuorum(
+            all.Where(static each => !each.HasLostEntries && !each.IsDamaged).Select(static each => each.MemberId),
+            [.. chosen.Members.Where(static member => !member.IsLearner).Select(static member => member.Id)]);
+
     /// <summary>Whether every quorum of the voters includes one of these members, so that one of their logs has each acknowledged
     /// write.</summary>
     public static bool MeetEveryQuorum(IEnumerable<ulong> memberIds, IReadOnlyCollection<ulong> voters) =>

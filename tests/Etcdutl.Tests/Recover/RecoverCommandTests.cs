@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json.Nodes;
+using Etcd.Archive.Format;
 using Etcd.Bolt;
 using Etcd.Foundation.Files;
 using Etcd.Offline;
@@ -230,6 +231,30 @@ public sealed class RecoverCommandTests : IDisposable
         Assert.DoesNotMatch("removal|archive", (await Tool.RunAsync("recover", m2)).Output);
     }
 
+    [Fact]
+    public async Task Recover_AMemberHasNoName_DoesNotUseItsIdAsOne()
+    {
+        (string m1, _, _) = Cluster();
+        var addition = new ConfChange(0, ConfChangeType.AddNode, 4, """{"id":4,"peerURLs":["http://d:1"]}"""u8.ToArray());
+        Append(m1, commits: true, new Entry(0, 0, EntryType.ConfChange, ConfChangeCodec.Encode(addition, WireDialect.Gogo)));
+
+        string said = (await Tool.RunAsync("recover", m1, "--yes")).Succeeded().Output;
+
+        Assert.Contains("member add NAME --learner --peer-urls http://d:1 ", said, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Recover_TheArchivesUrlIsUnknown_StopsUnlessTheSurvivorsHaveEveryWrite()
+    {
+        (string m1, string m2, _) = Cluster();
+        foreach (string data in new[] { m1, m2 })
+            (Claim.Restored with { Timeline = new TimelineName(1, "id", 1) }).Write(RealFileSystem.Instance, Path.Combine(data, "member"));
+
+        await AssertRejectedAsync("add --archive-url URL", "recover", m1, "--yes");
+
+        Assert.Contains("not compared", (await Tool.RunAsync("recover", m1, m2, "--yes")).Succeeded().Output, StringComparison.Ordinal);
+    }
+
     // etcd 3.5 does not store a promotion in its database. Counted by that, one of three voters would be one of two, and lose nothing.
     [Fact]
     public void Members_PromotedOrRejectedInTheLog_AreCountedByTheLog()
@@ -261,7 +286,7 @@ public sealed class RecoverCommandTests : IDisposable
     private static SurvivorDirectory Read(string data, string wal = "") =>
         SurvivorDirectory.Read(RealFileSystem.Instance, data, wal, Etcd.Encryption.Keyring.None, CancellationToken.None);
 
-    private static string[] Listing(string folder) =>
+    internal static string[] Listing(string folder) =>
     [
         .. new DirectoryInfo(folder).EnumerateFiles("*", SearchOption.AllDirectories)
             .Select(file => $"{Path.GetRelativePath(folder, file.FullName)} {file.Length} {file.LastWriteTimeUtc:O}")
@@ -284,7 +309,7 @@ public sealed class RecoverCommandTests : IDisposable
         Append(data, commits: false, new Entry(0, 0, EntryType.Normal, (byte[])[PutField, (byte)put.Length, .. put]));
     }
 
-    private static void Append(string data, bool commits, params Entry[] entries)
+    internal static void Append(string data, bool commits, params Entry[] entries)
     {
         MemberFolders folders = MemberFolders.Of(data);
         WalSnapshot start = StoppedMember.Read(RealFileSystem.Instance, folders, Etcd.Encryption.Keyring.None).Start;

@@ -1,0 +1,136 @@
+using Etcd.Archive;
+using Etcd.Archive.Format;
+using Etcd.Archive.Stores;
+using Etcd.Protocol.Raft;
+using Etcd.TestKit;
+using Etcdutl.Tests.Archive;
+
+namespace Etcdutl.Tests.Recover;
+
+/// <summary>A recovery uses the newest data that it can find, or stops and changes nothing.</summary>
+[Collection(StaleSurvivor.Name)]
+public sealed class RecoverArchiveTests(StaleSurvivor lost) : IDisposable
+{
+    private readonly TempDirectory _folder = new();
+
+    private string Data { get => field ??= StaleSurvivor.Copy(lost.Stale, _folder.Combine("data")); set; }
+
+    public void Dispose() => _folder.Dispose();
+
+    [Theory]
+    [InlineData("--config-file", "data-dir: {data}\narchive-url: {url}\n")]
+    [InlineData("--env-file", "ETCD_DATA_DIR={data}\nETCD_ARCHIVE_URL={url}\n")]
+    [InlineData("--unit", "[Service]\nExecStart=/usr/bin/etcd --data-dir {data} --archive-url {url}\n")]
+    public async Task Recover_TheArchiveOfItsSettingsIsAhead_TakesItsWrites(string flag, string text)
+    {
+        string settings = _folder.Combine("etcd.service");
+        File.WriteAllText(
+            settings, text.Replace("{data}", Data, StringComparison.Ordinal).Replace("{url}", lost.Url, StringComparison.Ordinal));
+
+        (await Tool.RunAsync("recover", flag, settings, "--yes")).Succeeded();
+
+        Assert.True(await HasLateKeyAsync());
+    }
+
+    [Fact]
+    public async Task Recover_ALongerLogThatALaterLeaderReplaced_TakesTheArchive()
+    {
+        AppendEmptyEntries(commits: false);
+
+        (await Tool.RunAsync(new Dictionary<string, string> { ["ETCD_ARCHIVE_URL"] = lost.Url }, "recover", Data, "--yes")).Succeeded();
+
+        Assert.True(await HasLateKeyAsync());
+    }
+
+    [Fact]
+    public async Task Recover_TheSurvivorIsAhead_KeepsItsWrites()
+    {
+        Data = StaleSurvivor.Copy(lost.Fresh, _folder.Combine("data"));
+
+        await RecoverAsync("has no write that this survivor lacks", "--archive-url", lost.EarlyUrl);
+
+        Assert.True(await HasLateKeyAsync());
+    }
+
+    [Fact]
+    public async Task Recover_TheArchiveCannotBeUsed_StopsUntilItIsIgnored()
+    {
+        string damaged = StaleSurvivor.Copy(lost.Archive, _folder.Combine("damaged"));
+        Array.ForEach(RecordedArchive.Objects(damaged, "parts"), RecordedArchive.Alter);
+
+        await AssertStopsAsync("cannot be read", $"--archive-url=file://{_folder.Combine("missing")}");
+        await AssertStopsAsync("is empty", $"--archive-url=file://{Directory.CreateDirectory(_folder.Combine("empty")).FullName}");
+        await AssertStopsAsync("was altered", $"--archive-url=file://{damaged}");
+        await AssertStopsAsync("has no timeline 7", "--archive-url", lost.Url, "--timeline=7");
+        AppendEmptyEntries(commits: true);
+        await AssertStopsAsync("have different writes", "--archive-url", lost.Url);
+
+        await RecoverAsync("not compared", "--ignore-archive");
+        Assert.False(await HasLateKeyAsync());
+    }
+
+    [Fact]
+    public async Task Recover_TheArchiveHasALaterTimeline_StopsUntilOneIsNamed()
+    {
+        string url = await BeginOtherTimelineAsync(StaleSurvivor.Copy(lost.Archive, _folder.Combine("archive")));
+
+        await AssertStopsAsync($"etcdutl restore {url} --timeline 2", "--archive-url", url);
+        await RecoverAsync("raised to 4000000000", "--archive-url", url, "--timeline=1");
+
+        Assert.True(await HasLateKeyAsync());
+    }
+
+    [Fact]
+    public async Task Recover_TheArchiveIsAnotherClusters_NeverGetsAClaimOnIt()
+    {
+        string url = await BeginOtherTimelineAsync(Directory.CreateDirectory(_folder.Combine("archive")).FullName);
+        string claim = Path.Combine(Data, "member", Claim.FileName);
+
+        await AssertStopsAsync("holds the archive of another cluster", "--archive-url", url);
+        File.Delete(claim);
+        await RecoverAsync("will not write to it", "--archive-url", url);
+
+        Assert.False(File.Exists(claim));
+    }
+
+    [Fact]
+    public async Task Restore_NewerDataIsInTheArchiveOrInTheMember_Warns()
+    {
+        string fresh = StaleSurvivor.Copy(lost.Fresh, _folder.Combine("fresh"));
+        var variables = new Dictionary<string, string> { ["ETCD_ARCHIVE_URL"] = lost.Url, ["ETCD_DATA_DIR"] = _folder.Combine("new") };
+
+        ToolResult ofSnapshot = await Tool.RunAsync(variables, "restore", $"{Data}/member/snap/db", "--skip-hash-check");
+        ToolResult ofArchive = await Tool.RunAsync("restore", lost.EarlyUrl, "--data-dir", fresh);
+
+        Assert.Contains($"the archive {lost.Url} at revision 3", ofSnapshot.Succeeded().Error, StringComparison.Ordinal);
+        Assert.Contains("old data at revision 3", ofArchive.Succeeded().Error, StringComparison.Ordinal);
+    }
+
+    private static async Task<string> BeginOtherTimelineAsync(string folder)
+    {
+        using IObjectStore store = ObjectStores.Open("file://" + folder);
+        using var writer = new ObjectWriter(store);
+        var mark = new Mark(10, 2_000_000_005, DateTimeOffset.UtcNow, DateTimeOffset.UtcNow);
+        await writer.CreateAsync(new ObjectNames(2).Segment(1), SegmentChain.Begin(2, 1, 1, mark, ""), default, CancellationToken.None);
+        return store.Url;
+    }
+
+    private void AppendEmptyEntries(bool commits) =>
+        RecoverCommandTests.Append(Data, commits, [.. Enumerable.Repeat(new Entry(0, 0, EntryType.Normal, Array.Empty<byte>()), 50)]);
+
+    private async Task<bool> HasLateKeyAsync() =>
+        (await Tool.RunAsync("dump", "db", Data, "key")).Succeeded().Output.Contains(StaleSurvivor.LateKey, StringComparison.Ordinal);
+
+    private async Task RecoverAsync(string said, params string[] flags) =>
+        Assert.Contains(said, (await Tool.RunAsync(["recover", Data, "--yes", .. flags])).Succeeded().Output, StringComparison.Ordinal);
+
+    private async Task AssertStopsAsync(string reason, params string[] flags)
+    {
+        string[] before = RecoverCommandTests.Listing(Data);
+        ToolResult result = await Tool.RunAsync(["recover", Data, "--yes", .. flags]);
+        Assert.Equal(1, result.ExitCode);
+        Assert.Contains(reason, result.Error, StringComparison.Ordinal);
+        Assert.Contains("--ignore-archive", result.Error, StringComparison.Ordinal);
+        Assert.Equal(before, RecoverCommandTests.Listing(Data));
+    }
+}

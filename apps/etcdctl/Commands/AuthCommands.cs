@@ -24,6 +24,11 @@ internal static class AuthCommands
     {
         RefuseArguments(invocation, "auth enable");
         EtcdClient client = await invocation.ConnectAsync();
+        await ArchiveWait.RevokeAsync(invocation, client, () => SwitchOnAsync(invocation, client));
+    }
+
+    private static async Task SwitchOnAsync(Invocation invocation, EtcdClient client)
+    {
         try
         {
             await client.Auth.EnableAsync(invocation.Interrupted);
@@ -35,7 +40,6 @@ internal static class AuthCommands
             await client.Auth.EnableAsync(invocation.Interrupted);
         }
         invocation.Terminal.Out.WriteLine("Authentication Enabled");
-        await ArchiveWait.AfterRevocationAsync(invocation, client);
     }
 
     private static async Task GrantRootAsync(EtcdClient client, CancellationToken cancellationToken)

@@ -42,8 +42,8 @@ internal static class RoleCommands
     {
         string role = OnlyRole(invocation, "delete");
         EtcdClient client = await invocation.ConnectAsync();
-        invocation.Printer.RoleDelete(role, await client.Auth.RoleDeleteAsync(role, invocation.Interrupted));
-        await ArchiveWait.AfterRevocationAsync(invocation, client);
+        await ArchiveWait.RevokeAsync(invocation, client, async () =>
+            invocation.Printer.RoleDelete(role, await client.Auth.RoleDeleteAsync(role, invocation.Interrupted)));
     }
 
     private static async Task GetAsync(Invocation invocation)
@@ -97,10 +97,12 @@ internal static class RoleCommands
             throw Invocation.BadArguments("role revoke-permission command requires role name and key [endkey] as its argument");
         KeyRange range = Range(invocation.Flags, [.. arguments.Skip(1)]);
         EtcdClient client = await invocation.ConnectAsync();
-        AuthRoleRevokePermissionResponse response =
-            await client.Auth.RoleRevokePermissionAsync(arguments[0], range.Key, range.End, invocation.Interrupted);
-        invocation.Printer.RoleRevokePermission(arguments[0], arguments[1], GoString.Decode(range.End.Span), response);
-        await ArchiveWait.AfterRevocationAsync(invocation, client);
+        await ArchiveWait.RevokeAsync(invocation, client, async () =>
+        {
+            AuthRoleRevokePermissionResponse response =
+                await client.Auth.RoleRevokePermissionAsync(arguments[0], range.Key, range.End, invocation.Interrupted);
+            invocation.Printer.RoleRevokePermission(arguments[0], arguments[1], GoString.Decode(range.End.Span), response);
+        });
     }
 
     private static string OnlyRole(Invocation invocation, string command) => invocation.Arguments.Count == 1

@@ -63,8 +63,8 @@ internal static class UserCommands
     {
         string user = OnlyUser(invocation, "delete");
         EtcdClient client = await invocation.ConnectAsync();
-        invocation.Printer.UserDelete(user, await client.Auth.UserDeleteAsync(user, invocation.Interrupted));
-        await ArchiveWait.AfterRevocationAsync(invocation, client);
+        await ArchiveWait.RevokeAsync(invocation, client, async () =>
+            invocation.Printer.UserDelete(user, await client.Auth.UserDeleteAsync(user, invocation.Interrupted)));
     }
 
     private static async Task GetAsync(Invocation invocation)
@@ -99,8 +99,10 @@ internal static class UserCommands
         string user = OnlyUser(invocation, "passwd");
         string password = ReadPassword(invocation, user);
         EtcdClient client = await invocation.ConnectAsync();
-        invocation.Printer.UserChangePassword(await client.Auth.UserChangePasswordAsync(user, password, invocation.Interrupted));
-        await ArchiveWait.AfterRevocationAsync(invocation, client);
+        await ArchiveWait.RevokeAsync(invocation, client, ChangeAsync, new EtcdCredentials(user, password));
+
+        async Task ChangeAsync() =>
+            invocation.Printer.UserChangePassword(await client.Auth.UserChangePasswordAsync(user, password, invocation.Interrupted));
     }
 
     private static async Task GrantRoleAsync(Invocation invocation)
@@ -114,8 +116,8 @@ internal static class UserCommands
     {
         (string user, string role) = UserAndRole(invocation, "revoke-role");
         EtcdClient client = await invocation.ConnectAsync();
-        invocation.Printer.UserRevokeRole(user, role, await client.Auth.UserRevokeRoleAsync(user, role, invocation.Interrupted));
-        await ArchiveWait.AfterRevocationAsync(invocation, client);
+        await ArchiveWait.RevokeAsync(invocation, client, async () =>
+            invocation.Printer.UserRevokeRole(user, role, await client.Auth.UserRevokeRoleAsync(user, role, invocation.Interrupted)));
     }
 
     private static string OnlyUser(Invocation invocation, string command) => invocation.Arguments.Count == 1

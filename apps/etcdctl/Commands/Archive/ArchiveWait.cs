@@ -15,10 +15,27 @@ internal sealed class ArchiveWait(Invocation invocation, EtcdClient client)
     /// <summary>The last that was read; null if the cluster has no archive, or does not tell this user.</summary>
     public ArchiveStatusResponse? Status { get; private set; }
 
-    /// <summary>For commands that Go's etcdctl has too. They make no further call unless the cluster is a managed one.</summary>
-    public static Task AfterRevocationAsync(Invocation invocation, EtcdClient client) => InviteCommands.IsManaged(invocation)
-        ? new ArchiveWait(invocation, client).RunAsync("would give the access back")
-        : Task.CompletedTask;
+    /// <summary>Runs a change that takes access away, and waits if the cluster has an archive. Go's etcdctl has these commands too, so
+    /// they print nothing more in any other cluster.</summary>
+    /// <param name="newLogin">The user whose password the change sets, who may be the caller.</param>
+    public static async Task RevokeAsync(Invocation invocation, EtcdClient client, Func<Task> change, EtcdCredentials? newLogin = null)
+    {
+        // The change may end the caller's own right to ask.
+        ArchiveStatusResponse? seen = null;
+        bool? hasArchive = await HasArchiveAsync();
+        await change();
+        if (hasArchive == false)
+            return;
+        using EtcdClient? renewed = invocation.Settings is { Credentials: { } own } settings && own.UserName == newLogin?.UserName
+            ? (settings with { Credentials = newLogin }).Create(invocation.Terminal)
+            : null;
+        client = renewed ?? client;
+        if (hasArchive ?? await HasArchiveAsync() ?? InviteCommands.IsManaged(invocation))
+            await new ArchiveWait(invocation, client) { Status = seen }.RunAsync("would give the access back");
+
+        Task<bool?> HasArchiveAsync() => SideQuestion.AskAsync(
+            async token => (seen = await client.Maintenance.AnyArchiveStatusAsync(new(), token)).Url.Length > 0, invocation.Interrupted);
+    }
 
     /// <param name="loss">What a restore without the change does, such as <c>would bring the client back</c>.</param>
     public async Task RunAsync(string loss)
@@ -29,6 +46,11 @@ internal sealed class ArchiveWait(Invocation invocation, EtcdClient client)
         try
         {
             obstacle = await FindObstacleAsync(limit.Token);
+        }
+        catch (EtcdClientException failure) when (Status is not null
+            && (failure.Is(EtcdError.UserEmpty) || failure.Is(EtcdError.PermissionDenied) || failure.Is(EtcdError.AuthFailed)))
+        {
+            obstacle = "only root may read its status, and you are not logged in as root any more";
         }
         catch (EtcdClientException failure)
         {
@@ -49,7 +71,7 @@ internal sealed class ArchiveWait(Invocation invocation, EtcdClient client)
     private async Task<string?> FindObstacleAsync(CancellationToken cancellationToken)
     {
         if (await client.Maintenance.AnyArchiveStatusAsync(new(), cancellationToken) is not { Url.Length: > 0 } first)
-            return null;
+            return Status is null ? null : "a member runs without --archive-url";
         Status = first;
         if (first.AppliedIndex == 0)
             return $"member {first.Member} runs an earlier release";

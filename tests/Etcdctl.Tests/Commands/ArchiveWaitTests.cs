@@ -1,0 +1,75 @@
+using System.Text;
+using Etcd.Cli;
+using Etcd.Cli.Text;
+using Etcd.Client;
+using Etcd.Client.Tests.Fakes;
+using Etcd.Grpc;
+using Etcd.Protocol.Archiving;
+using Etcd.Protocol.Errors;
+using Etcd.Protocol.Rpc;
+using Etcdctl.Cli;
+using Etcdctl.Commands;
+using Etcdctl.Commands.Archive;
+using Etcdctl.Tests.Real;
+
+namespace Etcdctl.Tests.Commands;
+
+public sealed class ArchiveWaitTests
+{
+    [Fact]
+    public async Task ChangeThatIsArchivedInABareMountPoint_IsNotConfirmed()
+    {
+        var status = new ArchiveStatusResponse { Url = "file:///share", AppliedIndex = 9, RestorableIndex = 9 };
+        Assert.Equal("", await WarningsAsync(status));
+        status.Problems.Add(new ArchiveFault { Message = "timeline 1 has vanished" });
+        Assert.Matches("^warning: .*timeline 1 has vanished.* would give the access back", await WarningsAsync(status));
+    }
+
+    [Fact]
+    public async Task ClusterWithoutAnArchive_GetsNoWarning() => Assert.Equal("", await WarningsAsync(new ArchiveStatusResponse()));
+
+    [Fact]
+    public async Task ChangeThatEndsTheCallersOwnRights_IsNotConfirmed() =>
+        Assert.Matches("^warning: .*not logged in as root", await WarningsAsync(new() { Url = "file:///share" }, endsRights: true));
+
+    [Fact]
+    public async Task RootThatChangesItsOwnPassword_Waits()
+    {
+        using var members = new OurMembers();
+        string archive = Directory.CreateDirectory(members.Folder.Combine("archive")).FullName;
+        string endpoint = members.Start(["a"], _ => [$"--archive-url=file://{archive}"])[0];
+        await OurMembers.UntilAsync(endpoint, "healthy", "archive", "status");
+        await OurMembers.UntilAsync(endpoint, "created", "user", "add", "root:old");
+        await OurMembers.UntilAsync(endpoint, "Enabled", "auth", "enable");
+        await OurMembers.UntilAsync(endpoint, "OK", "--user=root:old", "put", "k", "v");
+
+        ToolResult changed = await RunAsync("--user=root:old user passwd root --interactive=false");
+
+        Assert.Equal((0, ""), (changed.Code, changed.Complaint));
+        Assert.Matches("newest .*revision 2", (await RunAsync("--user=root:new archive status")).Output);
+
+        Task<ToolResult> RunAsync(string command) =>
+            Tool.RunAsync(new ToolInput("new\n"), [$"--endpoints={endpoint}", "--command-timeout=30s", .. command.Split(' ')]);
+    }
+
+    private static async Task<string> WarningsAsync(ArchiveStatusResponse status, bool endsRights = false)
+    {
+        bool isDenied = false;
+        using var client = new EtcdClient(new ScriptedServer
+        {
+            OnUnary = (_, request) => request switch
+            {
+                _ when isDenied => throw new RpcException(new GrpcStatus(EtcdError.UserEmpty.Code, EtcdError.UserEmpty.Message)),
+                AlarmRequest => new AlarmResponse(),
+                MemberListRequest => new MemberListResponse(),
+                _ => status,
+            },
+        });
+        using var errors = new MemoryStream();
+        var terminal = new Terminal(Stream.Null, new ByteWriter(Stream.Null), new ByteWriter(errors), new ToolInput().Environment);
+        using var invocation = new Invocation(UserCommands.Create(), new FlagSet(), terminal, TestContext.Current.CancellationToken);
+        await ArchiveWait.RevokeAsync(invocation, client, () => Task.FromResult(isDenied = endsRights));
+        terminal.Error.Flush();
+        return Encoding.UTF8.GetString(errors.ToArray());
+    }
+}

@@ -57,6 +57,12 @@ public sealed class AdoptTests
         await site.StartAsync("m3");
         await site.UntilAsync(As("m3", "endpoint health --cluster"), ".3:2379 is healthy");
 
+        // A certificate from before the adoption does not show that the cluster is managed.
+        await site.StopAsync("m3");
+        await site.UntilAsync($"{OldClient} member replace m3", "etcd join --name m3");
+        await site.UntilAsync($"{OldClient} member add m4 --learner --peer-urls https://$NET.4:2380", "added");
+        await site.RunAsync($"{OldClient} member remove $({OldClient} member list | grep unstarted | cut -d, -f1)", "keys of the CAs");
+
         await File.WriteAllTextAsync(site.PathOf("m1.service"), $"""
             [Service]
             ExecStart=/usr/bin/etcd

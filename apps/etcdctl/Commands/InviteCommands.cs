@@ -62,6 +62,13 @@ internal static class InviteCommands
         }
     }
 
+    /// <summary>Whether the cluster is a managed one. The certificate of an adopted cluster's client need not show that.</summary>
+    /// <returns>Null if the cluster has not said.</returns>
+    public static async Task<bool?> MembersHaveCaKeysAsync(Invocation invocation, EtcdClient client) => IsManaged(invocation) ? true
+        : invocation.Globals.Text("cert").Length == 0 ? false
+        : await SideQuestion.AskAsync(
+            async token => (await client.Auth.RoleListAsync(token)).Roles.Contains(IssuedList.RoleName), invocation.Interrupted);
+
     public static void WarnOfKeys(Invocation invocation) => invocation.Terminal.Error.WriteLine(
         "The removed member's disk has the keys of the CAs. Unless it is wiped or still yours, replace them, which cuts off "
         + "every client: etcdctl pki rotate --stolen");

@@ -87,8 +87,9 @@ internal static class MemberCommands
         RequireMember(invocation);
         EtcdClient client = await invocation.ConnectAsync();
         ulong id = await MemberIdAsync(invocation, client);
+        bool? hasKeys = await InviteCommands.MembersHaveCaKeysAsync(invocation, client); // The removed member may be the only endpoint.
         invocation.Printer.MemberRemove(id, await client.Cluster.RemoveAsync(id, invocation.Interrupted));
-        if (InviteCommands.IsManaged(invocation))
+        if (hasKeys ?? await InviteCommands.MembersHaveCaKeysAsync(invocation, client) ?? false)
             InviteCommands.WarnOfKeys(invocation);
     }
 

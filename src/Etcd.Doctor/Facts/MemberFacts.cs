@@ -131,4 +131,8 @@ public sealed record HashFacts(uint Value, long CompactRevision);
 
 /// <summary>A certificate in use.</summary>
 /// <param name="Use">What it is for, such as <c>client own</c>: the side of the member and the kind of certificate.</param>
-public sealed record CertificateFacts(string Use, string Subject, DateTimeOffset NotAfter);
+public sealed record CertificateFacts(string Use, string Subject, DateTimeOffset NotAfter)
+{
+    /// <summary>The member showed it, and it looks like one that <c>--auto-tls</c> has made.</summary>
+    public bool IsGenerated { get; init; }
+}

@@ -20,6 +20,12 @@ internal sealed class GoMember(InspectedMember seen)
 
     public bool UsesTls => Facts.ClientUrls.Concat(Facts.PeerUrls).Any(static url => url.StartsWith("https:", StringComparison.Ordinal));
 
+    /// <summary>Whether it serves clients with a generated certificate. That shows wherever <c>--auto-tls</c> is set.</summary>
+    public bool UsesAutoTls => Facts.Certificate?.IsGenerated ?? (seen.HasSwitch("auto-tls") && !HasFlag("cert-file"));
+
+    /// <summary>Whether its command line names a CA for clients. A config file overrides all flags.</summary>
+    public bool ShowsClientCa => HasFlag("trusted-ca-file") && !HasFlag("config-file");
+
     /// <summary>The memory that this server needs for the same keys and watches, by the upper figures of docs/sizing.md.</summary>
     public double NeededMemoryBytes
     {

@@ -28,6 +28,9 @@ public sealed record MoveReport(
             select worst with { Members = [.. same.Select(static one => one.Member.Facts.Title)] };
 
         List<string> gaps = [.. all.Where(static one => !IsOurs(one)).Select(GapOf).OfType<string>()];
+        gaps.AddRange(go.Where(static member => member is { UsesAutoTls: true, ShowsClientCa: false }).Select(static member =>
+            $"{member.Facts.Title}: it uses auto-tls, and doctor cannot see whether ETCD_TRUSTED_CA_FILE or a config file names a CA. "
+            + "If so, this server will reject clients without a certificate from that CA; run `etcd check` on its machine"));
         if (facts.IsAuthEnabled is null && go.Length > 0)
             gaps.Add("the cluster has not said whether authentication is on; this report assumes that it is");
         return new MoveReport([.. differences], gaps, [.. NotSeenOf(go)], [.. all.Where(IsOurs).Select(static one => one.Member.Title)]);
@@ -54,7 +57,7 @@ public sealed record MoveReport(
         !one.Member.Answers ? $"{one.Member.Title}: {one.Obstacle}"
         : one.CommandLine.Count == 0 || one.Member.Metrics.All("etcd_server_id").Count == 0
             ? $"{one.Member.Title}: its endpoint does not serve a member's /metrics and /debug/vars, so its flags and size are unknown; "
-                + "compare them with the table in docs/migrating.md"
+                + "if it has --listen-client-http-urls, add --http-endpoints with those URLs. Otherwise use the table in docs/migrating.md"
         : null;
 
     private static IEnumerable<string> NotSeenOf(GoMember[] members)
@@ -63,7 +66,7 @@ public sealed record MoveReport(
             yield break;
         yield return "settings in variables or a config file, also those advised above. A member with a config file ignores variables, "
             + "so write each as a key there, such as \"enable-v2: false\". On each machine, `etcd check` warns of settings that differ";
-        yield return "ETCD_CA_FILE, ETCD_PEER_CA_FILE, or a trusted CA beside auto-tls. Go's etcd ignores those, and this server "
+        yield return "ETCD_CA_FILE and ETCD_PEER_CA_FILE. Go's etcd ignores those, and this server "
             + "demands certificates: remove them if callers have none";
         yield return "the clients' programs and versions, memory limits, and backup jobs";
     }

@@ -39,7 +39,7 @@ internal static class MoveRules
     {
         if (member.Release < new Version(3, 4))
             yield return new("release", "this server takes over from release 3.4 or later", "upgrade to 3.4 first") { NeedsAction = true };
-        if (member.Seen.HasSwitch("auto-tls") && member.HasFlag("trusted-ca-file") && !member.HasFlag("cert-file"))
+        if (member is { UsesAutoTls: true, ShowsClientCa: true })
         {
             yield return new(
                 "auto-tls", "Go's etcd ignores --trusted-ca-file beside --auto-tls; here clients will need a certificate from that CA",

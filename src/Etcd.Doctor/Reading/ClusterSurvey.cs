@@ -31,6 +31,19 @@ public sealed class ClusterSurvey(EtcdClient client, MemberReader reader, TimeSp
         };
     }
 
+    /// <summary>Adds the metrics of members that serve HTTP on a separate port, and makes that port their endpoint.</summary>
+    public async Task<ClusterFacts> AddHttpAsync(
+        ClusterFacts facts, IReadOnlyList<string> endpoints, bool hasTls, CancellationToken cancellationToken)
+    {
+        MemberFacts[] read = await Task.WhenAll(
+            endpoints.Select(endpoint => reader.ReadAsync(new MemberFacts { Endpoint = UrlOf(endpoint, hasTls) }, cancellationToken)));
+        IEnumerable<MemberFacts> members = facts.Members.Select(member =>
+            member is { Id: not 0, Metrics.IsEmpty: true } && read.FirstOrDefault(one => one.Id == member.Id) is { } http
+                ? MemberReader.With(member, http.Metrics) with { Endpoint = http.Endpoint, WhyUnseen = null }
+                : member);
+        return facts with { Members = [.. members, .. read.Where(static one => !one.Answers)] };
+    }
+
     /// <summary>Asks all members of <see cref="FindMembersAsync"/> how they are.</summary>
     public async Task<ClusterFacts> AskAsync(IReadOnlyList<string> endpoints, bool hasTls, CancellationToken cancellationToken)
     {

@@ -20,6 +20,9 @@ internal sealed class ListenerProbe(SslClientAuthenticationOptions? tls, TimeSpa
 
     private readonly Dialer _dialer = new() { Proxy = proxy };
 
+    /// <summary>Whether a certificate looks like one that <c>--auto-tls</c> has made.</summary>
+    public static bool IsGenerated(X509Certificate2 certificate) => certificate is { Subject: "O=etcd", Issuer: "O=etcd" };
+
     /// <param name="triesOwnCertificate">If the listener wants a certificate, it is shown the caller's.</param>
     public async Task<ListenerFacts> ProbeAsync(string url, bool triesOwnCertificate, CancellationToken cancellationToken)
     {
@@ -111,7 +114,7 @@ internal sealed class ListenerProbe(SslClientAuthenticationOptions? tls, TimeSpa
         private bool Note(X509Certificate? certificate)
         {
             if (certificate is X509Certificate2 { Subject: var subject, Issuer: var issuer } shown)
-                Shown = new ShownCertificate(subject, issuer, new DateTimeOffset(shown.NotAfter), subject == "O=etcd" && issuer == subject);
+                Shown = new ShownCertificate(subject, issuer, new DateTimeOffset(shown.NotAfter), IsGenerated(shown));
             return Shown is not null;
         }
     }

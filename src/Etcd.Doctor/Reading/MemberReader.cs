@@ -200,8 +200,13 @@ public sealed class MemberReader : IDisposable
             {
                 if (certificate is X509Certificate2 shown && sender is SslStream stream)
                 {
+                    string name = shown.GetNameInfo(X509NameType.SimpleName, forIssuer: false);
+                    var facts = new CertificateFacts("client own", name, new DateTimeOffset(shown.NotAfter))
+                    {
+                        IsGenerated = ListenerProbe.IsGenerated(shown),
+                    };
                     lock (_shown)
-                        _shown[stream.TargetHostName] = new CertificateFacts("client own", shown.GetNameInfo(X509NameType.SimpleName, forIssuer: false), new DateTimeOffset(shown.NotAfter));
+                        _shown[stream.TargetHostName] = facts;
                 }
                 return check?.Invoke(sender, certificate, chain, errors) ?? errors == SslPolicyErrors.None;
             },

@@ -33,6 +33,42 @@ public sealed class BeforeMoveTests
     }
 
     [Fact]
+    public async Task Report_BehindASeparateHttpPort_NamesTheFlagThatCompletesIt()
+    {
+        string http = $"http://127.0.0.1:{Ports.Next()}";
+        await using RealEtcd server =
+            await RealEtcd.StartAsync(RealTool.RequireEtcd35("etcd"), _ => [$"--listen-client-http-urls={http}"]);
+        string[] command = ["doctor", "--before-move", "--endpoints", server.Endpoint];
+
+        Assert.Matches("\nincomplete .*add --http-endpoints", (await Tool.RunAsync(command)).Output);
+        ToolResult complete = await Tool.RunAsync([.. command, "--http-endpoints", http]);
+        Assert.True(complete.Code == 0, complete.ToString());
+    }
+
+    [Fact]
+    public async Task Report_AutoTlsFromAConfigFile_SaysThatACaCannotBeSeen()
+    {
+        using var folder = new TempDirectory();
+        await using RealEtcd server = await RealEtcd.StartAsync(RealTool.RequireEtcd35("etcd"), member =>
+        {
+            File.WriteAllText(folder.Combine("etcd.yml"), $$"""
+                data-dir: {{member.DataDirectory}}
+                listen-peer-urls: {{member.PeerUrl}}
+                listen-client-urls: https://{{member.Endpoint}}
+                advertise-client-urls: https://{{member.Endpoint}}
+                client-transport-security: {auto-tls: true}
+                """);
+            return ["--config-file", folder.Combine("etcd.yml")];
+        });
+
+        ToolResult result =
+            await Tool.RunAsync("doctor", "--before-move", $"--endpoints=https://{server.Endpoint}", "--insecure-skip-tls-verify");
+
+        Assert.Matches("\nincomplete .*uses auto-tls.*ETCD_TRUSTED_CA_FILE", result.Output);
+        Assert.Equal(2, result.Code);
+    }
+
+    [Fact]
     public async Task Report_NobodyResponds_IsIncomplete()
     {
         ToolResult result =

@@ -74,7 +74,7 @@ internal sealed class ClusterView : IDisposable
         return await _survey.FindMembersAsync(Settings.Endpoints, Tls is not null, _invocation.Interrupted);
     }
 
-    public async Task<SecurityFacts> AskSecurityAsync(bool probesListeners = true)
+    public async Task<SecurityFacts> AskSecurityAsync(bool probesListeners = true, IReadOnlyList<string>? httpEndpoints = null)
     {
         var survey = new SecuritySurvey(Reader, Tls, Limit, ClientSettings.ProxyOf(_invocation.Terminal))
         {
@@ -82,7 +82,9 @@ internal sealed class ClusterView : IDisposable
             ProbesListeners = probesListeners,
             AskAuthSwitch = async token => Client.HasLoggedIn ? true : await AuthSwitch.IsOnAsync(Client, IsAnonymous, token),
         };
-        return await survey.AskAsync(await FindMembersAsync(), _invocation.Interrupted);
+        ClusterFacts facts =
+            await _survey.AddHttpAsync(await FindMembersAsync(), httpEndpoints ?? [], Tls is not null, _invocation.Interrupted);
+        return await survey.AskAsync(facts, _invocation.Interrupted);
     }
 
     /// <summary>One object on one line.</summary>

@@ -44,6 +44,7 @@ internal static class DoctorCommand
     }.With(
         Flag.Bool("security", value: false, "check the security of the set-up instead of the cluster's health"),
         Flag.Bool("before-move", value: false, "list what will differ when this cluster moves from Go's etcd to this server"),
+        Flag.List("http-endpoints", "", "with --before-move: the members' --listen-client-http-urls, comma-separated"),
         Flag.List("skip", "", "with --security: ids of items that count as not checked, comma-separated"));
 
     private static async Task RunAsync(Invocation invocation)
@@ -52,6 +53,8 @@ internal static class DoctorCommand
         bool checksSecurity = invocation.Globals.IsOn("security"), checksMove = invocation.Globals.IsOn("before-move");
         if (checksSecurity && checksMove)
             throw Invocation.BadArguments("--security and --before-move are separate reports; give one of them");
+        if (invocation.Globals.List("http-endpoints").Count > 0 && !checksMove)
+            throw Invocation.BadArguments("--http-endpoints needs --before-move");
         if (skipped.Count > 0 && !checksSecurity)
             throw Invocation.BadArguments("--skip needs --security");
         if (skipped.Except(SecurityReport.Ids, StringComparer.Ordinal).FirstOrDefault() is { } unknown)
@@ -64,7 +67,7 @@ internal static class DoctorCommand
 
     private static async Task CheckMoveAsync(Invocation invocation, ClusterView cluster)
     {
-        var report = MoveReport.Of(await cluster.AskSecurityAsync(probesListeners: false));
+        var report = MoveReport.Of(await cluster.AskSecurityAsync(probesListeners: false, invocation.Globals.List("http-endpoints")));
         invocation.Terminal.Out.Write(cluster.WritesJson ? ToJson(report.WriteTo) : MoveText.Of(report));
         if (report.ActionCount > 0)
             invocation.ExitCode = FailedCode;

@@ -41,6 +41,10 @@ public sealed class HealthChecks
             check.LateRefresh = refresh;
         }));
 
+    /// <summary>Has one check look again. The simulator needs this, because other checks refresh on real threads.</summary>
+    public Task RefreshAsync(string name) =>
+        Volatile.Read(ref _checks).Single(check => check.Name == name).Refresh?.Invoke() ?? Task.CompletedTask;
+
     private static HealthProblem[] ProblemsOf(Check check)
     {
         try

@@ -8,11 +8,11 @@ internal static class EncryptionChecks
 {
     private static readonly string[] s_status = ["encryption", "status"];
 
-    public static void Declare(HealthChecks checks, KeyRotation rotation, PeerKeys peers, Func<EncryptionStatus> status)
+    public static void Declare(HealthChecks checks, KeyRotation rotation, PeerKeys peers, PeerKeyPoll poll, Func<EncryptionStatus> status)
     {
         checks.Add("encryption-key", HealthRisk.Restart, () => OfKey(rotation), rotation.RefreshKeyAsync);
         checks.Add("encryption-peers", HealthRisk.Restore,
-            () => peers.Mismatches.Select(OfPeer).Concat(peers.WithOtherRecoveryKey.Select(OfRecoveryKey)));
+            () => peers.Mismatches.Select(OfPeer).Concat(peers.WithOtherRecoveryKey.Select(OfRecoveryKey)), poll.RefreshAsync);
         checks.Add("encryption-files", HealthRisk.Security, () => OfFiles(status(), rotation.RewriteProblem));
     }
 
@@ -35,14 +35,14 @@ internal static class EncryptionChecks
     }
 
     private static HealthProblem OfPeer(KeyMismatch mismatch) => mismatch.Failure is { } failure
-        ? new(HealthLevel.Warning, $"has no key for the snapshots and backups of member {mismatch.Member}")
+        ? new(HealthLevel.Warning, $"has no key for the snapshots and backups of member {mismatch.Peer.Title}")
         {
             Cause = failure.Message,
             Fix = "give all members the same --encryption-key, followed by a comma and each key that one of them has used so far",
         }
-        : new(HealthLevel.Warning, $"encrypts, and member {mismatch.Member} does not")
+        : new(HealthLevel.Warning, $"encrypts, and member {mismatch.Peer.Title} does not")
         {
-            Fix = $"start {mismatch.Member} with the same --encryption-key",
+            Fix = $"start {mismatch.Peer.Title} with the same --encryption-key",
         };
 
     private static HealthProblem OfRecoveryKey(string member) =>

@@ -24,12 +24,9 @@ internal static class EncryptionFeature
             member.Booted.Log, rooms.Backend, database, snapshot, peers, member.Files, options, member.End, member.Clock, log,
             member.Stopping);
         member.Upkeep.Timers.Every(KeyRotation.Interval, "encryption", rotation.Look);
-        member.Upkeep.Timers.Every(ClusterCapabilities.Interval, "keys of other members", async () =>
-        {
-            if (await peers.AskAsync(rooms.Cluster.Current.Members.Where(other => other.Id != member.Booted.MemberId), member.Stopping))
-                _ = rotation.CheckKeyAsync();
-        });
-        EncryptionChecks.Declare(member.Health, rotation, peers, status);
+        var poll = new PeerKeyPoll(member, peers, rotation);
+        member.Upkeep.Timers.Every(ClusterCapabilities.Interval, "keys of other members", poll.AskAsync);
+        EncryptionChecks.Declare(member.Health, rotation, peers, poll, status);
         member.OnStart.Add(lifetimes => lifetimes.Running.Own(rotation).Start());
         return rotation;
     }

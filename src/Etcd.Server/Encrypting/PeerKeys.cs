@@ -13,7 +13,7 @@ internal sealed record PeerKey(StoredMember Member, Envelope? Envelope)
 }
 
 /// <param name="Failure">Null if that member does not encrypt.</param>
-internal sealed record KeyMismatch(string Member, KeyException? Failure);
+internal sealed record KeyMismatch(PeerKey Peer, KeyException? Failure);
 
 /// <summary>Finds out whether this member's keys open what the others write. Otherwise it could take no snapshot from them, and each
 /// backup would open with the key of only one member.</summary>
@@ -23,8 +23,9 @@ internal sealed class PeerKeys(Keyring keys, PeerQuestions questions)
     private volatile PeerKey[] _heard = [];
     private volatile KeyMismatch[] _mismatches = [];
 
-    /// <summary>As of the last <see cref="Judge"/>. Any thread.</summary>
-    public IReadOnlyList<KeyMismatch> Mismatches => _mismatches;
+    /// <summary>As of the last <see cref="Judge"/>, without the members that have reported another key since. Any thread.</summary>
+    public IEnumerable<KeyMismatch> Mismatches => _mismatches.Where(mismatch =>
+        _heard.Any(peer => peer.Member.Id == mismatch.Peer.Member.Id && peer.Envelope?.Id == mismatch.Peer.Envelope?.Id));
 
     /// <summary>The members that encrypt, and whose recovery key is not this member's. Any thread.</summary>
     public IEnumerable<string> WithOtherRecoveryKey => _heard
@@ -58,7 +59,7 @@ internal sealed class PeerKeys(Keyring keys, PeerQuestions questions)
     private KeyMismatch? TryOpen(PeerKey peer, CancellationToken cancellationToken)
     {
         if (peer.Envelope is null)
-            return new KeyMismatch(peer.Title, Failure: null);
+            return new KeyMismatch(peer, Failure: null);
         try
         {
             keys.Check(peer.Envelope, $"the data of member {peer.Title}", cancellationToken);
@@ -66,7 +67,7 @@ internal sealed class PeerKeys(Keyring keys, PeerQuestions questions)
         }
         catch (KeyException failure) when (failure.Error != KeyError.Unavailable)
         {
-            return new KeyMismatch(peer.Title, failure);
+            return new KeyMismatch(peer, failure);
         }
     }
 

@@ -39,6 +39,27 @@ public sealed class KeyTroubleTests
     }
 
     [Fact]
+    public void MemberThatHasJustRestartedWithTheKey_IsNotReportedToDoctor()
+    {
+        var secrets = new SecretCluster();
+        (SimMember first, SimMember last) = (secrets.Members[0], secrets.Members[2]);
+        secrets.Restart(secrets.Members[1], secrets.Source);
+        secrets.Restart(first, secrets.Source);
+        secrets.Cluster.Idle(5);
+        last.Kill();
+        (last.KeySources, last.IsWanted) = (() => [secrets.Source], true);
+        last.Boot(TimeSpan.FromMilliseconds(1));
+        secrets.Cluster.Idle(1);
+        Assert.NotEmpty(KeyMismatches(first)); // Its next regular round is yet to come.
+
+        Assert.Empty(secrets.Cluster.Call(first, async member =>
+        {
+            await member.Health.RefreshAsync("encryption-peers");
+            return KeyMismatches(first);
+        }));
+    }
+
+    [Fact]
     public void FormerKey_DroppedWhileTheArchiveNeedsIt_IsReportedUntilItIsBack()
     {
         var secrets = new SecretCluster(members: 1, archives: true);

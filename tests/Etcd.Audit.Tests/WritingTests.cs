@@ -216,6 +216,20 @@ public sealed class WritingTests : IDisposable
     }
 
     [Fact]
+    public void Stop_BeforeTheMemberHasRecoveredFromACrash_IsNotASecondCrash()
+    {
+        _bench.Disk.SyncDirectory("/");
+        _bench.Start();
+        _bench.Disk = _bench.Disk.AfterPowerCut(1, UnsyncedFates.Kept);
+        _bench.Start().Log.Dispose();
+        Assert.True(_bench.Start().Log.FollowsCrash);
+        Assert.Contains("had crashed", Assert.Single(_bench.Verify().Notes), StringComparison.Ordinal);
+
+        _bench.Disk = _bench.Disk.AfterPowerCut(1, UnsyncedFates.Kept);
+        Assert.Equal(2, _bench.Start().Verify().Notes.Count);
+    }
+
+    [Fact]
     public void NewSigningKey_BeginsANewChain_InTheSameFile()
     {
         _bench.Start().Log.Dispose();

@@ -11,6 +11,9 @@ internal sealed record Checkpoint(string Verb)
     /// <summary>The member's last run did not end with <see cref="Stop"/>.</summary>
     public bool IsUnclean { get; init; }
 
+    /// <summary>The member stops in order, but may still owe lines from before a crash, so it cannot write <see cref="Stop"/>.</summary>
+    public bool IsStopping { get; init; }
+
     /// <summary>The lines or bytes between this line and the one that it is chained to are abandoned.</summary>
     public bool IsTorn { get; init; }
 

@@ -58,6 +58,7 @@ internal sealed class LineWriter(ChainOwner owner, SigningKey key)
         _json.Text(",\"clusterId\":"u8, owner.ClusterId.ToString("x", CultureInfo.InvariantCulture));
         _json.Text(",\"memberId\":"u8, owner.MemberId.ToString("x", CultureInfo.InvariantCulture));
         _json.Raw(checkpoint.IsUnclean ? ",\"unclean\":true"u8 : default);
+        _json.Raw(checkpoint.IsStopping ? ",\"stopping\":true"u8 : default);
         _json.Raw(checkpoint.IsTorn ? ",\"torn\":true"u8 : default);
         _json.Raw(checkpoint.IsAppended ? ",\"appended\":true"u8 : default);
         if (checkpoint.Skipped is { } gap)

@@ -110,7 +110,8 @@ internal sealed class ChainCheck(ChainReport report, Findings findings)
             lines.AddTo(Covered);
         _unsigned.Clear();
         _hashes[link.Sequence] = link.Hash;
-        if (checkpoint.Flag("unclean"))
+        bool followsStop = report.LastSigned.Flag("stopping") && report.LastSigned.Sequence == link.Sequence - 1;
+        if (checkpoint.Flag("unclean") && !followsStop)
             findings.Notes.Add($"{link.Place}: the member had crashed; its last reads and rejections before that may have no line");
         if (checkpoint.Flag("torn") && link.Sequence > 1)
         {

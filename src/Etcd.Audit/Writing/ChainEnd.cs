@@ -39,7 +39,8 @@ internal readonly record struct ChainEnd(ChainPosition Position, bool IsClean, b
             else if (end is not null)
                 end = end.Value with { IsTorn = true };
         }
-        return end is { } found ? found with { IsInFile = true } : After(saved, 0) with { IsTorn = saved.Verb != Checkpoint.Stop };
+        return end is { } found ? found with { IsInFile = true }
+            : After(saved, 0) with { IsTorn = saved.Verb != Checkpoint.Stop && !saved.Flag("stopping") };
     }
 
     private static bool IsOurs(AuditLine line, AuditLine saved) =>

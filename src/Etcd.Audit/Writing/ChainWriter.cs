@@ -49,7 +49,8 @@ internal sealed class ChainWriter(
 
     /// <summary>After the last step.</summary>
     /// <param name="isComplete">False if the next run has to look for missing lines, as after a crash.</param>
-    public void Finish(bool isComplete) => Guard(() => Save(Sign(new Checkpoint(isComplete ? Checkpoint.Stop : Checkpoint.Periodic))));
+    public void Finish(bool isComplete) =>
+        Guard(() => Save(Sign(new Checkpoint(isComplete ? Checkpoint.Stop : Checkpoint.Periodic) { IsStopping = !isComplete })));
 
     /// <summary>Any thread.</summary>
     public void FailWaiting()

@@ -25,6 +25,12 @@ internal sealed class Evidence(IReadOnlyList<string> publicKeys, IObjectStore? a
 
     public bool IsEmpty => publicKeys.Count == 0 && _kept.IsEmpty;
 
+    /// <summary>Why the end of a chain that has no checkpoint here cannot be checked.</summary>
+    public string WhyNoCheckpoint => archive is not null
+        ? "the archive has no checkpoint of this chain. A new or restored member copies its first one once it has a timeline there"
+        : _kept.IsEmpty ? "only --archive-url or --checkpoint can show that it was cut off"
+        : "the files of --checkpoint have no checkpoint of this chain";
+
     public static Flag[] Flags() =>
     [
         Flag.Text("archive-url", "", "The members' archive, whose checkpoints give their keys and show a log that was cut or rewritten"),

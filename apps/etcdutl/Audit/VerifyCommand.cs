@@ -28,7 +28,7 @@ internal static class VerifyCommand
         Verification found = await evidence.ConcludeAsync(ChainVerifier.Read(files), invocation.Interrupted);
         IEnumerable<string> lines =
         [
-            .. found.Chains.SelectMany(Describe),
+            .. found.Chains.SelectMany(chain => Describe(chain, evidence)),
             .. found.Notes.Select(static note => $"note: {note}"),
             .. found.EmptyFiles.Select(static file => $"note: {file} has no line"),
             .. found.Gaps.Select(static gap => $"gap: {AuditCommands.DescribeGap(gap)}"),
@@ -66,16 +66,16 @@ internal static class VerifyCommand
         _ => "no unbroken chain leads to a trusted signature",
     };
 
-    private static IEnumerable<string> Describe(ChainReport chain)
+    private static IEnumerable<string> Describe(ChainReport chain, Evidence evidence)
     {
         yield return $"member {chain.First.Text("member")}, chain {chain.First.Chain}: seq {chain.FirstSequence} to {chain.LastSequence}";
         yield return $"  signed   up to seq {chain.LastSigned.Sequence}, {chain.LastSigned.Text("time")}"
             + (chain.LastSequence > chain.LastSigned.Sequence ? "; the later lines are not signed yet" : "");
         yield return $"  key      {chain.First.PublicKey}"
-            + (chain.IsTrusted ? "" : $" (not checked: give {Evidence.FlagNames})");
+            + (chain.IsTrusted ? "" : evidence.IsEmpty ? $" (not checked: give {Evidence.FlagNames})" : " (not among the trusted keys)");
         yield return chain.Kept switch
         {
-            null => "  end      not checked: only --archive-url or --checkpoint can show that it was cut off",
+            null => $"  end      not checked: {evidence.WhyNoCheckpoint}",
             { } kept when kept.Sequence < chain.FirstSequence => "  end      not checked: the checkpoint is older than these files",
             { } kept => $"  end      compared with the checkpoint of {kept.Text("time")}",
         };

@@ -62,6 +62,22 @@ public sealed class AuditCommandTests
     }
 
     [Fact]
+    public async Task ChainThatTheEvidenceLacks_AsksForNoFlagThatWasGiven()
+    {
+        using var archive = new TempDirectory();
+        string line = File.ReadLines(GoldenLog("gaps.log")).First();
+        string path = archive.Combine(ArchivedCheckpoints.NameOf(AuditLine.Parse(Encoding.UTF8.GetBytes(line))!));
+        Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+        File.WriteAllText(path, line);
+        foreach (string flag in (string[])[$"--archive-url=file://{archive.Path}", $"--checkpoint={path}"])
+        {
+            string output = (await Tool.RunAsync("audit", "verify", GoldenLog("audit.log"), flag)).Output;
+            Assert.Contains("no checkpoint of this chain", output, StringComparison.Ordinal);
+            Assert.DoesNotContain("--archive-url", output, StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
     public async Task CheckpointFromBeforeTheFiles_SaysNothingAboutTheirEnd()
     {
         using var folder = new TempDirectory();

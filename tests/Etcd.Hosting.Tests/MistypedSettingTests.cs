@@ -60,6 +60,16 @@ public sealed class MistypedSettingTests : IDisposable
         Assert.DoesNotContain("did you mean", warning, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("--auto-tls --trusted-ca-file=ca.pem", true)]
+    [InlineData("--auto-tls --trusted-ca-file=ca.pem --cert-file=a.pem --key-file=a.key", false)]
+    [InlineData("--auto-tls", false)]
+    public void TrustedCa_ThatGoIgnoresBesideAutoTls_IsWarnedOf(string flags, bool isWarned)
+    {
+        ParsedCommandLine parsed = CommandLine.Parse(flags.Split(' '), new Dictionary<string, string>(StringComparer.Ordinal));
+        Assert.Equal(isWarned, Warnings(parsed).Any(static text => text.Contains("clients need a certificate", StringComparison.Ordinal)));
+    }
+
     private static IEnumerable<string> Warnings(ParsedCommandLine parsed) =>
         parsed.Notices.Where(static notice => notice.Level == LogLevel.Warn).Select(static notice => notice.Text);
 

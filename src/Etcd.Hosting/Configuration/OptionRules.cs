@@ -22,7 +22,8 @@ internal static class OptionRules
         if (options.ClientTls is { AutoTls: true, CertFile.Length: 0, TrustedCaFile.Length: > 0 })
         {
             notices.Add(Notice.Warn(
-                "clients need a certificate from --trusted-ca-file, which Go's etcd ignores beside --auto-tls; remove it if they have none"));
+                "clients need a certificate from --trusted-ca-file, which Go's etcd ignores beside --auto-tls; "
+                + "remove it if they have none"));
         }
         return CheckTimes(options)
             ?? options.ListenPeerUrls.Concat(options.ListenClientUrls).Concat(options.ListenClientHttpUrls).Concat(options.ListenMetricsUrls)

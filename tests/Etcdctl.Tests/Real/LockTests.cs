@@ -51,6 +51,21 @@ public class LockTests(RealEtcdFixture fixture)
         Assert.Equal((0, "finished\n"), (result.Code, result.Output));
     }
 
+    [Fact]
+    public async Task Release_ThatGoesToAFrozenMember_IsRepeatedAtAnother()
+    {
+        RealEtcd server = await fixture.ServerAsync();
+        using var members = new FreezingRelays(server.ClientPort);
+        RunningTool holding = Tool.Start("lock", "released", "--endpoints", members.Endpoints);
+        await holding.OutputAsync("released/");
+
+        members.FreezeAt("released/"u8);
+        ToolResult result = await holding.InterruptAsync();
+
+        Assert.Equal((true, 0, ""), (members.HasFrozen, result.Code, result.Complaint));
+        Assert.Equal("", (await Tool.RunAsync("get", "released/", "--prefix", "--endpoints", server.Endpoint)).Output);
+    }
+
     [Theory]
     [InlineData("exit 7", 7, "Error: exit status 7\n")]
     [InlineData("exit 255", 255, "Error: exit status 255\n")]

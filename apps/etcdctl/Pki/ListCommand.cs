@@ -43,7 +43,11 @@ internal static class ListCommand
         ];
         invocation.Terminal.Out.Write(PkiCommands.WritesJson(invocation) ? ToJson(rows) : string.Concat(rows.Select(ToLine)));
         if (PkiCommands.Guard(new ClientFiles(invocation.Globals.Text("cert"), invocation.Globals.Text("cacert")).HasCaFromBeforeTheList))
-            invocation.Terminal.Error.WriteLine("warning: the CA is older than the list; until a rotation, unlisted clients count too");
+        {
+            invocation.Terminal.Error.WriteLine(
+                "warning: this list may be incomplete. The CA was in use before the cluster began to list keys, so members also accept "
+                + "its client certificates that are not shown here. To end that, run: etcdctl pki rotate");
+        }
 
         Row RowOf(string kind, string name, Holder holder) =>
             new(kind, name, list.KeysOf(holder).Any(), [.. list.KeysOf(holder).Where(static key => key != IssuedList.NoKey)]);

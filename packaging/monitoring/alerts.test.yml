@@ -168,6 +168,26 @@ tests:
           - exp_labels: {severity: critical, job: etcd, instance: b}
             exp_annotations: {summary: 'encryption fails or is stuck on etcd member b; `etcdctl encryption status` has the cause and the fix'}
 
+  - name: a fork is reported at once, and ends with a fence
+    interval: 1m
+    input_series:
+      - {series: 'etcd_health_check{job="etcd", instance="a", check="archive-fork"}', values: 2 3 0}
+      - {series: 'etcd_health_check{job="etcd", instance="a", check="archive-fence"}', values: 0 0 3}
+    alert_rule_test:
+      - {alertname: EtcdArchiveForked, eval_time: 0m}
+      - alertname: EtcdArchiveForked
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: etcd}
+            exp_annotations: {summary: 'etcd and another cluster both run from one archive; `etcdctl archive status` has the fix'}
+      - {alertname: EtcdArchiveForked, eval_time: 2m}
+      - {alertname: EtcdFenced, eval_time: 1m}
+      - alertname: EtcdFenced
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: etcd}
+            exp_annotations: {summary: 'etcd takes no writes, because a restored cluster has replaced it; `etcdctl doctor` has the fix'}
+
   - name: a proof fails, and none passes afterwards
     interval: 1m
     input_series:

@@ -167,6 +167,19 @@ groups:
         annotations:
           summary: 'the writes of the last {{ $value | humanizeDuration }} to {{ $labels.job }} cannot be restored from its archive'
 
+      # At once: every write to the wrong cluster has to be merged by hand.
+      - alert: EtcdArchiveForked
+        expr: max by (job) (etcd_health_check{check="archive-fork"}) == 3
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.job }} and another cluster both run from one archive; `etcdctl archive status` has the fix'
+
+      - alert: EtcdFenced
+        expr: max by (job) (etcd_health_check{check="archive-fence"}) == 3
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.job }} takes no writes, because a restored cluster has replaced it; `etcdctl doctor` has the fix'
+
       - alert: EtcdArchiveGap
         expr: max by (job) (etcd_archive_gaps - etcd_archive_gaps offset 1h and etcd_archive_newest_recoverable_timestamp_seconds offset 1h > 0) > 0
         labels: {severity: warning}

@@ -42,6 +42,18 @@ public sealed record ArchiveStatus
     /// <summary>What fails at present: writing, a base, a proof or the retention.</summary>
     public IReadOnlyList<ArchiveProblem> Problems { get; init; } = [];
 
+    /// <summary>Another cluster with this archive's history is running.</summary>
+    public ArchiveProblem? Fork { get; init; }
+
+    /// <summary>The cluster is fenced, so it neither takes writes nor archives.</summary>
+    public ArchiveProblem? Fence { get; init; }
+
+    /// <summary>An object in a fence's place that could not be verified.</summary>
+    public ArchiveProblem? IgnoredFence { get; init; }
+
+    /// <summary>The archive's last mark, while it has entries that this member lacks and cannot get from its cluster.</summary>
+    public Mark? Ahead { get; init; }
+
     /// <summary>History that the archive had, and that is missing or damaged.</summary>
     public ArchiveProblem? Loss { get; init; }
 

@@ -168,6 +168,10 @@ public interface IMember
     /// <returns>The granted TTL in seconds; 0 if the lease is unknown.</returns>
     ValueTask<long> RenewLeaseAsync(long leaseId, CancellationToken cancellationToken);
 
+    /// <summary>Lifts the fences that are in force, on all members and for good.</summary>
+    /// <returns>False if there was none.</returns>
+    Task<bool> UnfenceAsync(CancellationToken cancellationToken);
+
     /// <summary>Remaining time of one lease, asked of the leader; null if it is unknown or has expired.</summary>
     ValueTask<Store.Lease.LeaseStatus?> LeaseTimeToLiveAsync(long leaseId, bool withKeys, CancellationToken cancellationToken);
 

@@ -102,6 +102,7 @@ public sealed class Member : IMember, IAsyncDisposable
     private readonly StallWatch _stalls;
     private readonly StartCheck _startCheck;
     private readonly ClusterEntry _entry;
+    private readonly FenceGate _fence;
     private readonly Archiver? _archiver;
     private readonly KeyRotation? _rotation;
     private readonly DamageWatch _damage;
@@ -142,6 +143,7 @@ public sealed class Member : IMember, IAsyncDisposable
         _clients = new ProposalTable(new TimeoutReasons(MemberId, _view, connections, options, clock).Of, observer, clock);
         _proposer = new Proposer(_inbox, _clients, _ids, _view, _applied, options, clock);
         _barrier = new ReadBarrier(_ids.Next, _inbox, options.Executor, clock);
+        _fence = new FenceGate(ClusterId, Auth, _proposer, clock, log.For("server/archive"));
         var uptime = new Uptime(options.LeaseClock ?? clock);
 
         // The other members.
@@ -173,7 +175,7 @@ public sealed class Member : IMember, IAsyncDisposable
         _startCheck = new StartCheck(
             booted, hashes, comparison, ReadBarrierAsync, corruption.RaiseUndecidedAsync, new DamageMarks(files, options), options, _end,
             clock, log.For("server/corruption"));
-        _entry = new ClusterEntry(booted, _applied, guard, publisher, _startCheck, options, clock, log.For("server/membership"));
+        _entry = new ClusterEntry(booted, _applied, guard, publisher, _startCheck, options, _fence, clock, log.For("server/membership"));
 
         // The way of a write: raft, log, state machine.
         _leadership = new LeadershipCalls(
@@ -224,13 +226,16 @@ public sealed class Member : IMember, IAsyncDisposable
             options.AutoCompactionPeriod,
             options.AutoCompactionRevisions,
             () => _rooms.Mvcc.CurrentRevision,
-            (revision, term) => _proposer.CarryOutAsLeaderAsync(RequestKind.Compaction, new CompactionRequest { Revision = revision }, term),
+            (revision, term) => _fence.IsClosed
+                ? Task.FromException(new EtcdException(EtcdError.Fenced)) // The history shows which writes the restored cluster lacks.
+                : _proposer.CarryOutAsLeaderAsync(RequestKind.Compaction, new CompactionRequest { Revision = revision }, term),
             log.For("server/auto-compaction"));
         _firstElection = new FirstElection(options, connections, _inbox, clock);
         var purger = new FilePurger(files, booted.Log.Index, hold, options, _end, clock, log.For("server/purge"), stopping);
         _rooms.Backend.Discard = purger.Discard;
         _upkeep = new Upkeep(_rooms, booted.Damage, purger, reserve, _noSpace, applyInbox, options, observer, _end, clock, log, stopping);
         _upkeep.Timers.Every(FilePurger.Interval, "unfinished snapshot", () => receiver.Look(_applied.Index));
+        Health.Add("archive-fence", HealthRisk.Clients, _fence.FindProblems);
         Health.Add("disk-room", HealthRisk.Service, reserve.FindProblems);
         Health.Add("snapshot-room", HealthRisk.Service, receiver.FindProblems);
         Health.Add("snapshot-transfer", HealthRisk.Service, snapshotSender.FindProblems);
@@ -263,7 +268,7 @@ public sealed class Member : IMember, IAsyncDisposable
             Snapshots = _snapshots,
             Peers = questions,
         };
-        _archiver = Archiver.Attach(_parts);
+        _archiver = Archiver.Attach(_parts, _fence);
         _rotation = EncryptionFeature.Attach(_parts, () => Encryption!);
         (_damage, RepairSource repairs) = RepairFeature.Attach(_parts, _rotation is null ? null : _rotation.CouldStartAsync);
         PeerAnswers = new PeerAnswers(ClusterId, _rooms, _view, _applied, _leaseCalls, _membership, Tokens, repairs, ReadBarrierAsync,
@@ -421,17 +426,27 @@ public sealed class Member : IMember, IAsyncDisposable
 
     public ValueTask<ApplyResult> ProposeAsync(
         RequestKind kind, ReadOnlyMemory<byte> request, Identity identity, CancellationToken cancellationToken, IRequestSource? source = null) =>
-        _rooms.Mvcc.NeedsQuarantined(kind, request.Span)
-            ? new(ApplyResult.Refused(EtcdError.RecordDamaged))
-            : _proposer.ProposeAsync(kind, request.Span, identity, cancellationToken, source);
+        _fence.Rejects(kind, identity) ? new(ApplyResult.Refused(EtcdError.Fenced))
+        : _rooms.Mvcc.NeedsQuarantined(kind, request.Span) ? new(ApplyResult.Refused(EtcdError.RecordDamaged))
+        : _proposer.ProposeAsync(kind, request.Span, identity, cancellationToken, source);
 
     public ValueTask<V2Result> ProposeV2Async(Request request, CancellationToken cancellationToken, IRequestSource? source = null) =>
-        _v2Calls.ProposeAsync(request, source, cancellationToken);
+        _fence.IsClosed && request.Method != "QGET"
+            ? ValueTask.FromException<V2Result>(new EtcdException(EtcdError.Fenced))
+            : _v2Calls.ProposeAsync(request, source, cancellationToken);
 
     public ValueTask ReadBarrierAsync(CancellationToken cancellationToken) =>
         _view.ReadsNeedNoQuorum ? ValueTask.CompletedTask : _barrier.WaitAsync(cancellationToken);
 
-    public ValueTask<long> RenewLeaseAsync(long leaseId, CancellationToken cancellationToken) => _leaseCalls.RenewAsync(leaseId, cancellationToken);
+    public ValueTask<long> RenewLeaseAsync(long leaseId, CancellationToken cancellationToken) => _fence.IsClosed
+        ? ValueTask.FromException<long>(new EtcdException(EtcdError.Fenced))
+        : _leaseCalls.RenewAsync(leaseId, cancellationToken);
+
+    public async Task<bool> UnfenceAsync(CancellationToken cancellationToken)
+    {
+        await ReadBarrierAsync(cancellationToken);
+        return await _fence.LiftAsync(cancellationToken);
+    }
 
     public ValueTask<LeaseStatus?> LeaseTimeToLiveAsync(long leaseId, bool withKeys, CancellationToken cancellationToken) =>
         _leaseCalls.TimeToLiveAsync(leaseId, withKeys, cancellationToken);

@@ -71,6 +71,9 @@ public sealed class ArchiveStatusTests
         [
             (s_healthy with { Spans = [], IsRead = false }, 2, "writing", HealthLevel.Unknown),
             (s_healthy with { Spans = [], IsRead = true }, 2, "writing", HealthLevel.Warning),
+            (s_healthy with { Fork = problem }, 2, "fork", HealthLevel.Error),
+            (s_healthy with { IgnoredFence = problem }, 2, "fork", HealthLevel.Warning),
+            (s_healthy with { Spans = [], Ahead = At(40) }, 2, "writing", HealthLevel.Warning),
             (s_healthy with { MissingKey = problem }, 2, "history", HealthLevel.Warning),
             (s_healthy with { Problems = [problem] }, 2, "writing", HealthLevel.Warning),
             (s_healthy with { Problems = [problem], Lag = TimeSpan.FromMinutes(1) }, 2, "writing", HealthLevel.Error),

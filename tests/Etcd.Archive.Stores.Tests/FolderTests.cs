@@ -28,6 +28,18 @@ public sealed class FolderTests : StoreContract, IDisposable
         Assert.Equal([_folder.Combine(ArchiveFolder.Incoming)], Directory.GetFileSystemEntries(_folder.Path));
     }
 
+    [Fact]
+    public async Task Create_ByRootInTheMembersFolder_BelongsToTheirUser()
+    {
+        if (!FileOwner.CanBeSet)
+            Assert.Skip("only root can give files away");
+        var members = new FileOwner(4321, 4321);
+        members.Take(Directory.CreateDirectory(_folder.Combine("timeline")).FullName);
+        using IObjectStore store = ObjectStores.Open(Url);
+        await store.CreateAsync("timeline/fence", new byte[1], Token);
+        Assert.Equal(members, FileOwner.Of(_folder.Combine("timeline/fence")));
+    }
+
     [Theory]
     [InlineData("2770", "2770", "640")]
     [InlineData("750", "2750", "640")]

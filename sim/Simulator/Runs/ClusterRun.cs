@@ -4,6 +4,7 @@ using Etcd.Simulation.Checkers;
 using Etcd.Simulation.Clients;
 using Etcd.Simulation.Cluster;
 using Etcd.Simulation.Faults;
+using Etcd.Simulation.Forking;
 using Etcd.Simulation.Managed;
 using Etcd.Simulation.Mutations;
 using Etcd.Simulation.Rebuilding;
@@ -57,6 +58,8 @@ internal sealed class ClusterRun
                 result = result.Then(first.LoseAndRebuild(text));
             if (result.Findings.Count == 0 && plan is { ChangesLeaders: true, Bug: PlantedBug.None })
                 result = result with { Findings = new LeaderChangeRun(plan.Seed, text).Run() };
+            if (result.Findings.Count == 0 && plan.Forks)
+                result = result with { Findings = new ForkRun(ForkPlan.Draw(plan.Seed), text).Run() };
             return result.Findings.Count > 0 || plan.Members < 2 ? result : result with { Findings = new RestoreRun(plan, text).Run() };
         }
         finally

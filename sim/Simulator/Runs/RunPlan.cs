@@ -31,6 +31,9 @@ internal sealed record RunPlan(ulong Seed, int Members, int Clients, TimeSpan Lo
     /// <summary>Every third seed archives. A planted bug elsewhere is looked for without that cost.</summary>
     public bool Archives => Bug == PlantedBug.None ? Seed % 3 == 0 || HasEverything : Bug == PlantedBug.ArchiveIgnoresLostRace;
 
+    /// <summary>Every sixth seed also replaces a site, which then returns.</summary>
+    public bool Forks => Bug == PlantedBug.None && Seed % 6 == 0;
+
     /// <summary>Two seeds of five encrypt, and rotate their keys.</summary>
     public bool Encrypts => Bug == PlantedBug.None ? Seed % 5 is 1 or 3 || HasEverything : Bug == PlantedBug.OldFilesGoTooEarly;
 

@@ -14,6 +14,9 @@ internal static class ArchiveHealth
 {
     private const string Writing = "archive-writing", History = "archive-history", Proof = "archive-proof", Retention = "archive-retention";
 
+    /// <summary>Also in the alert EtcdArchiveForked.</summary>
+    private const string Fork = "archive-fork";
+
     /// <summary>Also in the alert EtcdArchiveLags.</summary>
     private static readonly TimeSpan s_longestLag = TimeSpan.FromMinutes(1);
 
@@ -25,7 +28,7 @@ internal static class ArchiveHealth
 
     public static void Declare(IMember member, TimeProvider clock)
     {
-        foreach (string check in (string[])[Writing, History, Proof, Retention])
+        foreach (string check in (string[])[Fork, Writing, History, Proof, Retention])
         {
             member.Health.Add(check, HealthRisk.Restore, () => ProblemsOf(member.Archive!, clock.GetUtcNow())
                 .Where(found => found.Check == check)
@@ -46,10 +49,20 @@ internal static class ArchiveHealth
 
     /// <summary>Nothing is wrong, except that the first base is not complete.</summary>
     public static bool IsStarting(ArchiveStatus status) =>
-        status is { Spans.Count: 0, Problems.Count: 0, Loss: null } && status.Lag < s_longestLag;
+        status is { Spans.Count: 0, Problems.Count: 0, Loss: null, Fork: null, Fence: null, Ahead: null } && status.Lag < s_longestLag;
 
-    public static IEnumerable<ArchiveFinding> ProblemsOf(ArchiveStatus status, DateTimeOffset now) =>
-        OfWriting(status).Concat(OfHistory(status, now)).Concat(OfProof(status, now)).Concat(OfRetention(status));
+    /// <remarks>A fenced cluster stops archiving on purpose. The member's own check reports the fence, also without an archive.</remarks>
+    public static IEnumerable<ArchiveFinding> ProblemsOf(ArchiveStatus status, DateTimeOffset now) => status.Fence is not null
+        ? []
+        : OfFork(status).Concat(OfWriting(status)).Concat(OfHistory(status, now)).Concat(OfProof(status, now)).Concat(OfRetention(status));
+
+    private static IEnumerable<ArchiveFinding> OfFork(ArchiveStatus status)
+    {
+        if (status.Fork is { } fork)
+            yield return new(Fork, HealthLevel.Error, "shares its archive with another running cluster", fork.Message, fork.Fix);
+        if (status.IgnoredFence is { } fence)
+            yield return new(Fork, HealthLevel.Warning, "has a fence in its archive that it cannot verify", fence.Message, fence.Fix);
+    }
 
     private static IEnumerable<ArchiveFinding> OfWriting(ArchiveStatus status)
     {
@@ -63,6 +76,13 @@ internal static class ArchiveHealth
             return status.Problems.Select(problem => lags
                 ? new ArchiveFinding(Writing, HealthLevel.Error, "cannot archive new writes", problem.Message, problem.Fix)
                 : new ArchiveFinding(Writing, HealthLevel.Warning, "has an archive job that fails", problem.Message, problem.Fix));
+        }
+        if (status.Ahead is { } ahead)
+        {
+            string message = $"the archive reaches revision {ahead.Revision}, and has entries that this member lacks";
+            string fix = "start the other members, so that this one catches up. If they are lost, the archive has the newest data: "
+                + $"`etcdutl archive list {status.Url}` shows it";
+            return [new(Writing, HealthLevel.Warning, "is behind its archive", message, fix)];
         }
         if (lags)
         {

@@ -21,7 +21,14 @@ internal sealed class ArchiveService(IMember member, Rights rights, ResponseHead
         {
             Right = rights.Root, Cost = Costs.Small, Verb = Verbs.Status, From = Readiness.HasData, OnLearners = true,
         },
+        new(Service, "Unfence", UnfenceAsync) { Right = rights.RootAfterCatchingUp, Cost = Costs.Small, Verb = Verbs.Unfence },
     ];
+
+    private async ValueTask<GrpcStatus> UnfenceAsync(ServerCall call)
+    {
+        call.WriteMessage(new UnfenceResponse { WasFenced = await member.UnfenceAsync(call.CancellationToken), Header = headers.Create() });
+        return GrpcStatus.Ok;
+    }
 
     private async ValueTask<GrpcStatus> StatusAsync(ServerCall call)
     {
@@ -66,6 +73,10 @@ internal sealed class ArchiveService(IMember member, Rights rights, ResponseHead
         (response.AppliedIndex, response.RestorableIndex) = (member.AppliedIndex, status.Spans is [.., var last] ? last.To.Index : 0);
         if (status.SetupIndex is { } setupIndex)
             response.SetupIndex = setupIndex;
+        (response.Fenced, response.Forked) = (status.Fence is not null, status.Fork is not null);
+        response.AheadRevision = status.Ahead?.Revision ?? 0;
+        if (status.Fence is { } fence)
+            response.Problems.Add(new ArchiveFault { Message = fence.Message, Fix = fence.Fix });
         response.Starting = ArchiveHealth.IsStarting(status);
         response.Problems.AddRange(ArchiveHealth.ProblemsOf(status, clock.GetUtcNow())
             .Select(static problem => new ArchiveFault { Message = problem.Message, Fix = problem.Fix }));

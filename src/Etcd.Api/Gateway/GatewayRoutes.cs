@@ -73,6 +73,7 @@ internal static class GatewayRoutes
         ("encryption/status", "encryptionpb.Encryption", "Status"),
         ("encryption/rotate", "encryptionpb.Encryption", "Rotate"),
         ("archive/status", "archivepb.Archive", "Status"),
+        ("archive/unfence", "archivepb.Archive", "Unfence"),
         ("security/facts", "securitypb.Security", "Facts"),
         ("traffic/top", "trafficpb.Traffic", "Top"),
     ];

@@ -38,6 +38,7 @@ internal sealed class ArchiveFolder(string root)
         {
             using (IFile file = s_disk.OpenFile(temporary, FileOpenMode.Truncate))
             {
+                GiveToOwnerOf(Path.GetDirectoryName(path)!, temporary);
                 SharedGroup.Of(root)?.ShareFile(temporary);
                 file.Write(0, content);
                 file.Sync();
@@ -123,6 +124,20 @@ internal sealed class ArchiveFolder(string root)
         catch (DirectoryNotFoundException)
         {
             return [];
+        }
+    }
+
+    /// <summary>Gives a file that root writes to the owner of its folder. The members could not read a restore's fence otherwise.</summary>
+    private static void GiveToOwnerOf(string folder, string file)
+    {
+        try
+        {
+            if (FileOwner.CanBeSet && FileOwner.Of(folder) is { IsCurrentUser: false } owner)
+                owner.Take(file);
+        }
+        catch (IOException)
+        {
+            // A share that maps root to another user decides the owner itself.
         }
     }
 

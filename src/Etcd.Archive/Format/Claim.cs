@@ -44,6 +44,9 @@ public sealed record Claim(int Version, TimelineName? Timeline, TimelineName? Fo
     /// <summary>Names the last segment of an archive. It is outdated as soon as anybody writes there.</summary>
     public static string CodeOf(Hashed<SegmentHeader> end) => $"{end.Header.Timeline.Number}-{end.Header.Sequence}-{end.Hash[..8]}";
 
+    /// <summary>Stands in <see cref="After"/> for any end of a fenced timeline: a last segment may have been on its way.</summary>
+    public static string CodeOfFenced(TimelineName timeline) => $"{timeline.Number}-fenced";
+
     public static string HashOf(string url) => ArchiveObject.HashOf(Encoding.UTF8.GetBytes(url.TrimEnd('/')))[..8];
 
     /// <returns>Null if there is none, or it is unreadable: such a member only continues what it can compare with its log.</returns>

@@ -98,6 +98,11 @@ public sealed record BaseHeader : IHeader<BaseHeader>
     /// <summary>When the database's data key was made; null if it is plain.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateTimeOffset? KeyCreated { get; init; }
+
+    /// <summary>The last segment of each earlier timeline, by its number, when the copy was taken. It shows without a clock whether that
+    /// timeline was written afterwards. Null if none was known.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyDictionary<int, long>? EarlierEnds { get; init; }
 }
 
 public sealed record PartHeader(string Base, int Number) : IHeader<PartHeader>
@@ -152,6 +157,16 @@ public sealed record Reservation(string Name, string PeerUrl, string Machine) : 
     public static JsonTypeInfo<Reservation> Json => HeaderJson.Default.Reservation;
 }
 
+/// <summary>Tells the cluster of a timeline to stop taking writes, because a restored cluster has replaced it.</summary>
+/// <param name="Id">Of the restore. An operator lifts a fence by this id, so a later fence counts again.</param>
+/// <param name="Successor">The restored cluster's first member, for messages.</param>
+public sealed record Fence(int Version, TimelineName Timeline, string Id, string Successor) : IHeader<Fence>
+{
+    public const int OwnVersion = 1;
+
+    public static JsonTypeInfo<Fence> Json => HeaderJson.Default.Fence;
+}
+
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true)]
 [JsonSerializable(typeof(SegmentHeader))]
@@ -160,5 +175,6 @@ public sealed record Reservation(string Name, string PeerUrl, string Machine) : 
 [JsonSerializable(typeof(Proof))]
 [JsonSerializable(typeof(SetupHeader))]
 [JsonSerializable(typeof(Reservation))]
+[JsonSerializable(typeof(Fence))]
 [JsonSerializable(typeof(Claim))]
 internal sealed partial class HeaderJson : JsonSerializerContext;

@@ -22,6 +22,8 @@ public sealed class ObjectNames(int timeline)
 
     public string Setups => $"{Timeline}/setup";
 
+    public string Fence => $"{Timeline}/fence";
+
     /// <summary>Ascending. Names that are not ours are ignored.</summary>
     public static IReadOnlyList<int> TimelinesIn(IEnumerable<string> names) =>
     [

@@ -88,8 +88,9 @@ public sealed class Timeline
     }
 
     /// <summary>Whether an earlier timeline was still written after this one began.</summary>
-    public bool IsForkOf(Timeline other) =>
-        other.Name.Number < Name.Number && other.Head.Mark.Time > (Runs is [var first, ..] ? first.From : Head.Mark).Time;
+    public bool IsForkOf(Timeline other) => other.Name.Number < Name.Number
+        && (other.Head.Mark.Time > (Runs is [var first, ..] ? first.From : Head.Mark).Time
+            || Bases.Any(each => each.EarlierEnds?.GetValueOrDefault(other.Name.Number, long.MaxValue) < other.Head.Sequence));
 
     /// <summary>The spans, with the segments that were written since this was read.</summary>
     public IReadOnlyList<RecoverableSpan> SpansUpTo(SegmentHeader head) =>

@@ -1,3 +1,4 @@
+using Etcd.Archive.Forks;
 using Etcd.Archive.Format;
 using Etcd.Archive.Reading;
 
@@ -10,6 +11,9 @@ public sealed class Retention(Timeline timeline, TimeSpan period)
 {
     private readonly IObjectStore _store = timeline.Reader.Store;
     private readonly ObjectNames _names = timeline.Reader.Names;
+
+    /// <summary>Another cluster may be running, so only this timeline's own objects are deleted.</summary>
+    public bool SparesOthers { get; init; }
 
     /// <summary>The newest base that is older than the period, if any: the first moment of the period is replayed from it.</summary>
     /// <remarks>Of two bases that overlapped, the later name may have the earlier anchor. Both then stay, because
@@ -39,11 +43,12 @@ public sealed class Retention(Timeline timeline, TimeSpan period)
         await DeleteSegmentsAsync(timeline.Reader, oldest.Anchor.Sequence, cancellationToken);
         long lastProof = (await timeline.Reader.ListNumbersAsync(_names.Proofs, cancellationToken)).LastOrDefault();
         await DeleteInAsync(_store, _names.Proofs, Below(Math.Min(lastProof, oldest.Anchor.Sequence)), cancellationToken);
-        foreach (int number in await TimelineReader.ListTimelinesAsync(_store, cancellationToken))
-        {
-            if (number < timeline.Name.Number)
-                await DeleteIfEndedAsync(new TimelineReader(_store, number), oldest.Mark.Time, cancellationToken);
-        }
+        if (SparesOthers)
+            return done;
+        foreach ((int number, long last) in oldest.EarlierEnds?.Where(each => each.Key < timeline.Name.Number) ?? [])
+            await DeleteIfEndedAsync(new TimelineReader(_store, number), last, cancellationToken);
+        if (Beacon.In(await _store.ListAsync("", cancellationToken)).Select(static each => each.Name).ToArray() is [_, ..] beacons)
+            await _store.DeleteAsync(beacons, cancellationToken);
         return oldest.Name;
     }
 
@@ -59,10 +64,12 @@ public sealed class Retention(Timeline timeline, TimeSpan period)
             await store.DeleteAsync(names, cancellationToken);
     }
 
-    // Another cluster may still write an earlier timeline: after a trial restore, that is the real one.
-    private async Task DeleteIfEndedAsync(TimelineReader earlier, DateTimeOffset before, CancellationToken cancellationToken)
+    /// <summary>Deletes an earlier timeline unless it has grown within the period: after a trial restore, it is the real cluster's. Its
+    /// fence stays, because that cluster may return at any time.</summary>
+    /// <param name="last">Its last segment when the period began.</param>
+    private async Task DeleteIfEndedAsync(TimelineReader earlier, long last, CancellationToken cancellationToken)
     {
-        if (await earlier.FindEndAsync(id: null, long.MaxValue, cancellationToken) is not { } end || end.Head.Header.Mark.Time >= before)
+        if (await earlier.FindEndAsync(id: null, long.MaxValue, cancellationToken) is not { } end || end.NextSequence > last + 1)
             return;
         await DeleteBasesAsync(earlier.Names, static _ => true, cancellationToken);
         await DeleteInAsync(_store, earlier.Names.Proofs, Below(long.MaxValue), cancellationToken);

@@ -68,6 +68,8 @@ public static class Verbs
 
     public static Verb RotateEncryptionKey { get; } = Change("encryption.rotate");
 
+    public static Verb Unfence { get; } = Change("archive.unfence");
+
     public static Verb IssueCertificate { get; } = Change("certificate.issue", User(1));
 
     public static Verb RenewCertificate { get; } = Change("certificate.renew");

@@ -75,6 +75,7 @@ internal static class MaintenanceMethods
         new("/certificatepb.Certificates/Rotate", RotateResponse.Parser);
     public static readonly GrpcMethod<ArchiveStatusRequest, ArchiveStatusResponse> ArchiveStatus =
         new("/archivepb.Archive/Status", ArchiveStatusResponse.Parser);
+    public static readonly GrpcMethod<UnfenceRequest, UnfenceResponse> Unfence = new("/archivepb.Archive/Unfence", UnfenceResponse.Parser);
     public static readonly GrpcMethod<SecurityFactsRequest, SecurityFactsResponse> SecurityFacts =
         new("/securitypb.Security/Facts", SecurityFactsResponse.Parser);
     public static readonly GrpcMethod<TopRequest, TopResponse> Top = new("/trafficpb.Traffic/Top", TopResponse.Parser);

@@ -110,6 +110,10 @@ public sealed class MaintenanceClient
         _connection.SendAsync(MaintenanceMethods.Alarm,
             new AlarmRequest { Action = AlarmRequest.Types.AlarmAction.Deactivate, MemberID = memberId, Alarm = alarm }, Calls.Repeatable, cancellationToken);
 
+    /// <summary>Lets a fenced cluster take writes again.</summary>
+    internal Task<UnfenceResponse> UnfenceAsync(CancellationToken cancellationToken) =>
+        _connection.SendAsync(MaintenanceMethods.Unfence, new UnfenceRequest(), Calls.Repeatable, cancellationToken);
+
     /// <summary>The archive's status at any of the endpoints.</summary>
     internal Task<ArchiveStatusResponse> AnyArchiveStatusAsync(ArchiveStatusRequest request, CancellationToken cancellationToken) =>
         _connection.SendAsync(MaintenanceMethods.ArchiveStatus, request, Calls.Repeatable, cancellationToken);

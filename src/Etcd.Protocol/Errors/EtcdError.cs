@@ -66,6 +66,10 @@ public sealed record EtcdError(StatusCode Code, string Message)
     public static readonly EtcdError DowngradeInProcess = new(StatusCode.FailedPrecondition, Prefix + "cluster has a downgrade job in progress");
     public static readonly EtcdError NoInflightDowngrade = new(StatusCode.FailedPrecondition, Prefix + "no inflight downgrade job");
     public static readonly EtcdError NotCapable = new(StatusCode.FailedPrecondition, Prefix + "not capable");
+
+    /// <summary>Ours. The text has the cause, because Go's clients show nothing else.</summary>
+    public static readonly EtcdError Fenced =
+        new(StatusCode.FailedPrecondition, Prefix + "cluster is fenced: a restored cluster has replaced it");
     public static readonly EtcdError NotSupportedForLearner = new(StatusCode.FailedPrecondition, Prefix + "rpc not supported for learner");
     public static readonly EtcdError ClusterVersionNotFoundDuringDowngrade = new(StatusCode.FailedPrecondition, Prefix + "cluster version not found during downgrade");
 

@@ -32,6 +32,7 @@ internal static class PassedMethods
         (Lock, ["Lock", "Unlock"]),
         (Election, ["Campaign", "Proclaim", "Resign"]),
         ("encryptionpb.Encryption", ["Rotate"]),
+        ("archivepb.Archive", ["Unfence"]),
         ("certificatepb.Certificates", ["Issue", "Renew", "Rotate"]),
     ];
 

@@ -9,7 +9,7 @@ namespace Etcd.Server.Archiving;
 /// runs proofs. <see cref="KeepBasesAsync"/> and <see cref="ProveAsync"/> have a thread each, and share only immutable values.</summary>
 /// <param name="readHead">The last segment that is known to be this cluster's; null before the first.</param>
 internal sealed class ArchiveUpkeep(
-    ArchiveSurvey survey, ArchiveSource source, SegmentWriter segments, BaseUpload bases, Func<ProofRun> newProof,
+    ArchiveSurvey survey, ArchiveSource source, SegmentWriter segments, BaseUpload bases, ForkWatch forks, Func<ProofRun> newProof,
     Func<Hashed<SegmentHeader>?> readHead, MemberOptions options, TimeProvider clock, Logger log, CancellationToken stopping)
 {
     private static readonly TimeSpan s_jobInterval = TimeSpan.FromMilliseconds(500);
@@ -127,7 +127,7 @@ internal sealed class ArchiveUpkeep(
         }
         else if (!_pruning.IsResting)
         {
-            var retention = new Retention(timeline, options.Archive.Retention);
+            var retention = new Retention(timeline, options.Archive.Retention) { SparesOthers = !forks.IsQuiet };
             await _pruning.TryAsync(async () => _prunedUpTo = await retention.RunAsync(_prunedUpTo, stopping), stopping);
         }
     }

@@ -12,7 +12,8 @@ namespace Etcd.Server.Archiving;
 
 /// <summary>A member's part in the continuous backup: runs its jobs, and says how they are.</summary>
 /// <remarks><code>
-/// etcd-archive         a mark every second (PendingMarks); follows or extends the chain (SegmentWriter)
+/// etcd-archive         a mark every second (PendingMarks); follows or extends the chain (SegmentWriter);
+///                      looks for a fence and for other clusters (FenceWatch, ForkWatch)
 /// etcd-archive-base    reads what the archive holds; in the writer: set-up, bases and retention (ArchiveSurvey, ArchiveUpkeep)
 /// etcd-archive-proof   in the writer: proofs (ArchiveUpkeep)
 /// </code>
@@ -45,27 +46,38 @@ internal sealed class Archiver
     private readonly SetupUpload? _setup;
     private readonly ArchiveSurvey _survey;
     private readonly ArchiveUpkeep _upkeep;
-    private readonly JobHealth _writing;
+    private readonly ArchiveSource _source;
+    private readonly FenceGate _gate;
+    private readonly FenceWatch _fences;
+    private readonly ForkWatch _forks;
+    private readonly JobHealth _writing, _watching, _recording;
     private Task _writingJob = Task.CompletedTask, _allJobs = Task.CompletedTask;
     private volatile bool _isFlushing;
     private volatile Position _position;
+    private volatile Mark? _ahead;
+    private long? _behindSince;
 
     private Archiver(
         IObjectStore store, ArchiveSource source, UnarchivedEntries entries, PeerQuestions peers, MemoryAccountant memory,
-        IFileSystem files, MemberOptions options, MemberEnd end, TimeProvider clock, Logger log)
+        FenceGate gate, IFileSystem files, MemberOptions options, MemberEnd end, TimeProvider clock, Logger log)
     {
         (_store, _entries, _options, _end, _clock, _log) = (store, entries, options, end, clock, log);
         _position = new Position(null, null, null);
         _marks = new PendingMarks(source, clock);
         _claim = new TimelineClaim(source, entries, peers, files, options, log);
         _chain = new ChainFollower(store, _claim, clock);
-        _segments = new SegmentWriter(store, source, _chain, _marks, entries, () => ObjectBytes, options.Keys, clock, log);
-        _bases = new BaseUpload(store, source, files, options, () => ObjectBytes, clock, log);
+        (_source, _gate) = (source, gate);
+        _fences = new FenceWatch(store, source, _claim, _chain, gate, options.Keys, clock);
+        _forks = new ForkWatch(store, source, _claim, _chain, clock);
+        _segments = new SegmentWriter(store, source, _chain, _marks, entries, () => ObjectBytes, _fences, options.Keys, clock, log);
+        _bases = new BaseUpload(store, source, _forks, files, options, () => ObjectBytes, clock, log);
         _setup = options.Archive.Setup is { } describe ? new SetupUpload(store, source, describe, options.Keys, clock) : null;
         _survey = new ArchiveSurvey(store, source.MemberId, options, clock);
         _upkeep = new ArchiveUpkeep(
-            _survey, source, _segments, _bases, NewProof, () => _position.Head, options, clock, log, _stopping.Token);
+            _survey, source, _segments, _bases, _forks, NewProof, () => _position.Head, options, clock, log, _stopping.Token);
         _writing = new JobHealth("write to the archive", TimeSpan.FromSeconds(2), clock, log);
+        _watching = new JobHealth("look for other clusters in the archive", TimeSpan.FromSeconds(5), clock, log);
+        _recording = new JobHealth("pass the fence to the other members", TimeSpan.FromSeconds(5), clock, log);
 
         ProofRun NewProof() =>
             new(store, source, () => _position.Head!.Header, memory, files, options, 4L * ObjectBytes, clock, log, _stopping.Token);
@@ -82,8 +94,12 @@ internal sealed class Archiver
             Timeline? timeline = missing is null && _survey.Timeline is { } read && read.Name == head?.Timeline ? read : null;
             IReadOnlyList<RecoverableSpan> spans = timeline?.SpansUpTo(head!) ?? [];
             bool hasBase = head is not null && ArchiveSchedule.LastBase(timeline, head) is not null;
-            JobHealth[] jobs = [_writing, .. _upkeep.Jobs];
+            JobHealth[] jobs = [_writing, _watching, .. _upkeep.Jobs];
+            (Mark? ahead, ArchiveProblem? fence) = (_ahead, _gate.Problem);
+            long? lagsSince = ahead is not null ? null : hasBase ? position.WaitingSince : position.ChainSince;
             ArchiveProblem? ofKey = _segments.LacksKey ? s_lacksKey : null;
+            // An outage of the store fails the first two jobs alike.
+            ArchiveProblem?[] problems = [_writing.Problem ?? _watching.Problem, .. _upkeep.Jobs.Select(static job => job.Problem), ofKey];
             return new ArchiveStatus
             {
                 Url = _store.Url,
@@ -92,13 +108,17 @@ internal sealed class Archiver
                 WriterId = head?.WriterId ?? 0,
                 IsRead = timeline is not null,
                 Spans = lost is not null && spans.Count > 0 ? [spans[0] with { FollowsGap = true }, .. spans.Skip(1)] : spans,
-                Lag = (hasBase ? position.WaitingSince : position.ChainSince) is { } since ? _clock.GetElapsedTime(since) : TimeSpan.Zero,
+                Lag = lagsSince is { } since ? _clock.GetElapsedTime(since) : TimeSpan.Zero,
                 Bases = timeline?.Bases.Count ?? 0,
                 LastBaseTime = timeline?.Bases is [.., var last] ? last.Mark.Time : null,
                 Retention = _options.Archive.Retention,
                 ProofInterval = _options.Archive.ProofInterval,
                 LastProof = timeline?.LastProof,
-                Problems = [.. jobs.Select(static job => job.Problem).Append(ofKey).OfType<ArchiveProblem>()],
+                Problems = [.. problems.OfType<ArchiveProblem>()],
+                Fork = _forks.Fork,
+                Fence = fence,
+                IgnoredFence = _fences.Ignored,
+                Ahead = ahead,
                 Loss = DescribeLoss(missing ?? lost, timeline),
                 MissingKey = _survey.MissingKey,
                 Versioning = _survey.Versioning,
@@ -117,7 +137,7 @@ internal sealed class Archiver
     private int ObjectBytes => (int)Math.Clamp(_options.LogBudget() / 32, 1 << 10, 8 << 20);
 
     /// <returns>Null without <c>--archive-url</c>.</returns>
-    public static Archiver? Attach(MemberParts member)
+    public static Archiver? Attach(MemberParts member, FenceGate gate)
     {
         if (member.Options.Archive.Store is not { } store)
             return null;
@@ -126,7 +146,7 @@ internal sealed class Archiver
             member.Booted.MemberId, member.Booted.ClusterId, member.Booted.Rooms, member.Apply, member.Applied, member.View,
             member.DataMemory, member.ReadBarrierAsync, member.Clock);
         var archiver = new Archiver(
-            store, source, entries, member.Peers, member.Memory, member.Files, member.Options, member.End, member.Clock,
+            store, source, entries, member.Peers, member.Memory, gate, member.Files, member.Options, member.End, member.Clock,
             member.Log.For("server/archive"));
         member.Snapshots.DelayWhile(entries.AreNeededUpTo);
         member.OnStart.Add(lifetimes =>
@@ -150,10 +170,11 @@ internal sealed class Archiver
     {
         _log.Info("archiving", ("url", _store.Url), ("retention", _options.Archive.Retention));
         _claim.Load();
+        _gate.BeginFirstLook();
         var written = new TaskCompletionSource();
         _writingJob = written.Task;
         _allJobs = Task.WhenAll(
-            Run("etcd-archive", () => Task.WhenAll(TakeMarksAsync(), InheritClaimAsync(), WriteSegmentsAsync(written))),
+            Run("etcd-archive", () => Task.WhenAll(TakeMarksAsync(), InheritClaimAsync(), WatchForksAsync(), WriteSegmentsAsync(written))),
             Run("etcd-archive-base", () => Task.WhenAll(_upkeep.KeepSetupAsync(_setup), _upkeep.KeepBasesAsync())),
             Run("etcd-archive-proof", _upkeep.ProveAsync));
     }
@@ -216,6 +237,16 @@ internal sealed class Archiver
         }
     }
 
+    private async Task WatchForksAsync()
+    {
+        while (true)
+        {
+            await Task.Delay(PendingMarks.Interval, _clock, _stopping.Token);
+            if (!_watching.IsResting)
+                await _watching.TryAsync(() => _forks.LookIfDueAsync(_gate.IsClosed, _stopping.Token), _stopping.Token);
+        }
+    }
+
     private async Task WriteSegmentsAsync(TaskCompletionSource written)
     {
         try
@@ -243,11 +274,23 @@ internal sealed class Archiver
         bool hasMore = false;
         await _writing.TryAsync(async () => hasMore = await _segments.StepAsync(isStopping, _stopping.Token), _stopping.Token);
         Publish();
+        if (_gate.HasUnrecorded && !_recording.IsResting && await _source.ConfirmAsync(_stopping.Token))
+            await _recording.TryAsync(() => _gate.RecordAsync(_stopping.Token), _stopping.Token);
         return hasMore;
+    }
+
+    /// <summary>Finds the archive's last mark if this member has been behind it for a while, as a survivor without a quorum is.</summary>
+    private Mark? FindAhead()
+    {
+        SegmentHeader? end = _chain.End?.Head.Header;
+        bool isBehind = end is not null && _claim.Covers(end) && end.LastIndex > _source.AppliedIndex;
+        _behindSince = isBehind ? _behindSince ?? _clock.GetTimestamp() : null;
+        return _behindSince is { } since && _clock.GetElapsedTime(since) >= s_briefOutage ? end!.Mark : null;
     }
 
     private void Publish()
     {
+        _ahead = FindAhead();
         Position last = _position;
         Hashed<SegmentHeader>? head = _chain.IsOwn ? _chain.End!.Head : last.Head;
         bool isNewChain = last.Head is { Header: var before }

@@ -11,7 +11,8 @@ namespace Etcd.Server.Archiving;
 /// <summary>Copies the member's state into the archive, from a view of the database that later writes do not touch.</summary>
 /// <param name="partBytes">Uncompressed.</param>
 internal sealed class BaseUpload(
-    IObjectStore store, ArchiveSource source, IFileSystem files, MemberOptions options, Func<int> partBytes, TimeProvider clock, Logger log)
+    IObjectStore store, ArchiveSource source, ForkWatch forks, IFileSystem files, MemberOptions options, Func<int> partBytes,
+    TimeProvider clock, Logger log)
 {
     private const int CopyBytes = 64 << 10;
 
@@ -76,6 +77,7 @@ internal sealed class BaseUpload(
             MaxLearners = options.MaxLearners,
             KeyNames = database.Key?.Envelope.KeyNames,
             KeyCreated = database.Key?.Envelope.Created,
+            EarlierEnds = forks.EarlierEnds,
         };
         return new Copy(header, database, v2);
     }

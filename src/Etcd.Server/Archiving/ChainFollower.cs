@@ -29,6 +29,9 @@ internal sealed class ChainFollower(IObjectStore store, TimelineClaim claim, Tim
     /// <summary>This cluster's timeline, while the archive lacks it and no other has taken its place.</summary>
     public TimelineName? Missing { get; private set; }
 
+    /// <summary>The last timeline that was found to be another cluster's.</summary>
+    public TimelineName? Foreign { get; private set; }
+
     /// <summary>The store has responded since the last failure, and the chain is this cluster's.</summary>
     public bool IsCurrent => IsOwn && !_mustList;
 
@@ -172,7 +175,10 @@ internal sealed class ChainFollower(IObjectStore store, TimelineClaim claim, Tim
         TimelineName? lookedFor = claim.Expected;
         Ownership ownership = await claim.JudgeAsync(head, cancellationToken);
         if (ownership == Ownership.Foreign)
+        {
+            Foreign = head.Timeline;
             claim.GiveUp(head);
+        }
         bool isSilent = Standstill >= s_silence, isClaimed = claim.Covers(head);
         IsOwn = ownership == Ownership.Own || (ownership == Ownership.Unknown && isClaimed && (wasOwn || isSilent));
         if (IsOwn)

@@ -51,13 +51,14 @@ internal sealed class JobHealth(string job, TimeSpan longestRest, TimeProvider c
         {
             ArchiveException known => known.Fix,
             KeyException known => known.Fix,
+            EtcdException => "run `etcdctl doctor`",
             IOException or UnauthorizedAccessException => "check the free space and the permissions of the member's data directory",
             _ => "this is a fault in etcd; report it with the member's log",
         };
         if (_problem is null || clock.GetElapsedTime(_loggedAt) >= s_logInterval)
         {
             log.Warn($"failed to {job}", LogField.Error(failure), ("fix", fix));
-            if (failure is not (ArchiveException or KeyException or IOException or UnauthorizedAccessException))
+            if (failure is not (ArchiveException or KeyException or EtcdException or IOException or UnauthorizedAccessException))
                 log.Error("unexpected failure in the archive", ("stacktrace", failure.ToString()));
             _loggedAt = clock.GetTimestamp();
         }

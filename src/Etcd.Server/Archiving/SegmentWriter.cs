@@ -14,7 +14,7 @@ namespace Etcd.Server.Archiving;
 /// <param name="segmentBytes">A segment ends with the entry that passes this size.</param>
 internal sealed class SegmentWriter(
     IObjectStore store, ArchiveSource source, ChainFollower chain, PendingMarks marks, UnarchivedEntries entries, Func<int> segmentBytes,
-    Keyring keys, TimeProvider clock, Logger log) : IDisposable
+    FenceWatch fences, Keyring keys, TimeProvider clock, Logger log) : IDisposable
 {
     /// <summary>Between the segments of an idle cluster. They show that nothing was written, and that the timeline is in use.</summary>
     public static readonly TimeSpan IdleInterval = TimeSpan.FromSeconds(10);
@@ -54,6 +54,13 @@ internal sealed class SegmentWriter(
     {
         try
         {
+            // A fenced cluster's segments would fork the history that its successor continues.
+            if (await fences.CheckAsync(cancellationToken))
+            {
+                _isWriter = false;
+                chain.Forget();
+                return false;
+            }
             // A writer that has paused for long may have been replaced, and its next name may have been deleted again.
             if (_isWriter && chain.Standstill < 2 * IdleInterval)
                 return await ContinueAsync(cancellationToken);

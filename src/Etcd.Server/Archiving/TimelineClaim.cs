@@ -56,6 +56,13 @@ internal sealed class TimelineClaim(
     /// <summary>The data was copied or moved here, and no other member has vouched for it.</summary>
     public bool IsCopy => _copied is not null;
 
+    /// <summary>This cluster has written this archive, or was made to replace the cluster that has. A copy is neither.</summary>
+    public bool IsOriginalOrSuccessor => MayBeginTimeline || Expected is not null;
+
+    /// <summary>All timelines that the data directory names, also if it was moved.</summary>
+    public IEnumerable<TimelineName> Known =>
+        (_claim ?? _copied) is { } named ? (named.Earlier ?? []).Append(named.Timeline).Append(named.Former).OfType<TimelineName>() : [];
+
     private bool IsOfThisUrl => (_claim?.UrlHash ?? _urlHash) == _urlHash;
 
     private bool MayInherit => _claim is null ? !_hasFile || IsCopy : !IsOfThisUrl;
@@ -79,7 +86,7 @@ internal sealed class TimelineClaim(
     }
 
     /// <summary>Whether this cluster may begin a timeline after a chain that is not its own: the chain must end where the restore, or
-    /// the operator, saw it end.</summary>
+    /// the operator, saw it end, unless the restore has fenced it.</summary>
     public bool MaySucceed(Hashed<SegmentHeader> end)
     {
         string code = Claim.CodeOf(end);
@@ -87,7 +94,7 @@ internal sealed class TimelineClaim(
             Store(Claim.RestoredFrom(options.Archive.Store!.Url, end.Header.Timeline, end));
         else if (_claim is { Timeline: null, After: null })
             Store(_claim with { After = code });
-        return MayBeginTimeline && _claim!.After == code;
+        return MayBeginTimeline && (_claim!.After == code || _claim.After == Claim.CodeOfFenced(end.Header.Timeline));
     }
 
     /// <summary>A member that has joined may never have the chain's last entry in its log, and may outlast all members that do. So it

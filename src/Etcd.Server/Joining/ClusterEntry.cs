@@ -1,6 +1,7 @@
 using Etcd.Foundation.FailPoints;
 using Etcd.Foundation.Logging;
 using Etcd.Server.Applying;
+using Etcd.Server.Archiving;
 using Etcd.Server.Boot;
 using Etcd.Server.Corruption;
 using Etcd.Server.Publishing;
@@ -11,11 +12,11 @@ namespace Etcd.Server.Joining;
 
 /// <summary>A member's way from its start to serving clients, and how far it has come. Thread-safe.</summary>
 /// <remarks><code>
-/// apply an entry of a leader ─→ publish name and client URLs ─→ compare the data with the other members ─→ ready
+/// apply an entry of a leader ─→ publish name and client URLs ─→ compare the data with the other members ─→ look for a fence ─→ ready
 /// </code></remarks>
 internal sealed class ClusterEntry(
     BootedMember booted, AppliedPosition applied, EmptyLogGuard guard, Publisher publisher, StartCheck check, MemberOptions options,
-    TimeProvider clock, Logger log)
+    FenceGate fence, TimeProvider clock, Logger log)
 {
     private readonly ulong _committedAtStart = booted.Storage.InitialState().HardState.Commit;
 
@@ -39,6 +40,8 @@ internal sealed class ClusterEntry(
         await Task.WhenAny(publishing, Task.Delay(options.ElectionTimeout, clock, CancellationToken.None));
         await check.AfterJoiningAsync(stopping);
         await publishing;
+        for (long started = clock.GetTimestamp(); fence.IsUndecided;)
+            await clock.PauseAsync(started, stopping);
         WarnOfStalePeerUrls();
         _isReady = true;
     }

@@ -121,6 +121,7 @@ public sealed class AccessTests
         new("/certificatepb.Certificates/Renew", Needs.AnyUser, new Empty()),
         new("/certificatepb.Certificates/Rotate", Needs.Root, new Empty()),
         new("/archivepb.Archive/Status", Needs.Root, new Empty()),
+        new("/archivepb.Archive/Unfence", Needs.Root, new Empty()),
         new("/monitorpb.Monitor/Metrics", Needs.Root, new Empty()),
         new("/securitypb.Security/Facts", Needs.Root, new Empty()),
         new("/trafficpb.Traffic/Top", Needs.Root, new Etcd.Protocol.Traffic.TopRequest { DurationMs = 1 }),

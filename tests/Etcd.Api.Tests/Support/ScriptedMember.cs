@@ -77,6 +77,8 @@ internal sealed class ScriptedMember(bool isLearner = false, bool hasVersion = t
 
     public EncryptionStatus? Encryption { get; set; }
 
+    public Task<bool> UnfenceAsync(CancellationToken cancellationToken) => throw NotScripted();
+
     public Task<EncryptionStatus> RotateEncryptionKeyAsync(CancellationToken cancellationToken) => throw NotScripted();
 
     public IQuota Quota => throw NotScripted();

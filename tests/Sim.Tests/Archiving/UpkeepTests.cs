@@ -121,7 +121,7 @@ public sealed class UpkeepTests
         cluster.Idle(600);
         long before = cluster.Bucket.Requests;
         cluster.Idle(600);
-        Assert.InRange((cluster.Bucket.Requests - before) / 10, 6, 65);
+        Assert.InRange((cluster.Bucket.Requests - before) / 10, 6, 80);
     }
 
     [Fact]

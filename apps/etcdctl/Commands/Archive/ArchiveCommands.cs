@@ -10,5 +10,5 @@ internal static class ArchiveCommands
         Use = "archive <subcommand>",
         Short = "Uses the continuous backup that members write to --archive-url",
         Group = CommandGroup.Maintenance,
-    }.Add(StatusCommand.Create(), RevertCommand.Create());
+    }.Add(StatusCommand.Create(), RevertCommand.Create(), UnfenceCommand.Create());
 }

@@ -12,7 +12,7 @@ internal sealed class StatusReport
 {
     private readonly ArchiveStatusResponse _status;
     private readonly Problem[] _problems;
-    private readonly bool _isStarting, _hasAskedWriter, _keepsSettings, _keepsCas;
+    private readonly bool _isStarting, _hasAskedWriter, _keepsSettings, _keepsCas, _isFenced, _isForked;
 
     /// <param name="statuses">At least one has a URL.</param>
     public StatusReport(IReadOnlyList<ArchiveStatusResponse> statuses)
@@ -22,6 +22,7 @@ internal sealed class StatusReport
         _isStarting = _status.Spans.Count == 0 && statuses.All(static one => one.Starting || one.Problems.Count == 0);
         _hasAskedWriter = _status.WriterId == 0 || statuses.Any(one => one.Header.MemberId == _status.WriterId);
         (_keepsSettings, _keepsCas) = (statuses.Any(static one => one.KeepsSettings), statuses.Any(static one => one.KeepsCas));
+        (_isFenced, _isForked) = (statuses.Any(static one => one.Fenced), statuses.Any(static one => one.Forked));
         _problems = [.. statuses.SelectMany(one => one.Problems.Concat(OtherSettingsOf(one)).Select(fault => (fault, one.Member)))
             .GroupBy(static each => each.fault, static each => each.Member)
             .Select(static same => new Problem([.. same.Order(StringComparer.Ordinal)], same.Key.Message, same.Key.Fix))];
@@ -44,10 +45,15 @@ internal sealed class StatusReport
         var text = new StringBuilder();
         Line("archive", _status.Timeline == 0 ? _status.Url : $"{_status.Url}, timeline {_status.Timeline}");
         Line("status", IsHealthy ? "healthy"
+            : _isFenced ? "fenced: this cluster takes no writes"
+            : _isForked ? "forked: two clusters are running"
+            : _status.AheadRevision > 0 ? $"ahead of member {_status.Member}"
             : _isStarting ? "starting: the first base is not complete"
             : _problems.Length > 0 ? "failing"
             : "unknown");
-        Line("newest", _status.Spans is [.., var last] ? Moment(last.ToTime, last.ToRevision)
+        Line("newest", _status.AheadRevision > 0 ? $"revision {_status.AheadRevision}"
+            : _status.Spans is [.., var last] ? Moment(last.ToTime, last.ToRevision)
+            : _isFenced ? "unknown: a fenced cluster does not follow the archive"
             : _status.Timeline == 0 ? "unknown: no member has found its timeline"
             : _status.Timeline == 1 ? "nothing can be restored"
             : "nothing can be restored from this timeline");
@@ -113,6 +119,8 @@ internal sealed class StatusReport
         {
             json.WriteStartObject();
             json.WriteBoolean("healthy", IsHealthy);
+            if (_isFenced || _isForked)
+                json.WriteBoolean(_isFenced ? "fenced" : "forked", value: true);
             json.WriteString("url", _status.Url);
             json.WriteNumber("timeline", _status.Timeline);
             json.WriteString("writer", _status.Writer);

@@ -20,6 +20,9 @@ interface Status {
   last_base_time?: string;
   proof_interval_ms?: string;
   last_proof?: { time: string; member?: string; failure?: string; last_passed_time?: string };
+  fenced?: boolean;
+  forked?: boolean;
+  ahead_revision?: string;
   problems?: { message: string; fix: string }[];
 }
 
@@ -87,12 +90,22 @@ function Archive({ status, url, cluster }: { status: Status; url: string; cluste
   );
 }
 
-function Verdict({ status: { problems, spans } }: { status: Status }) {
+/** The verdict's heading, and the sentence below it. */
+function summarize({ problems, spans, fenced, forked, ahead_revision: ahead }: Status): [string, string] {
+  if (fenced) return ['This cluster is fenced', 'It serves reads, and neither takes writes nor archives.'];
+  if (forked) return ['Two clusters are running', 'Clients of one do not see the writes to the other.'];
+  if (ahead) return ['The backup is ahead of this member', `The archive reaches revision ${ahead}.`];
   const newest = spans?.at(-1);
   const reach = newest ? `The cluster can be restored up to ${time(newest.to_time)}, revision ${newest.to_revision}.` : 'Nothing can be restored until the first base is complete.';
+  return [problems ? 'The backup is failing' : newest ? 'The backup works' : 'The backup is starting', reach];
+}
+
+function Verdict({ status }: { status: Status }) {
+  const { problems, spans } = status;
+  const [heading, reach] = summarize(status);
   return (
-    <section class={`verdict ${problems ? 'error' : newest ? 'good' : 'warning'}`}>
-      <h2 aria-live="polite">{problems ? 'The backup is failing' : newest ? 'The backup works' : 'The backup is starting'}</h2>
+    <section class={`verdict ${problems ? 'error' : spans ? 'good' : 'warning'}`}>
+      <h2 aria-live="polite">{heading}</h2>
       <p>{reach}</p>
       {problems && (
         <ul>

@@ -55,6 +55,7 @@ internal sealed class ClusterRestore(BackupFlags from, MemberFolder folder, Dict
         {
             Bump = from.Bump,
             IsCopy = from.IsCopy,
+            FencesOldCluster = from.Fences,
             RequiresSilentArchive = true,
             CheckSetup = setup => _cas = cas.Choose(setup),
             CheckOldMembersAsync = from.IsCopy ? null : CheckIsLostAsync,
@@ -86,11 +87,16 @@ internal sealed class ClusterRestore(BackupFlags from, MemberFolder folder, Dict
         return (_cas!.Authority, shared);
     }
 
-    /// <summary>Puts the data in place.</summary>
+    /// <summary>Fences the old cluster if that was asked for, and puts the data in place.</summary>
     /// <returns>What was restored, for the operator.</returns>
-    public string Complete()
+    public async Task<string> CompleteAsync()
     {
-        IReadOnlyList<string> asides = _job!.Complete(folder.IsPackaged ? FileOwner.Find("etcd") : null);
+        if (await _job!.FenceAsync(run.Interrupted) is [_, ..] fenced)
+        {
+            _report.Add($"  fence     set for timeline {string.Join(" and ", fenced)}: the old cluster stops taking writes when it sees "
+                + "the archive again");
+        }
+        IReadOnlyList<string> asides = _job.Complete(folder.IsPackaged ? FileOwner.Find("etcd") : null);
         return string.Join('\n', _report.Concat(asides.Select(static path => $"  old data  {path}")));
     }
 

@@ -65,7 +65,9 @@ internal static class InitCommand
         setup.Begin(MemberSetup.Preparing);
         setup.ChangeSettings(merge => merge.Apply(own, shared));
         folder.WriteCertificates(authority, self.Id, otherEndpoints: []);
-        string done = restore?.Complete() ?? $"Created a cluster in {folder.Root}, with {plan.Name} as its first member.";
+        string done = restore is null
+            ? $"Created a cluster in {folder.Root}, with {plan.Name} as its first member."
+            : await restore.CompleteAsync();
         setup.Finish(new MemberRecord(restore is null ? MemberStage.Founding : MemberStage.Running, self.Id, []));
         restore?.KeepReservation();
         run.Terminal.Out.WriteLine(done);

@@ -5,13 +5,13 @@ namespace Etcd.Simulation.Forking;
 /// <summary>How the second site's cluster is made.</summary>
 internal enum ForkKind
 {
-    /// <summary>With the claim of a restore from the archive.</summary>
+    /// <summary>By a restore from the archive.</summary>
     Restored,
 
     /// <summary>The same, with <c>--fence</c>.</summary>
     Fenced,
 
-    /// <summary>With the claim of a recovery or of a restore from a snapshot, which names no timeline.</summary>
+    /// <summary>From one of the first site's members, by <c>etcdutl recover</c>.</summary>
     Recovered,
 
     /// <summary>From one of the first site's members, with <c>--force-new-cluster</c>.</summary>

@@ -1,11 +1,13 @@
-using Etcd.Archive.Forks;
 using Etcd.Archive.Format;
 using Etcd.Archive.Reading;
+using Etcd.Archive.Recovery;
 using Etcd.Encryption;
+using Etcd.Restoring.Job;
 using Etcd.Server;
 using Etcd.Server.Archiving;
 using Etcd.Simulation.Archiving;
 using Etcd.Simulation.Checkers;
+using Etcd.Simulation.Clock;
 using Etcd.Simulation.Cluster;
 using Etcd.Simulation.Network;
 using Etcd.Simulation.Runs;
@@ -112,7 +114,7 @@ internal sealed class ForkRun
         var network = new VirtualNetwork(_scheduler, SimRandom.For(_plan.Seed, "second network"));
         SimMember machine = NewMachine(network, 0, Settings(members: 1, SecondSite), _plan.Seed + 1), origin = _first.Machines[0];
         Timeline old = Restored.Timelines(_bucket.Objects)[^1];
-        if (_plan.Kind == ForkKind.Forced)
+        if (_plan.Kind is ForkKind.Forced or ForkKind.Recovered)
         {
             origin.CutPower();
             _first.Machines.Remove(origin);
@@ -124,28 +126,30 @@ internal sealed class ForkRun
             machine.Options.Archive.IdentifyFolder = static _ => SecondSite;
             machine.Options.Archive.TakeOver = _plan.Kind == ForkKind.TakenOver ? Claim.CodeOf(old.End.Head) : "";
         }
-        else
-        {
-            Restore(machine, old);
-        }
-        machine.ForcesNewCluster = _plan.Kind >= ForkKind.Forced;
+        machine.ForcesNewCluster = _plan.Kind is ForkKind.Forced or ForkKind.TakenOver or ForkKind.Copied;
+        if (!machine.ForcesNewCluster)
+            Restore(machine);
         machine.JumpClock(_plan.Skew);
         _second.Machines.Add(machine);
         _second.Boot();
         Pass(_plan.Kind == ForkKind.TakenOver ? 5 : 0); // The code counts only until the first site writes again.
     }
 
-    private void Restore(SimMember machine, Timeline old)
+    private void Restore(SimMember machine)
     {
-        Claim claim = _plan.Kind == ForkKind.Recovered ? Claim.Restored : Claim.RestoredFrom(_bucket.Objects.Url, old.Name, old.End.Head);
-        if (_plan.Kind == ForkKind.Fenced)
+        using var keys = new Keyring(KeySources, random: _chance.Bytes);
+        string data = machine.Options.DataDirectory;
+        RestoreSource source = _plan.Kind == ForkKind.Recovered
+            ? SurvivorSource.InPlace(machine.Disk, data, "", keys, default)
+            : new ArchiveMoment(_bucket.Objects, new RecoveryTarget());
+        var request = new RestoreJobRequest(source, data, NewMembers.Alone(machine.Name, machine.Options.PeerUrls, token: "restored"))
         {
-            using var keys = new Keyring(KeySources, random: _chance.Bytes);
-            Fences.WriteAsync(old, "f1", machine.Name, keys, CancellationToken.None).GetAwaiter().GetResult();
-            claim = claim with { After = Claim.CodeOfFenced(old.Name) };
-        }
-        machine.Disk.CreateDirectory(machine.Options.MemberDirectory);
-        claim.Write(machine.Disk, machine.Options.MemberDirectory);
+            FencesOldCluster = _plan.Kind == ForkKind.Fenced,
+        };
+        using var job = new RestoreJob(request, machine.Disk, keys, new StoppedClock(SimClock.Start + _scheduler.Now));
+        job.PrepareAsync(default).GetAwaiter().GetResult();
+        job.FenceAsync(default).GetAwaiter().GetResult();
+        job.Complete();
     }
 
     private MemberOptions Settings(int members, int bucketClient) => new()

@@ -10,6 +10,7 @@ using Etcd.Offline.Recover;
 using Etcd.Pki.Managed;
 using Etcd.Restoring.Job;
 using Etcd.Simulation.Archiving;
+using Etcd.Simulation.Clock;
 using Etcd.Simulation.Cluster;
 using Etcd.Simulation.Managed;
 using Etcd.Simulation.Runs;
@@ -201,11 +202,5 @@ internal sealed class Rebuild(Disaster lost, World world)
         SimMember machine = world.TakeOver(old);
         machine.Boot(_chance.Between(TimeSpan.FromMilliseconds(1), TimeSpan.FromSeconds(2)));
         return machine;
-    }
-
-    /// <summary>A replay may ask for the time on threads of the pool, which the simulator's clock rejects.</summary>
-    private sealed class StoppedClock(DateTimeOffset now) : TimeProvider
-    {
-        public override DateTimeOffset GetUtcNow() => now;
     }
 }

@@ -1,4 +1,5 @@
 using Etcd.Archive;
+using Etcd.Archive.Format;
 using Etcd.Bolt;
 using Etcd.Cli;
 using Etcd.Encryption;
@@ -14,13 +15,14 @@ namespace Etcd.Restoring.Job;
 
 /// <summary>Makes a member of a new cluster from an archive, a snapshot or a stopped member (docs/adr/0071-one-restore.md).</summary>
 /// <remarks><see cref="PrepareAsync"/> builds a draft and changes nothing else. <see cref="Complete"/> puts the draft in place. Disposing
-/// of the job before that deletes the draft. The job never writes to an archive. Its methods block, and have one caller.</remarks>
+/// of the job before that deletes the draft. Only a fence is written to an archive. Its methods block, and have one caller.</remarks>
 internal sealed class RestoreJob(RestoreJobRequest request, IFileSystem files, Keyring keys, TimeProvider clock) : IDisposable
 {
     private readonly List<string> _warnings = [];
     private ISourceReader? _reader;
     private ArchivedSetup? _setup;
     private MemberReplacement? _replacement;
+    private OldClusterFence? _unwrittenFence;
     private bool _isPrepared;
 
     /// <summary>Gets each warning of the report when it arises, so that a restore that fails shows its warnings too.</summary>
@@ -73,6 +75,13 @@ internal sealed class RestoreJob(RestoreJobRequest request, IFileSystem files, K
         restore.Removed = [.. data.Content.Removed.Union(replaced).Except(members.Select(static member => member.Id))];
         restore.ClusterId = data.ClusterId;
         MemberMetadata ids = restore.Write(members, request.Members.OwnName, data.RaisedRevision, data.V2, data.Content.Version);
+        if (request.FencesOldCluster)
+        {
+            Invariant.Holds(data.Timelines.Count > 0 && !request.IsCopy, "only an archive's successor can fence");
+            string own = $"{request.Members.OwnName} at {members.Single(member => member.Id == ids.NodeId).PeerUrls[0]}";
+            _unwrittenFence = new OldClusterFence(data.Timelines, ids.ClusterId, own, keys, Warn);
+            data = data with { Claim = data.Claim! with { After = Claim.CodeOfFenced(data.Timelines[^1].Name) } };
+        }
         // Without a claim, a cluster writes only to an archive that is empty.
         if (!request.IsCopy)
             data.Claim?.Write(files, _replacement.DraftMember);
@@ -81,12 +90,23 @@ internal sealed class RestoreJob(RestoreJobRequest request, IFileSystem files, K
         return new RestoreReport(ids.ClusterId, ids.NodeId, data, _setup, _warnings);
     }
 
+    /// <summary>Writes the fence, if the request asks for one. It cannot be taken back, so it is the last step before
+    /// <see cref="Complete"/>.</summary>
+    /// <returns>The numbers of the fenced timelines.</returns>
+    public async Task<IReadOnlyList<int>> FenceAsync(CancellationToken cancellationToken)
+    {
+        IReadOnlyList<int> fenced = _unwrittenFence is null ? [] : await _unwrittenFence.WriteAsync(cancellationToken);
+        _unwrittenFence = null;
+        return fenced;
+    }
+
     /// <summary>Moves the old data aside and puts the draft in its place. The result is durable when this returns.</summary>
     /// <param name="owner">The user who gets the new files; null leaves them with this process's user.</param>
     /// <returns>The folders that have the old data.</returns>
     public IReadOnlyList<string> Complete(FileOwner? owner = null)
     {
         Invariant.Holds(_isPrepared, "only a prepared restore can be completed");
+        Invariant.Holds(_unwrittenFence is null, "a restore writes its fence before it is completed");
         return _replacement!.Complete(clock.GetUtcNow(), path => owner?.Take(path));
     }
 

@@ -79,7 +79,7 @@ internal static class RecoveryText
         ulong[] compared = [.. all.Where(static each => !each.HasLostEntries).Select(static each => each.MemberId)];
         string absent = string.Join(", ", voters.Where(voter => !compared.Contains(voter.Id)).Select(TitleOf));
         if (!SurvivorChoice.MeetEveryQuorum(compared, [.. voters.Select(static voter => voter.Id)]))
-            yield return $"  uncertain  {absent} were a quorum. Writes that only they had are lost; nothing here tells how many";
+            yield return $"  uncertain  {absent} could commit writes without these survivors, so this data may be incomplete";
         else if (source.HasUncommittedMembership)
             yield return "  uncertain  the membership was changing, so members that are not compared here may have had later writes";
         else if (fresher.Length == 0)

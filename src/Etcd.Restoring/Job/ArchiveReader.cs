@@ -2,6 +2,8 @@ using Etcd.Archive;
 using Etcd.Archive.Format;
 using Etcd.Archive.Reading;
 using Etcd.Archive.Recovery;
+using Etcd.Encryption;
+using Etcd.Offline;
 using Etcd.Protocol.Joining;
 using Etcd.Store.AtRest;
 
@@ -30,7 +32,17 @@ internal sealed class ArchiveReader(ArchiveMoment source, RestoreContext context
         if (context.Request is { RequiresSilentArchive: false, IsCopy: false })
             ArchiveActivity.WarnIfRecent(_timelines.LastOrDefault(each => each.Name.Number != _pinned?.NextTimeline), context);
         _plan = await new RecoveryPlanner(source.Store, _timelines).PlanAsync(Moment, cancellationToken);
-        _setup = context.Request.RevivesClients ? null : await FindSetupAsync(_plan.Timeline, cancellationToken);
+        try
+        {
+            _setup = context.Request.RevivesClients ? null : await FindSetupAsync(_plan.Timeline, cancellationToken);
+        }
+        catch (KeyException noKey) when (source.Moment != new RecoveryTarget())
+        {
+            // An earlier moment may need only a former key, or none.
+            throw new OfflineException(
+                noKey.Message,
+                $"{noKey.Fix}. That object lists the newest clients; if its key is lost, use `etcdutl restore --revive-clients`", noKey);
+        }
         return _setup?.Content;
     }
 

@@ -37,7 +37,6 @@ internal static class RecoveryText
             [
                 $"  archive    is ahead of this survivor, so the data comes from there, up to {time.Print(plan.Time)}",
                 "  uncertain  writes after that moment are lost; nothing here tells whether there were any",
-                .. QuorumNote(source, all),
             ],
             { IsForeign: true } =>
                 [.. OfSurvivors(source, all), "  archive    belongs to another cluster; the new cluster will not write to it"],
@@ -46,14 +45,6 @@ internal static class RecoveryText
         return source.Content!.Alarms.Contains(AlarmType.Corrupt)
             ? lines.Append("  warning    the cluster had a CORRUPT alarm: its members' data differed, and this copy may be the wrong one")
             : lines;
-    }
-
-    private static IEnumerable<string> QuorumNote(SurvivorDirectory source, IReadOnlyList<Survivor> all)
-    {
-        StoredMember[] voters = [.. source.Members.Where(static member => !member.IsLearner)];
-        int sound = voters.Count(voter => all.Any(each => each.MemberId == voter.Id && !each.IsDamaged));
-        if (sound > voters.Length / 2)
-            yield return $"  note       {sound} of {voters.Length} voters are a quorum: if they can be started, no recovery is needed";
     }
 
     private static IEnumerable<string> OfSurvivors(SurvivorDirectory source, IReadOnlyList<Survivor> all)
@@ -85,8 +76,9 @@ internal static class RecoveryText
         else if (fresher.Length == 0)
             yield return "  lost       no acknowledged write: each one reached at least one of these survivors";
 
-        foreach (string note in QuorumNote(source, all))
-            yield return note;
+        int sound = voters.Count(voter => all.Any(each => each.MemberId == voter.Id && !each.IsDamaged));
+        if (sound > voters.Length / 2)
+            yield return $"  note       {sound} of {voters.Length} voters are a quorum: if they can be started, no recovery is needed";
         if (source.Members.All(member => member.Id != chosen.MemberId))
             yield return "  warning    this survivor was not a member when it stopped: it lacks every write since its removal";
     }

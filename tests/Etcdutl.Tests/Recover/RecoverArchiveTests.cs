@@ -27,8 +27,9 @@ public sealed class RecoverArchiveTests(StaleSurvivor lost) : IDisposable
         File.WriteAllText(
             settings, text.Replace("{data}", Data, StringComparison.Ordinal).Replace("{url}", lost.Url, StringComparison.Ordinal));
 
-        (await Tool.RunAsync("recover", flag, settings, "--yes")).Succeeded();
+        string said = (await Tool.RunAsync("recover", flag, settings, "--yes")).Succeeded().Output;
 
+        Assert.DoesNotContain("no recovery is needed", said, StringComparison.Ordinal);
         Assert.True(await HasLateKeyAsync());
     }
 

@@ -8,6 +8,7 @@ using Etcd.Enrollment.Rotating;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Threading;
 using Etcd.Server;
+using Etcd.Server.Workers;
 
 namespace Etcd.Enrollment;
 
@@ -17,21 +18,23 @@ internal sealed class ManagedMember
 {
     private readonly VisitLog _visits;
 
-    /// <summary>Starts its job.</summary>
-    public ManagedMember(Lifetime lifetime, CertificateKeeper keeper, IMember member, PostOffer post, TimeProvider clock, Logger log)
+    /// <summary>Starts its jobs.</summary>
+    public ManagedMember(
+        Lifetime lifetime, Jobs jobs, CertificateKeeper keeper, IMember member, PostOffer post, TimeProvider clock, Logger log)
     {
         (Keeper, log) = (keeper, log.For("pki"));
         keeper.Check(member.MemberId);
         var list = new ReplicatedList(member);
         _visits = new VisitLog(clock);
-        Gate = lifetime.Own(new Gate(member, keeper, list, clock, log));
+        Gate = lifetime.Own(new Gate(member, keeper, list, log));
+        Gate.Start(lifetime, jobs);
         Exchange = new AuthorityExchange(member, keeper, list, _visits, Gate, post, clock);
         Services = new CertificateServices(
             new ClientIssuer(member, keeper, list, Gate, _visits, clock), new Rotation(member, keeper, list, Exchange, clock));
         var upkeep = new ListUpkeep(member, keeper, list, Gate);
         CertificateHealth.Declare(
             member.Health, keeper, () => list.Current, () => upkeep.Failure, () => OverdueClients, () => Gate.Clients);
-        lifetime.Run("list of certified keys", new RepeatedJob(ListUpkeep.Interval, upkeep.RunOnceAsync, clock, log).RunAsync);
+        jobs.Every(lifetime, ListUpkeep.Interval, "list of certified keys", upkeep.RunOnceAsync);
     }
 
     public CertificateKeeper Keeper { get; }

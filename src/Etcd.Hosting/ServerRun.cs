@@ -28,6 +28,7 @@ using Etcd.Networking.Sockets;
 using Etcd.Server;
 using Etcd.Server.Archiving;
 using Etcd.Server.Boot;
+using Etcd.Server.Workers;
 using Etcd.Settings;
 using Etcd.Store.Membership;
 using Etcd.Tls;
@@ -52,7 +53,7 @@ internal sealed class ServerRun(Lifetime lifetime, Member member, GrpcHost host,
     public static async Task<ServerRun> StartAsync(
         ServerOptions options, MemberOptions setup, PodSide? pod, Logger log, CancellationToken cancellationToken)
     {
-        var lifetime = new Lifetime(log.For("hosting"));
+        var lifetime = new Lifetime();
         try
         {
             return await StartPartsAsync(lifetime, options, setup, pod, log, cancellationToken);
@@ -85,7 +86,8 @@ internal sealed class ServerRun(Lifetime lifetime, Member member, GrpcHost host,
         if (setup.Audit.Path.Length > 0 && options.AuditPolicyFile.Length > 0)
             setup.Audit.Policy = PolicyFile.Read(options.AuditPolicyFile);
         using ListenSockets sockets = pod is null ? ReservedListeners.Take(options) : ReservedListeners.TakeForPeers(options);
-        CertificateKeeper? keeper = KeeperSetup.Start(lifetime, options, TimeProvider.System, log);
+        var jobs = new Jobs(TimeProvider.System, log.For("server"));
+        CertificateKeeper? keeper = KeeperSetup.Start(lifetime, jobs, options, TimeProvider.System, log);
         TransportPolicies policies = lifetime.Own(LoadPolicies(options, keeper, log));
         CallTraces? traces = lifetime.Own(CallTraces.Start(options.Tracing, log));
         var registry = new MetricRegistry();
@@ -103,7 +105,7 @@ internal sealed class ServerRun(Lifetime lifetime, Member member, GrpcHost host,
             IdentifyFolder = static path => FileStatus.IdentityOf(path)?.Inode ?? 0,
             Setup = keeper is null ? null : new SetupSource(keeper, () => SharedSettings.Read(options)).Describe,
         };
-        setup = setup with { Archive = archiving, Keys = keys };
+        setup = setup with { Archive = archiving, Keys = keys, Jobs = jobs };
         Lifetime beyondMember = lifetime.Nest();
         Member member = await Member.StartAsync(
             RealFileSystem.Instance, setup, peers.Links, new MemberMetrics(registry), TimeProvider.System, log, cancellationToken);
@@ -111,8 +113,8 @@ internal sealed class ServerRun(Lifetime lifetime, Member member, GrpcHost host,
         lifetime.OnStop(peers.FlushRejections);
         if (member.Audit is { PublicKey: var publicKey })
             log.For("server/audit").Info("writing the audit log", ("path", setup.Audit.Path), ("public-key", publicKey));
-        CheckpointCopier.Attach(beyondMember, member, archive, log);
-        ManagedCertificates? certificates = keeper is null ? null : ManagedCertificates.Attach(lifetime, keeper, member, peers, log);
+        CheckpointCopier.Attach(beyondMember, jobs, member, archive, log);
+        ManagedCertificates? certificates = keeper is null ? null : ManagedCertificates.Attach(lifetime, jobs, keeper, member, peers, log);
         policies.Client.Registry = certificates;
         JoinSide? joins = keeper is null ? null : new JoinSide(options, member, keys, log);
         PodMember? ofPod = pod?.Attach(member, setup, certificates?.Member);
@@ -139,10 +141,10 @@ internal sealed class ServerRun(Lifetime lifetime, Member member, GrpcHost host,
         var clients = new ClientPort(host, api, console, member, setup.RequestTimeout);
         lifetime.AwaitOnStop(clients.CloseAsync);
         lifetime.AwaitOnStop(member.ResignAsync); // While clients are still served.
-        lifetime.Run("streams that need a leader", stopping => api.WatchLeaderAsync(host, stopping));
-        lifetime.Run("certificate expiry", expiry.RunAsync);
+        jobs.Start(lifetime, "streams that need a leader", stopping => api.WatchLeaderAsync(host, stopping));
+        jobs.Start(lifetime, "certificate expiry", expiry.RunAsync);
         if (limits is not null)
-            lifetime.Run("limits file", stopping => limits.FollowAsync(api.Limits, stopping));
+            jobs.Start(lifetime, "limits file", stopping => limits.FollowAsync(api.Limits, stopping));
         api.Health.Set(isServing: false);
         if (joins is { Record.IsFounding: true })
         {
@@ -152,7 +154,7 @@ internal sealed class ServerRun(Lifetime lifetime, Member member, GrpcHost host,
         if (ofPod is not null)
         {
             pod!.GateReadiness(member, peers, api);
-            lifetime.Run("statefulset", stopping => ofPod.RunAsync(clients.DrainAsync, stopping));
+            ofPod.Start(lifetime, jobs, clients.DrainAsync);
             await ofPod.EnterAsync(() => WaitUntilReadyAsync(member, setup, cancellationToken), cancellationToken);
             await pod.Liveness.CloseAsync();
             ReservedListeners.AddForClients(sockets, options);
@@ -162,20 +164,20 @@ internal sealed class ServerRun(Lifetime lifetime, Member member, GrpcHost host,
 
         // What runs while it serves.
         if (options.Pod.AfterStartAsync is { } afterStartAsync)
-            lifetime.Run("after a pod's start", stopping => afterStartAsync(member, log.For("statefulset"), stopping));
+            jobs.Start(lifetime, "after a pod's start", stopping => afterStartAsync(member, log.For("statefulset"), stopping));
         if (joins is not null)
         {
-            lifetime.Run("member record", joins.Record.FollowAsync);
+            joins.Record.Start(lifetime, jobs);
             UnfinishedChanges.Declare(options, member);
         }
         if (options.OwnsProcess)
             HeapLimit.Check(log.For("hosting"));
-        lifetime.Run("heap limit", stopping => HeapLimit.FollowAsync(options, member.Memory, log.For("hosting"), stopping));
+        jobs.Start(lifetime, "heap limit", stopping => HeapLimit.FollowAsync(options, member.Memory, log.For("hosting"), stopping));
         var startFiles = new StartFiles(options, policies.Peer, member);
         startFiles.Declare();
-        lifetime.Run("files of the next start", startFiles.RunAsync);
+        jobs.Start(lifetime, "files of the next start", startFiles.RunAsync);
         var health = new HealthMonitor(member.Health, TimeProvider.System, log.For("health"));
-        lifetime.Run("health checks", health.RunAsync);
+        jobs.Start(lifetime, "health checks", health.RunAsync);
         api.Health.Set(isServing: true);
         lifetime.OnStop(api.Health.BeginStop); // Load balancers that ask go elsewhere.
         ReportReady(options, log.For("hosting"));

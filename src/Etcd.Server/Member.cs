@@ -67,6 +67,7 @@ public sealed class Member : IMember, IAsyncDisposable
     private readonly ClusterCapabilities _capabilities;
     private readonly PeerFront _front;
     private readonly MemberEnd _end;
+    private readonly Jobs _jobs;
     private readonly Logger _log;
 
     private readonly IOwnerLoop _raftThread, _logThread, _applyThread;
@@ -116,7 +117,8 @@ public sealed class Member : IMember, IAsyncDisposable
         CancellationToken stopping = _stopping.Token;
         _log = log.For("server");
         _end = new MemberEnd(_log);
-        _lifetime = new Lifetime(_log);
+        _jobs = options.Jobs ?? new Jobs(clock, _log);
+        _lifetime = new Lifetime();
         _lifetime.OnStop(_end.Complete);
         _lifetime.Own(booted.Log);
         _lifetime.Own(_rooms.Backend);
@@ -159,7 +161,7 @@ public sealed class Member : IMember, IAsyncDisposable
         SnapshotReceiver receiver = _lifetime.Own(new SnapshotReceiver(booted.Snapshots, files, options, clock, log.For("server/peers")));
         var peerSender = new PeerSender(cluster, _network, snapshotSender, AppendTraffic, heartbeats, observer);
         var guard = new EmptyLogGuard(
-            booted, _applied, _view, _network, questions, _inbox, new DamageMarks(files, options), options, _end, clock,
+            booted, _applied, _view, _network, questions, _inbox, new DamageMarks(files, options), options, _end, _jobs, clock,
             log.For("server/peers"), stopping);
         _front = new PeerFront(MemberId, ClusterId, options, cluster, _view, _inbox, guard, limits, AppendTraffic, snapshotSender,
             receiver, _retirement, log.For("server/peers"));
@@ -191,7 +193,7 @@ public sealed class Member : IMember, IAsyncDisposable
         _view.LeaderChanged += new LeaderChanges(MemberId, _view, _rooms.Leases, heartbeats, observer, raftLog).Follow;
         if (!options.WaitsForNextLeader)
             _view.LeaderReplaced += () => _barrier.FailUnanswered(EtcdError.LeaderChanged);
-        var termCheck = new UrgentCapability(Feature.ProposalTerm, capabilities, options.Executor, _raftThread.Wake, stopping);
+        var termCheck = new UrgentCapability(Feature.ProposalTerm, capabilities, options.Executor, _jobs, _raftThread.Wake, stopping);
         _memberLoop = new MemberLoop(raft, booted.Storage, _inbox, logInbox, applyInbox, peerSender, _view, _barrier, _clients,
             termCheck.IsSupportedBy, Feed, catchUp, hold, limits, options, observer, log.For("server/raft"));
         _logWriter = new LogWriter(booted.Log, booted.Snapshots, logInbox, _inbox, _stalls, log.For("wal"));
@@ -221,7 +223,7 @@ public sealed class Member : IMember, IAsyncDisposable
         Tokens = tokens.CreateDirectory(() => _rooms.Auth.Current, () => _applied.Index, options.RequestTimeout);
 
         // What happens by the clock.
-        var leaseWorker = new LeaseWorker(_rooms.Leases, _proposer, capabilities, uptime, _end, clock, log.For("server/leases"));
+        var leaseWorker = new LeaseWorker(_rooms.Leases, _proposer, capabilities, uptime, _jobs, clock, log.For("server/leases"));
         var autoCompactor = new AutoCompactor(
             options.AutoCompactionPeriod,
             options.AutoCompactionRevisions,
@@ -233,7 +235,8 @@ public sealed class Member : IMember, IAsyncDisposable
         _firstElection = new FirstElection(options, connections, _inbox, clock);
         var purger = new FilePurger(files, booted.Log.Index, hold, options, _end, clock, log.For("server/purge"), stopping);
         _rooms.Backend.Discard = purger.Discard;
-        _upkeep = new Upkeep(_rooms, booted.Damage, purger, reserve, _noSpace, applyInbox, options, observer, _end, clock, log, stopping);
+        _upkeep = new Upkeep(
+            _rooms, booted.Damage, purger, reserve, _noSpace, applyInbox, options, observer, _end, _jobs, clock, log, stopping);
         _upkeep.Timers.Every(FilePurger.Interval, "unfinished snapshot", () => receiver.Look(_applied.Index));
         Health.Add("archive-fence", HealthRisk.Clients, _fence.FindProblems);
         Health.Add("disk-room", HealthRisk.Service, reserve.FindProblems);
@@ -252,6 +255,7 @@ public sealed class Member : IMember, IAsyncDisposable
         _parts = new MemberParts(booted, options, files, _end, clock, log, stopping)
         {
             Health = Health,
+            Jobs = _jobs,
             Memory = memory,
             DataMemory = _memory,
             Reserve = reserve,
@@ -276,6 +280,7 @@ public sealed class Member : IMember, IAsyncDisposable
 
         _end.Failing += RefuseRequests;
         _end.Failing += _rooms.Backend.Abandon;
+        _jobs.Attach(_end, Health);
     }
 
     /// <summary>Reads the data directory and starts the member's threads. It serves once <see cref="Ready"/> completes.</summary>
@@ -571,7 +576,7 @@ public sealed class Member : IMember, IAsyncDisposable
         if (!_options.InitialElectionTickAdvance)
             return;
         _inbox.Tell(new LoopEvent.Campaign());
-        _firstElection.WaitForPeersAsync(_stopping.Token).ReportFailure("first election", _end, _log);
+        _ = _jobs.RunAsync("first election", _firstElection.WaitForPeersAsync, _stopping.Token);
     }
 
     private void Run(IOwnerLoop loop, Action step)

@@ -5,6 +5,7 @@ using Etcd.Foundation.Threading;
 using Etcd.Server.Archiving;
 using Etcd.Server.Autopilot;
 using Etcd.Server.Boot;
+using Etcd.Server.Workers;
 using Etcd.Store.AtRest;
 using Etcd.Store.Backend;
 using Etcd.Store.Membership;
@@ -58,6 +59,12 @@ public sealed record MemberOptions
 
     /// <summary>A record outside the data directory says that the member has served: an empty directory is a loss.</summary>
     public bool HasServed { get; init; }
+
+    /// <summary>The jobs that have begun before the member, and to which it adds its own. Null if there are none.</summary>
+    public Jobs? Jobs { get; init; }
+
+    /// <summary>Called with a job's name before each of its attempts. Tests throw from it.</summary>
+    public Action<string>? BeforeJob { get; set; }
 
     /// <summary>Make this member the only one of a new cluster that has its data.</summary>
     public bool ForceNewCluster { get; set; }

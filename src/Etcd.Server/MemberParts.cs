@@ -24,6 +24,8 @@ internal sealed record MemberParts(
 {
     public required HealthChecks Health { get; init; }
 
+    public required Jobs Jobs { get; init; }
+
     public required MemoryAccountant Memory { get; init; }
 
     public required DataMemory DataMemory { get; init; }

@@ -1,20 +1,19 @@
-using Etcd.Foundation.Logging;
 using Etcd.Foundation.Threading;
 
 namespace Etcd.Foundation.Tests;
 
-public sealed class LifetimeTests : ILogSink
+public sealed class LifetimeTests
 {
     private readonly List<string> _events = [];
 
     [Fact]
     public async Task Parts_StopInReverseOrder_EachAfterTheLastHasEnded()
     {
-        var lifetime = new Lifetime(Logger.None);
+        var lifetime = new Lifetime();
         var slow = new TaskCompletionSource();
         lifetime.OnStop(() => _events.Add("first"));
         Lifetime nested = lifetime.Nest();
-        lifetime.Run("job", async stopping =>
+        lifetime.Run(async stopping =>
         {
             await Task.Delay(Timeout.Infinite, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await slow.Task;
@@ -35,7 +34,7 @@ public sealed class LifetimeTests : ILogSink
     [Fact]
     public async Task Stop_OfOnePartFails_TheEarlierOnesStillStop()
     {
-        var lifetime = new Lifetime(Logger.None);
+        var lifetime = new Lifetime();
         lifetime.OnStop(() => _events.Add("first"));
         lifetime.OnStop(static () => throw new IOException("second failure"));
         lifetime.OnStop(static () => throw new IOException("first failure"));
@@ -45,19 +44,4 @@ public sealed class LifetimeTests : ILogSink
         Assert.Equal("first failure", failure.Message);
         Assert.Equal(["first"], _events);
     }
-
-    [Fact]
-    public async Task Job_Fails_IsLogged_AndACanceledOneIsNot()
-    {
-        var lifetime = new Lifetime(new Logger(this, LogLevel.Info, TimeProvider.System));
-        lifetime.Run("canceled", static stopping => Task.Delay(Timeout.Infinite, stopping));
-        lifetime.Run("broken", static _ => Task.FromException(new IOException()));
-
-        await lifetime.DisposeAsync();
-
-        Assert.Contains("a background job has failed", Assert.Single(_events), StringComparison.Ordinal);
-    }
-
-    void ILogSink.Write(LogLevel level, DateTimeOffset time, string caller, string message, ReadOnlySpan<LogField> fields) =>
-        _events.Add(message);
 }

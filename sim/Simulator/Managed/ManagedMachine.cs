@@ -12,6 +12,7 @@ using Etcd.Pki.Errors;
 using Etcd.Pki.Managed;
 using Etcd.Server;
 using Etcd.Server.Boot;
+using Etcd.Server.Workers;
 using Etcd.Simulation.Cluster;
 
 namespace Etcd.Simulation.Managed;
@@ -72,18 +73,18 @@ internal sealed class ManagedMachine
         }
         MemberCertificates certificates = CertificatesOn(files);
         var keeper = new CertificateKeeper(Layout.AuthorityFolder, certificates, _lifetime, clock, log);
-        var jobs = new Lifetime(log);
-        keeper.Start(jobs);
+        var jobs = new Jobs(clock, log);
+        keeper.Start(new Lifetime(), jobs);
         options.Archive.Setup = new SetupSource(keeper, static () => new ClusterSettings()).Describe;
 
         Member member = await startAsync();
         var setup = new AdmissionOptions(Layout.AuthorityFolder, _lifetime, options.MaxLearners);
         Life = new ManagedLife(
             member,
-            new ManagedMember(jobs, keeper, member, post, clock, log),
+            new ManagedMember(new Lifetime(), jobs, keeper, member, post, clock, log),
             new Admission(member, setup with { Files = files }, clock, log),
             new Inviter(member, Layout.AuthorityFolder, clock) { Files = files });
-        _ = OpenAsync(Life, new RecordKeeper(member, certificates.Peer.CertificateFile, clock, log) { Files = files });
+        _ = OpenAsync(Life, jobs, new RecordKeeper(member, certificates.Peer.CertificateFile, clock, log) { Files = files });
         return member;
     }
 
@@ -103,7 +104,7 @@ internal sealed class ManagedMachine
     /// <summary>The member opens or replaces a file.</summary>
     public void Used(string path) => _texts.Remove(path);
 
-    private async Task OpenAsync(ManagedLife life, RecordKeeper record)
+    private async Task OpenAsync(ManagedLife life, Jobs jobs, RecordKeeper record)
     {
         life.IsOpen = !record.IsFounding;
         await life.Member.Ready.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
@@ -114,7 +115,7 @@ internal sealed class ManagedMachine
             if (!life.IsOpen)
                 await record.FoundAsync(CancellationToken.None);
             life.IsOpen = true;
-            await record.FollowAsync(CancellationToken.None);
+            record.Start(new Lifetime(), jobs);
         }
         catch (Exception failure) when (failure is BootException or PkiException)
         {

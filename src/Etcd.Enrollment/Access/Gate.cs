@@ -2,8 +2,10 @@ using System.Security.Cryptography.X509Certificates;
 using Etcd.Enrollment.Authority;
 using Etcd.Enrollment.Renewing;
 using Etcd.Foundation.Logging;
+using Etcd.Foundation.Threading;
 using Etcd.Pki.Managed;
 using Etcd.Server;
+using Etcd.Server.Workers;
 using Etcd.Store.Auth;
 using Etcd.Store.Membership;
 
@@ -23,16 +25,14 @@ public sealed class Gate : IDisposable
     private readonly Logger _log;
     private readonly Lock _lock = new();
     private readonly Dictionary<Credential, HashSet<Connection>> _open = [];
-    private readonly ITimer _timer;
     private volatile Issuers? _issuers;
     private (AuthView? Auth, ClusterView? Cluster, ClusterAuthority? Authority) _seen;
     private HashSet<Credential> _endedAtLastLook = [];
 
-    public Gate(IMember member, CertificateKeeper keeper, ReplicatedList list, TimeProvider clock, Logger log)
+    public Gate(IMember member, CertificateKeeper keeper, ReplicatedList list, Logger log)
     {
         (_member, _keeper, _list, _log) = (member, keeper, list, log);
         member.Auth.Changed += CloseRemovedClients;
-        _timer = clock.CreateTimer(_ => Look(), null, s_look, s_look);
     }
 
     internal IEnumerable<ClientRole> Clients => ReplicatedList.ClientsIn(_member.Auth.Current);
@@ -85,11 +85,14 @@ public sealed class Gate : IDisposable
         return connection;
     }
 
-    public void Dispose()
+    public void Dispose() => _member.Auth.Changed -= CloseRemovedClients;
+
+    /// <summary>Starts the job that closes the connections of certificates that no longer count.</summary>
+    public void Start(Lifetime owner, Jobs jobs) => jobs.Every(owner, s_look, "connections of revoked certificates", _ =>
     {
-        _member.Auth.Changed -= CloseRemovedClients;
-        _timer.Dispose();
-    }
+        Look();
+        return Task.CompletedTask;
+    });
 
     private string? WhyRejected(Credential shown) => Rules.AtClientPort(shown, KindOf(shown.Issuer));
 

@@ -5,6 +5,7 @@ using Etcd.Pki.Errors;
 using Etcd.Pki.Managed;
 using Etcd.Server;
 using Etcd.Server.Boot;
+using Etcd.Server.Workers;
 using Etcd.Store.Membership;
 using static Etcd.Pki.Text.ShellWord;
 
@@ -40,12 +41,17 @@ public sealed class RecordKeeper(IMember member, string peerCertificateFile, Tim
         log.Info("authentication is on; root is identified by its certificate");
     }
 
-    /// <summary>For a member that is ready. The first update is done when this returns, and the last one when the task ends.</summary>
-    public async Task FollowAsync(CancellationToken stopping)
+    /// <summary>Starts the job, for a member that is ready. It updates the record at once, and last when its owner stops.</summary>
+    public void Start(Lifetime owner, Jobs jobs)
     {
         if (!Files.Exists(_path))
             return;
         member.Health.Add("rejoin-record", HealthRisk.Restore, FindProblems);
+        jobs.Start(owner, "member record", FollowAsync);
+    }
+
+    private async Task FollowAsync(CancellationToken stopping)
+    {
         for (TryUpdate(); !stopping.IsCancellationRequested; TryUpdate())
         {
             await Task.Delay(s_interval, clock, stopping)

@@ -7,6 +7,7 @@ using Etcd.Foundation.Threading;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Managed;
 using Etcd.Pki.Pem;
+using Etcd.Server.Workers;
 
 namespace Etcd.Enrollment.Renewing;
 
@@ -57,10 +58,10 @@ public sealed class CertificateKeeper(string folder, MemberCertificates files, T
 
     /// <summary>Checks at once, and at every <see cref="Interval"/>. To be called before the member starts: a start may wait for longer
     /// than a certificate is valid, and needs one to be repaired.</summary>
-    public void Start(Lifetime owner)
+    public void Start(Lifetime owner, Jobs jobs)
     {
         Check();
-        owner.Run("certificate renewal", new RepeatedJob(Interval, _ => CheckAsync(), clock, log).RunAsync);
+        jobs.Every(owner, Interval, "certificate renewal", _ => CheckAsync());
     }
 
     /// <summary>Puts the member's id into its certificates from now on.</summary>

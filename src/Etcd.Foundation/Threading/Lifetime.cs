@@ -1,12 +1,11 @@
 using System.Runtime.ExceptionServices;
-using Etcd.Foundation.Logging;
 
 namespace Etcd.Foundation.Threading;
 
 /// <summary>Stops the parts of a server in the reverse order of their start, and waits for each. So a part may use every earlier one
 /// until it has stopped, and a start that fails halfway is undone in the same way.</summary>
 /// <remarks>Parts are added by one caller at a time, before <see cref="DisposeAsync"/>.</remarks>
-public sealed class Lifetime(Logger log) : IAsyncDisposable
+public sealed class Lifetime : IAsyncDisposable
 {
     private readonly Stack<Func<ValueTask>> _stops = [];
     private Task? _stopped;
@@ -27,14 +26,14 @@ public sealed class Lifetime(Logger log) : IAsyncDisposable
 
     public void AwaitOnStop(Func<ValueTask> stop) => _stops.Push(stop);
 
-    /// <summary>Starts a job that runs until it is canceled. If it fails, that is logged, and the server goes on.</summary>
-    public void Run(string name, Func<CancellationToken, Task> job)
+    /// <summary>Starts a task that the stop cancels and awaits. The task handles its own failures, and returns when canceled.</summary>
+    public void Run(Func<CancellationToken, Task> job)
     {
         CancellationTokenSource stopping = Own(new CancellationTokenSource());
-        Task running = RunAsync(name, job, stopping.Token);
+        Task running = job(stopping.Token);
         AwaitOnStop(async () =>
         {
-            await stopping.CancelAsync();
+            stopping.Cancel(); // CancelAsync would leave the simulator's thread.
             await running;
         });
     }
@@ -42,26 +41,13 @@ public sealed class Lifetime(Logger log) : IAsyncDisposable
     /// <summary>For parts that start later, and must still outlive those that are added to this lifetime in between.</summary>
     public Lifetime Nest()
     {
-        var nested = new Lifetime(log);
+        var nested = new Lifetime();
         AwaitOnStop(nested.DisposeAsync);
         return nested;
     }
 
     /// <summary>Stops all parts, also if one fails, and then throws the first failure. A second call waits for the first.</summary>
     public ValueTask DisposeAsync() => new(_stopped ??= StopAsync());
-
-    private async Task RunAsync(string name, Func<CancellationToken, Task> job, CancellationToken stopping)
-    {
-        try
-        {
-            await job(stopping);
-        }
-        catch (Exception failure)
-        {
-            if (!stopping.IsCancellationRequested)
-                log.Error("a background job has failed, and stays off until a restart", ("job", name), LogField.Error(failure));
-        }
-    }
 
     private async Task StopAsync()
     {

@@ -5,6 +5,7 @@ using Etcd.Foundation.Health;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Threading;
 using Etcd.Server;
+using Etcd.Server.Workers;
 
 namespace Etcd.Hosting.Auditing;
 
@@ -21,7 +22,7 @@ internal sealed class CheckpointCopier(Func<AuditLine?> newest, IObjectStore sto
     private volatile string? _failure, _conflict;
 
     /// <param name="lifetime">Ends after the member, whose stop signs a last checkpoint.</param>
-    public static void Attach(Lifetime lifetime, IMember member, IObjectStore? archive, Logger log)
+    public static void Attach(Lifetime lifetime, Jobs jobs, IMember member, IObjectStore? archive, Logger log)
     {
         if (archive is null || member.Audit is not { } audit)
             return;
@@ -30,7 +31,7 @@ internal sealed class CheckpointCopier(Func<AuditLine?> newest, IObjectStore sto
         var copier = new CheckpointCopier(Newest, archive, log.For("server/audit"));
         member.Health.Add("audit-archive", HealthRisk.Security, copier.FindProblems);
         lifetime.AwaitOnStop(copier.CopyLastAsync);
-        lifetime.Run("audit checkpoints", copier.RunAsync);
+        jobs.Start(lifetime, "audit checkpoints", copier.RunAsync);
     }
 
     /// <summary>Gives up unless the archive responds soon.</summary>

@@ -7,6 +7,7 @@ using Etcd.Hosting.Configuration;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Managed;
 using Etcd.Server.Boot;
+using Etcd.Server.Workers;
 
 namespace Etcd.Hosting.Certificates;
 
@@ -15,14 +16,14 @@ internal static class KeeperSetup
 {
     /// <returns>Null without <c>--ca-dir</c>.</returns>
     /// <exception cref="BootException">The folder does not exist.</exception>
-    public static CertificateKeeper? Start(Lifetime lifetime, ServerOptions options, TimeProvider clock, Logger log)
+    public static CertificateKeeper? Start(Lifetime lifetime, Jobs jobs, ServerOptions options, TimeProvider clock, Logger log)
     {
         if (options.CaDir.Length == 0)
             return null;
         string folder = FindFolder(options);
         // Any other failure leaves the member running with the certificates that it has.
         var keeper = new CertificateKeeper(folder, FilesOf(options, folder), options.CertificateLifetime, clock, log.For("pki"));
-        keeper.Start(lifetime);
+        keeper.Start(lifetime, jobs);
         return keeper;
     }
 

@@ -13,6 +13,7 @@ using Etcd.Peer;
 using Etcd.Pki.Rotating;
 using Etcd.Protocol.Certificates;
 using Etcd.Server;
+using Etcd.Server.Workers;
 using Etcd.Tls;
 
 namespace Etcd.Hosting.Certificates;
@@ -29,9 +30,11 @@ internal sealed class ManagedCertificates(ManagedMember managed) : ICallerRegist
 
     private IReadOnlyList<OverdueClient> OverdueClients => managed.OverdueClients;
 
-    public static ManagedCertificates Attach(Lifetime lifetime, CertificateKeeper keeper, IMember member, PeerSide peers, Logger log)
+    public static ManagedCertificates Attach(
+        Lifetime lifetime, Jobs jobs, CertificateKeeper keeper, IMember member, PeerSide peers, Logger log)
     {
-        var certificates = new ManagedCertificates(new ManagedMember(lifetime, keeper, member, peers.PostOffer, TimeProvider.System, log));
+        var certificates =
+            new ManagedCertificates(new ManagedMember(lifetime, jobs, keeper, member, peers.PostOffer, TimeProvider.System, log));
         peers.Managed = certificates;
         return certificates;
     }

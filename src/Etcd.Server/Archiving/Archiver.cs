@@ -35,6 +35,7 @@ internal sealed class Archiver
     private readonly UnarchivedEntries _entries;
     private readonly MemberOptions _options;
     private readonly MemberEnd _end;
+    private readonly Jobs _jobs;
     private readonly TimeProvider _clock;
     private readonly Logger _log;
     private readonly CancellationTokenSource _stopping = new();
@@ -59,9 +60,9 @@ internal sealed class Archiver
 
     private Archiver(
         IObjectStore store, ArchiveSource source, UnarchivedEntries entries, PeerQuestions peers, MemoryAccountant memory,
-        FenceGate gate, IFileSystem files, MemberOptions options, MemberEnd end, TimeProvider clock, Logger log)
+        FenceGate gate, IFileSystem files, MemberOptions options, MemberEnd end, Jobs jobs, TimeProvider clock, Logger log)
     {
-        (_store, _entries, _options, _end, _clock, _log) = (store, entries, options, end, clock, log);
+        (_store, _entries, _options, _end, _jobs, _clock, _log) = (store, entries, options, end, jobs, clock, log);
         _position = new Position(null, null, null);
         _marks = new PendingMarks(source, clock);
         _claim = new TimelineClaim(source, entries, peers, files, options, log);
@@ -146,7 +147,7 @@ internal sealed class Archiver
             member.Booted.MemberId, member.Booted.ClusterId, member.Booted.Rooms, member.Apply, member.Applied, member.View,
             member.DataMemory, member.ReadBarrierAsync, member.Clock);
         var archiver = new Archiver(
-            store, source, entries, member.Peers, member.Memory, gate, member.Files, member.Options, member.End, member.Clock,
+            store, source, entries, member.Peers, member.Memory, gate, member.Files, member.Options, member.End, member.Jobs, member.Clock,
             member.Log.For("server/archive"));
         member.Snapshots.DelayWhile(entries.AreNeededUpTo);
         member.OnStart.Add(lifetimes =>
@@ -174,9 +175,12 @@ internal sealed class Archiver
         var written = new TaskCompletionSource();
         _writingJob = written.Task;
         _allJobs = Task.WhenAll(
-            Run("etcd-archive", () => Task.WhenAll(TakeMarksAsync(), InheritClaimAsync(), WatchForksAsync(), WriteSegmentsAsync(written))),
-            Run("etcd-archive-base", () => Task.WhenAll(_upkeep.KeepSetupAsync(_setup), _upkeep.KeepBasesAsync())),
-            Run("etcd-archive-proof", _upkeep.ProveAsync));
+            Run("etcd-archive", () => Task.WhenAll(
+                KeepAsync("marks", TakeMarksAsync), KeepAsync("claim", InheritClaimAsync), KeepAsync("forks", WatchForksAsync),
+                WriteUntilStopAsync(written))),
+            Run("etcd-archive-base", () => Task.WhenAll(
+                KeepAsync("set-up", () => _upkeep.KeepSetupAsync(_setup)), KeepAsync("bases", _upkeep.KeepBasesAsync))),
+            Run("etcd-archive-proof", () => KeepAsync("proof", _upkeep.ProveAsync)));
     }
 
     /// <summary>A job that computes for longer than the limit ends by itself later; what it reads stays mapped until then.</summary>
@@ -207,13 +211,9 @@ internal sealed class Archiver
         await job.WaitAsync(s_stopLimit, _clock)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
 
-    private Task Run(string name, Func<Task> job)
-    {
-        var thread = new JobThread(_options.Executor, name, failure => Task.FromException(failure).ReportFailure(name, _end, _log));
-        Task running = thread.RunAsync(job);
-        running.ReportFailure(name, _end, _log);
-        return running;
-    }
+    private Task Run(string thread, Func<Task> jobs) => new JobThread(_options.Executor, thread, _end.Fail).RunAsync(jobs);
+
+    private Task KeepAsync(string name, Func<Task> job) => _jobs.RunAsync($"archive {name}", _ => job(), _stopping.Token);
 
     private async Task TakeMarksAsync()
     {
@@ -247,26 +247,25 @@ internal sealed class Archiver
         }
     }
 
-    private async Task WriteSegmentsAsync(TaskCompletionSource written)
+    private async Task WriteUntilStopAsync(TaskCompletionSource written)
     {
-        try
+        await KeepAsync("segments", WriteSegmentsAsync);
+        _entries.Dispose();
+        _segments.Dispose();
+        written.SetResult();
+    }
+
+    private async Task WriteSegmentsAsync()
+    {
+        while (!_isFlushing)
         {
-            while (!_isFlushing)
-            {
-                if (_writing.IsResting || !await StepAsync(isStopping: false))
-                    await Task.Delay(s_stepInterval, _clock, _stopping.Token);
-            }
-            await _marks.TakeAsync(confirms: false, _stopping.Token);
-            // One race may be lost to a member that stops at the same time.
-            for (int idleSteps = 0; idleSteps < 2 && _chain.IsOwn && _marks.Next is not null;)
-                idleSteps += await StepAsync(isStopping: true) ? 0 : 1;
+            if (_writing.IsResting || !await StepAsync(isStopping: false))
+                await Task.Delay(s_stepInterval, _clock, _stopping.Token);
         }
-        finally
-        {
-            _entries.Dispose();
-            _segments.Dispose();
-            written.SetResult();
-        }
+        await _marks.TakeAsync(confirms: false, _stopping.Token);
+        // One race may be lost to a member that stops at the same time.
+        for (int idleSteps = 0; idleSteps < 2 && _chain.IsOwn && _marks.Next is not null;)
+            idleSteps += await StepAsync(isStopping: true) ? 0 : 1;
     }
 
     private async Task<bool> StepAsync(bool isStopping)

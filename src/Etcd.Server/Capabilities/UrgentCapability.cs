@@ -7,7 +7,7 @@ namespace Etcd.Server.Capabilities;
 /// <summary>A feature of single members that requests wait for, so a member is asked as soon as it matters. Never blocks.</summary>
 /// <param name="learned">Called when a member has responded, or has failed to.</param>
 internal sealed class UrgentCapability(
-    Feature feature, ClusterCapabilities capabilities, IExecutor executor, Action learned, CancellationToken stopping)
+    Feature feature, ClusterCapabilities capabilities, IExecutor executor, Jobs jobs, Action learned, CancellationToken stopping)
 {
     private readonly ConcurrentDictionary<ulong, bool> _beingAsked = new();
 
@@ -20,19 +20,13 @@ internal sealed class UrgentCapability(
         return isSupported;
     }
 
-    private void AskSoon(ulong id) => executor.Post(new WorkItem(() => _ = AskAsync(id)));
+    private void AskSoon(ulong id) =>
+        executor.Post(new WorkItem(() => _ = jobs.RunAsync("capabilities of the leader", _ => AskAsync(id), stopping)));
 
     private async Task AskAsync(ulong id)
     {
-        try
-        {
-            await capabilities.AskAsync(id, stopping);
-            _beingAsked.TryRemove(id, out _);
-            learned();
-        }
-        catch (OperationCanceledException)
-        {
-            // The member stops.
-        }
+        await capabilities.AskAsync(id, stopping);
+        _beingAsked.TryRemove(id, out _);
+        learned();
     }
 }

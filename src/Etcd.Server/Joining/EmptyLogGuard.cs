@@ -21,7 +21,7 @@ namespace Etcd.Server.Joining;
 /// its mistake only when a member that it has never heard of calls. That caller is asked in the same way.</para> Thread-safe.</remarks>
 internal sealed class EmptyLogGuard(
     BootedMember booted, AppliedPosition applied, RaftView view, IPeerNetwork network, PeerQuestions questions, LoopInbox inbox,
-    DamageMarks marks, MemberOptions options, MemberEnd end, TimeProvider clock, Logger log, CancellationToken stopping)
+    DamageMarks marks, MemberOptions options, MemberEnd end, Jobs jobs, TimeProvider clock, Logger log, CancellationToken stopping)
 {
     /// <summary>Failed questions after which the operator is told.</summary>
     private const int MaxFailures = 10;
@@ -74,7 +74,7 @@ internal sealed class EmptyLogGuard(
             if (isBeingAsked)
                 return false;
         }
-        AskAsync(message.From, peer).ReportFailure("check for a lost data directory", end, log);
+        BeginToAsk(message.From, peer);
         return false;
     }
 
@@ -88,6 +88,9 @@ internal sealed class EmptyLogGuard(
         return clock.GetElapsedTime(peer.Leading.Since) >= TimeoutsToProveAQuorum * options.ElectionTimeout;
     }
 
+    private void BeginToAsk(ulong id, Peer peer) =>
+        _ = jobs.RunAsync("check for a lost data directory", _ => AskAsync(id, peer), stopping);
+
     private async Task AskAsync(ulong id, Peer peer)
     {
         IReadOnlyList<string> urls = network.UrlsOf(id);
@@ -99,7 +102,9 @@ internal sealed class EmptyLogGuard(
         int failures;
         lock (_lock)
         {
-            (held, peer.Held) = (peer.Held!, null);
+            if (peer.Held is null)
+                return; // An attempt that failed later has taken the message.
+            (held, peer.Held) = (peer.Held, null);
             peer.IsTrusted |= responded && !isKnown;
             failures = responded ? 0 : ++peer.Failures;
         }

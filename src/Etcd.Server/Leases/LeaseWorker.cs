@@ -16,7 +16,7 @@ namespace Etcd.Server.Leases;
 /// <summary>What the leader does for leases: turns expired ones into LeaseRevoke proposals and long ones into
 /// checkpoints, so that a lease never lives longer because the leader changed.</summary>
 internal sealed class LeaseWorker(
-    Lessor leases, Proposer proposer, ClusterCapabilities capabilities, Uptime uptime, MemberEnd end, TimeProvider clock, Logger log)
+    Lessor leases, Proposer proposer, ClusterCapabilities capabilities, Uptime uptime, Jobs jobs, TimeProvider clock, Logger log)
 {
     /// <summary>etcd's scan interval.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
@@ -36,8 +36,8 @@ internal sealed class LeaseWorker(
     /// <summary>Called every <see cref="Interval"/> of a term. It does not wait for what it begins.</summary>
     public void Scan(LeaderTerm term)
     {
-        RevokeExpiredAsync(Interlocked.Increment(ref _scans), term).ReportFailure("lease expiry", end, log);
-        CheckpointAsync(term).ReportFailure("lease checkpoints", end, log);
+        _ = jobs.AttemptAsync("lease expiry", () => RevokeExpiredAsync(Interlocked.Increment(ref _scans), term));
+        _ = jobs.AttemptAsync("lease checkpoints", () => CheckpointAsync(term));
     }
 
     private static LeaseCheckpoint Reset(LeaseCheckpoint checkpoint) => checkpoint with { RemainingSeconds = 0 };

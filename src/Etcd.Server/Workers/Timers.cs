@@ -1,12 +1,9 @@
-using Etcd.Foundation.Logging;
-
 namespace Etcd.Server.Workers;
 
-/// <summary>What the member does regularly. A job never overlaps with itself; one that fails is logged and runs again at the next
-/// interval, unless an invariant has failed.</summary>
+/// <summary>What the member does regularly. A job never overlaps with itself, and <see cref="Jobs"/> handles its failures.</summary>
 /// <remarks>Everything with the same interval shares a timer: each timer that fires wakes a thread, which is most of what a member without
 /// clients costs. A job that hangs is skipped until it returns, and the other jobs of its timer go on.</remarks>
-internal sealed class Timers(MemberEnd end, TimeProvider clock, Logger log)
+internal sealed class Timers(Jobs policy, TimeProvider clock)
 {
     private readonly List<Job> _jobs = [];
     private readonly List<ITimer> _timers = [];
@@ -24,7 +21,7 @@ internal sealed class Timers(MemberEnd end, TimeProvider clock, Logger log)
     /// <returns>Runs the job at once, unless it is running.</returns>
     public Action Every(TimeSpan interval, string name, Func<Task> work)
     {
-        var job = new Job(interval, name, work, end, log);
+        var job = new Job(interval, name, work, policy);
         _jobs.Add(job);
         return job.Run;
     }
@@ -50,7 +47,7 @@ internal sealed class Timers(MemberEnd end, TimeProvider clock, Logger log)
             job.Run();
     }
 
-    private sealed class Job(TimeSpan interval, string name, Func<Task> work, MemberEnd end, Logger log)
+    private sealed class Job(TimeSpan interval, string name, Func<Task> work, Jobs policy)
     {
         private readonly Lock _lock = new();
         private bool _isRunning;
@@ -66,7 +63,7 @@ internal sealed class Timers(MemberEnd end, TimeProvider clock, Logger log)
                     return;
                 _isRunning = true;
             }
-            RunAsync().ReportFailure(name, end, log);
+            _ = RunAsync();
         }
 
         public Task StopAsync()
@@ -80,17 +77,11 @@ internal sealed class Timers(MemberEnd end, TimeProvider clock, Logger log)
 
         private async Task RunAsync()
         {
-            try
+            await policy.AttemptAsync(name, work);
+            lock (_lock)
             {
-                await work();
-            }
-            finally
-            {
-                lock (_lock)
-                {
-                    _isRunning = false;
-                    _stopped?.TrySetResult();
-                }
+                _isRunning = false;
+                _stopped?.TrySetResult();
             }
         }
     }

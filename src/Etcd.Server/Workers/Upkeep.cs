@@ -38,11 +38,12 @@ internal sealed class Upkeep
     /// <summary>Schedules the care of the database and the data directory.</summary>
     public Upkeep(
         StoreRooms rooms, DamageReports damage, FilePurger purger, DiskReserve reserve, NoSpaceAlarm noSpace, ApplyInbox apply,
-        MemberOptions options, IMemberObserver observer, MemberEnd end, TimeProvider clock, Logger log, CancellationToken stopping)
+        MemberOptions options, IMemberObserver observer, MemberEnd end, Jobs jobs, TimeProvider clock, Logger log,
+        CancellationToken stopping)
     {
         (_options, _stopping) = (options, stopping);
         var meter = new WorkMeter(observer, clock);
-        _timers = new Timers(end, clock, log.For("server/timers"));
+        _timers = new Timers(jobs, clock);
         _defragmenter = new Defragmenter(
             rooms.Backend, damage, reserve, options, observer, end, clock, log.For("server/defragmentation"), stopping);
         _compaction = new CompactionWorker(
@@ -88,7 +89,7 @@ internal sealed class Upkeep
         jobs.Every(V2Calls.SyncInterval, "v2 key expiry", v2.SyncAsync);
         jobs.Every(VersionMonitor.Interval, "cluster version", versions.DecideAsync, alsoAtTakeover: true);
         _timers.Every(VersionMonitor.Interval, "downgrade", versions.NoteDowngrade);
-        jobs.Every(LeaseWorker.Interval, "lease expiry", term =>
+        jobs.Every(LeaseWorker.Interval, "lease scan", term =>
         {
             leases.Scan(term);
             return Task.CompletedTask;

@@ -1,4 +1,5 @@
 using Etcd.Foundation;
+using Etcd.Foundation.Health;
 using Etcd.Foundation.Logging;
 using Etcd.Server.Workers;
 
@@ -11,9 +12,15 @@ public sealed class TimersTests
     private readonly HandTimer _clock = new();
     private readonly LogLines _lines = new();
     private readonly MemberEnd _end = new(Logger.None);
+    private readonly HealthChecks _health = new();
     private readonly Timers _timers;
 
-    public TimersTests() => _timers = new Timers(_end, _clock, _lines.Log);
+    public TimersTests()
+    {
+        var jobs = new Jobs(_clock, _lines.Log);
+        jobs.Attach(_end, _health);
+        _timers = new Timers(jobs, _clock);
+    }
 
     [Fact]
     public async Task Stop_WaitsForAJobThatRuns_AndNoneRunsAfterwards()
@@ -34,16 +41,20 @@ public sealed class TimersTests
     }
 
     [Fact]
-    public void Job_ThatThrows_IsLoggedWithNameAndStackAndRunsAgain()
+    public void Job_ThatThrows_IsLoggedOnceAndReportedUntilItSucceeds()
     {
+        int runs = 0;
         _timers.Every(s_interval, "sweep", Throw);
-        _timers.Every(s_interval, "survey", static () => Task.FromException(new InvalidOperationException("in a task")));
+        _timers.Every(s_interval, "survey", () => ++runs > 2 ? Task.CompletedTask : Task.FromException(new IOException("in a task")));
         _timers.Start();
         _clock.Fire();
         _clock.Fire();
-        Assert.Equal(2, _lines.All.Count(static line =>
+        Assert.Equal(1, _lines.All.Count(static line =>
             line.Contains("job=sweep error=at once", StringComparison.Ordinal) && line.Contains("TimersTests.Throw", StringComparison.Ordinal)));
-        Assert.Equal(2, _lines.All.Count(static line => line.Contains("job=survey error=in a task", StringComparison.Ordinal)));
+        Assert.Equal(1, _lines.All.Count(static line => line.Contains("job=survey error=in a task", StringComparison.Ordinal)));
+        Assert.Equal(2, _health.Run()[0].Problems.Count);
+        _clock.Fire();
+        Assert.Equal("has a background job that fails (sweep)", Assert.Single(_health.Run()[0].Problems).Summary);
         Assert.False(_end.Task.IsCompleted);
     }
 

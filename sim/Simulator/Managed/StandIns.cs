@@ -44,3 +44,10 @@ namespace Etcd.Pki.Signing
         public static byte[] Random() => [1, .. SeededSecrets.GetBytes(19)];
     }
 }
+
+namespace Etcd.Kubernetes
+{
+    internal sealed class CertificateReader : ParsedOnce;
+
+    internal sealed class PrivateKeyReader : ParsedOnce;
+}

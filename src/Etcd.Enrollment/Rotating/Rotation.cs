@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Security.Cryptography.X509Certificates;
 using Etcd.Enrollment.Access;
 using Etcd.Enrollment.Authority;
-using Etcd.Enrollment.Pods;
+using Etcd.Enrollment.Clients;
 using Etcd.Enrollment.Renewing;
 using Etcd.Foundation.FailPoints;
 using Etcd.Pki.Errors;
@@ -61,7 +61,7 @@ public sealed class Rotation(IMember member, CertificateKeeper keeper, Replicate
         {
             response.CallerMustRenew = own.Step >= RotationStep.Callers && caller is not null && !own.Next.Client.HasIssued(caller);
             IEnumerable<Obstacle> old = OldCallers.Among(
-                Clients().ToDictionary(static client => client.Client, KeysOf), visits, name => DeclaredClients.IsDeclared(member, name));
+                Clients().ToDictionary(static client => client.Client, KeysOf), visits, name => DeclaredMark.IsOn(member, name));
             if (own.Step == RotationStep.Callers && !response.Stolen)
                 (request.SkipClients ? response.Skipped : response.WaitingFor).AddRange(old);
         }

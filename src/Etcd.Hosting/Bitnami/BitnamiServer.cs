@@ -1,6 +1,6 @@
-using Etcd.Enrollment.Pods;
 using Etcd.Hosting.Configuration;
 using Etcd.Hosting.Configuration.FlagTables;
+using Etcd.Kubernetes;
 using Etcd.Server.Boot;
 
 namespace Etcd.Hosting.Bitnami;

@@ -1,10 +1,10 @@
 using System.Net;
-using Etcd.Enrollment.Pods;
 using Etcd.Enrollment.Rotating;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Metrics;
 using Etcd.Hosting.Configuration;
 using Etcd.Hosting.Joining;
+using Etcd.Kubernetes.Running;
 using Etcd.Networking.Sockets;
 using Etcd.Peer;
 using Etcd.Server;

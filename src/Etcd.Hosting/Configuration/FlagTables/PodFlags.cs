@@ -1,4 +1,4 @@
-using Etcd.Enrollment.Pods;
+using Etcd.Kubernetes;
 using static Etcd.Hosting.Configuration.FlagTables.FlagValues;
 
 namespace Etcd.Hosting.Configuration.FlagTables;

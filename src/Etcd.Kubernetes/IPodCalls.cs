@@ -1,6 +1,6 @@
 using Etcd.Protocol.Joining;
 
-namespace Etcd.Enrollment.Pods;
+namespace Etcd.Kubernetes;
 
 /// <summary>How a pod talks to the other pods outside Raft (docs/formats/joining.md#pods).</summary>
 internal interface IPodCalls

@@ -3,7 +3,7 @@ using Etcd.Server;
 using Etcd.Server.Boot;
 using Etcd.Store.Membership;
 
-namespace Etcd.Enrollment.Pods;
+namespace Etcd.Kubernetes.Running;
 
 /// <summary>Takes the members beyond the replicas out of the cluster without failing a request. One caller at a time.</summary>
 /// <remarks>A removed member fails the requests that it has. So the Service drops its pod first, then the member sends the clients away

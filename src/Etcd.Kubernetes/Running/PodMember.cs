@@ -3,12 +3,13 @@ using Etcd.Enrollment.Joining;
 using Etcd.Foundation.Health;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Threading;
+using Etcd.Kubernetes.Clients;
 using Etcd.Protocol.Errors;
 using Etcd.Server;
 using Etcd.Server.Boot;
 using Etcd.Server.Workers;
 
-namespace Etcd.Enrollment.Pods;
+namespace Etcd.Kubernetes.Running;
 
 /// <summary>What a running member does for its StatefulSet. It follows a <see cref="ScaleDown"/>, and while it leads, it keeps the
 /// record and the clients current.</summary>

@@ -1,3 +1,5 @@
+using Etcd.Enrollment;
+using Etcd.Enrollment.Clients;
 using Etcd.Foundation.Logging;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Managed;
@@ -9,25 +11,19 @@ using Etcd.Server;
 using Etcd.Store.Apply;
 using Google.Protobuf;
 
-namespace Etcd.Enrollment.Pods;
+namespace Etcd.Kubernetes.Clients;
 
 /// <summary>Makes users, roles and Secrets agree with the ConfigMap of clients. One caller at a time; each step can be repeated.</summary>
 /// <param name="secrets">Null if somebody else issues the certificates.</param>
 internal sealed class DeclaredClients(IMember member, StatefulSet set, ClientSecrets? secrets, Logger log)
 {
-    /// <summary>A role without permissions. Only users that have it are removed when they are no longer declared.</summary>
-    private const string Mark = "etcd:declared";
-
-    public static bool IsDeclared(IMember member, string user) =>
-        member.Auth.Current.Users.GetValueOrDefault(user)?.Roles.Contains(Mark) == true;
-
     /// <exception cref="KubernetesException">With every failure. A client that fails does not hold the others up.</exception>
     public async Task UpdateAsync(CancellationToken cancellationToken)
     {
         KubernetesData declared = await set.Kubernetes!.ReadConfigMapAsync($"{set.Name}-clients", cancellationToken);
         secrets?.BeginRound(declared.Uid);
         await member.ReadBarrierAsync(cancellationToken);
-        foreach (string gone in member.Auth.Current.Users.Keys.Except(declared.Values.Keys).Where(user => IsDeclared(member, user)))
+        foreach (string gone in member.Auth.Current.Users.Keys.Except(declared.Values.Keys).Where(user => DeclaredMark.IsOn(member, user)))
         {
             await ProposeAsync(RequestKind.AuthUserDelete, new AuthUserDeleteRequest { Name = gone }, cancellationToken);
             await DeleteRolesAsync(gone, cancellationToken);
@@ -74,9 +70,9 @@ internal sealed class DeclaredClients(IMember member, StatefulSet set, ClientSec
     private async Task<ClientRole> UpdateAccountAsync(DeclaredClient client, CancellationToken cancellationToken)
     {
         string name = client.Name;
-        if (!member.Auth.Current.Roles.ContainsKey(Mark))
-            await ProposeAsync(RequestKind.AuthRoleAdd, new AuthRoleAddRequest { Name = Mark }, cancellationToken);
-        await UpdatePermissionsAsync(Mark, wanted: [], cancellationToken);
+        if (!member.Auth.Current.Roles.ContainsKey(DeclaredMark.Role))
+            await ProposeAsync(RequestKind.AuthRoleAdd, new AuthRoleAddRequest { Name = DeclaredMark.Role }, cancellationToken);
+        await UpdatePermissionsAsync(DeclaredMark.Role, wanted: [], cancellationToken);
         if (member.Auth.Current.PasswordHashOf(name) is { IsEmpty: false })
         {
             throw new KubernetesException(
@@ -97,7 +93,7 @@ internal sealed class DeclaredClients(IMember member, StatefulSet set, ClientSec
             log.Info("added a declared client", ("name", name));
         }
         await UpdatePermissionsAsync(role.Name, client.Permissions, cancellationToken);
-        string[] wanted = [Mark, role.Name, .. client.Roles.Where(CanBeGranted)];
+        string[] wanted = [DeclaredMark.Role, role.Name, .. client.Roles.Where(CanBeGranted)];
         foreach (string extra in RolesOf(name).Except(wanted))
         {
             var revoke = new AuthUserRevokeRoleRequest { Name = name, Role = extra };

@@ -1,7 +1,7 @@
 using Etcd.Foundation.Health;
 using Etcd.Server.Boot;
 
-namespace Etcd.Enrollment.Pods;
+namespace Etcd.Kubernetes.Running;
 
 /// <summary>An expected failure of a pod's job, which becomes a health problem if it lasts. An API server that restarts, or a quorum that
 /// is away for a moment, is not worth a warning.</summary>

@@ -3,12 +3,11 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Etcd.Cryptography.Certificates;
-using Etcd.Enrollment.Pods;
 using Etcd.Foundation.Threading;
 using Etcd.Networking.Dialling;
 using Etcd.Server.Boot;
 
-namespace Etcd.Hosting.Pods;
+namespace Etcd.Kubernetes;
 
 /// <summary>The API of the Kubernetes cluster that this pod runs in, with the pod's service account.</summary>
 /// <param name="accountFolder">Has its token, its namespace and the CA. The kubelet replaces these files.</param>

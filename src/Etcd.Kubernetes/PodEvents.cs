@@ -1,6 +1,6 @@
 using Etcd.Foundation.Logging;
 
-namespace Etcd.Enrollment.Pods;
+namespace Etcd.Kubernetes;
 
 /// <summary>Shows in <c>kubectl describe pod</c> what has gone on for longer than an ordinary start. One caller at a time.</summary>
 internal sealed class PodEvents(StatefulSet set, TimeProvider clock, Logger log)

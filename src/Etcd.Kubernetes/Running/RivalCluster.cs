@@ -2,7 +2,7 @@ using Etcd.Server;
 using Etcd.Server.Boot;
 using Etcd.Store.Membership;
 
-namespace Etcd.Enrollment.Pods;
+namespace Etcd.Kubernetes.Running;
 
 /// <summary>Without a record, pod 0 may begin a cluster while the others are scaled away with the data of an earlier one. Both may have
 /// acknowledged writes by the time that they meet, so the smaller one stops, and a person decides.</summary>

@@ -1,6 +1,6 @@
 using Etcd.Server.Boot;
 
-namespace Etcd.Enrollment.Pods;
+namespace Etcd.Kubernetes;
 
 /// <summary>What a pod asks of the Kubernetes API, in its own namespace. Thread-safe.</summary>
 /// <exception cref="KubernetesException">From each method: the API does not respond, denies it, or lacks the object.</exception>

@@ -7,7 +7,7 @@ using Etcd.Server;
 using Etcd.Server.Boot;
 using Outcome = Etcd.Protocol.Joining.JoinResponse.Types.Outcome;
 
-namespace Etcd.Enrollment.Pods;
+namespace Etcd.Kubernetes.Starting;
 
 /// <summary>The start of a member with <c>--statefulset</c>: with data it restarts, and without, it takes the steps of
 /// <see cref="PodPlan"/> (docs/adr/0067-a-pod-decides-by-itself.md).</summary>

@@ -5,7 +5,7 @@ using Etcd.Pki.Errors;
 using Etcd.Pki.Keys;
 using Etcd.Pki.Managed;
 
-namespace Etcd.Enrollment.Pods;
+namespace Etcd.Kubernetes.Starting;
 
 /// <summary>Writes for a pod with <c>--ca-dir</c> what <c>etcd init</c> and <c>etcd join</c> write on a machine.</summary>
 /// <remarks>Methods throw <see cref="PkiException"/> when the disk fails.</remarks>

@@ -2,7 +2,7 @@ using Etcd.Foundation.Health;
 using Etcd.Server;
 using Etcd.Store.Membership;
 
-namespace Etcd.Enrollment.Pods;
+namespace Etcd.Kubernetes.Running;
 
 /// <summary>Keeps a pod unready after its start until it has dialled a quorum, and that quorum has dialled it. Thread-safe.</summary>
 /// <remarks>One direction is enough for Raft, so a pod with broken peer settings serves as long as another pod has the old ones. If it

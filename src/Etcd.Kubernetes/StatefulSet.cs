@@ -3,7 +3,7 @@ using Etcd.Server;
 using Etcd.Settings;
 using Etcd.Store.Membership;
 
-namespace Etcd.Enrollment.Pods;
+namespace Etcd.Kubernetes;
 
 /// <summary>The StatefulSet that this member is a pod of. Thread-safe.</summary>
 /// <param name="options">Its name has passed <see cref="Split"/>.</param>

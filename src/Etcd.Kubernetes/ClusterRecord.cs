@@ -3,7 +3,7 @@ using Etcd.Enrollment.Authority;
 using Etcd.Pki.Errors;
 using Etcd.Settings;
 
-namespace Etcd.Enrollment.Pods;
+namespace Etcd.Kubernetes;
 
 /// <summary>What the pods must still know when their volumes are gone (docs/formats/joining.md#the-record-of-a-statefulset).</summary>
 /// <param name="ClusterId">0 before the cluster is founded.</param>

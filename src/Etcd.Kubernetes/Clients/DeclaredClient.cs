@@ -3,7 +3,7 @@ using Etcd.Pki.Managed;
 using Etcd.Protocol.Auth;
 using Google.Protobuf;
 
-namespace Etcd.Enrollment.Pods;
+namespace Etcd.Kubernetes.Clients;
 
 /// <summary>A client as the chart's values declare it (docs/formats/joining.md#the-clients-of-a-statefulset).</summary>
 /// <param name="Roles">Existing roles that it also has.</param>

@@ -1,7 +1,7 @@
 using Etcd.Foundation.Logging;
 using Etcd.Server.Boot;
 
-namespace Etcd.Enrollment.Pods;
+namespace Etcd.Kubernetes;
 
 /// <summary>Says why a pod waits, in its log and in its events.</summary>
 internal sealed class WaitReport(StatefulSet set, TimeProvider clock, Logger log)

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Enrollment;
 using Etcd.Enrollment.Authority;
 using Etcd.Enrollment.Renewing;
 using Etcd.Foundation.Logging;
@@ -10,7 +11,7 @@ using Etcd.Pki.Keys;
 using Etcd.Pki.Managed;
 using Etcd.Protocol.Certificates;
 
-namespace Etcd.Enrollment.Pods;
+namespace Etcd.Kubernetes.Clients;
 
 /// <summary>Does for the Secret of a declared client what <c>etcdctl client add</c> and <c>client renew</c> do for a folder.
 /// One caller at a time.</summary>

@@ -9,7 +9,7 @@ using Etcd.Server.Peers;
 using Etcd.Store.Membership;
 using Outcome = Etcd.Protocol.Joining.JoinResponse.Types.Outcome;
 
-namespace Etcd.Enrollment.Pods;
+namespace Etcd.Kubernetes.Running;
 
 /// <summary>Adds a learner for a pod that has no log, in place of the member that the pod was before. Thread-safe.</summary>
 /// <remarks>A caller chooses nothing but the pod: the learner gets that pod's peer URL, and a member that runs is never replaced.

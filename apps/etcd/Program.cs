@@ -64,7 +64,7 @@ internal static class Program
             LogLevel level = command.Options is { IsVerbose: true } ? LogLevel.Debug : LogLevel.Info;
             return await StartAsync(command, async (settings, log, stopping) => await GrpcProxyServer.StartAsync(settings, log, stopping), level);
         }
-        return await RunServerAsync(CommandLine.Parse(arguments, EnvironmentVariables()));
+        return await RunServerAsync(CommandLine.Parse(arguments, EnvironmentVariables()), ServerStart.RunAsync);
     }
 
     private static async Task<int> RunBitnamiScriptAsync(string script, string[] arguments)
@@ -75,7 +75,8 @@ internal static class Program
             await new BitnamiScripts(variables, System.Console.Out).RunAsync(script);
             return 0;
         }
-        return await RunServerAsync(BitnamiServer.Parse(arguments, variables));
+        return await RunServerAsync(BitnamiServer.Parse(arguments, variables), async (options, log, stopping) =>
+            await EtcdServer.StartAsAsync(new BitnamiDeployment(options, variables, log), options, log, stopping));
     }
 
     /// <summary>The name of a link to this program, which the runtime's own list of arguments may have resolved.</summary>
@@ -85,7 +86,8 @@ internal static class Program
         return File.Exists(Path) ? File.ReadAllText(Path).Split('\0')[0] : "";
     }
 
-    private static async Task<int> RunServerAsync(ParsedCommandLine parsed)
+    private static async Task<int> RunServerAsync(
+        ParsedCommandLine parsed, Func<ServerOptions, Logger, CancellationToken, Task<IRunningServer>> startAsync)
     {
         if (parsed.ShowHelp)
             return Print(StandardStream.OpenOutput(), HelpText.Print(), 0);
@@ -110,7 +112,7 @@ internal static class Program
             return parsed.ExitCode;
         }
         parsed.Options.OwnsProcess = true;
-        return await RunLoggedAsync(stopping => ServerStart.RunAsync(parsed.Options, log, stopping), log);
+        return await RunLoggedAsync(stopping => startAsync(parsed.Options, log, stopping), log);
     }
 
     /// <summary><c>etcd discovery</c>: the service that <c>--discovery</c> names.</summary>

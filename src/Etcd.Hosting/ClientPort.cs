@@ -17,6 +17,10 @@ internal sealed class ClientPort(GrpcHost host, EtcdApi api, WebConsole? console
 
     private volatile bool _isOpen;
 
+    public GrpcHost Host => host;
+
+    public EtcdApi Api => api;
+
     /// <summary>Clients send calls to any member that accepts connections, so the port waits for one that is about to be ready. One that
     /// takes long needs it for probes and snapshots.</summary>
     public async Task OpenAsync(CancellationToken cancellationToken)

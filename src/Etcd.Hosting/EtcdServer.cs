@@ -1,12 +1,16 @@
 using System.Net;
 using System.Runtime.ExceptionServices;
+using Etcd.Archive.Stores;
+using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Metrics;
+using Etcd.Foundation.Threading;
 using Etcd.Hosting.Configuration;
-using Etcd.Hosting.Joining;
+using Etcd.Hosting.Listening;
 using Etcd.Hosting.Pods;
-using Etcd.Server;
 using Etcd.Server.Boot;
+using Etcd.Server.Lifecycle;
+using Etcd.Settings;
 
 namespace Etcd.Hosting;
 
@@ -17,7 +21,7 @@ public sealed class EtcdServer : IRunningServer
     private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ServerOptions _options;
     private readonly Logger _log;
-    private volatile ServerRun? _run;
+    private volatile ServingMember? _run;
 
     private EtcdServer(ServerOptions options, Logger log) => (_options, _log) = (options, log);
 
@@ -29,7 +33,7 @@ public sealed class EtcdServer : IRunningServer
     public long Pulse => IsRepairing ? Environment.TickCount64 : LastRun.Member.Ticks;
 
     /// <inheritdoc/>
-    public string Status => !IsRepairing ? LastRun.Status
+    public string Status => !IsRepairing ? LastRun.Health.Status
         : _log.LastWarning is { } warning ? $"repairing the member; its last warning: {warning}"
         : "repairing the member";
 
@@ -39,19 +43,25 @@ public sealed class EtcdServer : IRunningServer
     internal (MetricRegistry Open, MetricRegistry ForRoot) Metrics => LastRun.Metrics;
 
     // There is one as soon as anybody has this server.
-    private ServerRun LastRun => _run!;
+    private ServingMember LastRun => _run!;
 
     private bool IsRepairing => LastRun.Member.Stopped is { IsCompleted: true, Result: BootException } && !Stopped.IsCompleted;
 
     /// <summary>Starts the member and its listeners, and waits until it is part of a cluster that has a leader. Until then it answers only
     /// what is asked of itself: metrics, health, status, the list of members.</summary>
     /// <exception cref="BootException">The server cannot start; says why and what to do.</exception>
-    public static async Task<EtcdServer> StartAsync(ServerOptions options, Logger log, CancellationToken cancellationToken)
+    public static Task<EtcdServer> StartAsync(ServerOptions options, Logger log, CancellationToken cancellationToken) =>
+        StartAsAsync(deployment: null, options, log, cancellationToken);
+
+    /// <param name="deployment">Null to choose it by the settings.</param>
+    /// <inheritdoc cref="StartAsync"/>
+    internal static async Task<EtcdServer> StartAsAsync(
+        IDeployment? deployment, ServerOptions options, Logger log, CancellationToken cancellationToken)
     {
         var server = new EtcdServer(options, log);
         using (cancellationToken.Register(server._stopping.Cancel))
         {
-            server.Stopped = server.RunAsync();
+            server.Stopped = server.RunAsync(deployment);
             await await Task.WhenAny(server._ready.Task, server.Stopped);
         }
         return server;
@@ -61,45 +71,42 @@ public sealed class EtcdServer : IRunningServer
     {
         await _stopping.CancelAsync();
         await Stopped;
-        await LastRun.DisposeAsync(); // It has stopped. This throws what went wrong with that.
+        await LastRun.Lifetime.DisposeAsync(); // It has stopped. This throws what went wrong with that.
         _log.For("hosting").Info("closed etcd server");
     }
 
     /// <summary>Throws only what keeps the first start from getting ready.</summary>
-    private async Task<Exception?> RunAsync()
+    private async Task<Exception?> RunAsync(IDeployment? deployment)
     {
-        try
-        {
-            await using PodSide? pod = _options.Pod.IsOn ? new PodSide(_options, _log) : null;
-            var runner = new MemberRunner(pod?.NewStart() ?? JoinSide.StartOf(_options, _log), TimeProvider.System, _log);
-            await runner.RunAsync(_options.Member, setup => ServeAsync(setup, pod), _stopping.Token);
-            await Task.Delay(_options.Pod.PauseAfterRemoval, _stopping.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            return null;
-        }
-        catch (Exception problem) when (_run is not null)
-        {
-            return problem is OperationCanceledException && _stopping.IsCancellationRequested ? null
-                : problem == await LastRun.Member.Stopped ? problem
-                : StartFailure.Explain(problem);
-        }
+        RunOutcome outcome = await RunMemberAsync(deployment);
+        if (_run is null)
+            ExceptionDispatchInfo.Throw(outcome.Cause!);
+        return outcome is { End: not RunEnd.Stopped, Cause: { } problem }
+            ? problem == await LastRun.Member.Stopped ? problem : StartFailure.Explain(problem)
+            : null;
     }
 
-    private async Task ServeAsync(MemberOptions setup, PodSide? pod)
+    private async Task<RunOutcome> RunMemberAsync(IDeployment? deployment)
     {
-        // A restart for a repair must not remove the members that have joined since.
-        setup = setup with { ForceNewCluster = setup.ForceNewCluster && _run is null };
-        try
+        ServiceVariables.Export(_options.Variables);
+        ObjectStores.SharesProcess = !_options.OwnsProcess;
+        await using var server = new Lifetime();
+        deployment ??= Deployments.Choose(_options, server, _log);
+        // An address that cannot be used shows before the deployment joins a cluster or writes certificates.
+        if (deployment is not PlainDeployment)
+            ReservedListeners.Take(_options).Dispose();
+        LivenessListener? probes = _options.Pod.IsOn ? LivenessListener.Start(server, _options, _log.For("statefulset")) : null;
+        var runner = new MemberRunner(
+            deployment, run => new ServerPorts(run, _options, probes, OnServing, _log), RealFileSystem.Instance, TimeProvider.System, _log)
         {
-            await using ServerRun run = await ServerRun.StartAsync(_options, setup, pod, _log, _stopping.Token);
-            _run = run;
-            _ready.TrySetResult();
-            await ((Task)run.Member.Stopped).WaitAsync(_stopping.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (run.Member.Stopped is { IsCompleted: true, Result: { } broke })
-                ExceptionDispatchInfo.Throw(broke);
-        }
-        finally
-        {
-            pod?.Liveness.Open(); // A repair or a new join may follow.
-        }
+            BeforeJob = _options.BeforeJob,
+        };
+        return await runner.RunAsync(_stopping.Token);
+    }
+
+    private void OnServing(ServingMember run)
+    {
+        _run = run;
+        _ready.TrySetResult();
     }
 }

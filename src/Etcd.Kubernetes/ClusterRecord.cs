@@ -1,6 +1,7 @@
 using System.Globalization;
 using Etcd.Enrollment.Authority;
 using Etcd.Pki.Errors;
+using Etcd.Server.Boot;
 using Etcd.Settings;
 
 namespace Etcd.Kubernetes;
@@ -50,6 +51,12 @@ internal sealed record ClusterRecord(ulong ClusterId, ClusterAuthority? Authorit
             throw new KubernetesException($"cannot read {CasKey} in the Secret {name}: {damage.Message}", fix);
         }
     }
+
+    /// <returns>Why a pod with that cluster's data does not belong to this StatefulSet; null if it does.</returns>
+    public BootException? FindMismatch(ulong clusterId, StatefulSet set) => ClusterId == 0 || ClusterId == clusterId ? null : new(
+        $"this pod's data is of cluster {clusterId:x}, and the Secret {set.Secret.Name} names cluster {ClusterId:x}",
+        "if this volume has the right cluster, as after its recovery, and no pod serves the other one, run: "
+            + set.Secret.CommandToRecord(clusterId));
 
     public KubernetesData ToData() => new(
         new Dictionary<string, string>

@@ -8,6 +8,7 @@ using Etcd.Protocol.Errors;
 using Etcd.Protocol.Requests;
 using Etcd.Protocol.Rpc;
 using Etcd.Raft;
+using Etcd.Server.Lifecycle;
 using Etcd.Server.Peers;
 using Etcd.Server.Repairing;
 using Etcd.Server.Tokens;
@@ -42,6 +43,9 @@ public interface IMember
 
     /// <summary>Where features declare what can go wrong with them.</summary>
     HealthChecks Health { get; }
+
+    /// <inheritdoc cref="MemberOptions.Advice"/>
+    Advice Advice { get; }
 
     /// <summary>An invariant has failed while a request was served. The member stops, as it does for one in its loops.</summary>
     void Stop(InvariantException broken);

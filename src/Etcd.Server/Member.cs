@@ -23,6 +23,7 @@ using Etcd.Server.Encrypting;
 using Etcd.Server.Feed;
 using Etcd.Server.Joining;
 using Etcd.Server.Leases;
+using Etcd.Server.Lifecycle;
 using Etcd.Server.Loop;
 using Etcd.Server.Membership;
 using Etcd.Server.Peers;
@@ -417,6 +418,8 @@ public sealed class Member : IMember, IAsyncDisposable
     public DamageStatus Damage => _damage.Status;
 
     public HealthChecks Health { get; } = new();
+
+    public Advice Advice => _options.Advice;
 
     public ArchiveStatus? Archive => _archiver?.Status;
 

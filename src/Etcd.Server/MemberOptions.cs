@@ -5,6 +5,7 @@ using Etcd.Foundation.Threading;
 using Etcd.Server.Archiving;
 using Etcd.Server.Autopilot;
 using Etcd.Server.Boot;
+using Etcd.Server.Lifecycle;
 using Etcd.Server.Workers;
 using Etcd.Store.AtRest;
 using Etcd.Store.Backend;
@@ -51,20 +52,21 @@ public sealed record MemberOptions
     /// <see cref="InitialCluster"/> need not be complete: it only says whom to ask.</summary>
     public ulong AssignedId { get; set; }
 
-    /// <summary><c>etcd init</c> or <c>etcd join</c> has set the member up, so other commands replace it.</summary>
-    public bool IsManaged { get; init; }
+    /// <summary>Writes the fixes that depend on how the member is deployed.</summary>
+    public Advice Advice { get; init; } = Advice.Plain;
 
-    /// <summary>It is a pod of a StatefulSet, which gets a new id whenever it starts without a log.</summary>
-    public bool IsPod { get; init; }
+    /// <summary>A start deletes a log that no other member relies on, because the deployment then gets the member a new id.</summary>
+    public bool DiscardsUnusedLog { get; init; }
 
     /// <summary>A record outside the data directory says that the member has served: an empty directory is a loss.</summary>
     public bool HasServed { get; init; }
 
     /// <summary>The jobs that have begun before the member, and to which it adds its own. Null if there are none.</summary>
-    public Jobs? Jobs { get; init; }
+    internal Jobs? Jobs { get; init; }
 
-    /// <summary>Called with a job's name before each of its attempts. Tests throw from it.</summary>
-    public Action<string>? BeforeJob { get; set; }
+    /// <summary>Called once the data directory has shown whose it is, before the member connects to anybody. It throws to end the
+    /// start.</summary>
+    internal Func<DataIdentity, Task> CheckIdentityAsync { get; init; } = static _ => Task.CompletedTask;
 
     /// <summary>Make this member the only one of a new cluster that has its data.</summary>
     public bool ForceNewCluster { get; set; }

@@ -25,7 +25,7 @@ public sealed class CallerTableTests : IDisposable
         await host.Sink.ShowsAsync(_ => host.Policy.CallerTable.Rejected.Count > 0);
         Assert.Equal(new Caller("127.0.0.1", "dns__x_", "UnknownAuthority"), Assert.Single(host.Policy.CallerTable.Rejected));
         var health = new HealthChecks();
-        CallerHealth.Declare([host.Policy], health);
+        CallerHealth.Declare([host.Policy], health, "journalctl -u etcd --since -1h");
         Assert.Equal(HealthLevel.Warning, Assert.Single(health.Run()).Level);
     }
 
@@ -36,8 +36,8 @@ public sealed class CallerTableTests : IDisposable
     [InlineData("root", "UnknownAuthority", "does not trust", "\"root\" at 10.0.0.9", "journalctl")]
     public void Health_NamesRejectedCallersOnlyInTheCause(string name, string rule, string summary, string cause, string fix)
     {
-        HealthProblem problem =
-            Assert.Single(CallerHealth.ProblemsOf([new Caller("10.0.0.9", name, rule)], TlsSide.Client, static one => one == "app"));
+        HealthProblem problem = Assert.Single(CallerHealth.ProblemsOf(
+            [new Caller("10.0.0.9", name, rule)], TlsSide.Client, static one => one == "app", "journalctl -u etcd --since -1h"));
         Assert.EndsWith(summary, problem.Summary, StringComparison.Ordinal);
         Assert.EndsWith(cause, problem.Cause, StringComparison.Ordinal);
         Assert.StartsWith(fix, problem.Fix, StringComparison.Ordinal);

@@ -11,6 +11,7 @@ namespace Etcd.Simulation.Clients;
 internal sealed class WatchFeed
 {
     private readonly SimProcess _server;
+    private readonly Func<bool> _isRunning;
     private readonly WatchStream _stream;
     private readonly Action<WatchResponse> _deliver;
     private readonly Func<TimeSpan> _pace;
@@ -24,10 +25,11 @@ internal sealed class WatchFeed
     {
         (_server, _deliver, _pace) = (target.Process!, deliver, pace);
         Member member = target.Running!;
+        _isRunning = () => target.Running == member;
         _stream = member.Kv.Watches.OpenStream(PlanDrain);
     }
 
-    public bool IsOpen => !_isClosed && !_server.IsDead;
+    public bool IsOpen => !_isClosed && _isRunning();
 
     public void Create(string key, string? rangeEnd, long startRevision, WatchFlags flags) =>
         InServer("watch", () => _stream.Create(new WatchCreate(
@@ -44,7 +46,11 @@ internal sealed class WatchFeed
         InServer("watch ends", _stream.Dispose);
     }
 
-    private void InServer(string what, Action run) => _server.Soon(what, run);
+    private void InServer(string what, Action run) => _server.Soon(what, () =>
+    {
+        if (_isRunning())
+            run();
+    });
 
     private void PlanDrain()
     {
@@ -57,7 +63,7 @@ internal sealed class WatchFeed
     private void Drain()
     {
         _drainIsPlanned = false;
-        while (!_isClosed && _stream.TryRead(out WatchPiece piece))
+        while (IsOpen && _stream.TryRead(out WatchPiece piece))
             _deliver(Decode(piece.Stored is null ? piece : _stream.Measure(piece)));
     }
 

@@ -5,6 +5,7 @@ using Etcd.Offline.Restore;
 using Etcd.Pki.Errors;
 using Etcd.Server;
 using Etcd.Server.Boot;
+using Etcd.Server.Lifecycle;
 using Etcd.Server.Peers;
 using Etcd.Server.Repairing;
 using Etcd.Simulation.Checkers;
@@ -33,12 +34,15 @@ internal sealed class SimMember
     private readonly SimRandom _keyChance;
     private CrashDisk _disk;
     private SimExecutor? _executor;
-    private SimObserver? _observer;
     private SimClock? _clock;
-    private SimProcess? _stopping;
+    private CancellationTokenSource? _stop;
+    private TimeSpan _resignedAt;
     private bool _bootIsPlanned;
     private bool _diskWasFaulty;
     private bool _hasStarted;
+
+    /// <summary>The last run got as far as its peer port.</summary>
+    private bool _hasOpened;
     private bool _diskIsFine;
     private int _lives;
     private TimeSpan _diskLatency;
@@ -112,14 +116,19 @@ internal sealed class SimMember
     public SimProcess? Process { get; private set; }
 
     /// <summary>The network as <see cref="Process"/> sees it; null while nothing runs.</summary>
-    public PeerPort? Port { get; private set; }
+    public PeerPort? Port => Ports?.Port;
+
+    /// <summary>Of the current run; null while nothing runs.</summary>
+    public SimPorts? Ports { get; private set; }
+
+    public VirtualNetwork Network => _network;
 
     public TimeSpan LifeBegan { get; private set; }
 
-    /// <summary>Raised for each life once its member has started.</summary>
+    /// <summary>Raised for each run once its member has started.</summary>
     public event Action<SimMember>? Started;
 
-    /// <summary>Raised at the end of each life.</summary>
+    /// <summary>Raised at the end of each run and of each life.</summary>
     public event Action<SimMember>? Ended;
 
     /// <summary>Whether it is to be started again after it ended. Off when it was removed from the cluster.</summary>
@@ -170,9 +179,8 @@ internal sealed class SimMember
 
     public void Restart()
     {
-        if (Running is not { } member || Process is not { } process)
-            return;
-        process.Soon("stop", () => _ = StopAsync(member, process));
+        if (Running is not null)
+            Process!.Soon("stop", _stop!.Cancel);
     }
 
     public void Pause(TimeSpan time)
@@ -197,19 +205,16 @@ internal sealed class SimMember
         _executor?.Slow("-commit", latency);
     }
 
-    /// <summary>The machine gets an empty disk, and keeps its flags and certificates.</summary>
+    /// <summary>The machine gets an empty disk, and keeps its flags. Unless it is a pod, it also keeps its certificates.</summary>
     public void Wipe()
     {
         EndLife();
         CrashDisk old = _disk;
         _disk = NewDisk(new CrashDisk((int)Chance.Next()));
-        if (Managed is not null)
+        if (Managed is not null && Pod is null)
             Copy(old, ManagedMachine.Layout.Root);
         (HasWrongData, Promises) = (true, new PromiseChecker(Name, _findings));
     }
-
-    /// <summary>The member that starts next has a new id.</summary>
-    public void ForgetPromises() => Promises = new PromiseChecker(Name, _findings);
 
     /// <summary>Before the first start: this is the same machine as one of an earlier run.</summary>
     public void TakeOver(SimMember old) => (_disk, Skew, _hasStarted) = (old._disk, old.Skew, true);
@@ -285,55 +290,32 @@ internal sealed class SimMember
         Boot(TimeSpan.FromMilliseconds(10));
     }
 
-    private async Task StopAsync(Member member, SimProcess process)
-    {
-        if (_stopping == process)
-            return;
-        _stopping = process;
-        try
-        {
-            await member.ResignAsync();
-            // Only the archive's last segment may take time. Jobs that the stop cancels need a turn to end.
-            TimeSpan began = _scheduler.Now;
-            await member.DisposeAsync();
-            if (member.Archive is null && _scheduler.Now - (began > process.PausedUntil ? began : process.PausedUntil) > s_longestStop)
-                _findings.Add("slow stop", $"{Name} took {_scheduler.Now - began} to stop");
-        }
-        catch (Exception exception)
-        {
-            OnCrash(exception); // Nothing awaits this method.
-            return;
-        }
-        Kill();
-        Boot(s_supervisorPause);
-    }
-
     private void StartLife()
     {
         var process = new SimProcess(_scheduler, $"{Name}.{++_lives}") { Crashed = OnCrash, AfterTurn = LookAfter, Carrier = Carrier };
         Process = process;
         AsGo = MayRunGo && Chance.Chance(4000) ? new GoPeer(Name, _findings) : null;
         LifeBegan = _scheduler.Now;
-        process.Soon("start", () => _ = StartAsync(process));
+        process.Soon("start", () => _ = RunAsync(process));
     }
 
-    private async Task StartAsync(SimProcess process)
+    /// <summary>One life of the program. It is the only place that calls the product's lifecycle.</summary>
+    private async Task RunAsync(SimProcess process)
     {
-        _executor = new SimExecutor(process);
-        _observer = new SimObserver();
-        _clock = new SimClock(process) { Skew = Skew };
-        Port = new PeerPort(_network, this, process);
+        (_clock, _stop) = (new SimClock(process) { Skew = Skew }, new CancellationTokenSource());
+        var log = new Logger(new SimLogSink(process, Reached), LogLevel.Info, _clock);
+        MemberOptions options = _options with { ForceNewCluster = _options.ForceNewCluster || ForcesNewCluster };
+        Action<string> used = new LayoutChecker(options, _findings).Check;
+        var files = new ForgetfulDisk(_disk, Managed is null ? used : used + Managed.Used)
+        {
+            ReportedFreeBytes = () => ReportedFreeBytes,
+            Compresses = () => DiskMayCompress,
+        };
         try
         {
-            Running = await StartMemberAsync(process, Port, _clock);
-            (_hasStarted, MemberId, BootFailure) = (true, Running.MemberId, null);
-            SlowDisk(_diskLatency);
-            Started?.Invoke(this);
-            await Promises.StartedAsync(Running);
-        }
-        catch (Exception exception) when (exception is IOException or BootException or PkiException)
-        {
-            BootFailed(exception);
+            IDeployment deployment = Pod?.Deploy(files, options, _clock, log) ?? Managed?.Deploy(files, options, _clock, log)
+                ?? new PlainDeployment(options);
+            Exited(await new MemberRunner(deployment, run => NewPorts(run, process), files, _clock, log).RunAsync(_stop.Token));
         }
         catch (Exception exception)
         {
@@ -341,26 +323,80 @@ internal sealed class SimMember
         }
     }
 
-    /// <summary>The only place that calls the product's start.</summary>
-    private Task<Member> StartMemberAsync(SimProcess process, PeerPort port, SimClock clock)
+    private SimPorts NewPorts(MemberRun run, SimProcess process)
     {
-        var log = new Logger(new SimLogSink(process, Reached), LogLevel.Info, clock);
-        var line = new PeerLine(_network, this, process);
-        MemberOptions options = _options with { Executor = _executor!, Keys = new Keyring(KeySources(), random: _keyChance.Bytes) };
-        options = AsGo is null ? options : GoPeer.Restrict(options);
-        options.ForceNewCluster |= ForcesNewCluster;
-        Action<string> used = new LayoutChecker(options, _findings).Check;
-        var files = new ForgetfulDisk(_disk, Managed is null ? used : used + Managed.Used)
+        (_executor, _hasOpened) = (new SimExecutor(process), false);
+        return Ports = new SimPorts(run, new PeerPort(_network, this, process), new PeerLine(_network, this, process), new SimObserver())
         {
-            ReportedFreeBytes = () => ReportedFreeBytes,
-            Compresses = () => DiskMayCompress,
+            Complete = Complete,
+            PeerPortOpened = OnStarted,
+            Resigned = () => _resignedAt = _scheduler.Now,
+            Closed = OnClosed,
         };
-        return Pod?.StartAsync(files, options, clock, log, Start)
-            ?? Managed?.StartAsync(files, options, line.OfferAsync, clock, log, () => Start(options))
-            ?? Start(options);
+    }
 
-        Task<Member> Start(MemberOptions setup) =>
-            Member.StartAsync(files, setup, new PeerLinks(port, line), _observer!, clock, log, CancellationToken.None);
+    private MemberOptions Complete(MemberOptions setup)
+    {
+        setup = setup with { Executor = _executor!, Keys = new Keyring(KeySources(), random: _keyChance.Bytes) };
+        return AsGo is null ? setup : GoPeer.Restrict(setup);
+    }
+
+    private void OnStarted(SimPorts ports)
+    {
+        Running = ports.Run.Member;
+        if (MemberId != 0 && MemberId != Running.MemberId && (Pod is not null || Managed is not null))
+        {
+            Reached?.Add("rejoined under a new id");
+            (HasWrongData, Promises) = (Pod is not null, new PromiseChecker(Name, _findings));
+        }
+        (_hasStarted, _hasOpened, MemberId, BootFailure) = (true, true, Running.MemberId, null);
+        SlowDisk(_diskLatency);
+        Started?.Invoke(this);
+        _ = CheckPromisesAsync(Running);
+    }
+
+    private async Task CheckPromisesAsync(Member member)
+    {
+        try
+        {
+            await Promises.StartedAsync(member);
+        }
+        catch (Exception exception)
+        {
+            OnCrash(exception); // Nothing awaits this method.
+        }
+    }
+
+    /// <summary>Only the archive's last segment may delay a stop. Jobs that the stop cancels need a turn to end.</summary>
+    private void OnClosed()
+    {
+        TimeSpan took = _scheduler.Now - (_resignedAt > Process!.PausedUntil ? _resignedAt : Process.PausedUntil);
+        if (_stop!.IsCancellationRequested && Running is { Archive: null } && took > s_longestStop)
+            _findings.Add("slow stop", $"{Name} took {took} to stop");
+        EndRun();
+    }
+
+    private void Exited(RunOutcome outcome)
+    {
+        if (outcome.End == RunEnd.Stopped)
+        {
+            Kill();
+            Boot(s_supervisorPause);
+        }
+        else if (outcome.Cause is not (null or IOException or BootException or PkiException))
+        {
+            OnCrash(outcome.Cause);
+        }
+        else if (_hasOpened)
+        {
+            // Its removal may have been rejected. Only a member that really was removed stays off.
+            IsWanted &= !(IsBeingRemoved && outcome.End == RunEnd.Removed);
+            EndOfBrokenDisk();
+        }
+        else
+        {
+            BootFailed(outcome.Cause!);
+        }
     }
 
     private void BootFailed(Exception exception)
@@ -396,20 +432,19 @@ internal sealed class SimMember
             Promises.Shown(readable.Kv.CurrentRevision);
     }
 
+    /// <summary>Judges why the member has stopped. Unless its disk or an invariant broke, the runner decides what follows.</summary>
     private void Stopped(Exception? reason)
     {
-        if (HasDamage && reason is DamageException && !_disk.IsOff && !_diskWasFaulty)
-        {
-            Kill(); // The program starts it again by itself.
-            Boot(TimeSpan.FromMilliseconds(10));
+        if (reason is null && _stop!.IsCancellationRequested)
             return;
-        }
-        // Its removal may have been refused; only who really was removed stops without a complaint.
-        if (IsBeingRemoved && reason is null && !_disk.IsOff)
-            IsWanted = false;
-        else if (!_diskWasFaulty && _observer is { SawDiskTrouble: false } && reason is not null && !(HasWrongData && reason is BootException))
+        bool hasDiskFailed = _diskWasFaulty || Ports!.Observer.SawDiskTrouble;
+        bool isExpected = reason is null || (HasDamage && reason is DamageException) || (HasWrongData && reason is BootException);
+        if (!isExpected && !hasDiskFailed)
             _findings.Add("member stopped", $"{Name} stopped: {reason}");
-        EndOfBrokenDisk();
+        if (reason is null || (isExpected && !hasDiskFailed))
+            EndRun();
+        else
+            EndOfBrokenDisk();
     }
 
     private void OnCrash(Exception exception)
@@ -445,7 +480,13 @@ internal sealed class SimMember
         if (Process is not { } process)
             return;
         process.Die();
-        (Process, Running, Port, _executor, _clock) = (null, null, null, null, null);
+        (Process, _clock) = (null, null);
+        EndRun();
+    }
+
+    private void EndRun()
+    {
+        (Running, Ports, _executor) = (null, null, null);
         Ended?.Invoke(this);
     }
 

@@ -42,6 +42,8 @@ internal sealed class DiskWipe(World world, SimMember target, SimRandom chance)
         lagging.Boot(TimeSpan.FromMilliseconds(300));
         holder.Kill();
         holder.Boot(down);
-        world.At(world.Scheduler.Now + down + s_lag, "replace the wiped member", () => world.Replacer.Replace(target));
+        // A managed member replaces itself.
+        if (target.Managed is null)
+            world.At(world.Scheduler.Now + down + s_lag, "replace the wiped member", () => world.Replacer.Replace(target));
     }
 }

@@ -59,7 +59,7 @@ internal sealed class Handshakes(World world)
             ClusterView cluster = life.Member.Cluster.Current;
             refusal = life.Managed.Gate.WhyNoPeer(shown);
             isExcused = refusal is not null && cluster.Find(Holder.Of(shown).MemberId) is null;
-            if (refusal is null && cluster.IsRemoved(from.MemberId))
+            if (refusal is null && cluster.IsRemoved(Holder.Of(shown).MemberId))
                 world.Findings.Add("managed: removed member accepted", $"{to.Name} accepts {from.Name} at its peer port");
             if (refusal is not null && from.MemberId != 0 && life.Managed.Gate.RemovedMemberOf(shown) == from.MemberId)
                 from.Process!.Soon("told of removal", () => from.Port?.Front?.RemovedFromCluster(to.Name));

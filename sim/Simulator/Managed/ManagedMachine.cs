@@ -1,3 +1,4 @@
+using System.Net;
 using Etcd.Enrollment;
 using Etcd.Enrollment.Archiving;
 using Etcd.Enrollment.Authority;
@@ -10,23 +11,33 @@ using Etcd.Foundation.Threading;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Managed;
+using Etcd.Protocol.Joining;
 using Etcd.Server;
 using Etcd.Server.Boot;
+using Etcd.Server.Lifecycle;
 using Etcd.Server.Workers;
 using Etcd.Simulation.Cluster;
+using Etcd.Simulation.Network;
+using Etcd.TestKit;
 
 namespace Etcd.Simulation.Managed;
 
 /// <summary>What a running member with <c>--ca-dir</c> serves on its ports.</summary>
-internal sealed record ManagedLife(Member Member, ManagedMember Managed, Admission Admission, Inviter Inviter)
+internal sealed record ManagedLife(SimPorts Ports, Admission Admission)
 {
+    public Member Member => Ports.Run.Member;
+
+    public ManagedMember Managed { get; } = Ports.Run.Find<ManagedMember>()!;
+
+    public Inviter Inviter => Ports.Run.Find<Inviter>()!;
+
     /// <summary>Clients are let in. The first member turns authentication on before that.</summary>
-    public bool IsOpen { get; set; }
+    public bool IsOpen => Ports.IsClientPortOpen;
 }
 
-/// <summary>Does for one machine what Etcd.Hosting does for a member with <c>--ca-dir</c>. Its files share the disk, and its faults,
-/// with the data.</summary>
-internal sealed class ManagedMachine
+/// <summary>The certificate files and join connections of a machine with <c>--ca-dir</c>. The files share the disk, and its faults, with
+/// the data.</summary>
+internal sealed class ManagedMachine : IRejoinCalls
 {
     private readonly SimMember _machine;
     private readonly TimeSpan _lifetime;
@@ -35,6 +46,7 @@ internal sealed class ManagedMachine
     public ManagedMachine(SimMember machine, TimeSpan lifetime)
     {
         (_machine, _lifetime) = (machine, lifetime);
+        machine.Started += _ => Life = new ManagedLife(machine.Ports!, NewAdmission(machine.Ports!.Run));
         machine.Ended += _ =>
         {
             Life = null;
@@ -60,32 +72,24 @@ internal sealed class ManagedMachine
         record.Write(RecordFile, files);
     }
 
-    /// <param name="options">Gets the id and the peers of the record, as from <see cref="ManagedStart"/>, which does not run here.</param>
-    public async Task<Member> StartAsync(
-        IFileSystem disk, MemberOptions options, PostOffer post, TimeProvider clock, Logger log, Func<Task<Member>> startAsync)
-    {
-        var files = new ManagedFiles(disk);
-        if (MemberRecord.Read(RecordFile, files) is { Stage: not MemberStage.Founding } known)
-        {
-            IEnumerable<string> others = known.Peers.Select(static (url, i) => $"peer{i}={url}");
-            options.InitialCluster = string.Join(',', others.Append($"{options.Name}={options.PeerUrls[0]}"));
-            (options.JoinExisting, options.AssignedId) = (true, known.Id);
-        }
-        MemberCertificates certificates = CertificatesOn(files);
-        var keeper = new CertificateKeeper(Layout.AuthorityFolder, certificates, _lifetime, clock, log);
-        var jobs = new Jobs(clock, log);
-        keeper.Start(new Lifetime(), jobs);
-        options.Archive.Setup = new SetupSource(keeper, static () => new ClusterSettings()).Describe;
+    public MemberPki PkiOn(IFileSystem disk, TimeProvider clock, Logger log) =>
+        new(Layout.AuthorityFolder, CertificatesOn(new ManagedFiles(disk)), _lifetime, clock, log);
 
-        Member member = await startAsync();
-        var setup = new AdmissionOptions(Layout.AuthorityFolder, _lifetime, options.MaxLearners);
-        Life = new ManagedLife(
-            member,
-            new ManagedMember(new Lifetime(), jobs, keeper, member, post, clock, log),
-            new Admission(member, setup with { Files = files }, clock, log),
-            new Inviter(member, Layout.AuthorityFolder, clock) { Files = files });
-        _ = OpenAsync(Life, jobs, new RecordKeeper(member, certificates.Peer.CertificateFile, clock, log) { Files = files });
-        return member;
+    public IDeployment Deploy(IFileSystem disk, MemberOptions options, TimeProvider clock, Logger log) =>
+        new ManagedDeployment(disk, options, PkiOn(disk, clock, log), this);
+
+    public async Task<JoinResponse> AskAsync(
+        IReadOnlyList<string> peerUrls, ClusterAuthority authority, JoinRequest request, CancellationToken cancellationToken)
+    {
+        string shown = Read(Layout.Peer("").Certificate);
+        request.Time = _machine.Clock!.GetUtcNow().ToUnixTimeMilliseconds();
+        JoinResponse? response = await SideCall.AskAsync(_machine, _machine.Chance.Pick(peerUrls), async target =>
+            target.Managed!.Life is { } life && shown != ""
+                ? await life.Admission.DecideAsync(request.Clone(), ParsedOnce.ReadOne(shown), new IPEndPoint(IPAddress.Loopback, 1))
+                : null);
+        return response is null ? throw new JoinException("no member responds", "wait", JoinResponse.Types.Outcome.Unavailable)
+            : response.Outcome == JoinResponse.Types.Outcome.Accepted ? response
+            : throw new JoinException(response.Error, response.Fix, response.Outcome);
     }
 
     /// <summary>A file as a handshake would find it now; empty if the power has just failed.</summary>
@@ -104,24 +108,11 @@ internal sealed class ManagedMachine
     /// <summary>The member opens or replaces a file.</summary>
     public void Used(string path) => _texts.Remove(path);
 
-    private async Task OpenAsync(ManagedLife life, Jobs jobs, RecordKeeper record)
+    /// <remarks>The checks of the TLS listener pass, because the simulator has no source addresses.</remarks>
+    private Admission NewAdmission(MemberRun run) => new(run.Member, run.Find<AdmissionOptions>()!, _machine.Clock!, Logger.None)
     {
-        life.IsOpen = !record.IsFounding;
-        await life.Member.Ready.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
-        if (!life.Member.IsReady)
-            return;
-        try
-        {
-            if (!life.IsOpen)
-                await record.FoundAsync(CancellationToken.None);
-            life.IsOpen = true;
-            record.Start(new Lifetime(), jobs);
-        }
-        catch (Exception failure) when (failure is BootException or PkiException)
-        {
-            _machine.Restart();
-        }
-    }
+        CheckPeerAsync = static (_, _) => Task.FromResult<(string, string)?>(null),
+    };
 
     private MemberCertificates CertificatesOn(ManagedFiles files)
     {

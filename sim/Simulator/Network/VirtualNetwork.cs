@@ -36,7 +36,9 @@ internal sealed class VirtualNetwork(Scheduler scheduler, SimRandom chance)
     /// <summary>The machine behind a peer URL; null if there is none.</summary>
     public SimMember? At(string url) => _machines.Find(machine => machine.Answers(url));
 
-    public bool Reaches(SimMember from, SimMember to) => !_cutSince.ContainsKey((from, to)) && Connects(from, to);
+    public bool Reaches(SimMember from, SimMember to) => !IsCut(from, to) && Connects(from, to);
+
+    public bool IsCut(SimMember from, SimMember to) => _cutSince.ContainsKey((from, to));
 
     public void Cut(SimMember from, SimMember to) => _cutSince.TryAdd((from, to), scheduler.Now);
 

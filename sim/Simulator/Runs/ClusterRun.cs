@@ -219,7 +219,7 @@ internal sealed class ClusterRun
         _world.Network.MendAll();
         foreach (SimMember member in _world.Members)
         {
-            member.IsWanted &= !member.HasWrongData;
+            member.IsWanted &= !member.HasWrongData || member.Managed is not null; // A managed member rejoins.
             member.Heal();
         }
         if (Failed())

@@ -49,19 +49,14 @@ internal static class MemberChecks
 
     private static IEnumerable<HealthProblem> OfDamage(IMember member)
     {
-        const string ReadRepairs = "read `journalctl --unit=etcd --grep=server/repair --lines=10`";
         Server.Repairing.DamageStatus damage = member.Damage;
-        // With fewer voters, the others are not a quorum that could replace it.
-        string deleteVolume = member.HasLeader && member.Cluster.Current.Voters.Count() >= 3
-            ? "if the cluster has all that you need: while the other pods are ready, delete this pod's volume claim, then the pod"
-            : "keep its volume until the cluster has a leader and three voters";
         if (damage.QuarantinedRecords > 0)
         {
             yield return new(
                 HealthLevel.Error, "has damaged records, which it does not serve, and its snapshots fail; its log names the keys")
             {
                 Cause = $"{damage.QuarantinedRecords} records",
-                Fix = ReadRepairs,
+                Fix = member.Advice.ReadRepairs,
             };
         }
         else if (damage.IsDamaged)
@@ -69,7 +64,7 @@ internal static class MemberChecks
             yield return new(
                 HealthLevel.Error, "has a damaged database and serves only what it can verify; its log says why it is not repaired")
             {
-                Fix = ReadRepairs,
+                Fix = member.Advice.ReadRepairs,
             };
         }
         else if (damage.RecentRepairs > 0)
@@ -77,23 +72,11 @@ internal static class MemberChecks
             yield return new(
                 HealthLevel.Warning, "has repaired its database; check its disk and memory, then delete member/damaged.db if it has one")
             {
-                Fix = damage.IsPod ? deleteVolume : ReadRepairs,
+                Fix = member.Advice.AfterRepair(member),
             };
         }
-        if (damage is { IsPod: true } and ({ HasLostItsLog: true } or { HasDataBeforeRestore: true }))
-        {
-            yield return new(HealthLevel.Warning, "still has the data of an earlier member in its volume")
-            {
-                Fix = deleteVolume,
-            };
-        }
-        else if (damage.HasLostItsLog)
-        {
-            yield return new(HealthLevel.Warning, "has rejoined because its write-ahead log was damaged or lost")
-            {
-                Fix = "check its disk and memory, then delete member.lost-* in its data directory",
-            };
-        }
+        if (member.Advice.DescribeOldData(member, damage) is { } oldData)
+            yield return oldData;
     }
 
     private static IEnumerable<HealthProblem> OfLog(LogLoss loss) => loss.Failure is not { } failure ? [] :

@@ -1,5 +1,4 @@
 using Etcd.Enrollment.Authority;
-using Etcd.Enrollment.Renewing;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Pki.Errors;
@@ -7,7 +6,6 @@ using Etcd.Pki.Managed;
 using Etcd.Protocol.Joining;
 using Etcd.Server;
 using Etcd.Server.Boot;
-using Etcd.Server.Peers;
 using Outcome = Etcd.Protocol.Joining.JoinResponse.Types.Outcome;
 
 namespace Etcd.Enrollment.Joining;
@@ -17,40 +15,42 @@ namespace Etcd.Enrollment.Joining;
 /// <remarks><code>
 /// log lost → ask for a token → record it → the others replace the id → set the data aside → record the new id → start
 /// </code>Each step can be repeated after a crash. Nothing is moved before a quorum has accepted.</remarks>
-public sealed class ManagedStart(
-    IFileSystem files, MemberOptions options, string caDirectory, TimeSpan lifetime, MemberCertificates certificates, TimeProvider clock,
-    Logger log) : IManagedStart
+internal sealed class ManagedStart(
+    IFileSystem files, MemberOptions options, MemberPki pki, IRejoinCalls calls, TimeProvider clock, Logger log)
 {
     private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(1), s_reminder = TimeSpan.FromSeconds(30);
 
-    private readonly string _recordFile = MemberRecord.PathBeside(certificates.Peer.CertificateFile);
+    private readonly string _recordFile = MemberRecord.PathBeside(pki.Certificates.Peer.CertificateFile);
     private readonly ManagedFiles _files = new(files);
     private readonly LostData _data = new(files, options, clock);
 
-    /// <summary>Where the connections of a rejoin come from.</summary>
-    public PeerSource Source { get; init; } = new();
+    private string ReplaceByHand => options.Advice.ReplaceByName(options);
 
-    private string ReplaceByHand => Replacement.ByCommand(options);
-
-    /// <inheritdoc/>
+    /// <summary>Gives the settings for the member's id. The first row that fits decides (docs/development/start.md).</summary>
+    /// <param name="loss">Why the last run has found the log lost; null if it has not.</param>
+    /// <exception cref="BootException">The member cannot start, or cannot rejoin.</exception>
     /// <exception cref="PkiException">A certificate or the record cannot be written.</exception>
-    public async Task<MemberOptions> PrepareAsync(LostLogException? loss, CancellationToken cancellationToken)
+    public async Task<MemberOptions> PrepareAsync(Exception? loss, CancellationToken cancellationToken) => (ReadRecord(), loss) switch
     {
-        MemberRecord? record = ReadRecord();
-        if (record is null or { Stage: MemberStage.Founding })
-            return loss is null ? options with { IsManaged = record is not null } : throw loss;
-        if (record.Stage == MemberStage.Preparing)
-            throw new BootException("the set-up of this member did not finish", "repeat the `etcd init` or `etcd join` command");
-        if (loss is not null)
-            record = await RejoinAsync(record, loss.Message, cancellationToken);
-        else if (record.Stage == MemberStage.Rejoining)
-            record = (options.RepairsItself ? await UseTokenAsync(record, cancellationToken) : null) ?? record.WithoutToken();
+        (null or { Stage: MemberStage.Founding }, not null) => throw loss,
+        (null, _) => options,
+        ({ Stage: MemberStage.Founding }, _) => options with { Advice = new ManagedAdvice() },
+        ({ Stage: MemberStage.Preparing }, _) =>
+            throw new BootException("the set-up of this member did not finish", "repeat the `etcd init` or `etcd join` command"),
+        ({ } record, not null) => StartAs(await RejoinAsync(record, loss.Message, cancellationToken)),
+        ({ Stage: MemberStage.Rejoining } record, _) =>
+            StartAs((options.RepairsItself ? await UseTokenAsync(record, cancellationToken) : null) ?? record.WithoutToken()),
+        ({ } record, _) => StartAs(record),
+    };
+
+    private MemberOptions StartAs(MemberRecord record)
+    {
         if (record.Stage == MemberStage.Joining && !Member.HasBegun(files, options))
             Certify(record.Id);
         IEnumerable<string> others = record.Peers.Except(options.PeerUrls).Select((url, i) => $"{options.Name}-peer{i}={url}");
         return options with
         {
-            IsManaged = true,
+            Advice = new ManagedAdvice(),
             HasServed = record.Stage == MemberStage.Running,
             // These matter only if there is no log. The ones in the settings are as old as the member.
             InitialCluster = string.Join(',', others.Concat(options.PeerUrls.Select(url => $"{options.Name}={url}"))),
@@ -96,7 +96,7 @@ public sealed class ManagedStart(
             throw new BootException(
                 $"{loss}; it is the only member, and does not start without its data",
                 $"put the data back, or restore it from a backup with `etcdutl restore`{database}; to begin an empty cluster, move "
-                    + $"{Path.GetDirectoryName(Path.GetFullPath(caDirectory))} and the data directory away and run `etcd init`");
+                    + $"{Path.GetDirectoryName(pki.CaDirectory)} and the data directory away and run `etcd init`");
         }
         if (!options.RepairsItself)
             throw new BootException($"{loss}, and --auto-repair is off", $"put its data back; or {ReplaceByHand}");
@@ -137,14 +137,9 @@ public sealed class ManagedStart(
         (string? said, long saidAt) = (null, 0);
         while (true)
         {
-            byte[][] pins = [.. Certify(record.Id).Trusted.Select(static set => set.Peer.Pin)];
-            var client = new JoinClient([.. Inviter.AddressesOf(record.Peers)], pins, JoinChannel.IdentityOf(certificates.Peer), clock)
-            {
-                Source = Source,
-            };
             try
             {
-                return await client.AskAsync(request, cancellationToken);
+                return await calls.AskAsync(record.Peers, Certify(record.Id), request, cancellationToken);
             }
             catch (JoinException delay) when (delay.IsTemporary)
             {
@@ -162,8 +157,8 @@ public sealed class ManagedStart(
     /// <summary>The member may have been off, or waiting, for longer than its certificates are valid.</summary>
     private ClusterAuthority Certify(ulong memberId)
     {
-        ClusterAuthority authority = AuthorityFolder.Read(caDirectory, _files);
-        certificates.Ensure(new CertificateIssuer(authority, lifetime, clock), memberId);
+        ClusterAuthority authority = AuthorityFolder.Read(pki.CaDirectory, _files);
+        pki.Certificates.Ensure(new CertificateIssuer(authority, pki.Lifetime, clock), memberId);
         return authority;
     }
 }

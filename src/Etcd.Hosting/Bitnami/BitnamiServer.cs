@@ -11,9 +11,6 @@ internal static class BitnamiServer
     /// <summary>The charts' value <c>configuration</c> writes etcd.conf.yml beside it, which their images of etcd 3.5 ignore.</summary>
     private const string DefaultConfigFile = "/opt/bitnami/etcd/conf/etcd.yaml";
 
-    /// <summary>Chart 12 removes a member just before its pod is deleted. Restarted in between, the pod would join again.</summary>
-    private static readonly TimeSpan s_pauseAfterRemoval = TimeSpan.FromMinutes(1);
-
     /// <exception cref="BootException">The variables contradict each other, or a file of theirs cannot be read.</exception>
     public static ParsedCommandLine Parse(IReadOnlyList<string> flags, BitnamiVariables variables)
     {
@@ -33,16 +30,8 @@ internal static class BitnamiServer
         }
         if (variables.IsOn("ETCD_DISASTER_RECOVERY"))
             options.Pod.CheckMayFound = new SnapshotFolder(variables).CheckSubfolders;
-        options.Pod.PauseAfterRemoval = s_pauseAfterRemoval;
-        var admission = new GoAdmission(options, variables);
-        options.Pod.AskGoMemberAsync = admission.AskAsync;
-        options.Pod.AfterStartAsync = (member, log, stopping) =>
-        {
-            MembershipFiles.Update(options.DataDir, member.MemberId, log);
-            return admission.BecomeVoterAsync(member, log, stopping);
-        };
         // For one replica the charts list no pods, and the default is right.
-        options.Explicit.Add("initial-cluster");
+        options.Pod.ListsPods = true;
         if (StatefulSet.Split(options.Name) is { Ordinal: var ordinal } && ordinal >= options.InitialCluster.Split(',').Length)
         {
             throw new BootException(

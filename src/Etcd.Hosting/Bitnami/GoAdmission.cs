@@ -1,6 +1,7 @@
 using Etcd.Client;
 using Etcd.Foundation.Logging;
 using Etcd.Hosting.Configuration;
+using Etcd.Hosting.Pods;
 using Etcd.Protocol.Joining;
 using Etcd.Protocol.Rpc;
 using Outcome = Etcd.Protocol.Joining.JoinResponse.Types.Outcome;
@@ -9,15 +10,18 @@ namespace Etcd.Hosting.Bitnami;
 
 /// <summary>Gets this pod a new id and a vote from members that run Go's etcd, as root at their client port. Chart 8 needs that in
 /// every takeover, because Bitnami's image removes a member when its pod stops.</summary>
-internal sealed class GoAdmission(ServerOptions options, BitnamiVariables variables)
+internal sealed class GoAdmission(ServerOptions options, BitnamiVariables variables, Logger log) : PodCalls(options, log)
 {
     private static readonly TimeSpan s_promotionPause = TimeSpan.FromSeconds(1);
 
+    private readonly Server.MemberOptions _own = options.Member;
+    private readonly Logger _log = log;
+
     /// <summary>One of our members admits a pod as a learner, which a leader that runs Go's etcd promotes only on request.</summary>
-    public async Task BecomeVoterAsync(Server.IMember member, Logger log, CancellationToken stopping)
+    public async Task BecomeVoterAsync(Server.IMember member, CancellationToken stopping)
     {
         string? logged = null;
-        while (options.Member.Autopilot.PromotesLearners && member.Cluster.Current.Find(member.MemberId) is { IsLearner: true })
+        while (_own.Autopilot.PromotesLearners && member.Cluster.Current.Find(member.MemberId) is { IsLearner: true })
         {
             try
             {
@@ -31,7 +35,7 @@ internal sealed class GoAdmission(ServerOptions options, BitnamiVariables variab
             {
                 if (failure.Message != logged)
                 {
-                    log.Warn(
+                    _log.Warn(
                         "the leader, which runs Go's etcd, has not promoted this pod; trying again", LogField.Error(failure),
                         ("fix", $"if this goes on, run as root: etcdctl member promote {member.MemberId:x}"));
                 }
@@ -41,11 +45,13 @@ internal sealed class GoAdmission(ServerOptions options, BitnamiVariables variab
         }
     }
 
-    /// <summary>It joins as a voter, as under Bitnami's image.</summary>
-    /// <param name="member">Another pod's, as its peer port lists it.</param>
-    public async Task<JoinResponse> AskAsync(Store.Membership.StoredMember member, CancellationToken cancellationToken)
+    /// <remarks>The pod joins as a voter, as under Bitnami's image.</remarks>
+    protected override async Task<JoinResponse> AskOtherServerAsync(
+        string peerUrl, Store.Membership.StoredMember? member, CancellationToken cancellationToken)
     {
-        string ownUrl = options.Member.PeerUrls[0];
+        if (member is not { ClientUrls.Count: > 0 })
+            return await base.AskOtherServerAsync(peerUrl, member, cancellationToken);
+        string ownUrl = _own.PeerUrls[0];
         try
         {
             return await variables.AsRootAsync(member.ClientUrls, async client =>

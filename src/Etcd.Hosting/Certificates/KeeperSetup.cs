@@ -1,40 +1,25 @@
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
+using Etcd.Enrollment;
 using Etcd.Enrollment.Renewing;
 using Etcd.Foundation.Logging;
-using Etcd.Foundation.Threading;
 using Etcd.Hosting.Configuration;
 using Etcd.Pki.Cluster;
 using Etcd.Pki.Managed;
-using Etcd.Server.Boot;
-using Etcd.Server.Workers;
 
 namespace Etcd.Hosting.Certificates;
 
-/// <summary>Finds the files that <c>--ca-dir</c> makes the member look after, and updates them before anything reads them.</summary>
+/// <summary>Finds the files that <c>--ca-dir</c> makes the member look after.</summary>
 internal static class KeeperSetup
 {
     /// <returns>Null without <c>--ca-dir</c>.</returns>
-    /// <exception cref="BootException">The folder does not exist.</exception>
-    public static CertificateKeeper? Start(Lifetime lifetime, Jobs jobs, ServerOptions options, TimeProvider clock, Logger log)
-    {
-        if (options.CaDir.Length == 0)
-            return null;
-        string folder = FindFolder(options);
-        // Any other failure leaves the member running with the certificates that it has.
-        var keeper = new CertificateKeeper(folder, FilesOf(options, folder), options.CertificateLifetime, clock, log.For("pki"));
-        keeper.Start(lifetime, jobs);
-        return keeper;
-    }
+    public static MemberPki? PkiOf(ServerOptions options, Logger log) => options.CaDir.Length == 0 ? null
+        : new(FolderOf(options), FilesOf(options, FolderOf(options)), options.CertificateLifetime, TimeProvider.System, log)
+        {
+            ReadSharedSettings = () => SharedSettings.Read(options),
+        };
 
-    /// <exception cref="BootException">It does not exist.</exception>
-    public static string FindFolder(ServerOptions options)
-    {
-        string folder = Path.TrimEndingDirectorySeparator(Path.GetFullPath(options.CaDir));
-        if (!Directory.Exists(folder))
-            throw new BootException($"--ca-dir {folder} is not a folder", "copy that folder from another member, or correct --ca-dir");
-        return folder;
-    }
+    public static string FolderOf(ServerOptions options) => Path.TrimEndingDirectorySeparator(Path.GetFullPath(options.CaDir));
 
     public static MemberCertificates FilesOf(ServerOptions options, string folder)
     {

@@ -5,15 +5,10 @@ using Etcd.Enrollment.Access;
 using Etcd.Enrollment.Authority;
 using Etcd.Enrollment.Clients;
 using Etcd.Enrollment.Renewing;
-using Etcd.Foundation.Logging;
 using Etcd.Foundation.Metrics;
-using Etcd.Foundation.Threading;
-using Etcd.Hosting.Listening;
 using Etcd.Peer;
 using Etcd.Pki.Rotating;
 using Etcd.Protocol.Certificates;
-using Etcd.Server;
-using Etcd.Server.Workers;
 using Etcd.Tls;
 
 namespace Etcd.Hosting.Certificates;
@@ -24,20 +19,9 @@ internal sealed class ManagedCertificates(ManagedMember managed) : ICallerRegist
     private readonly CertificateKeeper _keeper = managed.Keeper;
     private readonly Gate _gate = managed.Gate;
 
-    public ManagedMember Member => managed;
-
     public CertificateServices Services => managed.Services;
 
     private IReadOnlyList<OverdueClient> OverdueClients => managed.OverdueClients;
-
-    public static ManagedCertificates Attach(
-        Lifetime lifetime, Jobs jobs, CertificateKeeper keeper, IMember member, PeerSide peers, Logger log)
-    {
-        var certificates =
-            new ManagedCertificates(new ManagedMember(lifetime, jobs, keeper, member, peers.PostOffer, TimeProvider.System, log));
-        peers.Managed = certificates;
-        return certificates;
-    }
 
     /// <summary>For <c>/readyz?verbose</c>, whose callers need not be root: without names and addresses of clients.</summary>
     public IReadOnlyList<string> PublicWarnings() =>

@@ -41,6 +41,9 @@ public sealed class ServerOptions
     /// <summary>The settings of <c>--statefulset</c>.</summary>
     internal PodSettings Pod { get; } = new();
 
+    /// <inheritdoc cref="Server.Lifecycle.MemberRunner.BeforeJob"/>
+    internal Action<string>? BeforeJob { get; set; }
+
     /// <summary>Where the settings came from; empty: flags and variables.</summary>
     public string ConfigFile { get; set; } = "";
 

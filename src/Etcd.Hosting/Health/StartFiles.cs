@@ -1,6 +1,7 @@
 using System.Net.NetworkInformation;
 using Etcd.Audit.Writing;
 using Etcd.Encryption;
+using Etcd.Enrollment;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Health;
 using Etcd.Foundation.Logging;
@@ -140,7 +141,7 @@ internal sealed class StartFiles(ServerOptions started, TlsPolicy peerTls, IMemb
     public static void CheckFiles(ServerOptions next, bool peersShareFiles)
     {
         if (next.CaDir.Length > 0)
-            KeeperSetup.FindFolder(next);
+            MemberPki.CheckFolder(RealFileSystem.Instance, KeeperSetup.FolderOf(next));
         TransportPolicies.Verify(next, peersShareFiles);
         LogSetup.CheckFolders(next);
         if (next.LimitsFile.Length > 0)

@@ -3,11 +3,11 @@ using Etcd.Enrollment.Rotating;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Metrics;
 using Etcd.Hosting.Configuration;
-using Etcd.Hosting.Joining;
 using Etcd.Kubernetes.Running;
 using Etcd.Networking.Sockets;
 using Etcd.Peer;
 using Etcd.Server;
+using Etcd.Server.Lifecycle;
 using Etcd.Server.Peers;
 using Etcd.Tls;
 using Microsoft.AspNetCore.Connections;
@@ -42,29 +42,24 @@ internal sealed class PeerSide : IAsyncDisposable
 
     public PostOffer PostOffer => _calls.OfferAuthorityAsync;
 
-    /// <summary>Null without <c>--ca-dir</c>; set before <see cref="ListenAsync"/>.</summary>
-    public IManagedPeers? Managed { get; set; }
-
-    /// <summary>Null without <c>--statefulset</c>; set before <see cref="ListenAsync"/>.</summary>
-    public PodAdmission? Pods { get; set; }
-
     /// <inheritdoc cref="PeerNetwork.IsConnectedBothWays"/>
     public bool IsConnectedBothWays(ulong memberId) => _network.IsConnectedBothWays(memberId);
 
     /// <summary>Opens the peer URLs; the member runs.</summary>
     /// <exception cref="IOException">An address is in use or not ours.</exception>
-    public async Task ListenAsync(Member member, IReadOnlyList<Uri> urls, JoinSide? joins, CancellationToken cancellationToken)
+    public async Task ListenAsync(MemberRun run, IManagedPeers? managed)
     {
+        (Member member, IReadOnlyList<Uri> urls) = (run.Member, _server.ListenPeerUrls);
         var audit = new PeerAudit(member.Audit, TimeProvider.System, _log.For("rafthttp"));
         _listener = new PeerListener(_network, member.PeerAnswers, _options, _log)
         {
-            Managed = Managed,
-            AdmitPodAsync = Pods is { } pods ? (request, call) => pods.DecideAsync(request, call, audit) : null,
+            Managed = managed,
+            AdmitPodAsync = run.Find<PodAdmission>() is { } pods ? (request, call) => pods.DecideAsync(request, call, audit) : null,
             Audit = audit,
             InvariantFailed = member.Stop,
             IsDataOpenTo = new OpenData(_server, member).IsOpenTo,
         };
-        Func<ConnectionDelegate, ConnectionDelegate>? joinLayer = joins?.Open(_tls, audit);
+        Func<ConnectionDelegate, ConnectionDelegate>? joinLayer = JoinLayer.Open(run, _server, _tls, audit, _log.For("enrollment"));
         foreach (IGrouping<EndPoint, Uri> address in urls.GroupBy(ListenAddress.Of))
         {
             bool isSecure = address.Any(TransportPolicies.IsSecure);
@@ -76,7 +71,7 @@ internal sealed class PeerSide : IAsyncDisposable
                 _tls.Secure(listener, ListenerKind.Peer, acceptsClearText: isMixed);
             });
         }
-        await _listener.StartAsync(cancellationToken);
+        await _listener.StartAsync(run.Stopping);
         foreach (Uri url in urls)
             _log.For("hosting").Info("serving peer traffic", ("address", ListenAddress.Print(url)));
     }

@@ -7,6 +7,7 @@ using Etcd.Kubernetes.Clients;
 using Etcd.Protocol.Errors;
 using Etcd.Server;
 using Etcd.Server.Boot;
+using Etcd.Server.Lifecycle;
 using Etcd.Server.Workers;
 
 namespace Etcd.Kubernetes.Running;
@@ -15,8 +16,7 @@ namespace Etcd.Kubernetes.Running;
 /// record and the clients current.</summary>
 /// <param name="authority">Gives null without <c>--ca-dir</c>.</param>
 internal sealed class PodMember(
-    Member member, StatefulSet set, IPodCalls calls, MemberOptions options, Func<ClusterAuthority?> authority, TimeProvider clock,
-    Logger log)
+    MemberRun run, Member member, StatefulSet set, IPodCalls calls, Func<ClusterAuthority?> authority, TimeProvider clock, Logger log)
 {
     private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(3), s_apiPause = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_votersPause = TimeSpan.FromMilliseconds(200);
@@ -26,7 +26,7 @@ internal sealed class PodMember(
     private readonly Outage _record = new("cannot keep the record of its StatefulSet", clock);
     private readonly Outage _clients = new("cannot keep the declared clients current", clock);
 
-    public PodAdmission Admission { get; } = new(member, set, options.MaxLearners, authority, log);
+    public PodAdmission Admission { get; } = new(member, set, run.Options.MaxLearners, authority, log);
 
     /// <summary>A new cluster turns authentication on.</summary>
     public bool CreatesRoot { get; init; }
@@ -49,38 +49,26 @@ internal sealed class PodMember(
 
     private bool MayLackRoot => SeemsNew || (SeemsAlone && MayBeRestored);
 
-    /// <summary>Comes before the peer port opens: a recovered member would tell those of the recorded cluster that they are
-    /// removed.</summary>
-    /// <exception cref="LostLogException">The member was removed, or is not of the recorded cluster.</exception>
-    public async Task CheckMembershipAsync(CancellationToken cancellationToken)
-    {
-        if (member.Cluster.Current.IsRemoved(member.MemberId))
-            throw Replacement.OfRemoved(options, member.MemberId, []);
-        if (await set.TryReadRecordAsync(clock, cancellationToken) is { } record && IsStray(record))
-            throw Stray(record);
-    }
-
-    /// <summary>Comes before the client port opens. After a crash, the next start repeats it.</summary>
-    /// <param name="waitUntilReady">Throws if the member stops instead.</param>
+    /// <summary>Makes a new cluster fit for clients, before the client port opens. After a crash, the next start repeats it.</summary>
     /// <exception cref="BootException">More pods run another cluster.</exception>
-    public async Task EnterAsync(Func<Task> waitUntilReady, CancellationToken cancellationToken)
+    public async Task InitializeAsync(CancellationToken cancellationToken)
     {
         if (set.Kubernetes is null && await _rivals.FindAsync(looksFurther: true, cancellationToken) is { } rival)
             throw rival;
         if (MayLackRoot)
-            await waitUntilReady();
+            await run.WaitUntilReadyAsync();
         bool isNew = SeemsNew;
         if (MayLackRoot && CreatesRoot)
             await RootAccount.CreateAsync(member, RootPassword, cancellationToken);
         Admission.Open();
         if (isNew)
-            await WaitForCompanyAsync(waitUntilReady, cancellationToken);
+            await WaitForSecondVoterAsync(cancellationToken);
     }
 
     /// <summary>Starts the jobs that run beside the member.</summary>
-    /// <param name="drainClientsAsync">Closes the client port for good, and lets the requests finish.</param>
-    public void Start(Lifetime owner, Jobs jobs, Func<Task> drainClientsAsync)
+    public void StartJobs()
     {
+        (Lifetime owner, Jobs jobs) = (run.Lifetime, run.Jobs);
         member.Health.Add("statefulset-password", HealthRisk.Security, CheckPassword);
         if (set.Kubernetes is null)
         {
@@ -88,7 +76,7 @@ internal sealed class PodMember(
             return;
         }
         var events = new PodEvents(set, clock, log);
-        var scaleDown = new ScaleDown(member, set, drainClientsAsync, clock, log);
+        var scaleDown = new ScaleDown(member, set, run.Ports.DrainClientsAsync, clock, log);
         member.Health.Add("statefulset", HealthRisk.Service, () => new[] { _size.Problem, _record.Problem }.OfType<HealthProblem>());
         member.Health.Add("statefulset-clients", HealthRisk.Clients, () => _clients.Problem is { } problem ? [problem] : []);
         jobs.Every(owner, s_interval, "pod events", stopping => events.ReportAsync(DescribeHealth(), stopping));
@@ -117,15 +105,16 @@ internal sealed class PodMember(
         }
     }
 
-    /// <summary>Until then a write would be on one volume, and the loss of that would look like a cluster that never began.</summary>
-    private async Task WaitForCompanyAsync(Func<Task> waitUntilReady, CancellationToken cancellationToken)
+    /// <summary>Waits until a new cluster has two voters. Until then a write would be on one volume, whose loss would look like a cluster
+    /// that never began.</summary>
+    private async Task WaitForSecondVoterAsync(CancellationToken cancellationToken)
     {
         var waiting = new WaitReport(set, clock, log);
         while (await TryAsync(CheckAsync, cancellationToken) is { } delay)
         {
             await waiting.ReportAsync(delay, cancellationToken);
             await Task.Delay(delay is KubernetesException ? s_apiPause : s_votersPause, clock, cancellationToken);
-            await waitUntilReady();
+            await run.WaitUntilReadyAsync();
         }
 
         async Task CheckAsync(CancellationToken token)
@@ -157,15 +146,8 @@ internal sealed class PodMember(
             .Where(static problem => problem.Level >= HealthLevel.Warning).OrderByDescending(static problem => problem.Level)
             .Select(static problem => problem.Summary));
         return problems.Length == 0 ? null
-            : $"this member {problems}; run: kubectl exec {options.Name} --namespace {set.Kubernetes!.Namespace} -- etcdctl doctor";
+            : $"this member {problems}; run: kubectl exec {run.Options.Name} --namespace {set.Kubernetes!.Namespace} -- etcdctl doctor";
     }
-
-    private bool IsStray(ClusterRecord record) => record.ClusterId != 0 && record.ClusterId != member.ClusterId;
-
-    private LostLogException Stray(ClusterRecord record) => new(
-        $"this pod's data is of cluster {member.ClusterId:x}, and the Secret {set.Secret.Name} names cluster {record.ClusterId:x}",
-        "if this volume has the right cluster, as after its recovery, and no pod serves the other one, run: "
-            + set.Secret.CommandToRecord(member.ClusterId));
 
     /// <summary>A cluster that serves is not stopped for a record, which may be the wrong one.</summary>
     private async Task KeepRecordAsync(CancellationToken cancellationToken)
@@ -175,14 +157,14 @@ internal sealed class PodMember(
         ClusterRecord record = await set.ReadRecordAsync(cancellationToken);
         if (Leads)
             await WriteRecordAsync(record, cancellationToken);
-        else if (!member.IsReady && IsStray(record))
-            member.Stop(Stray(record));
+        else if (!member.IsReady && record.FindMismatch(member.ClusterId, set) is { } mismatch)
+            run.End(RunEnd.OtherCluster, mismatch);
     }
 
     private async Task WriteRecordAsync(ClusterRecord record, CancellationToken cancellationToken)
     {
-        if (IsStray(record))
-            throw Stray(record);
+        if (record.FindMismatch(member.ClusterId, set) is { } mismatch)
+            throw mismatch;
         ClusterRecord own = record with { ClusterId = member.ClusterId, Authority = authority() ?? record.Authority };
         if (record.ClusterId == 0 || own.Authority?.ToText() != record.Authority?.ToText())
             await set.WriteRecordAsync(own, cancellationToken);

@@ -13,7 +13,6 @@ namespace Etcd.Kubernetes.Starting;
 /// <see cref="PodPlan"/> (docs/adr/0067-a-pod-decides-by-itself.md).</summary>
 /// <remarks>It stores nothing between two steps, so a crash only begins a new round.</remarks>
 internal sealed class PodStart(StatefulSet set, IPodCalls calls, IFileSystem files, MemberOptions options, TimeProvider clock, Logger log)
-    : IManagedStart
 {
     private const string Recover = "start the other pods; if most volumes are lost, see \"Most volumes are lost\" in docs/kubernetes.md";
 
@@ -34,10 +33,10 @@ internal sealed class PodStart(StatefulSet set, IPodCalls calls, IFileSystem fil
     /// those that count.</summary>
     public Func<ClusterAuthority, CancellationToken, Task<ClusterAuthority>>? RestoreAsync { get; init; }
 
-    /// <summary>Whatever is missing from the files then shows as a loss.</summary>
-    private MemberOptions ForRestart => options with { IsPod = true, HasServed = true, JoinExisting = true };
+    /// <summary>The settings for a restart, under which a missing log is a loss.</summary>
+    private MemberOptions ForRestart => options with { HasServed = true, JoinExisting = true };
 
-    public async Task<MemberOptions> PrepareAsync(LostLogException? loss, CancellationToken cancellationToken)
+    public async Task<MemberOptions> PrepareAsync(BootException? loss, CancellationToken cancellationToken)
     {
         foreach (string path in Certificates?.DeleteDamagedKeys() ?? [])
             log.Warn("deleted a damaged key, so that a new one is made", ("path", path));
@@ -66,7 +65,7 @@ internal sealed class PodStart(StatefulSet set, IPodCalls calls, IFileSystem fil
     private static JoinException Delay(string reason, string fix) => new(reason, fix, Outcome.Wait);
 
     /// <exception cref="JoinException">A temporary one, if the step is to wait.</exception>
-    private async Task<MemberOptions> RunRoundAsync(LostLogException? loss, CancellationToken cancellationToken)
+    private async Task<MemberOptions> RunRoundAsync(BootException? loss, CancellationToken cancellationToken)
     {
         int replicas = await set.ReadReplicasAsync(cancellationToken);
         ClusterRecord record = await set.ReadRecordAsync(cancellationToken);
@@ -158,7 +157,7 @@ internal sealed class PodStart(StatefulSet set, IPodCalls calls, IFileSystem fil
         return best;
     }
 
-    private MemberOptions Join(JoinResponse welcome, LostLogException? loss)
+    private MemberOptions Join(JoinResponse welcome, BootException? loss)
     {
         string[] aside = loss is null ? [] : _data.SetAside();
         if (welcome.Authority.Length > 0)
@@ -168,7 +167,6 @@ internal sealed class PodStart(StatefulSet set, IPodCalls calls, IFileSystem fil
             welcome.Members.SelectMany(static other => other.PeerURLs.Select(url => $"member-{other.ID:x}={url}"));
         return options with
         {
-            IsPod = true,
             InitialCluster = string.Join(',', others.Append($"{options.Name}={options.PeerUrls[0]}")),
             JoinExisting = true,
             AssignedId = welcome.MemberId,
@@ -181,7 +179,6 @@ internal sealed class PodStart(StatefulSet set, IPodCalls calls, IFileSystem fil
         Certificates?.Use(ChooseCas(record));
         return options with
         {
-            IsPod = true,
             InitialCluster = $"{options.Name}={options.PeerUrls[0]}",
             // The ids come from it, and must differ from those of any earlier cluster at these addresses.
             InitialClusterToken = $"{set.Name}-{clock.GetUtcNow().UtcTicks}",
@@ -199,7 +196,7 @@ internal sealed class PodStart(StatefulSet set, IPodCalls calls, IFileSystem fil
         return ForRestart;
     }
 
-    /// <summary>Clients may trust those of an earlier cluster.</summary>
+    /// <summary>Reuses the existing CAs, because clients already trust them.</summary>
     private ClusterAuthority ChooseCas(ClusterRecord record) =>
         record.Authority ?? Certificates?.ReadOwn() ?? ClusterAuthority.Create(clock);
 
@@ -211,17 +208,17 @@ internal sealed class PodStart(StatefulSet set, IPodCalls calls, IFileSystem fil
             + "To begin an empty cluster, choose a new archive.url if it has one"
             + (facts.IsRecorded ? $", and run: {set.Secret.CommandToRecord(0)}" : ""));
 
-    private void CheckMayReplace(LostLogException loss)
+    private void CheckMayReplace(BootException loss)
     {
         if (!options.RepairsItself)
             throw new BootException($"{loss.Message}, and --auto-repair is off", loss.Cure);
         if (_data.HasRecurred)
-            throw new BootException($"{loss.Message}, as it has many times today", $"check the disk; {Replacement.ByCommand(options)}");
+            throw new BootException($"{loss.Message}, as it has many times today", $"check the disk; {options.Advice.ReplaceByName(options)}");
         log.Warn("this pod cannot run with its data; it asks the other members to replace it with a learner", ("error", loss.Message));
     }
 
     /// <summary>With CAs that the others have dropped, it could not even learn that it was removed.</summary>
-    private async Task<LostLogException?> CheckCasAsync(CancellationToken cancellationToken)
+    private async Task<BootException?> CheckCasAsync(CancellationToken cancellationToken)
     {
         if (Certificates is null)
             return null;
@@ -234,7 +231,7 @@ internal sealed class PodStart(StatefulSet set, IPodCalls calls, IFileSystem fil
             return null;
         }
         return recorded is not null && recorded.Current.Generation > own.Current.Generation && !PodCertificates.Overlap(own, recorded)
-            ? new LostLogException("the CAs were rotated without this member", Replacement.ByCommand(options))
+            ? new BootException("the CAs were rotated without this member", options.Advice.ReplaceByName(options))
             : null;
     }
 }

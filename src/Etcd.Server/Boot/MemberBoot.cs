@@ -3,6 +3,7 @@ using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Memory;
 using Etcd.Server.Encrypting;
+using Etcd.Server.Lifecycle;
 using Etcd.Server.Peers;
 using Etcd.Server.Repairing;
 using Etcd.Server.Storage;
@@ -201,13 +202,16 @@ internal sealed class MemberBoot
     {
         try
         {
+            bool isUnused = _options.DiscardsUnusedLog ? FirstStart.HoldsNothing(loaded) : FirstStart.MustBeRepeated(loaded, _options);
+            if (!isUnused)
+                await _options.CheckIdentityAsync(DataIdentity.Of(loaded));
             IEnumerable<StoredMember> members = _options.ForceNewCluster ? [] : loaded.Rooms.Cluster.Current.Members;
             await _keys.ChooseAsync(members.Where(member => member.Id != loaded.MemberId), cancellationToken);
             if (_options.Keys.Current is { } key && key != loaded.Log.Key)
                 loaded.Log.ChangeKey(key);
-            if (_options.IsPod ? !FirstStart.HoldsNothing(loaded) : !FirstStart.MustBeRepeated(loaded, _options))
+            if (!isUnused)
                 return loaded;
-            if (!_options.IsPod)
+            if (!_options.DiscardsUnusedLog)
                 _self ??= await NewMember.DecideAsync(_options, _calls, _clock, _log, cancellationToken);
             if (_self?.IsSameAs(loaded) == true)
                 return loaded with { Bootstrap = _self.Peers };

@@ -1,5 +1,4 @@
 using Etcd.Encryption;
-using Etcd.Server.Boot;
 using Etcd.Server.Snapshots;
 using Etcd.Wal;
 
@@ -54,5 +53,5 @@ internal sealed class FileRewrite(OutdatedFiles files, DatabaseRewrite database,
         ? new($"{path} is left from a restore, a repair or a move, and may hold plain data", $"when you no longer need it: {Removal(path)}")
         : null;
 
-    private string Removal(string path) => options.IsPod ? Replacement.ByCommand(options) : $"rm -r {path}";
+    private string Removal(string path) => options.Advice.Delete(options, path);
 }

@@ -47,7 +47,6 @@ internal sealed class DamageWatch(
     {
         HasLostItsLog = HasFolder(MemberLayout.LostPrefix),
         HasDataBeforeRestore = HasFolder(MemberLayout.MemberBeforeRestorePrefix),
-        IsPod = options.IsPod,
     };
 
     private bool HasFolder(string prefix) => files.DirectoryExists(options.DataDirectory)
@@ -224,7 +223,4 @@ public readonly record struct DamageStatus(bool IsDamaged, int QuarantinedRecord
 
     /// <summary>It still keeps the data that a restore or a recovery has replaced.</summary>
     public bool HasDataBeforeRestore { get; init; }
-
-    /// <summary>A pod also rejoins after a scale-down, without any damage.</summary>
-    public bool IsPod { get; init; }
 }

@@ -22,7 +22,7 @@ public sealed class Jobs(TimeProvider clock, Logger log)
     private MemberEnd? _end;
     private InvariantException? _broken;
 
-    /// <inheritdoc cref="MemberOptions.BeforeJob"/>
+    /// <summary>Called with a job's name before each of its attempts. Tests throw from it.</summary>
     internal Action<string>? BeforeAttempt { get; init; }
 
     /// <summary>Starts a job that runs until it returns or its owner stops.</summary>

@@ -7,20 +7,21 @@ namespace Etcd.Tls;
 /// <summary>Declares the callers whose handshakes fail because of a certificate. They are cut off from a cluster that works.</summary>
 public static class CallerHealth
 {
-    public static void Declare(IReadOnlyList<TlsPolicy> policies, HealthChecks health) => health.Add(
+    /// <param name="readLog">A command that prints the server's recent log.</param>
+    public static void Declare(IReadOnlyList<TlsPolicy> policies, HealthChecks health, string readLog) => health.Add(
         "tls-callers", HealthRisk.Clients,
-        () => policies.SelectMany(static policy =>
-            ProblemsOf(policy.CallerTable.Rejected, policy.Settings.Side, name => policy.Registry?.HasClient(name) == true)));
+        () => policies.SelectMany(policy =>
+            ProblemsOf(policy.CallerTable.Rejected, policy.Settings.Side, name => policy.Registry?.HasClient(name) == true, readLog)));
 
     internal static IEnumerable<HealthProblem> ProblemsOf(
-        IReadOnlyList<Caller> rejected, TlsSide side, Func<string, bool> isClient) => rejected
+        IReadOnlyList<Caller> rejected, TlsSide side, Func<string, bool> isClient, string readLog) => rejected
         .OrderBy(static caller => (caller.Address, caller.Name))
         .GroupBy(static caller => caller.Detail)
         .Select(same => new HealthProblem(HealthLevel.Warning, Summarize(same.Key, side == TlsSide.Peer ? "peer" : "client"))
         {
             Cause = "in the last 10 minutes: " + string.Join(
                 ", ", same.Select(static caller => $"{(caller.Name.Length > 0 ? $"\"{caller.Name}\"" : "a caller")} at {caller.Address}")),
-            Fix = FixOf(same.First(), isClient),
+            Fix = FixOf(same.First(), isClient, readLog),
         });
 
     private static string Summarize(string rule, string port) => rule switch
@@ -33,10 +34,10 @@ public static class CallerHealth
         _ => $"rejects the certificates of callers at its {port} port ({rule})",
     };
 
-    private static string FixOf(Caller caller, Func<string, bool> isClient)
+    private static string FixOf(Caller caller, Func<string, bool> isClient, string readLog)
     {
         // That log line has the certificate, the flag and the fix.
-        string logLine = $"journalctl -u etcd --since -1h | grep 'rejected connection' | grep -F {ShellWord.Quote(caller.Address)}";
+        string logLine = $"{readLog} | grep 'rejected connection' | grep -F {ShellWord.Quote(caller.Address)}";
         return caller switch
         {
             { Detail: nameof(TlsRule.RemoteAlert) } => $"give them the present CA file and restart them; for other causes: {logLine}",

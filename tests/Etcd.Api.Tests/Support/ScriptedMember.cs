@@ -9,6 +9,7 @@ using Etcd.Protocol.Requests;
 using Etcd.Protocol.Rpc;
 using Etcd.Raft;
 using Etcd.Server;
+using Etcd.Server.Lifecycle;
 using Etcd.Server.Peers;
 using Etcd.Server.Tokens;
 using Etcd.Store.Alarms;
@@ -28,6 +29,8 @@ internal sealed class ScriptedMember(bool isLearner = false, bool hasVersion = t
     public ulong ClusterId => 1;
 
     public ulong MemberId => 2;
+
+    public Advice Advice => Advice.Plain;
 
     public HealthChecks Health { get; } = new();
 

@@ -28,6 +28,7 @@ internal static class PodFlags
             return $"--statefulset-restore-{options.Pod.RestoreMoment.Keys.First()} needs --statefulset-restore-from";
         if (!options.Pod.IsOn)
             return options.Pod.RestoreFrom.Length > 0 ? "--statefulset-restore-from needs --statefulset" : null;
+        options.Pod.ListsPods |= options.Explicit.Contains("initial-cluster");
         // A pod that joins would stay a learner.
         options.Member.Autopilot.PromotesLearners |= !options.Explicit.Contains("auto-promote-learners");
         return CheckNames(options) ?? CheckOthers(options);
@@ -54,7 +55,7 @@ internal static class PodFlags
             return $"--statefulset needs the name of the pod, such as etcd-0, and --name is \"{name}\"";
         if (options.InitialAdvertisePeerUrls is not [{ Scheme: "http" or "https" } url])
             return "--statefulset needs exactly one http or https URL in --initial-advertise-peer-urls";
-        if (!options.Explicit.Contains("initial-cluster"))
+        if (!options.Pod.ListsPods)
         {
             return url.Host.StartsWith($"{name}.", StringComparison.Ordinal) ? null
                 : $"--statefulset needs the pod's name in the headless service, {name}.SERVICE.NAMESPACE.svc, as the host of "
@@ -73,7 +74,7 @@ internal static class PodFlags
     {
         { Discovery.Ways: > 0 } or { Proxy.IsOn: true } => "--statefulset cannot be used with discovery or --proxy: remove one of the two",
         { ForceNewCluster: true } => "--force-new-cluster would make a cluster of each pod; use etcdutl recover on one volume instead",
-        { CaDir.Length: > 0, Pod.Kubernetes: null } when options.Explicit.Contains("initial-cluster") =>
+        { CaDir.Length: > 0, Pod.Kubernetes: null } when options.Pod.ListsPods =>
             "with --statefulset, the CAs of --ca-dir come from a Secret, which pods do not read with --initial-cluster: remove that flag",
         { Pod.RestoreFrom.Length: > 0, WalDir.Length: > 0 } => "--statefulset-restore-from cannot be used with --wal-dir",
         _ => null,

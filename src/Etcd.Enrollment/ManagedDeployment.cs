@@ -1,0 +1,44 @@
+using Etcd.Enrollment.Joining;
+using Etcd.Foundation.Files;
+using Etcd.Foundation.Logging;
+using Etcd.Server;
+using Etcd.Server.Lifecycle;
+
+namespace Etcd.Enrollment;
+
+/// <summary>A member with <c>--ca-dir</c> on a machine. It renews its certificates, and rejoins if it loses its log.</summary>
+internal sealed class ManagedDeployment(IFileSystem files, MemberOptions options, MemberPki pki, IRejoinCalls calls) : IDeployment
+{
+    private readonly Logger _log = pki.Log.For("enrollment");
+
+    /// <summary>Keeps the endpoints in root's <c>etcdctl.env</c> current, which is always on the real disk.</summary>
+    public bool UpdatesEndpoints { get; init; }
+
+    public async Task<MemberOptions> PrepareAsync(MemberRun run, RunOutcome? rejoin)
+    {
+        var start = new ManagedStart(files, options, pki, calls, pki.Clock, _log);
+        return pki.StartRenewing(run, files, await start.PrepareAsync(rejoin?.Cause, run.Stopping));
+    }
+
+    public void Attach(MemberRun run)
+    {
+        pki.Attach(run);
+        run.Add(new RecordKeeper(run.Member, pki.Certificates.Peer.CertificateFile, pki.Clock, _log)
+        {
+            Files = pki.Certificates.Files,
+            OperatorFolder = UpdatesEndpoints ? pki.Certificates.OperatorFolder : null,
+        });
+    }
+
+    public async Task InitializeAsync(MemberRun run)
+    {
+        if (run.Find<RecordKeeper>() is not { IsFounding: true } record)
+            return;
+        await run.WaitUntilReadyAsync();
+        await record.FoundAsync(run.Stopping);
+    }
+
+    public void Serve(MemberRun run) => run.Find<RecordKeeper>()!.Start(run.Lifetime, run.Jobs);
+
+    public bool CanRejoinAfter(RunOutcome outcome) => outcome.End == RunEnd.LostLog;
+}

@@ -1,0 +1,52 @@
+using Etcd.Enrollment.Archiving;
+using Etcd.Enrollment.Joining;
+using Etcd.Enrollment.Renewing;
+using Etcd.Foundation.Files;
+using Etcd.Foundation.Logging;
+using Etcd.Server;
+using Etcd.Server.Boot;
+using Etcd.Server.Lifecycle;
+using Google.Protobuf;
+
+namespace Etcd.Enrollment;
+
+/// <summary>The managed certificates of a member with <c>--ca-dir</c>, and their part in its lifecycle. Machines and pods share
+/// it.</summary>
+internal sealed record MemberPki(string CaDirectory, MemberCertificates Certificates, TimeSpan Lifetime, TimeProvider Clock, Logger Log)
+{
+    /// <inheritdoc cref="AdmissionOptions.ReadSettings"/>
+    public Func<ClusterSettings> ReadSharedSettings { get; init; } = static () => new();
+
+    /// <summary>Brings the certificates up to date before anything reads them, and keeps them so during the run.</summary>
+    /// <returns>The settings, with an archive that also keeps the CAs.</returns>
+    /// <exception cref="BootException">The folder of the CAs does not exist. After any other failure the member runs with the
+    /// certificates that it has.</exception>
+    public MemberOptions StartRenewing(MemberRun run, IFileSystem files, MemberOptions options)
+    {
+        CheckFolder(files, CaDirectory);
+        CertificateKeeper keeper = run.Add(new CertificateKeeper(CaDirectory, Certificates, Lifetime, Clock, Log.For("pki")));
+        keeper.Start(run.Lifetime, run.Jobs);
+        return options with { Archive = options.Archive with { Setup = new SetupSource(keeper, ReadSharedSettings).Describe } };
+    }
+
+    /// <summary>Adds the services with which the ports check certificates, invite members and admit them.</summary>
+    public ManagedMember Attach(MemberRun run)
+    {
+        run.Add(new Inviter(run.Member, CaDirectory, Clock) { Files = Certificates.Files });
+        run.Add(new AdmissionOptions(CaDirectory, Lifetime, run.Options.MaxLearners)
+        {
+            Files = Certificates.Files,
+            ReadSettings = () =>
+                ReadSharedSettings() with { WrappedKey = ByteString.CopyFrom((run.Options.Keys.Current?.Header ?? default).Span) },
+        });
+        CertificateKeeper keeper = run.Find<CertificateKeeper>()!;
+        return run.Add(new ManagedMember(run.Lifetime, run.Jobs, keeper, run.Member, run.Ports.OfferAuthorityAsync, Clock, Log));
+    }
+
+    /// <exception cref="BootException">The folder does not exist.</exception>
+    public static void CheckFolder(IFileSystem files, string folder)
+    {
+        if (!files.DirectoryExists(folder))
+            throw new BootException($"--ca-dir {folder} is not a folder", "copy that folder from another member, or correct --ca-dir");
+    }
+}

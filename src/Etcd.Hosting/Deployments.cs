@@ -1,0 +1,47 @@
+using Etcd.Enrollment;
+using Etcd.Enrollment.Joining;
+using Etcd.Foundation.Files;
+using Etcd.Foundation.Logging;
+using Etcd.Foundation.Threading;
+using Etcd.Hosting.Certificates;
+using Etcd.Hosting.Configuration;
+using Etcd.Hosting.Listening;
+using Etcd.Hosting.Pods;
+using Etcd.Kubernetes;
+using Etcd.Server.Boot;
+using Etcd.Server.Lifecycle;
+
+namespace Etcd.Hosting;
+
+/// <summary>Chooses a member's deployment by its settings, and connects it to the real disk, clock and network.</summary>
+internal static class Deployments
+{
+    /// <param name="server">Ends when the last run has.</param>
+    /// <exception cref="BootException">The member needs the Kubernetes API, and does not run in a pod.</exception>
+    public static IDeployment Choose(ServerOptions options, Lifetime server, Logger log)
+    {
+        if (options.Pod.IsOn)
+        {
+            IKubernetes? kubernetes = options.Pod.Kubernetes ?? (options.Pod.ListsPods ? null : server.Own(KubernetesApi.OfThisPod()));
+            return OfPod(options, kubernetes, new PodCalls(options, log), log);
+        }
+        if (KeeperSetup.PkiOf(options, log) is not { } pki)
+            return new PlainDeployment(options.Member);
+        var calls = new RejoinCalls(pki.Certificates.Peer, PeerSide.SourceOf(options), TimeProvider.System);
+        return new ManagedDeployment(RealFileSystem.Instance, options.Member, pki, calls) { UpdatesEndpoints = true };
+    }
+
+    public static PodDeployment OfPod(ServerOptions options, IKubernetes? kubernetes, IPodCalls calls, Logger log)
+    {
+        log = log.For("statefulset");
+        var backups = new PodBackups(options, log);
+        return new(new StatefulSet(options.Member, kubernetes), calls, RealFileSystem.Instance, options.Member, TimeProvider.System, log)
+        {
+            Pki = KeeperSetup.PkiOf(options, log),
+            ChecksClientCertificates = options.ClientTls.ClientCertAuth,
+            RootPassword = options.Pod.RootPassword,
+            IsArchivedAsync = backups.IsArchivedAsync,
+            RestoreAsync = options.Pod.RestoreFrom.Length > 0 ? backups.RestoreAsync : null,
+        };
+    }
+}

@@ -1,0 +1,42 @@
+using Etcd.Foundation.Health;
+using Etcd.Server;
+using Etcd.Server.Lifecycle;
+using Etcd.Server.Repairing;
+using Etcd.Store.Membership;
+
+namespace Etcd.Kubernetes;
+
+/// <summary>The fixes for a pod, which has neither a shell nor systemd, and rejoins by itself on an empty volume.</summary>
+internal sealed class PodAdvice(MemberOptions pod) : Advice
+{
+    public override string ReadRecentLog => $"{Kubectl} logs {pod.Name} --since=1h";
+
+    public override string ReadRepairs => $"read `{Kubectl} logs {pod.Name} | grep server/repair`";
+
+    /// <summary>The start of a command. The headless service names a pod POD.SERVICE.NAMESPACE.svc.</summary>
+    private string Kubectl =>
+        pod.PeerUrls[0].Split('.', ':') is [_, _, _, var space, "svc", ..] ? $"kubectl --namespace {space}" : "kubectl";
+
+    public override string Replace(MemberOptions options, ulong memberId, StoredMember[] others, bool hasData) =>
+        $"replace this member: {ReplaceByName(options)}";
+
+    public override string ReplaceByName(MemberOptions options) =>
+        $"if the other pods serve, delete the volume claim of {options.Name}, and then that pod";
+
+    public override string AddAgain(MemberOptions options, StoredMember[] others) => ReplaceByName(options);
+
+    public override string Delete(MemberOptions options, string path) => ReplaceByName(options);
+
+    public override string AfterRepair(IMember member) => DeleteVolume(member);
+
+    /// <remarks>A pod also rejoins after a scale-down, so old data is not a sign of damage.</remarks>
+    public override HealthProblem? DescribeOldData(IMember member, DamageStatus status) =>
+        status.HasLostItsLog || status.HasDataBeforeRestore
+            ? new(HealthLevel.Warning, "still has the data of an earlier member in its volume") { Fix = DeleteVolume(member) }
+            : null;
+
+    /// <summary>Advises a new volume only if the other voters are a quorum that can replace this member.</summary>
+    private static string DeleteVolume(IMember member) => member.HasLeader && member.Cluster.Current.Voters.Count() >= 3
+        ? "if the cluster has all that you need: while the other pods are ready, delete this pod's volume claim, then the pod"
+        : "keep its volume until the cluster has a leader and three voters";
+}

@@ -1,0 +1,88 @@
+using Etcd.Enrollment;
+using Etcd.Enrollment.Authority;
+using Etcd.Foundation.Files;
+using Etcd.Foundation.Health;
+using Etcd.Foundation.Logging;
+using Etcd.Kubernetes.Clients;
+using Etcd.Kubernetes.Running;
+using Etcd.Kubernetes.Starting;
+using Etcd.Server;
+using Etcd.Server.Boot;
+using Etcd.Server.Lifecycle;
+
+namespace Etcd.Kubernetes;
+
+/// <summary>A member with <c>--statefulset</c>. It founds, joins, rejoins or restores its cluster by itself.</summary>
+internal sealed class PodDeployment(
+    StatefulSet set, IPodCalls calls, IFileSystem files, MemberOptions options, TimeProvider clock, Logger log) : IDeployment
+{
+    private static readonly HealthProblem s_unknownCallers = new(
+        HealthLevel.Warning, "runs without --client-cert-auth, so it neither turns authentication on nor fills the Secrets of clients")
+    {
+        Fix = "give the pods that flag",
+    };
+
+    /// <summary>Null without <c>--ca-dir</c>.</summary>
+    public MemberPki? Pki { get; init; }
+
+    /// <summary>The client port demands certificates, which is the only way to be root without a password.</summary>
+    public bool ChecksClientCertificates { get; init; }
+
+    /// <inheritdoc cref="PodMember.RootPassword"/>
+    public string RootPassword { get; init; } = "";
+
+    /// <inheritdoc cref="PodStart.IsArchivedAsync"/>
+    public Func<CancellationToken, Task<bool>> IsArchivedAsync { get; init; } = static _ => Task.FromResult(false);
+
+    /// <inheritdoc cref="PodStart.RestoreAsync"/>
+    public Func<ClusterAuthority, CancellationToken, Task<ClusterAuthority>>? RestoreAsync { get; init; }
+
+    public async Task<MemberOptions> PrepareAsync(MemberRun run, RunOutcome? rejoin)
+    {
+        var start = new PodStart(set, calls, files, options with { Advice = new PodAdvice(options), DiscardsUnusedLog = true }, clock, log)
+        {
+            Certificates = Pki is null ? null : new PodCertificates(files, Pki.CaDirectory, Pki.Certificates, Pki.Lifetime, clock),
+            IsArchivedAsync = IsArchivedAsync,
+            RestoreAsync = RestoreAsync,
+        };
+        MemberOptions decided = await start.PrepareAsync(rejoin?.Cause as BootException, run.Stopping);
+        return Pki?.StartRenewing(run, files, decided) ?? decided;
+    }
+
+    /// <remarks>A recovered member would tell the members of the recorded cluster that they are removed.</remarks>
+    public async Task CheckIdentityAsync(MemberRun run, DataIdentity data)
+    {
+        if (data.IsRemoved)
+            throw run.End(RunEnd.Removed, Replacement.OfRemoved(run.Options, data.MemberId, []));
+        if ((await set.TryReadRecordAsync(clock, run.Stopping))?.FindMismatch(data.ClusterId, set) is { } mismatch)
+            throw run.End(RunEnd.OtherCluster, mismatch);
+    }
+
+    public void Attach(MemberRun run)
+    {
+        ManagedMember? managed = Pki?.Attach(run);
+        bool knowsCallers = set.Kubernetes is not null && ChecksClientCertificates;
+        if (managed is not null && !knowsCallers)
+            run.Member.Health.Add("statefulset-callers", HealthRisk.Security, static () => [s_unknownCallers]);
+        ClientSecrets? secrets = managed is null ? null : new(managed, set, clock, log);
+        PodMember pod = run.Add(new PodMember(run, run.Member, set, calls, () => managed?.Keeper.Authority, clock, log)
+        {
+            CreatesRoot = knowsCallers || RootPassword.Length > 0,
+            MayBeRestored = RestoreAsync is not null,
+            RootPassword = RootPassword,
+            Clients = knowsCallers ? new DeclaredClients(run.Member, set, secrets, log) : null,
+        });
+        run.Add(pod.Admission);
+    }
+
+    public Task InitializeAsync(MemberRun run)
+    {
+        PodMember pod = run.Find<PodMember>()!;
+        pod.StartJobs();
+        return pod.InitializeAsync(run.Stopping);
+    }
+
+    /// <remarks>A member that is removed while it serves is being scaled away, so its pod exits.</remarks>
+    public bool CanRejoinAfter(RunOutcome outcome) =>
+        outcome is { End: RunEnd.LostLog or RunEnd.OtherCluster } or { End: RunEnd.Removed, HasServed: false };
+}

@@ -1,0 +1,101 @@
+using Etcd.Foundation;
+using Etcd.Foundation.Files;
+using Etcd.Foundation.Logging;
+using Etcd.Foundation.Threading;
+using Etcd.Server.Peers;
+using Etcd.Server.Workers;
+
+namespace Etcd.Server.Lifecycle;
+
+/// <summary>The lifecycle of a member, in production and in the simulator. It takes the phases of a start in order, and starts again to
+/// repair damage or to rejoin (docs/development/start.md).</summary>
+/// <param name="newPorts">Makes the ports of each run.</param>
+public sealed class MemberRunner(
+    IDeployment deployment, Func<MemberRun, IPorts> newPorts, IFileSystem files, TimeProvider clock, Logger log)
+{
+    private readonly RestartPolicy _restarts = new(clock);
+    private bool _hasServed;
+
+    /// <inheritdoc cref="Jobs.BeforeAttempt"/>
+    public Action<string>? BeforeJob { get; init; }
+
+    /// <summary>Runs the member until it ends for good. Everything has stopped when this returns.</summary>
+    public async Task<RunOutcome> RunAsync(CancellationToken stopping)
+    {
+        for (RunOutcome? rejoin = null; ;)
+        {
+            RunOutcome outcome = await RunOnceAsync(rejoin, stopping);
+            NextRun next = _restarts.Decide(outcome, deployment.CanRejoinAfter(outcome));
+            // The next start rejoins, so this is a stop like any other.
+            if (next == NextRun.Rejoin && stopping.IsCancellationRequested)
+                return new RunOutcome(RunEnd.Stopped, new OperationCanceledException(stopping));
+            if (next == NextRun.None || stopping.IsCancellationRequested)
+            {
+                await deployment.FinishAsync(outcome, stopping);
+                return outcome;
+            }
+            if (next == NextRun.Repair)
+                log.Warn("starting the member again");
+            rejoin = next == NextRun.Rejoin ? outcome : null;
+            ProcessEnd.Cancel(); // A member that breaks sets a deadline for its process.
+        }
+    }
+
+    private static async Task<RunOutcome> WaitForEndAsync(MemberRun run)
+    {
+        Task<Exception?> stopped = run.Member.Stopped;
+        await ((Task)run.Stopped).WaitAsync(run.Stopping)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        return !stopped.IsCompleted ? new RunOutcome(RunEnd.Stopped, Cause: null)
+            : await stopped is { } cause ? run.OutcomeOf(cause)
+            : new RunOutcome(RunEnd.Removed, Cause: null);
+    }
+
+    private async Task<RunOutcome> RunOnceAsync(RunOutcome? rejoin, CancellationToken stopping)
+    {
+        var run = new MemberRun(new Jobs(clock, log.For("server/jobs")) { BeforeAttempt = BeforeJob }, newPorts, stopping);
+        try
+        {
+            await using (run.Lifetime)
+            {
+                await StartAsync(run, rejoin);
+                return await WaitForEndAsync(run) with { HasServed = true };
+            }
+        }
+        catch (Exception failure)
+        {
+            return run.OutcomeOf(failure);
+        }
+        finally
+        {
+            await ThreadRules.MoveToPool(); // The next start blocks, and so may the host.
+        }
+    }
+
+    /// <summary>The phases of a start. A stop undoes them from the last to the first.</summary>
+    private async Task StartAsync(MemberRun run, RunOutcome? rejoin)
+    {
+        MemberOptions options = await deployment.PrepareAsync(run, rejoin);
+        // A restart for a repair must not remove the members that have joined since.
+        run.Surroundings = await run.Ports.ReserveAsync(options with { ForceNewCluster = options.ForceNewCluster && !_hasServed });
+        await StartMemberAsync(run);
+        deployment.Attach(run);
+        await run.Ports.OpenPeerPortAsync();
+        await deployment.InitializeAsync(run);
+        await run.Ports.OpenClientPortAsync();
+        await run.WaitUntilReadyAsync();
+        deployment.Serve(run);
+        run.Ports.ReportServing();
+        _hasServed = true;
+    }
+
+    /// <summary>Reads the data directory, has the deployment check its identity, and then connects the member to its cluster.</summary>
+    private async Task StartMemberAsync(MemberRun run)
+    {
+        (MemberOptions options, PeerLinks peers, IMemberObserver observer) = run.Surroundings;
+        Func<DataIdentity, Task> check = data => deployment.CheckIdentityAsync(run, data);
+        options = options with { Jobs = run.Jobs, CheckIdentityAsync = check };
+        run.Member = await Member.StartAsync(files, options, peers, observer, clock, log, run.Stopping);
+        run.Lifetime.AwaitOnStop(run.Member.DisposeAsync);
+    }
+}

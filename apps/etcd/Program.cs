@@ -1,13 +1,13 @@
 using System.Collections;
 using System.Runtime.InteropServices;
 using System.Text;
+using Etcd.App.Bitnami;
 using Etcd.App.Commands;
 using Etcd.Foundation;
 using Etcd.Foundation.FailPoints;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Hosting;
-using Etcd.Hosting.Bitnami;
 using Etcd.Hosting.Commands;
 using Etcd.Hosting.Configuration;
 using Etcd.Hosting.DiscoveryServing;

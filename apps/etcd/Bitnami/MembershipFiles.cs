@@ -1,7 +1,7 @@
 using Etcd.Foundation.Logging;
 using Etcd.Store.AtRest;
 
-namespace Etcd.Hosting.Bitnami;
+namespace Etcd.App.Bitnami;
 
 /// <summary>Keeps the files true by which Bitnami's images for chart 8 know a pod's member, so that such an image can come back.</summary>
 internal static class MembershipFiles

@@ -4,7 +4,7 @@ using Etcd.Kubernetes;
 using Etcd.Server;
 using Etcd.Server.Lifecycle;
 
-namespace Etcd.Hosting.Bitnami;
+namespace Etcd.App.Bitnami;
 
 /// <summary>A pod under one of Bitnami's charts. Beyond what any pod does, it joins members that run Go's etcd, and keeps the way back
 /// to Bitnami's image open.</summary>

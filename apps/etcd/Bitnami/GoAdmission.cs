@@ -6,7 +6,7 @@ using Etcd.Protocol.Joining;
 using Etcd.Protocol.Rpc;
 using Outcome = Etcd.Protocol.Joining.JoinResponse.Types.Outcome;
 
-namespace Etcd.Hosting.Bitnami;
+namespace Etcd.App.Bitnami;
 
 /// <summary>Gets this pod a new id and a vote from members that run Go's etcd, as root at their client port. Chart 8 needs that in
 /// every takeover, because Bitnami's image removes a member when its pod stops.</summary>

@@ -3,7 +3,7 @@ using Etcd.Foundation.Logging;
 using Etcd.Server.Boot;
 using Etcd.Tls;
 
-namespace Etcd.Hosting.Bitnami;
+namespace Etcd.App.Bitnami;
 
 /// <summary>The variables that Bitnami's charts set beside etcd's own (docs/kubernetes.md#move-from-bitnami).</summary>
 internal sealed class BitnamiVariables(IReadOnlyDictionary<string, string> environment)

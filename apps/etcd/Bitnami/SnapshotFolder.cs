@@ -1,7 +1,7 @@
 using System.Globalization;
 using Etcd.Server.Boot;
 
-namespace Etcd.Hosting.Bitnami;
+namespace Etcd.App.Bitnami;
 
 /// <summary>The snapshots of the charts' disaster recovery, under the names that Bitnami's image gives them.</summary>
 internal sealed class SnapshotFolder(BitnamiVariables variables)

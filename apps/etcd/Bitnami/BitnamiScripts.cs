@@ -5,7 +5,7 @@ using Etcd.Protocol.Rpc;
 using Etcd.Server.Boot;
 using Etcd.Tls;
 
-namespace Etcd.Hosting.Bitnami;
+namespace Etcd.App.Bitnami;
 
 /// <summary>What the program does under the names of the scripts that Bitnami's charts call. In that image they are links to it.</summary>
 /// <remarks>Each throws <see cref="BootException"/> for exit code 1.</remarks>

@@ -3,7 +3,7 @@ using Etcd.Hosting.Configuration.FlagTables;
 using Etcd.Kubernetes;
 using Etcd.Server.Boot;
 
-namespace Etcd.Hosting.Bitnami;
+namespace Etcd.App.Bitnami;
 
 /// <summary>Turns what Bitnami's charts give a pod into the settings of a member with <c>--statefulset</c>.</summary>
 internal static class BitnamiServer

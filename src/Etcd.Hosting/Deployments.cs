@@ -8,6 +8,7 @@ using Etcd.Hosting.Configuration;
 using Etcd.Hosting.Listening;
 using Etcd.Hosting.Pods;
 using Etcd.Kubernetes;
+using Etcd.Kubernetes.Starting;
 using Etcd.Server.Boot;
 using Etcd.Server.Lifecycle;
 
@@ -23,7 +24,7 @@ internal static class Deployments
         if (options.Pod.IsOn)
         {
             IKubernetes? kubernetes = options.Pod.Kubernetes ?? (options.Pod.ListsPods ? null : server.Own(KubernetesApi.OfThisPod()));
-            return OfPod(options, kubernetes, new PodCalls(options, log), log);
+            return OfPod(options, kubernetes, new PodCalls(options, log), new BackupSources(options), log);
         }
         if (KeeperSetup.PkiOf(options, log) is not { } pki)
             return new PlainDeployment(options.Member);
@@ -31,17 +32,15 @@ internal static class Deployments
         return new ManagedDeployment(RealFileSystem.Instance, options.Member, pki, calls) { UpdatesEndpoints = true };
     }
 
-    public static PodDeployment OfPod(ServerOptions options, IKubernetes? kubernetes, IPodCalls calls, Logger log)
+    public static PodDeployment OfPod(ServerOptions options, IKubernetes? kubernetes, IPodCalls calls, IBackupSources backups, Logger log)
     {
         log = log.For("statefulset");
-        var backups = new PodBackups(options, log);
         return new(new StatefulSet(options.Member, kubernetes), calls, RealFileSystem.Instance, options.Member, TimeProvider.System, log)
         {
             Pki = KeeperSetup.PkiOf(options, log),
             ChecksClientCertificates = options.ClientTls.ClientCertAuth,
             RootPassword = options.Pod.RootPassword,
-            IsArchivedAsync = backups.IsArchivedAsync,
-            RestoreAsync = options.Pod.RestoreFrom.Length > 0 ? backups.RestoreAsync : null,
+            Backups = backups,
         };
     }
 }

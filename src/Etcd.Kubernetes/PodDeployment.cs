@@ -31,19 +31,15 @@ internal sealed class PodDeployment(
     /// <inheritdoc cref="PodMember.RootPassword"/>
     public string RootPassword { get; init; } = "";
 
-    /// <inheritdoc cref="PodStart.IsArchivedAsync"/>
-    public Func<CancellationToken, Task<bool>> IsArchivedAsync { get; init; } = static _ => Task.FromResult(false);
-
-    /// <inheritdoc cref="PodStart.RestoreAsync"/>
-    public Func<ClusterAuthority, CancellationToken, Task<ClusterAuthority>>? RestoreAsync { get; init; }
+    public required IBackupSources Backups { get; init; }
 
     public async Task<MemberOptions> PrepareAsync(MemberRun run, RunOutcome? rejoin)
     {
+        PodCertificates? certificates = Pki is null ? null : new(files, Pki.CaDirectory, Pki.Certificates, Pki.Lifetime, clock);
         var start = new PodStart(set, calls, files, options with { Advice = new PodAdvice(options), DiscardsUnusedLog = true }, clock, log)
         {
-            Certificates = Pki is null ? null : new PodCertificates(files, Pki.CaDirectory, Pki.Certificates, Pki.Lifetime, clock),
-            IsArchivedAsync = IsArchivedAsync,
-            RestoreAsync = RestoreAsync,
+            Certificates = certificates,
+            Restore = new PodRestore(set, Backups, certificates, files, options, clock, log),
         };
         MemberOptions decided = await start.PrepareAsync(rejoin?.Cause as BootException, run.Stopping);
         return Pki?.StartRenewing(run, files, decided) ?? decided;
@@ -68,7 +64,7 @@ internal sealed class PodDeployment(
         PodMember pod = run.Add(new PodMember(run, run.Member, set, calls, () => managed?.Keeper.Authority, clock, log)
         {
             CreatesRoot = knowsCallers || RootPassword.Length > 0,
-            MayBeRestored = RestoreAsync is not null,
+            MayBeRestored = Backups.RestoreFrom.Length > 0,
             RootPassword = RootPassword,
             Clients = knowsCallers ? new DeclaredClients(run.Member, set, secrets, log) : null,
         });

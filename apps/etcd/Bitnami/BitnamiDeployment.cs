@@ -1,5 +1,7 @@
 using Etcd.Foundation.Logging;
+using Etcd.Hosting;
 using Etcd.Hosting.Configuration;
+using Etcd.Hosting.Pods;
 using Etcd.Kubernetes;
 using Etcd.Server;
 using Etcd.Server.Lifecycle;
@@ -21,7 +23,7 @@ internal sealed class BitnamiDeployment : IDeployment
     {
         _log = log.For("statefulset");
         _admission = new GoAdmission(options, variables, _log);
-        _pod = Deployments.OfPod(options, kubernetes: null, _admission, log);
+        _pod = Deployments.OfPod(options, kubernetes: null, _admission, new Backups(options, variables), log);
     }
 
     public Task<MemberOptions> PrepareAsync(MemberRun run, RunOutcome? rejoin) => _pod.PrepareAsync(run, rejoin);
@@ -44,5 +46,14 @@ internal sealed class BitnamiDeployment : IDeployment
     {
         if (outcome is { End: RunEnd.Removed, HasServed: true })
             await Task.Delay(s_pauseAfterRemoval, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private sealed class Backups(ServerOptions options, BitnamiVariables variables) : BackupSources(options)
+    {
+        public override void CheckNoOtherBackup()
+        {
+            if (variables.IsOn("ETCD_DISASTER_RECOVERY"))
+                new SnapshotFolder(variables).CheckSubfolders();
+        }
     }
 }

@@ -28,8 +28,6 @@ internal static class BitnamiServer
                 "there is no password for root, and ALLOW_NONE_AUTHENTICATION is not yes",
                 "set auth.rbac.create or auth.rbac.allowNoneAuthentication in the chart's values");
         }
-        if (variables.IsOn("ETCD_DISASTER_RECOVERY"))
-            options.Pod.CheckMayFound = new SnapshotFolder(variables).CheckSubfolders;
         // For one replica the charts list no pods, and the default is right.
         options.Pod.ListsPods = true;
         if (StatefulSet.Split(options.Name) is { Ordinal: var ordinal } && ordinal >= options.InitialCluster.Split(',').Length)

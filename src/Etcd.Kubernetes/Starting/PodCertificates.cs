@@ -26,6 +26,9 @@ internal sealed class PodCertificates(IFileSystem disk, string caDirectory, Memb
         }
     }
 
+    /// <summary>Chooses the CAs of a new cluster. It reuses existing ones, because clients already trust them.</summary>
+    public ClusterAuthority ChooseCas(ClusterRecord record) => record.Authority ?? ReadOwn() ?? ClusterAuthority.Create(clock);
+
     /// <summary>Stores these CAs, and has them sign the keys that the volume has, or new ones.</summary>
     public void Use(ClusterAuthority authority) => Write(authority, memberId: 0);
 

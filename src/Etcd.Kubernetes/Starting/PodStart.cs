@@ -26,12 +26,7 @@ internal sealed class PodStart(StatefulSet set, IPodCalls calls, IFileSystem fil
     /// <summary>Null without <c>--ca-dir</c>.</summary>
     public PodCertificates? Certificates { get; init; }
 
-    /// <summary>Whether the archive has a cluster's data. It throws a temporary <see cref="JoinException"/> if that is not known.</summary>
-    public Func<CancellationToken, Task<bool>> IsArchivedAsync { get; init; } = static _ => Task.FromResult(false);
-
-    /// <summary>Makes this member from a backup; null if the settings name none. It gets the CAs for a backup that has none, and returns
-    /// those that count.</summary>
-    public Func<ClusterAuthority, CancellationToken, Task<ClusterAuthority>>? RestoreAsync { get; init; }
+    public required PodRestore Restore { get; init; }
 
     /// <summary>The settings for a restart, under which a missing log is a loss.</summary>
     private MemberOptions ForRestart => options with { HasServed = true, JoinExisting = true };
@@ -75,7 +70,7 @@ internal sealed class PodStart(StatefulSet set, IPodCalls calls, IFileSystem fil
             IsWanted = set.OwnOrdinal < replicas,
             IsFirst = set.OwnOrdinal == 0,
             HasOldData = loss is not null,
-            HasBackup = RestoreAsync is not null,
+            HasBackup = Restore.HasBackup,
             IsRecorded = record.ClusterId != 0 || record.WasEmptied,
         };
         JoinResponse? response = null;
@@ -95,7 +90,7 @@ internal sealed class PodStart(StatefulSet set, IPodCalls calls, IFileSystem fil
                     delay = DescribeSilence(others.Where((_, i) => !empty[i]));
                     break;
                 case PodStep.AskArchive:
-                    facts = facts with { IsArchived = await IsArchivedAsync(cancellationToken) };
+                    facts = facts with { IsArchived = await Restore.IsArchivedAsync(cancellationToken) };
                     break;
                 case PodStep.AskForClaims:
                     IReadOnlyList<string> claims = await set.FindIdleClaimsAsync(replicas, cancellationToken);
@@ -110,7 +105,8 @@ internal sealed class PodStart(StatefulSet set, IPodCalls calls, IFileSystem fil
                 case PodStep.Found:
                     return Found(record);
                 case PodStep.Restore:
-                    return await RestoreFromBackupAsync(record, cancellationToken);
+                    await Restore.RestoreAsync(record, cancellationToken);
+                    return ForRestart;
                 case PodStep.RejectOldData:
                     throw new BootException($"{loss!.Message}. This pod cannot join anew: {delay.Message}", $"{Recover}. Or: {loss.Cure}");
                 case PodStep.RejectLoss:
@@ -176,7 +172,7 @@ internal sealed class PodStart(StatefulSet set, IPodCalls calls, IFileSystem fil
     private MemberOptions Found(ClusterRecord record)
     {
         log.Info("no pod has data, so this one begins a cluster");
-        Certificates?.Use(ChooseCas(record));
+        Certificates?.Use(Certificates.ChooseCas(record));
         return options with
         {
             InitialCluster = $"{options.Name}={options.PeerUrls[0]}",
@@ -185,20 +181,6 @@ internal sealed class PodStart(StatefulSet set, IPodCalls calls, IFileSystem fil
             JoinExisting = false,
         };
     }
-
-    private async Task<MemberOptions> RestoreFromBackupAsync(ClusterRecord record, CancellationToken cancellationToken)
-    {
-        log.Info("no pod has data, so this one restores the cluster");
-        // First, or the restored cluster would count as a stray one after a crash.
-        await set.WriteRecordAsync(record with { ClusterId = 0 }, cancellationToken);
-        ClusterAuthority authority = await RestoreAsync!(ChooseCas(record), cancellationToken);
-        Certificates?.Use(authority);
-        return ForRestart;
-    }
-
-    /// <summary>Reuses the existing CAs, because clients already trust them.</summary>
-    private ClusterAuthority ChooseCas(ClusterRecord record) =>
-        record.Authority ?? Certificates?.ReadOwn() ?? ClusterAuthority.Create(clock);
 
     private BootException DescribeLoss(PodFacts facts, ClusterRecord record) => new(
         "no pod has data, and there was a cluster: "

@@ -1,0 +1,90 @@
+using Etcd.Archive;
+using Etcd.Archive.Reading;
+using Etcd.Encryption;
+using Etcd.Enrollment.Archiving;
+using Etcd.Enrollment.Authority;
+using Etcd.Enrollment.Joining;
+using Etcd.Foundation.Files;
+using Etcd.Foundation.Logging;
+using Etcd.Foundation.Threading;
+using Etcd.Restoring.Job;
+using Etcd.Server;
+using Etcd.Server.Boot;
+using Outcome = Etcd.Protocol.Joining.JoinResponse.Types.Outcome;
+
+namespace Etcd.Kubernetes.Starting;
+
+/// <summary>Makes this pod the only member of a new cluster that has existing data.</summary>
+/// <remarks>The record changes only when the new data is complete in a draft, so a source that cannot be read changes nothing.</remarks>
+/// <param name="certificates">Null without <c>--ca-dir</c>.</param>
+internal sealed class PodRestore(
+    StatefulSet set, IBackupSources sources, PodCertificates? certificates, IFileSystem files, MemberOptions options, TimeProvider clock,
+    Logger log)
+{
+    public bool HasBackup => sources.RestoreFrom.Length > 0;
+
+    /// <summary>Whether the cluster's archive has data.</summary>
+    /// <exception cref="JoinException">The archive cannot be read at present.</exception>
+    public async Task<bool> IsArchivedAsync(CancellationToken cancellationToken)
+    {
+        sources.CheckNoOtherBackup();
+        if (sources.ArchiveUrl.Length == 0)
+            return false;
+        try
+        {
+            using IObjectStore store = sources.OpenStore(sources.ArchiveUrl);
+            return (await Timeline.ReadAllAsync(store, cancellationToken)).Count > 0;
+        }
+        catch (ArchiveException failure)
+        {
+            throw new JoinException(
+                $"cannot tell whether the archive has a cluster's data: {failure.Message}", failure.Fix, Outcome.Unavailable);
+        }
+    }
+
+    /// <summary>Restores the backup that the settings name.</summary>
+    /// <exception cref="BootException">Nothing was restored.</exception>
+    public async Task RestoreAsync(ClusterRecord record, CancellationToken cancellationToken)
+    {
+        string from = sources.RestoreFrom, url = RestoreSource.IsArchive(from) ? from : sources.ArchiveUrl;
+        log.Info("no pod has data, so this one restores the cluster");
+        try
+        {
+            using IObjectStore? store = url.Length > 0 ? sources.OpenStore(url) : null;
+            using Keyring keys = sources.OpenKeys();
+            // The old members are not dialled: their ports are open, but the pods there have said that they are empty.
+            RestoreJobRequest request = RequestFor(sources.Moment.SourceOf(from, store, clock)) with { RequiresSilentArchive = true };
+            RestoreReport report = await RunAsync(request, keys, record, cancellationToken);
+            log.Info("restored the cluster", ("backup", from), ("moment", $"Restored {report.Data.DescribeMoment(clock.LocalTimeZone)}"));
+        }
+        catch (Exception problem) when (RestoreJob.Explain(problem) is { } known)
+        {
+            string fix = known.Cure.Length > 0 ? known.Cure : "correct the flags --statefulset-restore-*";
+            string inChart = !RestoreSource.IsArchive(from) ? ""
+                : ". The chart has restore.at, restore.rev and restore.timeline; after a change of its values, delete the pods";
+            throw new BootException($"cannot restore {Secrets.HideLogins(from)}: {known.Message}", fix + inChart, cause: problem);
+        }
+    }
+
+    private RestoreJobRequest RequestFor(RestoreSource source) =>
+        new(source, options.DataDirectory, NewMembers.Alone(options.Name, options.PeerUrls, $"restored-{clock.GetUtcNow().UtcTicks}"))
+        {
+            WalDirectory = options.WalDirectory,
+        };
+
+    private async Task<RestoreReport> RunAsync(
+        RestoreJobRequest request, Keyring keys, ClusterRecord record, CancellationToken cancellationToken)
+    {
+        using var job = new RestoreJob(request, files, keys, clock) { Warned = warning => log.Warn(warning) };
+        RestoreReport report = await job.PrepareAsync(cancellationToken);
+        ClusterAuthority? authority =
+            certificates is null ? null : new CaChoice(clock) { Spare = certificates.ChooseCas(record) }.Choose(report.Setup).Authority;
+        // The record comes first. After a crash the pod repeats the restore, whereas data without its record would be another cluster's.
+        record = record with { ClusterId = report.ClusterId, Authority = authority ?? record.Authority };
+        await set.WriteRecordAsync(record, cancellationToken);
+        await ThreadRules.MoveToPool();
+        certificates?.Use(authority!);
+        job.Complete();
+        return report;
+    }
+}

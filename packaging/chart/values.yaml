@@ -51,6 +51,9 @@ restore:
 # After most volumes are lost: the pod whose volume becomes a new cluster, such as etcd-2. All pods are stopped while it is set.
 recover: ""
 
+# Makes pods on copied or moved volumes, as in a copied namespace, a cluster of their own. It changes nothing in the original.
+separateCopy: false
+
 storage:
   # The write-ahead log alone takes about 450Mi. For a later change, see "Enlarge the volumes".
   size: 10Gi

@@ -20,6 +20,12 @@ internal sealed class ManagedDeployment(IFileSystem files, MemberOptions options
         return pki.StartRenewing(run, files, await start.PrepareAsync(rejoin?.Cause, run.Stopping));
     }
 
+    public async Task CheckIdentityAsync(MemberRun run, DataIdentity data)
+    {
+        if ((await new IdentityCheck(run, data, pki.Clock).RunAsync()).Rejection is { } rejection)
+            throw run.End(RunEnd.Copy, rejection);
+    }
+
     public void Attach(MemberRun run)
     {
         pki.Attach(run);

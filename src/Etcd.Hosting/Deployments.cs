@@ -41,6 +41,7 @@ internal static class Deployments
             ChecksClientCertificates = options.ClientTls.ClientCertAuth,
             RootPassword = options.Pod.RootPassword,
             Backups = backups,
+            SeparatesCopy = options.Pod.SeparatesCopy,
         };
     }
 }

@@ -1,12 +1,9 @@
-using System.Net;
 using Etcd.Api;
-using Etcd.Archive;
 using Etcd.Archive.Stores;
 using Etcd.Console;
 using Etcd.Console.Live;
 using Etcd.Encryption;
 using Etcd.Enrollment;
-using Etcd.Enrollment.Archiving;
 using Etcd.Enrollment.Joining;
 using Etcd.Enrollment.Renewing;
 using Etcd.Foundation;
@@ -32,8 +29,6 @@ using Etcd.Server;
 using Etcd.Server.Archiving;
 using Etcd.Server.Boot;
 using Etcd.Server.Lifecycle;
-using Etcd.Server.Workers;
-using Etcd.Settings;
 using Etcd.Store.Membership;
 using Etcd.Tls;
 
@@ -79,6 +74,8 @@ internal sealed class ServerPorts(
         _reserved = new Reserved(sockets, policies, peers, traces, limits, untilStarted, BeyondMember: lifetime.Nest());
         return new MemberSurroundings(setup with { Archive = archive }, peers.Links, new MemberMetrics(_registry));
     }
+
+    public Task<bool> LeadsToPeerPortAsync(string url) => ListenAddress.LeadsToAsync(url, options.ListenPeerUrls, run.Stopping);
 
     public async Task OpenPeerPortAsync()
     {

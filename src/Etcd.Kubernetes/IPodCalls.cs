@@ -11,9 +11,9 @@ internal interface IPodCalls
     /// <returns>0 if no member responds there.</returns>
     Task<ulong> AskClusterIdAsync(string peerUrl, CancellationToken cancellationToken);
 
-    /// <summary>True only if the pod with that URL itself says that it has no data.</summary>
-    Task<bool> IsEmptyAsync(string peerUrl, CancellationToken cancellationToken);
+    /// <returns>Null unless the pod with that URL itself says what its volume has.</returns>
+    Task<VolumeContent?> AskContentAsync(string peerUrl, CancellationToken cancellationToken);
 
-    /// <summary>Says so of this pod, until the result is disposed of.</summary>
-    Task<IAsyncDisposable> ShowEmptyAsync(CancellationToken cancellationToken);
+    /// <summary>Tells whoever asks what this pod's volume has, until the result is disposed of.</summary>
+    Task<IAsyncDisposable> ShowContentAsync(VolumeContent content, CancellationToken cancellationToken);
 }

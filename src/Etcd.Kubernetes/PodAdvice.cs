@@ -25,6 +25,11 @@ internal sealed class PodAdvice(MemberOptions pod) : Advice
 
     public override string AddAgain(MemberOptions options, StoredMember[] others) => ReplaceByName(options);
 
+    public override string SeparateCopy(MemberOptions options, DataOrigin origin) => origin == DataOrigin.Duplicate
+        ? "stop the other process, or wait until DNS leads to this pod"
+        : "to make these pods a cluster of their own, set separateCopy=true in the values "
+            + "(under another chart, the variable ETCD_STATEFULSET_SEPARATE_COPY=true), and delete the pods";
+
     public override string Delete(MemberOptions options, string path) => ReplaceByName(options);
 
     public override string AfterRepair(IMember member) => DeleteVolume(member);

@@ -22,6 +22,14 @@ internal sealed class PodDeployment(
         Fix = "give the pods that flag",
     };
 
+    private static readonly TimeSpan s_identityPause = TimeSpan.FromSeconds(3);
+
+    /// <summary>What the last check of the identity has found on a copied volume.</summary>
+    private VolumeContent? _copied;
+
+    /// <summary>Pods on copied volumes become a cluster of their own. Otherwise they wait.</summary>
+    public bool SeparatesCopy { get; init; }
+
     /// <summary>Null without <c>--ca-dir</c>.</summary>
     public MemberPki? Pki { get; init; }
 
@@ -39,19 +47,37 @@ internal sealed class PodDeployment(
         var start = new PodStart(set, calls, files, options with { Advice = new PodAdvice(options), DiscardsUnusedLog = true }, clock, log)
         {
             Certificates = certificates,
+            Copied = rejoin?.End == RunEnd.Copy ? _copied : null,
             Restore = new PodRestore(set, Backups, certificates, files, options, clock, log),
         };
+        if (SeparatesCopy)
+            start.Restore.UndoInterruption();
         MemberOptions decided = await start.PrepareAsync(rejoin?.Cause as BootException, run.Stopping);
         return Pki?.StartRenewing(run, files, decided) ?? decided;
     }
 
-    /// <remarks>A recovered member would tell the members of the recorded cluster that they are removed.</remarks>
+    /// <remarks>A copy waits here instead of exiting, because DNS or a <c>member update</c> can change the verdict.</remarks>
     public async Task CheckIdentityAsync(MemberRun run, DataIdentity data)
     {
-        if (data.IsRemoved)
-            throw run.End(RunEnd.Removed, Replacement.OfRemoved(run.Options, data.MemberId, []));
-        if ((await set.TryReadRecordAsync(clock, run.Stopping))?.FindMismatch(data.ClusterId, set) is { } mismatch)
-            throw run.End(RunEnd.OtherCluster, mismatch);
+        for (var waiting = new WaitReport(set, clock, log); ; await Task.Delay(s_identityPause, clock, run.Stopping))
+        {
+            Task<ClusterRecord?> reading = set.TryReadRecordAsync(clock, run.Stopping);
+            (DataOrigin origin, BootException? rejection) = await new IdentityCheck(run, data, clock).RunAsync();
+            ClusterRecord? record = await reading;
+            if (origin == DataOrigin.Copy && SeparatesCopy)
+            {
+                _copied = new VolumeContent(data.ClusterId, data.LogEnd.Term, data.LogEnd.Index);
+                throw run.End(RunEnd.Copy, rejection!);
+            }
+            if (data.IsRemoved)
+                throw run.End(RunEnd.Removed, Replacement.OfRemoved(run.Options, data.MemberId, []));
+            // A recovered member would tell the members of the recorded cluster that they are removed.
+            if (record?.FindMismatch(data.ClusterId, set) is { } mismatch)
+                throw run.End(RunEnd.OtherCluster, mismatch);
+            if (rejection is null)
+                return;
+            await waiting.ReportAsync(rejection, run.Stopping);
+        }
     }
 
     public void Attach(MemberRun run)
@@ -80,5 +106,5 @@ internal sealed class PodDeployment(
 
     /// <remarks>A member that is removed while it serves is being scaled away, so its pod exits.</remarks>
     public bool CanRejoinAfter(RunOutcome outcome) =>
-        outcome is { End: RunEnd.LostLog or RunEnd.OtherCluster } or { End: RunEnd.Removed, HasServed: false };
+        outcome is { End: RunEnd.LostLog or RunEnd.OtherCluster or RunEnd.Copy } or { End: RunEnd.Removed, HasServed: false };
 }

@@ -120,12 +120,12 @@ public sealed class PeerCalls : IPeerCalls, IDisposable
         return answer.Status == HttpStatusCode.NotFound ? null : answer.RequireOk().Message(JoinResponse.Parser);
     }
 
-    /// <summary>Whether an <see cref="EmptyPodListener"/> with that URL responds there.</summary>
-    public async Task<bool> IsEmptyPodAsync(string peerUrl, CancellationToken cancellationToken)
+    /// <summary>Asks a <see cref="WaitingPodListener"/> for its state. Null if another pod responds there.</summary>
+    public async Task<string?> AskPodStateAsync(string peerUrl, CancellationToken cancellationToken)
     {
         string plain = $"http://{peerUrl.Split("://")[^1]}";
         PeerAnswer answer = await AskAsync(HttpMethod.Get, plain, PodEndpoint.Path, content: null, cancellationToken);
-        return answer.RequireOk().Text == EmptyPodListener.TextOf(peerUrl);
+        return WaitingPodListener.StateIn(answer.RequireOk().Text, peerUrl);
     }
 
     public async Task<DatabaseCondition> ConditionAsync(string peerUrl, CancellationToken cancellationToken)

@@ -84,6 +84,7 @@ spec:
             {{- end }}
             {{- $optional := dict "archive-url" .Values.archive.url "audit-log-path" (ternary "-" "" .Values.audit.enabled) }}
             {{- range $key, $value := .Values.restore }}{{ $_ := set $optional (printf "statefulset-restore-%s" $key) $value }}{{ end }}
+            {{- $_ := set $optional "statefulset-separate-copy" .Values.separateCopy }}
             {{- range $flag, $value := $optional }}
             {{- if $value }}
             - {{ include "etcd.flag" (list $flag $value) }}

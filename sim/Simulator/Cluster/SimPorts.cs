@@ -37,6 +37,8 @@ internal sealed class SimPorts(MemberRun run, PeerPort port, PeerLine line, SimO
         return Task.FromResult(new MemberSurroundings(Complete(setup), new PeerLinks(port, line), observer));
     }
 
+    public Task<bool> LeadsToPeerPortAsync(string url) => Task.FromResult(run.Options.PeerUrls.Contains(url));
+
     public Task OpenPeerPortAsync()
     {
         run.Lifetime.OnStop(() => IsClientPortOpen = false);

@@ -22,6 +22,23 @@ internal static class ListenAddress
     public static IPAddress? AddressOf(Uri url) =>
         url.Host is "localhost" ? IPAddress.Loopback : HostAddresses.TryParse(url.IdnHost, out IPAddress? address) ? address : null;
 
+    /// <summary>Whether a URL resolves to one of these listeners of this machine. False for a name that does not resolve.</summary>
+    public static async Task<bool> LeadsToAsync(string url, IEnumerable<Uri> listeners, CancellationToken cancellationToken)
+    {
+        if (!Uri.TryCreate(url, UriKind.Absolute, out Uri? target) || IsUnix(target))
+            return false;
+        try
+        {
+            IPAddress[] found = await HostAddresses.ResolveAsync(target.IdnHost, cancellationToken);
+            return listeners.Where(listener => listener.Port == target.Port).Select(AddressOf).OfType<IPAddress>()
+                .Any(own => HostAddresses.IsWildcard(own) ? found.Any(IsLocal) : found.Contains(own));
+        }
+        catch (SocketException)
+        {
+            return false;
+        }
+    }
+
     public static bool IsUnix(Uri url) => url.Scheme is "unix" or "unixs";
 
     /// <summary>What a message calls the address: <c>host:port</c> or a path.</summary>
@@ -35,6 +52,21 @@ internal static class ListenAddress
         return path.Length == 0 ? "the URL has no path"
             : bytes > LongestUnixPathBytes ? $"the path of a unix socket has at most {LongestUnixPathBytes} bytes, and {path} has {bytes}"
             : null;
+    }
+
+    /// <summary>Asks the routing table, without sending anything: a socket reaches an address of this machine from that address.</summary>
+    private static bool IsLocal(IPAddress address)
+    {
+        try
+        {
+            using var socket = new Socket(address.AddressFamily, SocketType.Dgram, ProtocolType.Udp);
+            socket.Connect(address, port: 1);
+            return IPAddress.IsLoopback(address) || ((IPEndPoint)socket.LocalEndPoint!).Address.Equals(address);
+        }
+        catch (SocketException)
+        {
+            return false;
+        }
     }
 
     /// <summary>Compat: etcd takes the text after <c>unix://</c>, host:port and all, as a file name; <c>unix:/path</c> is the same as

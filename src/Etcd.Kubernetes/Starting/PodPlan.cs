@@ -11,11 +11,12 @@ internal static class PodPlan
         { Members: MembersSay.Welcome } => PodStep.Join,
         { Members: MembersSay.Soon } => PodStep.Wait,
         { HasOldData: true } => PodStep.RejectOldData,
-        { Members: MembersSay.Unable } or { IsFirst: false } => PodStep.Wait,
-        { AreOthersEmpty: null } => PodStep.AskPods,
-        { AreOthersEmpty: false } => PodStep.Wait,
+        { Members: MembersSay.Unable } or { IsFirst: false, IsCopy: false } => PodStep.Wait,
+        { CoversOthers: null } => PodStep.AskPods,
+        { CoversOthers: false } => PodStep.Wait,
         { HasIdleClaims: null } => PodStep.AskForClaims,
         { HasIdleClaims: true } => PodStep.Wait,
+        { IsCopy: true } => PodStep.Separate,
         { HasBackup: true } => PodStep.Restore,
         { IsRecorded: true } or { IsArchived: true } => PodStep.RejectLoss,
         { IsArchived: null } => PodStep.AskArchive,
@@ -40,10 +41,13 @@ internal sealed record PodFacts
     /// <summary>The record names a cluster.</summary>
     public required bool IsRecorded { get; init; }
 
+    /// <summary>Its volume is a copy that is to become part of a cluster of its own.</summary>
+    public bool IsCopy { get; init; }
+
     public MembersSay Members { get; init; }
 
-    /// <summary>Every other pod has said so.</summary>
-    public bool? AreOthersEmpty { get; init; }
+    /// <summary>Every other pod has said that its volume is empty, or an older copy than this one.</summary>
+    public bool? CoversOthers { get; init; }
 
     /// <summary>The archive has a cluster's data.</summary>
     public bool? IsArchived { get; init; }
@@ -82,6 +86,9 @@ internal enum PodStep
 
     /// <summary>The same, with the data of the backup.</summary>
     Restore,
+
+    /// <summary>The same, with the data of its copied volume.</summary>
+    Separate,
 
     /// <summary>Exit, so that the pod's status has the reason. The next start asks again.</summary>
     RejectOldData,

@@ -7,6 +7,8 @@ using Etcd.Enrollment.Joining;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Threading;
+using Etcd.Offline;
+using Etcd.Offline.Restore;
 using Etcd.Restoring.Job;
 using Etcd.Server;
 using Etcd.Server.Boot;
@@ -63,6 +65,43 @@ internal sealed class PodRestore(
             string inChart = !RestoreSource.IsArchive(from) ? ""
                 : ". The chart has restore.at, restore.rev and restore.timeline; after a change of its values, delete the pods";
             throw new BootException($"cannot restore {Secrets.HideLogins(from)}: {known.Message}", fix + inChart, cause: problem);
+        }
+    }
+
+    /// <summary>Turns the copied data of this pod's volume into a cluster with ids of its own, and no claim on the archive.</summary>
+    /// <exception cref="BootException">The data is as it was.</exception>
+    public async Task SeparateAsync(ClusterRecord record, CancellationToken cancellationToken)
+    {
+        log.Info("this pod has the newest of the copied volumes, so it begins a cluster of its own");
+        await ThreadRules.MoveToPool();
+        try
+        {
+            using Keyring keys = sources.OpenKeys();
+            var source = SurvivorSource.InPlace(files, options.DataDirectory, options.WalDirectory, keys, cancellationToken);
+            // The original's members are not marked as removed: one that reached this pod by a stale address would believe it.
+            RestoreJobRequest request = RequestFor(source) with { IsCopy = true, KeepsMemberCertificates = true };
+            RestoreReport report = await RunAsync(request, keys, record, cancellationToken);
+            log.Info("the copy is a cluster of its own", LogField.Hex("cluster-id", report.ClusterId));
+        }
+        catch (Exception problem) when (RestoreJob.Explain(problem) is { } known)
+        {
+            throw new BootException(
+                $"cannot make a cluster of this copy: {known.Message}",
+                $"{known.Cure}. To use another pod's copy, delete this pod's volume claim, and then the pod", cause: problem);
+        }
+    }
+
+    /// <summary>Puts the copied data back if a crash has interrupted <see cref="SeparateAsync"/>. The volume would look empty.</summary>
+    /// <exception cref="BootException">Another process is restoring into the volume.</exception>
+    public void UndoInterruption()
+    {
+        try
+        {
+            MemberReplacement.UndoInterruption(files, options.DataDirectory, options.WalDirectory);
+        }
+        catch (OfflineException problem)
+        {
+            throw new BootException(problem.Message, problem.Cure, cause: problem);
         }
     }
 

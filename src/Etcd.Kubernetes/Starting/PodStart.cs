@@ -28,6 +28,11 @@ internal sealed class PodStart(StatefulSet set, IPodCalls calls, IFileSystem fil
 
     public required PodRestore Restore { get; init; }
 
+    /// <summary>Null unless the volume is a copy that is to become part of a cluster of its own.</summary>
+    public VolumeContent? Copied { get; init; }
+
+    private VolumeContent Content => Copied ?? VolumeContent.Empty;
+
     /// <summary>The settings for a restart, under which a missing log is a loss.</summary>
     private MemberOptions ForRestart => options with { HasServed = true, JoinExisting = true };
 
@@ -37,11 +42,12 @@ internal sealed class PodStart(StatefulSet set, IPodCalls calls, IFileSystem fil
             log.Warn("deleted a damaged key, so that a new one is made", ("path", path));
         bool hasData = Member.HasData(files, options);
         loss = hasData ? loss ?? await CheckCasAsync(cancellationToken) : null;
-        if (loss is not null)
-            CheckMayReplace(loss);
-        else if (hasData)
+        if (hasData && loss is null)
             return ForRestart;
-        await using IAsyncDisposable? shown = loss is null ? await calls.ShowEmptyAsync(cancellationToken) : null;
+        bool isUnusable = hasData && Copied is null;
+        if (isUnusable)
+            CheckMayReplace(loss!);
+        await using IAsyncDisposable? shown = isUnusable ? null : await calls.ShowContentAsync(Content, cancellationToken);
         var waiting = new WaitReport(set, clock, log);
         while (true)
         {
@@ -69,7 +75,8 @@ internal sealed class PodStart(StatefulSet set, IPodCalls calls, IFileSystem fil
         {
             IsWanted = set.OwnOrdinal < replicas,
             IsFirst = set.OwnOrdinal == 0,
-            HasOldData = loss is not null,
+            HasOldData = loss is not null && Copied is null,
+            IsCopy = Copied is not null,
             HasBackup = Restore.HasBackup,
             IsRecorded = record.ClusterId != 0 || record.WasEmptied,
         };
@@ -85,9 +92,9 @@ internal sealed class PodStart(StatefulSet set, IPodCalls calls, IFileSystem fil
                     delay = Describe(response, facts);
                     break;
                 case PodStep.AskPods:
-                    bool[] empty = await Task.WhenAll(others.Select(pod => calls.IsEmptyAsync(set.PeerUrlOf(pod), cancellationToken)));
-                    facts = facts with { AreOthersEmpty = !empty.Contains(false) };
-                    delay = DescribeSilence(others.Where((_, i) => !empty[i]));
+                    int[] uncovered = await FindUncoveredAsync(others, cancellationToken);
+                    facts = facts with { CoversOthers = uncovered.Length == 0 };
+                    delay = DescribeUncovered(string.Join(", ", uncovered.Select(set.PodName)));
                     break;
                 case PodStep.AskArchive:
                     facts = facts with { IsArchived = await Restore.IsArchivedAsync(cancellationToken) };
@@ -96,7 +103,7 @@ internal sealed class PodStart(StatefulSet set, IPodCalls calls, IFileSystem fil
                     IReadOnlyList<string> claims = await set.FindIdleClaimsAsync(replicas, cancellationToken);
                     facts = facts with { HasIdleClaims = claims.Count > 0 };
                     delay = Delay(
-                        $"no pod has data, and there may be data in {string.Join(", ", claims)}",
+                        $"{(facts.IsCopy ? "no member runs" : "no pod has data")}, and there may be data in {string.Join(", ", claims)}",
                         "they lack the writes since they were scaled away. If you have a later backup or need nothing of them, "
                             + "delete those claims; otherwise raise the replicas so that those pods run");
                     break;
@@ -106,6 +113,9 @@ internal sealed class PodStart(StatefulSet set, IPodCalls calls, IFileSystem fil
                     return Found(record);
                 case PodStep.Restore:
                     await Restore.RestoreAsync(record, cancellationToken);
+                    return ForRestart;
+                case PodStep.Separate:
+                    await Restore.SeparateAsync(record, cancellationToken);
                     return ForRestart;
                 case PodStep.RejectOldData:
                     throw new BootException($"{loss!.Message}. This pod cannot join anew: {delay.Message}", $"{Recover}. Or: {loss.Cure}");
@@ -132,9 +142,20 @@ internal sealed class PodStart(StatefulSet set, IPodCalls calls, IFileSystem fil
         _ => Delay(response!.Error, "wait; if this goes on, run etcdctl doctor in another pod"),
     };
 
-    private JoinException DescribeSilence(IEnumerable<int> silent) => Delay(
-        $"no member responds, and there may be data in {string.Join(", ", silent.Select(set.PodName))}",
-        "a cluster begins only when all its pods run and have no data: see why that pod does not run, or cannot be reached");
+    private JoinException DescribeUncovered(string pods) => Copied is not null
+        ? Delay(
+            $"the newest copy begins the new cluster, and that may be the one in {pods}",
+            "if this goes on, read that pod's log. Delete the pod if it has the old settings, and also its claim if its data is damaged")
+        : Delay(
+            $"no member responds, and there may be data in {pods}",
+            "a cluster begins only when all its pods run and have no data: see why that pod does not run, or cannot be reached");
+
+    /// <summary>Finds the pods that may have data which this pod lacks.</summary>
+    private async Task<int[]> FindUncoveredAsync(int[] others, CancellationToken cancellationToken)
+    {
+        VolumeContent?[] theirs = await Task.WhenAll(others.Select(pod => calls.AskContentAsync(set.PeerUrlOf(pod), cancellationToken)));
+        return [.. others.Where((pod, i) => !Content.Covers(theirs[i], winsTie: set.OwnOrdinal < pod))];
+    }
 
     /// <summary>One after the other, because two members would each add a learner.</summary>
     private async Task<JoinResponse?> AskMembersAsync(int[] others, ClusterRecord record, CancellationToken cancellationToken)

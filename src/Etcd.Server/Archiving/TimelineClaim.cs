@@ -1,7 +1,7 @@
 using Etcd.Archive.Format;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
-using Etcd.Server.Boot;
+using Etcd.Server.Lifecycle;
 using Etcd.Server.Peers;
 using Etcd.Store.Membership;
 
@@ -179,9 +179,18 @@ internal sealed class TimelineClaim(
     }
 
     /// <summary>An earlier release's claim names no place, and only the member list tells where its member ran.</summary>
-    private bool IsFromElsewhere(Claim claim) => claim.Place is not null ? claim.Place != _place
-        : claim.Timeline is not null && source.Rooms.Cluster.Current.Find(source.MemberId)?.PeerUrls is { } listed
-            && listed is not [ForcedCluster.DefaultPeerUrl] && !listed.Intersect(options.PeerUrls).Any();
+    private bool IsFromElsewhere(Claim claim)
+    {
+        ClusterView cluster = source.Rooms.Cluster.Current;
+        DataOrigin origin = IdentityRule.Decide(new IdentityFacts
+        {
+            IsAtRecordedPlace = claim.Place is null ? null : claim.Place == _place,
+            IsListedHere = IdentityRule.IsListedAt(cluster.Find(source.MemberId)?.PeerUrls ?? [], options.PeerUrls),
+            HasPeers = cluster.Members.Count > 1,
+        });
+        // The claim of a restore belongs to the place where the member first starts.
+        return origin != DataOrigin.Original && claim is not { Place: null, Timeline: null };
+    }
 
     private bool IsClaimedOrSuccessor(SegmentHeader head) => Timeline is { } claimed && (head.Timeline == claimed || head.Lost == claimed);
 

@@ -141,6 +141,8 @@ internal sealed class MemberBoot
                 ForgetSurvey();
                 return restarted is null ? null : _repair.Report(restarted, hadDatabase);
             case StartStep.FetchDatabase:
+                if (!_done.Contains(StartStep.Wait))
+                    await _options.CheckIdentityAsync(_repair.Identify(survey));
                 isRepaired = await _repair.TryFetchAsync(survey, damage!, cancellationToken);
                 if (!isRepaired)
                     return null;

@@ -26,6 +26,11 @@ public class Advice
     public virtual string AddAgain(MemberOptions options, StoredMember[] others) =>
         "to let it return as a new member: " + Number(StepsToAdd(options, others, hasData: true));
 
+    /// <summary>How copied data becomes a cluster of its own.</summary>
+    public virtual string SeparateCopy(MemberOptions options, DataOrigin origin) => "to make it a cluster of its own, "
+        + (origin == DataOrigin.Duplicate ? "give it addresses of its own in its settings, and " : "")
+        + "run `etcdutl recover --copy` with its settings";
+
     /// <summary>How to get rid of a file or folder in the data directory.</summary>
     public virtual string Delete(MemberOptions options, string path) => $"rm -r {path}";
 

@@ -10,6 +10,9 @@ public interface IPorts
     /// <summary>Takes the addresses, loads TLS and opens keys and archive. A mistake in them shows before the data is touched.</summary>
     Task<MemberSurroundings> ReserveAsync(MemberOptions setup);
 
+    /// <summary>Whether a URL resolves to an address on which the peer port will listen.</summary>
+    Task<bool> LeadsToPeerPortAsync(string url);
+
     Task OpenPeerPortAsync();
 
     Task OpenClientPortAsync();

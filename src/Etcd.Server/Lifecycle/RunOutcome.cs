@@ -28,5 +28,8 @@ public enum RunEnd
     /// <summary>The data belongs to another cluster than the deployment's, for example after a recovery.</summary>
     OtherCluster,
 
+    /// <summary>The data is a copy of a member that its cluster expects elsewhere.</summary>
+    Copy,
+
     Failed,
 }

@@ -5,6 +5,7 @@ using Etcd.Foundation.Logging;
 using Etcd.Protocol.Raft;
 using Etcd.Server.Auditing;
 using Etcd.Server.Boot;
+using Etcd.Server.Lifecycle;
 using Etcd.Server.Peers;
 using Etcd.Store.Backend;
 using Etcd.Store.Membership;
@@ -105,6 +106,10 @@ internal sealed class DatabaseRepair(
         const string WithoutQuorum = "That needs a quorum: if too few members can run, stop all, and run etcdutl recover on them";
         return (facts.IsAlone ? Replacement.Restore(options) : $"{obstacle}. If that does not change, {replace}. {WithoutQuorum}") + asItIs;
     }
+
+    /// <summary>Says whose the damaged data is.</summary>
+    public DataIdentity Identify(StartSurvey survey) =>
+        DataIdentity.Of(survey.Own, survey.LacksSnapshot ? ReadMembers() : survey.Own.MembersAtStart());
 
     private IReadOnlyList<StoredMember> ReadMembers() =>
         files.FileExists(options.DatabasePath) ? WithDatabase(Cluster.ReadMembers, []) : [];

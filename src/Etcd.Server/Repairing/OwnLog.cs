@@ -38,7 +38,7 @@ internal sealed record OwnLog(SnapshotMetadata Start, ReadOnlyMemory<byte> Docum
             .SelectMany(static member => member.PeerUrls).Concat(first).Except(options.PeerUrls)];
     }
 
-    private IReadOnlyList<StoredMember> MembersAtStart()
+    public IReadOnlyList<StoredMember> MembersAtStart()
     {
         if (Document.IsEmpty)
             return [];

@@ -19,6 +19,9 @@ internal static class PodFlags
         Moment("at", "The time in that archive to restore, in RFC 3339. Without it, the newest moment."),
         Moment("rev", "The revision in that archive to restore, in place of a time."),
         Moment("timeline", "The timeline of that archive to restore, if several have that moment."),
+        Bool("statefulset-separate-copy", Clustering, false,
+            "With --statefulset: pods on copies of another StatefulSet's volumes become a cluster of their own. Otherwise they wait.",
+            static (o, v) => o.Pod.SeparatesCopy = v) with { Since = Setting.OnlyHere },
     ];
 
     /// <returns>Why the server must not start, or null.</returns>

@@ -10,9 +10,9 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 
 namespace Etcd.Peer;
 
-/// <summary>Holds the peer port of a pod that has no data, and says that to whoever asks (docs/formats/joining.md#pods).</summary>
+/// <summary>Holds the peer port of a pod that has no member, and tells callers its state (docs/formats/joining.md#pods).</summary>
 /// <remarks>Without TLS, because a cluster that has not begun has no CAs.</remarks>
-public sealed class EmptyPodListener : IHttpApplication<HttpContext>, IAsyncDisposable
+public sealed class WaitingPodListener : IHttpApplication<HttpContext>, IAsyncDisposable
 {
     private const int MaxConnections = 64;
 
@@ -22,14 +22,14 @@ public sealed class EmptyPodListener : IHttpApplication<HttpContext>, IAsyncDisp
     private readonly string _text;
 
     // Members call with TLS, which would fill the log.
-    private EmptyPodListener(string peerUrl, ListenSockets sockets) => (_text, _kestrel) = (TextOf(peerUrl), new(Logger.None, sockets));
+    private WaitingPodListener(string text, ListenSockets sockets) => (_text, _kestrel) = (text, new(Logger.None, sockets));
 
     /// <param name="peerUrl">The advertised one.</param>
     /// <exception cref="IOException">An address is in use or not ours.</exception>
-    public static async Task<EmptyPodListener> StartAsync(
-        string peerUrl, IEnumerable<EndPoint> addresses, ListenSockets sockets, CancellationToken cancellationToken)
+    public static async Task<WaitingPodListener> StartAsync(
+        string state, string peerUrl, IEnumerable<EndPoint> addresses, ListenSockets sockets, CancellationToken cancellationToken)
     {
-        var listener = new EmptyPodListener(peerUrl, sockets);
+        var listener = new WaitingPodListener($"{state} {peerUrl}", sockets);
         foreach (EndPoint address in addresses)
             listener._kestrel.Listen(address, secure: null);
         await listener._kestrel.StartAsync(listener, static kestrel => Limit(kestrel.Limits), cancellationToken);
@@ -56,8 +56,9 @@ public sealed class EmptyPodListener : IHttpApplication<HttpContext>, IAsyncDisp
         await _kestrel.DisposeAsync();
     }
 
-    /// <summary>With the URL, because DNS that lags may lead to the pod of another cluster.</summary>
-    internal static string TextOf(string peerUrl) => $"empty {peerUrl}";
+    /// <summary>Reads a response. It must name the pod, because DNS that lags may lead to the pod of another cluster.</summary>
+    internal static string? StateIn(string text, string peerUrl) =>
+        text.EndsWith($" {peerUrl}", StringComparison.Ordinal) ? text[..^(peerUrl.Length + 1)] : null;
 
     private static void Limit(KestrelServerLimits limits) =>
         (limits.MaxConcurrentConnections, limits.RequestHeadersTimeout, limits.KeepAliveTimeout) = (MaxConnections, s_patience, s_patience);

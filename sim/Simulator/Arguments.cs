@@ -16,6 +16,7 @@ internal sealed record Arguments
           --first S                     seed to begin with (default: from the clock)
           --step N                      every Nth seed; --first 2 --step 4 runs those that damage files
           --everything                  only the seeds that have every feature on at once
+          --pods                        StatefulSets, which are also copied, restored and recovered
           --members N  --clients N  --seconds N   size of a run
           --faults 1,5,7 | none         only these faults of the seed's plan
           --bug NAME                    with a planted bug
@@ -31,6 +32,8 @@ internal sealed record Arguments
     public ulong Step { get; init; } = 1;
 
     public bool WantsEverything { get; init; }
+
+    public bool RunsPods { get; init; }
 
     public double Minutes { get; init; } = 1;
 
@@ -68,6 +71,7 @@ internal sealed record Arguments
                     "--first" => parsed with { FirstSeed = ulong.Parse(words[++i], CultureInfo.InvariantCulture) },
                     "--step" => parsed with { Step = Math.Max(ulong.Parse(words[++i], CultureInfo.InvariantCulture), 1) },
                     "--everything" => parsed with { WantsEverything = true },
+                    "--pods" => parsed with { RunsPods = true },
                     "--members" => parsed with { Members = int.Parse(words[++i], CultureInfo.InvariantCulture) },
                     "--clients" => parsed with { Clients = int.Parse(words[++i], CultureInfo.InvariantCulture) },
                     "--seconds" => parsed with { Load = TimeSpan.FromSeconds(int.Parse(words[++i], CultureInfo.InvariantCulture)) },

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using Etcd.Simulation.Pods;
 using Etcd.Simulation.Runs;
 
 namespace Etcd.Simulation;
@@ -14,6 +15,8 @@ internal static class Program
     {
         if (Arguments.Parse(arguments, Console.Error) is not { } parsed)
             return Usage;
+        if (parsed.RunsPods)
+            return PodBatch.Run(parsed, Console.Out) ? 0 : Failed;
         return parsed.Seed is { } seed ? Replay(parsed, seed) : RunMany(parsed);
     }
 

@@ -216,6 +216,14 @@ internal sealed class SimMember
         (HasWrongData, Promises) = (true, new PromiseChecker(Name, _findings));
     }
 
+    /// <summary>Before the first start: the disk gets the files that another machine has at this moment.</summary>
+    public void CopyDiskOf(SimMember original)
+    {
+        using IDisposable quiet = original.HoldDiskFaults();
+        foreach (string folder in new[] { _options.DataDirectory, ManagedMachine.Layout.Root }.Where(original._disk.DirectoryExists))
+            Copy(original._disk, folder);
+    }
+
     /// <summary>Before the first start: this is the same machine as one of an earlier run.</summary>
     public void TakeOver(SimMember old) => (_disk, Skew, _hasStarted) = (old._disk, old.Skew, true);
 

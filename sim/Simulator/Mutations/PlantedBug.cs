@@ -105,6 +105,9 @@ internal enum PlantedBug
     /// <summary>In a managed cluster: a rotation drops the old CAs while a client still has a certificate of theirs.</summary>
     RotationDoesNotWaitForClients,
 
+    /// <summary>With <c>--pods</c>: a recovered pod opens its peer port before it has read the record.</summary>
+    PeerPortBeforeIdentity,
+
     // From here on in a cluster whose leader changes all the time.
 
     /// <summary>A write is proposed again as soon as there is a new leader, which may still commit its first entry.</summary>

@@ -92,6 +92,9 @@ internal sealed class PeerPort(VirtualNetwork network, SimMember self, SimProces
     {
         if (target.Port is not { Front: { } front } port || !network.Reaches(self, target))
             return;
+        // A member of another cluster is rejected, but only after the check for removed members.
+        if (Front is { } own && own.ClusterId != front.ClusterId && !front.IsRemoved(own.MemberId))
+            return;
         // The peer room learns the sender from a header. A member that has applied nothing does not know the others yet.
         if (Front is { } sender && !front.IsRemoved(sender.MemberId))
             port.AddRemote(sender.MemberId, sender.PeerUrls);

@@ -1,4 +1,5 @@
 using Etcd.Foundation;
+using Etcd.Foundation.FailPoints;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Threading;
@@ -94,6 +95,7 @@ public sealed class MemberRunner(
     {
         (MemberOptions options, PeerLinks peers, IMemberObserver observer) = run.Surroundings;
         Func<DataIdentity, Task> check = data => deployment.CheckIdentityAsync(run, data);
+        Planted.Bug("PeerPortBeforeIdentity", ref check, data => Task.FromResult(deployment.CheckIdentityAsync(run, data)));
         options = options with { Jobs = run.Jobs, CheckIdentityAsync = check };
         run.Member = await Member.StartAsync(files, options, peers, observer, clock, log, run.Stopping);
         run.Lifetime.AwaitOnStop(run.Member.DisposeAsync);

@@ -41,7 +41,7 @@ public sealed record Diagnosis(string Praise, IReadOnlyList<Finding> Findings)
         Finding[] findings = [.. s_checks.SelectMany(check => check(facts, cures)).OrderByDescending(static finding => finding.Severity)];
         if (findings.FirstOrDefault(static finding => finding.Check == QuorumCheck.Name) is { } quorum)
             findings = [.. findings.Select(finding => finding.NeedsQuorum ? AfterQuorum(finding, quorum) : finding)];
-        return new Diagnosis(Healthy(facts), [.. findings.Select(PodAdvice.Adapt)])
+        return new Diagnosis(Healthy(facts), [.. findings.Select(PodCommands.Adapt)])
         {
             NotChecked = [.. ReportedCheck.NotChecked(facts), .. DataCheck.NotChecked(facts), .. SettingsCheck.NotChecked(facts)],
         };

@@ -30,6 +30,9 @@ public sealed record Finding(string Check, Severity Severity, string What)
     /// <summary>What to do, in the member's own words; empty if the command says it all.</summary>
     public string Fix { get; init; } = "";
 
+    /// <summary>Takes the place of <see cref="Fix"/> if the machines are pods.</summary>
+    internal string? FixForPods { get; init; }
+
     /// <summary>The command goes through the log. Without a leader it would time out, so the fix for that takes its place.</summary>
     internal bool NeedsQuorum { get; init; }
 

@@ -64,16 +64,6 @@ public sealed class ReportedProblemTests
         "whether m2 could start again was not checked",
         StopVerdict.Of(Clusters.With(Clusters.Dead), [2], index: 9000).Reason, StringComparison.Ordinal);
 
-    [Theory]
-    [InlineData("journalctl -u etcd --since -1h | grep -F a", "kubectl --namespace shop logs m2 | grep -F a")]
-    [InlineData("read `journalctl --unit=etcd --grep=server/repair --lines=10`", "read `kubectl --namespace shop logs m2`")]
-    public void Fix_ThatReadsTheJournalOfAPod_ReadsItsLog(string reported, string shown)
-    {
-        var metrics = MetricSamples.Parse(Problem("toy", "restore", "error")
-            + $"etcd_health_problem_detail_info{{check=\"toy\",summary=\"is broken\",cause=\"\",fix=\"{reported}\"}} 1\n");
-        Assert.Equal(shown, Clusters.With(pod => pod with { Machine = "m2.peers.shop.svc", Metrics = metrics }).OnlyFinding().Fix);
-    }
-
     [Fact]
     public void NoEndpointResponds_ClaimsNothingAboutTheQuorum()
     {

@@ -33,7 +33,7 @@ internal sealed record Inspection(SecurityFacts Facts, Cures Cures)
                         .Distinct(StringComparer.Ordinal)]
                     : [],
             })
-            .Select(PodAdvice.Adapt)
+            .Select(PodCommands.Adapt)
             .OrderByDescending(static observation => observation.Outcome),
     ];
 }

@@ -1,20 +1,18 @@
-using System.Text.RegularExpressions;
 using Etcd.Doctor.Security;
 using Etcd.Pki.Text;
 
 namespace Etcd.Doctor;
 
-/// <summary>A pod has no shell and no systemd, so a command for its machine runs on its node, or gives way to one that shows the pod.
-/// </summary>
-internal static partial class PodAdvice
+/// <summary>Chooses doctor's own commands for members that are pods, which have no shell and no systemd. A fix that a member has written
+/// already suits its deployment, and stays as it is.</summary>
+/// <remarks>A pod is recognised by its host name, because a member that is down cannot say what it is.</remarks>
+internal static class PodCommands
 {
     public static Finding Adapt(Finding finding)
     {
         if (PodsOf(finding.Machines) is not [_, ..] pods)
             return finding;
-        if (finding.Cure == Cures.StartServiceOrRecover)
-            finding = finding with { Fix = "if their volumes are lost for good, see \"Most volumes are lost\" in docs/kubernetes.md" };
-        finding = finding with { Fix = ReadsJournal().Replace(finding.Fix, _ => pods[0].Kubectl("logs")) };
+        finding = finding with { Fix = finding.FixForPods ?? finding.Fix };
         return finding.IsForNode
             ? finding with { Machines = [.. pods.Select(static pod => $"the node of pod {pod.Name}")] }
             : finding with { Cure = Show(pods), Machines = [] };
@@ -39,10 +37,6 @@ internal static partial class PodAdvice
 
     private static string Show(Pod[] pods) =>
         string.Join("; ", pods.Select(static pod => $"{pod.Kubectl("describe pod")}; {pod.Kubectl("logs")} --tail=50"));
-
-    /// <summary>In a fix that a member has written, with its flags.</summary>
-    [GeneratedRegex(@"journalctl (-u |--unit=)etcd( -[^ `]+)*", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
-    private static partial Regex ReadsJournal();
 
     private sealed record Pod(string Name, string Namespace)
     {

@@ -19,11 +19,12 @@ public sealed class BatchTests
         Assert.Contains(plans, static plan => plan is { Archives: true, Encrypts: true, IsManaged: false });
         Assert.Contains(plans, static plan => plan is { Audits: true, Encrypts: true, Grows: true, PromotesLearners: false });
         Assert.Equal(Enum.GetValues<RebuildKind>(), plans.Select(static plan => plan.Rebuild).Distinct().Order());
-        Assert.All(plans, AssertNothingIsFound);
+        Assert.Contains("rejoined under a new id", plans.Select(AssertNothingIsFound).ToArray().SelectMany(static run => run.Reached));
     }
 
     [Fact(Explicit = true)]
-    public void FurtherSeeds_FindNothing() => Assert.All(Plans(Enumerable.Range(1, AllSeeds).Except(s_chosen)), AssertNothingIsFound);
+    public void FurtherSeeds_FindNothing() =>
+        Assert.All(Plans(Enumerable.Range(1, AllSeeds).Except(s_chosen)), static plan => AssertNothingIsFound(plan));
 
     private static RunPlan[] Plans(IEnumerable<int> seeds) =>
     [
@@ -31,9 +32,10 @@ public sealed class BatchTests
             RunPlan.For((ulong)seed, RunPlan.DefaultMembers, RunPlan.DefaultClients, RunPlan.DefaultLoad, PlantedBug.None)),
     ];
 
-    private static void AssertNothingIsFound(RunPlan plan)
+    private static RunResult AssertNothingIsFound(RunPlan plan)
     {
         RunResult result = ClusterRun.Run(plan);
         Assert.True(result.Findings.Count == 0, $"{plan.Command}\n{string.Join('\n', result.Findings)}");
+        return result;
     }
 }

@@ -4,6 +4,7 @@ using Etcd.Foundation.Files;
 using Etcd.Simulation.Clients;
 using Etcd.Simulation.Cluster;
 using Etcd.Simulation.Runs;
+using Etcd.Store.Backend;
 using Etcd.TestKit.Histories;
 
 namespace Etcd.Simulation.Checkers;
@@ -14,14 +15,14 @@ internal sealed class AuditChecker(Findings findings)
 {
     private const string Folder = "/audit";
 
-    private readonly List<(SimMember Machine, long Revision, string Key)> _puts = [];
+    private readonly List<(ulong MemberId, long Revision, string Key)> _puts = [];
 
     /// <summary>Small files, so that faults meet rotations.</summary>
     public static AuditOptions Options => new() { Path = $"{Folder}/audit.log", MaxBytes = 64 << 10 };
 
     public void Acknowledged(SimMember machine, KvRequest request, KvResponse response) => _puts.AddRange(
         (response.Succeeded ? request.Then : request.Else).Where(static step => step.Action == KvAction.Put)
-            .Select(step => (machine, response.Revision, step.Key)));
+            .Select(step => (machine.MemberId, response.Revision, step.Key)));
 
     /// <summary>After the calm. A member that was removed may never have started again to complete its log.</summary>
     public void Check(IEnumerable<SimMember> machines)
@@ -29,7 +30,7 @@ internal sealed class AuditChecker(Findings findings)
         foreach (SimMember machine in machines.Where(static machine => machine is { Running.Audit: not null, HasWrongData: false }))
         {
             AuditFile[] files = [.. machine.Disk.List(Folder).Select(name => new AuditFile(name, () => Read(machine.Disk, name)))];
-            var puts = _puts.Where(put => put.Machine == machine).Select(static put => (put.Revision, put.Key));
+            var puts = _puts.Where(put => put.MemberId == machine.MemberId).Select(static put => (put.Revision, put.Key));
             foreach (string problem in AuditJudge.Judge(files, puts))
                 findings.Add("audit", $"{machine.Name}: {problem}");
         }

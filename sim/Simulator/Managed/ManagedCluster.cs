@@ -134,6 +134,25 @@ internal sealed class ManagedCluster
         Handshakes.IsStrict = false;
     }
 
+    /// <summary>Wipes one of three voters, and kills it during its return. It must become a voter under a new id by itself.</summary>
+    public void CheckRejoin()
+    {
+        SimMember lost = _chance.Pick([.. Wanted]);
+        if (_world.Leader?.Running?.Cluster.Current is not { Members.Count: >= 3 } cluster || cluster.Members.Count != Wanted.Count())
+            return;
+        (ulong former, Scheduler scheduler) = (lost.MemberId, _world.Scheduler);
+        lost.Wipe();
+        lost.KillInDiskOperation(_chance.Below(150));
+        lost.Boot(s_pause);
+        scheduler.RunUntil(scheduler.Now + s_patience, () => IsBack() || _world.Findings.All.Count > 0);
+        lost.Heal();
+        if (!IsBack())
+            _world.Findings.Add("managed: no rejoin", $"{lost.Name} is not a voter again: {lost.BootFailure?.Message}");
+
+        bool IsBack() => lost.Running is { IsReady: true, Cluster.Current: var now } && now.IsRemoved(former)
+            && now.Voters.Count() == cluster.Members.Count;
+    }
+
     /// <summary>One CA for clients and peers, as <c>etcd adopt</c> takes it from kubeadm.</summary>
     private ClusterAuthority AdoptedAuthority()
     {

@@ -117,6 +117,8 @@ internal sealed class ClusterRun
             _world.Audit?.Check(_world.Members);
         if (!Failed())
             new LeadershipChecker(_world).Check();
+        if (!Failed() && (_plan.Rebuild == RebuildKind.None || _world.Former is not null))
+            _world.Managed?.CheckRejoin();
         return Result(undecided);
     }
 

@@ -9,6 +9,8 @@ namespace Etcd.Enrollment;
 /// <summary>A member with <c>--ca-dir</c> on a machine. It renews its certificates, and rejoins if it loses its log.</summary>
 internal sealed class ManagedDeployment(IFileSystem files, MemberOptions options, MemberPki pki, IRejoinCalls calls) : IDeployment
 {
+    private const int RoundsPerReminder = 10;
+
     private readonly Logger _log = pki.Log.For("enrollment");
 
     /// <summary>Keeps the endpoints in root's <c>etcdctl.env</c> current, which is always on the real disk.</summary>
@@ -20,10 +22,15 @@ internal sealed class ManagedDeployment(IFileSystem files, MemberOptions options
         return pki.StartRenewing(run, files, await start.PrepareAsync(rejoin?.Cause, run.Stopping));
     }
 
+    /// <remarks>A member that has moved waits here until its operator has told the cluster.</remarks>
     public async Task CheckIdentityAsync(MemberRun run, DataIdentity data)
     {
-        if ((await new IdentityCheck(run, data, pki.Clock).RunAsync()).Rejection is { } rejection)
-            throw run.End(RunEnd.Copy, rejection);
+        for (int round = 0; (await new IdentityCheck(run, data, pki.Clock).RunAsync()).Rejection is { } rejection; round++)
+        {
+            if (round % RoundsPerReminder == 0)
+                _log.Warn("this member stays out of its cluster", LogField.Error(rejection), ("fix", rejection.Cure));
+            await Task.Delay(IdentityCheck.RetryPause, pki.Clock, run.Stopping);
+        }
     }
 
     public void Attach(MemberRun run)

@@ -1,5 +1,4 @@
 using Etcd.Enrollment;
-using Etcd.Enrollment.Authority;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Health;
 using Etcd.Foundation.Logging;
@@ -21,8 +20,6 @@ internal sealed class PodDeployment(
     {
         Fix = "give the pods that flag",
     };
-
-    private static readonly TimeSpan s_identityPause = TimeSpan.FromSeconds(3);
 
     /// <summary>What the last check of the identity has found on a copied volume.</summary>
     private VolumeContent? _copied;
@@ -59,7 +56,7 @@ internal sealed class PodDeployment(
     /// <remarks>A copy waits here instead of exiting, because DNS or a <c>member update</c> can change the verdict.</remarks>
     public async Task CheckIdentityAsync(MemberRun run, DataIdentity data)
     {
-        for (var waiting = new WaitReport(set, clock, log); ; await Task.Delay(s_identityPause, clock, run.Stopping))
+        for (var waiting = new WaitReport(set, clock, log); ; await Task.Delay(IdentityCheck.RetryPause, clock, run.Stopping))
         {
             Task<ClusterRecord?> reading = set.TryReadRecordAsync(clock, run.Stopping);
             (DataOrigin origin, BootException? rejection) = await new IdentityCheck(run, data, clock).RunAsync();

@@ -68,6 +68,9 @@ public sealed record MemberOptions
     /// start.</summary>
     internal Func<DataIdentity, Task> CheckIdentityAsync { get; init; } = static _ => Task.CompletedTask;
 
+    /// <summary>The peer URL that the member has left for good, by its operator's word; empty for none.</summary>
+    public string MovedFrom { get; set; } = "";
+
     /// <summary>Make this member the only one of a new cluster that has its data.</summary>
     public bool ForceNewCluster { get; set; }
 

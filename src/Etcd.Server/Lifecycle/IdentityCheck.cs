@@ -9,6 +9,9 @@ namespace Etcd.Server.Lifecycle;
 /// original cluster.</summary>
 public sealed class IdentityCheck(MemberRun run, DataIdentity data, TimeProvider clock)
 {
+    /// <summary>The pause between the checks of a member that stays out.</summary>
+    public static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(3);
+
     private readonly PeerQuestions _peers = new(run.Surroundings.Peers.Calls, clock, Logger.None);
 
     /// <returns>The verdict, and why the member must stay out of its cluster; null if it need not.</returns>
@@ -21,10 +24,12 @@ public sealed class IdentityCheck(MemberRun run, DataIdentity data, TimeProvider
             responses[url] = list;
         // A former URL of this member may belong to another one today.
         string? running = current.FirstOrDefault(url => responses.TryGetValue(url, out PeerMembers? list) && OwnUrlsIn(list).Contains(url));
-        string[] listed = [.. current.Union(data.OwnUrls)];
+        // The newest comes first.
+        string[] listed = [.. current.Union(data.OwnUrls.Reverse())];
         DataOrigin origin = IdentityRule.Decide(new IdentityFacts
         {
-            IsListedHere = IdentityRule.IsListedAt(listed, run.Options.PeerUrls) || (running is null && await LeadsHereAsync(listed)),
+            IsListedHere = IdentityRule.IsListedAt(listed, run.Options.PeerUrls)
+                || (running is null && (listed[0] == run.Options.MovedFrom || await LeadsHereAsync(listed))),
             HasPeers = data.OtherUrls.Count > 0,
             RunsElsewhere = running is not null,
         });
@@ -54,7 +59,7 @@ public sealed class IdentityCheck(MemberRun run, DataIdentity data, TimeProvider
             ? new($"this data is a copy: member {data.MemberId:x} of cluster {data.ClusterId:x} is running at {running}", separate)
             : new(
                 $"this data was copied or moved: cluster {data.ClusterId:x} has member {data.MemberId:x} at {listed}, not at {own}",
-                $"{separate}. If the address has changed by mistake, take that back. If only this member has moved, run on another "
-                    + $"member: etcdctl member update {data.MemberId:x} --peer-urls={own}");
+                $"if only this member has moved, run `etcdctl member update {data.MemberId:x} --peer-urls={own}` against the others; "
+                    + $"if they lack a quorum, first start it with --moved-from={listed}. Otherwise, {separate}");
     }
 }

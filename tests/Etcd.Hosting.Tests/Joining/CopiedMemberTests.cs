@@ -1,0 +1,58 @@
+using Etcd.Client;
+using Etcd.Hosting.Listening;
+using Etcd.TestKit;
+
+namespace Etcd.Hosting.Tests.Joining;
+
+/// <summary>A managed member that starts at another place than its cluster expects.</summary>
+public sealed class CopiedMemberTests
+{
+    [Fact]
+    public async Task Member_AtAnotherAddress_StaysOutUntilItsClusterKnowsThatAddress()
+    {
+        await using ManagedCluster cluster = await ManagedCluster.StartNewAsync();
+        await cluster.AddAsync("b");
+        await cluster.StopAsync("b");
+        RealTool.Run("/bin/cp", ["-a", cluster.PathOf("b"), cluster.PathOf("moved")]).Succeeded();
+        (var old, var moved) = (cluster.PortsOf("b"), cluster.PortsOf("moved"));
+        string url = $"https://127.0.0.1:{moved.Peer}";
+        Edit(cluster, "moved", (cluster.PathOf("b"), cluster.PathOf("moved")), ($":{old.Client}", $":{moved.Client}"));
+        Edit(cluster, "moved", ($":{old.Peer}", $":{moved.Peer}"));
+        ulong id = (await cluster.MembersAsync())[1].ID;
+        using EtcdClient root = cluster.RootOf("a");
+
+        Task start = cluster.StartAsync("moved");
+        await cluster.UntilLoggedAsync($"run `etcdctl member update {id:x} --peer-urls={url}`");
+        Assert.False(start.IsCompleted);
+        await root.Cluster.UpdateAsync(id, [url]);
+        await start;
+
+        // The old machine returns, and neither its data nor its settings know of the move.
+        using var stop = new CancellationTokenSource();
+        start = cluster.StartAsync("b", stop.Token);
+        await cluster.UntilLoggedAsync($"is running at {url}");
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => start);
+
+        // The operator's word takes the place of the cluster's.
+        await cluster.StopAsync("moved");
+        Edit(cluster, "moved", ($":{moved.Peer}", $":{cluster.PortsOf("third").Peer}"));
+        cluster.Adjust += options => options.Member.MovedFrom = url;
+        await cluster.StartAsync("moved").WaitAsync(TimeSpan.FromMinutes(1));
+    }
+
+    [Theory]
+    [InlineData("https://localhost:2380", "https://0.0.0.0:2380", true)]
+    [InlineData("https://localhost:2380", "https://127.0.0.1:2380", true)]
+    [InlineData("https://127.0.0.1:2380", "https://127.0.0.2:2380", false)]
+    [InlineData("https://127.0.0.1:2380", "https://0.0.0.0:2381", false)]
+    public async Task ListedUrl_ThatIsNotAdvertised_CountsIfItLeadsToTheListener(string listed, string listener, bool leadsThere) =>
+        Assert.Equal(leadsThere, await ListenAddress.LeadsToAsync(listed, [new Uri(listener)], TestContext.Current.CancellationToken));
+
+    private static void Edit(ManagedCluster cluster, string folder, params (string Old, string New)[] changes)
+    {
+        string path = cluster.PathOf(folder, "etcd.yaml");
+        foreach ((string old, string replacement) in changes)
+            File.WriteAllText(path, File.ReadAllText(path).Replace(old, replacement, StringComparison.Ordinal));
+    }
+}

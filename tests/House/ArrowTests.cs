@@ -22,6 +22,23 @@ public sealed partial class ArrowTests
             Assert.DoesNotContain(room, Reachable(rooms, room));
     }
 
+    [Fact]
+    public void Layers_OfTheSolution_AreThoseOfTheDiagram_AndNoneUsesAHigherOne()
+    {
+        SortedDictionary<string, string[]> references = ProjectRooms();
+        string page = File.ReadAllText(Repository.Combine("docs/architecture.md"));
+        HashSet<string> usable = [];
+        foreach (XElement layer in XDocument.Load(Repository.Combine("Etcd.slnx")).Descendants("Folder")
+            .Where(static folder => folder.HasElements && folder.Attribute("Name")!.Value.StartsWith("/src/", StringComparison.Ordinal)))
+        {
+            string[] projects = [.. layer.Elements().Select(static one => Path.GetFileNameWithoutExtension(one.Attribute("Path")!.Value))];
+            usable.UnionWith(projects);
+            Assert.Empty(projects.SelectMany(project => references[project]).Except(usable));
+            Assert.Matches($"│ {string.Join("  ", projects.Select(static name => name["Etcd.".Length..]))} +│", page);
+        }
+        Assert.Empty(references.Keys.Except(usable));
+    }
+
     [Theory]
     [InlineData("Etcd.Raft")]
     [InlineData("Etcd.Bolt")]

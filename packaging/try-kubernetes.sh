@@ -1,14 +1,15 @@
 #!/usr/bin/env bash
 # try-kubernetes.sh [PACKAGES [TRIAL …]]: the chart and the image on a real Kubernetes node, as docs/kubernetes.md uses them. Needs root, and
 # what `./dev test --long Packaging` installs. The trials, which share one release (all by default):
-#   scale upgrade replace delete_pods lose_volumes delete_all enlarge reinstall recover restore own_secrets bitnami kubeadm
+#   scale upgrade copy replace delete_pods lose_volumes delete_all enlarge reinstall recover restore own_secrets bitnami kubeadm
 # DELETIONS=50 LOSSES=5 DRAIN_SECONDS=10
+# With EARLIER=PACKAGES, the release is installed from those packages, and upgraded under writes before the trials.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
 packages=$(realpath "${1:-out/packages}") peers=$PWD/.peers manifests=$PWD/packaging/kubernetes trials=("${@:2}")
 [ ${#trials[@]} -gt 0 ] ||
-  trials=(scale upgrade replace delete_pods lose_volumes delete_all enlarge reinstall recover restore own_secrets bitnami kubeadm)
+  trials=(scale upgrade copy replace delete_pods lose_volumes delete_all enlarge reinstall recover restore own_secrets bitnami kubeadm)
 source packaging/kubernetes-node.sh
 source packaging/try-bitnami.sh
 
@@ -16,6 +17,7 @@ if [ -z "${TRIAL_FOLDER:-}" ]; then
   work=$(mktemp -d) status=0
   chmod 755 "$work"
   env -i TRIAL_FOLDER="$work" PATH=/usr/sbin:/usr/bin:/sbin:/bin DELETIONS="${DELETIONS:-50}" LOSSES="${LOSSES:-5}" \
+    EARLIER="${EARLIER:+$(realpath "$EARLIER")}" \
     DRAIN_SECONDS="${DRAIN_SECONDS:-10}" unshare --net --mount --uts --ipc --pid --kill-child --mount-proc "$PWD/packaging/try-kubernetes.sh" \
     "$packages" "${trials[@]}" || status=$?
   # Control groups outlive the namespaces.
@@ -122,6 +124,7 @@ roll() {
   await has_voters 3
 }
 
+upgrade_release() { helm upgrade etcd "$chart" --reset-then-reuse-values >/dev/null; patience=400 await has_voters 3; }
 delete_some_pods() { for _ in $(seq "$DELETIONS"); do kubectl delete pod "etcd-$((RANDOM % 3))" >/dev/null; await has_voters 3; done; }
 
 # lose ORDINAL…
@@ -225,6 +228,48 @@ END
   await has_voters 3
 }
 
+# volume_of NAMESPACE ORDINAL
+volume_of() { kubectl --namespace "$1" get persistentvolumeclaim "data-etcd-$2" --output 'jsonpath={.spec.volumeName}' | sed 's|-|s/|'; }
+
+# As a backup tool does: the same values, and copies of the Secrets and of the volumes of running pods.
+copy_namespace() {
+  local ordinal
+  kubectl create namespace drill
+  helm get values etcd --output yaml >values.yaml
+  kubectl get secret key bucket etcd-cluster etcd-client-shop --output json |
+    jq '.items[].metadata |= {name, labels, annotations: (.annotations + {"meta.helm.sh/release-namespace": "drill"})}' |
+    kubectl --namespace drill create --filename -
+  for ordinal in 0 1 2; do
+    kubectl get persistentvolumeclaim "data-etcd-$ordinal" --output json | jq '.metadata |= {name} | del(.spec.volumeName)' |
+      kubectl --namespace drill create --filename -
+    await kubectl --namespace drill wait "persistentvolumeclaim/data-etcd-$ordinal" --for 'jsonpath={.status.phase}=Bound' --timeout 1s
+    await cp -a "$(volume_of etcd $ordinal)/." "$(volume_of drill $ordinal)"
+  done
+  helm install etcd "$chart" --namespace drill --values values.yaml
+} >/dev/null
+
+in_drill() { KUBECONFIG=$PWD/drill-kubeconfig "$@"; }
+cluster_id() { as_root endpoint status --write-out fields | grep -m 1 ClusterID; }
+
+run_drill() {
+  sed 's/"namespace": "etcd"/"namespace": "drill"/' kubeconfig >drill-kubeconfig
+  cp acknowledged acknowledged-before-copy
+  copy_namespace
+  await in_drill pod_says etcd-2 'this data is a copy'
+  in_drill upgrade_to --set separateCopy=true
+  in_drill kubectl delete pods --selector app=etcd >/dev/null
+  await in_drill has_voters 3
+  [ "$(in_drill cluster_id)" != "$(cluster_id)" ] || fail "the copy has the original's cluster id"
+  in_drill as_root get /shop/ --prefix --keys-only >copied-keys
+  if grep -qvxFf copied-keys acknowledged-before-copy; then fail "the copy lacks writes from before it was taken"; fi
+  in_drill as_root put /shop/drill x >/dev/null
+  [ -z "$(as_root get /shop/drill)" ] || fail "a write to the copy has reached the original"
+  await has_voters 3
+  if grep -rq 'the member stops' /var/log/pods/etcd_etcd-?_*; then fail "a member of the original has stopped"; fi
+}
+
+try_copy() { under_writes run_drill; kubectl delete namespace drill >/dev/null; }
+
 # The client keeps the files that it has.
 try_restore() {
   upgrade_to "${protection[@]}"
@@ -290,7 +335,7 @@ cd "$TRIAL_FOLDER"
 touch container-ids acknowledged
 trap keep_logs EXIT
 start_node
-for image in "$packages"/*-"$architecture".oci.tar; do ctr --namespace k8s.io images import "$image" >/dev/null; done
+for image in {"$packages","${EARLIER:-$packages}"}/*-"$architecture".oci.tar; do ctr --namespace k8s.io images import "$image" >/dev/null; done
 mkdir -p minio/backups
 serve minio env MINIO_ROOT_USER=backup MINIO_ROOT_PASSWORD=backup-secret MINIO_UPDATE=off MINIO_BROWSER=off \
   "$peers/minio-server/bin/minio" server minio --address "$node:9000"
@@ -298,12 +343,13 @@ key=$(openssl rand -hex 32) failed_requests=0 began=$SECONDS
 
 say install
 create_namespace
-install_release
+chart=$(ls "${EARLIER:-$packages}"/etcd-*.tgz) install_release
 await has_voters 3
 helm test etcd --timeout 2m >/dev/null
 await fetch_client_files
 await shop put /shop/first x
 echo /shop/first >acknowledged
+if [ -n "$EARLIER" ]; then under_writes upgrade_release; check_writes; fi
 await as_root doctor
 if upgrade_to --set tls.mode=secrets 2>mode.log || ! grep -q 'keep tls.mode' mode.log; then fail "a change of tls.mode is not rejected"; fi
 # The namespace's restricted profile only warns of a job whose pods it would reject.

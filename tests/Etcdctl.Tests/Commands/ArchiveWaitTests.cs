@@ -1,6 +1,5 @@
 using System.Text;
 using Etcd.Cli;
-using Etcd.Cli.Text;
 using Etcd.Client;
 using Etcd.Client.Tests.Fakes;
 using Etcd.Grpc;

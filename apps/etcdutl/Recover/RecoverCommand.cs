@@ -14,7 +14,7 @@ namespace Etcdutl.Recover;
 /// <summary><c>recover</c> (docs/adr/0056-autopilot-and-recover.md).</summary>
 internal static class RecoverCommand
 {
-    private const string Yes = "yes", Summary = "summary";
+    private const string Yes = "yes", Summary = "summary", Copy = "copy";
 
     /// <summary>The chart's job sets it to NAMESPACE/SECRET, and the job for Bitnami's charts to "none".</summary>
     private const string RecordVariable = "STATEFULSET_RECORD";
@@ -42,6 +42,7 @@ internal static class RecoverCommand
         .. SurvivorSet.SettingsFlags(),
         .. RecoveryArchive.Flags(),
         Flag.Bool(Summary, value: false, "Only print one word that describes the survivor, for `recover` on another machine"),
+        Flag.Bool(Copy, value: false, "The data is a copy of a cluster that still exists: neither read its archive nor write to it"),
         Flag.Bool(Yes, value: false, "Do not ask"),
         Flag.Number(RestoreFlags.Bump, RestorePoint.UsualBump, "Raise the revision by at least this much"),
     ]);
@@ -70,7 +71,8 @@ internal static class RecoverCommand
         StoredMember self = ChooseSelf(survivors, source, target);
         string among = all.Any(static each => each.IsDamaged) ? " of those with a sound database" : "";
         output.WriteLine($"{RecoveryText.Printable(chosen.Title)} has the freshest log{among}.");
-        using IObjectStore? archive = RecoveryArchive.Open(invocation, survivors, source);
+        bool isCopy = invocation.Flags.IsOn(Copy);
+        using IObjectStore? archive = isCopy ? null : RecoveryArchive.Open(invocation, survivors, source);
         var from = new SurvivorSource(source)
         {
             HighestRevision = all.Max(static each => each.Revision),
@@ -80,9 +82,14 @@ internal static class RecoverCommand
         await PreviewAsync(invocation, from, all);
         await ConfirmAsync(invocation, $"Make it a new cluster of one member, {RecoveryText.Printable(self.Name)}, in {target.Data}?");
 
-        var request = new RestoreJobRequest(from, target.Data, NewMembers.Alone(self)) { WalDirectory = target.Wal, Bump = bump };
+        var request = new RestoreJobRequest(from, target.Data, NewMembers.Alone(self))
+        {
+            WalDirectory = target.Wal,
+            Bump = bump,
+            IsCopy = isCopy,
+        };
         RestoreReport report = await ReplaceAsync(invocation, survivors, chosen, request);
-        StoredMember[] others = [.. report.Data.Content.Members.Where(member => member.Id != self.Id)];
+        StoredMember[] others = isCopy ? [] : [.. report.Data.Content.Members.Where(member => member.Id != self.Id)];
         IEnumerable<string> steps = invocation.Terminal.Environment.GetValueOrDefault(RecordVariable)?.Split('/') switch
         {
             [var space, var secret] => RecoveryText.NextStepsOfPod(new RecordSecret(space, secret), report.ClusterId),
@@ -100,7 +107,9 @@ internal static class RecoverCommand
         ArchiveComparison? archive = await ArchiveComparison.MakeAsync(source, Invocation.Files, invocation.Interrupted);
         foreach (string line in RecoveryText.Consequences(source.Directory, all, archive, new LocalTime(invocation.Terminal)))
             progress.Print(line);
-        if (invocation.Flags.IsOn(RecoveryArchive.Ignore))
+        if (invocation.Flags.IsOn(Copy))
+            progress.Print("  archive    stays the original's: give the copy another --archive-url, or none");
+        else if (invocation.Flags.IsOn(RecoveryArchive.Ignore))
             progress.Print("  archive    not compared: writes that only the archive has are lost");
         else if (archive is null && ArchiveComparison.ClaimOf(source.Directory, Invocation.Files)?.Timeline is not null)
             progress.Print("  archive    not compared: if these directories are older copies, add --archive-url to get the later writes");

@@ -54,6 +54,15 @@ public sealed class RecoverArchiveTests(StaleSurvivor lost) : IDisposable
     }
 
     [Fact]
+    public async Task Recover_ACopy_NeitherReadsTheArchiveNorClaimsIt()
+    {
+        await RecoverAsync("stays the original's", "--copy", "--archive-url", lost.Url);
+
+        Assert.False(await HasLateKeyAsync());
+        Assert.False(File.Exists(Path.Combine(Data, "member", Claim.FileName)));
+    }
+
+    [Fact]
     public async Task Recover_TheArchiveCannotBeUsed_StopsUntilItIsIgnored()
     {
         string damaged = StaleSurvivor.Copy(lost.Archive, _folder.Combine("damaged"));

@@ -20,7 +20,7 @@ internal static class DataDirectory
         CheckAccess(files, options);
         if (!files.DirectoryExists(options.DataDirectory))
             return;
-        CheckLayout(files, options.DataDirectory, log);
+        CheckLayout(files, options, log);
         foreach (string folder in new[] { options.DataDirectory, options.MemberDirectory, options.SnapDirectory }.Where(files.DirectoryExists))
             WarnIfOpen(files, folder, log);
     }
@@ -145,16 +145,21 @@ internal static class DataDirectory
             files.SyncDirectory(parent);
     }
 
-    private static void CheckLayout(IFileSystem files, string dataDirectory, Logger log)
+    private static void CheckLayout(IFileSystem files, MemberOptions options, Logger log)
     {
+        string dataDirectory = options.DataDirectory;
         IReadOnlyList<string> names = files.List(dataDirectory);
         foreach (string name in names.Where(IsUnexpected))
             log.Warn("found invalid file under data directory", ("filename", name), ("data-dir", dataDirectory));
         // Without its folder the member would begin again, empty.
-        if (names.Contains(MemberLayout.RestoreDraft) && !names.Contains(MemberLayout.Member)
-            && names.Any(static name => name.StartsWith(MemberLayout.MemberBeforeRestorePrefix, StringComparison.Ordinal)))
+        if (names.Contains(MemberLayout.RestoreDraft) && !names.Contains(MemberLayout.Member))
         {
-            throw new BootException($"a restore into {dataDirectory} was interrupted", "run the same `etcdutl restore` again");
+            string interrupted = $"a restore into {dataDirectory} was interrupted";
+            if (names.Any(static name => name.StartsWith(MemberLayout.MemberBeforeRestorePrefix, StringComparison.Ordinal)))
+                throw new BootException(interrupted, "run the same `etcdutl restore` again");
+            string draft = Path.Combine(dataDirectory, MemberLayout.RestoreDraft);
+            if (!options.JoinExisting)
+                throw new BootException(interrupted, $"repeat the restore; or, to begin an empty cluster, delete {draft} or its volume");
         }
         if (names.Contains(MemberLayout.Member) && names.Contains(MemberLayout.Proxy))
         {

@@ -50,6 +50,8 @@ restore:
 
 # After most volumes are lost: the pod whose volume becomes a new cluster, such as etcd-2. All pods are stopped while it is set.
 recover: ""
+# Flags that its `etcdutl recover` asks for, such as --ignore-archive. Delete the job before you change them.
+recoverFlags: []
 
 # Makes pods on copied or moved volumes, as in a copied namespace, a cluster of their own. It changes nothing in the original.
 separateCopy: false

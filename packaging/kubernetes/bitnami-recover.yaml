@@ -1,5 +1,6 @@
 # Under Bitnami's charts, after a lost quorum: makes a new cluster of one pod's volume (docs/kubernetes.md#most-volumes-are-lost).
 # Put in the name of that pod and of your image. It fails, and is started again, until that pod has stopped.
+# If the pods have an archive or an encryption key, give this job the same variables and volumes.
 apiVersion: batch/v1
 kind: Job
 metadata: {name: etcd-recover}

@@ -17,7 +17,7 @@ public sealed partial class ChartTests(Packages packages) : IClassFixture<Packag
 
     [Theory]
     [InlineData("replicas=3")]
-    [InlineData("replicas=0,recover=etcd-0")]
+    [InlineData("replicas=0,recover=etcd-0,separateCopy=true")]
     [InlineData("restore.from=s3://backups/etcd,restore.rev=6000000177,restore.timeline=2")]
     [InlineData("flags.client-cert-auth=true,flags.enable-v2=false,flags.listen-metrics-urls=http://[::]:2381,flags.name=null")]
     [InlineData("flags.wal-dir=,extraEnv[0].name=ETCD_DATA_DIR,extraEnv[0].value=/data")]
@@ -91,6 +91,17 @@ public sealed partial class ChartTests(Packages packages) : IClassFixture<Packag
         Assert.Contains("whenScaled: Retain", Render("recover=etcd-0").Succeeded().Output, StringComparison.Ordinal);
         string guide = File.ReadAllText(Path.Combine(Packages.Sources, "..", "docs", "kubernetes.md"));
         Assert.DoesNotMatch("(--replicas|replicaCount)[ =]0", guide);
+    }
+
+    [Fact]
+    public void Recovery_GetsTheArchiveAndTheKeyOfThePods()
+    {
+        string job = Render(
+            "recover=etcd-0,archive.url=s3://b/etcd,archive.secret=bucket,flags.encryption-key=file:/k,recoverFlags={--timeline=2}",
+            "--show-only=templates/recover.yaml").Succeeded().Output;
+        Assert.All(
+            ["--archive-url=s3://b/etcd", "--encryption-key=file:/k", "--timeline=2", "{name: \"bucket\"}", "serviceAccountName: etcd"],
+            text => Assert.Contains(text, job, StringComparison.Ordinal));
     }
 
     [Fact]

@@ -12,8 +12,13 @@ metadata:
 spec:
   backoffLimit: 2147483647
   template:
+    {{- with .Values.podAnnotations }}
+    metadata: {annotations: {{ toJson . }}}
+    {{- end }}
     spec:
       restartPolicy: OnFailure
+      # The bucket or the key may be granted to this account.
+      serviceAccountName: {{ $name }}
       automountServiceAccountToken: false
       {{- include "etcd.pod" . | nindent 6 }}
       containers:
@@ -25,6 +30,18 @@ spec:
             - --data-dir=/var/lib/etcd/data
             - --name={{ .Values.recover }}
             - --initial-advertise-peer-urls=https://{{ .Values.recover }}.{{ include "etcd.peersDomain" . }}:2380
+            {{- $shared := pick .Values.flags "archive-url" "encryption-key" "wal-dir" }}
+            {{- range $flag, $value := merge $shared (dict "archive-url" .Values.archive.url) }}
+            {{- if $value }}
+            - {{ include "etcd.flag" (list $flag $value) }}
+            {{- end }}
+            {{- end }}
+            {{- range .Values.recoverFlags }}
+            - {{ quote . }}
+            {{- end }}
+          {{- with .Values.archive.secret }}
+          envFrom: [{secretRef: {name: {{ quote . }}}}]
+          {{- end }}
           env:
             - {name: STATEFULSET_RECORD, value: "{{ .Release.Namespace }}/{{ $name }}-cluster"}
             {{- include "etcd.dataEnv" . | nindent 12 }}

@@ -28,7 +28,8 @@ internal static class WayBack
         output.WriteLine($"{options.Name} goes back to the files of its TLS flags. Nothing renews them, and they end on {end:yyyy-MM-dd}.");
         output.WriteLine("It accepts every certificate of its CA again, also those of removed members and clients.");
         output.WriteLine(run.Flags.IsOn("yes")
-            ? $"{member.Remove(s_settings)}\n{options.ManagedDir} stays, with the CA's key and root's; delete what the flags do not name."
+            ? $"{member.Remove(s_settings)}\n{options.ManagedDir} stays, with the CA's key and root's key. "
+                + "Delete the files there that the member's flags no longer refer to."
             : "Nothing was changed. To go back, repeat the command with --yes.");
     }
 

@@ -25,7 +25,8 @@ run_tests() {
   work=$(mktemp -d)
   projects=$(cut -d' ' -f1 <<<"$selected" | uniq)
   # No test runs long enough to gain from profile-guided compilation, which costs a quarter of their processor time.
-  export DOTNET_TieredPGO=0 ETCD_TEST_SIZE=$size
+  # Write protection of compiled code costs up to a tenth more.
+  export DOTNET_TieredPGO=0 DOTNET_EnableWriteXorExecute=0 ETCD_TEST_SIZE=$size
   for project in $projects_that_mostly_wait $projects_that_start_first $projects; do
     if ! grep -qxF "$project" <<<"$projects"; then continue; fi
     if [[ $projects_that_run_alone == *" $project "* ]]; then alone+=" $project"

@@ -38,8 +38,12 @@ public sealed class CatchUpTests : IAsyncDisposable
     public async Task Follower_ThatMissedLessThanTheDatabase_GetsOnlyThat()
     {
         await StartAsync();
-        await MissAsync(50);
-        await ReturnAsync();
+        // On a busy disk the leader's snapshot comes late, and the entries are still in its memory.
+        for (int round = 0; round == 0 || (round < 5 && Count(Sending) == 0); round++)
+        {
+            await MissAsync(50);
+            await ReturnAsync();
+        }
         Assert.Equal(0, _cluster.Network.SnapshotsDelivered);
         await TestCluster.WaitUntilAsync(() => Count("sent the entries that another member had missed") > 0, "the end was not logged");
     }

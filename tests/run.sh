@@ -4,7 +4,7 @@
 projects_that_run_alone=" Crash Interop Year "
 
 # These need a calm machine too, but leave most of it idle. They run beside each other.
-projects_that_run_together=" Consumers Documents "
+projects_that_run_together=" Consumers Setup Documents "
 
 # These wait for timeouts, and use a third to a half of a core. One more worker runs them beside the others.
 projects_that_mostly_wait=" Etcd.Server.Tests Etcd.Grpc.Server.Tests Etcd.Archive.Stores.Tests Etcd.Client.Extensions.Tests "
@@ -13,7 +13,7 @@ projects_that_mostly_wait+="Etcd.Client.Tests Etcd.Peer.Tests "
 # The longest come first, so that no worker is left alone with one at the end. Those of the first line need no published server: they run
 # while it is published.
 projects_that_start_first="DotnetSamples Sim.Tests Cfssl.Tests Etcd.Store.Tests Etcd.Tls.Tests Etcd.Api.Tests Etcd.Bolt.Tests Etcd.Wal.Tests"
-projects_that_start_first+=" Etcd.Console.Tests Etcdctl.Tests Twin Packaging Setup Etcd.Hosting.Tests Etcdutl.Tests"
+projects_that_start_first+=" Etcd.Hosting.Tests Etcdctl.Tests Etcd.Console.Tests Packaging Twin Etcdutl.Tests"
 
 # These listen on wildcard addresses or run other makers' servers, so they get a network namespace that has only loopback.
 projects_with_a_private_network=" Twin Etcd.Archive.Stores.Tests Etcd.Encryption.Sources.Tests Etcd.Hosting.Tests Setup Year Consumers "
@@ -43,6 +43,7 @@ run_tests() {
   if [ "${TEST_JOBS:-2}" -gt 1 ]; then run_each "$waiting" & fi
   wait
   for ((worker = 0; worker < ${TEST_JOBS:-2}; worker++)); do run_each "$together" & done
+  if [ "${TEST_JOBS:-2}" -gt 1 ]; then run_each "$together" & fi
   wait
   run_each "$alone" &
   wait

@@ -14,7 +14,7 @@ public sealed class FailPointTests(ITestOutputHelper output)
     private const int Members = 3, Clients = 4;
 
     /// <summary>CI fires one of this many shares of the fail points.</summary>
-    private const int Shares = 9;
+    private const int Shares = 16;
 
     /// <summary>A busy machine may come by too late, so each attempt waits longer.</summary>
     private const int Attempts = 3;

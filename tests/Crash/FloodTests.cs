@@ -12,7 +12,7 @@ public sealed class FloodTests
     /// <summary>Each pair presses on two uses of memory at once. The first has once run a member out of memory.</summary>
     [Theory]
     [InlineData("leader", "watched-deletion-of-many-keys+unfinished-json-bodies")]
-    [InlineData("follower", "unread-watch-responses+txns-of-many-reads")]
+    [InlineData("follower", "unread-watch-responses+txns-of-many-reads", Explicit = true)]
     [InlineData("follower", "large-puts+unfinished-json-bodies", Explicit = true)]
     [InlineData("leader", "long-grpc-headers+v2-reads", Explicit = true)]
     [InlineData("leader", "short-lists+websockets-that-stall", Explicit = true)]

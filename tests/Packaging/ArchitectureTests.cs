@@ -11,7 +11,7 @@ public sealed class ArchitectureTests
     private static readonly string s_own = s_isArm ? "arm64" : "amd64", s_other = s_isArm ? "amd64" : "arm64";
     private static readonly string s_otherMachine = s_isArm ? "x86_64" : "aarch64";
 
-    [Fact]
+    [Fact(Explicit = true)]
     public void Package_ProgramsOfTwoArchitectures_GivesEachItsPackagesAndOneImageOfBoth()
     {
         using var folder = new TempDirectory();

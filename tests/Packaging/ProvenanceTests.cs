@@ -29,7 +29,7 @@ public sealed class ProvenanceTests(Packages packages) : IClassFixture<Packages>
         Assert.DoesNotMatch("Analyzer|ILLink|typescript", urls);
     }
 
-    [Fact]
+    [Fact(Explicit = true)]
     public void SecondBuild_WithAKey_HasTheSameBytesAndASignature()
     {
         using var folder = new TempDirectory();

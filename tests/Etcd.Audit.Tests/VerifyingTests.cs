@@ -103,6 +103,15 @@ public sealed class VerifyingTests
     }
 
     [Fact]
+    public void GoldenLog_WithAnOrderlyStopAfterACrash_HasOneCrash()
+    {
+        string[] lines = File.ReadAllLines(Path.Combine(AppContext.BaseDirectory, "Golden/v1/stopping.log"));
+        Verification verified = ChainVerifier.Verify([Bench.FileOf(lines)], [], []);
+        Assert.Empty(verified.Problems);
+        Assert.Contains("had crashed", Assert.Single(verified.Notes), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void FormatPage_ListsEveryVerb()
     {
         string page = File.ReadAllText(Path.Combine(Golden.Root, "../../docs/formats/audit.md"));

@@ -25,7 +25,7 @@ internal sealed class ManagedDeployment(IFileSystem files, MemberOptions options
     /// <remarks>A member that has moved waits here until its operator has told the cluster.</remarks>
     public async Task CheckIdentityAsync(MemberRun run, DataIdentity data)
     {
-        for (int round = 0; (await new IdentityCheck(run, data, pki.Clock).RunAsync()).Rejection is { } rejection; round++)
+        for (int round = 0; (await new IdentityCheck(run, data, files, pki.Clock).RunAsync()).Rejection is { } rejection; round++)
         {
             if (round % RoundsPerReminder == 0)
                 _log.Warn("this member stays out of its cluster", LogField.Error(rejection), ("fix", rejection.Cure));

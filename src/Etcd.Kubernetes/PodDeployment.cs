@@ -59,7 +59,7 @@ internal sealed class PodDeployment(
         for (var waiting = new WaitReport(set, clock, log); ; await Task.Delay(IdentityCheck.RetryPause, clock, run.Stopping))
         {
             Task<ClusterRecord?> reading = set.TryReadRecordAsync(clock, run.Stopping);
-            (DataOrigin origin, BootException? rejection) = await new IdentityCheck(run, data, clock).RunAsync();
+            (DataOrigin origin, BootException? rejection) = await new IdentityCheck(run, data, files, clock).RunAsync();
             ClusterRecord? record = await reading;
             if (origin == DataOrigin.Copy && SeparatesCopy)
             {

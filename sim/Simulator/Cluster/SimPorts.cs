@@ -37,7 +37,7 @@ internal sealed class SimPorts(MemberRun run, PeerPort port, PeerLine line, SimO
         return Task.FromResult(new MemberSurroundings(Complete(setup), new PeerLinks(port, line), observer));
     }
 
-    public Task<bool> LeadsToPeerPortAsync(string url) => Task.FromResult(run.Options.PeerUrls.Contains(url));
+    public Task<bool> LeadsToPeerPortAsync(string url) => Task.FromResult(port.IsAt(url));
 
     public Task OpenPeerPortAsync()
     {

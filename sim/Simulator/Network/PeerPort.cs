@@ -19,6 +19,8 @@ internal sealed class PeerPort(VirtualNetwork network, SimMember self, SimProces
     /// <summary>Appends to this member get lost until then.</summary>
     public TimeSpan LosesAppendsUntil { get; set; }
 
+    public bool IsAt(string url) => network.At(url) == self;
+
     public void Start(IPeerMember member) => Front = member;
 
     public void Send(Message message)

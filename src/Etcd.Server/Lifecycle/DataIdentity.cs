@@ -9,10 +9,10 @@ namespace Etcd.Server.Lifecycle;
 /// <summary>What a data directory says about its member and its cluster. It is valid during the check of its identity.</summary>
 public sealed class DataIdentity
 {
-    private readonly Lazy<Dictionary<ulong, string[]>> _peerUrls;
+    private readonly Lazy<StoredMember[]> _history;
 
     private DataIdentity(IEnumerable<StoredMember> members, Func<IEnumerable<Entry>> readLog) =>
-        _peerUrls = new(() => CollectPeerUrls(members, readLog()));
+        _history = new(() => CollectHistory(members, readLog()));
 
     public ulong MemberId { get; private init; }
 
@@ -24,12 +24,20 @@ public sealed class DataIdentity
     /// <summary>The last entry of the log.</summary>
     public (ulong Term, ulong Index) LogEnd { get; private init; }
 
-    /// <summary>The peer URLs at which the data lists this member.</summary>
-    public IReadOnlyList<string> OwnUrls => _peerUrls.Value.GetValueOrDefault(MemberId, []);
+    /// <summary>The newest peer URLs at which the data lists this member.</summary>
+    public IReadOnlyList<string> OwnUrls => Own.FirstOrDefault()?.PeerUrls ?? [];
+
+    /// <summary>Those and the earlier ones, because the log does not show whether a change of URLs was rejected.</summary>
+    public IEnumerable<string> AllOwnUrls => Own.SelectMany(static entry => entry.PeerUrls);
+
+    /// <summary>The client URLs that this member published at its last start.</summary>
+    public IReadOnlyList<string> ClientUrls => Own.LastOrDefault()?.ClientUrls ?? [];
 
     /// <summary>The peer URLs of the other members.</summary>
     public IReadOnlyList<string> OtherUrls =>
-        [.. _peerUrls.Value.Where(member => member.Key != MemberId).SelectMany(static member => member.Value)];
+        [.. _history.Value.Where(one => one.Id != MemberId).DistinctBy(static entry => entry.Id).SelectMany(static one => one.PeerUrls)];
+
+    private IEnumerable<StoredMember> Own => _history.Value.Where(entry => entry.Id == MemberId);
 
     internal static DataIdentity Of(BootedMember loaded)
     {
@@ -57,24 +65,19 @@ public sealed class DataIdentity
         LogEnd = log.Contents.Entries is [.., var last] ? (last.Term, last.Index) : (log.Start.Term, log.Start.Index),
     };
 
-    /// <summary>Adds the log's changes to the member list, which may lag. A change of URLs may have been rejected, so the old ones
-    /// stay.</summary>
-    private static Dictionary<ulong, string[]> CollectPeerUrls(IEnumerable<StoredMember> members, IEnumerable<Entry> log)
+    /// <summary>Lists each version of each member's entry, newest first. The stored member list may lag behind the log.</summary>
+    private static StoredMember[] CollectHistory(IEnumerable<StoredMember> members, IEnumerable<Entry> log)
     {
-        Dictionary<ulong, string[]> urls = members.ToDictionary(static member => member.Id, static member => member.PeerUrls.ToArray());
+        List<StoredMember> history = [.. members];
         foreach (Entry entry in log.Where(static entry => entry.Type == EntryType.ConfChange))
         {
             ConfChange change = ConfChangeCodec.Read(entry.Data);
             if (change.Type == ConfChangeType.RemoveNode)
-            {
-                urls.Remove(change.NodeId);
-            }
+                history.RemoveAll(member => member.Id == change.NodeId);
             else if (!change.Context.IsEmpty)
-            {
-                StoredMember changed = MemberJson.Decode(change.Context.Span, new StoredMember(change.NodeId));
-                urls[change.NodeId] = [.. urls.GetValueOrDefault(change.NodeId, []).Union(changed.PeerUrls)];
-            }
+                history.Add(MemberJson.Decode(change.Context.Span, new StoredMember(change.NodeId)));
         }
-        return urls;
+        // A promotion names no URL.
+        return [.. history.Where(static member => member.PeerUrls.Count > 0).Reverse()];
     }
 }

@@ -1,3 +1,4 @@
+using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Threading;
 using Etcd.Server.Boot;
@@ -7,41 +8,62 @@ namespace Etcd.Server.Lifecycle;
 
 /// <summary>Collects the facts for <see cref="IdentityRule"/> at a start. It only reads member lists, which changes nothing in the
 /// original cluster.</summary>
-public sealed class IdentityCheck(MemberRun run, DataIdentity data, TimeProvider clock)
+public sealed class IdentityCheck(MemberRun run, DataIdentity data, IFileSystem files, TimeProvider clock)
 {
     /// <summary>The pause between the checks of a member that stays out.</summary>
     public static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(3);
 
     private readonly PeerQuestions _peers = new(run.Surroundings.Peers.Calls, clock, Logger.None);
+    private readonly DuplicateMark _mark = new(files, run.Options);
+
+    /// <summary>The member has published a client URL with the host that it advertises to peers. The listed host is then another name of
+    /// this machine, also while DNS is down.</summary>
+    private bool HasServedHere =>
+        data.ClientUrls.Intersect(run.Options.ClientUrls).Select(HostOf).Intersect(run.Options.PeerUrls.Select(HostOf)).Any();
 
     /// <returns>The verdict, and why the member must stay out of its cluster; null if it need not.</returns>
     public async Task<(DataOrigin Origin, BootException? Rejection)> RunAsync()
     {
+        if (data.OtherUrls.Count == 0)
+            return (IdentityRule.Decide(new IdentityFacts { IsListedHere = IsAdvertised(data.OwnUrls), HasPeers = false }), null);
+        string? seenAt = _mark.Read();
+        (string[] current, string? running) = await AskClusterAsync();
+        seenAt = running ?? (seenAt is null || await IsOwnAsync([seenAt]) ? null : seenAt);
+        // The newest comes first.
+        string[] listed = [.. current.Union(data.AllOwnUrls)];
+        DataOrigin origin = IdentityRule.Decide(new IdentityFacts
+        {
+            IsListedHere = IsAdvertised(listed) || (seenAt is null && (HasServedHere || await IsOwnAsync(listed))),
+            HasPeers = true,
+            RunsElsewhere = seenAt is not null,
+        });
+        await ThreadRules.MoveToPool();
+        _mark.Write(origin == DataOrigin.Duplicate ? seenAt : null);
+        return (origin, origin is DataOrigin.Copy or DataOrigin.Duplicate ? Describe(origin, listed, seenAt, running is not null) : null);
+    }
+
+    private static string HostOf(string url) => Uri.TryCreate(url, UriKind.Absolute, out Uri? parsed) ? parsed.Host : url;
+
+    private bool IsAdvertised(IReadOnlyList<string> listed) => IdentityRule.IsListedAt(listed, run.Options.PeerUrls);
+
+    /// <summary>Whether the operator says that the member has left the first URL, or one of the URLs leads to this process.</summary>
+    private async Task<bool> IsOwnAsync(string[] urls) =>
+        urls[0] == run.Options.MovedFrom || (await Task.WhenAll(urls.Select(run.Ports.LeadsToPeerPortAsync))).Contains(true);
+
+    /// <returns>The peer URLs that running members have for this one, and the URL at which another process runs under its id.</returns>
+    private async Task<(string[] Current, string? Running)> AskClusterAsync()
+    {
         // This process's own peer port is still closed, so a response there comes from another process.
-        Dictionary<string, PeerMembers> responses = await AskAsync(data.OtherUrls.Count > 0 ? data.OwnUrls.Union(data.OtherUrls) : []);
+        Dictionary<string, PeerMembers> responses = await AskAsync(data.OwnUrls.Union(data.OtherUrls));
         string[] current = [.. responses.Values.SelectMany(OwnUrlsIn).Distinct()];
         foreach ((string url, PeerMembers list) in await AskAsync(current.Except(data.OwnUrls)))
             responses[url] = list;
-        // A former URL of this member may belong to another one today.
-        string? running = current.FirstOrDefault(url => responses.TryGetValue(url, out PeerMembers? list) && OwnUrlsIn(list).Contains(url));
-        // The newest comes first.
-        string[] listed = [.. current.Union(data.OwnUrls.Reverse())];
-        DataOrigin origin = IdentityRule.Decide(new IdentityFacts
-        {
-            IsListedHere = IdentityRule.IsListedAt(listed, run.Options.PeerUrls)
-                || (running is null && (listed[0] == run.Options.MovedFrom || await LeadsHereAsync(listed))),
-            HasPeers = data.OtherUrls.Count > 0,
-            RunsElsewhere = running is not null,
-        });
-        await ThreadRules.MoveToPool(); // The start goes on to read files.
-        return (origin, origin is DataOrigin.Copy or DataOrigin.Duplicate ? Describe(origin, listed[0], running) : null);
+        // A former URL of this member may belong to another member today.
+        return (current, current.FirstOrDefault(url => responses.TryGetValue(url, out PeerMembers? list) && OwnUrlsIn(list).Contains(url)));
     }
 
     private IEnumerable<string> OwnUrlsIn(PeerMembers list) =>
         list.Members.Where(member => member.Id == data.MemberId).SelectMany(static member => member.PeerUrls);
-
-    private async Task<bool> LeadsHereAsync(string[] urls) =>
-        data.OtherUrls.Count > 0 && (await Task.WhenAll(urls.Select(run.Ports.LeadsToPeerPortAsync))).Contains(true);
 
     /// <returns>The member lists of this cluster, by the URL that has responded.</returns>
     private async Task<Dictionary<string, PeerMembers>> AskAsync(IEnumerable<string> urls)
@@ -52,14 +74,17 @@ public sealed class IdentityCheck(MemberRun run, DataIdentity data, TimeProvider
         return all.Where(each => each.List?.ClusterId == data.ClusterId).ToDictionary(static each => each.Url, static each => each.List!);
     }
 
-    private BootException Describe(DataOrigin origin, string listed, string? running)
+    private BootException Describe(DataOrigin origin, string[] listed, string? seenAt, bool isRunning)
     {
         string own = string.Join(',', run.Options.PeerUrls), separate = run.Options.Advice.SeparateCopy(run.Options, origin);
-        return running is not null
-            ? new($"this data is a copy: member {data.MemberId:x} of cluster {data.ClusterId:x} is running at {running}", separate)
+        string member = $"member {data.MemberId:x} of cluster {data.ClusterId:x}";
+        return isRunning ? new($"this data is a copy: {member} is running at {seenAt}", separate)
+            : seenAt is not null ? new(
+                $"this data is a copy: {member} was seen running at {seenAt}",
+                $"{separate}. If this is the only data of that member, start it once with --moved-from={seenAt}")
             : new(
-                $"this data was copied or moved: cluster {data.ClusterId:x} has member {data.MemberId:x} at {listed}, not at {own}",
+                $"this data was copied or moved: {member} is listed at {listed[0]}, not at {own}",
                 $"if only this member has moved, run `etcdctl member update {data.MemberId:x} --peer-urls={own}` against the others; "
-                    + $"if they lack a quorum, first start it with --moved-from={listed}. Otherwise, {separate}");
+                    + $"if they lack a quorum, first start it with --moved-from={listed[0]}. Otherwise, {separate}");
     }
 }

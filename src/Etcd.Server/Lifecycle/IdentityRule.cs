@@ -33,7 +33,7 @@ internal sealed record IdentityFacts
     /// <summary>The data lists other members, which this one would dial.</summary>
     public required bool HasPeers { get; init; }
 
-    /// <summary>Another process of this cluster responds at the member's peer URL.</summary>
+    /// <summary>Another process responds at the member's peer URL, or did so and that URL still leads elsewhere.</summary>
     public bool RunsElsewhere { get; init; }
 
     /// <summary>Folder and host are those in the archive's claim; null if that is not known.</summary>

@@ -11,6 +11,8 @@ public static class MemberLayout
 
     public const string Checksums = "checksums", NeedsRepair = "needs-repair", LostEntries = "lost-entries", HasV2Keys = "has-v2-keys";
 
+    public const string RunsElsewhere = "runs-elsewhere";
+
     public const string DamagedDatabase = "damaged.db", DamagedDatabaseIsEncrypted = DamagedDatabase + ".encrypted";
 
     public const string ArchiveClaim = "archive.json", NeedsComparison = "needs-comparison", HashDiffers = "hash-differs";
@@ -52,6 +54,7 @@ public static class MemberLayout
         new(Place.Member, Snap, Content.Files, Deleter.Nobody),
         new(Place.Member, Wal, Content.Files, Deleter.Nobody),
         new(Place.Member, Checksums, Content.None, Deleter.Member),
+        new(Place.Member, RunsElsewhere, Content.None, Deleter.Member),
         new(Place.Member, NeedsRepair, Content.None, Deleter.Member),
         new(Place.Member, NeedsComparison, Content.None, Deleter.Member),
         new(Place.Member, HashDiffers, Content.None, Deleter.Member),

@@ -33,10 +33,12 @@ public sealed class CopiedMemberTests
         await cluster.UntilLoggedAsync($"is running at {url}");
         await stop.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => start);
+        Assert.Equal($"1 {url}\n", await File.ReadAllTextAsync(cluster.PathOf("b", "data/member/runs-elsewhere")));
 
         // The operator's word takes the place of the cluster's.
         await cluster.StopAsync("moved");
         Edit(cluster, "moved", ($":{moved.Peer}", $":{cluster.PortsOf("third").Peer}"));
+        Edit(cluster, "moved", ($":{moved.Client}", $":{cluster.PortsOf("third").Client}"));
         cluster.Adjust += options => options.Member.MovedFrom = url;
         await cluster.StartAsync("moved").WaitAsync(TimeSpan.FromMinutes(1));
     }

@@ -231,21 +231,25 @@ END
 # volume_of NAMESPACE ORDINAL
 volume_of() { kubectl --namespace "$1" get persistentvolumeclaim "data-etcd-$2" --output 'jsonpath={.spec.volumeName}' | sed 's|-|s/|'; }
 
-# As a backup tool does: the same values, and copies of the Secrets and of the volumes of running pods.
+# copy_objects KINDS: as Velero does, it changes nothing but the namespace.
+copy_objects() {
+  kubectl get "$1" --output json | jq '.items |= map(select(.metadata.name | test("^(etcd|key|bucket)")) | .metadata |= {name, labels}
+    | (.subjects[]?.namespace = "drill") | if .spec.clusterIP == "None" then . else del(.spec.clusterIP, .spec.clusterIPs) end)' |
+    kubectl --namespace drill create --filename -
+}
+
+# Copies the objects, and the volumes of the running pods.
 copy_namespace() {
   local ordinal
   kubectl create namespace drill
-  helm get values etcd --output yaml >values.yaml
-  kubectl get secret key bucket etcd-cluster etcd-client-shop --output json |
-    jq '.items[].metadata |= {name, labels, annotations: (.annotations + {"meta.helm.sh/release-namespace": "drill"})}' |
-    kubectl --namespace drill create --filename -
+  copy_objects secrets,configmaps,serviceaccounts,roles,rolebindings,services
   for ordinal in 0 1 2; do
     kubectl get persistentvolumeclaim "data-etcd-$ordinal" --output json | jq '.metadata |= {name} | del(.spec.volumeName)' |
       kubectl --namespace drill create --filename -
     await kubectl --namespace drill wait "persistentvolumeclaim/data-etcd-$ordinal" --for 'jsonpath={.status.phase}=Bound' --timeout 1s
     await cp -a "$(volume_of etcd $ordinal)/." "$(volume_of drill $ordinal)"
   done
-  helm install etcd "$chart" --namespace drill --values values.yaml
+  copy_objects statefulsets
 } >/dev/null
 
 in_drill() { KUBECONFIG=$PWD/drill-kubeconfig "$@"; }
@@ -256,7 +260,13 @@ run_drill() {
   cp acknowledged acknowledged-before-copy
   copy_namespace
   await in_drill pod_says etcd-2 'this data is a copy'
-  in_drill upgrade_to --set separateCopy=true
+  # The copy gets the original's addresses, as under other charts, and an original pod restarts.
+  in_drill kubectl get statefulset etcd --output yaml | sed 's/[$](OWN_NAMESPACE)/etcd/g' | kubectl replace --filename - >/dev/null
+  in_drill kubectl delete pods --selector app=etcd >/dev/null
+  kubectl delete pod etcd-2 >/dev/null
+  await in_drill pod_says etcd-2 'this pod is a copy'
+  sed -n '1s/.*delete its pods: //p' await.log | sh >/dev/null
+  in_drill kubectl set env statefulset/etcd ETCD_STATEFULSET_SEPARATE_COPY=true >/dev/null
   in_drill kubectl delete pods --selector app=etcd >/dev/null
   await in_drill has_voters 3
   [ "$(in_drill cluster_id)" != "$(cluster_id)" ] || fail "the copy has the original's cluster id"

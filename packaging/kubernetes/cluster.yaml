@@ -208,9 +208,9 @@ spec:
             - --name=$(POD)
             - --data-dir=/var/lib/etcd/data
             - --listen-client-urls=https://0.0.0.0:2379
-            - --advertise-client-urls=https://$(POD).etcd-peers.etcd.svc:2379
+            - --advertise-client-urls=https://$(POD).etcd-peers.$(OWN_NAMESPACE).svc:2379
             - --listen-peer-urls=https://0.0.0.0:2380
-            - --initial-advertise-peer-urls=https://$(POD).etcd-peers.etcd.svc:2380
+            - --initial-advertise-peer-urls=https://$(POD).etcd-peers.$(OWN_NAMESPACE).svc:2380
             - --listen-metrics-urls=http://0.0.0.0:2381
             - --max-learners=4
             - --client-cert-auth
@@ -219,13 +219,15 @@ spec:
             - --peer-skip-client-san-verification
             - --managed-dir=/var/lib/etcd/pki
             - --certificate-lifetime=2160h
-            - --other-names=etcd,etcd.etcd,etcd.etcd.svc,etcd.etcd.svc.cluster.local
+            - --other-names=etcd,etcd.$(OWN_NAMESPACE),etcd.$(OWN_NAMESPACE).svc,etcd.$(OWN_NAMESPACE).svc.cluster.local
             - "--auto-compaction-retention=1h"
           env:
             - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: POD_UID, valueFrom: {fieldRef: {fieldPath: metadata.uid}}}
+            # A copy of this StatefulSet in another namespace must not have the addresses of the original.
+            - {name: OWN_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
             # So that `kubectl exec POD -- etcdctl` acts as root.
-            - {name: ETCDCTL_ENDPOINTS, value: "https://$(POD).etcd-peers.etcd.svc:2379"}
+            - {name: ETCDCTL_ENDPOINTS, value: "https://$(POD).etcd-peers.$(OWN_NAMESPACE).svc:2379"}
             - {name: ETCDCTL_CACERT, value: /var/lib/etcd/pki/client/ca.pem}
             - {name: ETCDCTL_CERT, value: /var/lib/etcd/pki/client/client.pem}
             - {name: ETCDCTL_KEY, value: /var/lib/etcd/pki/client/client-key.pem}

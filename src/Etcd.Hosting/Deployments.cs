@@ -41,6 +41,7 @@ internal static class Deployments
             ChecksClientCertificates = options.ClientTls.ClientCertAuth,
             RootPassword = options.Pod.RootPassword,
             Backups = backups,
+            Namespace = KubernetesApi.FindOwnNamespace(options.Name),
             SeparatesCopy = options.Pod.SeparatesCopy,
         };
     }

@@ -14,6 +14,7 @@ namespace Etcd.Kubernetes;
 internal sealed class KubernetesApi(Uri server, string accountFolder, string podUid) : IKubernetes, IDisposable
 {
     private const int MaxResponseBytes = 4 << 20;
+    private const string OwnAccountFolder = "/var/run/secrets/kubernetes.io/serviceaccount";
 
     private readonly HttpClient _http = new(NewHandler(Path.Combine(accountFolder, "ca.crt")))
     {
@@ -35,8 +36,23 @@ internal sealed class KubernetesApi(Uri server, string accountFolder, string pod
                 "run it in a pod, or list the pods in --initial-cluster");
         }
         return new(
-            new UriBuilder(Uri.UriSchemeHttps, host, port).Uri, "/var/run/secrets/kubernetes.io/serviceaccount",
+            new UriBuilder(Uri.UriSchemeHttps, host, port).Uri, OwnAccountFolder,
             Environment.GetEnvironmentVariable("POD_UID") ?? "");
+    }
+
+    /// <summary>Finds the namespace that this process runs in, also in a pod that has no service account.</summary>
+    /// <returns>Null if nothing says which it is.</returns>
+    public static string? FindOwnNamespace(string pod)
+    {
+        const string Path = $"{OwnAccountFolder}/namespace";
+        try
+        {
+            return File.Exists(Path) ? File.ReadAllText(Path).Trim() : PodHost.FindIn(File.ReadLines("/etc/hosts"), pod)?.Namespace;
+        }
+        catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
     }
 
     public Task<int> ReadReplicasAsync(string statefulSet, CancellationToken cancellationToken) => SendAsync(

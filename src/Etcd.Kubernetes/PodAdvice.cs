@@ -13,9 +13,7 @@ internal sealed class PodAdvice(MemberOptions pod) : Advice
 
     public override string ReadRepairs => $"read `{Kubectl} logs {pod.Name} | grep server/repair`";
 
-    /// <summary>The start of a command. The headless service names a pod POD.SERVICE.NAMESPACE.svc.</summary>
-    private string Kubectl =>
-        pod.PeerUrls[0].Split('.', ':') is [_, _, _, var space, "svc", ..] ? $"kubectl --namespace {space}" : "kubectl";
+    private string Kubectl => PodHost.Parse(pod.PeerUrls[0]) is { } host ? $"kubectl --namespace {host.Namespace}" : "kubectl";
 
     public override string Replace(MemberOptions options, ulong memberId, StoredMember[] others, bool hasData) =>
         $"replace this member: {ReplaceByName(options)}";
@@ -26,9 +24,9 @@ internal sealed class PodAdvice(MemberOptions pod) : Advice
     public override string AddAgain(MemberOptions options, StoredMember[] others) => ReplaceByName(options);
 
     public override string SeparateCopy(MemberOptions options, DataOrigin origin) => origin == DataOrigin.Duplicate
-        ? "stop the other process, or wait until DNS leads to this pod"
-        : "to make these pods a cluster of their own, set separateCopy=true in the values "
-            + "(under another chart, the variable ETCD_STATEFULSET_SEPARATE_COPY=true), and delete the pods";
+        ? "give the copy peer URLs of its own; if this pod is the original, it starts once DNS leads to it"
+        : $"to make these pods a cluster of their own, run `{Kubectl} set env statefulset/{StatefulSet.Split(pod.Name)?.Set} "
+            + "ETCD_STATEFULSET_SEPARATE_COPY=true` or install the chart with separateCopy=true, and delete the pods";
 
     public override string Delete(MemberOptions options, string path) => ReplaceByName(options);
 

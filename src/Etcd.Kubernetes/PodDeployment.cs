@@ -36,10 +36,15 @@ internal sealed class PodDeployment(
     /// <inheritdoc cref="PodMember.RootPassword"/>
     public string RootPassword { get; init; } = "";
 
+    /// <summary>The namespace that the pod runs in; null if it is not known.</summary>
+    public string? Namespace { get; init; }
+
     public required IBackupSources Backups { get; init; }
 
     public async Task<MemberOptions> PrepareAsync(MemberRun run, RunOutcome? rejoin)
     {
+        if (PodHost.Parse(options.PeerUrls[0])?.CheckNamespace(Namespace, set) is { } copied)
+            await StayOutAsync(copied, run.Stopping);
         PodCertificates? certificates = Pki is null ? null : new(files, Pki.CaDirectory, Pki.Certificates, Pki.Lifetime, clock);
         var start = new PodStart(set, calls, files, options with { Advice = new PodAdvice(options), DiscardsUnusedLog = true }, clock, log)
         {
@@ -104,4 +109,11 @@ internal sealed class PodDeployment(
     /// <remarks>A member that is removed while it serves is being scaled away, so its pod exits.</remarks>
     public bool CanRejoinAfter(RunOutcome outcome) =>
         outcome is { End: RunEnd.LostLog or RunEnd.OtherCluster or RunEnd.Copy } or { End: RunEnd.Removed, HasServed: false };
+
+    /// <summary>Reports the reason until the pod is stopped. Only new settings can help, and they come with a new pod.</summary>
+    private async Task StayOutAsync(BootException reason, CancellationToken stopping)
+    {
+        for (var waiting = new WaitReport(set, clock, log); ; await Task.Delay(IdentityCheck.RetryPause, clock, stopping))
+            await waiting.ReportAsync(reason, stopping);
+    }
 }

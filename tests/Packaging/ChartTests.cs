@@ -29,6 +29,7 @@ public sealed partial class ChartTests(Packages packages) : IClassFixture<Packag
     {
         RealTool.Run(Helm, ["lint", "--strict", "--kube-version=1.34.3", Chart, "--set", values]).Succeeded();
         string manifests = Render(values, "--show-only=templates/statefulset.yaml").Succeeded().Output;
+        manifests = manifests.Replace("$(OWN_NAMESPACE)", "etcd", StringComparison.Ordinal);
         string[] flags =
             [.. Flag().Matches(manifests.Replace("$(POD)", "etcd-0", StringComparison.Ordinal))
                 .Select(static flag => flag.Groups["flag"].Value)];

@@ -32,10 +32,11 @@ labels:
 
 {{/* The names by which clients may call the cluster, with commas. */}}
 {{- define "etcd.otherNames" -}}
-{{- $name := include "etcd.name" . }}
-{{- $service := include "etcd.service" . }}
-{{- $own := list $name (printf "%s.%s" $name .Release.Namespace) $service (printf "%s.%s" $service .Values.clusterDomain) }}
-{{- concat $own .Values.tls.otherNames | join "," }}
+{{- $root := first . }}
+{{- $name := include "etcd.name" $root }}
+{{- $short := printf "%s.%s" $name (last .) }}
+{{- $own := list $name $short (printf "%s.svc" $short) (printf "%s.svc.%s" $short $root.Values.clusterDomain) }}
+{{- concat $own $root.Values.tls.otherNames | join "," }}
 {{- end }}
 
 {{/* Those of the values, and that of helm test. */}}

@@ -3,7 +3,7 @@
 {{- $pods := printf "*.%s" (include "etcd.peersDomain" .) }}
 {{- $hosts := list $pods }}
 {{- $addresses := list }}
-{{- range include "etcd.otherNames" . | splitList "," }}
+{{- range include "etcd.otherNames" (list . .Release.Namespace) | splitList "," }}
 {{- if regexMatch "^[0-9.]+$|:" . }}{{ $addresses = append $addresses . }}{{ else }}{{ $hosts = append $hosts . }}{{ end }}
 {{- end }}
 {{- /* A common name is a user, so the members' certificates have none. */}}

@@ -59,9 +59,9 @@ spec:
             - --name=$(POD)
             - --data-dir=/var/lib/etcd/data
             - --listen-client-urls=https://0.0.0.0:2379
-            - --advertise-client-urls=https://$(POD).{{ include "etcd.peersDomain" . }}:2379
+            - --advertise-client-urls=https://$(POD).{{ $name }}-peers.$(OWN_NAMESPACE).svc:2379
             - --listen-peer-urls=https://0.0.0.0:2380
-            - --initial-advertise-peer-urls=https://$(POD).{{ include "etcd.peersDomain" . }}:2380
+            - --initial-advertise-peer-urls=https://$(POD).{{ $name }}-peers.$(OWN_NAMESPACE).svc:2380
             - --listen-metrics-urls=http://0.0.0.0:2381
             - --max-learners=4
             - --client-cert-auth
@@ -71,7 +71,7 @@ spec:
             {{- if $isManaged }}
             - --managed-dir=/var/lib/etcd/pki
             - --certificate-lifetime={{ .Values.tls.lifetime }}
-            - --other-names={{ include "etcd.otherNames" . }}
+            - --other-names={{ include "etcd.otherNames" (list . "$(OWN_NAMESPACE)") }}
             {{- else }}
             - --cert-file=/etc/etcd/server/tls.crt
             - --key-file=/etc/etcd/server/tls.key
@@ -80,7 +80,7 @@ spec:
             - --peer-key-file=/etc/etcd/peer/tls.key
             - --peer-trusted-ca-file=/etc/etcd/peer/ca.crt
             # The same CA may sign for clients, who must not get in at the peer port.
-            - --peer-cert-allowed-hostname={{ $name }}-0.{{ include "etcd.peersDomain" . }}
+            - --peer-cert-allowed-hostname={{ $name }}-0.{{ $name }}-peers.$(OWN_NAMESPACE).svc
             {{- end }}
             {{- $optional := dict "archive-url" .Values.archive.url "audit-log-path" (ternary "-" "" .Values.audit.enabled) }}
             {{- range $key, $value := .Values.restore }}{{ $_ := set $optional (printf "statefulset-restore-%s" $key) $value }}{{ end }}
@@ -101,8 +101,10 @@ spec:
           env:
             {{- include "etcd.dataEnv" . | nindent 12 }}
             - {name: POD_UID, valueFrom: {fieldRef: {fieldPath: metadata.uid}}}
+            # A copy of this StatefulSet in another namespace must not have the addresses of the original.
+            - {name: OWN_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
             # So that `kubectl exec POD -- etcdctl` acts as root.
-            - {name: ETCDCTL_ENDPOINTS, value: "https://$(POD).{{ include "etcd.peersDomain" . }}:2379"}
+            - {name: ETCDCTL_ENDPOINTS, value: "https://$(POD).{{ $name }}-peers.$(OWN_NAMESPACE).svc:2379"}
             {{- $root := ternary "/var/lib/etcd/pki/client" "/etc/etcd/root" $isManaged }}
             - {name: ETCDCTL_CACERT, value: {{ $root }}/{{ ternary "ca.pem" "ca.crt" $isManaged }}}
             - {name: ETCDCTL_CERT, value: {{ $root }}/{{ ternary "client.pem" "tls.crt" $isManaged }}}

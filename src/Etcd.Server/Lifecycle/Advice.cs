@@ -28,8 +28,8 @@ public class Advice
 
     /// <summary>How copied data becomes a cluster of its own.</summary>
     public virtual string SeparateCopy(MemberOptions options, DataOrigin origin) => "to make it a cluster of its own, "
-        + (origin == DataOrigin.Duplicate ? "give it addresses of its own in its settings, and " : "")
-        + "run `etcdutl recover --copy` with its settings";
+        + (origin == DataOrigin.Duplicate ? "give it addresses of its own in its settings, " : "")
+        + "stop it and run `etcdutl recover --copy` with its settings; leave --copy out if all members have moved for good";
 
     /// <summary>How to get rid of a file or folder in the data directory.</summary>
     public virtual string Delete(MemberOptions options, string path) => $"rm -r {path}";

@@ -26,14 +26,18 @@ public sealed class IdentityCheck(MemberRun run, DataIdentity data, IFileSystem 
     {
         if (data.OtherUrls.Count == 0)
             return (IdentityRule.Decide(new IdentityFacts { IsListedHere = IsAdvertised(data.OwnUrls), HasPeers = false }), null);
-        string? seenAt = _mark.Read();
+        (string? seenAt, string movedFrom) = (_mark.Read(), run.Options.MovedFrom);
         (string[] current, string? running) = await AskClusterAsync();
-        seenAt = running ?? (seenAt is null || await IsOwnAsync([seenAt]) ? null : seenAt);
+        seenAt = running ?? (seenAt is null || seenAt == movedFrom || await LeadsHereAsync([seenAt]) ? null : seenAt);
         // The newest comes first.
         string[] listed = [.. current.Union(data.AllOwnUrls)];
+        // The operator's word counts only with a member to connect to. Otherwise copies of all members could start.
+        bool hasMoved = seenAt is null && current.Contains(movedFrom) && !IsAdvertised(current);
+        if (hasMoved && run.Find<PendingMove>() is null)
+            run.Add(new PendingMove(run, _peers, clock));
         DataOrigin origin = IdentityRule.Decide(new IdentityFacts
         {
-            IsListedHere = IsAdvertised(listed) || (seenAt is null && (HasServedHere || await IsOwnAsync(listed))),
+            IsListedHere = IsAdvertised(listed) || hasMoved || (seenAt is null && (HasServedHere || await LeadsHereAsync(listed))),
             HasPeers = true,
             RunsElsewhere = seenAt is not null,
         });
@@ -44,11 +48,12 @@ public sealed class IdentityCheck(MemberRun run, DataIdentity data, IFileSystem 
 
     private static string HostOf(string url) => Uri.TryCreate(url, UriKind.Absolute, out Uri? parsed) ? parsed.Host : url;
 
+    private static string SetMovedFrom(string url) => $"add `moved-from: {url}` to its config file, or without one set ETCD_MOVED_FROM";
+
     private bool IsAdvertised(IReadOnlyList<string> listed) => IdentityRule.IsListedAt(listed, run.Options.PeerUrls);
 
-    /// <summary>Whether the operator says that the member has left the first URL, or one of the URLs leads to this process.</summary>
-    private async Task<bool> IsOwnAsync(string[] urls) =>
-        urls[0] == run.Options.MovedFrom || (await Task.WhenAll(urls.Select(run.Ports.LeadsToPeerPortAsync))).Contains(true);
+    private async Task<bool> LeadsHereAsync(string[] urls) =>
+        (await Task.WhenAll(urls.Select(run.Ports.LeadsToPeerPortAsync))).Contains(true);
 
     /// <returns>The peer URLs that running members have for this one, and the URL at which another process runs under its id.</returns>
     private async Task<(string[] Current, string? Running)> AskClusterAsync()
@@ -81,10 +86,10 @@ public sealed class IdentityCheck(MemberRun run, DataIdentity data, IFileSystem 
         return isRunning ? new($"this data is a copy: {member} is running at {seenAt}", separate)
             : seenAt is not null ? new(
                 $"this data is a copy: {member} was seen running at {seenAt}",
-                $"{separate}. If this is the only data of that member, start it once with --moved-from={seenAt}")
+                $"{separate}. If this is the only data of that member, {SetMovedFrom(seenAt)}")
             : new(
                 $"this data was copied or moved: {member} is listed at {listed[0]}, not at {own}",
                 $"if only this member has moved, run `etcdctl member update {data.MemberId:x} --peer-urls={own}` against the others; "
-                    + $"if they lack a quorum, first start it with --moved-from={listed[0]}. Otherwise, {separate}");
+                    + $"if they lack a quorum and the old machine will never start again, {SetMovedFrom(listed[0])}. Otherwise, {separate}");
     }
 }

@@ -80,6 +80,7 @@ public sealed class MemberRunner(
         // A restart for a repair must not remove the members that have joined since.
         run.Surroundings = await run.Ports.ReserveAsync(options with { ForceNewCluster = options.ForceNewCluster && !_hasServed });
         await StartMemberAsync(run);
+        run.Find<PendingMove>()?.Start(log.For("server/membership"));
         deployment.Attach(run);
         await run.Ports.OpenPeerPortAsync();
         await deployment.InitializeAsync(run);

@@ -41,6 +41,7 @@ public sealed class CopiedMemberTests
         Edit(cluster, "moved", ($":{moved.Client}", $":{cluster.PortsOf("third").Client}"));
         cluster.Adjust += options => options.Member.MovedFrom = url;
         await cluster.StartAsync("moved").WaitAsync(TimeSpan.FromMinutes(1));
+        await ManagedCluster.UntilAsync(async () => (await cluster.MembersAsync())[1].PeerURLs[0] != url);
     }
 
     [Theory]

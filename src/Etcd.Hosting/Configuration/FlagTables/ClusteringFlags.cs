@@ -13,7 +13,7 @@ internal static class ClusteringFlags
         Text("initial-cluster", Clustering, "default=http://localhost:2380", "Initial cluster configuration for bootstrapping.", static (o, v) => o.Member.InitialCluster = v),
         OneOf("initial-cluster-state", Clustering, ["new", "existing"], "Initial cluster state ('new' when bootstrapping a new cluster or 'existing' when joining one).", static (o, v) => o.InitialClusterState = v),
         Text("moved-from", Clustering, "",
-            "The former peer URL of a managed member that has moved. It then starts although its cluster still lists that URL.",
+            "The former peer URL of a managed member that has moved. It then starts, and changes its URL in the cluster itself.",
             static (o, v) => o.Member.MovedFrom = v) with { Since = Setting.OnlyHere },
         Text("initial-cluster-token", Clustering, "etcd-cluster", "Initial cluster token for the etcd cluster during bootstrap.", static (o, v) => o.Member.InitialClusterToken = v),
         Urls("advertise-client-urls", Clustering, "http://localhost:2379", "List of this member's client URLs to advertise to the public.", static (o, v) => o.AdvertiseClientUrls = v),

@@ -138,6 +138,10 @@ lose_some_volumes() { local loss; for loss in $(seq "$LOSSES"); do lose $(((loss
 # pod_says POD TEXT: in its status or its events.
 pod_says() { kubectl describe pod "$1" | grep -F "$2"; }
 has_no_pods() { [ -z "$(kubectl get pods --selector app=etcd --output name)" ]; }
+# The node shares its cores with the control plane, so a warning about the speed of the machine does not count.
+is_healthy() {
+  as_root doctor >doctor.log || { grep 'short of CPU' doctor.log && ! grep -E '^(warning|error)' doctor.log | grep -v 'short of CPU'; }
+}
 is_archived() { as_root archive status && as_root encryption status; }
 
 try_scale() { under_writes scale_up_and_down; }
@@ -360,7 +364,7 @@ await fetch_client_files
 await shop put /shop/first x
 echo /shop/first >acknowledged
 if [ -n "$EARLIER" ]; then under_writes upgrade_release; check_writes; fi
-await as_root doctor
+await is_healthy
 if upgrade_to --set tls.mode=secrets 2>mode.log || ! grep -q 'keep tls.mode' mode.log; then fail "a change of tls.mode is not rejected"; fi
 # The namespace's restricted profile only warns of a job whose pods it would reject.
 kubectl create --dry-run=server --warnings-as-errors --filename "$manifests/backup.yaml" >/dev/null

@@ -34,7 +34,7 @@ internal static class Program
         }
         catch (ArchiveException refused)
         {
-            return Complain(terminal, refused.Message, refused.Fix);
+            return Complain(terminal, refused.Message, refused.FixForReader);
         }
         catch (AuditException refused)
         {

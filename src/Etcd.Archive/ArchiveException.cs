@@ -19,6 +19,9 @@ public sealed class ArchiveException(ArchiveError error, string message, string 
 
     public string Fix => fix;
 
+    /// <summary>The fix for somebody who needs the archive's content, and has no use for a new archive.</summary>
+    public string FixForReader { get => field ?? Fix; init; }
+
     internal static ArchiveException Damaged(IObjectStore store, string name, string problem, Exception? cause = null) => new(
         ArchiveError.Damaged,
         $"{store.Url.TrimEnd('/')}/{name} {problem}",

@@ -13,7 +13,7 @@ public sealed record Diagnosis(string Praise, IReadOnlyList<Finding> Findings)
         QuorumCheck.Of, DataCheck.Of, AlarmCheck.Of,
         MemberCheck.Of, DiskCheck.Of, SpaceCheck.Of, MemoryCheck.Of, CertificateCheck.Of,
         ClockCheck.Of, LeaseCheck.Of, WatcherCheck.Of, VersionCheck.Of, ArchiveCheck.Of, SettingsCheck.Of,
-        ReportedCheck.Of, RefusalOf, ReportedCheck.OfUnseen, QuorumCheck.OfSize,
+        ReportedCheck.Of, ArchiveCheck.OfFence, RefusalOf, ReportedCheck.OfUnseen, QuorumCheck.OfSize,
     ];
 
     /// <summary>What doctor cannot see in this cluster, so that "healthy" does not claim it.</summary>

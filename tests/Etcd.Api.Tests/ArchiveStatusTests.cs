@@ -105,6 +105,18 @@ public sealed class ArchiveStatusTests
                 "no proof has passed", Assert.Single(ProblemsOf(status, hours: 50)), StringComparison.Ordinal));
     }
 
+    [Fact]
+    public async Task Member_WithoutALeader_IsNotStarting()
+    {
+        bool hasLeader = true;
+        await using ApiServer server = await ApiServer.StartAsync(through: member => InterceptedMember.Wrap(
+            InterceptedMember.Wrap(member, "get_Archive", static _ => s_healthy with { Spans = [] }), "get_HasLeader", _ => hasLeader));
+        hasLeader = false;
+        ArchiveStatusResponse status = await AskAsync(server);
+        Assert.False(status.Starting);
+        Assert.StartsWith("there is no leader", Assert.Single(status.Problems).Message, StringComparison.Ordinal);
+    }
+
     private static string[] ProblemsOf(ArchiveStatus status, int hours) =>
         [.. ArchiveHealth.ProblemsOf(status, s_start.AddHours(hours)).Select(static problem => problem.Message)];
 

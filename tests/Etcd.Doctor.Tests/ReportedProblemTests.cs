@@ -73,6 +73,17 @@ public sealed class ReportedProblemTests
         Assert.DoesNotContain(diagnosis.Findings, static finding => finding.Cure.Contains("recover", StringComparison.Ordinal));
     }
 
+    [Fact]
+    public void FencedCluster_NamesTheMembersThatKnowNoFences()
+    {
+        ClusterFacts facts = AllWith(Passed);
+        string fenced = Problem("archive-fence", "clients", "error") + "etcd_health_check{check=\"archive-fence\"} 2\n";
+        facts = facts with { Members = [facts.Members[0] with { Metrics = MetricSamples.Parse(fenced) }, .. facts.Members.Skip(1)] };
+        IEnumerable<Finding> found =
+            Diagnosis.Of(facts, []).Findings.Where(static each => each.What.Contains("ignores the fence", StringComparison.Ordinal));
+        Assert.Equal(["m2", "m3"], found.Select(static each => each.Member));
+    }
+
     private static string Problem(string check, string risk, string level, string etcdctl = "") =>
         $"{Passed}etcd_health_problem_info{{check=\"{check}\",risk=\"{risk}\",level=\"{level}\","
         + $"summary=\"is broken\",etcdctl=\"{etcdctl}\"}} 1\n";

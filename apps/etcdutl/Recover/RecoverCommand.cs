@@ -89,7 +89,9 @@ internal static class RecoverCommand
             IsCopy = isCopy,
         };
         RestoreReport report = await ReplaceAsync(invocation, survivors, chosen, request);
-        StoredMember[] others = isCopy ? [] : [.. report.Data.Content.Members.Where(member => member.Id != self.Id)];
+        // A survivor that was removed may be listed again under another id. Members without settings share one name.
+        bool IsSelf(StoredMember member) => member.Id == self.Id || (member.Name == self.Name && self.Name != "default");
+        StoredMember[] others = isCopy ? [] : [.. report.Data.Content.Members.Where(member => !IsSelf(member))];
         IEnumerable<string> steps = invocation.Terminal.Environment.GetValueOrDefault(RecordVariable)?.Split('/') switch
         {
             [var space, var secret] => RecoveryText.NextStepsOfPod(new RecordSecret(space, secret), report.ClusterId),
@@ -154,7 +156,8 @@ internal static class RecoverCommand
         return new OfflineException(
             isTie ? $"{title} has the freshest log, and the lowest ID among its equals; nothing was changed here"
                 : $"{title} has the freshest log; nothing was changed here",
-            $"on its machine run: etcdutl recover {string.Join(' ', all.Where(each => each != chosen).Select(SurvivorSummary.Write))}");
+            "with that member's settings (add its --config-file, --env-file or --data-dir, unless etcd.service has them), "
+            + $"on its machine run: etcdutl recover {string.Join(' ', all.Where(each => each != chosen).Select(SurvivorSummary.Write))}");
     }
 
     /// <summary>The member keeps its id, because its certificates may carry it.</summary>

@@ -1,3 +1,4 @@
+using Etcd.Archive.Forks;
 using Etcd.Cli.Text;
 using Etcd.Offline.Recover;
 using Etcd.Pki.Text;
@@ -42,9 +43,24 @@ internal static class RecoveryText
                 [.. OfSurvivors(source, all), "  archive    belongs to another cluster; the new cluster will not write to it"],
             _ => [.. OfSurvivors(source, all), "  archive    has no write that this survivor lacks"],
         };
-        return source.Content!.Alarms.Contains(AlarmType.Corrupt)
-            ? lines.Append("  warning    the cluster had a CORRUPT alarm: its members' data differed, and this copy may be the wrong one")
-            : lines;
+        if (archive?.Own is null && source.Content!.Users.Count > 0)
+            lines = lines.Append("  clients    as this survivor knew them; repeat each later `etcdctl client remove` and `user delete`");
+        return lines.Concat(Warnings(source, isFromArchive: archive?.Plan is not null).Select(static text => $"  warning    {text}"));
+    }
+
+    private static IEnumerable<string> Warnings(SurvivorDirectory source, bool isFromArchive)
+    {
+        Survivor chosen = source.Survivor!;
+        if (source.Members.All(member => member.Id != chosen.MemberId))
+        {
+            yield return "this survivor was not a member when it stopped: "
+                + (isFromArchive ? "check that its cluster does not run without it" : "it lacks every write since its removal");
+        }
+        if (source.Content!.Alarms.Contains(AlarmType.Corrupt))
+            yield return "the cluster had a CORRUPT alarm: its members' data differed, and this copy may be the wrong one";
+        var fences = new FenceRoles(chosen.ClusterId);
+        if (fences.RecordedIn(source.Content.Roles).Select(fences.Lifted).Except(source.Content.Roles).Any())
+            yield return "this cluster is fenced: a restored cluster has replaced it, and the recovered one will take writes beside that";
     }
 
     private static IEnumerable<string> OfSurvivors(SurvivorDirectory source, IReadOnlyList<Survivor> all)
@@ -79,8 +95,6 @@ internal static class RecoveryText
         int sound = voters.Count(voter => all.Any(each => each.MemberId == voter.Id && !each.IsDamaged));
         if (sound > voters.Length / 2)
             yield return $"  note       {sound} of {voters.Length} voters are a quorum: if they can be started, no recovery is needed";
-        if (source.Members.All(member => member.Id != chosen.MemberId))
-            yield return "  warning    this survivor was not a member when it stopped: it lacks every write since its removal";
     }
 
     /// <param name="others">The members of the lost cluster that are not in the new one.</param>

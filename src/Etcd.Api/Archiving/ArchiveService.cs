@@ -77,6 +77,16 @@ internal sealed class ArchiveService(IMember member, Rights rights, ResponseHead
         response.AheadRevision = status.Ahead?.Revision ?? 0;
         if (status.Fence is { } fence)
             response.Problems.Add(new ArchiveFault { Message = fence.Message, Fix = fence.Fix });
+        // Without a leader a member cannot recognize its timeline, however complete that is.
+        if (!member.HasLeader && ArchiveHealth.IsStarting(status))
+        {
+            response.Problems.Add(new ArchiveFault
+            {
+                Message = "there is no leader, so this member cannot tell what the archive has",
+                Fix = $"`etcdctl doctor` shows which members are missing; `etcdutl archive list {status.Url}` shows what can be restored",
+            });
+            return;
+        }
         response.Starting = ArchiveHealth.IsStarting(status);
         response.Problems.AddRange(ArchiveHealth.ProblemsOf(status, clock.GetUtcNow())
             .Select(static problem => new ArchiveFault { Message = problem.Message, Fix = problem.Fix }));

@@ -27,9 +27,9 @@ internal static class FolderErrors
             return Unavailable($"the archive {root} is a file", "give the URL of a folder", error);
         if (!Directory.Exists(root))
         {
-            return Unavailable(
-                $"the archive's folder {root} does not exist",
-                $"check the path and that its volume is mounted; for a new archive: sudo install -d -m 700 -o {user} {path}", error);
+            const string Check = "check the path and that its volume is mounted";
+            string fix = $"{Check}; for a new archive: sudo install -d -m 700 -o {user} {path}";
+            return new(ArchiveError.Unavailable, $"the archive's folder {root} does not exist", fix, error) { FixForReader = Check };
         }
         if (DiskErrors.IsNoSpace(error))
             return Unavailable($"the disk of the archive {root} is full", MakeRoom(root), error);

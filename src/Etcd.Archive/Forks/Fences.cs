@@ -32,6 +32,27 @@ public static class Fences
         async Task<bool> TryCreateAsync() => (await objects.CreateAsync(name, fence, payload: default, key, cancellationToken)).IsCreated;
     }
 
+    /// <summary>Finds the fences that name a cluster id, in all timelines. It needs no key, so they may be forged.</summary>
+    /// <exception cref="ArchiveException">The store fails.</exception>
+    public static async Task<IReadOnlyList<Fence>> FindAsync(IObjectStore store, ulong clusterId, CancellationToken cancellationToken)
+    {
+        List<Fence> found = [];
+        foreach (int number in await TimelineReader.ListTimelinesAsync(store, cancellationToken))
+        {
+            string name = new ObjectNames(number).Fence;
+            try
+            {
+                if (await store.ReadAsync(name, MostBytes, cancellationToken) is { } content)
+                    found.Add(ArchiveObject.Check<Fence>(store, name, content).Header);
+            }
+            catch (ArchiveException invalid) when (invalid.Error != ArchiveError.Unavailable)
+            {
+                // It names no cluster. The one that writes this timeline reports it.
+            }
+        }
+        return found.FindAll(fence => fence.Timeline.ClusterId == clusterId);
+    }
+
     /// <summary>Reads the fence of one timeline's folder. It may ask the key's source, which blocks.</summary>
     /// <param name="own">The caller's timelines of that number.</param>
     /// <param name="keys">Unless it is empty, only a fence that it opens counts.</param>

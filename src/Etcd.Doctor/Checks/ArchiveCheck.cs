@@ -44,6 +44,24 @@ internal static class ArchiveCheck
         };
     }
 
+    /// <summary>Finds the members of a fenced cluster whose program knows no fences.</summary>
+    public static IEnumerable<Finding> OfFence(ClusterFacts facts, Cures cures)
+    {
+        const string Check = "archive-fence";
+        if (!facts.Answering.Any(static member => member.Problems.Any(static problem => problem.Check == Check)))
+            return [];
+        return facts.Answering
+            .Where(static member => !member.Metrics.IsEmpty && !member.HasNoData
+                && member.Metrics.All("etcd_health_check").All(static sample => sample.Label("check") != Check))
+            .Select(member => new Finding(
+                Name, Severity.Error, $"member {member.Title} ignores the fence and takes writes: it runs Go's etcd or an earlier build")
+            {
+                Member = member.Title,
+                Fix = "stop or upgrade it, and point its clients at the restored cluster",
+                Cure = cures.At(member, "endpoint", "status"),
+            });
+    }
+
     private static bool HasProblem(MetricSamples metrics) =>
         metrics.Sum("etcd_archive_failing_jobs") > 0 || metrics.Sum("etcd_archive_lag_seconds") >= 60
         || metrics.Sum("etcd_archive_last_proof_failed") > 0 || metrics.Sum("etcd_archive_proof_overdue") > 0;

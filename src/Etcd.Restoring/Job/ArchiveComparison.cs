@@ -1,4 +1,5 @@
 using Etcd.Archive;
+using Etcd.Archive.Forks;
 using Etcd.Archive.Format;
 using Etcd.Archive.Reading;
 using Etcd.Archive.Recovery;
@@ -45,7 +46,7 @@ internal sealed record ArchiveComparison(Timeline? Own, RecoveryPlan? Plan, long
         failure switch
         {
             KeyException key => key.Fix,
-            ArchiveException { Error: ArchiveError.Unavailable } outage => outage.Fix,
+            ArchiveException { Error: ArchiveError.Unavailable } outage => outage.FixForReader,
             _ => "`etcdutl archive list URL` shows what it can still restore; if that is later, use `etcdutl restore URL --rev N`",
         });
 
@@ -55,7 +56,10 @@ internal sealed record ArchiveComparison(Timeline? Own, RecoveryPlan? Plan, long
         SurvivorSource source, IObjectStore store, Claim? claim, CancellationToken cancellationToken)
     {
         IReadOnlyList<Timeline> all = await Timeline.ReadAllAsync(store, cancellationToken);
-        if (FindOwn(source, store, all, claim) is not { } own)
+        Timeline? own = FindOwn(source, store, all, claim);
+        if (source.Timeline is null)
+            await RequireNoFenceAsync(source.Directory, store, own, cancellationToken);
+        if (own is null)
         {
             // A restored cluster may be lost before it has begun its timeline.
             return new ArchiveComparison(Own: null, Plan: null, 0, IsForeign: all.Count > 0 && claim is not { Timeline: null });
@@ -75,7 +79,7 @@ internal sealed record ArchiveComparison(Timeline? Own, RecoveryPlan? Plan, long
         {
             throw Stop(
                 $"the survivor and the archive's {Describe(own)} have different writes, so one of them is a copy or another cluster",
-                $"to take the archive's data: {restore} {number}");
+                $"if the survivor is a copy of a cluster that still exists, add --copy. To take the archive's data: {restore} {number}");
         }
         if (own.End.Damage is { } damage)
             throw damage;
@@ -96,6 +100,22 @@ internal sealed record ArchiveComparison(Timeline? Own, RecoveryPlan? Plan, long
                 $"if you trust it: {restore} {number}");
         }
         return comparison with { Plan = await new RecoveryPlanner(store, all).PlanAsync(new() { Timeline = number }, cancellationToken) };
+    }
+
+    private static async Task RequireNoFenceAsync(
+        SurvivorDirectory directory, IObjectStore store, Timeline? own, CancellationToken cancellationToken)
+    {
+        ulong clusterId = directory.Survivor!.ClusterId;
+        var roles = new FenceRoles(clusterId);
+        IReadOnlyList<Fence> fences = await Fences.FindAsync(store, clusterId, cancellationToken);
+        if (fences.LastOrDefault(each => !directory.Content!.Roles.Contains(roles.Lifted(each.Id))) is { } fence)
+        {
+            throw Stop(
+                $"this cluster is fenced in timeline {fence.Timeline.Number}: `etcd init --from --fence` has replaced it, "
+                + "and a recovered cluster would take writes again",
+                "if the restored cluster runs, add this machine to it. To rescue this data beside it, add --copy"
+                + (own is null ? "" : $". If the fence is a mistake, stop the restored cluster and add --timeline {own.Name.Number}"));
+        }
     }
 
     private static Timeline? FindOwn(SurvivorSource source, IObjectStore store, IReadOnlyList<Timeline> all, Claim? claim)

@@ -15,7 +15,7 @@ internal sealed class ArchiveReader(ArchiveMoment source, RestoreContext context
     private readonly RestorePoint? _pinned = source.Point is null ? null : RestorePoint.Parse(source.Point);
     private IReadOnlyList<Timeline> _timelines = [];
     private RecoveryPlan? _plan;
-    private NewestSetup? _setup;
+    private NewestSetup? _setup, _ownSetup;
 
     private RecoveryTarget Moment => _pinned is null ? source.Moment : new() { Timeline = _pinned.Timeline, Index = _pinned.Index };
 
@@ -35,6 +35,8 @@ internal sealed class ArchiveReader(ArchiveMoment source, RestoreContext context
         try
         {
             _setup = context.Request.RevivesClients ? null : await FindSetupAsync(_plan.Timeline, cancellationToken);
+            if (_setup is not null && _setup.Stored.Header.Timeline != _plan.Timeline.Name)
+                _ownSetup = await NewestSetup.FindAsync(_plan.Timeline, [], context, cancellationToken);
         }
         catch (KeyException noKey) when (source.Moment != new RecoveryTarget())
         {
@@ -53,7 +55,8 @@ internal sealed class ArchiveReader(ArchiveMoment source, RestoreContext context
             CheckIsOwn(timeline, old);
         ReplayedState state = await context.Replay.RunAsync(_plan, draft.Database, source.AllowsPlain, cancellationToken);
         (ulong index, TimelineName name) = (state.Index, timeline.Name);
-        (StoredContent content, LaterClients? later) = draft.Close(state, _setup?.IfAfter(timeline, index));
+        (StoredContent content, LaterClients? later) =
+            draft.Close(state, _setup?.IfAfter(timeline, index), _ownSetup?.IfAfter(timeline, index));
         ClientEdit? edit = later?.Checksum is { } checksum ? new(_setup!.Stored.Header.Timeline.Number, checksum) : null;
         RestorePoint point = _pinned ?? RestorePoint.After(_timelines, name.Number, index, context.Request.Bump) with { Clients = edit };
         if (point.Clients != edit)

@@ -13,13 +13,14 @@ internal sealed record Draft(MemberReplacement Replacement, MemberRestore Restor
 
     /// <summary>Ends a replay into <see cref="Database"/>, and disposes of its state.</summary>
     /// <param name="later">A set-up from after the replayed moment, whose removals of clients are repeated; null for none.</param>
-    public (StoredContent Content, LaterClients? Clients) Close(ReplayedState state, ArchivedSetup? later)
+    /// <param name="own">Another such set-up, of the replayed timeline.</param>
+    public (StoredContent Content, LaterClients? Clients) Close(ReplayedState state, ArchivedSetup? later, ArchivedSetup? own = null)
     {
         (long revision, ClusterView cluster) = (state.Kv.CurrentRevision, state.Cluster.Current);
         LaterClients? clients;
         using (state)
         {
-            clients = later is null ? null : LaterClients.Apply(state.Auth, later);
+            clients = later is null ? null : LaterClients.Apply(state.Auth, later, own);
             state.Commit(); // Closing the file would not report a full disk.
         }
         // Up to etcd 3.5 the v2 store has the true members and version, and the database may not.

@@ -16,13 +16,18 @@ internal sealed record LaterClients(IReadOnlyList<string> Removed, IReadOnlyList
 {
     /// <summary>Removes the users that the cluster has removed since, and gives the others the keys that they had last.</summary>
     /// <param name="restored">Of a member that has not started yet.</param>
-    public static LaterClients Apply(AuthStore restored, ArchivedSetup newest)
+    /// <param name="own">The last set-up of the restored timeline, if the newest is another's. Its removals count too, because a later
+    /// timeline may have begun with stale data.</param>
+    public static LaterClients Apply(AuthStore restored, ArchivedSetup newest, ArchivedSetup? own)
     {
         AuthView auth = restored.Current;
         ClientRole[] then = [.. auth.Users.Select(static user => ClientRole.Of(user.Key, user.Value.Roles)).OfType<ClientRole>()];
-        ClientRole[] last = [.. newest.ClientRoles.Select(ClientRole.Parse).OfType<ClientRole>()];
+        own ??= newest;
+        IEnumerable<ClientRole> ended = then.Where(role => !own.ClientRoles.Contains(role.Name));
+        ClientRole[] last = [.. newest.ClientRoles.Select(ClientRole.Parse).OfType<ClientRole>().Except(ended)];
         // The clients of an adopted CA are plain users.
-        string[] removed = [.. auth.Users.Keys.Except(newest.Users).Except(["root"]).Union(NamesOf(then.Except(last)))];
+        string[] removed =
+            [.. auth.Users.Keys.Except(newest.Users.Intersect(own.Users)).Except(["root"]).Union(NamesOf(then.Except(last)))];
         string[] added = NamesOf(last.Except(then));
         IEnumerable<Permission> lines = auth.Roles.GetValueOrDefault(IssuedList.RoleName)?.KeyPermission ?? [];
         if (removed.Length == 0 && lines.Select(static line => line.Key.ToStringUtf8()).SequenceEqual(newest.List))

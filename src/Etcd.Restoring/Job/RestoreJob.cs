@@ -38,7 +38,7 @@ internal sealed class RestoreJob(RestoreJobRequest request, IFileSystem files, K
     public static OfflineException? Explain(Exception problem) => problem switch
     {
         OfflineException known => known,
-        ArchiveException archive => new(archive.Message, archive.Fix, archive),
+        ArchiveException archive => new(archive.Message, archive.FixForReader, archive),
         KeyException key => new(key.Message, key.Fix, key),
         CorruptException or BoltException => new(problem.Message, "the backup is damaged: use another copy", problem),
         IOException or UnauthorizedAccessException => new(problem.Message, "check that file, and the free space of its disk", problem),

@@ -15,6 +15,7 @@ internal sealed class ChainFollower(IObjectStore store, TimelineClaim claim, Tim
 
     private TimelineReader? _reader;
     private long _changedAt;
+    private long? _grewAt;
     private bool _mustList = true;
 
     /// <summary>Null if the archive is empty, or has not been read yet.</summary>
@@ -84,6 +85,8 @@ internal sealed class ChainFollower(IObjectStore store, TimelineClaim claim, Tim
         if (found is not null && found.Head.Header.Timeline == End?.Head.Header.Timeline)
             found = await _reader!.ExtendAsync(found, End.NextSequence - 1, cancellationToken);
         bool hasChanged = found?.Head.Hash != End?.Head.Hash || found?.NextSequence != End?.NextSequence;
+        if (found?.NextSequence > End?.NextSequence)
+            _grewAt = clock.GetTimestamp();
         if (hasChanged || _mustList)
             _changedAt = clock.GetTimestamp();
         (End, FreeTimeline, Missing, _mustList) = (found, null, null, false);
@@ -197,18 +200,29 @@ internal sealed class ChainFollower(IObjectStore store, TimelineClaim claim, Tim
     private ArchiveException Reject(Hashed<SegmentHeader> end)
     {
         string whose = $"(timeline {end.Header.Timeline.Number}, cluster {end.Header.Timeline.ClusterId:x})";
-        string takeOver = "stop that one for good, and then restart one member of this one with "
-            + $"--archive-take-over={Claim.CodeOf(end)}; the code changes with each write there";
-        string forCopy = $"if this is a trial, remove its --archive-url. If it replaces that cluster, {takeOver}";
-        (string message, string fix) =
-            claim.IsCopy ? ($"this member's data was copied or moved, or its peer URL has changed, so {store.Url} may belong to its "
-                + $"original {whose}; nothing is archived", forCopy)
-            : claim.MayBeginTimeline ? ($"another cluster still writes to {store.Url} {whose}, or has since this one was restored; "
-                + "this restored one is not archived", forCopy)
-            : ($"{store.Url} holds the history of another cluster, or of this one before its data was replaced {whose}; "
-                + "nothing is archived",
-                $"to get that data back, stop all members and run `etcdutl restore {store.Url}` on each; "
-                + $"to keep this cluster's data, give it an --archive-url of its own. If a copy has taken its place there, {takeOver}");
-        return new ArchiveException(ArchiveError.Rejected, message, fix);
+        string message =
+            claim.IsCopy ? $"this member's data was copied or moved, or its peer URL has changed, so {store.Url} may belong to its "
+                + $"original {whose}; nothing is archived"
+            : claim.MayBeginTimeline ? $"another cluster still writes to {store.Url} {whose}, or has since this one was restored; "
+                + "this restored one is not archived"
+            : $"{store.Url} holds the history of another cluster, or of this one before its data was replaced {whose}; nothing is archived";
+        return new ArchiveException(ArchiveError.Rejected, message, Advise(Claim.CodeOf(end)));
+    }
+
+    /// <summary>Gives the harmless fix first, because a restore or a take-over forks a cluster that still runs.</summary>
+    private string Advise(string code)
+    {
+        const string Leave = "remove or change this cluster's --archive-url";
+        if (_grewAt is { } grew && clock.GetElapsedTime(grew) < s_silence)
+        {
+            return $"another cluster is writing that archive, so {Leave}. "
+                + "If this cluster is meant to replace that one, stop that one for good, and look here again after 30 s";
+        }
+        string restore = claim.IsCopy || claim.MayBeginTimeline ? ""
+            : $"If this cluster has lost that data, stop all members and run `etcdutl restore {store.Url}` on each. ";
+        return $"if this is a copy or a trial, or another cluster writes that archive, {Leave}. {restore}"
+            + "If this cluster replaces that one, stop that one for good, and then restart one member of this one with "
+            + $"--archive-take-over={code}; with --config-file, put the line `archive-take-over: {code}` into that file instead. "
+            + "The code changes with each write to the archive";
     }
 }

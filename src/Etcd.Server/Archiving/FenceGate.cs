@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Etcd.Archive;
+using Etcd.Archive.Forks;
 using Etcd.Archive.Format;
 using Etcd.Foundation.Health;
 using Etcd.Foundation.Logging;
@@ -24,8 +25,7 @@ internal sealed class FenceGate(ulong clusterId, ReadOnlyAuth auth, Proposer pro
     /// <summary>A start waits at most this long for the archive, which must not keep a cluster down.</summary>
     private static readonly TimeSpan s_firstLookLimit = TimeSpan.FromSeconds(5);
 
-    // With the cluster's id, so that a cluster that is restored from this one's data is not fenced.
-    private readonly string _fenced = $"etcd:fenced:{clusterId:x}:", _lifted = $"etcd:unfenced:{clusterId:x}:";
+    private readonly FenceRoles _roles = new(clusterId);
 
     private volatile ImmutableList<Fence> _seen = [];
     private volatile Verdict? _verdict;
@@ -45,7 +45,7 @@ internal sealed class FenceGate(ulong clusterId, ReadOnlyAuth auth, Proposer pro
         "this cluster is fenced: `etcd init --from --fence` has replaced it" + (_seen is [.., var last] ? $" with {last.Successor}" : ""),
         Fix);
 
-    private IEnumerable<string> Unrecorded => InForce.Where(id => !auth.Current.Roles.ContainsKey(_fenced + id));
+    private IEnumerable<string> Unrecorded => InForce.Where(id => !auth.Current.Roles.ContainsKey(_roles.Fenced(id)));
 
     /// <summary>The ids of the fences that were not lifted. Every write asks, so they are computed only after a change.</summary>
     private string[] InForce
@@ -90,7 +90,7 @@ internal sealed class FenceGate(ulong clusterId, ReadOnlyAuth auth, Proposer pro
     public async Task RecordAsync(CancellationToken cancellationToken)
     {
         foreach (string id in Unrecorded)
-            await AddRoleAsync(_fenced + id, cancellationToken);
+            await AddRoleAsync(_roles.Fenced(id), cancellationToken);
     }
 
     /// <inheritdoc cref="IMember.UnfenceAsync"/>
@@ -99,7 +99,7 @@ internal sealed class FenceGate(ulong clusterId, ReadOnlyAuth auth, Proposer pro
         string[] ids = InForce;
         foreach (string id in ids)
         {
-            await AddRoleAsync(_lifted + id, cancellationToken);
+            await AddRoleAsync(_roles.Lifted(id), cancellationToken);
             log.Warn("an operator has lifted the fence", ("fence", id));
         }
         return ids.Length > 0;
@@ -107,9 +107,8 @@ internal sealed class FenceGate(ulong clusterId, ReadOnlyAuth auth, Proposer pro
 
     private Verdict Judge(AuthView view, ImmutableList<Fence> seen)
     {
-        IEnumerable<string> ids = view.Roles.Keys.Where(role => role.StartsWith(_fenced, StringComparison.Ordinal))
-            .Select(role => role[_fenced.Length..]).Union(seen.Select(static fence => fence.Id), StringComparer.Ordinal);
-        return new Verdict(view, seen, [.. ids.Where(id => !view.Roles.ContainsKey(_lifted + id))]);
+        IEnumerable<string> ids = _roles.RecordedIn(view.Roles.Keys).Union(seen.Select(static fence => fence.Id), StringComparer.Ordinal);
+        return new Verdict(view, seen, [.. ids.Where(id => !view.Roles.ContainsKey(_roles.Lifted(id)))]);
     }
 
     private async Task AddRoleAsync(string name, CancellationToken cancellationToken)

@@ -43,8 +43,11 @@ internal sealed class FenceWatch(
     private async Task LookAsync(CancellationToken cancellationToken)
     {
         ArchiveProblem? ignored = null;
-        foreach (IGrouping<int, TimelineName> own in
-            claim.Known.Where(each => each.ClusterId == source.ClusterId).GroupBy(static each => each.Number))
+        // A snapshot that is restored with the old flags has the fenced cluster's id, and no claim that names its timeline.
+        IReadOnlyList<Fence> unclaimed = claim.Expected is null ? await Fences.FindAsync(store, source.ClusterId, cancellationToken) : [];
+        IEnumerable<TimelineName> timelines =
+            claim.Known.Where(each => each.ClusterId == source.ClusterId).Union(unclaimed.Select(static each => each.Timeline));
+        foreach (IGrouping<int, TimelineName> own in timelines.GroupBy(static each => each.Number))
         {
             var reader = new TimelineReader(store, own.Key);
             try

@@ -17,6 +17,8 @@ public sealed record StoredContent(
     /// <summary>Ids of the members that were removed.</summary>
     public IReadOnlyList<ulong> Removed { get; init; } = [];
 
+    public IReadOnlyList<string> Roles { get; init; } = [];
+
     /// <exception cref="CorruptException">A record is damaged.</exception>
     /// <exception cref="BoltException">It is not a database of etcd.</exception>
     public static StoredContent Read(BoltReadTransaction transaction, DatabaseFormat format)
@@ -26,14 +28,13 @@ public sealed record StoredContent(
             return new StoredContent(
                 ReadRevision(transaction),
                 All(transaction, Bucket.Auth, static (key, value) => key.SequenceEqual("authEnabled"u8) && value is [1]).Contains(true),
-                transaction.TryGetBucket(BucketNames.Of(Bucket.AuthUsers), out BoltBucket users)
-                    ? [.. format.List(users, Bucket.AuthUsers).Select(static user => Encoding.UTF8.GetString(user.Name))]
-                    : [],
+                NamesIn(transaction, format, Bucket.AuthUsers),
                 All(transaction, Bucket.Lease, static (_, _) => true).Count,
                 [.. All(transaction, Bucket.Alarm, static (key, _) => AlarmMember.Parser.ParseFrom(key).Alarm).Distinct()],
                 All(transaction, Bucket.Members, static (_, value) => MemberJson.Decode(value, new StoredMember(0))),
                 StoredVersions.Read(transaction).Cluster)
             {
+                Roles = NamesIn(transaction, format, Bucket.AuthRoles),
                 Removed = All(
                     transaction, Bucket.MembersRemoved,
                     static (key, _) => ulong.Parse(key, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture)),
@@ -51,6 +52,11 @@ public sealed record StoredContent(
         transaction.Bucket(BucketNames.Of(Bucket.Meta)).TryGet(MetaRecords.ScheduledCompaction, out ReadOnlySpan<byte> compacted)
             ? RevisionKey.Parse(compacted, out _).Main
             : 0);
+
+    private static string[] NamesIn(BoltReadTransaction transaction, DatabaseFormat format, Bucket name) =>
+        transaction.TryGetBucket(BucketNames.Of(name), out BoltBucket bucket)
+            ? [.. format.List(bucket, name).Select(static each => Encoding.UTF8.GetString(each.Name))]
+            : [];
 
     private static List<T> All<T>(BoltReadTransaction transaction, Bucket name, Func<ReadOnlySpan<byte>, ReadOnlySpan<byte>, T> read)
     {

@@ -1,7 +1,16 @@
 using Etcd.Archive;
+using Etcd.Archive.Forks;
 using Etcd.Archive.Format;
+using Etcd.Archive.Reading;
+using Etcd.Archive.Recovery;
 using Etcd.Archive.Stores;
+using Etcd.Encryption;
+using Etcd.Foundation.Files;
+using Etcd.Offline;
+using Etcd.Offline.Recover;
+using Etcd.Protocol.Joining;
 using Etcd.Protocol.Raft;
+using Etcd.Restoring.Job;
 using Etcd.TestKit;
 using Etcdutl.Tests.Archive;
 
@@ -69,11 +78,13 @@ public sealed class RecoverArchiveTests(StaleSurvivor lost) : IDisposable
         Array.ForEach(RecordedArchive.Objects(damaged, "parts"), RecordedArchive.Alter);
 
         await AssertStopsAsync("cannot be read", $"--archive-url=file://{_folder.Combine("missing")}");
+        await AssertStopsAsync("is mounted. To go on", $"--archive-url=file://{_folder.Combine("missing")}");
         await AssertStopsAsync("is empty", $"--archive-url=file://{Directory.CreateDirectory(_folder.Combine("empty")).FullName}");
         await AssertStopsAsync("was altered", $"--archive-url=file://{damaged}");
         await AssertStopsAsync("has no timeline 7", "--archive-url", lost.Url, "--timeline=7");
         AppendEmptyEntries(commits: true);
         await AssertStopsAsync("have different writes", "--archive-url", lost.Url);
+        await AssertStopsAsync("add --copy", "--archive-url", lost.Url);
 
         await RecoverAsync("not compared", "--ignore-archive");
         Assert.False(await HasLateKeyAsync());
@@ -116,6 +127,42 @@ public sealed class RecoverArchiveTests(StaleSurvivor lost) : IDisposable
         Assert.Contains("old data at revision 3", ofArchive.Succeeded().Error, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Recover_TheTimelineIsFenced_StopsUntilItIsNamed()
+    {
+        using IObjectStore store = ObjectStores.Open("file://" + StaleSurvivor.Copy(lost.Archive, _folder.Combine("archive")));
+        CancellationToken token = TestContext.Current.CancellationToken;
+        await Fences.WriteAsync((await Timeline.ReadAllAsync(store, token))[0], "f1", "d", Keyring.None, token);
+
+        await AssertStopsAsync("is fenced", "--archive-url", store.Url);
+        await RecoverAsync("from the archive", "--archive-url", store.Url, "--timeline=1");
+    }
+
+    [Fact]
+    public async Task Recover_WithoutTheArchive_WarnsOfAFenceAndOfRemovedClients()
+    {
+        using (ReplayedState state = OpenWithUser("app", out ulong clusterId))
+            state.Auth.AddRole(new FenceRoles(clusterId).Fenced("f1"));
+
+        ToolResult preview = await Tool.RunAsync("recover", Data, "--ignore-archive");
+
+        Assert.Matches("(?s)repeat each later `etcdctl client remove`.*warning    this cluster is fenced", preview.Output);
+    }
+
+    [Fact]
+    public void Restore_AClientThatOnlyTheRestoredTimelineRemoved_StaysRemoved()
+    {
+        const string Role = "client:bad:0123456789abcdef";
+        using ReplayedState state = OpenWithUser("bad", out _);
+        state.Auth.AddRole(Role);
+        state.Auth.GrantRole("bad", Role);
+
+        var later = LaterClients.Apply(state.Auth, new ArchivedSetup { Users = { "bad" }, ClientRoles = { Role } }, new ArchivedSetup());
+
+        Assert.Equal(["bad"], later.Removed);
+        Assert.False(state.Auth.Current.Roles.ContainsKey(Role));
+    }
+
     private static async Task<string> BeginOtherTimelineAsync(string folder)
     {
         using IObjectStore store = ObjectStores.Open("file://" + folder);
@@ -123,6 +170,18 @@ public sealed class RecoverArchiveTests(StaleSurvivor lost) : IDisposable
         var mark = new Mark(10, 2_000_000_005, DateTimeOffset.UtcNow, DateTimeOffset.UtcNow);
         await writer.CreateAsync(new ObjectNames(2).Segment(1), SegmentChain.Begin(2, 1, 1, mark, ""), default, CancellationToken.None);
         return store.Url;
+    }
+
+    private ReplayedState OpenWithUser(string name, out ulong clusterId)
+    {
+        CancellationToken token = TestContext.Current.CancellationToken;
+        var directory = SurvivorDirectory.Read(RealFileSystem.Instance, Data, "", Keyring.None, token);
+        StoppedMember log = directory.ReadLogAgain();
+        clusterId = directory.Survivor!.ClusterId;
+        ReplayedState state = new MemberReplay(RealFileSystem.Instance, directory.Database, Keyring.None, TimeProvider.System)
+            .Run(log.Start.Index, log.Snapshot?.Data ?? default, log.Entries, token);
+        Assert.Null(state.Auth.AddUser(new() { Name = name, Options = new() { NoPassword = true } }, salt: default));
+        return state;
     }
 
     private void AppendEmptyEntries(bool commits) =>

@@ -85,6 +85,20 @@ public sealed class FenceTests
         Assert.True(Only.Running.IsReady);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void ClusterWithoutAClaim_IsFenced_OnlyIfItHasTheSameId(bool isSame)
+    {
+        Fence("f1");
+        _cluster.Kill();
+        var other = new ArchivingCluster(1, (_, options) => isSame ? options : options with { InitialClusterToken = "other" }, _cluster);
+        other.Write(1);
+        Assert.Equal(isSame, other.Revision == 0);
+        Assert.Equal(isSame, other.Statuses.Single().Fence is not null);
+        Assert.Null(other.Statuses.Single().IgnoredFence);
+    }
+
     private void Fence(string id)
     {
         Fences.WriteAsync(_cluster.Timeline, id, "d", Keyring.None, default).GetAwaiter().GetResult();

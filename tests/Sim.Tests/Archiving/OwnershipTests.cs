@@ -21,6 +21,18 @@ public sealed class OwnershipTests
         first.AssertWholeAndCurrent();
     }
 
+    [Fact]
+    public void OtherCluster_WhileTheArchiveGrows_IsNotToldToRestoreOrTakeOver()
+    {
+        var first = new ArchivingCluster(1);
+        var second = new ArchivingCluster(1, static (_, options) => options with { InitialClusterToken = "other" }, first);
+        first.Idle(20);
+        Assert.DoesNotMatch("restore|take-over", second.Statuses.Single().Problems[0].Fix);
+        first.Kill();
+        second.Idle(40);
+        Assert.Matches("^if this is a copy.*etcdutl restore.*`archive-take-over: 1-", second.Statuses.Single().Problems[0].Fix);
+    }
+
     /// <summary>The same peer URLs and token give the same cluster id.</summary>
     [Theory]
     [InlineData(false)]

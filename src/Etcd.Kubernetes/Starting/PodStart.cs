@@ -216,7 +216,10 @@ internal sealed class PodStart(StatefulSet set, IPodCalls calls, IFileSystem fil
         if (!options.RepairsItself)
             throw new BootException($"{loss.Message}, and --auto-repair is off", loss.Cure);
         if (_data.HasRecurred)
-            throw new BootException($"{loss.Message}, as it has many times today", $"check the disk; {options.Advice.ReplaceByName(options)}");
+        {
+            throw new BootException(
+                $"{loss.Message}, as it has many times today", $"check the disk; {options.Advice.ReplaceByName(options)}");
+        }
         log.Warn("this pod cannot run with its data; it asks the other members to replace it with a learner", ("error", loss.Message));
     }
 

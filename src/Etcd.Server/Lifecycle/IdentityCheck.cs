@@ -90,6 +90,6 @@ public sealed class IdentityCheck(MemberRun run, DataIdentity data, IFileSystem 
             : new(
                 $"this data was copied or moved: {member} is listed at {listed[0]}, not at {own}",
                 $"if only this member has moved, run `etcdctl member update {data.MemberId:x} --peer-urls={own}` against the others; "
-                    + $"if they lack a quorum and the old machine will never start again, {SetMovedFrom(listed[0])}. Otherwise, {separate}");
+                    + $"if they lack a quorum and the old machine never starts again, {SetMovedFrom(listed[0])}. Otherwise, {separate}");
     }
 }

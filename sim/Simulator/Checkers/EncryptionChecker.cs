@@ -68,6 +68,9 @@ internal sealed class EncryptionChecker(World world)
     {
         foreach (string path in member.Running?.Encryption?.PlainFiles ?? [])
         {
+            // What a member has set aside at a rejoin may be older than the encryption.
+            if (path.Contains(MemberLayout.LostPrefix, StringComparison.Ordinal) && member.Disk.DirectoryExists(path))
+                member.Disk.DeleteDirectory(path);
             if (!path.Contains(MemberLayout.BeforeRestore, StringComparison.Ordinal) || !member.Disk.DirectoryExists(path))
                 continue;
             Search(member, path);

@@ -141,6 +141,7 @@ internal sealed class ManagedCluster
         if (_world.Leader?.Running?.Cluster.Current is not { Members.Count: >= 3 } cluster || cluster.Members.Count != Wanted.Count())
             return;
         (ulong former, Scheduler scheduler) = (lost.MemberId, _world.Scheduler);
+        _world.Members.ForEach(static machine => machine.Heal()); // With syncs as long as an election, no leader may come.
         lost.Wipe();
         lost.KillInDiskOperation(_chance.Below(150));
         lost.Boot(s_pause);

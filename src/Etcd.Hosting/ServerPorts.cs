@@ -29,7 +29,6 @@ using Etcd.Server;
 using Etcd.Server.Archiving;
 using Etcd.Server.Boot;
 using Etcd.Server.Lifecycle;
-using Etcd.Store.Membership;
 using Etcd.Tls;
 
 namespace Etcd.Hosting;

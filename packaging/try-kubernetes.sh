@@ -252,6 +252,8 @@ copy_namespace() {
       kubectl --namespace drill create --filename -
     await kubectl --namespace drill wait "persistentvolumeclaim/data-etcd-$ordinal" --for 'jsonpath={.status.phase}=Bound' --timeout 1s
     await cp -a "$(volume_of etcd $ordinal)/." "$(volume_of drill $ordinal)"
+    # The log must be at least as new as the database.
+    await cp -a "$(volume_of etcd $ordinal)/data/member/wal" "$(volume_of drill $ordinal)/data/member/"
   done
   copy_objects statefulsets
 } >/dev/null

@@ -49,6 +49,7 @@ internal sealed class PodDeployment(
         var start = new PodStart(set, calls, files, options with { Advice = new PodAdvice(options), DiscardsUnusedLog = true }, clock, log)
         {
             Certificates = certificates,
+            SeparatesCopy = SeparatesCopy,
             Copied = rejoin?.End == RunEnd.Copy ? _copied : null,
             Restore = new PodRestore(set, Backups, certificates, files, options, clock, log),
         };

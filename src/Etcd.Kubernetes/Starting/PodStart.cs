@@ -31,6 +31,9 @@ internal sealed class PodStart(StatefulSet set, IPodCalls calls, IFileSystem fil
     /// <summary>Null unless the volume is a copy that is to become part of a cluster of its own.</summary>
     public VolumeContent? Copied { get; init; }
 
+    /// <inheritdoc cref="PodDeployment.SeparatesCopy"/>
+    public bool SeparatesCopy { get; init; }
+
     private VolumeContent Content => Copied ?? VolumeContent.Empty;
 
     /// <summary>The settings for a restart, under which a missing log is a loss.</summary>
@@ -47,7 +50,8 @@ internal sealed class PodStart(StatefulSet set, IPodCalls calls, IFileSystem fil
         bool isUnusable = hasData && Copied is null;
         if (isUnusable)
             CheckMayReplace(loss!);
-        await using IAsyncDisposable? shown = isUnusable ? null : await calls.ShowContentAsync(Content, cancellationToken);
+        await using IAsyncDisposable? shown = isUnusable && !SeparatesCopy ? null
+            : await calls.ShowContentAsync(isUnusable ? VolumeContent.Damaged : Content, cancellationToken);
         var waiting = new WaitReport(set, clock, log);
         while (true)
         {
@@ -118,7 +122,7 @@ internal sealed class PodStart(StatefulSet set, IPodCalls calls, IFileSystem fil
                     await Restore.SeparateAsync(record, cancellationToken);
                     return ForRestart;
                 case PodStep.RejectOldData:
-                    throw new BootException($"{loss!.Message}. This pod cannot join anew: {delay.Message}", $"{Recover}. Or: {loss.Cure}");
+                    throw RejectOldData(loss!, delay);
                 case PodStep.RejectLoss:
                     throw DescribeLoss(facts, record);
                 default:
@@ -142,6 +146,13 @@ internal sealed class PodStart(StatefulSet set, IPodCalls calls, IFileSystem fil
         _ => Delay(response!.Error, "wait; if this goes on, run etcdctl doctor in another pod"),
     };
 
+    /// <summary>Makes the pod exit. One that may be a copy waits instead, so that it can tell the other copies of its damage.</summary>
+    private BootException RejectOldData(BootException loss, JoinException delay)
+    {
+        (string reason, string fix) = ($"{loss.Message}. This pod cannot join anew: {delay.Message}", $"{Recover}. Or: {loss.Cure}");
+        return SeparatesCopy ? Delay(reason, fix) : new BootException(reason, fix);
+    }
+
     private JoinException DescribeUncovered(string pods) => Copied is not null
         ? Delay(
             $"the newest copy begins the new cluster, and that may be the one in {pods}",
@@ -154,7 +165,11 @@ internal sealed class PodStart(StatefulSet set, IPodCalls calls, IFileSystem fil
     private async Task<int[]> FindUncoveredAsync(int[] others, CancellationToken cancellationToken)
     {
         VolumeContent?[] theirs = await Task.WhenAll(others.Select(pod => calls.AskContentAsync(set.PeerUrlOf(pod), cancellationToken)));
-        return [.. others.Where((pod, i) => !Content.Covers(theirs[i], winsTie: set.OwnOrdinal < pod))];
+        // A majority of sound copies has every committed write.
+        int sound = 1 + theirs.Count(other => other?.ClusterId == Content.ClusterId);
+        bool skipsDamaged = Copied is not null && 2 * sound > others.Length + 1;
+        return [.. others.Where((pod, i) =>
+            theirs[i] == VolumeContent.Damaged ? !skipsDamaged : !Content.Covers(theirs[i], winsTie: set.OwnOrdinal < pod))];
     }
 
     /// <summary>One after the other, because two members would each add a learner.</summary>

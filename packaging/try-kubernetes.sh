@@ -222,7 +222,8 @@ END
   upgrade_to --set replicas=1
   await has_voters 1
   lose 0
-  upgrade_to --set replicas=3
+  # They may have left before the cluster began its timeline, and the job would then ask which data to take.
+  upgrade_to --set 'replicas=3,recoverFlags={--ignore-archive}'
   recover_from etcd-1
   upgrade_to --set recover=
   await has_voters 3

@@ -12,6 +12,10 @@ internal sealed class Evictor(MemoryAccountant accountant, Logger log) : IThread
     /// <summary>A stalled connection with less holds no large part of a response, and may be idle.</summary>
     private const int LargePartBytes = 32 << 10;
 
+    /// <summary>The least that counts as much for a connection that is not paused. A small call holds less while it is served: a block
+    /// or two of 16 KB in each direction, and as many again with TLS.</summary>
+    private const int MoreThanACallBytes = 128 << 10;
+
     private const int SecondsBetweenWarnings = 10;
 
     private readonly Lock _lock = new();
@@ -109,10 +113,10 @@ internal sealed class Evictor(MemoryAccountant accountant, Logger log) : IThread
             List<MemoryHolder> chosen = [];
             // One tick may have passed in an instant, so two are the least that shows a pause. Holders of one small request may be
             // waiting for us, and among those the clients that were there before the crowd are spared longest.
-            var large = candidates.Where(static each => each.Bytes >= LargePartBytes)
-                .OrderBy(static each => each.SecondsStill < 2).ThenByDescending(static each => each.Bytes);
-            var small = candidates.Where(static each => each.Bytes < LargePartBytes).OrderByDescending(static each => each.Number);
-            var inOrder = large.Concat(small).OrderBy(static each => each.Holder.IsForMonitoring && each.SecondsStill < 2);
+            var inOrder = candidates.OrderBy(static each => each.Holder.IsForMonitoring && each.SecondsStill < 2)
+                .ThenByDescending(static each => each.SecondsStill >= 2 && each.Bytes >= LargePartBytes)
+                .ThenByDescending(static each => each.Bytes >= MoreThanACallBytes ? each.Bytes : 0)
+                .ThenByDescending(static each => each.Number);
             foreach ((MemoryHolder holder, long bytes, long secondsStill, _) in inOrder)
             {
                 bool isInTheWay = holder.KeepsOthersWaiting?.Invoke() ?? (bytes >= LargePartBytes && kept > limit / 2);

@@ -190,6 +190,29 @@ public sealed class MemoryAccountantTests
         await waiting.WaitAsync(TimeSpan.FromMinutes(1));
     }
 
+    /// <summary>A small call holds a block of 16 KB in each direction while it is served, and twice as many with TLS.</summary>
+    [Theory]
+    [InlineData(2, 1, 0)]
+    [InlineData(2, 2, 0)]
+    [InlineData(4, 2, 0)]
+    [InlineData(2, 2, 3)]
+    public async Task Backlog_FullOfSmallHolders_SparesAnOlderCallThatIsBeingServed(int blocks, int blocksOfOthers, int secondsStill)
+    {
+        const int BlockBytes = 16_393;
+        var last = new TaskCompletionSource();
+        using MemoryHolder regular = Connect(blocks * BlockBytes);
+        MemoryHolder[] crowd = [.. Enumerable.Range(0, 2800 / blocksOfOthers).Select(_ => Connect(blocksOfOthers * BlockBytes))];
+        using var newest = new MemoryHolder(_memory, last.SetResult);
+        newest.Add(blocksOfOthers * BlockBytes);
+        Tick(secondsStill);
+        _memory.Charge(MemoryUse.Backlog, Part);
+
+        Tick(1);
+
+        Assert.Equal((false, false, true), (regular.IsEvicted, crowd[0].IsEvicted, crowd[^1].IsEvicted));
+        await last.Task.WaitAsync(TimeSpan.FromMinutes(1));
+    }
+
     [Fact]
     public async Task Backlog_ThatFillsWhileTheEvictorRuns_IsEvictedWithoutATick()
     {

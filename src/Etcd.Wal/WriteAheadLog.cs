@@ -25,7 +25,7 @@ public sealed class WriteAheadLog : IDisposable
 
     private const string DraftFolder = "first" + SegmentPipeline.Suffix;
 
-    private static readonly byte[] s_zeros = new byte[256 * 1024];
+    private const int ZeroedBytes = 256 * 1024;
 
     private readonly Lock _gate = new();
     private readonly StateOwner _owner = new(ThreadRole.Log, "the write-ahead log");
@@ -446,10 +446,10 @@ public sealed class WriteAheadLog : IDisposable
     // The first write to a preallocated block changes the file's metadata, which doubles the time of its sync.
     private void ZeroAhead()
     {
-        _zeroedTo = Math.Clamp(_options.SegmentBytes, _tailOffset, _tailOffset + s_zeros.Length);
+        _zeroedTo = Math.Clamp(_options.SegmentBytes, _tailOffset, _tailOffset + ZeroedBytes);
         try
         {
-            _segments.Tail.File.Write(_tailOffset, s_zeros.AsSpan(0, (int)(_zeroedTo - _tailOffset)));
+            _segments.Tail.File.WriteZeros(_tailOffset, (int)(_zeroedTo - _tailOffset));
         }
         catch (IOException full) when (DiskErrors.IsNoSpace(full))
         {

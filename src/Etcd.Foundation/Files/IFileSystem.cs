@@ -76,6 +76,9 @@ public interface IFile : IDisposable
     /// <summary>Writes all bytes at the offset, growing the file if needed. Durable only after a sync.</summary>
     void Write(long offset, ReadOnlySpan<byte> bytes);
 
+    /// <summary>Writes zeros that many small writes will replace. Durable only after a sync.</summary>
+    void WriteZeros(long offset, int length) => Write(offset, new byte[length]);
+
     /// <summary>Truncates or extends (with zeros) to exactly <paramref name="length"/> bytes.</summary>
     void SetLength(long length);
 

@@ -6,6 +6,8 @@ namespace Etcd.Foundation.Files;
 /// <summary>A file on the machine's own disk, through its descriptor.</summary>
 internal sealed class RealFile(string path, SafeFileHandle handle) : IFile
 {
+    private static readonly byte[] s_zeroPage = new byte[Environment.SystemPageSize];
+
     private readonly SafeFileHandle _handle = handle;
     private readonly FileUse _use = new(handle);
     private bool _hasFlock;
@@ -52,6 +54,16 @@ internal sealed class RealFile(string path, SafeFileHandle handle) : IFile
     }
 
     public void Write(long offset, ReadOnlySpan<byte> bytes) => RandomAccess.Write(_handle, bytes, offset);
+
+    // Page by page, because Linux caches a large write as one large folio, and counts all of that as written at each later sync.
+    public void WriteZeros(long offset, int length)
+    {
+        for (long end = offset + length, next; offset < end; offset = next)
+        {
+            next = Math.Min(end, ((offset / s_zeroPage.Length) + 1) * s_zeroPage.Length);
+            Write(offset, s_zeroPage.AsSpan(0, (int)(next - offset)));
+        }
+    }
 
     public void SetLength(long length) => RandomAccess.SetLength(_handle, length);
 

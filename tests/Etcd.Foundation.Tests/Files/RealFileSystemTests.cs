@@ -12,6 +12,28 @@ public sealed class RealFileSystemTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
+    /// <summary>Monitoring shows this figure as the member's writes to the disk.</summary>
+    [Fact]
+    public void WriteZeros_AheadOfSmallRecords_EachSyncCountsOnlyItsPages()
+    {
+        const int Records = 20, Start = 100, Zeros = 256 << 10;
+        using IFile file = s_files.OpenFile(_folder.Combine("segment"), FileOpenMode.OpenOrCreate);
+        file.WriteZeros(Start, Zeros);
+        file.SyncData();
+        long before = CountWrittenBytes();
+        for (int i = 0; i < Records; i++)
+        {
+            file.Write((Zeros / 2) + (i * 1000), new byte[1000]);
+            file.SyncData();
+        }
+        Assert.InRange(CountWrittenBytes() - before, 0, Records * 4 * Environment.SystemPageSize);
+        Assert.Equal(Start + Zeros, file.Length);
+
+        // A kernel without this accounting has no such file.
+        static long CountWrittenBytes() => !File.Exists("/proc/thread-self/io") ? 0 : long.Parse(
+            File.ReadLines("/proc/thread-self/io").First(static line => line.StartsWith("write_bytes", StringComparison.Ordinal))[12..]);
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

@@ -588,7 +588,11 @@ public sealed class Member : IMember, IAsyncDisposable
         _lifetime.OnStop(loop.Stop);
     }
 
-    private void Tick() => _inbox.Tell(LoopEvent.Tick.Instance);
+    private void Tick()
+    {
+        _inbox.Tell(LoopEvent.Tick.Instance);
+        _upkeep.Timers.Tick();
+    }
 
     // Once the cluster knows this member, everything that was decided before its start is applied.
     private async Task EnterAsync()

@@ -15,8 +15,6 @@ namespace Etcd.Server.Encrypting;
 /// <remarks>It decides when <see cref="KeyCheck"/> and <see cref="FileRewrite"/> run, and publishes what they find.</remarks>
 internal sealed class KeyRotation : IDisposable
 {
-    public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(100);
-
     /// <summary>Between two checks that the member could start again, and between two attempts after a failure.</summary>
     private static readonly TimeSpan s_checkInterval = TimeSpan.FromSeconds(30);
 
@@ -102,7 +100,7 @@ internal sealed class KeyRotation : IDisposable
         _loop.Wake();
     }
 
-    /// <summary>Called every <see cref="Interval"/>.</summary>
+    /// <summary>Wakes the loop if a step is due. Called at each tick; never blocks.</summary>
     public void Look()
     {
         // What waits for the operator or for a quorum may wait for days.

@@ -41,7 +41,7 @@ internal sealed class StallWatch(MemberOptions options, TimeProvider clock, Logg
         }
     }
 
-    /// <summary>Called every heartbeat interval.</summary>
+    /// <summary>Logs a stall that has begun or ended. Called regularly.</summary>
     public void Look()
     {
         Report(_logging);

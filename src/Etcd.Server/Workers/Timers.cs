@@ -6,15 +6,12 @@ namespace Etcd.Server.Workers;
 internal sealed class Timers(Jobs policy, TimeProvider clock)
 {
     private readonly List<Job> _jobs = [];
+    private readonly List<Job> _tickJobs = [];
     private readonly List<ITimer> _timers = [];
 
     /// <summary>Plans a job. Before <see cref="Start"/>.</summary>
     /// <param name="name">For the log.</param>
-    public void Every(TimeSpan interval, string name, Action work) => Every(interval, name, () =>
-    {
-        work();
-        return Task.CompletedTask;
-    });
+    public void Every(TimeSpan interval, string name, Action work) => Every(interval, name, AsTask(work));
 
     /// <summary>Plans a job that counts as running until its task ends.</summary>
     /// <inheritdoc cref="Every(TimeSpan, string, Action)"/>
@@ -26,10 +23,18 @@ internal sealed class Timers(Jobs policy, TimeProvider clock)
         return job.Run;
     }
 
+    /// <summary>Plans a frequent job that only reads some fields and wakes a loop. It runs with raft's tick, whose thread is awake anyway,
+    /// so it must never block.</summary>
+    /// <inheritdoc cref="Every(TimeSpan, string, Action)"/>
+    public void EveryTick(string name, Action work) => _tickJobs.Add(new Job(TimeSpan.Zero, name, AsTask(work), policy));
+
+    /// <summary>Runs the jobs of <see cref="EveryTick"/>.</summary>
+    public void Tick() => RunAll(_tickJobs);
+
     public void Start()
     {
         foreach (IGrouping<TimeSpan, Job> shared in _jobs.GroupBy(static job => job.Interval))
-            _timers.Add(clock.CreateTimer(static jobs => RunAll((Job[])jobs!), shared.ToArray(), shared.Key, shared.Key));
+            _timers.Add(clock.CreateTimer(static jobs => RunAll((List<Job>)jobs!), shared.ToList(), shared.Key, shared.Key));
     }
 
     /// <summary>Returns when no job runs, and none will.</summary>
@@ -37,11 +42,17 @@ internal sealed class Timers(Jobs policy, TimeProvider clock)
     {
         foreach (ITimer timer in _timers)
             timer.Dispose();
-        foreach (Job job in _jobs)
+        foreach (Job job in _jobs.Concat(_tickJobs))
             await job.StopAsync();
     }
 
-    private static void RunAll(Job[] jobs)
+    private static Func<Task> AsTask(Action work) => () =>
+    {
+        work();
+        return Task.CompletedTask;
+    };
+
+    private static void RunAll(List<Job> jobs)
     {
         foreach (Job job in jobs)
             job.Run();

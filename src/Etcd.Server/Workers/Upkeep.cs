@@ -25,7 +25,6 @@ namespace Etcd.Server.Workers;
 internal sealed class Upkeep
 {
     private static readonly TimeSpan s_sweepInterval = TimeSpan.FromMilliseconds(500);
-    private static readonly TimeSpan s_lookInterval = TimeSpan.FromMilliseconds(100);
 
     private readonly MemberOptions _options;
     private readonly CancellationToken _stopping;
@@ -54,8 +53,8 @@ internal sealed class Upkeep
         _timers.Every(s_sweepInterval, "quota warning", new SpaceWatch(rooms.Backend, log.For("server/space")).Look);
         _timers.Every(s_sweepInterval, "disk reserve", reserve.Look);
         _timers.Every(s_sweepInterval, "database shrinking", _defragmenter.Look);
-        _timers.Every(s_lookInterval, "slow watchers", _watchers.Look);
-        _timers.Every(s_lookInterval, "compaction", _compaction.Look);
+        _timers.EveryTick("slow watchers", _watchers.Look);
+        _timers.EveryTick("compaction", _compaction.Look);
         _timers.Every(FilePurger.Interval, "file purge", _purger.Look);
         _timers.Every(s_sweepInterval, "room for kept segments", _purger.LookAtRoom);
     }
@@ -67,7 +66,7 @@ internal sealed class Upkeep
 
     public void ScheduleCluster(StallWatch stalls, QuorumWatch quorum, ClusterCapabilities capabilities)
     {
-        _timers.Every(_options.HeartbeatInterval, "disk stalls", stalls.Look);
+        _timers.Every(s_sweepInterval, "disk stalls", stalls.Look);
         _timers.Every(_options.ElectionTimeout, "quorum", quorum.Look);
         _timers.Every(ClusterCapabilities.RefreshInterval, "capabilities", () => capabilities.RefreshAsync(_stopping));
     }

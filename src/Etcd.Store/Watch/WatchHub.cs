@@ -64,15 +64,8 @@ public sealed class WatchHub : IDisposable
         }
     }
 
-    /// <summary>Watchers that do not have all events yet, for metrics.</summary>
-    public int SlowWatcherCount
-    {
-        get
-        {
-            lock (_lock)
-                return _behindCount;
-        }
-    }
+    /// <summary>Watchers that do not have all events yet. Takes no lock, because raft's tick reads it.</summary>
+    public int SlowWatcherCount => Volatile.Read(ref _behindCount);
 
     /// <summary>Streams now open, for metrics.</summary>
     public int StreamCount

@@ -5,6 +5,7 @@ using Etcd.Http;
 using Etcd.Peer.Serving;
 using Etcd.Protocol.Joining;
 using Etcd.Server.Peers;
+using Etcd.Tls;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 
 namespace Etcd.Peer;
@@ -18,7 +19,7 @@ public sealed class PeerListener : IAsyncDisposable
 
     private readonly PeerNetwork _network;
     private readonly IPeerAnswers _answers;
-    private readonly bool _verifiesCallers;
+    private readonly TlsPolicy? _verifier;
     private readonly Logger _log;
     private readonly KestrelHost _kestrel;
     private readonly CancellationTokenSource _stopping = new();
@@ -28,7 +29,7 @@ public sealed class PeerListener : IAsyncDisposable
     public PeerListener(PeerNetwork network, IPeerAnswers answers, PeerOptions options, Logger log)
     {
         (_network, _answers, _log) = (network, answers, log.For("rafthttp"));
-        _verifiesCallers = options.Tls is { Settings.DemandsClientCertificate: true };
+        _verifier = options.Tls is { Settings.DemandsClientCertificate: true } tls ? tls : null;
         Audit = new PeerAudit(audit: null, network.Clock, _log);
         _kestrel = new KestrelHost(
             _log, options.Sockets,
@@ -66,7 +67,7 @@ public sealed class PeerListener : IAsyncDisposable
     {
         _questions = new QuestionEndpoints(_answers, _network.Clock);
         var gate = new Gatekeeper(_network, _network.Clock);
-        var rights = new PeerRights(_verifiesCallers, IsDataOpenTo, _answers, Audit);
+        var rights = new PeerRights(_verifier, IsDataOpenTo, _answers, Audit);
         var application = new PeerApplication(_network, rights, _log, _stopping.Token)
         {
             InvariantFailed = InvariantFailed,

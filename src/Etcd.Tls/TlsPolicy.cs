@@ -79,6 +79,9 @@ public sealed class TlsPolicy : IDisposable
     public TlsConfigException? TrustFailure =>
         _authorities?.Current.Failure ?? (Settings.DemandsClientCertificate ? _revoked?.Current.Failure : null);
 
+    /// <summary>Identifies the files with which this side dials. Two values are equal if no file has changed between them.</summary>
+    public object FilesVersion => (_dialIdentity?.Current, _authorities?.Current, _revoked?.Current);
+
     internal CallerTable CallerTable { get; }
 
     /// <summary>Our own certificates and the CAs we trust, as they are now, with the flags that named them.</summary>
@@ -139,6 +142,11 @@ public sealed class TlsPolicy : IDisposable
 
     /// <inheritdoc cref="CertificateVerifier.WhyEnded"/>
     public string? WhyEnded(X509Certificate2 certificate) => _verifier.WhyEnded(certificate);
+
+    /// <summary>Whether a caller's certificate was revoked, or its CA has left the bundle, since its handshake.</summary>
+    /// <remarks>A certificate that has only expired keeps its open connections, as with Go's etcd.</remarks>
+    public bool IsWithdrawn(X509Certificate2 certificate) =>
+        _verifier.CheckCaller(certificate.RawDataMemory.Span, static () => []).Refusal?.Rule is TlsRule.Revoked or TlsRule.UnknownAuthority;
 
     /// <summary>What a listener with these files says to the certificate with which they dial; null if it accepts that.</summary>
     public TlsRefusal? CheckOwnCertificate() => Settings.DemandsClientCertificate && _dialIdentity?.Current is { } own

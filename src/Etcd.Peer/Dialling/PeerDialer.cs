@@ -10,8 +10,9 @@ namespace Etcd.Peer.Dialling;
 /// one for all requests that end.</summary>
 internal sealed class PeerDialer : IDisposable
 {
-    // etcd from 3.5 on closes a connection that is idle for 5 s; one that is about to be closed must not be used again.
-    private static readonly TimeSpan s_idleLimit = TimeSpan.FromSeconds(3);
+    /// <summary>How long an idle connection is kept. It is longer than the 4 s between two probes or regular questions, so that these need
+    /// no handshake. It is shorter than the 5 s after which etcd from 3.5 on closes a connection, which would fail a request.</summary>
+    public static readonly TimeSpan IdleLimit = TimeSpan.FromSeconds(4.6);
 
     private static readonly HttpRequestOptionsKey<bool> s_wasDialled = new("etcd.was-dialled");
 
@@ -44,13 +45,15 @@ internal sealed class PeerDialer : IDisposable
         Requests.Dispose();
     }
 
-    private HttpMessageInvoker Client(bool isForPolling)
+    private HttpMessageInvoker Client(bool isForPolling) => new(new ConnectionPool(() => NewHandler(isForPolling), _options.Tls));
+
+    private SocketsHttpHandler NewHandler(bool isForPolling)
     {
         var handler = new SocketsHttpHandler
         {
             ConnectTimeout = _options.DialTimeout,
             ConnectCallback = (context, cancellationToken) => ConnectAsync(isForPolling, context, cancellationToken),
-            PooledConnectionIdleTimeout = s_idleLimit,
+            PooledConnectionIdleTimeout = IdleLimit,
             AllowAutoRedirect = false,
             UseCookies = false,
             AutomaticDecompression = DecompressionMethods.None,
@@ -63,7 +66,7 @@ internal sealed class PeerDialer : IDisposable
         // Only through a proxy; otherwise ConnectAsync does the TLS handshake.
         if (_options.Tls is { } tls)
             handler.SslOptions = tls.ClientOptions();
-        return new HttpMessageInvoker(handler);
+        return handler;
     }
 
     private async ValueTask<Stream> ConnectAsync(

@@ -86,6 +86,8 @@ internal sealed class PeerApplication(PeerNetwork network, PeerRights rights, Lo
     {
         if (network.IsStopped)
             http.Abort(); // As the listener will in a moment. Peers take that for the end of the member.
+        else if (rights.IsWithdrawn(http))
+            http.Abort(); // The caller's next handshake tells it why.
         else if (route is null)
             await PlainReply.NotFoundAsync(http);
         else if (await rights.AdmitAsync(http, route.Right))

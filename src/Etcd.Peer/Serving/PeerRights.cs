@@ -5,14 +5,15 @@ using Etcd.Http;
 using Etcd.Networking.Sockets;
 using Etcd.Protocol.Errors;
 using Etcd.Server.Peers;
+using Etcd.Tls;
 using Microsoft.AspNetCore.Http;
 
 namespace Etcd.Peer.Serving;
 
 /// <summary>Decides whether a caller has a <see cref="PeerRight"/>.</summary>
-/// <param name="verifiesCallers">The listeners with TLS accept only certificates that they have verified.</param>
+/// <param name="verifier">The policy of the listeners with TLS if they accept only certificates that they have verified; else null.</param>
 /// <param name="isOpenTo">As <see cref="PeerListener.IsDataOpenTo"/>.</param>
-internal sealed class PeerRights(bool verifiesCallers, Func<IPAddress?, IPAddress?, bool> isOpenTo, IPeerAnswers answers, PeerAudit audit)
+internal sealed class PeerRights(TlsPolicy? verifier, Func<IPAddress?, IPAddress?, bool> isOpenTo, IPeerAnswers answers, PeerAudit audit)
 {
     /// <summary>Responds to the request if the caller lacks the right.</summary>
     public async ValueTask<bool> AdmitAsync(HttpContext http, PeerRight right)
@@ -45,6 +46,9 @@ internal sealed class PeerRights(bool verifiesCallers, Func<IPAddress?, IPAddres
         return false;
     }
 
+    /// <summary>Whether the certificate of a kept connection has been withdrawn since its handshake.</summary>
+    public bool IsWithdrawn(HttpContext http) => VerifiedOf(http) is { } certificate && verifier!.IsWithdrawn(certificate);
+
     public bool MayReadDatabase(HttpContext http) =>
         VerifiedOf(http) is not null || isOpenTo(Plain(http.Connection.LocalIpAddress), Plain(http.Connection.RemoteIpAddress));
 
@@ -59,7 +63,7 @@ internal sealed class PeerRights(bool verifiesCallers, Func<IPAddress?, IPAddres
         };
     }
 
-    private X509Certificate2? VerifiedOf(HttpContext http) => verifiesCallers ? http.Connection.ClientCertificate : null;
+    private X509Certificate2? VerifiedOf(HttpContext http) => verifier is null ? null : http.Connection.ClientCertificate;
 
     private static IPAddress? Plain(IPAddress? address) => address is null ? null : HostAddresses.Plain(address);
 }

@@ -249,6 +249,16 @@ public sealed class WriteAheadLog : IDisposable
         }
     }
 
+    /// <summary>Whether a commit index waits for the next write.</summary>
+    public bool HasPendingRecords
+    {
+        get
+        {
+            lock (_gate)
+                return !_records.Pending.IsEmpty;
+        }
+    }
+
     /// <summary>Writes and syncs what is pending, e.g. a last commit index before a clean stop.</summary>
     /// <exception cref="WalFailedException">The disk failed, now or earlier.</exception>
     public void Sync()

@@ -188,6 +188,7 @@ internal sealed class MemberLoop
                 _trace.Tick();
                 _confChanges.Tick();
                 _window.Tick();
+                _logInbox.Tick();
                 _lost.Tick();
                 _received.Tick();
                 _leaderEnd.Tick();
@@ -393,6 +394,8 @@ internal sealed class MemberLoop
 
     private void Send(Message message)
     {
+        if (message.To == RaftIds.AppendThread)
+            _logInbox.NoteMessage();
         if (message.To == RaftIds.AppendThread && _backlog.IsDurable(message))
         {
             if (message.Term != 0)

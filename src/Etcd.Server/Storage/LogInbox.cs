@@ -6,6 +6,12 @@ namespace Etcd.Server.Storage;
 /// <summary>What waits for <see cref="LogWriter"/>.</summary>
 internal sealed class LogInbox(IOwnerLoop loop)
 {
+    /// <summary>Ticks without a message after which the log is quiet. The first of them may come at once.</summary>
+    private const int QuietTicks = 2;
+
+    private long _ticksSinceMessage = QuietTicks;
+    private bool _isSyncWanted;
+
     /// <summary>StorageAppend messages of raft: entries and hard state that are to be made durable.</summary>
     public BatchQueue<Message> Appends { get; } = new(() => loop.WakeOrCarry(isBrief: false));
 
@@ -15,4 +21,20 @@ internal sealed class LogInbox(IOwnerLoop loop)
 
     /// <summary>Snapshots whose files are durable and now need their record.</summary>
     public BatchQueue<SnapshotRecord> Snapshots { get; } = new(loop.Wake);
+
+    /// <summary>Notes that raft has sent a StorageAppend message. Raft's loop only.</summary>
+    public void NoteMessage() => _ticksSinceMessage = 0;
+
+    /// <summary>Has the last commit index synced once the log is quiet. The database would show that index only seconds later, and
+    /// after a crash, a member without a quorum serves only what one of the two files shows as committed. Raft's loop only.</summary>
+    public void Tick()
+    {
+        if (++_ticksSinceMessage != QuietTicks)
+            return;
+        Volatile.Write(ref _isSyncWanted, true);
+        loop.Wake();
+    }
+
+    /// <summary>Whether <see cref="Tick"/> has asked for a sync since the last call.</summary>
+    public bool TakeSyncRequest() => Interlocked.Exchange(ref _isSyncWanted, false);
 }

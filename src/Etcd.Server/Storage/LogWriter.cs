@@ -33,8 +33,14 @@ internal sealed class LogWriter(WriteAheadLog log, SnapshotDirectory directory, 
     {
         using ThreadRules.Scope role = ThreadRules.Enter(ThreadRole.Log);
         stalls.LogBegins();
+        bool isSyncWanted = inbox.TakeSyncRequest();
         List<Message> appends = inbox.Appends.TakeAll(); // First: no commit is added while an append is under way.
         SaveAppends(inbox.Commits.TakeAll(), appends);
+        if (isSyncWanted && log.HasPendingRecords)
+        {
+            using (Carrier.Suspend())
+                log.Sync();
+        }
         foreach (SnapshotRecord record in inbox.Snapshots.TakeAll())
         {
             // Records ascend: one of our own that a received snapshot overtook would lead a restart into the gap which that one left.

@@ -9,8 +9,21 @@ public sealed record BackendOptions
 
     private const int DefaultBatchLimit = 10_000;
 
-    /// <summary>Longest time that a write stays uncommitted (<c>--backend-batch-interval</c>).</summary>
-    public TimeSpan BatchInterval { get; set; } = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan s_defaultInterval = TimeSpan.FromMilliseconds(100), s_quietInterval = TimeSpan.FromSeconds(5);
+
+    private TimeSpan _givenInterval;
+
+    /// <summary>Longest time that a write stays uncommitted (<c>--backend-batch-interval</c>): 0 means 100 ms, and
+    /// <see cref="QuietInterval"/> for small batches.</summary>
+    public TimeSpan BatchInterval
+    {
+        get => _givenInterval == TimeSpan.Zero ? s_defaultInterval : _givenInterval;
+        set => _givenInterval = value;
+    }
+
+    /// <summary>Longest time that a small batch of keys and leases stays uncommitted (docs/adr/0073-a-quiet-member.md). Null if
+    /// <see cref="BatchInterval"/> was given, because that then holds for every write.</summary>
+    public TimeSpan? QuietInterval => _givenInterval == TimeSpan.Zero ? s_quietInterval : null;
 
     /// <summary>Operations after which a commit starts at once (<c>--backend-batch-limit</c>): 0 means 10 000.</summary>
     public int BatchLimit { get; set => field = value == 0 ? DefaultBatchLimit : value; } = DefaultBatchLimit;

@@ -74,6 +74,11 @@ public sealed class BatchingBackend : IBackend, IDisposable
     /// <summary><see cref="SizeBytes"/> without free pages.</summary>
     public long SizeInUseBytes => File.Database.InUseBytes;
 
+    /// <summary><see cref="SizeInUseBytes"/> for clients and metrics. It includes the pages that a small batch will need, because that
+    /// batch may wait for seconds.</summary>
+    public long ReportedInUseBytes =>
+        SizeInUseBytes + (Math.Min(PendingBytes, PendingWrites.SmallBatchBytes) / PageSizeBytes * PageSizeBytes);
+
     public int PageSizeBytes => File.Database.PageSizeBytes;
 
     /// <summary>Part of <see cref="SizeInUseBytes"/> that a later commit frees, as soon as nobody reads it any more.</summary>
@@ -115,13 +120,13 @@ public sealed class BatchingBackend : IBackend, IDisposable
     /// <exception cref="IOException">The disk refuses.</exception>
     public static BatchingBackend Open(IFileSystem files, string path, BackendOptions options, TimeProvider time) => new(files, path, options, time);
 
-    /// <summary>Commits from now on every <see cref="BackendOptions.BatchInterval"/> or when the batch is full. Before that (or
+    /// <summary>Commits from now on after an interval of <see cref="BackendOptions"/> or when the batch is full. Before that (or
     /// without it) the owner calls <see cref="CommitIfPending"/>.</summary>
     public void StartCommitLoop(IExecutor executor)
     {
         Invariant.Holds(_commits is null, "the commit loop runs already");
-        _commits = new CommitLoop(
-            () => CommitIfPending(), () => _pending.Measure().NeedsCommit, FailOnce, executor, _options.BatchInterval, _time);
+        NoteRoom();
+        _commits = new CommitLoop(() => CommitIfPending(), _pending.FindInterval, FailOnce, executor, _time);
         _pending.CommitBy(_commits, mayWait: executor.HasThreads);
     }
 
@@ -399,6 +404,7 @@ public sealed class BatchingBackend : IBackend, IDisposable
             _options.Observer?.Committed(report);
             _pending.ShowCommitted(writes, new CommittedPages(File.Database.BeginRead(), Format), lastDeletedMain);
             _pending.Health = BackendHealth.Ok;
+            NoteRoom();
             return true;
         }
         catch (IOException full) when (DiskErrors.IsNoSpace(full))
@@ -419,6 +425,9 @@ public sealed class BatchingBackend : IBackend, IDisposable
             throw;
         }
     }
+
+    // Pages are half full and are written anew with their neighbours, so a batch can take several times its bytes.
+    private void NoteRoom() => _pending.IsFarFromQuota = NeededBytes + (8 * PendingWrites.SmallBatchBytes) < QuotaBytes * NearQuotaShare;
 
     private CommitReport WriteTransaction(SealedWrites writes, Func<BoltWriteTransaction, int>? also)
     {

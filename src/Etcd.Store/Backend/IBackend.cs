@@ -16,7 +16,7 @@ public enum Bucket
 }
 
 /// <summary>Where the state machine's rooms keep their bytes: batches writes into database transactions that commit off
-/// the apply path, every 100 ms or 10 000 operations. Knows no domain type.</summary>
+/// the apply path. Knows no domain type.</summary>
 /// <remarks>Writes come from the apply thread alone, between <c>BeginApply(index)</c> and <c>EndApply()</c> of the owner;
 /// whatever is written there commits in one database transaction together with the consistent index. Reads through this
 /// interface see every write made so far, also uncommitted ones, and may come from any thread.</remarks>

@@ -22,6 +22,8 @@ internal sealed class PendingBatch
     /// <summary>Bytes of the values so far.</summary>
     public long Bytes { get; private set; }
 
+    public bool HasOnlyKeysAndLeases { get; private set; } = true;
+
     public void AppendRecord(in Record record)
     {
         Records.Append(record);
@@ -39,6 +41,7 @@ internal sealed class PendingBatch
         }
         Operations++;
         Bytes += key.Length + (value?.Length ?? 0);
+        HasOnlyKeysAndLeases &= bucket == Bucket.Lease;
     }
 
     /// <returns>False if this batch does not touch the key.</returns>

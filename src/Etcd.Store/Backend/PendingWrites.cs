@@ -15,6 +15,11 @@ internal readonly record struct SealedWrites(PendingBatch[] Batches, LogPosition
 /// the sealed batches stay. The lock is held for moments only.</remarks>
 internal sealed class PendingWrites
 {
+    /// <summary>Bytes below which a batch may wait for <see cref="BackendOptions.QuietInterval"/>.</summary>
+    public const int SmallBatchBytes = 512 << 10;
+
+    private const int SmallBatchOperations = 1000;
+
     private readonly BackendOptions _options;
     private readonly object _gate = new();
     private readonly List<PendingBatch> _sealed = [];
@@ -45,6 +50,9 @@ internal sealed class PendingWrites
 
     public long Bytes => Volatile.Read(ref _bytes);
 
+    /// <summary>Whether a small batch cannot bring the database near its quota. The quota counts only committed pages.</summary>
+    public bool IsFarFromQuota { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
     public BackendHealth Health
     {
         get => _health;
@@ -70,14 +78,25 @@ internal sealed class PendingWrites
         }
     }
 
-    public (int Operations, bool IsFull, bool NeedsCommit) Measure()
+    public (int Operations, bool IsFull) Measure()
     {
         lock (_gate)
-            return (CountOperations(), IsFull(), _confStateIsNew || CountOperations() > 0);
+            return (CountOperations(), IsFull());
+    }
+
+    /// <summary>How long the pending writes may wait for their commit; null if none is pending.</summary>
+    public TimeSpan? FindInterval()
+    {
+        lock (_gate)
+            return _confStateIsNew || CountOperations() > 0 ? ChooseInterval() : null;
     }
 
     /// <param name="mayWait">The loop runs on another thread.</param>
-    public void CommitBy(CommitLoop commits, bool mayWait) => (_commits, _mayWait) = (commits, mayWait);
+    public void CommitBy(CommitLoop commits, bool mayWait)
+    {
+        (_commits, _mayWait) = (commits, mayWait);
+        commits.CommitWithin(_options.BatchInterval);
+    }
 
     public void BeginEntry(LogPosition entry)
     {
@@ -106,7 +125,7 @@ internal sealed class PendingWrites
             if (isBatchFull && _health == BackendHealth.Ok)
                 _commits?.CommitSoon(); // On a full disk there is no hurry, even if the batch is full.
             else if (Active.Operations > 0)
-                _commits?.CommitInTime();
+                _commits?.CommitWithin(ChooseInterval());
             while (_mayWait && IsFull() && _health != BackendHealth.Failed && !_isAbandoned)
                 Monitor.Wait(_gate);
         }
@@ -118,7 +137,7 @@ internal sealed class PendingWrites
         lock (_gate)
         {
             (_confState, _confStateIsNew) = (state, true);
-            _commits?.CommitInTime();
+            _commits?.CommitWithin(_options.BatchInterval);
         }
     }
 
@@ -135,7 +154,7 @@ internal sealed class PendingWrites
         lock (_gate) // Set-up work before entries are applied.
         {
             Active.Change(bucket, key, value);
-            _commits?.CommitInTime();
+            _commits?.CommitWithin(_options.BatchInterval);
         }
     }
 
@@ -240,6 +259,14 @@ internal sealed class PendingWrites
         BackendView old = _view;
         Volatile.Write(ref _view, new BackendView(pages, [.. _sealed, Active]));
         old.Unpin();
+    }
+
+    // Under the lock. Members, users and alarms do not wait, because tools read them from the file of a member that was killed.
+    private TimeSpan ChooseInterval()
+    {
+        bool isSmall = _bytes < SmallBatchBytes && Active.Operations < SmallBatchOperations;
+        bool mayWait = isSmall && Active.HasOnlyKeysAndLeases && !_confStateIsNew && IsFarFromQuota && _health == BackendHealth.Ok;
+        return mayWait && _options.QuietInterval is { } quiet ? quiet : _options.BatchInterval;
     }
 
     private int CountOperations()

@@ -6,9 +6,9 @@ public sealed class ReadOnlyBackend(BatchingBackend backend)
 {
     public BackendHealth Health => backend.Health;
 
-    public long SizeBytes => backend.SizeBytes;
+    public long SizeBytes => Math.Max(backend.SizeBytes, backend.ReportedInUseBytes);
 
-    public long SizeInUseBytes => backend.SizeInUseBytes;
+    public long SizeInUseBytes => backend.ReportedInUseBytes;
 
     public long NeededBytes => backend.NeededBytes;
 

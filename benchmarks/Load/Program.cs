@@ -28,10 +28,10 @@ internal static class Program
                             single ENDPOINT SECONDS|until FILE  paced ENDPOINT FILE                 mixed ENDPOINT CLIENTS SECONDS
                             watch ENDPOINT WATCHERS SECONDS     connect ENDPOINT CLIENTS WATCHES
                             renew ENDPOINT SECONDS              expire ENDPOINT LEASES SECONDS      churn ENDPOINT KEYS SECONDS PUTS-PER-SECOND
-                            leader ENDPOINT,…    leader-changes ENDPOINT,…    add|replace ENDPOINT PEER-URL    caught-up ENDPOINT OTHER
+                            leader-changes ENDPOINT,…    add|replace ENDPOINT PEER-URL    caught-up ENDPOINT OTHER
                             calls URL put|range|login[+token] SECONDS CONNECTIONS CALLS [CERTIFICATES]
                             fill-random ENDPOINT KEYS VALUE-BYTES                                   churn-random ENDPOINT KEYS SECONDS
-                            everyday ENDPOINT,… paced|bursts|watched|put|get|txn|idle SECONDS PID,…
+                            everyday ENDPOINT,… paced|bursts|watched|put|get|txn|idle|trickle|connect SECONDS PID,…
                             kubernetes ENDPOINT,… PODS pods|random CACHE-FILE create|list|update SECONDS|replace WRITES
                             kubernetes ENDPOINT,… PODS pods|random CACHE-FILE serve FILE RATE [COMPACTION-SECONDS]
                             floods --help
@@ -49,7 +49,6 @@ internal static class Program
             case "revision": await RevisionAsync(endpoint); break;
             case "single" when arguments[2] == "until": await SingleAsync(endpoint, _ => !File.Exists(arguments[3])); break;
             case "single": await SingleAsync(endpoint, elapsed => elapsed < TimeSpan.FromSeconds(first)); break;
-            case "leader": Print("leader", await ClusterLoads.LeaderAsync(endpoint.Split(','))); break;
             case "leader-changes": await LeaderChanges.RunAsync(endpoint.Split(',')); break;
             case "add": await ClusterLoads.AddAsync(endpoint, arguments[2]); break;
             case "replace": await ClusterLoads.ReplaceAsync(endpoint, arguments[2]); break;

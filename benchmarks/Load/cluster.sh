@@ -1,9 +1,30 @@
-# Sourced by `cluster`, `everyday`, `kubernetes` and `large`, after members.sh: starts and stops the members of one cluster, in the folder $work.
+# Sourced by `cluster`, `everyday`, `kubernetes`, `large` and `quiet`, after members.sh: starts and stops the members of one cluster, in $work.
 # shellcheck shell=bash
 
 work=$(mktemp -d)
-pids=() clients=() peers=() groups=()
+pids=() clients=() peers=() groups=() scheme=http tls_flags=()
+unset ETCDCTL_CERT ETCDCTL_KEY ETCDCTL_CACERT
 trap '[ $? = 0 ] || tail -n 5 "$work"/log* >&2 || true; stop TERM; rm -rf "$work"; [ ${#groups[@]} = 0 ] || rmdir "${groups[@]}"' EXIT
+
+# use_mutual_tls: later clusters demand certificates on both ports. The keys are RSA 2048, as kubeadm makes them. The client's files are
+# named in etcdctl's variables, which the driver reads too.
+use_mutual_tls() {
+  local new=(openssl req -x509 -newkey rsa:2048 -nodes -days 2)
+  export ETCDCTL_CACERT=$work/ca.pem ETCDCTL_CERT=$work/cert.pem ETCDCTL_KEY=$work/cert.key
+  scheme=https
+  tls_flags=(--{,peer-}{cert-file="$ETCDCTL_CERT",key-file="$ETCDCTL_KEY",trusted-ca-file="$ETCDCTL_CACERT",client-cert-auth})
+  if [ -e "$ETCDCTL_CERT" ]; then return; fi
+  "${new[@]}" -subj /CN=ca -keyout "$work/ca.key" -out "$ETCDCTL_CACERT" 2>/dev/null
+  "${new[@]}" -subj /CN=member -keyout "$ETCDCTL_KEY" -out "$ETCDCTL_CERT" -CA "$ETCDCTL_CACERT" -CAkey "$work/ca.key" \
+    -addext subjectAltName=IP:127.0.0.1 -addext basicConstraints=CA:FALSE 2>/dev/null
+}
+
+# get N PATH: the response of a member's client port.
+get() {
+  local files=()
+  if [ $scheme = https ]; then files=(--cacert "$ETCDCTL_CACERT" --cert "$ETCDCTL_CERT" --key "$ETCDCTL_KEY"); fi
+  curl -fs ${files[@]+"${files[@]}"} "$scheme://$(endpoint "$1")$2"
+}
 
 # limit_memory COUNT GIGABYTES: for each of so many members. Needs root, and makes cgroups below $CGROUP or this shell's.
 limit_memory() {
@@ -37,9 +58,9 @@ stop() {
 # launch N STATE: starts member N of $members; sets pids[N].
 launch() {
   within_limit "$1" "$program" --data-dir "$work/member$1" --name "m$1" \
-    --quota-backend-bytes 8589934592 --log-level error ${flags[@]+"${flags[@]}"} \
-    --listen-client-urls "http://127.0.0.1:${clients[$1]}" --advertise-client-urls "http://127.0.0.1:${clients[$1]}" \
-    --listen-peer-urls "http://127.0.0.1:${peers[$1]}" --initial-advertise-peer-urls "http://127.0.0.1:${peers[$1]}" \
+    --quota-backend-bytes 8589934592 --log-level error ${flags[@]+"${flags[@]}"} ${tls_flags[@]+"${tls_flags[@]}"} \
+    --listen-client-urls "$scheme://127.0.0.1:${clients[$1]}" --advertise-client-urls "$scheme://127.0.0.1:${clients[$1]}" \
+    --listen-peer-urls "$scheme://127.0.0.1:${peers[$1]}" --initial-advertise-peer-urls "$scheme://127.0.0.1:${peers[$1]}" \
     --initial-cluster "$members" --initial-cluster-state "$2" >>"$work/log$1" 2>&1 &
   pids[$1]=$!
 }
@@ -47,7 +68,7 @@ launch() {
 # await_health N [SECONDS]
 await_health() {
   local deadline=$((SECONDS + ${2:-60}))
-  until curl -fs "http://127.0.0.1:${clients[$1]}/health" 2>/dev/null | grep -q '"true"'; do
+  until get "$1" /health | grep -q '"true"'; do
     if [ $SECONDS -ge $deadline ] || ! kill -0 "${pids[$1]}"; then
       cat "$work/log$1" >&2
       echo "${0##*/}: member $1 does not serve" >&2
@@ -64,7 +85,7 @@ start() {
   rm -rf "$work"/member*
   for ((i = 0; i < $1; i++)); do
     clients[i]=$(free_port) peers[i]=$(free_port)
-    members+="${members:+,}m$i=http://127.0.0.1:${peers[i]}"
+    members+="${members:+,}m$i=$scheme://127.0.0.1:${peers[i]}"
   done
   for ((i = 0; i < $1; i++)); do launch "$i" new; done
   for ((i = 0; i < $1; i++)); do await_health "$i"; done
@@ -73,4 +94,14 @@ start() {
 endpoint() { echo "127.0.0.1:${clients[$1]}"; }
 
 # leader: its number among three members.
-leader() { "${driver:?}" leader "$(endpoint 0),$(endpoint 1),$(endpoint 2)" | sed 's/leader //; s/\..*//'; }
+leader() {
+  local i deadline=$((SECONDS + 60))
+  while [ $SECONDS -lt $deadline ]; do
+    for i in 0 1 2; do
+      if get $i /metrics | grep '^etcd_server_is_leader 1' >/dev/null; then echo $i; return; fi
+    done
+    sleep 0.02
+  done
+  echo "${0##*/}: no member leads" >&2
+  return 1
+}

@@ -14,6 +14,7 @@ internal sealed class BlockingConnection : IDisposable
     private const int PrefixBytes = 5;
 
     private readonly Socket _socket = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+    private readonly Stream _stream;
     private readonly byte[] _input = new byte[64 * 1024];
     private readonly byte[] _body = new byte[4096];
     private readonly MemoryStream _output = new();
@@ -30,9 +31,13 @@ internal sealed class BlockingConnection : IDisposable
     {
         (_headers, _received, _streaming) = (new RepeatedHeaders(method, null), received, streaming);
         _socket.ReceiveTimeout = (int)Patience.TotalMilliseconds;
-        _socket.Connect(IPEndPoint.Parse(endpoint));
+        var target = IPEndPoint.Parse(endpoint);
+        _socket.Connect(target);
+        _stream = ClientTls.Secure(new NetworkStream(_socket, ownsSocket: true), target.Address.ToString());
         WriteGreeting(_output);
         Flush();
+        // The server's settings, and the session tickets before them. Tickets alone would wake a poll, and then block the read.
+        Receive();
     }
 
     /// <summary>Gets each response, with the time that <see cref="Start"/> was given for its call.</summary>
@@ -57,7 +62,7 @@ internal sealed class BlockingConnection : IDisposable
     public void Flush()
     {
         if (_output.Length > 0)
-            _socket.Send(_output.GetBuffer().AsSpan(0, (int)_output.Length));
+            _stream.Write(_output.GetBuffer().AsSpan(0, (int)_output.Length));
         _output.SetLength(0);
     }
 
@@ -65,7 +70,7 @@ internal sealed class BlockingConnection : IDisposable
     /// <exception cref="IOException">The server rejected a call or closed the connection.</exception>
     public void Receive()
     {
-        int read = _socket.Receive(_input.AsSpan(_filled));
+        int read = _stream.Read(_input.AsSpan(_filled));
         if (read == 0)
             throw new IOException("the server closed the connection");
         Span<byte> rest = _input.AsSpan(0, _filled + read);
@@ -82,7 +87,7 @@ internal sealed class BlockingConnection : IDisposable
         Flush();
     }
 
-    public void Dispose() => _socket.Dispose();
+    public void Dispose() => _stream.Dispose();
 
     private void Write(int stream, ReadOnlySpan<byte> body)
     {

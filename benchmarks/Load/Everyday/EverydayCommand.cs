@@ -5,7 +5,7 @@ using static Etcd.Benchmarks.Load.Shorthand;
 
 namespace Etcd.Benchmarks.Load.Everyday;
 
-/// <summary>One case of <c>benchmarks/Load/everyday</c>: warms up, runs the load, and prints what it cost the members.</summary>
+/// <summary>One case of <c>benchmarks/Load/everyday</c> or <c>quiet</c>: warms up, runs the load, and prints its cost.</summary>
 internal static class EverydayCommand
 {
     private static readonly TimeSpan s_warmUp = TimeSpan.FromSeconds(0.5);
@@ -31,7 +31,9 @@ internal static class EverydayCommand
 
     private static void MeasureIdle(TimeSpan duration, int[] members)
     {
+        long connections = ProcessUsage.CountConnections();
         (ProcessUsage[] used, TimeSpan elapsed) = Measure(Thread.Sleep, duration, members);
+        Print("connections_per_second", (ProcessUsage.CountConnections() - connections) / (elapsed + s_warmUp).TotalSeconds);
         PrintUsage(used, elapsed.TotalSeconds, "_per_second");
     }
 
@@ -42,6 +44,8 @@ internal static class EverydayCommand
             "paced" => new PacedPuts(endpoints, burst: 1, watched: false),
             "bursts" => new PacedPuts(endpoints, burst: 5, watched: false),
             "watched" => new PacedPuts(endpoints, burst: 1, watched: true),
+            "trickle" => new PacedPuts(endpoints, burst: 1, watched: false, perSecond: 10, valueBytes: 1024),
+            "connect" => new NewConnections(endpoints[0]),
             "put" => WaitingClients.Putting(endpoints[0]),
             "get" => WaitingClients.Getting(endpoints[0]),
             "txn" => WaitingClients.Updating(endpoints, 100),
@@ -51,7 +55,10 @@ internal static class EverydayCommand
         (ProcessUsage[] used, TimeSpan elapsed) = Measure(workload.Run, duration, members);
         workload.PrintFigures();
         Print("rate", workload.Latencies.Count / elapsed.TotalSeconds);
-        PrintUsage(used, workload.Latencies.Count, "");
+        if (load == "trickle")
+            PrintUsage(used, elapsed.TotalSeconds, "_per_second");
+        else
+            PrintUsage(used, workload.Latencies.Count, "");
     }
 
     private static (ProcessUsage[] Used, TimeSpan Elapsed) Measure(Action<TimeSpan> run, TimeSpan duration, int[] members)
@@ -70,6 +77,8 @@ internal static class EverydayCommand
     {
         Print("cpu" + suffix, members.Sum(static member => member.CpuNanoseconds) / 1e3 / divisor);
         Print("switches" + suffix, members.Sum(static member => member.Switches) / divisor);
+        Print("disk" + suffix, members.Sum(static member => member.DiskBytes) / 1e3 / divisor);
+        Print("resident", members.Sum(static member => member.ResidentBytes) / 1e6);
         PrintThreads("leader", members[0], 1, divisor);
         foreach (ProcessUsage follower in members[1..])
             PrintThreads("follower", follower, 1.0 / (members.Length - 1), divisor);

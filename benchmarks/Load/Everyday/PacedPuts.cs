@@ -5,24 +5,23 @@ using static Etcd.Benchmarks.Load.Shorthand;
 
 namespace Etcd.Benchmarks.Load.Everyday;
 
-/// <summary>500 puts a second to the members in turn. A put never waits for an earlier one, and counts from when it was due.</summary>
+/// <summary>Puts at a fixed rate, to the members in turn. A put never waits for an earlier one, and counts from when it was due.</summary>
 internal sealed class PacedPuts : Workload
 {
     private const int KeysPerMember = 1000;
 
-    private static readonly long s_interval = Ticks(TimeSpan.FromMilliseconds(2));
-
+    private readonly long _interval;
     private readonly BlockingConnection[] _writers;
     private readonly ByteString[] _keys;
-    private readonly byte[] _value = Value(LargeValueBytes).ToByteArray();
+    private readonly byte[] _value;
     private readonly PutRequest _put = new();
     private readonly Durations _lateness = new(), _events = new();
     private readonly int _burst;
     private int _watches, _nextKey;
 
-    public PacedPuts(string[] endpoints, int burst, bool watched)
+    public PacedPuts(string[] endpoints, int burst, bool watched, int perSecond = 500, int valueBytes = LargeValueBytes)
     {
-        _burst = burst;
+        (_burst, _interval, _value) = (burst, Ticks(TimeSpan.FromSeconds(1.0 / perSecond)), Value(valueBytes).ToByteArray());
         _put.Value = UnsafeByteOperations.UnsafeWrap(_value);
         _keys = [.. Enumerable.Range(0, KeysPerMember * endpoints.Length).Select(i => Text($"everyday/{i % endpoints.Length}/{i:D4}"))];
         _writers = [.. endpoints.Select(endpoint => Add(new(endpoint, PutMethod, (_, due) => Latencies.AddSince(due))))];
@@ -42,7 +41,7 @@ internal sealed class PacedPuts : Workload
     {
         _lateness.Clear();
         _events.Clear();
-        for (long due = Now; due < end; due += s_interval * _burst)
+        for (long due = Now; due < end; due += _interval * _burst)
         {
             while (Now < due)
                 ReceiveUntil(due);

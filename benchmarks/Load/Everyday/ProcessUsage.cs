@@ -3,7 +3,9 @@ using System.Globalization;
 namespace Etcd.Benchmarks.Load.Everyday;
 
 /// <summary>CPU time and context switches of a process and of each of its threads, by thread id.</summary>
-internal sealed record ProcessUsage(long CpuNanoseconds, Dictionary<string, ThreadUsage> Threads)
+/// <param name="DiskBytes">What the process has made the kernel write to a disk.</param>
+/// <param name="ResidentBytes">Its resident memory, with the mapped pages of its program and database.</param>
+internal sealed record ProcessUsage(long CpuNanoseconds, Dictionary<string, ThreadUsage> Threads, long DiskBytes, long ResidentBytes)
 {
     public long Switches => Threads.Values.Sum(static thread => thread.Switches);
 
@@ -22,7 +24,16 @@ internal sealed record ProcessUsage(long CpuNanoseconds, Dictionary<string, Thre
                 // It has just exited.
             }
         }
-        return new ProcessUsage(cpu, threads);
+        long disk = Number(Field(File.ReadAllLines($"/proc/{process}/io"), "write_bytes:"));
+        long residentKilobytes = Number(Field(File.ReadAllLines($"/proc/{process}/status"), "VmRSS:").Split(' ')[0]);
+        return new ProcessUsage(cpu, threads, disk, residentKilobytes << 10);
+    }
+
+    /// <summary>TCP connections that any process of this network namespace has opened.</summary>
+    public static long CountConnections()
+    {
+        string[][] rows = [.. File.ReadLines("/proc/net/snmp").Select(static line => line.Split(' ')).Where(static row => row[0] == "Tcp:")];
+        return Number(rows[1][Array.IndexOf(rows[0], "ActiveOpens")]);
     }
 
     /// <summary>Threads that have exited in between become one, whose switches are unknown.</summary>
@@ -37,16 +48,18 @@ internal sealed record ProcessUsage(long CpuNanoseconds, Dictionary<string, Thre
         long cpu = CpuNanoseconds - earlier.CpuNanoseconds;
         if (earlier.Threads.Keys.Any(id => !Threads.ContainsKey(id)))
             threads[""] = new ThreadUsage("(exited)", cpu - threads.Values.Sum(static thread => thread.CpuNanoseconds), 0);
-        return new ProcessUsage(cpu, threads);
+        return new ProcessUsage(cpu, threads, DiskBytes - earlier.DiskBytes, ResidentBytes);
     }
 
     private static ThreadUsage ReadThread(string folder)
     {
         string[] status = File.ReadAllLines($"{folder}/status");
-        string Field(string name) => status.First(line => line.StartsWith(name, StringComparison.Ordinal))[name.Length..].Trim();
-        long switches = Number(Field("voluntary_ctxt_switches:")) + Number(Field("nonvoluntary_ctxt_switches:"));
-        return new ThreadUsage(Field("Name:"), Number(File.ReadAllText($"{folder}/schedstat").Split(' ')[0]), switches);
+        long switches = Number(Field(status, "voluntary_ctxt_switches:")) + Number(Field(status, "nonvoluntary_ctxt_switches:"));
+        return new ThreadUsage(Field(status, "Name:"), Number(File.ReadAllText($"{folder}/schedstat").Split(' ')[0]), switches);
     }
+
+    private static string Field(string[] lines, string name) =>
+        lines.First(line => line.StartsWith(name, StringComparison.Ordinal))[name.Length..].Trim();
 
     private static long Number(string text) => long.Parse(text, CultureInfo.InvariantCulture);
 }

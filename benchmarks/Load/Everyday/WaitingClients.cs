@@ -30,7 +30,7 @@ internal sealed class WaitingClients : Workload
         using (WaitingClients writer = Putting(endpoint))
             writer.Run(TimeSpan.Zero); // One put, so that there is a value to read.
         var clients = new WaitingClients();
-        clients.AddClient(endpoint, "/etcdserverpb.KV/Range", new RangeRequest { Key = s_key }, null);
+        clients.AddClient(endpoint, RangeMethod, new RangeRequest { Key = s_key }, null);
         return clients;
     }
 

@@ -5,7 +5,7 @@ namespace Etcd.Benchmarks.Load.Everyday;
 /// <summary>Requests on some connections, all driven by the calling thread. Times are those of <see cref="Stopwatch"/>.</summary>
 internal abstract class Workload : IDisposable
 {
-    protected const string PutMethod = "/etcdserverpb.KV/Put";
+    protected const string PutMethod = "/etcdserverpb.KV/Put", RangeMethod = "/etcdserverpb.KV/Range";
     protected const int LargeValueBytes = 2048;
 
     private readonly List<BlockingConnection> _connections = [];

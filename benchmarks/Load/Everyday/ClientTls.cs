@@ -1,0 +1,35 @@
+using System.Net.Security;
+using System.Security.Cryptography.X509Certificates;
+
+namespace Etcd.Benchmarks.Load.Everyday;
+
+/// <summary>Mutual TLS for the driver's connections, with the files that <c>ETCDCTL_CERT</c> and <c>ETCDCTL_KEY</c> name.</summary>
+internal static class ClientTls
+{
+    private static readonly SslStreamCertificateContext? s_identity = Load();
+
+    /// <returns>The transport itself if the variables are not set.</returns>
+    public static Stream Secure(Stream transport, string host)
+    {
+        if (s_identity is null)
+            return transport;
+        var secure = new SslStream(transport);
+        secure.AuthenticateAsClient(new SslClientAuthenticationOptions
+        {
+            TargetHost = host,
+            ApplicationProtocols = [SslApplicationProtocol.Http2],
+            ClientCertificateContext = s_identity,
+            AllowTlsResume = false, // A new process, such as etcdctl, has no session to resume.
+            RemoteCertificateValidationCallback = static (_, _, _, _) => true, // The server's certificate is not what is measured.
+        });
+        return secure;
+    }
+
+    private static SslStreamCertificateContext? Load()
+    {
+        if (Environment.GetEnvironmentVariable("ETCDCTL_CERT") is not { } file)
+            return null;
+        var certificate = X509Certificate2.CreateFromPemFile(file, Environment.GetEnvironmentVariable("ETCDCTL_KEY"));
+        return SslStreamCertificateContext.Create(certificate, additionalCertificates: null, offline: true);
+    }
+}

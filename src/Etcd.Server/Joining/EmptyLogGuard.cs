@@ -94,8 +94,7 @@ internal sealed class EmptyLogGuard(
     private async Task AskAsync(ulong id, Peer peer)
     {
         IReadOnlyList<string> urls = network.UrlsOf(id);
-        PeerMembers? listed = await questions.AskAsync(
-            "the member list", id, urls, options.ElectionTimeout, static (calls, url, token) => calls.MembersAsync(url, token), stopping);
+        PeerMembers? listed = await questions.MembersAsync(id, urls, options.ElectionTimeout, stopping);
         bool responded = listed?.ClusterId == booted.ClusterId;
         bool isKnown = responded && listed!.HasRun(booted.MemberId);
         Message held;

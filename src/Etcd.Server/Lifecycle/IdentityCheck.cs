@@ -73,9 +73,8 @@ public sealed class IdentityCheck(MemberRun run, DataIdentity data, IFileSystem 
     /// <returns>The member lists of this cluster, by the URL that has responded.</returns>
     private async Task<Dictionary<string, PeerMembers>> AskAsync(IEnumerable<string> urls)
     {
-        (string Url, PeerMembers? List)[] all = await Task.WhenAll(urls.Select(async url => (url, await _peers.AskAsync(
-            "the member list", data.MemberId, [url], PeerQuestions.QuickLimit, static (calls, at, token) => calls.MembersAsync(at, token),
-            run.Stopping))));
+        (string Url, PeerMembers? List)[] all = await Task.WhenAll(
+            urls.Select(async url => (url, await _peers.MembersAsync(data.MemberId, [url], PeerQuestions.QuickLimit, run.Stopping))));
         return all.Where(each => each.List?.ClusterId == data.ClusterId).ToDictionary(static each => each.Url, static each => each.List!);
     }
 

@@ -38,9 +38,7 @@ internal sealed class PendingMove(MemberRun run, PeerQuestions peers, TimeProvid
         // A listener for all addresses may be reachable at the old URL too.
         for (bool isOwn = await run.Ports.LeadsToPeerPortAsync(old); !isOwn && !IsListed; await Task.Delay(s_pause, clock, stopping))
         {
-            PeerMembers? list = await peers.AskAsync(
-                "the member list", run.Member.MemberId, [old], PeerQuestions.QuickLimit,
-                static (calls, url, token) => calls.MembersAsync(url, token), stopping);
+            PeerMembers? list = await peers.MembersAsync(run.Member.MemberId, [old], PeerQuestions.QuickLimit, stopping);
             if (list?.ClusterId == run.Member.ClusterId)
                 run.Member.Stop(new BootException($"this member also runs at {old}", "keep only one of the two, and remove moved-from"));
         }

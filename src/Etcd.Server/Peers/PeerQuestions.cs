@@ -64,6 +64,12 @@ internal sealed class PeerQuestions(IPeerCalls calls, TimeProvider clock, Logger
     public Task<PeerVersions?> VersionsAsync(StoredMember member, CancellationToken cancellationToken) => AskAsync(
         "version", member.Id, member.PeerUrls, QuickLimit, static (calls, url, token) => calls.VersionAsync(url, token), cancellationToken);
 
+    /// <summary>Asks a member for its member list, which may be that of another cluster.</summary>
+    /// <returns>Null if the member responds at none of its URLs.</returns>
+    public Task<PeerMembers?> MembersAsync(
+        ulong memberId, IReadOnlyList<string> urls, TimeSpan limit, CancellationToken cancellationToken) =>
+        AskAsync("the member list", memberId, urls, limit, static (calls, url, token) => calls.MembersAsync(url, token), cancellationToken);
+
     /// <summary>Asks all other members at once which version they run.</summary>
     public async Task<SurveyResult> SurveyAsync(ulong ownId, ClusterView cluster, CancellationToken cancellationToken)
     {

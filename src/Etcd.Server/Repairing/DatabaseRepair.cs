@@ -145,9 +145,8 @@ internal sealed class DatabaseRepair(
     private async Task<RepairPlan> FetchAsync(
         OwnLog own, IReadOnlyList<string> urls, FoundDamage damage, CancellationToken cancellationToken)
     {
-        PeerMembers?[] lists = await Task.WhenAll(urls.Select(url => questions.AskAsync(
-            "the member list", 0, [url], options.ElectionTimeout,
-            static (calls, at, token) => calls.MembersAsync(at, token), cancellationToken)));
+        PeerMembers?[] lists =
+            await Task.WhenAll(urls.Select(url => questions.MembersAsync(memberId: 0, [url], options.ElectionTimeout, cancellationToken)));
         IReadOnlyList<StoredMember>[] known =
             [.. lists.Where(list => list?.ClusterId == own.ClusterId).Select(static list => list!.Members)];
         if (known.Length == 0)

@@ -1,4 +1,5 @@
 using Etcd.Doctor.Security;
+using Etcd.Networking.Dns;
 using Etcd.Pki.Text;
 
 namespace Etcd.Doctor;
@@ -14,7 +15,7 @@ internal static class PodCommands
             return finding;
         finding = finding with { Fix = finding.FixForPods ?? finding.Fix };
         return finding.IsForNode
-            ? finding with { Machines = [.. pods.Select(static pod => $"the node of pod {pod.Name}")] }
+            ? finding with { Machines = [.. pods.Select(static pod => $"the node of pod {pod.Pod}")] }
             : finding with { Cure = Show(pods), Machines = [] };
     }
 
@@ -29,17 +30,12 @@ internal static class PodCommands
     }
 
     /// <returns>None unless all are pods.</returns>
-    private static Pod[] PodsOf(IReadOnlyList<string> machines) =>
-        machines.Select(PodOf).OfType<Pod>().ToArray() is var pods && pods.Length == machines.Count ? pods : [];
+    private static PodHost[] PodsOf(IReadOnlyList<string> machines) =>
+        machines.Select(PodHost.Parse).OfType<PodHost>().ToArray() is var pods && pods.Length == machines.Count ? pods : [];
 
-    /// <returns>Null unless a headless service gives the host that name: POD.SERVICE.NAMESPACE.svc, with or without a domain.</returns>
-    private static Pod? PodOf(string host) => host.Split('.') is [var name, _, var space, "svc", ..] ? new(name, space) : null;
+    private static string Show(PodHost[] pods) =>
+        string.Join("; ", pods.Select(static pod => $"{Kubectl("describe pod", pod)}; {Kubectl("logs", pod)} --tail=50"));
 
-    private static string Show(Pod[] pods) =>
-        string.Join("; ", pods.Select(static pod => $"{pod.Kubectl("describe pod")}; {pod.Kubectl("logs")} --tail=50"));
-
-    private sealed record Pod(string Name, string Namespace)
-    {
-        public string Kubectl(string verb) => $"kubectl --namespace {ShellWord.Quote(Namespace)} {verb} {ShellWord.Quote(Name)}";
-    }
+    private static string Kubectl(string verb, PodHost host) =>
+        $"kubectl --namespace {ShellWord.Quote(host.Namespace)} {verb} {ShellWord.Quote(host.Pod)}";
 }

@@ -47,7 +47,7 @@ internal sealed class KubernetesApi(Uri server, string accountFolder, string pod
         const string Path = $"{OwnAccountFolder}/namespace";
         try
         {
-            return File.Exists(Path) ? File.ReadAllText(Path).Trim() : PodHost.FindIn(File.ReadLines("/etc/hosts"), pod)?.Namespace;
+            return File.Exists(Path) ? File.ReadAllText(Path).Trim() : PodNamespace.FindIn(File.ReadLines("/etc/hosts"), pod);
         }
         catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
         {

@@ -1,4 +1,5 @@
 using Etcd.Foundation.Health;
+using Etcd.Networking.Dns;
 using Etcd.Server;
 using Etcd.Server.Lifecycle;
 using Etcd.Server.Repairing;

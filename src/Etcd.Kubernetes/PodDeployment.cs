@@ -43,7 +43,7 @@ internal sealed class PodDeployment(
 
     public async Task<MemberOptions> PrepareAsync(MemberRun run, RunOutcome? rejoin)
     {
-        if (PodHost.Parse(options.PeerUrls[0])?.CheckNamespace(Namespace, set) is { } copied)
+        if (PodNamespace.Check(Namespace, options.PeerUrls[0], set) is { } copied)
             await StayOutAsync(copied, run.Stopping);
         PodCertificates? certificates = Pki is null ? null : new(files, Pki.CaDirectory, Pki.Certificates, Pki.Lifetime, clock);
         var start = new PodStart(set, calls, files, options with { Advice = new PodAdvice(options), DiscardsUnusedLog = true }, clock, log)

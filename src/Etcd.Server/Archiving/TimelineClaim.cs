@@ -74,8 +74,7 @@ internal sealed class TimelineClaim(
     {
         (_claim, _hasFile) = (Claim.Read(files, options.MemberDirectory), files.FileExists(_path));
         // Without ports: an embedded member may get another one at each start.
-        IEnumerable<string> hosts =
-            options.PeerUrls.Select(static url => Uri.TryCreate(url, UriKind.Absolute, out Uri? parsed) ? parsed.Host : url);
+        IEnumerable<string> hosts = IdentityRule.HostsOf(options.PeerUrls);
         _place = Claim.HashOf($"{options.Archive.IdentifyFolder(options.MemberDirectory)} {string.Join(',', hosts)}");
         if (_claim is not null && IsFromElsewhere(_claim))
             (_copied, _claim) = (_claim, null);

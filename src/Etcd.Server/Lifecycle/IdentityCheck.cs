@@ -19,7 +19,7 @@ public sealed class IdentityCheck(MemberRun run, DataIdentity data, IFileSystem 
     /// <summary>The member has published a client URL with the host that it advertises to peers. The listed host is then another name of
     /// this machine, also while DNS is down.</summary>
     private bool HasServedHere =>
-        data.ClientUrls.Intersect(run.Options.ClientUrls).Select(HostOf).Intersect(run.Options.PeerUrls.Select(HostOf)).Any();
+        IdentityRule.HostsOf(data.ClientUrls.Intersect(run.Options.ClientUrls)).Intersect(IdentityRule.HostsOf(run.Options.PeerUrls)).Any();
 
     /// <returns>The verdict, and why the member must stay out of its cluster; null if it need not.</returns>
     public async Task<(DataOrigin Origin, BootException? Rejection)> RunAsync()
@@ -45,8 +45,6 @@ public sealed class IdentityCheck(MemberRun run, DataIdentity data, IFileSystem 
         _mark.Write(origin == DataOrigin.Duplicate ? seenAt : null);
         return (origin, origin is DataOrigin.Copy or DataOrigin.Duplicate ? Describe(origin, listed, seenAt, running is not null) : null);
     }
-
-    private static string HostOf(string url) => Uri.TryCreate(url, UriKind.Absolute, out Uri? parsed) ? parsed.Host : url;
 
     private static string SetMovedFrom(string url) => $"add `moved-from: {url}` to its config file, or without one set ETCD_MOVED_FROM";
 

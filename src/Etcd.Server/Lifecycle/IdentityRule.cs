@@ -21,6 +21,10 @@ internal static class IdentityRule
         listed is [] or [ForcedCluster.DefaultPeerUrl]
         || listed.Select(AddressOf).Intersect(advertised.Select(AddressOf), StringComparer.OrdinalIgnoreCase).Any();
 
+    /// <summary>The hosts of URLs. The archive's claim stores a hash of them, so their spelling must not change.</summary>
+    public static IEnumerable<string> HostsOf(IEnumerable<string> urls) =>
+        urls.Select(static url => Uri.TryCreate(url, UriKind.Absolute, out Uri? parsed) ? parsed.Host : url);
+
     private static string AddressOf(string url) => url.Split("://")[^1];
 }
 

@@ -6,19 +6,14 @@ namespace Etcd.Kubernetes;
 /// <summary>Says why a pod waits, in its log and in its events.</summary>
 internal sealed class WaitReport(StatefulSet set, TimeProvider clock, Logger log)
 {
-    private static readonly TimeSpan s_reminder = TimeSpan.FromSeconds(30);
-
     private readonly PodEvents _events = new(set, clock, log);
-    private (string? Text, long At) _logged;
+    private readonly Reminder _reminder = new(clock);
 
     public Task ReportAsync(BootException delay, CancellationToken cancellationToken)
     {
         string text = $"{delay.Message}; {delay.Cure}";
-        if (_logged.Text != text || clock.GetElapsedTime(_logged.At) > s_reminder)
-        {
+        if (_reminder.IsDue(text))
             log.Warn("this pod waits; it does not serve meanwhile", LogField.Error(delay), ("fix", delay.Cure));
-            _logged = (text, clock.GetTimestamp());
-        }
         return _events.ReportAsync(text, cancellationToken);
     }
 }

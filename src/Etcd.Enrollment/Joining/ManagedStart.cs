@@ -18,7 +18,7 @@ namespace Etcd.Enrollment.Joining;
 internal sealed class ManagedStart(
     IFileSystem files, MemberOptions options, MemberPki pki, IRejoinCalls calls, TimeProvider clock, Logger log)
 {
-    private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(1), s_reminder = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(1);
 
     private readonly string _recordFile = MemberRecord.PathBeside(pki.Certificates.Peer.CertificateFile);
     private readonly ManagedFiles _files = new(files);
@@ -134,7 +134,7 @@ internal sealed class ManagedStart(
     private async Task<JoinResponse> AskAsync(MemberRecord record, string token, CancellationToken cancellationToken)
     {
         var request = new JoinRequest { Token = token, Name = options.Name, PeerUrls = { options.PeerUrls } };
-        (string? said, long saidAt) = (null, 0);
+        var reminder = new Reminder(clock);
         while (true)
         {
             try
@@ -143,11 +143,10 @@ internal sealed class ManagedStart(
             }
             catch (JoinException delay) when (delay.IsTemporary)
             {
-                if (said != delay.Message || clock.GetElapsedTime(saidAt) > s_reminder)
+                if (reminder.IsDue(delay.Message))
                 {
                     log.Warn(
                         "this member waits to rejoin; it does not vote or serve meanwhile", LogField.Error(delay), ("cure", delay.Cure));
-                    (said, saidAt) = (delay.Message, clock.GetTimestamp());
                 }
             }
             await Task.Delay(s_pause, clock, cancellationToken);

@@ -22,20 +22,18 @@ internal sealed class DamageWatch(
 
     private const int ScrubBytes = 1 << 20;
 
-    private static readonly TimeSpan s_reminder = TimeSpan.FromMinutes(10);
-
     /// <summary>A transfer that fails holds the writes up for an election timeout.</summary>
     private static readonly TimeSpan s_betweenHandovers = TimeSpan.FromSeconds(30);
 
     private readonly DatabaseDamage _database = new(booted.Rooms.Backend);
     private readonly LocalRepair _local = new(booted.Rooms.Backend, options, log);
+    private readonly Reminder _reminder = new(clock, TimeSpan.FromMinutes(10));
     private readonly Lock _lock = new();
     private IBackgroundJob? _job;
     private volatile CorruptException? _beyondLocalRepair;
     private long _scrubOffset, _scrubPasses;
     private int _localRepairs = booted.WasRepairedWithoutCopy ? 1 : 0;
-    private long? _reportedAt, _handoverAt;
-    private string _reportedObstacle = "";
+    private long? _handoverAt;
 
     public bool IsDamaged => booted.Damage.First is not null || HasQuarantine;
 
@@ -119,7 +117,7 @@ internal sealed class DamageWatch(
     /// <summary>A damaged leader can send no snapshot, and its repair may wait for the very member that needs one.</summary>
     private async Task WaitForRepairAsync(CorruptException damage, string obstacle)
     {
-        if (IsTimeToReport(obstacle))
+        if (_reminder.IsDue(obstacle))
             ReportUnrepaired(damage, obstacle);
         if (!leadership.Leads || (_handoverAt is { } last && clock.GetElapsedTime(last) < s_betweenHandovers))
             return;
@@ -137,7 +135,7 @@ internal sealed class DamageWatch(
         if ((options.RepairsItself && _local.CorrectFlippedBits()) || (isAlone && _local.TryQuarantine(IsInIndex)))
         {
             Interlocked.Increment(ref _localRepairs);
-            _reportedAt = null;
+            _reminder.Reset();
             booted.Damage.Clear();
         }
         else
@@ -159,16 +157,8 @@ internal sealed class DamageWatch(
     {
         if (_database.ListQuarantined().Count == 0)
             log.Info("the damaged records are gone from the database");
-        else if (IsTimeToReport(obstacle: ""))
+        else if (_reminder.IsDue("quarantine"))
             _local.ReportQuarantine();
-    }
-
-    private bool IsTimeToReport(string obstacle)
-    {
-        if (obstacle == _reportedObstacle && _reportedAt is { } last && clock.GetElapsedTime(last) < s_reminder)
-            return false;
-        (_reportedObstacle, _reportedAt) = (obstacle, clock.GetTimestamp());
-        return true;
     }
 
     private void ScrubNext()

@@ -91,8 +91,8 @@ public sealed class Member : IMember, IAsyncDisposable
     private readonly MembershipCalls _membership;
     private readonly DowngradeCalls _downgrades;
     private readonly LeaseCalls _leaseCalls;
+    private readonly FencedCalls _fencedCalls;
     private readonly DataMemory _memory;
-    private readonly V2Calls _v2Calls;
     private readonly Logins _logins;
     private readonly NoSpaceAlarm _noSpace;
     private readonly DiskReserve _reserve;
@@ -219,7 +219,8 @@ public sealed class Member : IMember, IAsyncDisposable
             ReadBarrierAsync, () => uptime.Now, clock, options.RequestTimeout);
         (Memory, _memory) = (memory, new DataMemory(_rooms, memory));
         memory.Follow(MemoryUse.Log, () => LogBytes);
-        _v2Calls = new V2Calls(_rooms.V2, _memory, capabilities, _proposer, _ids, _inbox, clock);
+        var v2Calls = new V2Calls(_rooms.V2, _memory, capabilities, _proposer, _ids, _inbox, clock);
+        _fencedCalls = new FencedCalls(_fence, _proposer, _rooms.Mvcc, v2Calls, _leaseCalls);
         _logins = _lifetime.Own(new Logins(_rooms.Auth, _proposer, tokens, ReadBarrierAsync, options.BcryptCost, log.For("auth")));
         Tokens = tokens.CreateDirectory(() => _rooms.Auth.Current, () => _applied.Index, options.RequestTimeout);
 
@@ -229,9 +230,7 @@ public sealed class Member : IMember, IAsyncDisposable
             options.AutoCompactionPeriod,
             options.AutoCompactionRevisions,
             () => _rooms.Mvcc.CurrentRevision,
-            (revision, term) => _fence.IsClosed
-                ? Task.FromException(new EtcdException(EtcdError.Fenced)) // The history shows which writes the restored cluster lacks.
-                : _proposer.CarryOutAsLeaderAsync(RequestKind.Compaction, new CompactionRequest { Revision = revision }, term),
+            _fencedCalls.CompactAsLeaderAsync,
             log.For("server/auto-compaction"));
         _firstElection = new FirstElection(options, connections, _inbox, clock);
         var purger = new FilePurger(files, booted.Log.Index, hold, options, _end, clock, log.For("server/purge"), stopping);
@@ -250,7 +249,7 @@ public sealed class Member : IMember, IAsyncDisposable
         AutopilotJob? autopilot = options.Autopilot.IsOn
             ? new AutopilotJob(_rooms, _view, _membership, connections, questions, options, observer, clock, log.For("server/autopilot"))
             : null;
-        _upkeep.ScheduleLeaderJobs(_view, _v2Calls, versions, leaseWorker, corruption, autoCompactor, autopilot);
+        _upkeep.ScheduleLeaderJobs(_view, v2Calls, versions, leaseWorker, corruption, autoCompactor, autopilot);
 
         // Features.
         _parts = new MemberParts(booted, options, files, _end, clock, log, stopping)
@@ -434,21 +433,16 @@ public sealed class Member : IMember, IAsyncDisposable
 
     public ValueTask<ApplyResult> ProposeAsync(
         RequestKind kind, ReadOnlyMemory<byte> request, Identity identity, CancellationToken cancellationToken, IRequestSource? source = null) =>
-        _fence.Rejects(kind, identity) ? new(ApplyResult.Refused(EtcdError.Fenced))
-        : _rooms.Mvcc.NeedsQuarantined(kind, request.Span) ? new(ApplyResult.Refused(EtcdError.RecordDamaged))
-        : _proposer.ProposeAsync(kind, request.Span, identity, cancellationToken, source);
+        _fencedCalls.ProposeAsync(kind, request.Span, identity, source, cancellationToken);
 
     public ValueTask<V2Result> ProposeV2Async(Request request, CancellationToken cancellationToken, IRequestSource? source = null) =>
-        _fence.IsClosed && request.Method != "QGET"
-            ? ValueTask.FromException<V2Result>(new EtcdException(EtcdError.Fenced))
-            : _v2Calls.ProposeAsync(request, source, cancellationToken);
+        _fencedCalls.ProposeV2Async(request, source, cancellationToken);
 
     public ValueTask ReadBarrierAsync(CancellationToken cancellationToken) =>
         _view.ReadsNeedNoQuorum ? ValueTask.CompletedTask : _barrier.WaitAsync(cancellationToken);
 
-    public ValueTask<long> RenewLeaseAsync(long leaseId, CancellationToken cancellationToken) => _fence.IsClosed
-        ? ValueTask.FromException<long>(new EtcdException(EtcdError.Fenced))
-        : _leaseCalls.RenewAsync(leaseId, cancellationToken);
+    public ValueTask<long> RenewLeaseAsync(long leaseId, CancellationToken cancellationToken) =>
+        _fencedCalls.RenewLeaseAsync(leaseId, cancellationToken);
 
     public async Task<bool> UnfenceAsync(CancellationToken cancellationToken)
     {

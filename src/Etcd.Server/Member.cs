@@ -58,8 +58,6 @@ public sealed class Member : IMember, IAsyncDisposable
 {
     private const long MostTokenBytes = 32 << 20;
 
-    private const ulong MessageBytes = 1024 * 1024;
-
     private readonly CancellationTokenSource _stopping = new();
     private readonly BootedMember _booted;
     private readonly StoreRooms _rooms;
@@ -189,7 +187,7 @@ public sealed class Member : IMember, IAsyncDisposable
         var hold = new SegmentHold(booted.Log.Index, costs, options.CatchesUpFromDisk);
         _reader = new EntryReader(booted.Log.Index, _inbox, options.Executor, _end.Fail, log.For("server/catch-up"));
         var catchUp = new CatchUp(booted.Log.Index, _reader, booted.Storage, costs, limits, clock, log.For("server/catch-up"));
-        RaftNode raft = NewRaft(raftLog, catchUp, limits, clock);
+        RaftNode raft = RaftSetup.NewNode(booted, options, catchUp, limits, raftLog, clock);
         _view.SetVoters(MemberId, raft.Status().Config);
         _view.LeaderChanged += new LeaderChanges(MemberId, _view, _rooms.Leases, heartbeats, observer, raftLog).Follow;
         if (!options.WaitsForNextLeader)
@@ -516,33 +514,6 @@ public sealed class Member : IMember, IAsyncDisposable
             "use default bcrypt cost instead of the invalid given cost",
             ("min-cost", Bcrypt.MinCost), ("max-cost", Bcrypt.MaxCost), ("default-cost", Bcrypt.DefaultCost), ("given-cost", bcryptCost));
         return Bcrypt.DefaultCost;
-    }
-
-    private RaftNode NewRaft(RaftLogger raftLog, CatchUp catchUp, LogLimits limits, TimeProvider clock)
-    {
-        var raft = new RaftNode(new RaftConfig
-        {
-            Id = MemberId,
-            Storage = _booted.Storage,
-            CompactedLog = catchUp,
-            Applied = _booted.Start.Index,
-            ElectionTick = _options.ElectionTicks,
-            HeartbeatTick = 1,
-            AsyncStorageWrites = true,
-            MaxSizePerMsg = MessageBytes,
-            MaxInflightMsgs = 512,
-            MaxInflightBytes = Math.Max(MessageBytes, (ulong)limits.InflightBytes),
-            CheckQuorum = true,
-            PreVote = _options.PreVote,
-            AskerConfirmsRead = true,
-            FavorsBestCandidate = _options.ElectsWhenLeaderExits,
-            Dialect = ClusterVersion.DialectOf(_rooms.Cluster.Current.Version),
-            Seed = (ulong)clock.GetUtcNow().Ticks,
-            Logger = raftLog,
-        });
-        if (_booted.Bootstrap.Count > 0)
-            raft.Bootstrap(_booted.Bootstrap);
-        return raft;
     }
 
     /// <summary>A stop undoes these steps from the last to the first.</summary>

@@ -1,0 +1,40 @@
+using Etcd.Raft;
+using Etcd.Server.CatchingUp;
+using Etcd.Server.Loop;
+using Etcd.Store.Membership;
+
+namespace Etcd.Server.Boot;
+
+/// <summary>Configures raft for a member whose files have been loaded.</summary>
+internal static class RaftSetup
+{
+    private const ulong MessageBytes = 1024 * 1024;
+
+    public static RaftNode NewNode(
+        BootedMember booted, MemberOptions options, CatchUp catchUp, LogLimits limits, RaftLogger raftLog, TimeProvider clock)
+    {
+        var raft = new RaftNode(new RaftConfig
+        {
+            Id = booted.MemberId,
+            Storage = booted.Storage,
+            CompactedLog = catchUp,
+            Applied = booted.Start.Index,
+            ElectionTick = options.ElectionTicks,
+            HeartbeatTick = 1,
+            AsyncStorageWrites = true,
+            MaxSizePerMsg = MessageBytes,
+            MaxInflightMsgs = 512,
+            MaxInflightBytes = Math.Max(MessageBytes, (ulong)limits.InflightBytes),
+            CheckQuorum = true,
+            PreVote = options.PreVote,
+            AskerConfirmsRead = true,
+            FavorsBestCandidate = options.ElectsWhenLeaderExits,
+            Dialect = ClusterVersion.DialectOf(booted.Rooms.Cluster.Current.Version),
+            Seed = (ulong)clock.GetUtcNow().Ticks,
+            Logger = raftLog,
+        });
+        if (booted.Bootstrap.Count > 0)
+            raft.Bootstrap(booted.Bootstrap);
+        return raft;
+    }
+}

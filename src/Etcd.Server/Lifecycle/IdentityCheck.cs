@@ -6,8 +6,9 @@ using Etcd.Server.Peers;
 
 namespace Etcd.Server.Lifecycle;
 
-/// <summary>Collects the facts for <see cref="IdentityRule"/> at a start. It only reads member lists, which changes nothing in the
-/// original cluster.</summary>
+/// <summary>The identity phase of a start. It collects the facts for <see cref="IdentityRule"/> and acts on the verdict: it keeps the
+/// <see cref="DuplicateMark"/> current, and adds a <see cref="PendingMove"/> to the run of a member whose move was declared.</summary>
+/// <remarks>It asks other members only for their member lists, which changes nothing in the original cluster.</remarks>
 public sealed class IdentityCheck(MemberRun run, DataIdentity data, IFileSystem files, TimeProvider clock)
 {
     /// <summary>The pause between the checks of a member that stays out.</summary>
@@ -24,26 +25,16 @@ public sealed class IdentityCheck(MemberRun run, DataIdentity data, IFileSystem 
     /// <returns>The verdict, and why the member must stay out of its cluster; null if it need not.</returns>
     public async Task<(DataOrigin Origin, BootException? Rejection)> RunAsync()
     {
+        // A lone member has nobody to ask, and is never rejected.
         if (data.OtherUrls.Count == 0)
             return (IdentityRule.Decide(new IdentityFacts { IsListedHere = IsAdvertised(data.OwnUrls), HasPeers = false }), null);
-        (string? seenAt, string movedFrom) = (_mark.Read(), run.Options.MovedFrom);
-        (string[] current, string? running) = await AskClusterAsync();
-        seenAt = running ?? (seenAt is null || seenAt == movedFrom || await LeadsHereAsync([seenAt]) ? null : seenAt);
-        // The newest comes first.
-        string[] listed = [.. current.Union(data.AllOwnUrls)];
-        // The operator's word counts only with a member to connect to. Otherwise copies of all members could start.
-        bool hasMoved = seenAt is null && current.Contains(movedFrom) && !IsAdvertised(current);
-        if (hasMoved && run.Find<PendingMove>() is null)
+        Findings found = await CollectAsync();
+        DataOrigin origin = IdentityRule.Decide(found.Facts);
+        if (origin == DataOrigin.DeclaredMove && run.Find<PendingMove>() is null)
             run.Add(new PendingMove(run, _peers, clock));
-        DataOrigin origin = IdentityRule.Decide(new IdentityFacts
-        {
-            IsListedHere = IsAdvertised(listed) || hasMoved || (seenAt is null && (HasServedHere || await LeadsHereAsync(listed))),
-            HasPeers = true,
-            RunsElsewhere = seenAt is not null,
-        });
         await ThreadRules.MoveToPool();
-        _mark.Write(origin == DataOrigin.Duplicate ? seenAt : null);
-        return (origin, origin is DataOrigin.Copy or DataOrigin.Duplicate ? Describe(origin, listed, seenAt, running is not null) : null);
+        _mark.Write(origin == DataOrigin.Duplicate ? found.SeenAt : null);
+        return (origin, origin is DataOrigin.Copy or DataOrigin.Duplicate ? Describe(origin, found) : null);
     }
 
     private static string SetMovedFrom(string url) => $"add `moved-from: {url}` to its config file, or without one set ETCD_MOVED_FROM";
@@ -52,6 +43,25 @@ public sealed class IdentityCheck(MemberRun run, DataIdentity data, IFileSystem 
 
     private async Task<bool> LeadsHereAsync(string[] urls) =>
         (await Task.WhenAll(urls.Select(run.Ports.LeadsToPeerPortAsync))).Contains(true);
+
+    private async Task<Findings> CollectAsync()
+    {
+        (string? marked, string movedFrom) = (_mark.Read(), run.Options.MovedFrom);
+        (string[] current, string? running) = await AskClusterAsync();
+        string[] listed = [.. current.Union(data.AllOwnUrls)];
+        var facts = new IdentityFacts
+        {
+            IsListedHere = IsAdvertised(listed),
+            // The usual start advertises a listed URL, and does not wait for DNS.
+            IsListedByAlias = !IsAdvertised(listed) && (HasServedHere || await LeadsHereAsync(listed)),
+            IsListedAtMovedFrom = current.Contains(movedFrom) && !IsAdvertised(current),
+            HasPeers = true,
+            IsRunningElsewhere = running is not null,
+            WasSeenElsewhere = marked is not null && !await LeadsHereAsync([marked]),
+            IsSightingRevoked = marked == movedFrom,
+        };
+        return new Findings(facts, listed, IdentityRule.HasTwin(facts) ? running ?? marked : null);
+    }
 
     /// <returns>The peer URLs that running members have for this one, and the URL at which another process runs under its id.</returns>
     private async Task<(string[] Current, string? Running)> AskClusterAsync()
@@ -76,11 +86,12 @@ public sealed class IdentityCheck(MemberRun run, DataIdentity data, IFileSystem 
         return all.Where(each => each.List?.ClusterId == data.ClusterId).ToDictionary(static each => each.Url, static each => each.List!);
     }
 
-    private BootException Describe(DataOrigin origin, string[] listed, string? seenAt, bool isRunning)
+    private BootException Describe(DataOrigin origin, Findings found)
     {
+        (IdentityFacts facts, string[] listed, string? seenAt) = found;
         string own = string.Join(',', run.Options.PeerUrls), separate = run.Options.Advice.SeparateCopy(run.Options, origin);
         string member = $"member {data.MemberId:x} of cluster {data.ClusterId:x}";
-        return isRunning ? new($"this data is a copy: {member} is running at {seenAt}", separate)
+        return facts.IsRunningElsewhere ? new($"this data is a copy: {member} is running at {seenAt}", separate)
             : seenAt is not null ? new(
                 $"this data is a copy: {member} was seen running at {seenAt}",
                 $"{separate}. If this is the only data of that member, {SetMovedFrom(seenAt)}")
@@ -89,4 +100,8 @@ public sealed class IdentityCheck(MemberRun run, DataIdentity data, IFileSystem 
                 $"if only this member has moved, run `etcdctl member update {data.MemberId:x} --peer-urls={own}` against the others; "
                     + $"if they lack a quorum and the old machine never starts again, {SetMovedFrom(listed[0])}. Otherwise, {separate}");
     }
+
+    /// <param name="Listed">The peer URLs that the cluster has or had for the member, newest first.</param>
+    /// <param name="SeenAt">The URL of another process with the member's id; null if there is none.</param>
+    private sealed record Findings(IdentityFacts Facts, string[] Listed, string? SeenAt);
 }

@@ -9,8 +9,6 @@ namespace Etcd.Enrollment;
 /// <summary>A member with <c>--ca-dir</c> on a machine. It renews its certificates, and rejoins if it loses its log.</summary>
 internal sealed class ManagedDeployment(IFileSystem files, MemberOptions options, MemberPki pki, IRejoinCalls calls) : IDeployment
 {
-    private const int RoundsPerReminder = 10;
-
     private readonly Logger _log = pki.Log.For("enrollment");
 
     /// <summary>Keeps the endpoints in root's <c>etcdctl.env</c> current, which is always on the real disk.</summary>
@@ -25,9 +23,10 @@ internal sealed class ManagedDeployment(IFileSystem files, MemberOptions options
     /// <remarks>A member that has moved waits here until its operator has told the cluster.</remarks>
     public async Task CheckIdentityAsync(MemberRun run, DataIdentity data)
     {
-        for (int round = 0; (await new IdentityCheck(run, data, files, pki.Clock).RunAsync()).Rejection is { } rejection; round++)
+        var reminder = new Reminder(pki.Clock);
+        while ((await new IdentityCheck(run, data, files, pki.Clock).RunAsync()).Rejection is { } rejection)
         {
-            if (round % RoundsPerReminder == 0)
+            if (reminder.IsDue(rejection.Message))
                 _log.Warn("this member stays out of its cluster", LogField.Error(rejection), ("fix", rejection.Cure));
             await Task.Delay(IdentityCheck.RetryPause, pki.Clock, run.Stopping);
         }

@@ -78,7 +78,7 @@ internal static class DoctorCommand
     private static async Task CheckHealthAsync(Invocation invocation, ClusterView cluster)
     {
         ClusterFacts facts = await cluster.AskAsync();
-        var diagnosis = Diagnosis.Of(facts, OwnWords(invocation));
+        Diagnosis diagnosis = ServiceCommands.Adapt(Diagnosis.Of(facts, OwnWords(invocation)), invocation.Globals.Text("cert"));
         string? open =
             await OpenCluster.DescribeAsync(facts, cluster.Client, cluster.HasCertificate, cluster.IsAnonymous, invocation.Interrupted);
         invocation.Terminal.Out.Write(!cluster.WritesJson ? ToText(diagnosis) : ToJson(json =>

@@ -1,0 +1,22 @@
+using Etcd.TestKit;
+
+namespace Etcd.Doctor.Tests;
+
+public sealed class ServiceCommandsTests
+{
+    [Fact]
+    public void MemberThatIsDown_ForACallerWithTheFilesOfDir_GetsTheCommandWithoutAUnit()
+    {
+        using var folder = new TempDirectory();
+        string certificate = Path.Combine(folder.Path, "client", "client.pem"), settings = Path.Combine(folder.Path, "etcd.yaml");
+        var diagnosis = Diagnosis.Of(Clusters.With(Clusters.Dead), ["etcdctl"]);
+        Assert.Same(diagnosis, ServiceCommands.Adapt(diagnosis, certificate));
+
+        File.WriteAllText(settings, "");
+
+        Assert.Same(diagnosis, ServiceCommands.Adapt(diagnosis, certificate: ""));
+        Finding found = Assert.Single(ServiceCommands.Adapt(diagnosis, certificate).Findings);
+        Assert.EndsWith($"`etcd --config-file DIR/etcd.yaml`, such as {settings}", found.Fix, StringComparison.Ordinal);
+        Assert.Equal(Cures.StartService, found.Cure);
+    }
+}

@@ -1,5 +1,6 @@
 using Etcd.Archive;
 using Etcd.Cli;
+using Etcd.Foundation.Logging;
 using Etcd.Offline;
 using Etcd.Offline.Recover;
 using Etcd.Offline.Restore;
@@ -14,10 +15,12 @@ namespace Etcdutl.Recover;
 /// <summary><c>recover</c> (docs/adr/0056-autopilot-and-recover.md).</summary>
 internal static class RecoverCommand
 {
-    private const string Yes = "yes", Summary = "summary", Copy = "copy";
+    private const string Yes = "yes", Summary = "summary", Copy = "copy", Wait = "wait";
 
     /// <summary>The chart's job sets it to NAMESPACE/SECRET, and the job for Bitnami's charts to "none".</summary>
     private const string RecordVariable = "STATEFULSET_RECORD";
+
+    private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(250);
 
     public static Command Create() => new Command
     {
@@ -43,6 +46,7 @@ internal static class RecoverCommand
         .. RecoveryArchive.Flags(),
         Flag.Bool(Summary, value: false, "Only print one word that describes the survivor, for `recover` on another machine"),
         Flag.Bool(Copy, value: false, "The data is a copy of a cluster that still exists: neither read its archive nor write to it"),
+        Flag.Bool(Wait, value: false, "If a survivor is still running, wait until it has stopped"),
         Flag.Bool(Yes, value: false, "Do not ask"),
         Flag.Number(RestoreFlags.Bump, RestorePoint.UsualBump, "Raise the revision by at least this much"),
     ]);
@@ -53,6 +57,8 @@ internal static class RecoverCommand
         long bump = RestoreFlags.ReadBump(invocation.Flags);
         int? timeline = (int?)MomentFlags.Positive(invocation.Flags, RecoveryArchive.Timeline, int.MaxValue);
         var survivors = new SurvivorSet(invocation);
+        if (invocation.Flags.IsOn(Wait))
+            await WaitUntilStoppedAsync(invocation, survivors);
         await UndoInterruptionsAsync(invocation, survivors);
         Survey(invocation, survivors);
         ByteWriter output = invocation.Terminal.Out;
@@ -115,6 +121,22 @@ internal static class RecoverCommand
             progress.Print("  archive    not compared: writes that only the archive has are lost");
         else if (archive is null && ArchiveComparison.ClaimOf(source.Directory, Invocation.Files)?.Timeline is not null)
             progress.Print("  archive    not compared: if these directories are older copies, add --archive-url to get the later writes");
+    }
+
+    private static async Task WaitUntilStoppedAsync(Invocation invocation, SurvivorSet survivors)
+    {
+        var reminder = new Reminder(TimeProvider.System);
+        while (survivors.Places.FirstOrDefault(IsRunning) is { Data: var running })
+        {
+            if (reminder.IsDue(running))
+            {
+                invocation.Terminal.Error.WriteLine($"waiting until the member in {running} has stopped");
+                invocation.Terminal.Error.Flush();
+            }
+            await Task.Delay(s_pause, invocation.Interrupted);
+        }
+
+        static bool IsRunning(Place place) => SurvivorDirectory.IsRunning(Invocation.Files, place.Data);
     }
 
     private static async Task UndoInterruptionsAsync(Invocation invocation, SurvivorSet survivors)

@@ -74,6 +74,14 @@ public sealed class SurvivorDirectory
         return directory;
     }
 
+    /// <summary>Whether a server has the database of that data directory open.</summary>
+    public static bool IsRunning(IFileSystem files, string dataDirectory)
+    {
+        string database = MemberFolders.Of(dataDirectory).Database;
+        using IFile? file = files.FileExists(database) ? files.OpenFile(database, FileOpenMode.Read) : null;
+        return file?.TryLock(FileLockKind.FlockShared) == false;
+    }
+
     /// <summary>Keeps a server from starting on a database, until it is disposed.</summary>
     /// <returns>Null if there is no such file.</returns>
     /// <exception cref="OfflineException">A server has it open.</exception>

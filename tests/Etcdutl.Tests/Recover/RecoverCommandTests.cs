@@ -58,6 +58,21 @@ public sealed class RecoverCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task Recover_WithWait_BeginsWhenTheMemberHasStopped()
+    {
+        (string m1, _, _) = Cluster();
+        using IFile database = RealFileSystem.Instance.OpenFile(Path.Combine(m1, "member", "snap", "db"), FileOpenMode.Read);
+        Assert.True(database.TryLock(FileLockKind.FlockExclusive));
+
+        var recovery = Tool.RunAsync("recover", m1, "--yes", "--wait");
+        await Task.WhenAny(recovery, Task.Delay(500, TestContext.Current.CancellationToken));
+        Assert.False(recovery.IsCompleted);
+        database.Dispose();
+
+        Assert.Contains("Recovered revision", (await recovery).Succeeded().Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Recover_InTheJobForBitnamisCharts_PrintsTheStepsForPods()
     {
         (string m1, _, _) = Cluster();

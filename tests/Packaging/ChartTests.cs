@@ -106,6 +106,13 @@ public sealed partial class ChartTests(Packages packages) : IClassFixture<Packag
     }
 
     [Fact]
+    public void Recovery_ThatFails_IsNotRepeated()
+    {
+        string job = Render("recover=etcd-0", "--show-only=templates/recover.yaml").Succeeded().Output;
+        Assert.All(["backoffLimit: 0", "restartPolicy: Never", "--wait"], text => Assert.Contains(text, job, StringComparison.Ordinal));
+    }
+
+    [Fact]
     public void PlainManifests_AreWhatTheChartRenders() => Assert.Equal(
         RealTool.Run(Path.Combine(Packages.Sources, "kubernetes", "render.sh"), [Helm]).Succeeded().Output,
         File.ReadAllText(Path.Combine(Packages.Sources, "kubernetes", "cluster.yaml")));

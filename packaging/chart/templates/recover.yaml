@@ -3,20 +3,20 @@
 {{- if not (regexMatch (printf "^%s-[0-9]$" $name) .Values.recover) }}
 {{- fail (printf "recover must name a pod, such as %s-2" $name) }}
 {{- end -}}
-# It fails, and is started again, until the member that has the volume has stopped.
+# It waits until the member that has the volume has stopped. It runs once, so that a failure shows in its status and its log stays.
 apiVersion: batch/v1
 kind: Job
 metadata:
   {{- /* A job cannot be changed, so each pod's has a name of its own. */}}
   {{- include "etcd.metadata" (list . (printf "%s-recover" (trimPrefix $name .Values.recover))) | nindent 2 }}
 spec:
-  backoffLimit: 2147483647
+  backoffLimit: 0
   template:
     {{- with .Values.podAnnotations }}
     metadata: {annotations: {{ toJson . }}}
     {{- end }}
     spec:
-      restartPolicy: OnFailure
+      restartPolicy: Never
       # The bucket or the key may be granted to this account.
       serviceAccountName: {{ $name }}
       automountServiceAccountToken: false
@@ -24,7 +24,7 @@ spec:
       containers:
         - name: recover
           {{- include "etcd.container" . | nindent 10 }}
-          command: [/usr/local/bin/etcdutl, recover, --yes]
+          command: [/usr/local/bin/etcdutl, recover, --yes, --wait]
           # The data of a member that was scaled away does not say who it is.
           args:
             - --data-dir=/var/lib/etcd/data

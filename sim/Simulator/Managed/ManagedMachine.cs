@@ -92,6 +92,10 @@ internal sealed class ManagedMachine : IRejoinCalls
             : throw new JoinException(response.Error, response.Fix, response.Outcome);
     }
 
+    /// <remarks>No simulated machine that rejoins has the address of another.</remarks>
+    public Task<ulong?> IdentifyAsync(string peerUrl, ClusterAuthority authority, CancellationToken cancellationToken) =>
+        Task.FromResult<ulong?>(null);
+
     /// <summary>A file as a handshake would find it now; empty if the power has just failed.</summary>
     public string Read(string path)
     {

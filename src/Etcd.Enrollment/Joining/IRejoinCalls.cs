@@ -12,6 +12,10 @@ internal interface IRejoinCalls
     /// <exception cref="JoinException">None has accepted it.</exception>
     Task<JoinResponse> AskAsync(
         IReadOnlyList<string> peerUrls, ClusterAuthority authority, JoinRequest request, CancellationToken cancellationToken);
+
+    /// <summary>Finds out which member responds at a peer URL, and sends it no request.</summary>
+    /// <returns>The id in its certificate; null unless a member of these CAs responds.</returns>
+    Task<ulong?> IdentifyAsync(string peerUrl, ClusterAuthority authority, CancellationToken cancellationToken);
 }
 
 /// <summary>Reaches the other members over the network.</summary>
@@ -19,10 +23,15 @@ internal interface IRejoinCalls
 internal sealed class RejoinCalls(ManagedPair identity, PeerSource source, TimeProvider clock) : IRejoinCalls
 {
     public Task<JoinResponse> AskAsync(
-        IReadOnlyList<string> peerUrls, ClusterAuthority authority, JoinRequest request, CancellationToken cancellationToken)
+        IReadOnlyList<string> peerUrls, ClusterAuthority authority, JoinRequest request, CancellationToken cancellationToken) =>
+        NewClient(peerUrls, authority).AskAsync(request, cancellationToken);
+
+    public Task<ulong?> IdentifyAsync(string peerUrl, ClusterAuthority authority, CancellationToken cancellationToken) =>
+        NewClient([peerUrl], authority).IdentifyAsync(cancellationToken);
+
+    private JoinClient NewClient(IReadOnlyList<string> peerUrls, ClusterAuthority authority)
     {
         byte[][] pins = [.. authority.Trusted.Select(static set => set.Peer.Pin)];
-        var client = new JoinClient([.. Inviter.AddressesOf(peerUrls)], pins, JoinChannel.IdentityOf(identity), clock) { Source = source };
-        return client.AskAsync(request, cancellationToken);
+        return new JoinClient([.. Inviter.AddressesOf(peerUrls)], pins, JoinChannel.IdentityOf(identity), clock) { Source = source };
     }
 }

@@ -6,6 +6,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Etcd.Pki.Errors;
 using Etcd.Pki.Inspection;
+using Etcd.Pki.Managed;
 using Etcd.Protocol.Joining;
 using Etcd.Server.Peers;
 using Outcome = Etcd.Protocol.Joining.JoinResponse.Types.Outcome;
@@ -36,7 +37,7 @@ internal sealed class JoinClient(
             JoinResponse? response;
             try
             {
-                response = await ExchangeAsync(address, request, cancellationToken);
+                response = await ConnectAsync(address, (tls, token) => ExchangeAsync(tls, request, token), cancellationToken);
             }
             catch (Exception failure) when (failure is IOException or SocketException or OperationCanceledException)
             {
@@ -57,6 +58,24 @@ internal sealed class JoinClient(
             undecided = undecided is null || response.Outcome == Outcome.Used ? rejection : undecided;
         }
         throw undecided ?? (silent.Count == 0 ? NotPinned(foreign, request.Name) : Unreachable(silent, foreign));
+    }
+
+    /// <summary>Reads the certificate of the first address, and sends no request.</summary>
+    /// <returns>The member id in it; null unless a member of the pinned cluster responds.</returns>
+    public async Task<ulong?> IdentifyAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            return addresses is [var first, ..] ? await ConnectAsync(first, ReadIdAsync, cancellationToken) : null;
+        }
+        catch (Exception failure) when (failure is IOException or SocketException or OperationCanceledException)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            return null;
+        }
+
+        static Task<ulong?> ReadIdAsync(SslStream tls, CancellationToken _) =>
+            Task.FromResult<ulong?>(Holder.Of((X509Certificate2)tls.RemoteCertificate!).MemberId);
     }
 
     private static string CauseOf(Exception failure) => failure switch
@@ -81,8 +100,10 @@ internal sealed class JoinClient(
             + $"check the address, and get a new token with: etcdctl member invite {name}",
         identity is null ? Outcome.Rejected : Outcome.Unavailable);
 
-    /// <returns>Null if the server is not a member of the pinned cluster.</returns>
-    private async Task<JoinResponse?> ExchangeAsync(string address, JoinRequest request, CancellationToken cancellationToken)
+    /// <param name="use">Gets the connection once the server has proved that it is a member of the pinned cluster.</param>
+    /// <returns>Null if it has not.</returns>
+    private async Task<T?> ConnectAsync<T>(
+        string address, Func<SslStream, CancellationToken, Task<T>> use, CancellationToken cancellationToken)
     {
         if (!Uri.TryCreate($"https://{address}", UriKind.Absolute, out Uri? url))
             throw new IOException("not an address");
@@ -96,15 +117,20 @@ internal sealed class JoinClient(
         }
         catch (AuthenticationException failure)
         {
-            return IsSilence(failure) ? throw new IOException(failure.GetBaseException().Message, failure) : null;
+            return IsSilence(failure) ? throw new IOException(failure.GetBaseException().Message, failure) : default;
         }
         limit.CancelAfter(s_connectLimit);
         if (!await IsPinnedAsync(tls, either.Token))
-            return null;
+            return default;
         limit.CancelAfter(s_responseLimit);
+        return await use(tls, either.Token);
+    }
+
+    private async Task<JoinResponse> ExchangeAsync(SslStream tls, JoinRequest request, CancellationToken cancellationToken)
+    {
         request.Time = clock.GetUtcNow().ToUnixTimeMilliseconds();
-        await JoinChannel.SendAsync(tls, request, either.Token);
-        return await JoinChannel.ReceiveAsync(tls, JoinResponse.Parser, either.Token, JoinChannel.MaxResponseBytes);
+        await JoinChannel.SendAsync(tls, request, cancellationToken);
+        return await JoinChannel.ReceiveAsync(tls, JoinResponse.Parser, cancellationToken, JoinChannel.MaxResponseBytes);
     }
 
     private SslClientAuthenticationOptions TlsOptions() => new()

@@ -6,6 +6,7 @@ using Etcd.Pki.Managed;
 using Etcd.Protocol.Joining;
 using Etcd.Server;
 using Etcd.Server.Boot;
+using Etcd.Server.Lifecycle;
 using Outcome = Etcd.Protocol.Joining.JoinResponse.Types.Outcome;
 
 namespace Etcd.Enrollment.Joining;
@@ -16,7 +17,7 @@ namespace Etcd.Enrollment.Joining;
 /// log lost → ask for a token → record it → the others replace the id → set the data aside → record the new id → start
 /// </code>Each step can be repeated after a crash. Nothing is moved before a quorum has accepted.</remarks>
 internal sealed class ManagedStart(
-    IFileSystem files, MemberOptions options, MemberPki pki, IRejoinCalls calls, TimeProvider clock, Logger log)
+    IFileSystem files, MemberOptions options, MemberPki pki, IRejoinCalls calls, RejoinCheck identity, TimeProvider clock, Logger log)
 {
     private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(1);
 
@@ -139,7 +140,14 @@ internal sealed class ManagedStart(
         {
             try
             {
-                return await calls.AskAsync(record.Peers, Certify(record.Id), request, cancellationToken);
+                ClusterAuthority authority = Certify(record.Id);
+                // A token shows that the cluster has already found the former member down.
+                if (token.Length == 0
+                    && await identity.RunAsync(record.Id, url => calls.IdentifyAsync(url, authority, cancellationToken)) is { } copy)
+                {
+                    throw new JoinException(copy.Message, copy.Cure, Outcome.Wait);
+                }
+                return await calls.AskAsync(record.Peers, authority, request, cancellationToken);
             }
             catch (JoinException delay) when (delay.IsTemporary)
             {

@@ -1,5 +1,6 @@
 using System.Text;
 using Etcd.Foundation.Files;
+using Etcd.Server.Boot;
 using Etcd.Store.AtRest;
 
 namespace Etcd.Server.Lifecycle;
@@ -35,6 +36,8 @@ internal sealed class DuplicateMark(IFileSystem files, MemberOptions options)
         }
         else
         {
+            if (!files.DirectoryExists(options.MemberDirectory))
+                DataDirectory.Create(files, options);
             using IFile file = files.OpenFile(_path, FileOpenMode.Truncate);
             file.Write(0, Encoding.UTF8.GetBytes($"{Version}{url}\n"));
             file.Sync();

@@ -37,7 +37,7 @@ public sealed class IdentityCheck(MemberRun run, DataIdentity data, IFileSystem 
         return (origin, origin is DataOrigin.Copy or DataOrigin.Duplicate ? Describe(origin, found) : null);
     }
 
-    private static string SetMovedFrom(string url) => $"add `moved-from: {url}` to its config file, or without one set ETCD_MOVED_FROM";
+    internal static string SetMovedFrom(string url) => $"add `moved-from: {url}` to its config file, or without one set ETCD_MOVED_FROM";
 
     private bool IsAdvertised(IReadOnlyList<string> listed) => IdentityRule.IsListedAt(listed, run.Options.PeerUrls);
 

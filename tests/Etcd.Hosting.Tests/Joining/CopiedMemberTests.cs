@@ -44,6 +44,42 @@ public sealed class CopiedMemberTests
         await ManagedCluster.UntilAsync(async () => (await cluster.MembersAsync())[1].PeerURLs[0] != url);
     }
 
+    [Fact]
+    public async Task Copy_WithoutData_DoesNotReplaceTheOriginalThatItHasSeen()
+    {
+        await using ManagedCluster cluster = await ManagedCluster.StartNewAsync();
+        await cluster.AddAsync("b");
+        ulong id = (await cluster.MembersAsync())[1].ID;
+        await ManagedCluster.UntilAsync(async () =>
+            (await File.ReadAllTextAsync(cluster.PathOf("b", "ssl/member.state"))).Contains("running", StringComparison.Ordinal));
+        Directory.CreateDirectory(cluster.PathOf("copy"));
+        string[] files = [cluster.PathOf("b", "ca"), cluster.PathOf("b", "ssl"), cluster.PathOf("b", "etcd.yaml")];
+        RealTool.Run("/bin/cp", ["-a", .. files, cluster.PathOf("copy")]).Succeeded();
+        Edit(cluster, "copy", (cluster.PathOf("b"), cluster.PathOf("copy")));
+        (int client, int peer) = cluster.PortsOf("copy");
+        string url = $"https://127.0.0.1:{cluster.PortsOf("b").Peer}";
+        cluster.Adjust += options =>
+            (options.ListenClientUrls, options.ListenPeerUrls) = ([new($"https://127.0.0.1:{client}")], [new($"https://127.0.0.1:{peer}")]);
+
+        using var stop = new CancellationTokenSource();
+        Task start = cluster.StartAsync("copy", stop.Token);
+        await cluster.UntilLoggedAsync("this member waits to rejoin");
+        await Task.WhenAll(stop.CancelAsync(), Assert.ThrowsAnyAsync<OperationCanceledException>(() => start));
+        await cluster.StopAsync("b");
+        using var stopAgain = new CancellationTokenSource();
+        start = cluster.StartAsync("copy", stopAgain.Token);
+        await ManagedCluster.UntilAsync(async () =>
+            (await cluster.MembersAsync()).All(member => member.ID != id) || cluster.Log.Split($"was seen running at {url}").Length > 2);
+
+        Assert.Contains(await cluster.MembersAsync(), member => member.ID == id);
+        await Task.WhenAll(stopAgain.CancelAsync(), Assert.ThrowsAnyAsync<OperationCanceledException>(() => start));
+
+        // The operator says that the original is gone.
+        cluster.Adjust += options => options.Member.MovedFrom = url;
+        await cluster.StartAsync("copy").WaitAsync(TimeSpan.FromMinutes(1));
+        Assert.DoesNotContain(await cluster.MembersAsync(), member => member.ID == id);
+    }
+
     [Theory]
     [InlineData("https://localhost:2380", "https://0.0.0.0:2380", true)]
     [InlineData("https://localhost:2380", "https://127.0.0.1:2380", true)]

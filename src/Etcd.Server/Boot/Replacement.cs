@@ -33,8 +33,17 @@ public static class Replacement
 
     /// <summary>Why a member that its cluster has removed does not start.</summary>
     /// <inheritdoc cref="CureFor"/>
-    public static BootException OfRemoved(MemberOptions options, ulong memberId, IEnumerable<StoredMember> members) =>
-        new("the member has been permanently removed from the cluster", CureForRemoved(options, memberId, members), exitCode: 0);
+    public static BootException OfRemoved(MemberOptions options, ulong memberId, IEnumerable<StoredMember> members) => new(
+        "the member has been permanently removed from the cluster",
+        (RescueAfterRestore(options) is { } rescue ? $"{rescue}. Otherwise, " : "") + CureForRemoved(options, memberId, members),
+        exitCode: 0);
+
+    /// <summary>A cluster that was restored from the archive tells the old members that they are removed. Their data may be all that is
+    /// left of the last writes.</summary>
+    /// <returns>Null without an archive.</returns>
+    internal static string? RescueAfterRestore(MemberOptions options) => options.Archive.Store is null ? null
+        : "if a restored cluster has replaced this one, keep this data: it may have writes that the archive lacks, "
+            + "which `etcdutl recover --copy` rescues";
 
     /// <summary>For a member that its cluster has removed.</summary>
     /// <inheritdoc cref="CureFor"/>

@@ -1,5 +1,6 @@
 using Etcd.Foundation.Logging;
 using Etcd.Protocol.Errors;
+using Etcd.Server.Boot;
 using Etcd.Server.Proposals;
 using Etcd.Server.Reads;
 
@@ -35,9 +36,10 @@ internal sealed class Retirement(
     private async Task LeaveAsync(string saidBy)
     {
         log.Warn("server has been removed from the cluster", LogField.Hex("local-member-id", memberId), ("said-by", saidBy));
+        LogField[] advice = Replacement.RescueAfterRestore(options) is { } rescue ? [("fix", rescue)] : [];
         log.Warn(
             "the member has been permanently removed from the cluster; the data-dir used by this member must be removed",
-            ("data-dir", options.DataDirectory));
+            [("data-dir", options.DataDirectory), .. advice]);
         // A rejected request continues on the thread that rejects it, which must not be in the middle of applying an entry.
         await Task.Delay(TimeSpan.FromMilliseconds(1), clock, CancellationToken.None);
         proposer.StopExceptForMembership();

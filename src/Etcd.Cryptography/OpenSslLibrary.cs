@@ -19,6 +19,11 @@ public static class OpenSslLibrary
     /// <summary>This cipher is supported wherever the library is.</summary>
     public static bool IsPresent => !OperatingSystem.IsLinux() || AesCcm.IsSupported;
 
+    /// <summary>The loaded library's major and minor version, such as 3.5; null if there is none.</summary>
+    public static Version? Version => OperatingSystem.IsLinux() && IsPresent && SafeEvpPKeyHandle.OpenSslVersion is var number
+        ? new Version((int)(number >> 28), (int)(number >> 20) & 0xFF)
+        : null;
+
     /// <summary>Whether the functions of <see cref="Crypto3"/> can be called directly.</summary>
     internal static bool HasCrypto3 => s_crypto3.Value != 0;
 

@@ -117,6 +117,9 @@ public sealed class TlsPolicy : IDisposable
     /// <exception cref="TlsConfigException">The chosen suites have none.</exception>
     public void CheckHttp2Suites() => CipherSuiteNames.CheckHttp2(_suites);
 
+    /// <summary>Whether the listeners accept the key exchange X25519MLKEM768. It costs half a handshake, and needs OpenSSL 3.5.</summary>
+    public bool AcceptsPostQuantum() => _handshake is OpenSslHandshake handshake && handshake.AcceptsPostQuantum();
+
     /// <summary>Puts TLS under a listener. The layers above find the features that Kestrel's own TLS would leave.</summary>
     /// <param name="acceptsClearText">The same address also has an http:// URL: the first byte of a connection decides.</param>
     /// <exception cref="InvalidOperationException">There is no certificate to serve with.</exception>

@@ -25,6 +25,7 @@ public sealed class SecurityTests
         ["peer-cert-auth plain-text clients-as-peers"] = static r => r.Peer.ListenUrls.Add("http://127.0.0.1:2380"),
         ["peer-verification"] = static r => r.Peer.SkipsAddressCheck = true,
         ["cipher-suites"] = static r => r.WeakCipherSuites.Add("TLS_RSA_WITH_AES_128_CBC_SHA"),
+        ["post-quantum"] = static r => r.Peer.AcceptsPostQuantum = false,
         ["own-ca"] = static r => r.Client.Authorities.Add(Certificate("kubernetes", "kubernetes")),
         ["own-ca clients-as-peers"] = static r => r.Peer.TrustedCaFile = "",
         ["clients-as-peers"] = static r => r.Peer.Authorities.Add(Certificate("clients", "clients")),
@@ -50,6 +51,20 @@ public sealed class SecurityTests
         Assert.Contains(
             Item(report, "backup").Observations, static seen => seen.Evidence.Contains("is in its data", StringComparison.Ordinal));
     }
+
+    [Theory]
+    [InlineData("1.1", "run the member from the container image")]
+    [InlineData("3.0", "run the member from the container image")]
+    [InlineData("3.10", "remove --tls-max-version")]
+    public void PostQuantum_NotAccepted_HasTheFixForThatLibrary(string library, string advice)
+    {
+        SecurityReport report = With(r => (r.Process.OpensslVersion, r.Client.AcceptsPostQuantum) = (library, false));
+        Assert.StartsWith(advice, Item(report, "post-quantum").Observations[0].Fix?.Advice, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void PostQuantum_EarlierRelease_IsNotChecked() =>
+        Assert.Equal(Outcome.NotChecked, Item(With(static r => r.Client.ClearAcceptsPostQuantum()), "post-quantum").Outcome);
 
     [Fact]
     public void Report_GoodCluster_PassesAllThatMembersCanKnow()
@@ -179,7 +194,7 @@ public sealed class SecurityTests
         Report = new SecurityFactsResponse
         {
             ClusterVersion = "3.7",
-            Process = new ProcessFacts { User = "etcd", IsPackagedService = true },
+            Process = new ProcessFacts { User = "etcd", IsPackagedService = true, OpensslVersion = "3.5" },
             Client = Tls(Certificate($"m{id}", "clients"), "clients", "peers"),
             Peer = Tls(Certificate($"m{id}", "peers"), "peers"),
             Auth = new AuthFacts { Enabled = true },
@@ -196,6 +211,7 @@ public sealed class SecurityTests
         TrustedCaFile = "ca.pem",
         ClientCertAuth = true,
         RequiresCertificate = true,
+        AcceptsPostQuantum = true,
         Certificates = { own },
         Authorities = { authorities.Select(static name => Certificate(name, name)) },
     };

@@ -26,6 +26,7 @@ internal sealed class HostFacts(ServerOptions options, TransportPolicies policie
     {
         User = FileStatus.CurrentUser,
         ConfigFile = options.ConfigFile.Length > 0 ? Path.GetFullPath(options.ConfigFile) : "",
+        OpensslVersion = OpenSslLibrary.Version?.ToString() ?? "",
         // systemd sets the first for every unit, and packaging/etcd.service sets the second.
         IsPackagedService = options.OwnsProcess
             && Environment.GetEnvironmentVariable("INVOCATION_ID") is not null
@@ -49,6 +50,7 @@ internal sealed class HostFacts(ServerOptions options, TransportPolicies policie
         AllowedNames = { policy.Settings.AllowedCommonNames, policy.Settings.AllowedHostnames },
         IsGenerated = policy.Settings.IsSelfSigned,
         RequiresCertificate = policy.Settings.DemandsClientCertificate,
+        AcceptsPostQuantum = policy.AcceptsPostQuantum(),
         Certificates = { policy.OwnCertificates.Where(static one => one.Kind == "own").Select(static one => Describe(one.Certificate)) },
         Authorities = { policy.OwnCertificates.Where(static one => one.Kind == "ca").Select(static one => Describe(one.Certificate)) },
     };

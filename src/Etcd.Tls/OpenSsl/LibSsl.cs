@@ -24,6 +24,9 @@ internal static unsafe partial class LibSsl
     public static partial nint TLS_server_method();
 
     [LibraryImport(Ssl)]
+    public static partial nint TLS_client_method();
+
+    [LibraryImport(Ssl)]
     public static partial nint SSL_CTX_new_ex(nint library, nint properties, nint method);
 
     [LibraryImport(Ssl)]
@@ -80,6 +83,9 @@ internal static unsafe partial class LibSsl
 
     [LibraryImport(Ssl)]
     public static partial void SSL_set_bio(SslHandle ssl, nint read, nint write);
+
+    [LibraryImport(Ssl)]
+    public static partial int SSL_connect(SslHandle ssl);
 
     [LibraryImport(Ssl)]
     public static partial int SSL_do_handshake(SslHandle ssl);

@@ -11,6 +11,8 @@ internal sealed class OpenSslHandshake(ServerContexts contexts, TlsSettings sett
 {
     public void Dispose() => contexts.Dispose();
 
+    public bool AcceptsPostQuantum() => PostQuantumProbe.IsAcceptedBy(contexts.Current);
+
     public async ValueTask<HandshakeResult> RunAsync(IDuplexPipe transport, PipeOptions inputOptions, FirstBytes first, bool speaksHttp2, CancellationToken cancellationToken)
     {
         var session = new SslSession(contexts.Current) { SpeaksHttp2 = speaksHttp2 };

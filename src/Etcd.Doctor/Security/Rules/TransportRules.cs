@@ -21,6 +21,7 @@ internal static class TransportRules
         new("plain-text", "No client or peer listener uses plain text", ["TOB-ETCD-016"], HasNoPlainText),
         new("peer-verification", "Members verify each other's certificates and addresses", ["TOB-ETCD-017"], VerifiesPeers),
         new("cipher-suites", "No weak cipher suite is offered", ["TOB-ETCD-015"], HasNoWeakSuites),
+        new("post-quantum", "TLS listeners accept the post-quantum key exchange", [], static c => c.Each(AcceptsPostQuantum)),
     ];
 
     /// <summary>A certificate counts only if a listener uses it.</summary>
@@ -153,6 +154,27 @@ internal static class TransportRules
             var all when all.All(static one => one.WeakSuite is "") => Passed("it rejects a handshake that offers only weak suites"),
             var all => Unseen(all),
         });
+
+    private static Observation AcceptsPostQuantum(SecurityFactsResponse report)
+    {
+        const string Group = "X25519MLKEM768";
+        TlsFacts[] secured = [.. new[] { report.Client, report.Peer }.Where(ServesTls)];
+        if (secured.Length == 0)
+            return NotChecked("no listener uses TLS");
+        if (secured.Any(static tls => !tls.HasAcceptsPostQuantum))
+            return NotChecked("its release does not report the key exchange");
+        if (secured.All(static tls => tls.AcceptsPostQuantum))
+            return Passed($"it accepts {Group}");
+        if (!Version.TryParse(report.Process.OpensslVersion, out Version? library))
+            return NotChecked("its TLS library is not OpenSSL");
+        return library < new Version(3, 5)
+            ? Failed(
+                $"its OpenSSL {library} lacks {Group}",
+                new Fix("run the member from the container image, or on a system with OpenSSL 3.5 or later, such as Debian 13"))
+            : Failed(
+                $"its OpenSSL {library} has {Group}, but it is switched off",
+                new Fix($"remove --tls-max-version=TLS1.2, or add {Group} to Groups in OpenSSL's configuration, and restart the member"));
+    }
 
     private static Setting Strong => new("cipher-suites", StrongSuites) { YamlValue = $"[{StrongSuites}]" };
 }

@@ -16,6 +16,7 @@ ensure_needs() {
 ensure_peer() {
   case $1 in
     etcd-3.5) ensure_from_trixie "$1" etcd-server etcd-client ;;
+    openssl-3.5) ensure_from_trixie "$1" openssl libssl3t64 libc6 zlib1g libzstd1 libsqlite3-0 ;;
     trixie-consumers) ensure_from_trixie "$1" patroni python3-etcd3gw vip-manager2 ;;
     coredns) ensure_from_conda "$1" 1.8.4 coredns ;;
     kubernetes-client) ensure_from_conda "$1" 1.34.3 kubectl ;;

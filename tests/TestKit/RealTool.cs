@@ -38,6 +38,11 @@ public static class RealTool
     public static string RequireFromDebian13(string file) =>
         FindPeer($"trixie-consumers/{file}") ?? throw Missing($"{file} of Debian 13 is not unpacked in .peers (./dev setup)");
 
+    /// <summary>The root directory with Debian 13's OpenSSL 3.5, its glibc and the other libraries of an image.</summary>
+    public static string RequireOpenSsl35() => FindPeer("openssl-3.5/usr/bin/openssl") is { } program
+        ? Path.GetFullPath("../../..", program)
+        : throw Missing("OpenSSL 3.5 is not unpacked in .peers (./dev setup)");
+
     /// <summary>For a test that runs programs as other users. The root of a user namespace cannot do that.</summary>
     public static void RequireRoot()
     {

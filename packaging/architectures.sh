@@ -15,8 +15,8 @@ architecture_of() {
   esac
 }
 
-# libraries_for ARCH: prints a folder with the libraries that the programs need on that architecture, laid out as a root directory. They are
-# Debian 12's, fetched once. ETCD_FOREIGN_LIBRARIES names such a folder where apt cannot fetch them.
+# libraries_for ARCH: prints a folder with the libraries with which the programs of that architecture run under qemu, laid out as a root
+# directory. They are Debian 12's, fetched once. ETCD_FOREIGN_LIBRARIES names such a folder where apt cannot fetch them.
 libraries_for() {
   local packaging folder
   if [ -n "${ETCD_FOREIGN_LIBRARIES:-}" ]; then echo "$ETCD_FOREIGN_LIBRARIES"; return; fi

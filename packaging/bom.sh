@@ -19,18 +19,26 @@ console_page() {
     | {$name, version: .value.version, purl: "pkg:npm/\($name | sub("@"; "%40"))@\(.value.version)"}' web/console/package-lock.json
 }
 
-# libraries TREE: each by its hash, and by its Debian package if this machine has that very file.
+# libraries TREE: each file by its hash, and the Debian packages that they come from.
 libraries() {
-  local path own=()
   (cd "$1" && find . -type f -name '*.so*' -exec sha256sum {} +) |
     jq --raw-input 'split("  .") | {type: "file", name: .[1], hashes: [{alg: "SHA-256", content: .[0]}]}'
+  debian_packages "$1" | jq --raw-input 'split(" ") | {name: .[0], version: .[1], purl: "pkg:deb/debian/\(.[0])@\(.[1] | @uri)"}'
+}
+
+# debian_packages TREE: prints the name and version of each package that the tree lists, or else of which this machine has the very files.
+debian_packages() {
+  local path own=()
+  if [ -d "$1/var/lib/dpkg/status.d" ]; then
+    awk '$1 == "Package:" { name = $2 } $1 == "Version:" { print name, $2 }' "$1"/var/lib/dpkg/status.d/*
+    return
+  fi
   while read -r path; do
     # dpkg knows a file under /lib or under /usr/lib.
-    if cmp -s "$path" "$1$path"; then own+=("$path" "$(realpath "$path")"); fi
+    if cmp -s "$path" "$1$path"; then own+=("$path" "${path#/usr}" "$(realpath "$path")"); fi
   done < <(find "$1" -type f -name '*.so*' -printf '/%P\n')
   { dpkg-query --search "${own[@]}" 2>/dev/null || true; } | sed 's/: .*//' | sort -u |
-    xargs --no-run-if-empty dpkg-query --show --showformat "\${Package} \${Version}\n" |
-    jq --raw-input 'split(" ") | {name: .[0], version: .[1], purl: "pkg:deb/debian/\(.[0])@\(.[1] | @uri)"}'
+    xargs --no-run-if-empty dpkg-query --show --showformat "\${Package} \${Version}\n"
 }
 
 components() {

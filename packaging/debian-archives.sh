@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# debian-archives.sh: prints the addresses from which this machine may get Debian's own packages, the likeliest first. It exits with 3 if the
-# machine does not run Debian.
+# debian-archives.sh [-security]: prints the addresses from which this machine may get Debian's own packages, or their security updates,
+# the likeliest first. It exits with 3 if the machine does not run Debian.
 set -euo pipefail
 
 if ! grep -qsx ID=debian /etc/os-release || ! command -v apt-get >/dev/null; then
@@ -13,6 +13,7 @@ suites="$(sed -n 's/^VERSION_CODENAME=//p' /etc/os-release)|(old|un)*stable|test
 sources() { apt-get indextargets --format '$(REPO_URI) $(RELEASE)' "$@" 'Created-By: Packages' 'Component: main'; }
 
 # Only the package lists say whose a source is. A fresh machine has none, and there the configuration alone counts.
-archives=$({ sources 'Origin: Debian'; sources --no-release-info; } | awk -v suites="^($suites)\$" '$2 ~ suites && !seen[$1]++ { print $1 }')
-if [ -z "$archives" ]; then echo "debian-archives.sh: no source in /etc/apt has Debian's main component" >&2; exit 1; fi
+archives=$({ sources 'Origin: Debian'; sources --no-release-info; } | awk -v suites="^($suites)${1:-}\$" \
+  '$2 ~ suites && !seen[$1]++ { print $1 }')
+if [ -z "$archives" ]; then echo "debian-archives.sh: no source in /etc/apt has the main component of Debian${1:-}" >&2; exit 1; fi
 echo "$archives"

@@ -13,6 +13,8 @@ root=$(dirname "$packaging")
 source "$packaging/architectures.sh"
 programs=(etcd etcdctl etcdutl cfssl cfssljson cfssl-certinfo)
 variants=(etcd root-etcd bitnami-etcd)
+# The packages of Debian 13 with an image's libraries. Its OpenSSL 3.5 has the post-quantum key exchange, and needs the next three.
+image_packages=(libssl3t64 libc6 zlib1g libzstd1 libsqlite3-0)
 
 say()  { printf '%s\n' "package: $*" >&2; }
 fail() { say "$*"; exit 1; }
@@ -117,23 +119,57 @@ make_tarball() {
   archive "$work" "etcd-$release-$arch" | gzip -n >"$into/etcd-$release-$arch.tar.gz"
 }
 
+# choose_libraries: sets "from" to the root directory that has the image's libraries; it is empty for this machine's own.
+# They are fetched for each build, so that an image has the latest security updates.
+choose_libraries() {
+  local status=0 not_debian=3
+  if [ ${#emulator[@]} -eq 0 ]; then from=${ETCD_IMAGE_LIBRARIES:-}; else from=${ETCD_FOREIGN_LIBRARIES:-}; fi
+  if [ -n "$from" ]; then return; fi
+  if [ ${#emulator[@]} -gt 0 ] || [ -z "${ETCD_OWN_GLIBC:-}" ]; then
+    "$packaging/fetch-debian.sh" --security "trixie/$arch" "$work/libraries" "${image_packages[@]}" || status=$?
+    if [ $status -eq 0 ]; then from=$work/libraries; return; fi
+    if [ ${#emulator[@]} -gt 0 ]; then fail "Debian 13's libraries for $arch could not be fetched"; fi
+    [ $status -eq $not_debian ] || fail "Debian 13's libraries could not be fetched; to use this machine's: ETCD_OWN_GLIBC=1 ./dev package"
+  fi
+  say "the image gets this machine's libraries; it has the post-quantum key exchange only if they include OpenSSL 3.5 or later"
+}
+
+# add_library TREE NAME [PATH]: copies a library and what it needs into the image, at its own path or at PATH. Fails if it is missing.
+add_library() {
+  local folder triplet; triplet=$(machine_of "$arch")-linux-gnu
+  for folder in {/usr,}/{"lib/$triplet",lib64,lib}; do
+    if [ ! -e "$from$folder/$2" ]; then continue; fi
+    if [ -e "$1${3:-$folder/$2}" ]; then return; fi
+    install -D "$from$folder/$2" "$1${3:-$folder/$2}"
+    add_needed "$1" "$from$folder/$2"
+    return
+  done
+  return 1
+}
+
+# add_needed TREE FILE: the libraries that an ELF file names. The loader is left out, because each program names its path.
+add_needed() {
+  local name
+  for name in $(readelf --dynamic "$2" 2>/dev/null | sed -n '/\[ld-/d; s/.*(NEEDED).*\[\(.*\)\]/\1/p'); do
+    add_library "$1" "$name" || fail "${2##*/} needs $name, which is missing for $arch"
+  done
+}
+
 # add_libraries TREE: those that the programs name, and those for TLS and SQLite, which they open when they need them.
 add_libraries() {
-  local from='' library named opened program
-  if [ ${#emulator[@]} -eq 0 ]; then
-    named=$(ldd "$1"/usr/local/bin/* || true)
-    opened=$(PATH=$PATH:/usr/sbin:/sbin ldconfig -p)
-  else
-    from=$(libraries_for "$arch")
-    named=$(for program in "$1"/usr/local/bin/*; do "${emulator[@]}" -E LD_TRACE_LOADED_OBJECTS=1 "$program"; done)
-    opened=$(find "$from" -name 'lib*.so.*' ! -name '*.so.*.*' -printf '/%P\n')
-  fi
-  for library in libssl libsqlite3; do
-    [[ $opened == *"/$library.so."* ]] || say "no $library for $arch here: the image lacks it, and what needs it will fail there"
+  local from program loader
+  command -v readelf >/dev/null || fail "an image needs readelf: install binutils"
+  choose_libraries
+  for program in "$1"/usr/local/bin/*; do
+    add_needed "$1" "$program"
+    for loader in $(readelf --program-headers "$program" 2>/dev/null | grep -oE '/[^ ]*/ld-[^]]*'); do
+      add_library "$1" "${loader##*/}" "$loader" || fail "${program##*/} needs $loader, which is missing for $arch"
+    done
   done
-  for library in $(grep -oE '/[^ :]+\.so[^ :]*' <<<"$named") $(grep -oE '/.*/lib(ssl|crypto|sqlite3)\.so\.[0-9.]+$' <<<"$opened"); do
-    install -D "$from$library" "$1$library"
-  done
+  add_library "$1" libssl.so.3 || add_library "$1" libssl.so.1.1 || say "no libssl for $arch here: TLS will fail in the image"
+  add_library "$1" libsqlite3.so.0 || say "no libsqlite3 for $arch here: cfssl -db-config will fail in the image"
+  # Scanners and bom.sh read the packages' versions here, as in other images without dpkg.
+  if [ -d "$from/var/lib/dpkg/status.d" ]; then install -D -m 0644 -t "$1/var/lib/dpkg/status.d" "$from"/var/lib/dpkg/status.d/*; fi
 }
 
 # An image of the format that all container tools read, made of files alone. packaging/Containerfile says the same to those who have an engine.

@@ -29,8 +29,12 @@ unpack() {
 
 # words ARCH PROGRAM: sets the array "command" to what starts it.
 words() {
-  command=("$work/$1/bin/$2")
-  if [ "$1" != "$own" ]; then command=("qemu-$(machine_of "$1")" -L "$work/$1/image" "${command[@]}"); fi
+  local image=$work/$1/image
+  if [ "$1" = "$own" ]; then
+    command=("$image"/lib*/ld-linux* --library-path "$image/usr/lib/$(machine_of "$1")-linux-gnu" "$work/$1/bin/$2")
+  else
+    command=("qemu-$(machine_of "$1")" -L "$image" "$work/$1/bin/$2")
+  fi
 }
 
 run() { local command; words "$1" "$2"; timeout 120 "${command[@]}" "${@:3}"; }
@@ -94,10 +98,16 @@ watch_put() {
   cat events
 }
 
+# Other items of the report fail, which is not an error here.
+security_report() { ctl "$arch" doctor --security || true; }
+
 check_member() {
   check 'cfssl, cfssljson and cfssl-certinfo make a certificate' '"common_name": "smoke"' make_certificates
   start "$arch"
   check 'put over TLS' '^OK$' ctl "$arch" put first "$arch"
+  if [ -f "$arch/image/var/lib/dpkg/status.d/libssl3t64" ]; then
+    check "Debian 13's OpenSSL has the post-quantum key exchange" '^passed +post-quantum' security_report
+  fi
   check 'get' "^$arch\$" ctl "$arch" get first
   check 'watch' '^seen$' watch_put
   check 'snapshot' 'saved' ctl "$arch" snapshot save snapshot.db

@@ -22,9 +22,8 @@ public sealed class ArchitectureTests
             WriteProgram(Path.Combine(own, name), "#!/bin/sh\n# GLIBC_2.17\n"u8.ToArray());
             WriteProgram(Path.Combine(other, name), header);
         }
-        WriteProgram(folder.Combine($"tools/qemu-{s_otherMachine}"), "#!/bin/sh\necho /lib/libc.so.6\n"u8.ToArray());
-        WriteProgram(folder.Combine("root/lib/libc.so.6"), "the other libc"u8.ToArray());
-        WriteProgram(folder.Combine("root/usr/lib/libssl.so.3"), []);
+        WriteProgram(folder.Combine($"tools/qemu-{s_otherMachine}"), "#!/bin/sh\necho help\n"u8.ToArray());
+        WriteProgram(folder.Combine("root/usr/lib/libssl.so.3"), "the other libssl"u8.ToArray());
         var environment = new Dictionary<string, string>(StringComparer.Ordinal)
         {
             ["PATH"] = $"{folder.Combine("tools")}:{Environment.GetEnvironmentVariable("PATH")}",
@@ -47,7 +46,7 @@ public sealed class ArchitectureTests
         Assert.Equal([s_own, s_other], images.Select(static image => (string?)image!["platform"]!["architecture"]));
         Assert.Equal([s_own, s_other], images.Select(image => (string?)Read(Read(image)["config"])["architecture"]));
         string layer = PathOf(Read(images[1])["layers"]![0]);
-        Assert.Equal("the other libc", Run("/bin/tar", "-xzOf", layer, "./lib/libc.so.6", "./usr/lib/libssl.so.3"));
+        Assert.Equal("the other libssl", Run("/bin/tar", "-xzOf", layer, "./usr/lib/libssl.so.3"));
     }
 
     [Theory]

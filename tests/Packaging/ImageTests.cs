@@ -31,6 +31,10 @@ public sealed class ImageTests(Packages packages) : IClassFixture<Packages>
         string files = RealTool.Run("/bin/tar", ["-tvzf", folder.Combine("layer.tar.gz"), "--numeric-owner"]).Succeeded().Output;
         Assert.Matches(@"-rwxr-xr-x 0/0 .* \./usr/local/bin/etcd\n", files);
         Assert.Matches(@"drwx------ 65532/65532 .* \./var/lib/etcd/\n", files);
+        // The last three are in the image because OpenSSL needs them.
+        Assert.All(
+            ["libssl.so.3", "libsqlite3.so.0", "libcrypto.so.3", "libzstd.so.1", "libc.so.6"],
+            library => Assert.Matches($@"-rwxr-xr-x 0/0 .*-linux-gnu/{library}\n", files));
     }
 
     [Theory]

@@ -38,8 +38,12 @@ public sealed class Packages : IDisposable
     public string Deb => Directory.GetFiles(Output, "*.deb").Single();
 
     /// <summary>Runs package.sh, which may take more than a minute beside other tests.</summary>
-    public static void Build(string[] arguments, Dictionary<string, string>? environment = null) =>
+    public static void Build(string[] arguments, Dictionary<string, string>? environment = null)
+    {
+        environment ??= [];
+        environment["ETCD_IMAGE_LIBRARIES"] = RealTool.RequireOpenSsl35(); // Without it, each build would fetch them.
         RealTool.Run(Path.Combine(Sources, "package.sh"), arguments, environment: environment, limit: TimeSpan.FromMinutes(5)).Succeeded();
+    }
 
     /// <summary>The tarball, unpacked for one test.</summary>
     public string Unpack(TempDirectory folder)

@@ -24,7 +24,7 @@ public sealed class ProvenanceTests(Packages packages) : IClassFixture<Packages>
         string urls = string.Join('\n', components.Select(static component => (string?)component!["purl"]));
 
         Assert.All(
-            ["pkg:nuget/AWSSDK.S3@", "pkg:npm/preact@", "pkg:deb/debian/libssl"],
+            ["pkg:nuget/AWSSDK.S3@", "pkg:npm/preact@", "pkg:deb/debian/libssl3t64@3.5.", "pkg:deb/debian/libc6@2.41"],
             url => Assert.Contains(url, urls, StringComparison.Ordinal));
         Assert.DoesNotMatch("Analyzer|ILLink|typescript", urls);
     }

@@ -52,7 +52,11 @@ internal static class MoveRules
             yield return new("cipher-suites", "the RC4 and 3DES suites will not be offered", "upgrade clients that have no other suite");
         }
         if (member.UsesTls && member.GoRelease >= new Version(1, 24))
-            yield return new("post-quantum", "TLS may lose the key exchange X25519MLKEM768", "run on a system with OpenSSL 3.5 or later");
+        {
+            yield return new(
+                "post-quantum", "TLS may lose the key exchange X25519MLKEM768",
+                "run on a system with OpenSSL 3.5 or later, or use the container image");
+        }
         if (member.Seen.V2 != V2State.Open && !member.HasFlag("enable-v2"))
         {
             yield return new(

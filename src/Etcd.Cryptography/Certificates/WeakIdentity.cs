@@ -1,6 +1,6 @@
+using System.Formats.Asn1;
 using System.Net.Security;
 using System.Security.Authentication;
-using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
 namespace Etcd.Cryptography.Certificates;
@@ -10,6 +10,7 @@ namespace Etcd.Cryptography.Certificates;
 public static class WeakIdentity
 {
     private const int LeastRsaBits = 2048;
+    private const string RsaOid = "1.2.840.113549.1.1.1";
 
     private static readonly TlsCipherSuite[] s_suites =
     [
@@ -35,9 +36,21 @@ public static class WeakIdentity
             options.EnabledSslProtocols = SslProtocols.Tls12 | SslProtocols.Tls13;
     }
 
-    private static bool IsWeak(X509Certificate2 certificate)
+    private static bool IsWeak(X509Certificate2 certificate) =>
+        HasShortKey(certificate)
+        || certificate.SignatureAlgorithm.Value is "1.2.840.113549.1.1.5" or "1.3.14.3.2.29" or "1.2.840.10045.4.1";
+
+    /// <summary>Reads only the length of an RSA modulus. This runs for each dial, and OpenSSL 3.0 is slow to load a key.</summary>
+    private static bool HasShortKey(X509Certificate2 certificate)
     {
-        using RSA? rsa = certificate.GetRSAPublicKey();
-        return rsa?.KeySize < LeastRsaBits || certificate.SignatureAlgorithm.Value is "1.2.840.113549.1.1.5" or "1.3.14.3.2.29" or "1.2.840.10045.4.1";
+        try
+        {
+            var key = new AsnReader(certificate.GetPublicKey(), AsnEncodingRules.BER);
+            return certificate.GetKeyAlgorithm() == RsaOid && key.ReadSequence().ReadInteger().GetBitLength() < LeastRsaBits;
+        }
+        catch (AsnContentException)
+        {
+            return false; // The other side rejects such a key.
+        }
     }
 }

@@ -25,7 +25,6 @@ public sealed class SecurityTests
         ["peer-cert-auth plain-text clients-as-peers"] = static r => r.Peer.ListenUrls.Add("http://127.0.0.1:2380"),
         ["peer-verification"] = static r => r.Peer.SkipsAddressCheck = true,
         ["cipher-suites"] = static r => r.WeakCipherSuites.Add("TLS_RSA_WITH_AES_128_CBC_SHA"),
-        ["post-quantum"] = static r => r.Peer.AcceptsPostQuantum = false,
         ["own-ca"] = static r => r.Client.Authorities.Add(Certificate("kubernetes", "kubernetes")),
         ["own-ca clients-as-peers"] = static r => r.Peer.TrustedCaFile = "",
         ["clients-as-peers"] = static r => r.Peer.Authorities.Add(Certificate("clients", "clients")),
@@ -59,6 +58,7 @@ public sealed class SecurityTests
     public void PostQuantum_NotAccepted_HasTheFixForThatLibrary(string library, string advice)
     {
         SecurityReport report = With(r => (r.Process.OpensslVersion, r.Client.AcceptsPostQuantum) = (library, false));
+        Assert.Equal((1, 0), (report.Count(Outcome.Warning), report.Count(Outcome.Failed)));
         Assert.StartsWith(advice, Item(report, "post-quantum").Observations[0].Fix?.Advice, StringComparison.Ordinal);
     }
 

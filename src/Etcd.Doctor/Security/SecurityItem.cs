@@ -8,6 +8,9 @@ public enum Outcome
     /// <summary>It cannot be seen from here.</summary>
     NotChecked,
 
+    /// <summary>It is not met, but many supported systems cannot meet it. It does not change the exit code.</summary>
+    Warning,
+
     Failed,
 }
 
@@ -33,6 +36,8 @@ public sealed record Observation(Outcome Outcome, string Evidence, Fix? Fix = nu
     internal static Observation Passed(string evidence) => new(Outcome.Passed, evidence);
 
     internal static Observation NotChecked(string evidence, Fix? wayToSee = null) => new(Outcome.NotChecked, evidence, wayToSee);
+
+    internal static Observation Warning(string evidence, Fix fix) => new(Outcome.Warning, evidence, fix);
 
     internal static Observation Failed(string evidence, Fix fix) => new(Outcome.Failed, evidence, fix);
 }

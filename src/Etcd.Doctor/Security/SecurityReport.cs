@@ -16,7 +16,8 @@ public sealed record SecurityReport(IReadOnlyList<SecurityItem> Items, IReadOnly
     /// <summary>Of all items.</summary>
     public static IEnumerable<string> Ids => s_rules.Select(static rule => rule.Id);
 
-    public string Summary => $"{Count(Outcome.Failed)} failed, {Count(Outcome.NotChecked)} not checked, {Count(Outcome.Passed)} passed";
+    public string Summary => $"{Count(Outcome.Failed)} failed, {Count(Outcome.NotChecked)} not checked, {Count(Outcome.Passed)} passed"
+        + (Count(Outcome.Warning) is > 0 and var warnings ? $", {warnings} with a warning" : "");
 
     /// <summary>Judges the facts.</summary>
     /// <param name="etcdctl">The words with which the reader calls <c>etcdctl</c>; endpoints are added.</param>
@@ -42,6 +43,7 @@ public sealed record SecurityReport(IReadOnlyList<SecurityItem> Items, IReadOnly
     public static string WordFor(Outcome outcome) => outcome switch
     {
         Outcome.Passed => "passed",
+        Outcome.Warning => "warning",
         Outcome.Failed => "failed",
         _ => "not checked",
     };
@@ -52,6 +54,7 @@ public sealed record SecurityReport(IReadOnlyList<SecurityItem> Items, IReadOnly
         json.WriteNumber("failed", Count(Outcome.Failed));
         json.WriteNumber("not_checked", Count(Outcome.NotChecked));
         json.WriteNumber("passed", Count(Outcome.Passed));
+        json.WriteNumber("warnings", Count(Outcome.Warning));
         Write(json, "gaps", Gaps);
         json.WriteObjects("items", Items, item =>
         {

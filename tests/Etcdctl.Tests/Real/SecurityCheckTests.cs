@@ -78,8 +78,7 @@ public sealed class SecurityCheckTests(RealEtcdFixture go)
         // A linearizable read lets each member apply that.
         Assert.Equal(0, (await Tool.RunAsync([.. root, "endpoint", "health", "--cluster"])).Code);
         Expect(await CheckAsync(root), "passed", ["authentication", "v2-api", .. modes]);
-        ToolResult accepted =
-            await Tool.RunAsync([.. root, "doctor", "--security", "--skip=audit,encryption,backup,data-dir-owner,post-quantum"]);
+        ToolResult accepted = await Tool.RunAsync([.. root, "doctor", "--security", "--skip=audit,encryption,backup,data-dir-owner"]);
         Assert.True(accepted.Code == 0, accepted.Output);
 
         ToolResult asEve = await Tool.RunAsync([.. root, "--user=eve:pass", "doctor", "--security"]);

@@ -54,7 +54,7 @@ public sealed class PostQuantumTests : IDisposable
 
         string report = Call([OurProgram.Path("etcdctl")], $"https://{member.Endpoint}", "doctor", "--security");
 
-        Assert.Matches("FAILED +post-quantum: .*\n +m1: its OpenSSL 3.5 has X25519MLKEM768, but it is switched off\n", report);
+        Assert.Matches("warning +post-quantum: .*\n +m1: its OpenSSL 3.5 has X25519MLKEM768, but it is switched off\n", report);
     }
 
     public void Dispose()

@@ -45,7 +45,7 @@ internal sealed class SecurityText
         }
         _firstWithFix[(fix, machines)] = id;
         string where = machines.Length > 0 && fix.Command.Length > 0 ? $", as root on {machines}" : "";
-        Line("", observation.Outcome == Outcome.Failed ? $"fix{where}: {fix.Advice}" : fix.Advice);
+        Line("", observation.Outcome >= Outcome.Warning ? $"fix{where}: {fix.Advice}" : fix.Advice);
         if (fix.Command.Length > 0)
             Line("", "  " + fix.Command);
     }

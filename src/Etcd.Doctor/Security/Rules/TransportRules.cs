@@ -168,10 +168,10 @@ internal static class TransportRules
         if (!Version.TryParse(report.Process.OpensslVersion, out Version? library))
             return NotChecked("its TLS library is not OpenSSL");
         return library < new Version(3, 5)
-            ? Failed(
+            ? Warning(
                 $"its OpenSSL {library} lacks {Group}",
                 new Fix("run the member from the container image, or on a system with OpenSSL 3.5 or later, such as Debian 13"))
-            : Failed(
+            : Warning(
                 $"its OpenSSL {library} has {Group}, but it is switched off",
                 new Fix($"remove --tls-max-version=TLS1.2, or add {Group} to Groups in OpenSSL's configuration, and restart the member"));
     }

@@ -2,7 +2,7 @@ import { ApiError, data } from '../api';
 import { Command } from '../parts/Command';
 import { useReading } from '../reading';
 
-type Result = 'failed' | 'not checked' | 'passed';
+type Result = 'failed' | 'warning' | 'not checked' | 'passed';
 
 interface Observation {
   result: Result;
@@ -55,6 +55,7 @@ export function SecurityCheck() {
         ))}
       </div>
       <Items report={report} result="failed" title="Failed" />
+      <Items report={report} result="warning" title="Warnings" />
       <Items report={report} result="not checked" title="Not checked" />
       <Items report={report} result="passed" title="Passed" />
     </div>
@@ -98,7 +99,7 @@ function Items({ report, result, title }: { report: Report; result: Result; titl
 const Fix = ({ seen }: { seen: Observation }) => (
   <>
     <p class="faint">
-      {seen.result === 'failed' && 'Fix: '}
+      {(seen.result === 'failed' || seen.result === 'warning') && 'Fix: '}
       {seen.fix}
     </p>
     {seen.command && <Command text={seen.command} where={seen.machines.join(', ')} />}

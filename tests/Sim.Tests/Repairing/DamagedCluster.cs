@@ -24,6 +24,7 @@ internal sealed class DamagedCluster
         Cluster = new ArchivingCluster(members, (_, options) =>
         {
             options = options with { Archive = new(), MaxRequestBytes = 8 << 10, ScrubInterval = TimeSpan.FromSeconds(1) };
+            options.Backend.BatchInterval = TimeSpan.FromMilliseconds(100); // The values must be in the file before they are damaged.
             return settings?.Invoke(options) ?? options;
         });
         foreach (string key in Keys)

@@ -79,6 +79,12 @@ run_each() {
   for project in $1; do if mkdir "$work/$project" 2>/dev/null; then run_project "$project"; fi; done
 }
 
+# Lines "PROJECT CLASS[.TEST]" of the tests that this run leaves out.
+list_left_out() {
+  if [ "$size" = quick ]; then cat tests/quick.txt; fi
+  if [ -n "${test_share:-}" ]; then awk -v share="$test_share" '/^[0-9]/ && $1 != share { print $2, $3 }' tests/rotating.txt; fi
+}
+
 run_project() {
   local name=$1 folder="$work/$1" program="tests/$1/bin/Release/net10.0/$1" status=0 summary filter limit=()
   local filters=() seconds=900 explicit=off left_out
@@ -90,11 +96,11 @@ run_project() {
   done <<<"$selected"
   if [ "$size" = quick ]; then
     program="tests/$name/bin/quick/Release/net10.0/$name"
-    while read -r project left_out _; do
-      if [ "$project" != "$name" ]; then continue; fi
-      case $left_out in *.*) filters+=(-method- "*.$left_out") ;; ?*) filters+=(-class- "*.$left_out") ;; esac
-    done <tests/quick.txt
   fi
+  while read -r project left_out _; do
+    if [ "$project" != "$name" ]; then continue; fi
+    case $left_out in *.*) filters+=(-method- "*.$left_out") ;; ?*) filters+=(-class- "*.$left_out") ;; esac
+  done < <(list_left_out)
   if command -v timeout >/dev/null; then limit=(timeout --kill-after 10 $seconds); fi
   case $projects_with_a_private_network in *" $name "*)
     local private=(unshare --net)

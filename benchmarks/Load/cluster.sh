@@ -1,4 +1,5 @@
-# Sourced by `cluster`, `everyday`, `kubernetes`, `large` and `quiet`, after members.sh: starts and stops the members of one cluster, in $work.
+# Sourced by `cluster`, `everyday`, `kubernetes`, `large` and `quiet`, after members.sh.
+# Starts and stops the members of one cluster, in the folder $work.
 # shellcheck shell=bash
 
 work=$(mktemp -d)

@@ -32,7 +32,8 @@ internal sealed record ProcessUsage(long CpuNanoseconds, Dictionary<string, Thre
     /// <summary>TCP connections that any process of this network namespace has opened.</summary>
     public static long CountConnections()
     {
-        string[][] rows = [.. File.ReadLines("/proc/net/snmp").Select(static line => line.Split(' ')).Where(static row => row[0] == "Tcp:")];
+        string[][] rows =
+            [.. File.ReadLines("/proc/net/snmp").Select(static line => line.Split(' ')).Where(static row => row[0] == "Tcp:")];
         return Number(rows[1][Array.IndexOf(rows[0], "ActiveOpens")]);
     }
 

@@ -46,8 +46,7 @@ internal sealed class PeerLink
             Incoming(StreamKind.Append).RunAsync(_stopping.Token),
             _incomingGeneral.RunAsync(_stopping.Token),
             WarnWhileUnreachedAsync(_stopping.Token),
-            new Prober(Prober.StreamClient, context.Dialer.Streams, id, _urls, context).RunAsync(_stopping.Token),
-            new Prober(Prober.RequestClient, context.Dialer.Requests, id, _urls, context).RunAsync(_stopping.Token));
+            new Prober(id, _urls, context).RunAsync(_stopping.Token));
         context.Log.Info("started remote peer", ("remote-peer-id", _peer));
     }
 

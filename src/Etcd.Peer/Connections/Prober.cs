@@ -7,11 +7,13 @@ using Etcd.Peer.Dialling;
 namespace Etcd.Peer.Connections;
 
 /// <summary>Asks a member for its clock now and then: for the round-trip metric, and to warn of bad links and clocks.</summary>
-/// <param name="roundTripper">As etcd's logs call the client that is used.</param>
-internal sealed class Prober(string roundTripper, HttpMessageInvoker client, ulong peerId, UrlPicker urls, NetworkContext context)
+/// <remarks>Go's etcd probes each peer twice, once for each of its HTTP clients. Ours take the same route, so one probe covers both.</remarks>
+internal sealed class Prober(ulong peerId, UrlPicker urls, NetworkContext context)
 {
     public const string Path = "/raft/probing";
-    public const string StreamClient = "ROUND_TRIPPER_RAFT_MESSAGE", RequestClient = "ROUND_TRIPPER_SNAPSHOT";
+
+    // The name in the log lines of Go's etcd, which alerts match.
+    private const string RoundTripper = "ROUND_TRIPPER_RAFT_MESSAGE";
 
     private const int MaxAnswerBytes = 4096;
 
@@ -43,7 +45,7 @@ internal sealed class Prober(string roundTripper, HttpMessageInvoker client, ulo
     {
         if (!_unhealthy.TryPass(out _))
             return;
-        List<LogField> fields = [("round-tripper-name", roundTripper), ("remote-peer-id", _peer), ("rtt", roundTrip), ("error", PeerFailure.Describe(problem))];
+        List<LogField> fields = [("round-tripper-name", RoundTripper), ("remote-peer-id", _peer), ("rtt", roundTrip), ("error", PeerFailure.Describe(problem))];
         if (PeerFailure.Cure(problem) is { } cure)
             fields.Add(("cure", cure));
         context.Log.Warn("prober detected unhealthy status", [.. fields]);
@@ -55,7 +57,7 @@ internal sealed class Prober(string roundTripper, HttpMessageInvoker client, ulo
         limit.CancelAfter(context.Options.DialTimeout + context.Options.ReadTimeout);
         long sent = context.Clock.GetTimestamp();
         using HttpRequestMessage request = PeerDialer.Request(HttpMethod.Get, urls.Pick(), Path);
-        using HttpResponseMessage response = await client.SendAsync(request, limit.Token);
+        using HttpResponseMessage response = await context.Dialer.Requests.SendAsync(request, limit.Token);
         byte[] body = await ReplyText.ReadAsync(response, MaxAnswerBytes, limit.Token);
         TimeSpan roundTrip = context.Clock.GetElapsedTime(sent);
         if (response.StatusCode != HttpStatusCode.OK)
@@ -79,7 +81,7 @@ internal sealed class Prober(string roundTripper, HttpMessageInvoker client, ulo
         {
             context.Log.Warn(
                 "prober found high clock drift",
-                ("round-tripper-name", roundTripper), ("remote-peer-id", _peer), ("clock-drift", drift), ("rtt", roundTrip));
+                ("round-tripper-name", RoundTripper), ("remote-peer-id", _peer), ("clock-drift", drift), ("rtt", roundTrip));
         }
     }
 }

@@ -27,6 +27,9 @@ internal sealed class VersionMonitor(
     public async Task DecideAsync(LeaderTerm term)
     {
         NoteDowngrade();
+        // No response could raise the version beyond this member's own, so a quiet leader asks nobody.
+        if (cluster.Current is { Version: { } decided, Downgrade.Enabled: false } && decided >= MemberOptions.OwnVersion)
+            return;
         SurveyResult found = await questions.SurveyAsync(memberId, cluster.Current, term.Cancellation);
         // Members of a new cluster start at about the same time; a moment's patience spares it the provisional version.
         for (int attempt = 1; cluster.Current.Version is null && !found.IsComplete && attempt < FirstAttempts; attempt++)

@@ -33,9 +33,9 @@ internal sealed class ConnectionPool(Func<HttpMessageHandler> newHandler, TlsPol
 
     private HttpMessageInvoker FindCurrent()
     {
-        object? version = tls?.FilesVersion;
         lock (_lock)
         {
+            object? version = tls?.FilesVersion;
             if (!Equals(version, _version) && !_isDisposed)
             {
                 _previous?.Dispose();

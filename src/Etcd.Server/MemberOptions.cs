@@ -193,7 +193,9 @@ public sealed record MemberOptions
 
     public int CompactionBatchLimit { get; set; } = 1000;
 
-    public TimeSpan CompactionSleepInterval { get; set; } = TimeSpan.FromMilliseconds(10);
+    public TimeSpan CompactionSleepInterval { get; set; } = DefaultCompactionSleepInterval;
+
+    internal static TimeSpan DefaultCompactionSleepInterval => TimeSpan.FromMilliseconds(10);
 
     /// <summary>History to keep by itself; zero is off.</summary>
     public TimeSpan AutoCompactionPeriod { get; set; }

@@ -11,8 +11,7 @@ namespace Etcd.Server.Workers;
 /// <summary>Removes compacted revisions from the database, in batches with pauses between them. A loop of its own.</summary>
 internal sealed class CompactionWorker : IDisposable
 {
-    /// <summary>Between two looks at something that the next batch waits for.</summary>
-    private static readonly TimeSpan s_wait = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan s_shortestPause = TimeSpan.FromMilliseconds(1);
 
     private readonly MvccStore _store;
     private readonly ApplyInbox _apply;
@@ -61,12 +60,24 @@ internal sealed class CompactionWorker : IDisposable
     private void CompactIndexSoon()
     {
         if (!_store.HasIndexWork)
+        {
+            Look();
             return;
+        }
         _apply.Commands.Add(() =>
         {
             _store.Publish();
             CompactIndexSoon();
         });
+    }
+
+    /// <summary>Finds the pause after a batch. By default it is no longer than the batch, which leaves writers half of the time.</summary>
+    private TimeSpan FindPause(TimeSpan batchTime)
+    {
+        TimeSpan interval = _options.CompactionSleepInterval;
+        return interval == MemberOptions.DefaultCompactionSleepInterval
+            ? TimeSpan.FromTicks(Math.Clamp(batchTime.Ticks, s_shortestPause.Ticks, interval.Ticks))
+            : interval;
     }
 
     private void Step()
@@ -76,20 +87,17 @@ internal sealed class CompactionWorker : IDisposable
         // It would meet the damage again and again. The member goes on voting until its repair.
         if (_damage.First is not null)
             return;
+        // The index follows batch by batch: its backlog would be memory that only a long collection frees. A defragmentation goes first.
         if (_store.HasIndexWork || _backend.KeepsRecords)
-        {
-            // The index follows batch by batch: its backlog would be memory that only a long collection frees.
-            // A defragmentation goes first.
-            _pause.Begin(s_wait);
             return;
-        }
-        _began ??= _clock.GetTimestamp();
+        long batchBegan = _clock.GetTimestamp();
+        _began ??= batchBegan;
         bool more = false;
         _meter.Measure(MemberWork.CompactionBatch, () => more = _store.CompactionStep());
         CompactIndexSoon();
         if (more)
         {
-            _pause.Begin(_options.CompactionSleepInterval);
+            _pause.Begin(FindPause(_clock.GetElapsedTime(batchBegan)));
             return;
         }
         TimeSpan took = _clock.GetElapsedTime(_began.Value);

@@ -1,13 +1,15 @@
 namespace House;
 
-/// <summary><c>tests/quick.txt</c> chooses the tests of <c>./dev test --quick</c>.</summary>
-public sealed class QuickListTests
+/// <summary>Two lists choose tests by name: those of <c>./dev test --quick</c>, and the slow ones that CI runs in turn.</summary>
+public sealed class TestListTests
 {
-    [Fact]
-    public void EachName_IsThatOfAProjectClassOrTest() =>
+    [Theory]
+    [InlineData("tests/quick.txt", 0)]
+    [InlineData("tests/rotating.txt", 1)]
+    public void EachName_IsThatOfAProjectClassOrTest(string list, int projectColumn) =>
         Assert.DoesNotContain(
-            File.ReadLines(Repository.Combine("tests/quick.txt")),
-            static line => line is [not '#', ..] && !Exists(line.Split(' ', StringSplitOptions.RemoveEmptyEntries)));
+            File.ReadLines(Repository.Combine(list)),
+            line => line is [not '#', ..] && !Exists(line.Split(' ', StringSplitOptions.RemoveEmptyEntries)[projectColumn..]));
 
     private static bool Exists(string[] words)
     {

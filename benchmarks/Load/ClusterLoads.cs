@@ -12,7 +12,7 @@ internal static class ClusterLoads
     /// <returns>Its place among the endpoints.</returns>
     public static async Task<int> LeaderAsync(string[] endpoints)
     {
-        using var client = new EtcdClient(endpoints);
+        using EtcdClient client = ClientTls.NewClient(endpoints);
         using var limit = new CancellationTokenSource(s_patience);
         while (true)
         {

@@ -18,7 +18,7 @@ internal sealed class CountingClient(Uri endpoint) : IDisposable
     // Longer than a server lets a request wait.
     private static readonly CallOptions s_options = new() { Timeout = TimeSpan.FromSeconds(15) };
 
-    private readonly GrpcChannel _channel = new(new GrpcTarget(endpoint.Host, endpoint.Port), new GrpcChannelOptions());
+    private readonly GrpcChannel _channel = new(new GrpcTarget(endpoint.Host, endpoint.Port), new() { Tls = ClientTls.NewOptions() });
     private readonly ByteString _key = ByteString.CopyFromUtf8($"bench/counter/{Guid.NewGuid()}");
     private int _sentPuts, _acknowledgedPuts;
 

@@ -45,7 +45,7 @@ internal static partial class LeaderChanges
 
     private static async Task MoveAsync(string leader, string successor)
     {
-        using var client = new EtcdClient(leader);
+        using EtcdClient client = ClientTls.NewClient(leader);
         ulong id = (await client.Maintenance.StatusAsync(successor, CancellationToken.None)).Header.MemberId;
         await client.Maintenance.MoveLeaderAsync(id, CancellationToken.None);
     }

@@ -15,6 +15,7 @@ namespace Etcd.Benchmarks.Load;
 internal static class Program
 {
     private const int FillBatch = 100; // Puts per transaction; etcd allows 128.
+    private const int FillBatchBytes = 1 << 20; // etcd allows 1.5 MB.
     private const int FillTasks = 16;
 
     private static async Task<int> Main(string[] arguments)
@@ -96,13 +97,13 @@ internal static class Program
     {
         using var client = new EtcdClient(endpoint);
         long started = Stopwatch.GetTimestamp();
-        int next = 0;
+        int next = 0, size = Math.Clamp(FillBatchBytes / Math.Max(value().Length, 1), 1, FillBatch);
         await Task.WhenAll(Enumerable.Range(0, FillTasks).Select(async _ =>
         {
-            for (int start = Interlocked.Add(ref next, FillBatch) - FillBatch; start < keys; start = Interlocked.Add(ref next, FillBatch) - FillBatch)
+            for (int start = Interlocked.Add(ref next, size) - size; start < keys; start = Interlocked.Add(ref next, size) - size)
             {
                 var batch = new TxnRequest();
-                for (int key = start; key < Math.Min(start + FillBatch, keys); key++)
+                for (int key = start; key < Math.Min(start + size, keys); key++)
                     batch.Success.Add(Operation.Put(Text($"{prefix}{key:D8}"), value()));
                 await client.Kv.TxnAsync(batch, CancellationToken.None);
             }

@@ -1,5 +1,5 @@
 # Sourced by `run` and `soak`: the cases in which a server does something large, and what its writers and its memory notice of that.
-cliffs=(idle neighbour defrag compact in-flight lists fan-out renew expire connections watches)
+cliffs=(idle neighbour defrag compact large-values in-flight lists fan-out renew expire connections watches)
 
 ctl() { ETCDCTL_API=3 etcdctl --endpoints "$url" --command-timeout 10m "$@"; }
 drive() { "$driver" "$1" "127.0.0.1:$port" "${@:2}"; }
@@ -58,6 +58,10 @@ measure_cliff() {
     compact)
       drive fill 300000 256 >/dev/null; drive fill 300000 256 >/dev/null
       beside_writer 'compaction of 300 000 revisions' compact_all ;;
+    large-values)
+      drive fill 1400 500000 >/dev/null; drive fill 1400 500000 >/dev/null; sync
+      beside_writer 'compaction of 700 MB in values of 500 KB' compact_all
+      beside_writer 'defragmentation to 700 MB in values of 500 KB' ctl defrag ;;
     in-flight)
       most=$(most_private_mb "$driver" calls "$url" put "$seconds" 160 100); read -r rate _ value <"$work/out"
       note "$name" '16 000 puts in flight: requests/s ↑' "$rate"; note "$name" '16 000 puts in flight: refused' "$value"

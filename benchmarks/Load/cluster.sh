@@ -3,9 +3,14 @@
 # shellcheck shell=bash
 
 work=$(mktemp -d)
-pids=() clients=() peers=() groups=() scheme=http tls_flags=()
-unset ETCDCTL_CERT ETCDCTL_KEY ETCDCTL_CACERT
+pids=() clients=() peers=() groups=()
 trap '[ $? = 0 ] || tail -n 5 "$work"/log* >&2 || true; stop TERM; rm -rf "$work"; [ ${#groups[@]} = 0 ] || rmdir "${groups[@]}"' EXIT
+
+use_clear_text() {
+  scheme=http tls_flags=()
+  unset ETCDCTL_CERT ETCDCTL_KEY ETCDCTL_CACERT
+}
+use_clear_text
 
 # use_mutual_tls: later clusters demand certificates on both ports. The keys are RSA 2048, as kubeadm makes them. The client's files are
 # named in etcdctl's variables, which the driver reads too.

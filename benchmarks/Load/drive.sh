@@ -1,5 +1,23 @@
-# Sourced by `everyday` and `quiet`: runs one load of `Load everyday`, and notes its figures.
+# Sourced by `everyday` and `quiet`, which set $cases first. It checks their arguments and programs, and runs the loads of `Load everyday`.
 # shellcheck shell=bash
+source benchmarks/Load/members.sh
+
+load_before=$(cut -d' ' -f1 </proc/loadavg)
+ours=${OURS:-out/bin/etcd}
+theirs=${THEIRS:-/usr/bin/etcd}
+driver=${DRIVER:-benchmarks/Load/bin/Release/net10.0/Load}
+
+fail() { echo "${0##*/}: $1" >&2; exit 1; }
+
+for name in "$@"; do [[ " ${cases[*]:?} " == *" $name "* ]] || fail "there is no case $name; the cases are: ${cases[*]}"; done
+command -v "$ours" >/dev/null || fail "$ours is missing (./dev publish)"
+[ "$theirs" = none ] || command -v "$theirs" >/dev/null || fail "$theirs is missing (./dev setup)"
+[ -n "${DRIVER:-}" ] || dotnet build benchmarks/Load -c Release --nologo -v quiet >&2
+
+source benchmarks/Load/cluster.sh
+
+# The driver offers X25519, as Go's clients do. A machine's OpenSSL may prefer P-384, which doubles the cost of a handshake.
+printf '%s\n' 'openssl_conf = init' '[init]' 'ssl_conf = ssl' '[ssl]' 'system_default = tls' '[tls]' 'Groups = X25519:P-256' >"$work/driver.cnf"
 
 declare -A labels=(
   [p50]='p50 µs' [p99]='p99 µs' [late]='of the p50, µs that the driver sent late' [rate]='requests/s ↑'
@@ -13,7 +31,8 @@ declare -A labels=(
 drive() {
   local figure
   # Without tiers, the driver compiles each method once, during the warm-up.
-  DOTNET_TieredCompilation=0 DOTNET_gcConcurrent=0 "${driver:?}" everyday "$3" "$2" "${seconds:?}" "${processes:?}" >"${work:?}/figures"
+  DOTNET_TieredCompilation=0 DOTNET_gcConcurrent=0 OPENSSL_CONF=$work/driver.cnf \
+    "${driver:?}" everyday "$3" "$2" "${seconds:?}" "${processes:?}" >"${work:?}/figures"
   for figure in "${@:4}"; do
     note "${side:?}" "$1: ${labels[$figure]}" "$(awk -v name="$figure" '$1 == name { printf "%." ($2 < 100) "f", $2 }' "$work/figures")"
   done

@@ -85,7 +85,7 @@ in_turn() {
   versions >&2
   for current in "$@"; do
     times=$rounds
-    case $current in million | defrag | expire | watches | cluster-failover | cluster-join) times=${LONG_ROUNDS:-1} ;; esac
+    case $current in million | defrag | large-values | expire | watches | cluster-failover | cluster-join) times=${LONG_ROUNDS:-1} ;; esac
     # While the kernel writes what a build or the last round has left, every sync of a server waits.
     for ((round = 0; round < times; round++)); do
       if [ "$theirs" != none ]; then sync; measure theirs "$theirs"; fi

@@ -1,3 +1,5 @@
+using Etcd.Foundation.Threading;
+
 namespace Etcd.App;
 
 /// <summary>Gives memory back to the system when a load is over. The garbage collector runs only when something is allocated, so a quiet
@@ -14,11 +16,11 @@ internal static class IdleMemory
 
     public static async Task ReturnAsync(CancellationToken cancellationToken)
     {
-        using var timer = new PeriodicTimer(s_interval);
         long allocated = 0, committedAfterLast = 0;
         bool hasMeasured = false;
-        while (await timer.WaitForNextTickAsync(cancellationToken))
+        while (true)
         {
+            await TimeProvider.System.DelayAligned(s_interval, cancellationToken);
             long before = allocated;
             allocated = GC.GetTotalAllocatedBytes();
             long committed = GC.GetGCMemoryInfo().TotalCommittedBytes;

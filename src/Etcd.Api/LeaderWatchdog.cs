@@ -1,3 +1,4 @@
+using Etcd.Foundation.Threading;
 using Etcd.Grpc.Server;
 using Etcd.Protocol.Errors;
 using Etcd.Server;
@@ -16,9 +17,11 @@ public sealed class LeaderWatchdog(IMember member, Func<IEnumerable<ServerCall>>
     /// <summary>Watches until canceled.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
-        using var ticks = new PeriodicTimer(electionTimeout, clock);
-        while (await ticks.WaitForNextTickAsync(cancellationToken))
+        while (true)
+        {
+            await clock.DelayAligned(electionTimeout, cancellationToken);
             Tick();
+        }
     }
 
     /// <summary>One election timeout has passed.</summary>

@@ -1,6 +1,7 @@
 using Etcd.Foundation;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Memory;
+using Etcd.Foundation.Threading;
 using Etcd.Hosting.Configuration;
 using Etcd.Server.Boot;
 
@@ -43,9 +44,9 @@ internal static class HeapLimit
         if (!options.OwnsProcess || options.MemoryLimitBytes > 0)
             return;
         long first = HeapBytes, last = first;
-        using var timer = new PeriodicTimer(s_interval);
-        while (await timer.WaitForNextTickAsync(cancellationToken))
+        while (true)
         {
+            await TimeProvider.System.DelayAligned(s_interval, cancellationToken);
             try
             {
                 GC.RefreshMemoryLimit();

@@ -1,6 +1,7 @@
 using Etcd.Api.Admission;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
+using Etcd.Foundation.Threading;
 using Etcd.Hosting.Configuration;
 using Etcd.Server.Boot;
 
@@ -30,9 +31,9 @@ internal sealed class LimitsFile
     public async Task FollowAsync(RateLimiter limiter, CancellationToken cancellationToken)
     {
         limiter.Use(Limits);
-        using var timer = new PeriodicTimer(s_interval);
-        while (await timer.WaitForNextTickAsync(cancellationToken))
+        while (true)
         {
+            await TimeProvider.System.DelayAligned(s_interval, cancellationToken);
             ReadAgain();
             limiter.Use(Limits);
         }

@@ -16,7 +16,7 @@ public sealed record PeerOptions
     public TimeSpan DialTimeout { get; set; } = TimeSpan.FromSeconds(2);
 
     /// <summary>A connection on which nothing arrives for so long is given up (<c>--raft-read-timeout</c>). Streams carry a
-    /// heartbeat of their own every third of it.</summary>
+    /// heartbeat of their own at least three times within it.</summary>
     public TimeSpan ReadTimeout { get; set; } = TimeSpan.FromSeconds(5);
 
     /// <summary>A connection that takes nothing for so long is given up (<c>--raft-write-timeout</c>).</summary>

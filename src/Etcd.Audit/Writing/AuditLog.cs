@@ -49,7 +49,7 @@ public sealed class AuditLog : IDisposable
         _owned = [target, key];
         _thread = executor.NewLoop("etcd-audit", Fail);
         _batchTimer = clock.CreateTimer(_ => _thread.Wake(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-        _tickTimer = clock.CreateTimer(_ => Tick(), null, s_tick, s_tick);
+        _tickTimer = clock.CreateAlignedTimer(_ => Tick(), null, s_tick);
         _thread.Start(Step);
     }
 

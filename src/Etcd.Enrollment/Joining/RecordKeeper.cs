@@ -54,7 +54,7 @@ public sealed class RecordKeeper(IMember member, string peerCertificateFile, Tim
     {
         for (TryUpdate(); !stopping.IsCancellationRequested; TryUpdate())
         {
-            await Task.Delay(s_interval, clock, stopping)
+            await clock.DelayAligned(s_interval, stopping)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         }
     }

@@ -98,7 +98,7 @@ internal sealed class CheckpointCopier(Func<AuditLine?> newest, IObjectStore sto
     {
         while (true)
         {
-            await Task.Delay(_failure is not null ? s_retry : s_interval, stopping);
+            await TimeProvider.System.DelayAligned(_failure is not null ? s_retry : s_interval, stopping);
             await CopyAsync(stopping);
         }
     }

@@ -1,5 +1,6 @@
 using Etcd.Foundation.Health;
 using Etcd.Foundation.Logging;
+using Etcd.Foundation.Threading;
 
 namespace Etcd.Hosting.Health;
 
@@ -16,10 +17,11 @@ internal sealed class HealthMonitor(HealthChecks checks, TimeProvider clock, Log
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
-        using var timer = new PeriodicTimer(s_interval, clock);
-        do
+        while (true)
+        {
             Look();
-        while (await timer.WaitForNextTickAsync(cancellationToken));
+            await clock.DelayAligned(s_interval, cancellationToken);
+        }
     }
 
     /// <summary>Logs each problem when it appears and when it has gone.</summary>

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net.Sockets;
 using System.Text;
 using Etcd.Foundation.Logging;
+using Etcd.Foundation.Threading;
 
 namespace Etcd.Hosting.Systemd;
 
@@ -44,14 +45,13 @@ public sealed class ServiceNotifier
     {
         if (_socket is null)
             return;
-        using var timer = new PeriodicTimer(TimeSpan.FromSeconds(1), _clock);
         string? sent = null;
-        do
+        while (true)
         {
             if (status().ReplaceLineEndings(" ") is var present && present != sent)
                 Send($"STATUS={sent = present}");
+            await _clock.DelayAligned(TimeSpan.FromSeconds(1), cancellationToken);
         }
-        while (await timer.WaitForNextTickAsync(cancellationToken));
     }
 
     /// <summary>Serves clients; systemd starts what waits for this service.</summary>

@@ -1,3 +1,4 @@
+using Etcd.Foundation.Threading;
 using Etcd.Server;
 using Etcd.Server.Boot;
 using Etcd.Store.Membership;
@@ -16,7 +17,7 @@ internal sealed class RivalCluster(Member member, StatefulSet set, IPodCalls cal
     {
         for (int round = 1; ; round++)
         {
-            await Task.Delay(s_interval, clock, stopping);
+            await clock.DelayAligned(s_interval, stopping);
             if (await FindAsync(looksFurther: round % RoundsPerFurtherLook == 0, stopping) is { } rival)
                 member.Stop(rival);
         }

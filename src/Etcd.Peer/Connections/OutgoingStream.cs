@@ -91,8 +91,9 @@ internal sealed class OutgoingStream : IDisposable
         _context.Log.Info("established TCP streaming connection with remote peer", Fields());
         IStreamEncoder encoder = _kind == StreamKind.Append ? new AppendEncoder(dialect) : new GeneralEncoder(dialect);
         string? failure = null;
-        TimeSpan beat = _context.Options.ReadTimeout / 3;
-        await using (_context.Clock.CreateTimer(static stream => ((OutgoingStream)stream!).TrySend(LinkHeartbeat.Message), this, beat, beat))
+        // Go's etcd takes a third of the timeout. This is 1.5 s by default, which can be aligned.
+        TimeSpan beat = _context.Options.ReadTimeout * 3 / 10;
+        await using (_context.Clock.CreateAlignedTimer(static stream => ((OutgoingStream)stream!).TrySend(LinkHeartbeat.Message), this, beat))
         {
             try
             {

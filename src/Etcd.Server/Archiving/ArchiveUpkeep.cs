@@ -2,6 +2,7 @@ using Etcd.Archive.Format;
 using Etcd.Archive.Reading;
 using Etcd.Archive.Writing;
 using Etcd.Foundation.Logging;
+using Etcd.Foundation.Threading;
 
 namespace Etcd.Server.Archiving;
 
@@ -34,7 +35,7 @@ internal sealed class ArchiveUpkeep(
         (long readAt, TimeSpan interval, (TimelineName?, long ChainStart, ulong Writer, int Proofs) seen) = (0, TimeSpan.Zero, default);
         while (true)
         {
-            await Task.Delay(s_jobInterval, clock, stopping);
+            await clock.DelayAligned(s_jobInterval, stopping);
             if (readHead() is not { } head || _reading.IsResting)
                 continue;
             var present = (head.Header.Timeline, head.Header.ChainStart, head.Header.WriterId, Volatile.Read(ref _proofs));
@@ -57,7 +58,7 @@ internal sealed class ArchiveUpkeep(
     {
         while (setup is not null)
         {
-            await Task.Delay(s_jobInterval, clock, stopping);
+            await clock.DelayAligned(s_jobInterval, stopping);
             if (readHead() is not { Header: var head } || head.WriterId != source.MemberId)
             {
                 setup.Forget();
@@ -75,7 +76,7 @@ internal sealed class ArchiveUpkeep(
         // What was read before the last proof ended does not show it.
         for (Timeline? outdated = null; ;)
         {
-            await Task.Delay(s_jobInterval, clock, stopping);
+            await clock.DelayAligned(s_jobInterval, stopping);
             if (survey.Timeline is not { } timeline || timeline == outdated || readHead() is not { } head)
                 continue;
             if (!ArchiveSchedule.IsProofDue(timeline, head.Header, options.Archive) || HasOtherKeys(timeline))

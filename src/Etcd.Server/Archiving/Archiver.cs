@@ -5,6 +5,7 @@ using Etcd.Encryption;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Foundation.Memory;
+using Etcd.Foundation.Threading;
 using Etcd.Server.Peers;
 using Etcd.Server.Workers;
 
@@ -20,7 +21,7 @@ namespace Etcd.Server.Archiving;
 /// Each is a thread, so that a long job holds up no other. They share only immutable values.</remarks>
 internal sealed class Archiver
 {
-    private static readonly TimeSpan s_stepInterval = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan s_stepInterval = TimeSpan.FromMilliseconds(250);
 
     /// <summary>A stop waits this long for the last entries to be stored, and as long again for the jobs to end.</summary>
     private static readonly TimeSpan s_stopLimit = TimeSpan.FromSeconds(2);
@@ -53,6 +54,7 @@ internal sealed class Archiver
     private readonly ForkWatch _forks;
     private readonly JobHealth _writing, _watching, _recording;
     private Task _writingJob = Task.CompletedTask, _allJobs = Task.CompletedTask;
+    private volatile TaskCompletionSource _writerWake = new();
     private volatile bool _isFlushing;
     private volatile Position _position;
     private volatile Mark? _ahead;
@@ -187,6 +189,7 @@ internal sealed class Archiver
     private async ValueTask StopAsync()
     {
         _isFlushing = !_end.Task.IsCompleted && _writing.Problem is null;
+        _writerWake.TrySetResult();
         if (_isFlushing)
             await WaitBrieflyAsync(_writingJob);
         _stopping.Cancel();
@@ -219,10 +222,11 @@ internal sealed class Archiver
     {
         while (true)
         {
-            Task second = Task.Delay(PendingMarks.Interval, _clock, _stopping.Token);
+            Task second = _clock.DelayAligned(PendingMarks.Interval, _stopping.Token);
             await _marks.TakeAsync(confirms: true, _stopping.Token);
             _entries.ReleaseIfBroken();
             Publish();
+            _writerWake.TrySetResult();
             await second;
         }
     }
@@ -233,7 +237,7 @@ internal sealed class Archiver
         while (true)
         {
             await _claim.InheritAsync(_stopping.Token);
-            await Task.Delay(PendingMarks.Interval, _clock, _stopping.Token);
+            await _clock.DelayAligned(PendingMarks.Interval, _stopping.Token);
         }
     }
 
@@ -241,7 +245,7 @@ internal sealed class Archiver
     {
         while (true)
         {
-            await Task.Delay(PendingMarks.Interval, _clock, _stopping.Token);
+            await _clock.DelayAligned(PendingMarks.Interval, _stopping.Token);
             if (!_watching.IsResting)
                 await _watching.TryAsync(() => _forks.LookIfDueAsync(_gate.IsClosed, _stopping.Token), _stopping.Token);
         }
@@ -260,12 +264,20 @@ internal sealed class Archiver
         while (!_isFlushing)
         {
             if (_writing.IsResting || !await StepAsync(isStopping: false))
-                await Task.Delay(s_stepInterval, _clock, _stopping.Token);
+                await PauseWritingAsync();
         }
         await _marks.TakeAsync(confirms: false, _stopping.Token);
         // One race may be lost to a member that stops at the same time.
         for (int idleSteps = 0; idleSteps < 2 && _chain.IsOwn && _marks.Next is not null;)
             idleSteps += await StepAsync(isStopping: true) ? 0 : 1;
+    }
+
+    /// <summary>Waits for the next step. A new mark or a stop ends the wait, so that the archive lags no more than it must.</summary>
+    private async Task PauseWritingAsync()
+    {
+        await await Task.WhenAny(_clock.DelayAligned(s_stepInterval, _stopping.Token), _writerWake.Task);
+        if (_writerWake.Task.IsCompleted)
+            _writerWake = new TaskCompletionSource();
     }
 
     private async Task<bool> StepAsync(bool isStopping)

@@ -23,7 +23,7 @@ internal static class EncryptionFeature
         var rotation = new KeyRotation(
             member.Booted.Log, rooms.Backend, database, snapshot, peers, member.Files, options, member.End, member.Clock, log,
             member.Stopping);
-        member.Upkeep.Timers.EveryTick("encryption", rotation.Look);
+        member.Upkeep.Timers.Frequently("encryption", rotation.Look);
         var poll = new PeerKeyPoll(member, peers, rotation);
         member.Upkeep.Timers.Every(ClusterCapabilities.Interval, "keys of other members", poll.AskAsync);
         EncryptionChecks.Declare(member.Health, rotation, peers, poll, status);

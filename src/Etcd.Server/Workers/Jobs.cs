@@ -74,7 +74,7 @@ public sealed class Jobs(TimeProvider clock, Logger log)
 
     private async Task<bool> PauseAsync(TimeSpan time, CancellationToken stopping)
     {
-        await Task.Delay(time, clock, stopping)
+        await clock.DelayAligned(time, stopping)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         return !stopping.IsCancellationRequested;
     }

@@ -1,10 +1,15 @@
+using Etcd.Foundation.Threading;
+
 namespace Etcd.Server.Workers;
 
 /// <summary>What the member does regularly. A job never overlaps with itself, and <see cref="Jobs"/> handles its failures.</summary>
-/// <remarks>Everything with the same interval shares a timer: each timer that fires wakes a thread, which is most of what a member without
-/// clients costs. A job that hangs is skipped until it returns, and the other jobs of its timer go on.</remarks>
-internal sealed class Timers(Jobs policy, TimeProvider clock)
+/// <remarks>Everything with the same interval shares a timer. A job that hangs is skipped until it returns, and the other jobs of its timer
+/// go on.</remarks>
+/// <param name="tickInterval">The time between two calls of <see cref="Tick"/>.</param>
+internal sealed class Timers(Jobs policy, TimeSpan tickInterval, TimeProvider clock)
 {
+    private static readonly TimeSpan s_frequent = TimeSpan.FromMilliseconds(100);
+
     private readonly List<Job> _jobs = [];
     private readonly List<Job> _tickJobs = [];
     private readonly List<ITimer> _timers = [];
@@ -23,18 +28,19 @@ internal sealed class Timers(Jobs policy, TimeProvider clock)
         return job.Run;
     }
 
-    /// <summary>Plans a frequent job that only reads some fields and wakes a loop. It runs with raft's tick, whose thread is awake anyway,
-    /// so it must never block.</summary>
+    /// <summary>Plans a job that only reads some fields and wakes a loop, at least ten times a second. It must never block, because it
+    /// runs on the thread of raft's tick unless the ticks are too far apart.</summary>
     /// <inheritdoc cref="Every(TimeSpan, string, Action)"/>
-    public void EveryTick(string name, Action work) => _tickJobs.Add(new Job(TimeSpan.Zero, name, AsTask(work), policy));
+    public void Frequently(string name, Action work) =>
+        (tickInterval <= s_frequent ? _tickJobs : _jobs).Add(new Job(s_frequent, name, AsTask(work), policy));
 
-    /// <summary>Runs the jobs of <see cref="EveryTick"/>.</summary>
+    /// <summary>Runs the jobs of <see cref="Frequently"/>.</summary>
     public void Tick() => RunAll(_tickJobs);
 
     public void Start()
     {
         foreach (IGrouping<TimeSpan, Job> shared in _jobs.GroupBy(static job => job.Interval))
-            _timers.Add(clock.CreateTimer(static jobs => RunAll((List<Job>)jobs!), shared.ToList(), shared.Key, shared.Key));
+            _timers.Add(clock.CreateAlignedTimer(static jobs => RunAll((List<Job>)jobs!), shared.ToList(), shared.Key));
     }
 
     /// <summary>Returns when no job runs, and none will.</summary>

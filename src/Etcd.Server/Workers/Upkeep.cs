@@ -42,7 +42,7 @@ internal sealed class Upkeep
     {
         (_options, _stopping) = (options, stopping);
         var meter = new WorkMeter(observer, clock);
-        _timers = new Timers(jobs, clock);
+        _timers = new Timers(jobs, options.HeartbeatInterval, clock);
         _defragmenter = new Defragmenter(
             rooms.Backend, damage, reserve, options, observer, end, clock, log.For("server/defragmentation"), stopping);
         _compaction = new CompactionWorker(
@@ -53,8 +53,8 @@ internal sealed class Upkeep
         _timers.Every(s_sweepInterval, "quota warning", new SpaceWatch(rooms.Backend, log.For("server/space")).Look);
         _timers.Every(s_sweepInterval, "disk reserve", reserve.Look);
         _timers.Every(s_sweepInterval, "database shrinking", _defragmenter.Look);
-        _timers.EveryTick("slow watchers", _watchers.Look);
-        _timers.EveryTick("compaction", _compaction.Look);
+        _timers.Frequently("slow watchers", _watchers.Look);
+        _timers.Frequently("compaction", _compaction.Look);
         _timers.Every(FilePurger.Interval, "file purge", _purger.Look);
         _timers.Every(s_sweepInterval, "room for kept segments", _purger.LookAtRoom);
     }

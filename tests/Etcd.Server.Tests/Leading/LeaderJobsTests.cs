@@ -18,7 +18,7 @@ public sealed class LeaderJobsTests : IDisposable, IExecutor
 
     public LeaderJobsTests()
     {
-        _timers = new Timers(new Jobs(_clock, Logger.None), _clock);
+        _timers = new Timers(new Jobs(_clock, Logger.None), tickInterval: TimeSpan.FromMilliseconds(100), _clock);
         var jobs = new LeaderJobs(_view, _timers, this, _stopping.Token);
         jobs.Every(TimeSpan.FromSeconds(1), "plain", term => Note(_steps, term));
         jobs.Every(TimeSpan.FromSeconds(1), "eager", term => Note(_eagerSteps, term), alsoAtTakeover: true);

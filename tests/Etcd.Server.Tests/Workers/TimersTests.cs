@@ -19,7 +19,7 @@ public sealed class TimersTests
     {
         var jobs = new Jobs(_clock, _lines.Log);
         jobs.Attach(_end, _health);
-        _timers = new Timers(jobs, _clock);
+        _timers = new Timers(jobs, tickInterval: TimeSpan.FromMilliseconds(100), _clock);
     }
 
     [Fact]
@@ -37,6 +37,19 @@ public sealed class TimersTests
         work.SetResult();
         await stop;
         run();
+        Assert.Equal(1, runs);
+    }
+
+    [Fact]
+    public void FrequentJob_WhenTicksAreFarApart_HasATimerOfItsOwn()
+    {
+        int runs = 0;
+        var timers = new Timers(new Jobs(_clock, _lines.Log), tickInterval: TimeSpan.FromSeconds(5), _clock);
+        timers.Frequently("compaction", () => runs++);
+        timers.Start();
+
+        _clock.Fire();
+
         Assert.Equal(1, runs);
     }
 

@@ -146,10 +146,8 @@ public sealed class TlsPolicy : IDisposable
     /// <inheritdoc cref="CertificateVerifier.WhyEnded"/>
     public string? WhyEnded(X509Certificate2 certificate) => _verifier.WhyEnded(certificate);
 
-    /// <summary>Whether a caller's certificate was revoked, or its CA has left the bundle, since its handshake.</summary>
-    /// <remarks>A certificate that has only expired keeps its open connections, as with Go's etcd.</remarks>
-    public bool IsWithdrawn(X509Certificate2 certificate) =>
-        _verifier.CheckCaller(certificate.RawDataMemory.Span, static () => []).Refusal?.Rule is TlsRule.Revoked or TlsRule.UnknownAuthority;
+    /// <inheritdoc cref="CertificateVerifier.IsWithdrawn"/>
+    public bool IsWithdrawn(X509Certificate2 accepted) => _verifier.IsWithdrawn(accepted);
 
     /// <summary>What a listener with these files says to the certificate with which they dial; null if it accepts that.</summary>
     public TlsRefusal? CheckOwnCertificate() => Settings.DemandsClientCertificate && _dialIdentity?.Current is { } own

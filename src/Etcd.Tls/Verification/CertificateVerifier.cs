@@ -39,6 +39,17 @@ internal sealed class CertificateVerifier(
     /// <param name="host">The name or address that it must be good for.</param>
     public Verdict CheckServer(ReadOnlySpan<byte> der, Func<IReadOnlyList<byte[]>> others, string host) => Check(der, others, ChainVerifier.ServerUsage, host);
 
+    /// <summary>Whether a caller's accepted certificate was revoked, or its CA has left the bundle, since its handshake.</summary>
+    /// <remarks>A certificate that has only expired keeps its open connections, as with Go's etcd.</remarks>
+    public bool IsWithdrawn(X509Certificate2 accepted)
+    {
+        return CheckCaller(accepted.RawDataMemory.Span, FindIntermediates).Refusal?.Rule is TlsRule.Revoked or TlsRule.UnknownAuthority;
+
+        // The caller has sent them only in its handshake.
+        IReadOnlyList<byte[]> FindIntermediates() =>
+            [.. _callers.FindLastChain(accepted.RawDataMemory.Span).Skip(1).Select(static link => link.RawData)];
+    }
+
     private Verdict Check(ReadOnlySpan<byte> der, Func<IReadOnlyList<byte[]>> others, string usage, string? host)
     {
         VerifiedCertificates cache = usage == ChainVerifier.ClientUsage ? _callers : _servers;

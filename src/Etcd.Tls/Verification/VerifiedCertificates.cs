@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 using Etcd.Tls.Material;
 
 namespace Etcd.Tls.Verification;
@@ -35,6 +36,14 @@ internal sealed class VerifiedCertificates
                 ? entry
                 : null;
         }
+    }
+
+    /// <summary>Finds the chain with which a leaf was last verified, whatever the bundle and the time; empty if there is none.</summary>
+    public IReadOnlyList<X509Certificate2> FindLastChain(ReadOnlySpan<byte> der)
+    {
+        UInt128 key = KeyOf(der);
+        lock (_lock)
+            return _entries.GetValueOrDefault(key)?.Chain ?? [];
     }
 
     public void Add(VerifiedCertificate verified)

@@ -66,6 +66,23 @@ public sealed class KeptConnectionTests : IDisposable
         await Assert.ThrowsAsync<PeerCallException>(() => calls.VersionAsync(node.Url, CancellationToken.None));
     }
 
+    [Fact]
+    public async Task Question_OfACallerWithAnIntermediate_SucceedsAfterACaWasAdded()
+    {
+        using var intermediate = new TestPki("intermediate", parent: _pki);
+        using var added = new TestPki("added CA");
+        TestPair leaf = intermediate.Issue("caller");
+        _pki.Replace(_caller, leaf with { Cert = _pki.Write("chain.pem", File.ReadAllText(leaf.Cert) + intermediate.CaPem) });
+        await using TestNode node = await StartAsync();
+        using PeerCalls calls = await ConnectAsync(node);
+        _handshakes.LastSubject = null;
+
+        _pki.Write("server-ca.pem", _pki.CaPem + added.CaPem);
+        await calls.VersionAsync(node.Url, CancellationToken.None);
+
+        Assert.Null(_handshakes.LastSubject);
+    }
+
     private Task<TestNode> StartAsync() => TestNode.StartAsync(1, options: new PeerOptions { Tls = _serverPolicy });
 
     private async Task<PeerCalls> ConnectAsync(TestNode node)
@@ -88,7 +105,7 @@ public sealed class KeptConnectionTests : IDisposable
 
     private sealed class Handshakes : ICallerRegistry
     {
-        public string? LastSubject { get; private set; }
+        public string? LastSubject { get; set; }
 
         public string? WhyRejected(X509Certificate2 certificate) => null;
 

@@ -17,12 +17,16 @@ internal sealed class TestPki : IDisposable
     private readonly X509Certificate2 _authority;
     private int _files;
 
-    public TestPki(string name = "test CA")
+    /// <param name="parent">Makes this CA an intermediate of that one.</param>
+    public TestPki(string name = "test CA", TestPki? parent = null)
     {
         var request = new CertificateRequest($"CN={name}", _key, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, false, 0, true));
         request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.KeyCertSign | X509KeyUsageFlags.CrlSign, true));
-        _authority = request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddYears(10));
+        (DateTimeOffset from, DateTimeOffset until) = (DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddYears(10));
+        _authority = parent is null
+            ? request.CreateSelfSigned(from, until)
+            : request.Create(parent._authority.SubjectName, X509SignatureGenerator.CreateForECDsa(parent._key), from, until, [1]);
         CaFile = Write("ca.pem", CaPem);
     }
 

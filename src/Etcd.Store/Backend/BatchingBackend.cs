@@ -74,10 +74,10 @@ public sealed class BatchingBackend : IBackend, IDisposable
     /// <summary><see cref="SizeBytes"/> without free pages.</summary>
     public long SizeInUseBytes => File.Database.InUseBytes;
 
-    /// <summary><see cref="SizeInUseBytes"/> for clients and metrics. It includes the pages that a small batch will need, because that
-    /// batch may wait for seconds.</summary>
-    public long ReportedInUseBytes =>
-        SizeInUseBytes + (Math.Min(PendingBytes, PendingWrites.SmallBatchBytes) / PageSizeBytes * PageSizeBytes);
+    /// <summary><see cref="SizeInUseBytes"/> for clients and metrics. It includes the pages that a small batch will need, and leaves out
+    /// those that the next commit frees, because that commit may be far off.</summary>
+    public long ReportedInUseBytes => SizeInUseBytes - (PendingPageBytes - PinnedPageBytes)
+        + (Math.Min(PendingBytes, PendingWrites.SmallBatchBytes) / PageSizeBytes * PageSizeBytes);
 
     public int PageSizeBytes => File.Database.PageSizeBytes;
 

@@ -76,6 +76,19 @@ public sealed class CommitLoopTests : IDisposable
     }
 
     [Fact]
+    public void SizeInUse_AfterADeletion_FallsWithoutAnotherCommit()
+    {
+        using BatchingBackend backend = Start(Options);
+        backend.Apply(1, () => backend.Put(Bucket.Lease, new byte[] { 1 }, new byte[300_000]));
+        backend.CommitNow();
+
+        backend.Apply(2, () => backend.Delete(Bucket.Lease, new byte[] { 1 }));
+        backend.CommitNow();
+
+        Assert.InRange(new ReadOnlyBackend(backend).SizeInUseBytes, 1, 100_000);
+    }
+
+    [Fact]
     public void Sizes_WhileABatchWaits_IncludeIt_AndDoNotFallAtItsCommit()
     {
         using BatchingBackend backend = Start(Options);

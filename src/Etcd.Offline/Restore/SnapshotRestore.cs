@@ -35,6 +35,8 @@ public sealed class SnapshotRestore(IFileSystem files, RestoreRequest request, T
         MemberChecksums.Verify(files, request.SnapshotPath);
         using var draft = new DraftFolder(files, request.DataDirectory);
         SnapshotCopy.Write(files, snapshot, draft.Folders.Database, request.SkipsHashCheck, cancellationToken);
+        if (BareDatabase.FindWarning(files, request.SnapshotPath) is { } warning)
+            log.Warn(warning);
         var cluster = new NewCluster(members);
         TakeOver(draft.Folders.Database, cluster, cancellationToken);
         var position = new SnapshotMetadata(cluster.ConfState, cluster.LastIndex, NewCluster.Term);

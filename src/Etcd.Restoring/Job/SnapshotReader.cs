@@ -1,6 +1,7 @@
 using Etcd.Archive;
 using Etcd.Archive.Reading;
 using Etcd.Offline;
+using Etcd.Offline.Restore;
 using Etcd.Protocol.Joining;
 using Etcd.Store.AtRest;
 using Etcd.Store.V2;
@@ -23,6 +24,8 @@ internal sealed class SnapshotReader(SnapshotSource source, RestoreContext conte
         string hash = Convert.ToHexStringLower(draft.Restore.Copy(_file!, source.Path, source.SkipsHashCheck));
         StoredContent content = draft.Restore.ReadContent(source.Path);
         long raised = RestorePoint.Raise(content.Revision, context.Request.Bump);
+        if (BareDatabase.FindWarning(context.Files, source.Path) is { } warning)
+            context.Warn(warning);
         if (source.Archive is { } archive)
             await CompareAsync(archive, content.Revision, raised, cancellationToken);
         return new SourceData(content, new V2Store(), raised, $"restore {hash} {raised}", $"snapshot {hash[..12]}");

@@ -124,6 +124,7 @@ public sealed class RecoverArchiveTests(StaleSurvivor lost) : IDisposable
         ToolResult ofArchive = await Tool.RunAsync("restore", lost.EarlyUrl, "--data-dir", fresh);
 
         Assert.Contains($"the archive {lost.Url} at revision 3", ofSnapshot.Succeeded().Error, StringComparison.Ordinal);
+        Assert.Contains("writes that are only in its log", ofSnapshot.Error, StringComparison.Ordinal);
         Assert.Contains("old data at revision 3", ofArchive.Succeeded().Error, StringComparison.Ordinal);
     }
 

@@ -98,7 +98,9 @@ public sealed class RestoredServerTests : IDisposable
     public async Task Member_RestoredFromADatabaseFile_ServesItsUsers()
     {
         string source = Golden.Unpack("v35-auth", _folder.Path), data = _folder.Combine("restored");
-        (await Tool.RunAsync("snapshot", "restore", Path.Combine(source, "member/snap/db"), "--data-dir", data, "--skip-hash-check")).Succeeded();
+        ToolResult restored =
+            await Tool.RunAsync("snapshot", "restore", Path.Combine(source, "member/snap/db"), "--data-dir", data, "--skip-hash-check");
+        Assert.Contains($"run `etcdutl recover` on {source}", restored.Succeeded().Error, StringComparison.Ordinal);
 
         using var server = new EtcdProcess(EtcdProgram.Ours, data);
         server.Start();

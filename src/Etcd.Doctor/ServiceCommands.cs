@@ -15,7 +15,7 @@ public static class ServiceCommands
         string settings = Path.GetFullPath(Path.Combine(certificate, "..", "..", "etcd.yaml"));
         if (certificate.Length == 0 || settings == PackagedSettings || !File.Exists(settings))
             return diagnosis;
-        string note = "a member that was set up with --dir has no systemd unit: read its standard error, and start it with "
+        string note = "a member that was set up with --dir has no systemd unit: it logs to its standard error, and its command is "
             + $"`etcd --config-file DIR/etcd.yaml`, such as {ShellWord.Quote(settings)}";
         return diagnosis with { Findings = [.. diagnosis.Findings.Select(AddNote)] };
 

@@ -16,9 +16,6 @@ command -v "$ours" >/dev/null || fail "$ours is missing (./dev publish)"
 
 source benchmarks/Load/cluster.sh
 
-# The driver offers X25519, as Go's clients do. A machine's OpenSSL may prefer P-384, which doubles the cost of a handshake.
-printf '%s\n' 'openssl_conf = init' '[init]' 'ssl_conf = ssl' '[ssl]' 'system_default = tls' '[tls]' 'Groups = X25519:P-256' >"$work/driver.cnf"
-
 declare -A labels=(
   [p50]='p50 µs' [p99]='p99 µs' [late]='of the p50, µs that the driver sent late' [rate]='requests/s ↑'
   [cpu]='CPU µs/request' [switches]='context switches/request'
@@ -31,7 +28,7 @@ declare -A labels=(
 drive() {
   local figure
   # Without tiers, the driver compiles each method once, during the warm-up.
-  DOTNET_TieredCompilation=0 DOTNET_gcConcurrent=0 OPENSSL_CONF=$work/driver.cnf \
+  DOTNET_TieredCompilation=0 DOTNET_gcConcurrent=0 offering_x25519 \
     "${driver:?}" everyday "$3" "$2" "${seconds:?}" "${processes:?}" >"${work:?}/figures"
   for figure in "${@:4}"; do
     note "${side:?}" "$1: ${labels[$figure]}" "$(awk -v name="$figure" '$1 == name { printf "%." ($2 < 100) "f", $2 }' "$work/figures")"

@@ -5,6 +5,10 @@ free_port() { /usr/bin/python3 -c 'import socket; s = socket.socket(); s.bind(("
 # evenly COMMAND…: a driver that compiles its code again would measure its own pauses, and one that spins takes the server's cores.
 evenly() { DOTNET_TieredCompilation=0 DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0 "$@"; }
 
+# offering_x25519 COMMAND…: a client that offers the key exchange of Go's clients. A machine's OpenSSL may prefer P-384, which doubles the
+# cost of a handshake.
+offering_x25519() { OPENSSL_CONF=benchmarks/Load/x25519.cnf "$@"; }
+
 # cpu_seconds PID…: user and system time of all of them together.
 cpu_seconds() {
   local pid files=(); for pid in "$@"; do files+=("/proc/$pid/stat"); done

@@ -1,5 +1,4 @@
 using Etcd.Foundation.Files;
-using Etcd.Store.AtRest;
 
 namespace Etcd.Offline.Restore;
 

@@ -17,9 +17,11 @@ public sealed class TestListTests
             return false;
         if (words.Length == 1)
             return true;
+        // A nested class is Outer+Inner, and a star stands for the rest of a test's name.
         string[] name = words[1].Split('.');
+        string? test = name is [_, var pattern] ? $" {pattern}(".Split('*')[0] : null;
         return Repository.Sources($"tests/{words[0]}").Select(File.ReadAllText).Any(source =>
-            source.Contains($"class {name[0]}", StringComparison.Ordinal)
-            && (name.Length == 1 || source.Contains($" {name[1]}(", StringComparison.Ordinal)));
+            name[0].Split('+').All(type => source.Contains($"class {type}", StringComparison.Ordinal))
+            && (test is null || source.Contains(test, StringComparison.Ordinal)));
     }
 }

@@ -100,7 +100,7 @@ internal sealed class KeyRotation : IDisposable
         _loop.Wake();
     }
 
-    /// <summary>Wakes the loop if a step is due. Called at each tick; never blocks.</summary>
+    /// <summary>Wakes the loop if a step is due. Called at least ten times a second; never blocks.</summary>
     public void Look()
     {
         // What waits for the operator or for a quorum may wait for days.

@@ -33,10 +33,12 @@ internal sealed class ConnectionPool(Func<HttpMessageHandler> newHandler, TlsPol
 
     private HttpMessageInvoker FindCurrent()
     {
+        // The files are checked outside the lock, so that requests do not wait for each other's system calls.
+        object? seen = tls?.FilesVersion;
         lock (_lock)
         {
-            object? version = tls?.FilesVersion;
-            if (!Equals(version, _version) && !_isDisposed)
+            // Another thread may have seen newer files meanwhile.
+            if (!Equals(seen, _version) && tls!.FilesVersion is var version && !Equals(version, _version) && !_isDisposed)
             {
                 _previous?.Dispose();
                 (_previous, _current, _version) = (_current, new HttpMessageInvoker(newHandler()), version);

@@ -193,9 +193,14 @@ public sealed record MemberOptions
 
     public int CompactionBatchLimit { get; set; } = 1000;
 
-    public TimeSpan CompactionSleepInterval { get; set; } = DefaultCompactionSleepInterval;
+    /// <summary>The pause between two batches of a compaction. Unless it is set, the pause ends sooner after a short batch.</summary>
+    public TimeSpan CompactionSleepInterval
+    {
+        get;
+        set => (field, IsCompactionSleepGiven) = (value, true);
+    } = TimeSpan.FromMilliseconds(10);
 
-    internal static TimeSpan DefaultCompactionSleepInterval => TimeSpan.FromMilliseconds(10);
+    internal bool IsCompactionSleepGiven { get; private set; }
 
     /// <summary>History to keep by itself; zero is off.</summary>
     public TimeSpan AutoCompactionPeriod { get; set; }

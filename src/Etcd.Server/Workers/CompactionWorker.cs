@@ -72,13 +72,9 @@ internal sealed class CompactionWorker : IDisposable
     }
 
     /// <summary>Finds the pause after a batch. By default it is no longer than the batch, which leaves writers half of the time.</summary>
-    private TimeSpan FindPause(TimeSpan batchTime)
-    {
-        TimeSpan interval = _options.CompactionSleepInterval;
-        return interval == MemberOptions.DefaultCompactionSleepInterval
-            ? TimeSpan.FromTicks(Math.Clamp(batchTime.Ticks, s_shortestPause.Ticks, interval.Ticks))
-            : interval;
-    }
+    internal static TimeSpan FindPause(MemberOptions options, TimeSpan batchTime) => options.IsCompactionSleepGiven
+        ? options.CompactionSleepInterval
+        : TimeSpan.FromTicks(Math.Clamp(batchTime.Ticks, s_shortestPause.Ticks, options.CompactionSleepInterval.Ticks));
 
     private void Step()
     {
@@ -97,7 +93,7 @@ internal sealed class CompactionWorker : IDisposable
         CompactIndexSoon();
         if (more)
         {
-            _pause.Begin(FindPause(_clock.GetElapsedTime(batchBegan)));
+            _pause.Begin(FindPause(_options, _clock.GetElapsedTime(batchBegan)));
             return;
         }
         TimeSpan took = _clock.GetElapsedTime(_began.Value);

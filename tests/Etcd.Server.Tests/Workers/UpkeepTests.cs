@@ -58,6 +58,15 @@ public sealed class UpkeepTests
     }
 
     [Fact]
+    public void Compaction_WithTheDefaultIntervalGiven_SleepsThatLongAfterAShortBatch()
+    {
+        TimeSpan batch = TimeSpan.FromMilliseconds(2), given = TimeSpan.FromMilliseconds(10);
+
+        Assert.Equal(batch, Server.Workers.CompactionWorker.FindPause(new MemberOptions(), batch));
+        Assert.Equal(given, Server.Workers.CompactionWorker.FindPause(new MemberOptions { CompactionSleepInterval = given }, batch));
+    }
+
+    [Fact]
     public async Task Defragment_WhileACompactionRuns_WaitsForIt_ButNotForEver()
     {
         MemberOptions options = LoneMember.Options with { CompactionBatchLimit = 1, CompactionSleepInterval = TimeSpan.FromHours(1) };

@@ -68,6 +68,11 @@ public sealed record RaftConfig
     /// timeout.</summary>
     public bool FavorsBestCandidate { get; init; }
 
+    /// <summary>With <see cref="AsyncStorageWrites"/>: committed entries are applied before they are saved here, except configuration
+    /// changes. A follower also reports its commit index in heartbeat responses, and a leader then sends on without its acknowledgements.
+    /// The owner must not make a state durable that is ahead of its log; see <see cref="RaftNode.SavedCommitIndex"/>.</summary>
+    public bool AppliesUnsavedEntries { get; init; }
+
     /// <summary>A follower drops proposals instead of sending them to the leader.</summary>
     public bool DisableProposalForwarding { get; init; }
 

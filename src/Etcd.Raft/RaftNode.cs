@@ -59,6 +59,9 @@ public sealed class RaftNode
     /// one is after <see cref="Bootstrap"/>.</summary>
     public bool MayCampaign => _raft.Role != RaftRole.Leader && _raft.Election is { IsPromotable: true, HasUnappliedConfChanges: false };
 
+    /// <summary>The committed entries up to this index are saved here. It is 0 while a snapshot is being saved.</summary>
+    public ulong SavedCommitIndex => _raft.Log.HasUnstableSnapshot ? 0 : _raft.Log.SavedCommitted;
+
     /// <summary>For tests, which look inside.</summary>
     internal RaftCore Core => _raft;
 

@@ -195,7 +195,7 @@ public sealed class Member : IMember, IAsyncDisposable
         var termCheck = new UrgentCapability(Feature.ProposalTerm, capabilities, options.Executor, _jobs, _raftThread.Wake, stopping);
         _memberLoop = new MemberLoop(raft, booted.Storage, _inbox, logInbox, applyInbox, peerSender, _view, _barrier, _clients,
             termCheck.IsSupportedBy, Feed, catchUp, hold, limits, options, observer, log.For("server/raft"));
-        _logWriter = new LogWriter(booted.Log, booted.Snapshots, logInbox, _inbox, _stalls, log.For("wal"));
+        _logWriter = new LogWriter(booted.Log, booted.Snapshots, logInbox, _inbox, _stalls, _end.Fail, log.For("wal"));
         _snapshots = new SnapshotKeeper(_rooms, booted.Storage, booted.Snapshots, logInbox, _inbox, limits, options, _end, log.For("server/snapshots"));
         var quota = new Quota(_rooms.Backend);
         Quota = quota;
@@ -524,6 +524,7 @@ public sealed class Member : IMember, IAsyncDisposable
         _network.Start(_front);
         _roster.Expect(_booted.Remotes);
         _effects.StateReplaced(_booted.Start.Index);
+        _rooms.Backend.SaveLogUpTo = _logWriter.SaveUpTo;
         _rooms.Backend.StartCommitLoop(_options.Executor);
         _lifetime.OnStop(_proposer.Stop); // For what slips in while the loops end.
         Run(_logThread, _logWriter.Step);

@@ -123,6 +123,9 @@ public sealed record MemberOptions
     /// <summary>When the leader changes, reads are sent to the next one, and so are writes that are provably lost.</summary>
     public bool WaitsForNextLeader { get; set; } = true;
 
+    /// <summary>The member applies what a quorum has saved without waiting for its own disk (docs/adr/0075).</summary>
+    public bool ServesAheadOfDisk { get; set; } = true;
+
     /// <summary>A leader whose disk is much slower than those of a quorum of the others transfers leadership.</summary>
     public bool TransfersLeadershipOnSlowDisk { get; set; } = true;
 

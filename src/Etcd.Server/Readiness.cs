@@ -9,7 +9,7 @@ public enum Readiness
     /// <summary>It has the cluster's data of some moment: also snapshots, hashes and the member list.</summary>
     HasData,
 
-    /// <summary>It has all that it may have shown before its restart: also serializable reads.</summary>
+    /// <summary>It has applied all of its log that it may have shown before its restart: also serializable reads.</summary>
     Readable,
 
     /// <summary>It has caught up, its cluster knows it, and its data does not differ from the others'.</summary>

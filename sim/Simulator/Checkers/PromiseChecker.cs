@@ -19,8 +19,11 @@ internal sealed class PromiseChecker(string name, Findings findings)
     }
 
     /// <summary>A serializable read would see this revision now.</summary>
-    public void Shown(long revision)
+    /// <param name="mayLackUnsaved">The member has not caught up since its start, and need not have what it served ahead of its disk.</param>
+    public void Shown(long revision, bool mayLackUnsaved = false)
     {
+        if (revision < HighestShown && mayLackUnsaved)
+            return;
         if (revision < HighestShown)
             findings.Add("local read went back", $"{name} shows revision {revision}, and has shown {HighestShown}");
         HighestShown = revision;

@@ -150,6 +150,9 @@ internal sealed class SimMember
 
     public PromiseChecker Promises { get; private set; }
 
+    /// <summary>A member that had company may have shown entries that a crash then took from its log.</summary>
+    private bool MayHaveServedAhead => _options.ServesAheadOfDisk && _network.Machines > 1;
+
     public void Boot(TimeSpan after)
     {
         if (_bootIsPlanned || Process is not null || !IsWanted)
@@ -437,7 +440,7 @@ internal sealed class SimMember
         else if (Running is { Stopped.IsCompleted: true } member)
             Stopped(member.Stopped.GetAwaiter().GetResult());
         else if (Running is { Readiness: >= Readiness.Readable } readable)
-            Promises.Shown(readable.Kv.CurrentRevision);
+            Promises.Shown(readable.Kv.CurrentRevision, mayLackUnsaved: !readable.IsReady && MayHaveServedAhead);
     }
 
     /// <summary>Judges why the member has stopped. Unless its disk or an invariant broke, the runner decides what follows.</summary>

@@ -86,6 +86,15 @@ internal enum PlantedBug
     /// <summary>Members that begin with different data serve side by side, as in etcd.</summary>
     MembersAreNotCompared,
 
+    /// <summary>The database commits entries that the member has applied ahead of its log.</summary>
+    DatabaseAheadOfLog,
+
+    /// <summary>The same, if the log has any entry at that index. It may be one that a later leader has replaced.</summary>
+    DatabaseTrustsIndexOfLog,
+
+    /// <summary>A follower acknowledges entries that it has only in memory.</summary>
+    AcknowledgesBeforeSync,
+
     /// <summary>A leader with a slow disk transfers leadership to whoever is there, and so does its successor.</summary>
     TransferWithoutEvidence,
 

@@ -31,6 +31,8 @@ internal sealed class VirtualNetwork(Scheduler scheduler, SimRandom chance)
 
     public Scheduler Scheduler => scheduler;
 
+    public int Machines => _machines.Count;
+
     public void Add(SimMember machine) => _machines.Add(machine);
 
     /// <summary>The machine behind a peer URL; null if there is none.</summary>

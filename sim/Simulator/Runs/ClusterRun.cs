@@ -155,6 +155,7 @@ internal sealed class ClusterRun
     {
         var chance = SimRandom.For(_plan.Seed, "settings");
         _world.Settings = Settings(chance, string.Join(',', Enumerable.Range(0, founders).Select(i => $"m{i}={_world.UrlOf(i)}")));
+        _world.Settings.ServesAheadOfDisk = !SimRandom.For(_plan.Seed, "ahead of the disk").Chance(2500);
         _world.Settings.MaxLearners = _plan.IsManaged ? 4 : 1;
         _world.Settings.Autopilot.PromotesLearners = _plan.PromotesLearners;
         _world.Settings.Autopilot.StableAfter = TimeSpan.FromSeconds(2);

@@ -21,7 +21,7 @@ internal sealed class FollowerSteps(RaftCore raft)
             case MessageType.Heartbeat:
                 HearLeader(message);
                 raft.Log.CommitTo(message.Commit);
-                raft.Send(new Message { Type = MessageType.HeartbeatResp, From = raft.Id, To = message.From, Term = raft.Term, Context = message.Context });
+                RespondToHeartbeat(message);
                 return null;
             case MessageType.Snap:
                 HearLeader(message);
@@ -68,6 +68,16 @@ internal sealed class FollowerSteps(RaftCore raft)
     }
 
     private void HearLeader(Message message) => (raft.ElectionElapsed, raft.Lead) = (0, message.From);
+
+    private void RespondToHeartbeat(Message heartbeat) => raft.Send(new Message
+    {
+        Type = MessageType.HeartbeatResp,
+        From = raft.Id,
+        To = heartbeat.From,
+        Term = raft.Term,
+        Commit = raft.Config.AppliesUnsavedEntries ? raft.Log.Committed : 0,
+        Context = heartbeat.Context,
+    });
 
     private ulong OrSelf(ulong from) => from == RaftIds.None ? raft.Id : from;
 

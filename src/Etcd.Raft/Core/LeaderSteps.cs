@@ -183,6 +183,8 @@ internal sealed class LeaderSteps
     {
         progress.RecentActive = true;
         progress.FlowPaused = false;
+        if (IsReceipt(message, progress) && progress.TryReceive(message.Commit))
+            _raft.Replicator.FillWindow(message.From, progress);
         // Also wakes a flow whose messages were all lost, and a caught-up follower that is still being probed.
         if (progress.Match < _raft.Log.LastIndex || progress.State == ProgressState.Probe)
             _raft.Replicator.TrySendAppend(message.From, progress, sendIfEmpty: true);
@@ -192,6 +194,11 @@ internal sealed class LeaderSteps
         while (_raft.Reads.TryTakeConfirmed(_raft.Tracker.Config.Voters, out Message request, out ulong index))
             AnswerRead(request, index);
     }
+
+    /// <summary>Whether the response shows that the follower holds entries which it has not acknowledged. Committed entries are the same
+    /// in every log, so its commit index is enough to say which.</summary>
+    private bool IsReceipt(Message response, Progress progress) => _raft.Config.AppliesUnsavedEntries
+        && response.Commit > progress.Match && response.Commit + 1 >= _raft.Log.FirstIndex && response.Commit <= _raft.Log.LastIndex;
 
     private void HandleSnapshotStatus(Message message, Progress progress)
     {

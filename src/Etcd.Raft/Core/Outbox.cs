@@ -1,10 +1,12 @@
 using Etcd.Foundation;
+using Etcd.Foundation.FailPoints;
 using Etcd.Protocol.Raft;
 
 namespace Etcd.Raft;
 
 /// <summary>Messages for the next Ready.</summary>
-internal sealed class Outbox(ulong selfId)
+/// <param name="rejectsAtOnce">The rejection of an append does not wait for the disk.</param>
+internal sealed class Outbox(ulong selfId, bool rejectsAtOnce)
 {
     private List<Message> _now = [];
     private List<Message> _afterAppend = [];
@@ -26,7 +28,10 @@ internal sealed class Outbox(ulong selfId)
             Invariant.Holds(message.Term == 0, $"term should not be set when sending {RaftNames.Of(message.Type)} (was {message.Term})");
         else
             Invariant.Holds(message.Term == currentTerm, $"{RaftNames.Of(message.Type)} is of term {message.Term} instead of {currentTerm}");
-        if (MessageRules.WaitsForDisk(message.Type))
+        // A rejected append promises nothing, and its leader has to hear of it to go on sending.
+        bool isEarly = rejectsAtOnce && message is { Type: MessageType.AppResp, Reject: true };
+        Planted.Bug("AcknowledgesBeforeSync", ref isEarly, message.Type == MessageType.AppResp && message.To != selfId);
+        if (MessageRules.WaitsForDisk(message.Type) && !isEarly)
         {
             _afterAppend.Add(message);
             return;

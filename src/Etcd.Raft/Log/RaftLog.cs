@@ -38,6 +38,12 @@ internal sealed class RaftLog
     /// <summary>Highest index that is applied.</summary>
     public ulong Applied { get; private set; }
 
+    /// <inheritdoc cref="RaftConfig.AppliesUnsavedEntries"/>
+    public bool AppliesUnsaved { get; init; }
+
+    /// <summary>Highest committed index that is saved here. Storage may hold other entries after it, which a leader has replaced.</summary>
+    public ulong SavedCommitted => Math.Min(Committed, _unstable.Offset - 1);
+
     /// <summary>Bytes of committed entries that one scan may read at once.</summary>
     public ulong MaxApplyingBytes => _maxApplyingBytes;
 
@@ -281,6 +287,20 @@ internal sealed class RaftLog
         return joined.AsMemory(0, EntrySize.Limit(joined, maxBytes));
     }
 
-    private ulong MaxAppliableIndex(bool allowUnstable) =>
-        allowUnstable ? Committed : Math.Min(Committed, _unstable.Offset - 1);
+    private ulong MaxAppliableIndex(bool allowUnstable)
+    {
+        if (allowUnstable)
+            return Committed;
+        ulong index = Math.Max(SavedCommitted, Applying);
+        if (!AppliesUnsaved || index >= Committed)
+            return index;
+        // A configuration change waits for the disk, or a crash would bring back a member that counts the former voters.
+        foreach (ref readonly Entry entry in _unstable.Slice(index + 1, Committed + 1).AsSpan())
+        {
+            if (entry.Type != EntryType.Normal)
+                break;
+            index++;
+        }
+        return index;
+    }
 }

@@ -16,6 +16,9 @@ internal sealed class Progress(int maxInflightMessages, ulong maxInflightBytes)
     // Highest commit index sent to the follower; keeps us from repeating it in empty messages.
     private ulong _sentCommit;
 
+    // The follower has reported that it holds the entries up to here, perhaps only in memory. This never counts towards a commit.
+    private ulong _received;
+
     /// <summary>The follower's log is the same as the leader's up to here.</summary>
     public ulong Match { get; set; }
 
@@ -40,10 +43,13 @@ internal sealed class Progress(int maxInflightMessages, ulong maxInflightBytes)
     /// <summary>Sending entries is throttled.</summary>
     public bool IsPaused => State == ProgressState.Snapshot || FlowPaused;
 
+    /// <summary>Sending starts again after this entry.</summary>
+    private ulong Held => Math.Max(Match, _received);
+
     public void BecomeProbe()
     {
         // A snapshot that was sent successfully is the best guess of what the follower has.
-        ulong after = State == ProgressState.Snapshot ? Math.Max(Match, PendingSnapshot) : Match;
+        ulong after = State == ProgressState.Snapshot ? Math.Max(Held, PendingSnapshot) : Held;
         ResetState(ProgressState.Probe);
         Next = after + 1;
         _sentCommit = Math.Min(_sentCommit, Next - 1);
@@ -52,7 +58,7 @@ internal sealed class Progress(int maxInflightMessages, ulong maxInflightBytes)
     public void BecomeReplicate()
     {
         ResetState(ProgressState.Replicate);
-        Next = Match + 1;
+        Next = Held + 1;
     }
 
     public void BecomeSnapshot(ulong snapshotIndex)
@@ -97,15 +103,31 @@ internal sealed class Progress(int maxInflightMessages, ulong maxInflightBytes)
         return true;
     }
 
+    /// <summary>The follower holds everything up to <paramref name="index"/>, saved or not. That opens the window and ends a probe.</summary>
+    /// <returns>False if nothing has changed.</returns>
+    public bool TryReceive(ulong index)
+    {
+        if (State == ProgressState.Snapshot || (State == ProgressState.Replicate && index <= _received))
+            return false;
+        _received = index;
+        if (State == ProgressState.Probe)
+            BecomeReplicate();
+        Inflights.FreeUpTo(index);
+        Next = Math.Max(Next, index + 1);
+        return true;
+    }
+
     /// <summary>The follower rejected the append after <paramref name="rejected"/>; false if the rejection is stale.</summary>
     /// <param name="matchHint">Where both logs may agree.</param>
     public bool TryDecrease(ulong rejected, ulong matchHint)
     {
+        if (rejected <= _received)
+            _received = 0; // A crash has taken what the follower held in memory.
         if (State == ProgressState.Replicate)
         {
             if (rejected <= Match)
                 return false;
-            Next = Match + 1;
+            Next = Held + 1;
             _sentCommit = Math.Min(_sentCommit, Next - 1);
             return true;
         }
@@ -122,7 +144,7 @@ internal sealed class Progress(int maxInflightMessages, ulong maxInflightBytes)
     public void Restart(ulong match, ulong next)
     {
         ResetState(ProgressState.Probe);
-        (Match, Next, _sentCommit, RecentActive) = (match, next, 0, false);
+        (Match, Next, _sentCommit, _received, RecentActive) = (match, next, 0, 0, false);
     }
 
     /// <summary>For a configuration change that may be given up.</summary>

@@ -40,12 +40,14 @@ internal sealed class EntryAudit : IDeletionListener
     /// <summary>No request of this run has been applied yet, so entries may be those that an earlier run acknowledged.</summary>
     private bool _isReplaying = true;
 
-    public EntryAudit(AuditLog log, BootedMember booted)
+    public EntryAudit(AuditLog log, BootedMember booted, MemberOptions options)
     {
         (_log, _memberId, _recorded) = (log, booted.MemberId, log.StartIndex);
         (booted.Rooms.Mvcc.Deletions, booted.Rooms.V2.Deletions) = (this, this);
         _subject.Begin(log.MaxSubjectBytes);
-        _beforeCrash = log.FollowsCrash ? OwnChanges.Find(_memberId, booted.Start.Index, EntriesAfter(_recorded, booted.Storage)) : null;
+        ulong unknownAfter = OwnChanges.FindUnknown(options, booted.Storage.InitialState().HardState);
+        if (log.FollowsCrash)
+            _beforeCrash = OwnChanges.Find(_memberId, booted.Start.Index, EntriesAfter(_recorded, booted.Storage), unknownAfter);
         // Of entries before the log nothing is known. A repair has skipped a part of the log that it found.
         OwnChanges? repaired = booted.BeforeRepair;
         ulong unknown = Math.Max(repaired?.StartIndex ?? booted.Start.Index, _recorded) - _recorded;
@@ -73,7 +75,7 @@ internal sealed class EntryAudit : IDeletionListener
         {
             var audit = AuditLog.Open(parts.Files, options.Audit, member, options.Executor, parts.Clock, parts.Log.For("server/audit"));
             memory.Follow(MemoryUse.Backlog, () => audit.Bytes);
-            applyLoop.Audit = new EntryAudit(audit, booted);
+            applyLoop.Audit = new EntryAudit(audit, booted, options);
             // A start counts the entries between the last checkpoint and the snapshot as lost.
             parts.Snapshots.Captured += audit.RequestCheckpoint;
             parts.Snapshots.DelayWhile(_ => audit.OwesCheckpoint);
@@ -96,7 +98,8 @@ internal sealed class EntryAudit : IDeletionListener
     }
 
     /// <summary>Entries that a snapshot has replaced were never applied here, so none was acknowledged, unless before a crash.</summary>
-    public void StateReplaced(ulong index) => Skip(index, GapCause.Snapshot, _beforeCrash?.CountBetween(_recorded, index) ?? 0);
+    public void StateReplaced(ulong index) =>
+        Skip(index, GapCause.Snapshot, _isReplaying ? _beforeCrash?.CountBetween(_recorded, index) ?? 0 : 0);
 
     /// <param name="waiting">The request of this run that gets the result; it has not been resumed yet.</param>
     /// <param name="inDatabase">It is replayed, and a v3 request has no result then.</param>

@@ -6,15 +6,20 @@ using Etcd.Store.Apply;
 
 namespace Etcd.Server.Auditing;
 
-/// <summary>The changes in a member's raft log that it proposed itself. It applies only entries that are on its own disk, so it cannot have
-/// acknowledged any others. That bounds the lines that a crash has lost when these entries are not replayed.</summary>
+/// <summary>The changes in a member's raft log that it proposed itself. That bounds the lines that a crash has lost when entries
+/// are not replayed.</summary>
 /// <param name="StartIndex">The log begins after this entry.</param>
-internal sealed record OwnChanges(ulong StartIndex, IReadOnlyList<ulong> Indexes)
+/// <param name="UnknownAfter">The member may have acknowledged any entry after this one, because it did not wait for its disk.</param>
+internal sealed record OwnChanges(ulong StartIndex, IReadOnlyList<ulong> Indexes, ulong UnknownAfter)
 {
-    public static OwnChanges Find(ulong memberId, ulong startIndex, IEnumerable<Entry> entries) =>
-        new(startIndex, [.. entries.Where(entry => IsChangeOf(memberId, entry)).Select(static entry => entry.Index)]);
+    public static OwnChanges Find(ulong memberId, ulong startIndex, IEnumerable<Entry> entries, ulong unknownAfter) => new(
+        startIndex, [.. entries.Where(entry => IsChangeOf(memberId, entry)).Select(static entry => entry.Index)], unknownAfter);
 
-    public long CountBetween(ulong after, ulong last) => Indexes.Count(index => index > after && index <= last);
+    /// <summary>Finds <see cref="UnknownAfter"/>. Entries after the commit index count too, because a leader may have replaced them.</summary>
+    public static ulong FindUnknown(MemberOptions options, HardState saved) => options.ServesAheadOfDisk ? saved.Commit : ulong.MaxValue;
+
+    public long CountBetween(ulong after, ulong last) => Indexes.Count(index => index > after && index <= Math.Min(last, UnknownAfter))
+        + (long)(last - Math.Min(last, Math.Max(after, UnknownAfter)));
 
     private static bool IsChangeOf(ulong memberId, Entry entry)
     {

@@ -22,6 +22,7 @@ internal static class RaftSetup
             ElectionTick = options.ElectionTicks,
             HeartbeatTick = 1,
             AsyncStorageWrites = true,
+            AppliesUnsavedEntries = options.ServesAheadOfDisk,
             MaxSizePerMsg = MessageBytes,
             MaxInflightMsgs = 512,
             MaxInflightBytes = Math.Max(MessageBytes, (ulong)limits.InflightBytes),

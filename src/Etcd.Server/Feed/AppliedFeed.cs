@@ -5,7 +5,7 @@ using Etcd.Server.Applying;
 
 namespace Etcd.Server.Feed;
 
-/// <summary>The entries that this member has applied, in order, for whoever subscribes (docs/adr/0041-applied-feed-and-leader-jobs.md).
+/// <summary>The entries that this member has applied and saved, in order, for whoever subscribes (docs/adr/0041-applied-feed-and-leader-jobs.md).
 /// Thread-safe.</summary>
 /// <remarks>The feed has no queue: a subscription is a position in raft's log in memory, which keeps unread entries within a bound in
 /// bytes. The apply loop does not know of it, so no subscriber can slow it.</remarks>
@@ -39,10 +39,11 @@ public sealed class AppliedFeed
     }
 
     /// <summary>Responds to the reads that wait. Member loop.</summary>
-    internal void Serve(MemoryStorage storage)
+    /// <param name="savedIndex">Later entries may be applied, but the storage does not have them yet.</param>
+    internal void Serve(MemoryStorage storage, ulong savedIndex)
     {
         foreach (FeedSubscription subscription in _subscriptions)
-            subscription.Serve(storage, _applied.Index);
+            subscription.Serve(storage, Math.Min(_applied.Index, savedIndex));
     }
 
     /// <summary>Fails all reads, also later ones.</summary>

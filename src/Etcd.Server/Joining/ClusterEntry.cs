@@ -20,7 +20,7 @@ internal sealed class ClusterEntry(
 {
     private readonly ulong _committedAtStart = booted.Storage.InitialState().HardState.Commit;
 
-    // Only entries on this member's disk are applied, so nothing after this one was ever shown. The saved commit index may lag behind what was.
+    // The saved commit index may lag behind what the member has shown.
     private readonly ulong _lastAtStart = booted.Storage.LastIndex;
 
     private volatile bool _isReady;

@@ -4,10 +4,16 @@ using Etcd.Server.Peers;
 
 namespace Etcd.Server.Loop;
 
-/// <summary>Bytes of entries that raft has taken and the state machine has not applied yet. Member loop.</summary>
+/// <summary>Bytes of entries that raft has taken, until they are both applied and saved. Member loop.</summary>
 /// <remarks>A follower acknowledges what is on its disk, so nothing else holds a leader back from one that applies slowly.</remarks>
 internal sealed class LogBacklog(Func<long> maxBytes)
 {
+    /// <summary>Memory of an append that waits for the disk, with its responses and without its entries.</summary>
+    private const int BytesPerMessage = 512;
+
+    /// <summary>A working disk leaves fewer appends waiting, so these are not counted.</summary>
+    private const int FreeMessages = 64;
+
     private readonly Queue<(ulong LastIndex, long Bytes)> _appends = new();
     private int _openAppends, _openBatches;
     private (ulong Term, ulong Vote) _promise;
@@ -18,11 +24,14 @@ internal sealed class LogBacklog(Func<long> maxBytes)
     /// <summary>Of the entries that the log writer has; raft's storage does not count them yet.</summary>
     public long UnsavedBytes { get; private set; }
 
+    /// <summary>Of the messages that pile up while the disk hangs.</summary>
+    public long MessageBytes => (long)Math.Max(_openAppends - FreeMessages, 0) * BytesPerMessage;
+
     /// <summary>The last index that was handed to the log writer; 0 before the first.</summary>
     public ulong LastIndex { get; private set; }
 
     /// <summary>More entries must wait. Never while log and state machine are idle: only the next append can commit what is there.</summary>
-    public bool IsFull => _openAppends + _openBatches > 0 && Bytes > maxBytes();
+    public bool IsFull => _openAppends + _openBatches > 0 && Bytes + MessageBytes > maxBytes();
 
     /// <summary>Whether all that the append promises is on disk already: it has at most a new commit index, and acknowledgements.</summary>
     public bool IsDurable(Message append) =>
@@ -56,14 +65,14 @@ internal sealed class LogBacklog(Func<long> maxBytes)
 
     public void Applying() => _openBatches++;
 
-    public void Applied(Message batch)
+    public void Applied()
     {
         _openBatches--;
         Invariant.Holds(_openBatches >= 0, "the apply loop applied more than it was given");
-        Release(batch.Entries[^1].Index);
     }
 
-    private void Release(ulong index)
+    /// <summary>The entries up to that index are applied and saved, or a snapshot has replaced them.</summary>
+    public void Release(ulong index)
     {
         while (_appends.TryPeek(out (ulong LastIndex, long Bytes) oldest) && index >= Math.Min(oldest.LastIndex, LastIndex))
             Bytes -= _appends.Dequeue().Bytes;

@@ -18,6 +18,7 @@ internal sealed class LogRetention(MemoryStorage storage, AppliedFeed feed, LogL
 
     /// <summary>Lets entries go without waiting for the disk, if a snapshot takes long or the budget has shrunk.</summary>
     /// <remarks>Raft needs only the index of its snapshot: what a peer is sent is taken when it is sent.</remarks>
+    /// <param name="appliedIndex">The last entry that is applied and saved.</param>
     /// <param name="unappliedBytes">Of the entries in the storage.</param>
     public void Enforce(ulong appliedIndex, long unappliedBytes)
     {

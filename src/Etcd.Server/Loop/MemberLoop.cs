@@ -142,6 +142,7 @@ internal sealed class MemberLoop
     {
         foreach (LoopEvent occurred in _inbox.Events.TakeAll())
             Handle(occurred);
+        NoteSaved();
         _appends.Release();
         CampaignIfWanted();
         _received.Propose();
@@ -160,10 +161,19 @@ internal sealed class MemberLoop
         while (_barrier.HasQuestion); // An answer made room for the next question.
         _peers.Flush();
         _window.StepEnded();
-        _retention.Enforce(_raft.BasicStatus().AppliedIndex, _backlog.Bytes - _backlog.UnsavedBytes);
-        Volatile.Write(ref _entryBytes, _storage.PayloadBytes + _backlog.UnsavedBytes);
-        _feed.Serve(_storage);
+        _retention.Enforce(NoteSaved(), _backlog.Bytes - _backlog.UnsavedBytes);
+        Volatile.Write(ref _entryBytes, _storage.PayloadBytes + _backlog.UnsavedBytes + _backlog.MessageBytes);
+        _feed.Serve(_storage, _logInbox.SavedCommitIndex);
         _answers.ResumeAll();
+    }
+
+    /// <returns>The last index that is both applied and saved. The log in memory is valid up to there.</returns>
+    private ulong NoteSaved()
+    {
+        ulong saved = Math.Max(_logInbox.SavedCommitIndex, _raft.SavedCommitIndex), done = Math.Min(saved, _raft.BasicStatus().AppliedIndex);
+        _logInbox.SavedCommitIndex = saved;
+        _backlog.Release(done);
+        return done;
     }
 
     /// <summary>A new member has to apply its first configuration before it may campaign. Then raft is asked for one election at a time, until
@@ -239,7 +249,7 @@ internal sealed class MemberLoop
                 Deliver(appended.Message.Responses);
                 break;
             case LoopEvent.Applied applied:
-                _backlog.Applied(applied.Message);
+                _backlog.Applied();
                 _view.NotePublished(applied.Message.Entries[^1].Term);
                 Deliver(applied.Message.Responses);
                 break;
@@ -412,7 +422,7 @@ internal sealed class MemberLoop
         {
             ulong last = message.Entries[^1].Index;
             Invariant.Holds(last <= _raft.BasicStatus().HardState.Commit, $"entry {last} is to be applied before it is committed");
-            Invariant.Holds(last <= _storage.LastIndex, $"entry {last} is to be applied before it is on this member's disk");
+            Invariant.Holds(last <= Math.Max(_storage.LastIndex, _backlog.LastIndex), $"entry {last} is to be applied before it goes to the log");
             _backlog.Applying();
             _applyInbox.Committed.Add(message);
         }

@@ -17,7 +17,7 @@ internal sealed class ProposalWindow(RaftNode raft, LogBacklog backlog, Proposal
     /// <summary>Whether this leader has room for what another member forwards.</summary>
     public bool TakesForwarded => UnappliedBytes <= limits.UnappliedBytes;
 
-    private long UnappliedBytes => backlog.Bytes + _enteringBytes;
+    private long UnappliedBytes => backlog.Bytes + backlog.MessageBytes + _enteringBytes;
 
     /// <summary>The largest batch that may go now; less than <paramref name="firstBytes"/> if none may.</summary>
     /// <param name="firstBytes">Of the proposal whose turn it is.</param>

@@ -183,7 +183,8 @@ internal sealed class DatabaseRepair(
         }
         _wasMissing = !files.FileExists(options.DatabasePath);
         Install(own, snapshot);
-        _beforeRepair = OwnChanges.Find(own.MemberId, own.Start.Index, own.Contents.Entries);
+        _beforeRepair = OwnChanges.Find(
+            own.MemberId, own.Start.Index, own.Contents.Entries, OwnChanges.FindUnknown(options, own.Contents.HardState));
         const string Check = "check this machine's disk and memory";
         LogField[] advice = _wasMissing
             ? [("fix", $"{Check}, and find out what has deleted the database")]

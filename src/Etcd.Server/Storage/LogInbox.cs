@@ -22,6 +22,9 @@ internal sealed class LogInbox(IOwnerLoop loop)
     /// <summary>Snapshots whose files are durable and now need their record.</summary>
     public BatchQueue<SnapshotRecord> Snapshots { get; } = new(loop.Wake);
 
+    /// <summary>The committed entries up to this index are on disk. Raft's loop sets it, so it may lag.</summary>
+    public ulong SavedCommitIndex { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
     /// <summary>Notes that raft has sent a StorageAppend message. Raft's loop only.</summary>
     public void NoteMessage() => _ticksSinceMessage = 0;
 

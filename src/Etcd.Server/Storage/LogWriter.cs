@@ -12,30 +12,38 @@ namespace Etcd.Server.Storage;
 
 /// <summary>The one owner of the write-ahead log: whatever gathered while the last sync ran goes out in one write and one
 /// fdatasync; then raft is told about each part.</summary>
+/// <remarks>A commit of the database may do that work in its place, under the same lock: see <see cref="SaveUpTo"/>.</remarks>
 /// <param name="log">The log on disk.</param>
 /// <param name="directory">Where received snapshots are kept.</param>
 /// <param name="inbox">What is to be written.</param>
 /// <param name="raft">Told about everything that is durable.</param>
 /// <param name="stalls">Watches how long a step takes.</param>
+/// <param name="failed">Stops the member if the log fails on another thread than its own.</param>
 /// <param name="lines">For debug lines.</param>
-internal sealed class LogWriter(WriteAheadLog log, SnapshotDirectory directory, LogInbox inbox, LoopInbox raft, StallWatch stalls, Logger lines)
+internal sealed class LogWriter(
+    WriteAheadLog log, SnapshotDirectory directory, LogInbox inbox, LoopInbox raft, StallWatch stalls, Action<Exception> failed,
+    Logger lines)
 {
     /// <summary>Payload that is written at once: more would only need more memory.</summary>
     private const long MaxBatchBytes = 4 << 20;
 
+    private readonly Lock _writing = new();
     private readonly List<Entry> _entries = [];
     private long _entryBytes;
     private ulong _snapshotIndex;
     private HardState _promised;
 
+    // Appends were taken from the inbox and not saved. It stays set after a failure.
+    private bool _hasUnsaved;
+
     /// <summary>Makes everything that waits durable.</summary>
     public void Step()
     {
         using ThreadRules.Scope role = ThreadRules.Enter(ThreadRole.Log);
+        using Lock.Scope writing = _writing.EnterScope();
         stalls.LogBegins();
         bool isSyncWanted = inbox.TakeSyncRequest();
-        List<Message> appends = inbox.Appends.TakeAll(); // First: no commit is added while an append is under way.
-        SaveAppends(inbox.Commits.TakeAll(), appends);
+        SaveWaiting();
         if (isSyncWanted && log.HasPendingRecords)
         {
             using (Carrier.Suspend())
@@ -53,6 +61,42 @@ internal sealed class LogWriter(WriteAheadLog log, SnapshotDirectory directory, 
             record.Saved();
         }
         stalls.LogEnds();
+    }
+
+    /// <summary>Returns when an applied entry is on disk, so that the database is never ahead of the log. Any thread that may block.</summary>
+    /// <remarks>Raft hands an entry to this writer before it hands it to the state machine, so it is enough to save what waits.</remarks>
+    /// <exception cref="IOException">The log has failed, and the member stops.</exception>
+    public void SaveUpTo(ulong appliedIndex)
+    {
+        bool isSaved = appliedIndex <= inbox.SavedCommitIndex;
+        Planted.Bug("DatabaseAheadOfLog", ref isSaved, wrong: true);
+        Planted.Bug("DatabaseTrustsIndexOfLog", ref isSaved, appliedIndex <= log.LastIndex);
+        if (isSaved)
+            return;
+        try
+        {
+            using ThreadRules.Scope role = ThreadRules.Enter(ThreadRole.Log);
+            using Lock.Scope writing = _writing.EnterScope();
+            using Carrier.Suspension suspension = Carrier.Suspend();
+            stalls.LogBegins();
+            SaveWaiting();
+            stalls.LogEnds();
+        }
+        catch (Exception failure)
+        {
+            failed(failure);
+            throw new IOException($"the database cannot commit, because the write-ahead log has failed: {failure.Message}");
+        }
+    }
+
+    private void SaveWaiting()
+    {
+        if (_hasUnsaved)
+            throw new IOException("an earlier write to the write-ahead log has failed");
+        _hasUnsaved = true;
+        List<Message> appends = inbox.Appends.TakeAll(); // First: no commit is added while an append is under way.
+        SaveAppends(inbox.Commits.TakeAll(), appends);
+        _hasUnsaved = false;
     }
 
     private void SaveAppends(List<Message> commits, List<Message> appends)

@@ -4,7 +4,7 @@ using Etcd.Protocol.Errors;
 namespace Etcd.Server.Workers;
 
 /// <summary>Notices when the log's disk or the state machine is stuck, for the log and for health checks. Thread-safe.</summary>
-/// <remarks>Raft's loop never waits for either, so heartbeats and reads go on while no write can succeed.</remarks>
+/// <remarks>Raft's loop never waits for either, so heartbeats and requests may go on meanwhile.</remarks>
 internal sealed class StallWatch(MemberOptions options, TimeProvider clock, Logger log)
 {
     private readonly Activity _logging = new("the disk of the write-ahead log", options.LogDirectory);
@@ -59,7 +59,7 @@ internal sealed class StallWatch(MemberOptions options, TimeProvider clock, Logg
         if (work.ReportedSince != 0 || since == 0 || clock.GetElapsedTime(since) <= 2 * options.ElectionTimeout)
             return;
         work.ReportedSince = since;
-        log.Warn($"{work.Name} does not respond; writes through this member wait", ("path", work.Path), ("stalled-for", clock.GetElapsedTime(since)));
+        log.Warn($"{work.Name} does not respond", ("path", work.Path), ("stalled-for", clock.GetElapsedTime(since)));
     }
 
     private TimeSpan Age(Activity work) => work.Since is var began and not 0 ? clock.GetElapsedTime(began) : TimeSpan.Zero;

@@ -68,6 +68,9 @@ public sealed class BatchingBackend : IBackend, IDisposable
     /// <summary>Closes a database file that was deleted or replaced, perhaps while commits wait.</summary>
     public Action<IFile> Discard { get; set; } = static replaced => replaced.Dispose();
 
+    /// <summary>Called before each commit, with the index of its last entry. It returns when raft's log has that entry on disk.</summary>
+    public Action<ulong> SaveLogUpTo { get; set; } = static _ => { };
+
     /// <summary>Size of the database as etcd reports it: allocated pages × page size.</summary>
     public long SizeBytes => File.Database.SizeBytes;
 
@@ -396,6 +399,7 @@ public sealed class BatchingBackend : IBackend, IDisposable
         SealedWrites writes = _pending.Seal();
         if (writes is { Batches: [], ConfState: null } && !force)
             return true;
+        SaveLogUpTo(writes.Position.Index);
         bool isWritten = false;
         try
         {

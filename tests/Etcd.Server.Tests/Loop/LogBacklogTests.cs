@@ -19,7 +19,8 @@ public sealed class LogBacklogTests
         _backlog.Applying();
         _backlog.Applying();
         Assert.True(_backlog.IsFull);
-        _backlog.Applied(Batch(1, bytes: 60));
+        _backlog.Applied();
+        _backlog.Release(1);
         Assert.False(_backlog.IsFull);
     }
 
@@ -39,8 +40,17 @@ public sealed class LogBacklogTests
         _backlog.Saving(Batch(1, bytes: 10));
         _backlog.Saving(Batch(2, bytes: 20));
         _backlog.Applying();
-        _backlog.Applied(Batch(1, bytes: 10));
+        _backlog.Applied();
+        _backlog.Release(1);
         Assert.Equal(20, _backlog.Bytes);
+    }
+
+    [Fact]
+    public void IsFull_WithManyEmptyAppendsOnAHungDisk_IsTrue()
+    {
+        for (int i = 0; i < 100; i++)
+            _backlog.Saving(new Message { Type = MessageType.StorageAppend });
+        Assert.True(_backlog.IsFull);
     }
 
     private static Message Batch(ulong index, int bytes) =>

@@ -9,6 +9,7 @@ using Etcd.Protocol.Errors;
 using Etcd.Protocol.Joining;
 using Etcd.Protocol.Leases;
 using Etcd.Protocol.Rpc;
+using Etcd.Server.Choosing;
 using Etcd.Server.Peers;
 using Google.Protobuf;
 using LeaseStatus = Etcd.Store.Lease.LeaseStatus;
@@ -142,6 +143,12 @@ public sealed class PeerCalls : IPeerCalls, IDisposable
     {
         PeerAnswer answer = await AskAsync(HttpMethod.Get, peerUrl, QuestionEndpoints.ArchivePath, content: null, cancellationToken);
         return answer.Status != HttpStatusCode.NotFound && answer.RequireOk().ClusterId == clusterId ? answer.Body : [];
+    }
+
+    public async Task<Fitness?> FitnessAsync(string peerUrl, CancellationToken cancellationToken)
+    {
+        PeerAnswer answer = await AskAsync(HttpMethod.Get, peerUrl, QuestionEndpoints.FitnessPath, content: null, cancellationToken);
+        return answer.Status == HttpStatusCode.NotFound ? null : answer.RequireOk().Json(static (json, _) => FitnessJson.Decode(json));
     }
 
     public Task<Stream> OpenDatabaseAsync(string peerUrl, ulong clusterId, ulong memberId, CancellationToken cancellationToken) =>

@@ -18,6 +18,7 @@ using Etcd.Server.Autopilot;
 using Etcd.Server.Boot;
 using Etcd.Server.Capabilities;
 using Etcd.Server.CatchingUp;
+using Etcd.Server.Choosing;
 using Etcd.Server.Corruption;
 using Etcd.Server.Encrypting;
 using Etcd.Server.Feed;
@@ -108,6 +109,7 @@ public sealed class Member : IMember, IAsyncDisposable
     private readonly DamageWatch _damage;
     private readonly MemberParts _parts;
     private readonly Lifetime _lifetime;
+    private volatile bool _hasResigned;
 
     private Member(BootedMember booted, IFileSystem files, DiskReserve reserve, MemberOptions options, PeerLinks peers, TokenProvider tokens, MemoryAccountant memory, IMemberObserver observer, TimeProvider clock, Logger log)
     {
@@ -178,10 +180,19 @@ public sealed class Member : IMember, IAsyncDisposable
             clock, log.For("server/corruption"));
         _entry = new ClusterEntry(booted, _applied, guard, publisher, _startCheck, options, _fence, clock, log.For("server/membership"));
 
-        // The way of a write: raft, log, state machine.
-        _leadership = new LeadershipCalls(
-            MemberId, cluster, _view, _inbox, connections, RaftStatusAsync, options, clock, log.For("server/leadership"));
+        // Who leads.
         _stalls = new StallWatch(options, clock, log.For("server/stalls"));
+        var vitals = new Vitals(options, _stalls, clock);
+        var fitness = new OwnFitness(MemberId, cluster, vitals, () => MayLead, questions, options, clock, stopping);
+        var survey = new FitnessSurvey(MemberId, cluster, _view, fitness, questions, options, clock);
+        var slowParts = new FitnessHealth(cluster, _view, vitals, options, clock);
+        var choice = new LeaderChoice(
+            MemberId, _view, _inbox, vitals, survey, slowParts, connections, RaftStatusAsync, options, clock, log.For("server/leadership"));
+        _leadership = new LeadershipCalls(
+            MemberId, cluster, _view, _inbox, connections, survey.RankVotersAsync, RaftStatusAsync, options, clock,
+            log.For("server/leadership"));
+
+        // The way of a write: raft, log, state machine.
         var raftLog = new RaftLogger(MemberId, log.For("raft"));
         var costs = new CatchUpCosts(() => _rooms.Backend.SizeInUseBytes, options);
         var hold = new SegmentHold(booted.Log.Index, costs, options.CatchesUpFromDisk);
@@ -194,7 +205,7 @@ public sealed class Member : IMember, IAsyncDisposable
             _view.LeaderReplaced += () => _barrier.FailUnanswered(EtcdError.LeaderChanged);
         var termCheck = new UrgentCapability(Feature.ProposalTerm, capabilities, options.Executor, _jobs, _raftThread.Wake, stopping);
         _memberLoop = new MemberLoop(raft, booted.Storage, _inbox, logInbox, applyInbox, peerSender, _view, _barrier, _clients,
-            termCheck.IsSupportedBy, Feed, catchUp, hold, limits, options, observer, log.For("server/raft"));
+            termCheck.IsSupportedBy, Feed, catchUp, hold, limits, vitals, options, observer, log.For("server/raft"));
         _logWriter = new LogWriter(booted.Log, booted.Snapshots, logInbox, _inbox, _stalls, _end.Fail, log.For("wal"));
         _snapshots = new SnapshotKeeper(_rooms, booted.Storage, booted.Snapshots, logInbox, _inbox, limits, options, _end, log.For("server/snapshots"));
         var quota = new Quota(_rooms.Backend);
@@ -240,6 +251,8 @@ public sealed class Member : IMember, IAsyncDisposable
         Health.Add("disk-room", HealthRisk.Service, reserve.FindProblems);
         Health.Add("snapshot-room", HealthRisk.Service, receiver.FindProblems);
         Health.Add("snapshot-transfer", HealthRisk.Service, snapshotSender.FindProblems);
+        slowParts.Declare(Health);
+        _upkeep.Timers.Every(LeaderChoice.Interval, "choice of leader", () => choice.StepAsync(stopping));
         var quorum = new QuorumWatch(MemberId, cluster, _view, connections, options, clock, log.For("server/quorum"));
         _upkeep.ScheduleCluster(_stalls, quorum, capabilities);
         _upkeep.ScheduleMemory(memory);
@@ -274,7 +287,7 @@ public sealed class Member : IMember, IAsyncDisposable
         _rotation = EncryptionFeature.Attach(_parts, () => Encryption!);
         (_damage, RepairSource repairs) = RepairFeature.Attach(_parts, _rotation is null ? null : _rotation.CouldStartAsync);
         PeerAnswers = new PeerAnswers(ClusterId, _rooms, _view, _applied, _leaseCalls, _membership, Tokens, repairs, ReadBarrierAsync,
-            options.Keys, () => _archiver?.OwnClaim, clock);
+            options.Keys, () => _archiver?.OwnClaim, fitness, clock);
 
         _end.Failing += RefuseRequests;
         _end.Failing += _rooms.Backend.Abandon;
@@ -429,6 +442,8 @@ public sealed class Member : IMember, IAsyncDisposable
     /// <summary>For tests, which force commits.</summary>
     internal StoreRooms Rooms => _rooms;
 
+    private bool MayLead => IsReady && !_hasResigned && !IsDiskFull && !Damage.IsDamaged;
+
     public ValueTask<ApplyResult> ProposeAsync(
         RequestKind kind, ReadOnlyMemory<byte> request, Identity identity, CancellationToken cancellationToken, IRequestSource? source = null) =>
         _fencedCalls.ProposeAsync(kind, request.Span, identity, source, cancellationToken);
@@ -471,7 +486,11 @@ public sealed class Member : IMember, IAsyncDisposable
     public ValueTask MoveLeaderAsync(ulong target, CancellationToken cancellationToken) => _leadership.MoveAsync(target, cancellationToken);
 
     /// <summary>Before a stop, while clients are still served: gives leadership to another voter, if there is one.</summary>
-    public ValueTask ResignAsync() => _end.Task.IsCompleted ? default : _leadership.ResignAsync(); // One that broke cannot say how far it is.
+    public ValueTask ResignAsync()
+    {
+        _hasResigned = true;
+        return _end.Task.IsCompleted ? default : _leadership.ResignAsync(); // One that broke cannot say how far it is.
+    }
 
     public ValueTask<string> DowngradeAsync(DowngradeRequest.Types.DowngradeAction action, string version, CancellationToken cancellationToken) =>
         _downgrades.RunAsync(action, version, cancellationToken);

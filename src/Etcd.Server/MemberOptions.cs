@@ -126,8 +126,17 @@ public sealed record MemberOptions
     /// <summary>The member applies what a quorum has saved without waiting for its own disk (docs/adr/0075).</summary>
     public bool ServesAheadOfDisk { get; set; } = true;
 
-    /// <summary>A leader whose disk is much slower than those of a quorum of the others transfers leadership.</summary>
+    /// <summary>The leader hands over to a member that reaches more members, is much healthier, or has a higher priority
+    /// (docs/adr/0076).</summary>
+    public bool ChoosesLeader { get; set; } = true;
+
+    /// <summary>Among equally healthy members, the one with the highest number leads.</summary>
+    public int LeaderPriority { get; set; }
+
+    /// <summary>The older switch for <see cref="ChoosesLeader"/>. Both must be on.</summary>
     public bool TransfersLeadershipOnSlowDisk { get; set; } = true;
+
+    internal bool MovesLeaderByRule => ChoosesLeader && TransfersLeadershipOnSlowDisk;
 
     /// <summary>A leader keeps the log's segments for a member that is away, and sends it their entries if that is cheaper than a snapshot.
     /// Otherwise segments serve only to continue after a snapshot.</summary>

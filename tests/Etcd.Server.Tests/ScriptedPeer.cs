@@ -1,4 +1,5 @@
 using Etcd.Protocol.Errors;
+using Etcd.Server.Choosing;
 using Etcd.Server.Peers;
 
 namespace Etcd.Server.Tests;
@@ -45,6 +46,8 @@ internal sealed class ScriptedPeer : IPeerCalls
         throw new NotSupportedException();
 
     public Task<byte[]> WrappedKeyAsync(string peerUrl, CancellationToken cancellationToken) => throw new NotSupportedException();
+
+    public Task<Fitness?> FitnessAsync(string peerUrl, CancellationToken cancellationToken) => Task.FromResult<Fitness?>(null);
 
     public Task<Stream> OpenDatabaseAsync(string peerUrl, ulong clusterId, ulong memberId, CancellationToken cancellationToken) =>
         throw new NotSupportedException();

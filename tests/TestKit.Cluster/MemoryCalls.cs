@@ -1,4 +1,5 @@
 using Etcd.Protocol.Errors;
+using Etcd.Server.Choosing;
 using Etcd.Server.Peers;
 
 namespace Etcd.TestKit.Cluster;
@@ -63,6 +64,9 @@ internal sealed class MemoryCalls(MemoryNetwork network) : IPeerCalls
         IPeerAnswers answers = network.Ask(peerUrl);
         return answers.ClusterId == clusterId ? answers.ArchiveClaim.ToArray() : [];
     }
+
+    public async Task<Fitness?> FitnessAsync(string peerUrl, CancellationToken cancellationToken) =>
+        await network.Ask(peerUrl).MeasureFitnessAsync();
 
     public async Task<Stream> OpenDatabaseAsync(string peerUrl, ulong clusterId, ulong memberId, CancellationToken cancellationToken)
     {

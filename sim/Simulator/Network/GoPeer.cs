@@ -12,7 +12,7 @@ internal sealed class GoPeer(string name, Findings findings)
     private readonly HashSet<string> _readContexts = [];
 
     public static MemberOptions Restrict(MemberOptions options) =>
-        options with { WaitsForNextLeader = false, ElectsWhenLeaderExits = false, ServesAheadOfDisk = false };
+        options with { WaitsForNextLeader = false, ElectsWhenLeaderExits = false, ServesAheadOfDisk = false, ChoosesLeader = false };
 
     public static PeerVersions Restrict(PeerVersions versions) => versions with
     {

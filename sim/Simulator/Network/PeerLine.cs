@@ -1,5 +1,6 @@
 using Etcd.Protocol.Certificates;
 using Etcd.Protocol.Errors;
+using Etcd.Server.Choosing;
 using Etcd.Server.Peers;
 using Etcd.Simulation.Cluster;
 using Etcd.Simulation.Managed;
@@ -42,6 +43,9 @@ internal sealed class PeerLine(VirtualNetwork network, SimMember self, SimProces
 
     public Task<byte[]> ArchiveClaimAsync(string peerUrl, ulong clusterId, CancellationToken cancellationToken) =>
         AskAsync(peerUrl, each => Task.FromResult(each.ClusterId == clusterId ? each.ArchiveClaim.ToArray() : []), cancellationToken);
+
+    public Task<Fitness?> FitnessAsync(string peerUrl, CancellationToken cancellationToken) => AskAsync(
+        peerUrl, async answers => network.At(peerUrl)!.AsGo is null ? await answers.MeasureFitnessAsync() : null, cancellationToken);
 
     public Task<Stream> OpenDatabaseAsync(string peerUrl, ulong clusterId, ulong memberId, CancellationToken cancellationToken) =>
         AskAsync<Stream>(peerUrl, async answers =>

@@ -50,7 +50,10 @@ public sealed record StopVerdict(bool IsOk, string Reason)
         if (left.Length < needed)
             return new(false, $"{left.Length} of {voters.Length} voters would be left, and a quorum is {needed}");
 
-        (MemberFacts Voter, string? Problem)[] judged = [.. left.Select(voter => (voter, ProblemOf(voter, facts, index)))];
+        // A slow voter is no spare for a quick one. If those that stop are slow too, or down, the cluster loses no speed.
+        bool losesQuickVoter = voters.Except(left).Any(static voter => voter.Answers && SlownessOf(voter) is null);
+        (MemberFacts Voter, string? Problem)[] judged =
+            [.. left.Select(voter => (voter, ProblemOf(voter, facts, index) ?? (losesQuickVoter ? SlownessOf(voter) : null)))];
         MemberFacts[] healthy = [.. judged.Where(static each => each.Problem is null).Select(static each => each.Voter)];
         string count = $"{healthy.Length} of {voters.Length} voters would be left healthy, and a quorum is {needed}";
         if (healthy.Length < needed)
@@ -84,6 +87,9 @@ public sealed record StopVerdict(bool IsOk, string Reason)
         _ => voter.Problems.FirstOrDefault(static reported =>
             reported is { Risk: HealthRisk.Service, Problem.Level: HealthLevel.Error, Check: not "alarms" })?.Problem.Summary,
     };
+
+    private static string? SlownessOf(MemberFacts voter) =>
+        voter.Problems.FirstOrDefault(static reported => reported.Check is "disk-delay" or "cpu-delay")?.Problem.Summary;
 
     /// <summary>A member that does not serve its metrics at its client URL gets the benefit of the doubt.</summary>
     private static bool Reaches(MemberFacts from, MemberFacts to) =>

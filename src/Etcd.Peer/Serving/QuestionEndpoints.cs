@@ -16,7 +16,7 @@ namespace Etcd.Peer.Serving;
 /// <summary>What other members ask about the cluster, the versions and the data (docs/formats/peer.md#questions).</summary>
 internal sealed class QuestionEndpoints(IPeerAnswers answers, TimeProvider clock) : IDisposable
 {
-    public const string KeyPath = "/members/key", ArchivePath = "/members/archive";
+    public const string KeyPath = "/members/key", ArchivePath = "/members/archive", FitnessPath = "/members/fitness";
 
     private const int MaxQuestionBytes = 4096;
 
@@ -66,6 +66,10 @@ internal sealed class QuestionEndpoints(IPeerAnswers answers, TimeProvider clock
         SetClusterId(http);
         return PlainReply.BodyAsync(http, "application/json", answers.ArchiveClaim);
     }
+
+    public async Task FitnessAsync(HttpContext http) => await (HttpMethods.IsGet(http.Request.Method)
+        ? PlainReply.BodyAsync(http, "application/json", FitnessJson.Encode(await answers.MeasureFitnessAsync()))
+        : PlainReply.MethodNotAllowedAsync(http, HttpMethods.Get));
 
     /// <param name="idText">The rest of the path.</param>
     public async Task PromoteAsync(HttpContext http, string idText)

@@ -50,7 +50,7 @@ internal abstract record LoopEvent
     public sealed record SnapshotSaved(SnapshotMetadata Position) : LoopEvent;
 
     /// <summary>Hand leadership to another member.</summary>
-    public sealed record TransferLeader(ulong Target) : LoopEvent;
+    public sealed record TransferLeader(ulong Target, bool IsByOperator = false) : LoopEvent;
 
     /// <summary>A request that only makes sense while this member leads in that term; rejected otherwise. Its id is 0 if nobody
     /// waits for it.</summary>

@@ -8,6 +8,7 @@ using Etcd.Protocol.Raft;
 using Etcd.Raft;
 using Etcd.Server.Applying;
 using Etcd.Server.CatchingUp;
+using Etcd.Server.Choosing;
 using Etcd.Server.Feed;
 using Etcd.Server.Leading;
 using Etcd.Server.Peers;
@@ -57,7 +58,8 @@ internal sealed class MemberLoop
     private readonly Answers _answers;
     private readonly TermFence _fence;
     private readonly LeaderEnd _leaderEnd;
-    private readonly SlowDiskTransfer _slowDisk;
+    private readonly OrderedTransfers _transfers;
+    private readonly Vitals _vitals;
     private readonly LogBacklog _backlog;
     private readonly ProposalWindow _window;
     private readonly LogRetention _retention;
@@ -86,13 +88,14 @@ internal sealed class MemberLoop
     /// <param name="catchUp">Raft's source of entries that have left memory.</param>
     /// <param name="hold">Told how far the other members are.</param>
     /// <param name="limits">Of the memory that entries take.</param>
+    /// <param name="vitals">Told how long the disk, the ticks and the commits take.</param>
     /// <param name="options">Times and the executor.</param>
     /// <param name="observer">Told what should not happen often.</param>
     /// <param name="log">Gets everything as debug lines.</param>
     public MemberLoop(
         RaftNode raft, MemoryStorage storage, LoopInbox inbox, LogInbox logWriter, ApplyInbox applyLoop, PeerSender peers, RaftView view,
         ReadBarrier barrier, ProposalTable clients, Func<ulong, bool?> checksTerm, AppliedFeed feed, CatchUp catchUp, SegmentHold hold,
-        LogLimits limits, MemberOptions options, IMemberObserver observer, Logger log)
+        LogLimits limits, Vitals vitals, MemberOptions options, IMemberObserver observer, Logger log)
     {
         (_raft, _storage, _memberId) = (raft, storage, raft.BasicStatus().Id);
         (_inbox, _logInbox, _applyInbox) = (inbox, logWriter, applyLoop);
@@ -105,7 +108,7 @@ internal sealed class MemberLoop
         _fence = new TermFence(raft, clients, _answers);
         _confChanges = new WaitingConfChanges(raft, clients, _fence);
         _leaderEnd = new LeaderEnd(raft, _memberId);
-        _slowDisk = new SlowDiskTransfer(raft, options, log);
+        (_transfers, _vitals) = (new OrderedTransfers(view), vitals);
         _backlog = new LogBacklog(() => limits.UnappliedBytes);
         _appends = new ReceivedAppends(raft, inbox, _backlog);
         _window = new ProposalWindow(raft, _backlog, clients, limits, options.ElectionTicks);
@@ -161,6 +164,8 @@ internal sealed class MemberLoop
         while (_barrier.HasQuestion); // An answer made room for the next question.
         _peers.Flush();
         _window.StepEnded();
+        if (_view.IsLeader)
+            _vitals.FollowCommits(_backlog.LastIndex, _view.CommittedIndex);
         _retention.Enforce(NoteSaved(), _backlog.Bytes - _backlog.UnsavedBytes);
         Volatile.Write(ref _entryBytes, _storage.PayloadBytes + _backlog.UnsavedBytes + _backlog.MessageBytes);
         _feed.Serve(_storage, _logInbox.SavedCommitIndex);
@@ -202,7 +207,7 @@ internal sealed class MemberLoop
                 _lost.Tick();
                 _received.Tick();
                 _leaderEnd.Tick();
-                _slowDisk.Tick(_backlog.LastIndex);
+                _vitals.Tick();
                 _catchUp.Tick(_raft);
                 if (++_ticks % ReadIndexRetryTicks == 0)
                 {
@@ -239,6 +244,7 @@ internal sealed class MemberLoop
                 break;
             case LoopEvent.Appended appended:
                 _backlog.Saved(appended.Message);
+                _vitals.Saved(wasSynced: appended.Message.Entries.Count > 0);
                 Remember(appended.Message);
                 if (appended.Message.Snapshot is { IsEmpty: false } snapshot)
                 {
@@ -276,6 +282,7 @@ internal sealed class MemberLoop
                 _retention.SnapshotSaved(saved.Position);
                 break;
             case LoopEvent.TransferLeader transfer:
+                _transfers.Began(transfer);
                 _raft.TransferLeader(transfer.Target);
                 break;
             case LoopEvent.SkipTicks skip:
@@ -312,7 +319,7 @@ internal sealed class MemberLoop
             _lost.HeartbeatArrived();
         }
         if (message.Type == MessageType.TimeoutNow)
-            _slowDisk.Ordered(message);
+            _transfers.Received(message);
         if (message.Type == MessageType.HeartbeatResp)
             _view.NoteHeartbeatResponse(message);
         _raft.Step(message);
@@ -416,6 +423,7 @@ internal sealed class MemberLoop
         else if (message.To == RaftIds.AppendThread)
         {
             _backlog.Saving(message);
+            _vitals.Saving();
             _logInbox.Appends.Add(message);
         }
         else if (message.To == RaftIds.ApplyThread)
@@ -432,7 +440,7 @@ internal sealed class MemberLoop
             {
                 { Type: MessageType.Prop } when message.ForwardingTerm() is null =>
                     message.WithForwardingTerm(_raft.BasicStatus().HardState.Term),
-                { Type: MessageType.TimeoutNow } => _slowDisk.Explain(message),
+                { Type: MessageType.TimeoutNow } => _transfers.Mark(message),
                 _ => message,
             });
         }

@@ -13,6 +13,7 @@ internal sealed class RaftView(TimeProvider clock)
     private ulong _committedIndex;
     private ulong _lastLeaderId;
     private ulong _appliedLeaderTerm;
+    private ulong _operatorsTerm;
     private long _leaderElectedAt = long.MinValue;
     private long _leaderLostAt = long.MinValue;
     private volatile bool _isLeader;
@@ -42,6 +43,11 @@ internal sealed class RaftView(TimeProvider clock)
     public ulong CommittedIndex => Volatile.Read(ref _committedIndex);
 
     public bool IsLeader => _isLeader;
+
+    /// <summary>Whether <c>move-leader</c> has made this member the leader of the present term.</summary>
+    public bool IsOperatorsChoice => Volatile.Read(ref _operatorsTerm) == Term;
+
+    public void NoteOperatorsChoice(ulong term) => Volatile.Write(ref _operatorsTerm, term);
 
     /// <summary>Member loop.</summary>
     public void NoteHeartbeatResponse(Message response) => HeartbeatAnswered?.Invoke(response.From, response.Term);

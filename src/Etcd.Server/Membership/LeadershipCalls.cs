@@ -1,6 +1,7 @@
 using Etcd.Foundation.Logging;
 using Etcd.Protocol.Errors;
 using Etcd.Raft;
+using Etcd.Server.Choosing;
 using Etcd.Server.Loop;
 using Etcd.Server.Peers;
 using Etcd.Server.Workers;
@@ -9,8 +10,9 @@ using Etcd.Store.Membership;
 namespace Etcd.Server.Membership;
 
 /// <summary>Hands leadership over: when a client asks for it, and before the leader stops or is removed.</summary>
+/// <param name="rankVoters">Gives those that would lead well, the best first.</param>
 internal sealed class LeadershipCalls(
-    ulong memberId, Cluster cluster, RaftView view, LoopInbox inbox, Connections connections,
+    ulong memberId, Cluster cluster, RaftView view, LoopInbox inbox, Connections connections, Func<Task<IReadOnlyList<ulong>>> rankVoters,
     Func<CancellationToken, Task<RaftStatus>> askStatus, MemberOptions options, TimeProvider clock, Logger log)
 {
     /// <summary>Raft gives a transfer up after an election timeout. The rest is for the writes that it has held up.</summary>
@@ -30,22 +32,26 @@ internal sealed class LeadershipCalls(
             throw new EtcdException(EtcdError.BadLeaderTransferee);
         // A target with a slow disk may still win after raft has given up. One that is down cannot.
         bool IsWorthWaiting(TimeSpan waited) => waited < AttemptTime || connections.IsConnected(target, TimeSpan.Zero);
-        if (!await TryTransferAsync(target, IsWorthWaiting, cancellationToken))
+        if (!await TryTransferAsync(new(target, IsByOperator: true), IsWorthWaiting, cancellationToken))
             throw new EtcdException(EtcdError.LeaderTransferTimeout);
     }
 
-    /// <summary>Gives leadership to another voter, if this member has it. Each voter is tried once, the most up-to-date first.</summary>
+    /// <summary>Gives leadership to another voter, if this member has it. Each voter is tried once: first those that
+    /// <see cref="LeaderRule"/> would choose, then the others, the most up-to-date first.</summary>
     public async ValueTask ResignAsync()
     {
         long started = clock.GetTimestamp();
+        ulong commitIndex = view.CommittedIndex;
+        IReadOnlyList<ulong> preferred = view.IsLeader && connections.ConnectedVoters().Count() > 1 ? await rankVoters() : [];
         for (HashSet<ulong> tried = []; view.IsLeader && !view.IsSoleVoter && clock.GetElapsedTime(started) < options.RequestTimeout;)
         {
             IReadOnlyList<MemberProgress> progress = await ReadProgressAsync();
             ulong[] connected = [.. connections.ConnectedVoters()];
             if (connected.Length == 0)
                 log.Warn("leadership transfer failed: no voter is connected", Local);
-            ulong successor = connected.Except(tried)
-                .OrderByDescending(id => progress.FirstOrDefault(voter => voter.Id == id).MatchIndex).FirstOrDefault();
+            ulong MatchOf(ulong id) => progress.FirstOrDefault(voter => voter.Id == id).MatchIndex;
+            ulong successor = preferred.Where(id => MatchOf(id) >= commitIndex).Intersect(connected)
+                .Concat(connected.OrderByDescending(MatchOf)).Except(tried).FirstOrDefault();
             if (successor == RaftIds.None || !view.IsLeader)
                 return;
             tried.Add(successor);
@@ -67,16 +73,18 @@ internal sealed class LeadershipCalls(
 
     // When all members stop at once, one successor after the other goes away: then there is nobody to wait for.
     private Task<bool> ReplaceLeaderAsync(ulong leader, ulong successor) => TryTransferAsync(
-        successor,
+        new LoopEvent.TransferLeader(successor),
         waited => connections.IsConnected(successor, TimeSpan.Zero)
             && (view.LeaderId == RaftIds.None || (view.LeaderId == leader && waited < AttemptTime)),
         CancellationToken.None);
 
-    private async Task<bool> TryTransferAsync(ulong target, Func<TimeSpan, bool> isWorthWaiting, CancellationToken cancellationToken)
+    private async Task<bool> TryTransferAsync(
+        LoopEvent.TransferLeader transfer, Func<TimeSpan, bool> isWorthWaiting, CancellationToken cancellationToken)
     {
+        ulong target = transfer.Target;
         LogField transferee = LogField.Hex("transferee-member-id", target);
         log.Info("leadership transfer starting", Local, transferee);
-        inbox.Tell(new LoopEvent.TransferLeader(target));
+        inbox.Tell(transfer);
         long started = clock.GetTimestamp();
         while (view.LeaderId != target && clock.GetElapsedTime(started) is var waited && waited < options.RequestTimeout
             && isWorthWaiting(waited))

@@ -1,4 +1,5 @@
 using Etcd.Protocol.Errors;
+using Etcd.Server.Choosing;
 using Etcd.Store.Membership;
 
 namespace Etcd.Server.Peers;
@@ -19,6 +20,9 @@ public interface IPeerAnswers
 
     /// <summary>Which timeline of the archive is this cluster's (docs/formats/archive.md#the-claim); empty if it does not know.</summary>
     ReadOnlyMemory<byte> ArchiveClaim => default;
+
+    /// <summary>How well this member would lead. It pings all other members for that.</summary>
+    Task<Fitness> MeasureFitnessAsync();
 
     /// <summary>Whether a downgrade is enabled, read linearizably.</summary>
     /// <exception cref="EtcdException">There is no quorum.</exception>

@@ -1,4 +1,5 @@
 using Etcd.Protocol.Errors;
+using Etcd.Server.Choosing;
 using Etcd.Store.Lease;
 using Etcd.Store.Membership;
 
@@ -43,6 +44,10 @@ public interface IPeerCalls
     /// <summary><c>GET /members/archive</c>: see <see cref="IPeerAnswers.ArchiveClaim"/>. Empty from a member of another cluster, and
     /// from one without this route.</summary>
     Task<byte[]> ArchiveClaimAsync(string peerUrl, ulong clusterId, CancellationToken cancellationToken);
+
+    /// <summary><c>GET /members/fitness</c>: see <see cref="IPeerAnswers.MeasureFitnessAsync"/>. Null from a member without this
+    /// route.</summary>
+    Task<Fitness?> FitnessAsync(string peerUrl, CancellationToken cancellationToken);
 
     /// <summary><c>POST /members/database</c>: that member's state, for a repair. The token ends only the wait for its beginning.</summary>
     /// <param name="memberId">Of the caller.</param>

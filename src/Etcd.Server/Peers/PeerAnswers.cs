@@ -2,6 +2,7 @@ using Etcd.Encryption;
 using Etcd.Protocol.Errors;
 using Etcd.Server.Applying;
 using Etcd.Server.Capabilities;
+using Etcd.Server.Choosing;
 using Etcd.Server.Leases;
 using Etcd.Server.Loop;
 using Etcd.Server.Membership;
@@ -16,7 +17,7 @@ namespace Etcd.Server.Peers;
 internal sealed class PeerAnswers(
     ulong clusterId, StoreRooms rooms, RaftView view, AppliedPosition applied, LeaseCalls leases, MembershipCalls membership, ITokenDirectory tokens,
     RepairSource repairs, Func<CancellationToken, ValueTask> readBarrier, Keyring keys, Func<byte[]?> archiveClaim,
-    TimeProvider clock) : IPeerAnswers
+    OwnFitness fitness, TimeProvider clock) : IPeerAnswers
 {
     /// <summary>How long a question waits until what was committed before it is applied here.</summary>
     private static readonly TimeSpan s_applyPatience = TimeSpan.FromSeconds(1);
@@ -37,6 +38,8 @@ internal sealed class PeerAnswers(
     public ReadOnlyMemory<byte> WrappedKey => keys.Current?.Header ?? default;
 
     public ReadOnlyMemory<byte> ArchiveClaim => archiveClaim();
+
+    public Task<Fitness> MeasureFitnessAsync() => fitness.MeasureAsync();
 
     public async ValueTask<bool> IsDowngradeEnabledAsync(CancellationToken cancellationToken)
     {

@@ -1,5 +1,6 @@
 using Etcd.Protocol.Errors;
 using Etcd.Protocol.Raft;
+using Etcd.Server.Choosing;
 
 namespace Etcd.Server.Peers;
 
@@ -62,6 +63,8 @@ internal sealed class Unconnected : IPeerNetwork, IPeerCalls
 
     public Task<byte[]> ArchiveClaimAsync(string peerUrl, ulong clusterId, CancellationToken cancellationToken) =>
         Unreachable<byte[]>(peerUrl);
+
+    public Task<Fitness?> FitnessAsync(string peerUrl, CancellationToken cancellationToken) => Unreachable<Fitness?>(peerUrl);
 
     public Task<Stream> OpenDatabaseAsync(string peerUrl, ulong clusterId, ulong memberId, CancellationToken cancellationToken) =>
         Unreachable<Stream>(peerUrl);

@@ -77,9 +77,9 @@ internal sealed class LogWriter(
         {
             using ThreadRules.Scope role = ThreadRules.Enter(ThreadRole.Log);
             using Lock.Scope writing = _writing.EnterScope();
-            using Carrier.Suspension suspension = Carrier.Suspend();
             stalls.LogBegins();
-            SaveWaiting();
+            using (Carrier.Suspend())
+                SaveWaiting();
             stalls.LogEnds();
         }
         catch (Exception failure)

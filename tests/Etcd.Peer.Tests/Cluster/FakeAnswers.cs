@@ -1,4 +1,5 @@
 using Etcd.Protocol.Errors;
+using Etcd.Server.Choosing;
 using Etcd.Server.Peers;
 using Etcd.Store.Membership;
 
@@ -12,6 +13,10 @@ internal sealed class FakeAnswers(ulong clusterId) : IPeerAnswers
     public IReadOnlyList<StoredMember> Members { get; set; } = [];
 
     public ReadOnlyMemory<byte> ArchiveClaim { get; set; }
+
+    public Fitness Fitness { get; set; } = new(0, MayLead: true, default, default, new Dictionary<ulong, TimeSpan>());
+
+    public Task<Fitness> MeasureFitnessAsync() => Task.FromResult(Fitness);
 
     public PeerVersions Versions { get; set; } = new("3.7.1", "3.5.0", "");
 

@@ -218,6 +218,8 @@ internal sealed class RaftMember : IPeerMember, IAsyncDisposable
 
         public PeerVersions Versions => member.Answers.Versions;
 
+        public Task<Server.Choosing.Fitness> MeasureFitnessAsync() => member.Answers.MeasureFitnessAsync();
+
         public ValueTask<bool> IsDowngradeEnabledAsync(CancellationToken cancellationToken) => member.Answers.IsDowngradeEnabledAsync(cancellationToken);
 
         public ValueTask<long?> RenewLeaseHereAsync(long leaseId, CancellationToken cancellationToken) => member.Answers.RenewLeaseHereAsync(leaseId, cancellationToken);

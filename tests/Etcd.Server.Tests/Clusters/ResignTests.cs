@@ -29,6 +29,7 @@ public sealed class ResignTests
         var options = new MemberOptions { HeartbeatInterval = TimeSpan.FromMilliseconds(10) };
         var calls = new LeadershipCalls(
             1, cluster, view, new LoopInbox(static () => { }, static () => long.MaxValue), new Connections(1, cluster, network),
+            static () => Task.FromResult<IReadOnlyList<ulong>>([]),
             _ => Task.FromResult(new RaftStatus(default, cluster.Current.ConfState, [])), options, TimeProvider.System, lines.Log);
 
         Task resigning = calls.ResignAsync().AsTask();

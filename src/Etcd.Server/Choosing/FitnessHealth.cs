@@ -1,0 +1,86 @@
+using Etcd.Foundation.Health;
+using Etcd.Server.Loop;
+using Etcd.Store.Membership;
+
+namespace Etcd.Server.Choosing;
+
+/// <summary>Reports the slow parts that clients no longer notice, because each is still a loss of redundancy. Thread-safe.</summary>
+/// <remarks>Every member reports its own disk and CPU. Only the leader's survey shows the links.</remarks>
+internal sealed class FitnessHealth(Cluster cluster, RaftView view, Vitals vitals, MemberOptions options, TimeProvider clock)
+{
+    /// <summary>A link is reported when every survey of this time has found it so.</summary>
+    private static readonly TimeSpan s_linkEvidence = TimeSpan.FromSeconds(4);
+
+    private volatile LinkProblems _links = new(0, []);
+
+    public void Declare(HealthChecks checks)
+    {
+        checks.Add("disk-delay", HealthRisk.Service, FindSlowDisk);
+        checks.Add("cpu-delay", HealthRisk.Service, FindStarvedCpu);
+        checks.Add("link", HealthRisk.Service, FindBadLinks);
+    }
+
+    /// <summary>Takes the result of a survey in that term.</summary>
+    /// <returns>Whether it shows a bad link.</returns>
+    public bool Note(LeaderRule rule, ulong term)
+    {
+        LinkProblems known = _links.Term == term ? _links : new(term, []);
+        long now = clock.GetTimestamp();
+        HealthProblem[] found = [.. rule.CutLinks.Select(DescribeCut), .. rule.Ranking.Where(IsTooFar).Select(DescribeDistance)];
+        _links = new(term, [.. found.Select(problem => (problem, known.FindSince(problem.Summary) ?? now))]);
+        return found.Length > 0;
+    }
+
+    private static string Milliseconds(TimeSpan time) => $"{time.TotalMilliseconds:0} ms";
+
+    private IEnumerable<HealthProblem> FindSlowDisk()
+    {
+        if (vitals.LastingDisk is var delay && delay <= 2 * LeaderRule.Tolerance(options))
+            yield break;
+        yield return new HealthProblem(HealthLevel.Warning, "has a slow disk")
+        {
+            Cause = $"a write waits {Milliseconds(delay)} for it",
+            Fix = "find what else uses the disk of its data directory, or move the directory to a faster one",
+        };
+    }
+
+    private IEnumerable<HealthProblem> FindStarvedCpu()
+    {
+        if (vitals.LastingPause is var pause && pause <= 3 * LeaderRule.Tolerance(options))
+            yield break;
+        yield return new HealthProblem(HealthLevel.Warning, "is short of CPU")
+        {
+            Cause = $"its process stands still for {Milliseconds(pause)} about once a second or more often",
+            Fix = "raise its CPU limit, or move other work off its machine",
+        };
+    }
+
+    private IEnumerable<HealthProblem> FindBadLinks() => _links is var links && view.IsLeader && links.Term == view.Term
+        ? links.All.Where(link => clock.GetElapsedTime(link.Since) >= s_linkEvidence).Select(static link => link.Problem)
+        : [];
+
+    /// <summary>A negative priority says that the operator knows of the distance.</summary>
+    private bool IsTooFar(Standing voter) =>
+        !voter.IsHealthy && voter.Link > LeaderRule.Tolerance(options) && voter.Link < options.ElectionTimeout
+        && voter.Link > 2 * voter.Fitness.OwnDelay && voter.Fitness.Priority >= 0;
+
+    private HealthProblem DescribeDistance(Standing voter) => new(HealthLevel.Warning, $"sees slow links to {NameOf(voter.Id)}")
+    {
+        Cause = $"a round trip from there to a quorum takes {Milliseconds(voter.Link)}",
+        Fix = "check the network of that member; if it is meant to be so far away, start it with --leader-priority=-1",
+    };
+
+    private HealthProblem DescribeCut((ulong One, ulong Other) link) =>
+        new(HealthLevel.Warning, $"sees no link between {NameOf(link.One)} and {NameOf(link.Other)}")
+        {
+            Fix = "check the firewalls and routes between the peer URLs of these two",
+        };
+
+    private string NameOf(ulong id) => cluster.Current.Find(id) is { Name.Length: > 0 } member ? member.Name : $"{id:x}";
+
+    private sealed record LinkProblems(ulong Term, (HealthProblem Problem, long Since)[] All)
+    {
+        public long? FindSince(string summary) =>
+            All.Where(link => link.Problem.Summary == summary).Select(static link => (long?)link.Since).FirstOrDefault();
+    }
+}

@@ -1,0 +1,51 @@
+using Etcd.Server.Peers;
+using Etcd.Store.Membership;
+
+namespace Etcd.Server.Choosing;
+
+/// <summary>Measures this member's <see cref="Fitness"/>. Thread-safe.</summary>
+/// <param name="mayLead">As <see cref="Fitness.MayLead"/>.</param>
+internal sealed class OwnFitness(
+    ulong memberId, Cluster cluster, Vitals vitals, Func<bool> mayLead, PeerQuestions peers, MemberOptions options, TimeProvider clock,
+    CancellationToken stopping)
+{
+    private readonly Lock _lock = new();
+    private Task<Fitness>? _measuring;
+
+    /// <summary>Two of these fit into the election timeout that the leader waits for a report.</summary>
+    public TimeSpan PingLimit => options.ElectionTimeout * 0.4;
+
+    /// <summary>Callers share a measurement that is under way, so no number of questions makes this member flood the others.</summary>
+    public Task<Fitness> MeasureAsync()
+    {
+        lock (_lock)
+            return _measuring is { IsCompleted: false } running ? running : _measuring = MeasureAnewAsync();
+    }
+
+    private async Task<Fitness> MeasureAnewAsync()
+    {
+        StoredMember[] others = [.. cluster.Current.Members.Where(member => member.Id != memberId)];
+        TimeSpan?[] times = await Task.WhenAll(others.Select(MeasureRoundTripAsync));
+        var roundTrips = others.Zip(times).Where(static each => each.Second is not null)
+            .ToDictionary(static each => each.First.Id, static each => each.Second!.Value);
+        return new Fitness(options.LeaderPriority, mayLead(), vitals.Disk, vitals.Cpu, roundTrips);
+    }
+
+    /// <summary>A slow ping is repeated, because it may have had to open a connection.</summary>
+    private async Task<TimeSpan?> MeasureRoundTripAsync(StoredMember member)
+    {
+        TimeSpan? first = await PingAsync(member);
+        return first > LeaderRule.Tolerance(options) / 5 && await PingAsync(member) is { } second && second < first ? second : first;
+    }
+
+    private async Task<TimeSpan?> PingAsync(StoredMember member)
+    {
+        long began = 0;
+        PeerVersions? response = await peers.AskAsync("a ping's response", member.Id, member.PeerUrls, PingLimit, (calls, url, token) =>
+        {
+            began = clock.GetTimestamp();
+            return calls.VersionAsync(url, token);
+        }, stopping);
+        return response is null ? null : clock.GetElapsedTime(began);
+    }
+}

@@ -1,0 +1,28 @@
+namespace Etcd.Server.Choosing;
+
+/// <summary>The last few durations of something. It counts as slow only if it was slow several times in a row. Not thread-safe.</summary>
+internal sealed class RecentTimes(TimeProvider clock)
+{
+    public const int Capacity = 10;
+
+    /// <summary>After this time without a new duration, the old ones say nothing.</summary>
+    private static readonly TimeSpan s_life = TimeSpan.FromMinutes(1);
+
+    private readonly TimeSpan[] _times = new TimeSpan[Capacity];
+    private int _next;
+
+    /// <summary>The timestamp at which the last one ended.</summary>
+    public long LastEnd { get; private set; } = clock.GetTimestamp();
+
+    /// <summary>Adds something that began at that timestamp and has just ended.</summary>
+    public void Add(long began)
+    {
+        LastEnd = clock.GetTimestamp();
+        _times[_next] = clock.GetElapsedTime(began, LastEnd);
+        _next = (_next + 1) % Capacity;
+    }
+
+    public TimeSpan FindShortestOfLast(int count) => clock.GetElapsedTime(LastEnd) > s_life
+        ? TimeSpan.Zero
+        : Enumerable.Range(1, count).Min(age => _times[(_next - age + Capacity) % Capacity]);
+}

@@ -30,6 +30,9 @@ public static unsafe partial class ProcessEnd
     private static long s_deadline = long.MaxValue; // By Environment.TickCount64.
     private static long s_fullHeapBytes;
 
+    /// <summary>Raised before an orderly exit, also one by <see cref="BySignal"/>.</summary>
+    public static event Action? Exiting;
+
     /// <summary>For the program's Main: makes the other calls effective.</summary>
     public static void Arm()
     {
@@ -40,6 +43,7 @@ public static unsafe partial class ProcessEnd
         s_exit = (delegate* unmanaged<int, void>)NativeLibrary.GetExport(program, "_exit");
         s_deadlineMoved = new AutoResetEvent(initialState: false);
         ReadHeapLimit();
+        AppDomain.CurrentDomain.ProcessExit += static (_, _) => Exiting?.Invoke();
         AppDomain.CurrentDomain.FirstChanceException += static (_, thrown) => EndIfOutOfMemory(thrown);
         // A thread that exists already: a process that is out of memory or threads cannot start one.
         new Thread(EndAtDeadline) { Name = "etcd-end", IsBackground = true }.Start();
@@ -92,6 +96,7 @@ public static unsafe partial class ProcessEnd
         int number = NumberOf(signal);
         if (OperatingSystem.IsWindows() || Environment.ProcessId == 1 || number == 0)
             return;
+        Exiting?.Invoke();
         _ = SetAction(number, DefaultAction);
         _ = Kill(Environment.ProcessId, number);
         Thread.Sleep(s_signalDelivery);

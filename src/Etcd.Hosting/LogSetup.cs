@@ -1,3 +1,4 @@
+using Etcd.Foundation;
 using Etcd.Foundation.Files;
 using Etcd.Foundation.Logging;
 using Etcd.Hosting.Configuration;
@@ -12,7 +13,9 @@ public static class LogSetup
     {
         CheckFolders(options);
         Stream[] outputs = [.. options.LogOutputs.Select(name => OpenOutput(name, options))];
-        return new Logger(new ZapSink(outputs, options.LogFormat == "console"), options.LogLevel, TimeProvider.System);
+        var sink = new ZapSink(outputs, options.LogFormat == "console", isQueued: true);
+        ProcessEnd.Exiting += () => sink.Drain(TimeSpan.FromSeconds(1));
+        return new Logger(sink, options.LogLevel, TimeProvider.System);
     }
 
     /// <exception cref="IOException">The folder of a log file does not exist.</exception>

@@ -9,13 +9,25 @@ namespace Etcd.Foundation.Logging;
 /// <summary>zap's encodings of etcd: <c>--log-format json</c> (one object per line) and <c>console</c> (tab separated).</summary>
 /// <remarks>Writing never throws: a line that an output rejects is counted, and the output gets the count once it takes lines
 /// again.</remarks>
-public sealed class ZapSink(IReadOnlyList<Stream> outputs, bool console) : ILogSink
+public sealed class ZapSink : ILogSink
 {
     private static readonly JsonWriterOptions s_json = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
-    private readonly Lock _lock = new();
-    private readonly long[] _unreportedLosses = new long[outputs.Count];
+    private readonly IReadOnlyList<Stream> _outputs;
+    private readonly bool _isConsole;
+    private readonly LineQueue? _queue;
+
+    // The first is held while an output is written, which may hang. The second never is.
+    private readonly Lock _writing = new(), _counting = new();
+    private readonly long[] _unreportedLosses;
     private volatile LogLoss _loss = LogLoss.None;
+
+    /// <param name="isQueued">An output that hangs does not stop the callers. It costs a thread, which lives as long as the process.</param>
+    public ZapSink(IReadOnlyList<Stream> outputs, bool console, bool isQueued = false)
+    {
+        (_outputs, _isConsole, _unreportedLosses) = (outputs, console, new long[outputs.Count]);
+        _queue = isQueued ? new LineQueue((line, time) => WriteToAll(line, time)) : null;
+    }
 
     public LogLoss Loss => _loss;
 
@@ -26,23 +38,49 @@ public sealed class ZapSink(IReadOnlyList<Stream> outputs, bool console) : ILogS
         ReadOnlySpan<byte> line = Format(level, time, caller, message, fields);
         if (level >= LogLevel.Warn)
             LastWarning = WithError(message, fields);
-        lock (_lock)
+        if (_queue is null)
+        {
+            WriteToAll(line, time);
+        }
+        else if (!_queue.TryAdd(line.ToArray(), time))
+        {
+            for (int i = 0; i < _outputs.Count; i++)
+                Interlocked.Increment(ref _unreportedLosses[i]);
+            Count("the output does not keep up, or does not respond");
+        }
+    }
+
+    /// <summary>Gives queued lines that long to reach their outputs, before the process exits.</summary>
+    public void Drain(TimeSpan limit) => _queue?.Drain(limit);
+
+    private void WriteToAll(ReadOnlySpan<byte> line, DateTimeOffset time)
+    {
+        lock (_writing)
         {
             string? failure = null;
-            for (int i = 0; i < outputs.Count; i++)
+            for (int i = 0; i < _outputs.Count; i++)
             {
                 try
                 {
                     ReportLosses(i, time);
-                    Append(outputs[i], line);
+                    Append(_outputs[i], line);
                 }
                 catch (Exception rejected) when (rejected is IOException or UnauthorizedAccessException or ArgumentOutOfRangeException)
                 {
                     // The last kind is how the framework reports a file that has reached its size limit.
-                    _unreportedLosses[i]++;
+                    Interlocked.Increment(ref _unreportedLosses[i]);
                     failure = rejected.Message;
                 }
             }
+            Count(failure);
+        }
+    }
+
+    /// <param name="failure">Null if the line was written.</param>
+    private void Count(string? failure)
+    {
+        lock (_counting)
+        {
             if (failure is not null || _loss.Failure is not null)
                 _loss = new LogLoss(_loss.Lines + (failure is null ? 0 : 1), failure);
         }
@@ -60,12 +98,13 @@ public sealed class ZapSink(IReadOnlyList<Stream> outputs, bool console) : ILogS
 
     private void ReportLosses(int output, DateTimeOffset time)
     {
-        if (_unreportedLosses[output] == 0)
+        long lost = Interlocked.Read(ref _unreportedLosses[output]);
+        if (lost == 0)
             return;
         // The line break ends a line of which the output has taken only a part.
-        LogField[] count = [("lost-lines", _unreportedLosses[output])];
-        Append(outputs[output], [(byte)'\n', .. Format(LogLevel.Warn, time, "logging", "log lines could not be written", count)]);
-        _unreportedLosses[output] = 0;
+        LogField[] count = [("lost-lines", lost)];
+        Append(_outputs[output], [(byte)'\n', .. Format(LogLevel.Warn, time, "logging", "log lines could not be written", count)]);
+        Interlocked.Add(ref _unreportedLosses[output], -lost);
     }
 
     private static void Append(Stream output, ReadOnlySpan<byte> line)
@@ -77,7 +116,7 @@ public sealed class ZapSink(IReadOnlyList<Stream> outputs, bool console) : ILogS
     private ReadOnlySpan<byte> Format(LogLevel level, DateTimeOffset time, string caller, string message, ReadOnlySpan<LogField> fields)
     {
         var line = new ArrayBufferWriter<byte>(256);
-        if (console)
+        if (_isConsole)
             WriteConsole(line, level, time, caller, message, fields);
         else
             WriteJson(line, level, time, caller, message, fields);

@@ -38,6 +38,39 @@ public sealed class ZapSinkTests
         Assert.Matches("^\n.*log lines could not be written\t{\"lost-lines\": 2}\n.*three\n$", Encoding.UTF8.GetString(full.ToArray()));
     }
 
+    [Fact]
+    public async Task Write_AnOutputHangs_ReturnsAndCountsWhatTheQueueCannotHold()
+    {
+        const int Lines = 300;
+        using var hung = new HungDisk();
+        var sink = new ZapSink([hung], console: true, isQueued: true);
+
+        await Task.Run(() =>
+        {
+            for (int i = 0; i < Lines; i++)
+                sink.Write(LogLevel.Info, s_time, "room", new string('x', 10_000), []);
+        }, TestContext.Current.CancellationToken).WaitAsync(TimeSpan.FromSeconds(10), TestContext.Current.CancellationToken);
+        Assert.Equal("the output does not keep up, or does not respond", sink.Loss.Failure);
+
+        hung.Responds.Set();
+        sink.Drain(TimeSpan.FromSeconds(30));
+        string[] written = Encoding.UTF8.GetString(hung.ToArray()).Split('\n');
+        Assert.Equal(Lines, written.Count(static line => line.EndsWith('x')) + sink.Loss.Lines);
+        Assert.Contains(written, static line => line.Contains("log lines could not be written", StringComparison.Ordinal));
+        Assert.Null(sink.Loss.Failure);
+    }
+
+    private sealed class HungDisk : MemoryStream
+    {
+        public ManualResetEventSlim Responds { get; } = new();
+
+        public override void Write(ReadOnlySpan<byte> buffer)
+        {
+            Responds.Wait();
+            base.Write(buffer);
+        }
+    }
+
     private sealed class FullDisk : MemoryStream
     {
         public bool HasRoom { get; set; }

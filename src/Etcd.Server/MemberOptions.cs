@@ -120,7 +120,8 @@ public sealed record MemberOptions
     /// <summary>Followers campaign without waiting for an election timeout when the leader's machine rejects their connections.</summary>
     public bool ElectsWhenLeaderExits { get; set; } = true;
 
-    /// <summary>When the leader changes, reads are sent to the next one, and so are writes that are provably lost.</summary>
+    /// <summary>When the leader changes, reads are sent to the next one, and so are writes that are provably lost. A write that
+    /// a broken connection may have lost is repeated.</summary>
     public bool WaitsForNextLeader { get; set; } = true;
 
     /// <summary>The member applies what a quorum has saved without waiting for its own disk (docs/adr/0075).</summary>

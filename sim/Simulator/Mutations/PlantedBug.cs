@@ -128,6 +128,9 @@ internal enum PlantedBug
     /// <summary>A compaction that is applied, and whose client waits for its end, counts as lost.</summary>
     ProposesAppliedRequestAgain,
 
+    /// <summary>A leader appends a repeated batch of writes although it has the first copy.</summary>
+    LeaderTakesEveryRepeat,
+
     // From here on some of its members are Go's.
 
     /// <summary>A write is proposed again although it went to a leader of Go's, which passes it on to its successor.</summary>

@@ -20,7 +20,13 @@ internal sealed class GoPeer(string name, Findings findings)
     };
 
     /// <summary>Without its term, a proposal is taken in any term, or passed on to the next leader.</summary>
-    public static Message WithoutTerm(Message message) => message.Type == MessageType.Prop ? message with { LogTerm = 0 } : message;
+    /// <remarks>Go's etcd also ignores the entries of a heartbeat response, which repeat a proposal.</remarks>
+    public static Message WithoutTerm(Message message) => message.Type switch
+    {
+        MessageType.Prop => message with { LogTerm = 0, Index = 0 },
+        MessageType.HeartbeatResp => message with { Entries = [] },
+        _ => message,
+    };
 
     /// <summary>Go's leader confirms reads by their context, so one that comes twice can make it serve stale data. Ours numbers its
     /// reads, and cannot show that: the second use itself is the finding.</summary>

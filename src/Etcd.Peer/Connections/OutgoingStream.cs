@@ -137,6 +137,7 @@ internal sealed class OutgoingStream : IDisposable
     {
         previous.Replace();
         await previous.Ended.Task;
+        _context.Member.ReportUnreachable(_peerId); // What was written to it may not have arrived.
         _context.Log.Warn("closed TCP streaming connection with remote peer", ("stream-writer-type", Name), ("local-member-id", _context.LocalId), ("remote-peer-id", _peer));
     }
 

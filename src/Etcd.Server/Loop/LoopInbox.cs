@@ -31,6 +31,7 @@ internal sealed class LoopInbox(Action wake, Func<long> maxReceivedBytes)
     /// <summary>Leaves a message of another member, or drops it if too many wait, as the network might have done.</summary>
     public void Receive(Message message)
     {
+        message = message.UnwrapRepeat();
         if (AllowanceOf(message).TryTake(message))
             Tell(new LoopEvent.Received(message));
     }

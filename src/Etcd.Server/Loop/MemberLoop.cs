@@ -51,10 +51,12 @@ internal sealed class MemberLoop
     private readonly ProposalTable _clients;
     private readonly ParkedProposals _parked;
     private readonly LostProposals _lost;
+    private readonly ForwardedBatches _forwarded;
     private readonly ReceivedProposals _received;
     private readonly ReceivedAppends _appends;
     private readonly WaitingConfChanges _confChanges;
-    private readonly List<ReadOnlyMemory<byte>> _batch = [];
+    private readonly List<Proposal> _batch = [];
+    private readonly List<ReadOnlyMemory<byte>> _batchData = [];
     private readonly Answers _answers;
     private readonly TermFence _fence;
     private readonly LeaderEnd _leaderEnd;
@@ -112,6 +114,7 @@ internal sealed class MemberLoop
         _backlog = new LogBacklog(() => limits.UnappliedBytes);
         _appends = new ReceivedAppends(raft, inbox, _backlog);
         _window = new ProposalWindow(raft, _backlog, clients, limits, options.ElectionTicks);
+        _forwarded = new ForwardedBatches(raft, clients, ticksToKeep: options.WaitsForNextLeader ? options.ElectionTicks : 0);
         _received = new ReceivedProposals(raft, inbox, _window, _confChanges, ticksToHold: 2 * options.ElectionTicks);
         (_feed, _retention) = (feed, new LogRetention(storage, feed, limits, options.SnapshotCatchUpEntries));
         _readRounds = (int)(options.RequestTimeout / options.HeartbeatInterval) / ReadIndexRetryTicks;
@@ -206,6 +209,8 @@ internal sealed class MemberLoop
                 _logInbox.Tick();
                 _lost.Tick();
                 _received.Tick();
+                foreach (Message repeat in _forwarded.Tick())
+                    SendToPeer(repeat);
                 _leaderEnd.Tick();
                 _vitals.Tick();
                 _catchUp.Tick(_raft);
@@ -227,6 +232,7 @@ internal sealed class MemberLoop
                 break;
             case LoopEvent.PeerUnreachable lost:
                 _raft.ReportUnreachable(lost.MemberId);
+                _forwarded.Unreachable(lost.MemberId);
                 break;
             case LoopEvent.PeerEnded ended:
                 _leaderEnd.Ended(ended.MemberId);
@@ -375,22 +381,25 @@ internal sealed class MemberLoop
         ulong lastId = 0;
         bool isTermBound = _lost.BindToTerm();
         _batch.Clear();
+        _batchData.Clear();
         for (; count < waiting.Length && _batch.Count < MaxBatch && bytes + waiting[count].Data.Length <= room; count++)
         {
             if (!_clients.TryPropose(waiting[count].RequestId, isTermBound))
                 continue;
-            _batch.Add(waiting[count].Data);
+            _batch.Add(waiting[count]);
+            _batchData.Add(waiting[count].Data);
             (bytes, lastId) = (bytes + waiting[count].Data.Length, waiting[count].RequestId);
         }
         if (_batch.Count == 0)
             return count;
-        if (_raft.Propose(CollectionsMarshal.AsSpan(_batch)) is not null)
+        if (_raft.Propose(CollectionsMarshal.AsSpan(_batchData)) is not null)
         {
             foreach (Proposal refused in waiting[..count])
                 _clients.TakeBack(refused.RequestId);
             return 0;
         }
         _window.Took(bytes, lastId);
+        _forwarded.Took(_batch);
         return count;
     }
 
@@ -439,7 +448,7 @@ internal sealed class MemberLoop
             SendToPeer(message switch
             {
                 { Type: MessageType.Prop } when message.ForwardingTerm() is null =>
-                    message.WithForwardingTerm(_raft.BasicStatus().HardState.Term),
+                    _forwarded.AddKey(message).WithForwardingTerm(_raft.BasicStatus().HardState.Term),
                 { Type: MessageType.TimeoutNow } => _transfers.Mark(message),
                 _ => message,
             });

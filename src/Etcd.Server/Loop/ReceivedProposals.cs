@@ -12,6 +12,7 @@ internal sealed class ReceivedProposals(
     RaftNode raft, LoopInbox inbox, ProposalWindow window, WaitingConfChanges confChanges, int ticksToHold)
 {
     private readonly Queue<(Message Message, long Tick)> _held = new();
+    private readonly TakenBatches _taken = new();
     private long _tick;
 
     public void Add(Message message)
@@ -52,7 +53,7 @@ internal sealed class ReceivedProposals(
         {
             confChanges.Add(message, term);
         }
-        else if (!leads || window.TakesForwarded)
+        else if (!leads || (window.TakesForwarded && _taken.TryTake(message, term)))
         {
             raft.Step(message);
             window.Took(message.PayloadBytes(), lastRequestId: 0);

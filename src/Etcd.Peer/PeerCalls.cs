@@ -25,6 +25,8 @@ public sealed class PeerCalls : IPeerCalls, IDisposable
 
     public PeerCalls(PeerOptions options) => _dialer = new PeerDialer(options, carriesRaft: false);
 
+    internal PeerDialer Dialer => _dialer;
+
     public async Task<PeerMembers> MembersAsync(string peerUrl, CancellationToken cancellationToken)
     {
         PeerAnswer answer = await AskAsync(HttpMethod.Get, peerUrl, "/members", content: null, cancellationToken);
@@ -144,6 +146,14 @@ public sealed class PeerCalls : IPeerCalls, IDisposable
         PeerAnswer answer = await AskAsync(HttpMethod.Get, peerUrl, QuestionEndpoints.ArchivePath, content: null, cancellationToken);
         return answer.Status != HttpStatusCode.NotFound && answer.RequireOk().ClusterId == clusterId ? answer.Body : [];
     }
+
+    public Task PingAsync(string peerUrl, ulong memberId, CancellationToken cancellationToken) =>
+        CallAsync(HttpMethod.Get, peerUrl, Connections.Prober.Path, async request =>
+        {
+            request.Headers.TryAddWithoutValidation(PeerHeaders.From, memberId.ToString("x"));
+            using HttpResponseMessage response = await _dialer.Requests.SendAsync(request, cancellationToken);
+            return (await PeerAnswer.ReadAsync(response, peerUrl + Connections.Prober.Path, cancellationToken)).RequireOk();
+        }, cancellationToken);
 
     public async Task<Fitness?> FitnessAsync(string peerUrl, CancellationToken cancellationToken)
     {

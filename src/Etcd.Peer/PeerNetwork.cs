@@ -26,11 +26,12 @@ public sealed class PeerNetwork : IPeerNetwork
     private bool _isStopped;
 
     /// <param name="metrics">Gets etcd's <c>etcd_network_…</c> families.</param>
-    public PeerNetwork(PeerOptions options, MetricRegistry metrics, TimeProvider clock, Logger log)
+    /// <param name="calls">Shares its connections, which the probes then keep open for it. It must outlive the network.</param>
+    public PeerNetwork(PeerOptions options, MetricRegistry metrics, TimeProvider clock, Logger log, PeerCalls? calls = null)
     {
         (_options, _clock, _log) = (options, clock, log.For("rafthttp"));
         _metrics = new PeerMetrics(metrics);
-        _dialer = new PeerDialer(options, carriesRaft: true);
+        _dialer = new PeerDialer(options, carriesRaft: true, calls?.Dialer);
     }
 
     internal TimeProvider Clock => _clock;

@@ -42,6 +42,22 @@ public sealed class StopVerdictTests
         AssertVerdict(true, "2 of 3", facts, 2);
     }
 
+    [Theory]
+    [InlineData("disk-delay")]
+    [InlineData("cpu-delay")]
+    public void SlowVoter_IsNoSpareForAQuickOne(string check)
+    {
+        MemberFacts Slow(MemberFacts member) => member with
+        {
+            Metrics = MetricSamples.Parse(
+                $"etcd_health_problem_info{{check=\"{check}\",risk=\"service\",level=\"warning\",summary=\"is slow\",etcdctl=\"\"}} 1\n"),
+        };
+
+        AssertVerdict(false, "m2 is slow", Clusters.With(Slow), 3);
+        AssertVerdict(true, "2 of 3", Clusters.With(Slow), 2);
+        AssertVerdict(true, "2 of 3", Clusters.Healthy with { Members = [.. Clusters.Healthy.Members.Select(Slow)] }, 3);
+    }
+
     [Fact]
     public void CorruptVoter_DoesNotCount() => AssertVerdict(
         false, "m2 has a CORRUPT alarm",

@@ -198,6 +198,18 @@ internal sealed class SimMember
         _executor?.Stall("-commit", _scheduler.Now + time);
     }
 
+    public void StallLog(TimeSpan time) => _executor?.Stall("-wal", _scheduler.Now + time);
+
+    /// <summary>For that time, the process stands still for 300 ms in every 400.</summary>
+    public void Starve(TimeSpan time)
+    {
+        TimeSpan period = TimeSpan.FromMilliseconds(400);
+        if (Process is not { } process || process.PausedUntil > _scheduler.Now || time < period)
+            return;
+        Pause(period * 0.75);
+        _machine.After(period, "starved", () => Starve(time - period));
+    }
+
     public void StallApply(TimeSpan time) => _executor?.Stall("-apply", _scheduler.Now + time);
 
     /// <summary>Every sync takes so long, also after a restart.</summary>

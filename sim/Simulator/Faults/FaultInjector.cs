@@ -104,6 +104,20 @@ internal sealed class FaultInjector(World world)
             case FaultKind.LostAppends:
                 target.Port?.LosesAppendsUntil = world.Scheduler.Now + fault.Lasts;
                 break;
+            case FaultKind.HungLog:
+                target.StallLog(fault.Lasts);
+                break;
+            case FaultKind.SlowDisk:
+                target.SlowDisk(chance.Between(TimeSpan.FromMilliseconds(20), TimeSpan.FromMilliseconds(600)));
+                world.At(world.Scheduler.Now + fault.Lasts, "disk is fast again", () => target.SlowDisk(TimeSpan.Zero));
+                break;
+            case FaultKind.FarMember:
+                world.Network.MoveAway(target, chance.Between(TimeSpan.FromMilliseconds(10), TimeSpan.FromMilliseconds(150)));
+                MendAfter(fault.Lasts);
+                break;
+            case FaultKind.StarvedCpu:
+                target.Starve(fault.Lasts);
+                break;
             case >= FaultKind.FlippedBit and <= FaultKind.LostFile:
                 break;
             default:

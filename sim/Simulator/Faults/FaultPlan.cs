@@ -7,7 +7,7 @@ namespace Etcd.Simulation.Faults;
 internal static class FaultPlan
 {
     /// <summary>Each series has its own numbers, so that a fault keeps its number in a shorter run.</summary>
-    private const int FirstDamage = 10_000, FirstApplyStall = 20_000, FirstLeaderChange = 30_000;
+    private const int FirstDamage = 10_000, FirstApplyStall = 20_000, FirstLeaderChange = 30_000, FirstSickness = 40_000;
 
     private static readonly TimeSpan s_quietStart = TimeSpan.FromSeconds(3);
 
@@ -17,7 +17,29 @@ internal static class FaultPlan
         .. plan.DamagesFiles ? DrawDamage(plan.Seed, plan.Members, plan.Load) : [],
         .. plan.Grows ? DrawApplyStalls(plan.Seed, plan.Members, plan.Load) : [],
         .. plan.ChangesLeaders ? DrawLeaderChanges(plan.Seed, plan.Members, plan.Load) : [],
+        .. plan.HasSickMembers ? DrawSickness(plan.Seed, plan.Members, plan.Load) : [],
     ];
+
+    /// <summary>Often a member loses its power while it is ahead of its disk, and at times after a new leader has replaced its entries.</summary>
+    private static IEnumerable<PlannedFault> DrawSickness(ulong seed, int members, TimeSpan load)
+    {
+        var chance = SimRandom.For(seed, "sickness");
+        FaultKind[] kinds = [FaultKind.HungLog, FaultKind.HungLog, FaultKind.SlowDisk, FaultKind.FarMember, FaultKind.StarvedCpu];
+        int number = FirstSickness;
+        for (TimeSpan at = s_quietStart; at < load; at += chance.Between(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(7)))
+        {
+            (FaultKind kind, int member) = (chance.Pick(kinds), chance.Below(members));
+            TimeSpan lasts = chance.Between(TimeSpan.FromMilliseconds(500), TimeSpan.FromSeconds(8));
+            if (kind == FaultKind.HungLog && chance.Chance(4000))
+            {
+                yield return new PlannedFault(number++, at, FaultKind.Isolation, member, false, TimeSpan.FromSeconds(2.5), chance.Next());
+                at += TimeSpan.FromSeconds(2.3);
+            }
+            yield return new PlannedFault(number++, at, kind, member, false, lasts, chance.Next());
+            if (kind <= FaultKind.SlowDisk && chance.Chance(6000))
+                yield return new PlannedFault(number++, at + chance.Between(lasts / 8, lasts), FaultKind.PowerCut, member, false, lasts / 4, Seed: 0);
+        }
+    }
 
     private static IEnumerable<PlannedFault> DrawLeaderChanges(ulong seed, int members, TimeSpan load)
     {

@@ -90,4 +90,16 @@ internal enum FaultKind
 
     /// <summary>Where leaders change: one member gets no entries for a while, as with a full queue, and still forwards writes.</summary>
     LostAppends,
+
+    // From here on one member is sick for a while, in two seeds of five.
+
+    /// <summary>Its log's disk hangs, and that of its database does not.</summary>
+    HungLog,
+    SlowDisk,
+
+    /// <summary>All its links take 10 to 150 ms each way.</summary>
+    FarMember,
+
+    /// <summary>It runs a quarter of the time.</summary>
+    StarvedCpu,
 }

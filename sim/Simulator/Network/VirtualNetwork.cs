@@ -13,6 +13,7 @@ internal sealed class VirtualNetwork(Scheduler scheduler, SimRandom chance)
     private readonly Dictionary<(SimMember From, SimMember To), TimeSpan> _cutSince = [];
     private readonly Dictionary<(SimMember From, SimMember To), TimeSpan> _mendedAt = [];
     private readonly Dictionary<(SimMember From, SimMember To), TimeSpan> _lastArrival = [];
+    private readonly Dictionary<SimMember, TimeSpan> _distances = [];
 
     /// <summary>Messages in 10 000 that get lost.</summary>
     public int Loss { get; set; } = 2;
@@ -44,8 +45,12 @@ internal sealed class VirtualNetwork(Scheduler scheduler, SimRandom chance)
 
     public void Cut(SimMember from, SimMember to) => _cutSince.TryAdd((from, to), scheduler.Now);
 
+    /// <summary>Every message to or from that machine takes so much longer.</summary>
+    public void MoveAway(SimMember machine, TimeSpan oneWay) => _distances[machine] = oneWay;
+
     public void MendAll()
     {
+        _distances.Clear();
         foreach ((SimMember, SimMember) link in _cutSince.Keys)
             _mendedAt[link] = scheduler.Now;
         _cutSince.Clear();
@@ -73,7 +78,8 @@ internal sealed class VirtualNetwork(Scheduler scheduler, SimRandom chance)
     public TimeSpan Delay(SimMember from, SimMember to)
     {
         TimeSpan now = scheduler.Now;
-        TimeSpan arrival = now + chance.Between(s_fastest, Slowest ?? s_usual);
+        TimeSpan arrival = now + chance.Between(s_fastest, Slowest ?? s_usual) + _distances.GetValueOrDefault(from)
+            + _distances.GetValueOrDefault(to);
         if (!Reorders && arrival <= _lastArrival.GetValueOrDefault((from, to)))
             arrival = _lastArrival[(from, to)] + TimeSpan.FromTicks(1);
         _lastArrival[(from, to)] = arrival;

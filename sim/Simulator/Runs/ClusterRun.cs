@@ -115,7 +115,7 @@ internal sealed class ClusterRun
             _archive?.Check();
         if (!Failed())
             _world.Audit?.Check(_world.Members);
-        if (!Failed())
+        if (!Failed() && !_plan.HasPriorities)
             new LeadershipChecker(_world).Check();
         if (!Failed() && (_plan.Rebuild == RebuildKind.None || _world.Former is not null))
             _world.Managed?.CheckRejoin();
@@ -155,7 +155,7 @@ internal sealed class ClusterRun
     {
         var chance = SimRandom.For(_plan.Seed, "settings");
         _world.Settings = Settings(chance, string.Join(',', Enumerable.Range(0, founders).Select(i => $"m{i}={_world.UrlOf(i)}")));
-        _world.Settings.ServesAheadOfDisk = !SimRandom.For(_plan.Seed, "ahead of the disk").Chance(2500);
+        _world.Settings.ServesAheadOfDisk = _plan.ServesAheadOfDisk;
         _world.Settings.MaxLearners = _plan.IsManaged ? 4 : 1;
         _world.Settings.Autopilot.PromotesLearners = _plan.PromotesLearners;
         _world.Settings.Autopilot.StableAfter = TimeSpan.FromSeconds(2);

@@ -55,6 +55,19 @@ internal sealed record RunPlan(ulong Seed, int Members, int Clients, TimeSpan Lo
     /// <summary>In a third of the seeds the leader also changes every second or two.</summary>
     public bool ChangesLeaders => Members >= 3 && (Bug == PlantedBug.None ? Seed % 3 == 2 : Bug >= PlantedBug.ProposesAgainAtElection);
 
+    /// <summary>In two seeds of five, one member after the other has a slow disk, slow links or too little CPU.</summary>
+    public bool HasSickMembers => Members >= 3 && (Bug == PlantedBug.None
+        ? Seed % 5 is 2 or 3
+        : Bug is PlantedBug.DatabaseAheadOfLog or PlantedBug.DatabaseTrustsIndexOfLog or PlantedBug.AcknowledgesBeforeSync);
+
+    /// <summary>Off in a quarter of the other seeds. Only then must a member that has crashed still have all that it has shown.</summary>
+    public bool ServesAheadOfDisk => HasSickMembers || (Bug == PlantedBug.None
+        ? !SimRandom.For(Seed, "ahead of the disk").Chance(2500)
+        : Bug is not (PlantedBug.LocalReadAfterCrash or PlantedBug.IndexAheadOfEffects));
+
+    /// <summary>In half of the seeds with sick members, each machine has a priority from -1 to 1.</summary>
+    public bool HasPriorities => HasSickMembers && Seed % 2 == 0;
+
     /// <summary>In half of the seeds that neither repair nor are managed, each start of a member may be one of Go's etcd.</summary>
     public bool MixesWithGo => Bug == PlantedBug.None
         ? !IsManaged && !DamagesFiles && SimRandom.For(Seed, "mixing").Chance(5000)

@@ -163,6 +163,7 @@ internal sealed class World
     {
         MemberOptions options = For(number, Settings!) with { JoinExisting = joins, InitialCluster = joins ? initialCluster : Settings!.InitialCluster };
         options = options with { PeerUrls = [UrlOf(number)], Archive = options.Archive with { Store = Bucket?.For(number) } };
+        options.LeaderPriority = Plan.HasPriorities ? SimRandom.For(Plan.Seed, $"priority {number}").Below(3) - 1 : 0;
         options = Audit is null ? options : options with { Audit = AuditChecker.Options };
         ulong seed = Plan.Seed + (ulong)_past.Ticks; // A machine that is taken over must not draw the same data keys again.
         var member = new SimMember(Scheduler, Network, number, options, Findings, seed)

@@ -33,8 +33,8 @@ internal sealed class PeerSide : IAsyncDisposable
         (_server, _tls, _log) = (options, tls, log);
         PeerSource source = SourceOf(options);
         _options = options.Peer with { Sockets = sockets, LocalAddress = source.Address, LocalName = source.Name, Tls = tls };
-        _network = new PeerNetwork(_options, registry, TimeProvider.System, log);
         _calls = new PeerCalls(_options);
+        _network = new PeerNetwork(_options, registry, TimeProvider.System, log, _calls);
     }
 
     /// <summary>For the member that is about to start.</summary>

@@ -18,13 +18,15 @@ internal sealed class PeerDialer : IDisposable
 
     private readonly PeerOptions _options;
     private readonly PeerSource _source;
+    private readonly bool _ownsRequests;
 
     /// <param name="carriesRaft">Socket threads read its streams, and go on with what they have read. That code must not block.</param>
-    public PeerDialer(PeerOptions options, bool carriesRaft)
+    /// <param name="shared">Has the connections for requests, and outlives this dialer; null for connections of its own.</param>
+    public PeerDialer(PeerOptions options, bool carriesRaft, PeerDialer? shared = null)
     {
-        (_options, _source) = (options, new PeerSource(options.LocalAddress, options.LocalName));
+        (_options, _source, _ownsRequests) = (options, new PeerSource(options.LocalAddress, options.LocalName), shared is null);
         Streams = Client(isForPolling: carriesRaft);
-        Requests = Client(isForPolling: false);
+        Requests = shared?.Requests ?? Client(isForPolling: false);
     }
 
     public HttpMessageInvoker Streams { get; }
@@ -42,7 +44,8 @@ internal sealed class PeerDialer : IDisposable
     public void Dispose()
     {
         Streams.Dispose();
-        Requests.Dispose();
+        if (_ownsRequests)
+            Requests.Dispose();
     }
 
     private HttpMessageInvoker Client(bool isForPolling) => new(new ConnectionPool(() => NewHandler(isForPolling), _options.Tls));

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Etcd.Server.Peers;
 using Etcd.Store.Membership;
 
@@ -38,14 +39,11 @@ internal sealed class OwnFitness(
         return first > LeaderRule.Tolerance(options) / 5 && await PingAsync(member) is { } second && second < first ? second : first;
     }
 
-    private async Task<TimeSpan?> PingAsync(StoredMember member)
-    {
-        long began = 0;
-        PeerVersions? response = await peers.AskAsync("a ping's response", member.Id, member.PeerUrls, PingLimit, (calls, url, token) =>
+    private async Task<TimeSpan?> PingAsync(StoredMember member) =>
+        (await peers.AskAsync("a response to a ping", member.Id, member.PeerUrls, PingLimit, async (calls, url, token) =>
         {
-            began = clock.GetTimestamp();
-            return calls.VersionAsync(url, token);
-        }, stopping);
-        return response is null ? null : clock.GetElapsedTime(began);
-    }
+            long began = clock.GetTimestamp();
+            await calls.PingAsync(url, memberId, token);
+            return new StrongBox<TimeSpan>(clock.GetElapsedTime(began));
+        }, stopping))?.Value;
 }

@@ -45,6 +45,10 @@ public interface IPeerCalls
     /// from one without this route.</summary>
     Task<byte[]> ArchiveClaimAsync(string peerUrl, ulong clusterId, CancellationToken cancellationToken);
 
+    /// <summary><c>GET /raft/probing</c>, which every version responds to from memory.</summary>
+    /// <param name="memberId">Of the caller.</param>
+    Task PingAsync(string peerUrl, ulong memberId, CancellationToken cancellationToken) => VersionAsync(peerUrl, cancellationToken);
+
     /// <summary><c>GET /members/fitness</c>: see <see cref="IPeerAnswers.MeasureFitnessAsync"/>. Null from a member without this
     /// route.</summary>
     Task<Fitness?> FitnessAsync(string peerUrl, CancellationToken cancellationToken);

@@ -192,6 +192,25 @@ public sealed class EndpointTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Fitness_ArrivesWhole_AndIsNullWithoutTheRoute()
+    {
+        var sent = new Server.Choosing.Fitness(
+            -3, MayLead: true, TimeSpan.FromMilliseconds(200), TimeSpan.FromMicroseconds(7),
+            new Dictionary<ulong, TimeSpan> { [ulong.MaxValue] = TimeSpan.FromMilliseconds(80) });
+        _node.Answers.Fitness = sent;
+        using var calls = new PeerCalls(TestNode.QuickOptions);
+        using var withoutRoute = new SilentPeer("HTTP/1.1 404 Not Found\r\nContent-Length: 0\r\n\r\n");
+        using var garbled = new SilentPeer("HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\n{}");
+
+        Server.Choosing.Fitness? read = await calls.FitnessAsync(_node.Url, CancellationToken.None);
+
+        Assert.Equal(sent.RoundTrips, read!.RoundTrips);
+        Assert.Equal(sent, read with { RoundTrips = sent.RoundTrips });
+        Assert.Null(await calls.FitnessAsync(withoutRoute.Url, CancellationToken.None));
+        await Assert.ThrowsAsync<PeerCallException>(() => calls.FitnessAsync(garbled.Url, CancellationToken.None));
+    }
+
+    [Fact]
     public async Task ArchiveClaim_OfAnotherClusterOrWithoutTheRoute_IsEmpty()
     {
         byte[] claim = [.. "{}"u8];

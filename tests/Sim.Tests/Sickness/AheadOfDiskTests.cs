@@ -1,0 +1,128 @@
+using Etcd.Simulation.Cluster;
+using Etcd.TestKit;
+
+namespace Etcd.Simulation.Tests.Sickness;
+
+/// <summary>A member whose disk is slow or hangs serves what the others have saved.</summary>
+public sealed class AheadOfDiskTests
+{
+    private static readonly TimeSpan s_forEver = TimeSpan.FromHours(1);
+
+    [Fact]
+    public void Follower_ItsDiskHangs_ServesFarBeyondTheLeadersWindow()
+    {
+        var cluster = new LoadedCluster();
+        cluster.Followers[0].StallDisk(s_forEver);
+
+        cluster.Load(seconds: TestSize.IsLong ? 60 : 4, rate: 167);
+
+        cluster.AssertQuickAt(cluster.Members);
+        cluster.AssertEachPutAppliedOnce();
+    }
+
+    [Fact]
+    public void Follower_WithTheSwitchOff_WaitsForItsDisk()
+    {
+        var cluster = new LoadedCluster(static (_, options) => options with { ServesAheadOfDisk = false });
+        SimMember hung = cluster.Followers[0];
+        hung.StallDisk(s_forEver);
+
+        cluster.Load(9);
+
+        Assert.NotEmpty(cluster.Failures);
+        Assert.All(cluster.Failures, failure => Assert.StartsWith(hung.Name, failure, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void Follower_ItsDiskHangs_OutlastsANewLeaderAndLostAppends()
+    {
+        var cluster = new LoadedCluster();
+        (SimMember hung, SimMember next) = (cluster.Followers[0], cluster.Followers[1]);
+        hung.StallDisk(s_forEver);
+        cluster.Load(1);
+
+        cluster.MoveLeaderTo(next);
+        cluster.AssertQuickAt(cluster.Members);
+        cluster.Network.Loss = 1000;
+        cluster.Load(1);
+        cluster.Network.Loss = 0;
+        cluster.Load(1);
+
+        cluster.AssertQuickAt(cluster.Members);
+    }
+
+    [Fact]
+    public void Follower_AtTheEndOfItsMemory_WaitsAndHoldsNoMore()
+    {
+        const long Budget = 1 << 20;
+        var cluster = new LoadedCluster(static (_, options) => options with { LogBudget = static () => Budget, MaxRequestBytes = 1 << 10 });
+        SimMember hung = cluster.Followers[0];
+        hung.StallDisk(s_forEver);
+
+        cluster.Load(seconds: 5, rate: 100);
+
+        Assert.True(hung.Running!.AppliedIndex < cluster.Leader.Running!.AppliedIndex - 500, "it has not stopped");
+        Assert.InRange(hung.Running.LogBytes, Budget / 8, Budget);
+    }
+
+    [Fact]
+    public void Follower_LosesPowerAheadOfItsDisk_CatchesUp()
+    {
+        var cluster = new LoadedCluster();
+        SimMember hung = cluster.Followers[0];
+        hung.StallDisk(s_forEver);
+        cluster.AssertQuickAt(hung);
+
+        hung.CutPower();
+
+        cluster.AssertEachPutAppliedOnce();
+    }
+
+    /// <summary>The disk has other entries at the applied indexes, so their number alone must not let the database commit.</summary>
+    [Fact]
+    public void FormerLeader_AheadOfEntriesThatWereReplaced_CommitsOnlyWithTheNewOnes()
+    {
+        var cluster = new LoadedCluster();
+        (SimMember former, SimMember[] others) = (cluster.Leader, cluster.Followers);
+        foreach (SimMember other in others)
+            cluster.Cut(former, other);
+        for (int i = 0; i < 50; i++)
+            cluster.Call(former);
+        cluster.Idle(8);
+        former.StallLog(s_forEver);
+        cluster.Network.MendAll();
+        cluster.Call(others[0]);
+        cluster.Idle(6);
+        Assert.Equal(2, former.Running!.Kv.CurrentRevision);
+
+        former.CutPower();
+        former.Boot(TimeSpan.Zero);
+        cluster.Idle(5);
+
+        Assert.All(cluster.Members, static machine => Assert.Equal(2, machine.Running!.Kv.CurrentRevision));
+    }
+
+    [Fact]
+    public void TwoOfThree_TheirDisksHang_NothingIsAcknowledged()
+    {
+        var cluster = new LoadedCluster();
+        foreach (SimMember follower in cluster.Followers)
+            follower.StallDisk(TimeSpan.FromSeconds(4));
+
+        cluster.Load(3);
+
+        Assert.All(cluster.Members, static machine => Assert.Equal(1, machine.Running!.Kv.CurrentRevision));
+        cluster.AssertEachPutAppliedOnce();
+    }
+
+    [Fact]
+    public void Writes_OverALinkThatLosesMessages_AreAppliedOnceAndNoneFails()
+    {
+        var cluster = new LoadedCluster();
+        cluster.Network.Loss = 300;
+
+        cluster.Load(seconds: 10, rate: 20);
+
+        cluster.AssertEachPutAppliedOnce();
+    }
+}

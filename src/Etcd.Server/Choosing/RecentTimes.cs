@@ -1,6 +1,6 @@
 namespace Etcd.Server.Choosing;
 
-/// <summary>The last few durations of something. It counts as slow only if it was slow several times in a row. Not thread-safe.</summary>
+/// <summary>The last few durations of something. It counts as slow only if it was slow several times. Not thread-safe.</summary>
 internal sealed class RecentTimes(TimeProvider clock)
 {
     public const int Capacity = 10;
@@ -22,7 +22,8 @@ internal sealed class RecentTimes(TimeProvider clock)
         _next = (_next + 1) % Capacity;
     }
 
-    public TimeSpan FindShortestOfLast(int count) => clock.GetElapsedTime(LastEnd) > s_life
+    /// <summary>Finds the duration that so many of the last ones have reached.</summary>
+    public TimeSpan FindReachedBy(int times, int ofLast) => clock.GetElapsedTime(LastEnd) > s_life
         ? TimeSpan.Zero
-        : Enumerable.Range(1, count).Min(age => _times[(_next - age + Capacity) % Capacity]);
+        : Enumerable.Range(1, ofLast).Select(age => _times[(_next - age + Capacity) % Capacity]).OrderDescending().ElementAt(times - 1);
 }

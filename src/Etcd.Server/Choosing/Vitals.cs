@@ -27,7 +27,7 @@ internal sealed class Vitals(MemberOptions options, StallWatch stalls, TimeProvi
         get
         {
             lock (_lock)
-                return Longer(Longer(OldestAppend, _saves.FindShortestOfLast(SlowInARow)), LongStall);
+                return Longer(Longer(OldestAppend, _saves.FindReachedBy(SlowInARow, ofLast: SlowInARow)), LongStall);
         }
     }
 
@@ -37,7 +37,7 @@ internal sealed class Vitals(MemberOptions options, StallWatch stalls, TimeProvi
         get
         {
             lock (_lock)
-                return Longer(_saves.FindShortestOfLast(RecentTimes.Capacity), LongStall);
+                return Longer(_saves.FindReachedBy(times: 8, ofLast: RecentTimes.Capacity), LongStall);
         }
     }
 
@@ -53,7 +53,7 @@ internal sealed class Vitals(MemberOptions options, StallWatch stalls, TimeProvi
         get
         {
             lock (_lock)
-                return _commits.FindShortestOfLast(SlowInARow);
+                return _commits.FindReachedBy(SlowInARow, ofLast: SlowInARow);
         }
     }
 

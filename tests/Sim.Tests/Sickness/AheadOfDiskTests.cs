@@ -1,4 +1,6 @@
+using Etcd.Foundation.FailPoints;
 using Etcd.Simulation.Cluster;
+using Etcd.Simulation.Mutations;
 using Etcd.TestKit;
 
 namespace Etcd.Simulation.Tests.Sickness;
@@ -80,26 +82,21 @@ public sealed class AheadOfDiskTests
 
     /// <summary>The disk has other entries at the applied indexes, so their number alone must not let the database commit.</summary>
     [Fact]
-    public void FormerLeader_AheadOfEntriesThatWereReplaced_CommitsOnlyWithTheNewOnes()
+    public void FormerLeader_AheadOfEntriesThatWereReplaced_CommitsOnlyWithTheNewOnes() => CutPowerAheadOfReplacedEntries();
+
+    /// <summary>Random seeds are too unlikely to reach this planted bug.</summary>
+    [Fact]
+    public void FormerLeader_ThatTrustsTheIndexOfItsLog_IsFound()
     {
-        var cluster = new LoadedCluster();
-        (SimMember former, SimMember[] others) = (cluster.Leader, cluster.Followers);
-        foreach (SimMember other in others)
-            cluster.Cut(former, other);
-        for (int i = 0; i < 50; i++)
-            cluster.Call(former);
-        cluster.Idle(8);
-        former.StallLog(s_forEver);
-        cluster.Network.MendAll();
-        cluster.Call(others[0]);
-        cluster.Idle(6);
-        Assert.Equal(2, former.Running!.Kv.CurrentRevision);
-
-        former.CutPower();
-        former.Boot(TimeSpan.Zero);
-        cluster.Idle(5);
-
-        Assert.All(cluster.Members, static machine => Assert.Equal(2, machine.Running!.Kv.CurrentRevision));
+        Planted.Choose(nameof(PlantedBug.DatabaseTrustsIndexOfLog));
+        try
+        {
+            Assert.ThrowsAny<Xunit.Sdk.XunitException>(CutPowerAheadOfReplacedEntries);
+        }
+        finally
+        {
+            Planted.Choose(null);
+        }
     }
 
     [Fact]
@@ -124,5 +121,27 @@ public sealed class AheadOfDiskTests
         cluster.Load(seconds: 10, rate: 20);
 
         cluster.AssertEachPutAppliedOnce();
+    }
+
+    private static void CutPowerAheadOfReplacedEntries()
+    {
+        var cluster = new LoadedCluster();
+        (SimMember former, SimMember[] others) = (cluster.Leader, cluster.Followers);
+        foreach (SimMember other in others)
+            cluster.Cut(former, other);
+        for (int i = 0; i < 50; i++)
+            cluster.Call(former);
+        cluster.Idle(8);
+        former.StallLog(s_forEver);
+        cluster.Network.MendAll();
+        cluster.Call(others[0]);
+        cluster.Idle(6);
+        Assert.Equal(2, former.Running!.Kv.CurrentRevision);
+
+        former.CutPower();
+        former.Boot(TimeSpan.Zero);
+        cluster.Idle(5);
+
+        Assert.All(cluster.Members, static machine => Assert.Equal(2, machine.Running!.Kv.CurrentRevision));
     }
 }

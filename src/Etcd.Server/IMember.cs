@@ -53,6 +53,9 @@ public interface IMember
     /// <summary>For how long the log's disk or the state machine has been busy with one batch; zero if both are idle.</summary>
     TimeSpan Stall => TimeSpan.Zero;
 
+    /// <summary>The last committed entry that is on this member's disk. Later ones may be applied already.</summary>
+    ulong SavedIndex => AppliedIndex;
+
     /// <summary>For health checks: returns when neither the log's disk nor the state machine is stuck.</summary>
     /// <exception cref="EtcdException">One of them has been for longer than a client waits.</exception>
     ValueTask WaitForProgressAsync(CancellationToken cancellationToken) => ValueTask.CompletedTask;

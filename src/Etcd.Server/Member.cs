@@ -276,7 +276,7 @@ public sealed class Member : IMember, IAsyncDisposable
             Leadership = _leadership,
             Connections = connections,
             Proposer = _proposer,
-            ReadBarrierAsync = ReadBarrierAsync,
+            Barrier = new SavedBarrier(ReadBarrierAsync, _applied, logInbox, options.RequestTimeout, clock),
             Apply = applyInbox,
             Applied = _applied,
             Feed = Feed,
@@ -389,6 +389,8 @@ public sealed class Member : IMember, IAsyncDisposable
     public ulong CommittedIndex => _view.CommittedIndex;
 
     public ulong AppliedIndex => _applied.Index;
+
+    public ulong SavedIndex => _memberLoop.SavedIndex;
 
     public int PendingProposals => _clients.Waiting;
 

@@ -10,6 +10,7 @@ using Etcd.Server.Loop;
 using Etcd.Server.Membership;
 using Etcd.Server.Peers;
 using Etcd.Server.Proposals;
+using Etcd.Server.Reads;
 using Etcd.Server.Snapshots;
 using Etcd.Server.Storage;
 using Etcd.Server.Workers;
@@ -44,7 +45,7 @@ internal sealed record MemberParts(
 
     public required Proposer Proposer { get; init; }
 
-    public required Func<CancellationToken, ValueTask> ReadBarrierAsync { get; init; }
+    public required SavedBarrier Barrier { get; init; }
 
     public required ApplyInbox Apply { get; init; }
 

@@ -58,6 +58,14 @@ public sealed class StopVerdictTests
         AssertVerdict(true, "2 of 3", Clusters.Healthy with { Members = [.. Clusters.Healthy.Members.Select(Slow)] }, 3);
     }
 
+    /// <summary>In an idle cluster the command's own entry is the first that meets the hung disk, so no health check knows yet.</summary>
+    [Fact]
+    public void Voter_ThatHasAppliedTheEntryAndNotSavedIt_DoesNotCount()
+    {
+        AssertVerdict(false, "m2 is behind: its disk has entry 8999", Clusters.WithMetrics("etcd_disk_saved_index 8999\n"), 3);
+        AssertVerdict(true, "2 of 3", Clusters.WithMetrics("etcd_disk_saved_index 9000\n"), 3);
+    }
+
     [Fact]
     public void CorruptVoter_DoesNotCount() => AssertVerdict(
         false, "m2 has a CORRUPT alarm",

@@ -31,6 +31,8 @@ internal static class ConditionMetrics
         registry.AddSampledGauge(
             "etcd_disk_stall_seconds", "For how long the log's disk or the state machine has been busy with one batch.", () => member.Stall.TotalSeconds);
         registry.AddSampledGauge(
+            "etcd_disk_saved_index", "The last committed entry that is in this member's log on disk.", () => member.SavedIndex);
+        registry.AddSampledGauge(
             "etcd_server_cpu_pressure_ratio", "Share of the last minute in which tasks of this machine or container waited for a CPU; 0 if unknown.",
             ReadCpuPressure);
     }

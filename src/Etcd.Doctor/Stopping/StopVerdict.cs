@@ -13,7 +13,7 @@ public sealed record StopVerdict(bool IsOk, string Reason)
     internal bool MayChange { get; private init; }
 
     /// <param name="stopping">Ids of the members that would stop. They need not respond.</param>
-    /// <param name="index">An entry that was committed a moment ago. A member that has applied it counts as caught up.</param>
+    /// <param name="index">An entry that was committed a moment ago. A member that has applied and saved it has caught up.</param>
     public static StopVerdict Of(ClusterFacts facts, IReadOnlyCollection<ulong> stopping, ulong index)
     {
         StopVerdict quorum = OfQuorum(facts, stopping, index);
@@ -83,6 +83,8 @@ public sealed record StopVerdict(bool IsOk, string Reason)
         { LeaderId: 0 } => "has no leader",
         _ when voter.LeaderId != facts.Leader?.Id => "follows another leader",
         _ when voter.AppliedIndex < index => $"is behind: it has applied entry {voter.AppliedIndex} of {index}",
+        _ when voter.Metrics.All("etcd_disk_saved_index") is [var saved] && saved.Value < index =>
+            $"is behind: its disk has entry {saved.Value:0} of {index}",
         // An alarm holds for the whole cluster, whichever members run.
         _ => voter.Problems.FirstOrDefault(static reported =>
             reported is { Risk: HealthRisk.Service, Problem.Level: HealthLevel.Error, Check: not "alarms" })?.Problem.Summary,

@@ -147,7 +147,7 @@ internal sealed class Archiver
         var entries = new UnarchivedEntries(member.Feed, member.Booted.Storage);
         var source = new ArchiveSource(
             member.Booted.MemberId, member.Booted.ClusterId, member.Booted.Rooms, member.Apply, member.Applied, member.View,
-            member.DataMemory, member.ReadBarrierAsync, member.Clock);
+            member.DataMemory, member.Barrier.WaitAsync, member.Clock);
         var archiver = new Archiver(
             store, source, entries, member.Peers, member.Memory, gate, member.Files, member.Options, member.End, member.Jobs, member.Clock,
             member.Log.For("server/archive"));

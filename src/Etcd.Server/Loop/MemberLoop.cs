@@ -129,6 +129,9 @@ internal sealed class MemberLoop
     /// <summary>Of the entries in raft's log, saved or not, when the last step ended. Any thread.</summary>
     public long EntryBytes => Volatile.Read(ref _entryBytes);
 
+    /// <inheritdoc cref="LogInbox.SavedCommitIndex"/>
+    public ulong SavedIndex => _logInbox.SavedCommitIndex;
+
     /// <summary>Does all the work that waits.</summary>
     public void Step()
     {

@@ -19,6 +19,6 @@ internal static class RepairFeature
         member.Raft.LogIsShort += () => new DamageMarks(member.Files, options).HasLostEntries = true;
         member.OnStart.Add(lifetimes => lifetimes.Running.Own(damage));
         return (damage, new RepairSource(
-            member.Booted.Rooms, member.Apply, member.Applied, member.Connections, damage, member.ReadBarrierAsync, member.Clock, log));
+            member.Booted.Rooms, member.Apply, member.Applied, member.Connections, damage, member.Barrier.WaitAsync, member.Clock, log));
     }
 }

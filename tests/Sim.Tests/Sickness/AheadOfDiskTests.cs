@@ -99,6 +99,22 @@ public sealed class AheadOfDiskTests
         }
     }
 
+    /// <summary>The damaged member would stop for its repair, and leave no quorum.</summary>
+    [Fact]
+    public void Follower_AheadOfItsDisk_DoesNotTellADamagedMemberThatItIsSound()
+    {
+        var cluster = new LoadedCluster();
+        SimMember hung = cluster.Followers[0];
+        hung.StallDisk(s_forEver);
+        cluster.Load(1);
+        Task? condition = null;
+
+        hung.Process!.Soon("ask", () => condition = hung.Running!.PeerAnswers.ConditionAsync(CancellationToken.None).AsTask());
+        cluster.Idle(8);
+
+        Assert.Equal(TaskStatus.Faulted, condition?.Status);
+    }
+
     [Fact]
     public void TwoOfThree_TheirDisksHang_NothingIsAcknowledged()
     {

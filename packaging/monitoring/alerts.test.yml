@@ -272,3 +272,18 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: etcd, instance: b, check: encryption-key, level: unknown, summary: cannot tell}
             exp_annotations: {summary: etcd member b cannot tell}
+
+  - name: a slow member raises one alert, with the figure
+    interval: 1m
+    input_series:
+      - series: 'etcd_health_problem_info{job="etcd", instance="a", check="disk-delay", level="warning", summary="has a slow disk"}'
+        values: 1x20
+      - series: 'etcd_health_problem_delay_seconds{job="etcd", instance="a", summary="has a slow disk"}'
+        values: 0.2x20
+    alert_rule_test:
+      - alertname: EtcdSlowMember
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: etcd, instance: a, summary: has a slow disk}
+            exp_annotations: {summary: 'etcd member a has a slow disk: a delay of 200ms'}
+      - {alertname: EtcdAtRisk, eval_time: 16m}

@@ -210,7 +210,14 @@ groups:
         annotations:
           summary: 'etcd member {{ $labels.instance }} cannot write its audit log, or has lost lines'
 
-      # Needs node_exporter on the members' machines.
+      # Clients do not notice one slow member, but the cluster then has no spare.
+      - alert: EtcdSlowMember
+        expr: etcd_health_problem_delay_seconds
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: 'etcd member {{ $labels.instance }} {{ $labels.summary }}: a delay of {{ $value | humanizeDuration }}'
+
       # Whatever a member's own checks find, except what the rules above cover for Go's members too.
       - alert: EtcdUnhealthy
         expr: etcd_health_problem_info{level="error", check!~"quorum|alarms|disk|memory"}
@@ -220,12 +227,15 @@ groups:
           summary: 'etcd member {{ $labels.instance }} {{ $labels.summary }}'
 
       - alert: EtcdAtRisk
-        expr: etcd_health_problem_info{level!="error", check!~"quorum|alarms|disk|memory"}
+        expr: >-
+          etcd_health_problem_info{level!="error", check!~"quorum|alarms|disk|memory"}
+          unless on (job, instance, summary) etcd_health_problem_delay_seconds
         for: 15m
         labels: {severity: warning}
         annotations:
           summary: 'etcd member {{ $labels.instance }} {{ $labels.summary }}'
 
+      # Needs node_exporter on the members' machines.
       - alert: EtcdDiskFull
         expr: node_filesystem_avail_bytes{mountpoint=~"/|/var.*|.*etcd.*"} / node_filesystem_size_bytes < 0.1
         for: 10m

@@ -16,6 +16,11 @@ internal static class HealthMetrics
             "etcd_health_problem_info", "What the health checks have found.", ["check", "risk", "level", "summary", "etcdctl"],
             () => Rows(static (result, problem) =>
                 [result.Check, Word(result.Risk), Word(problem.Level), problem.Summary, string.Join('\n', problem.Etcdctl)]));
+        forAll.AddSampledGauges(
+            "etcd_health_problem_delay_seconds", "The measured delay of each slow disk, CPU or link that a health check has found.",
+            "summary", () => checks.Run().SelectMany(static result => result.Problems).Where(static problem => problem.Delay is not null)
+                .DistinctBy(static problem => problem.Summary, StringComparer.Ordinal)
+                .Select(static problem => (problem.Summary, problem.Delay!.Value.TotalSeconds)));
         forAdmins.AddSampledInfo(
             "etcd_health_problem_detail_info", "The cause and the fix of each problem.", ["check", "summary", "cause", "fix"],
             () => Rows(static (result, problem) => [result.Check, problem.Summary, problem.Cause, problem.Fix]));

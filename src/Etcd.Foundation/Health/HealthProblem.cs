@@ -45,6 +45,9 @@ public sealed record HealthProblem(HealthLevel Level, string Summary)
     /// <summary>What to do, for root and for the log. It advises to destroy something only on evidence.</summary>
     public required string Fix { get; init; }
 
+    /// <summary>The measured time, if the problem is that something is slow. Public, like the summary.</summary>
+    public TimeSpan? Delay { get; init; }
+
     /// <summary>Arguments of the <c>etcdctl</c> command that fixes it or shows more, if there is one. Public, like the summary.</summary>
     public IReadOnlyList<string> Etcdctl { get; init; } = [];
 }

@@ -4,7 +4,7 @@ using Etcd.Store.Membership;
 
 namespace Etcd.Server.Choosing;
 
-/// <summary>Reports the slow parts that clients no longer notice, because each is still a loss of redundancy. Thread-safe.</summary>
+/// <summary>Reports the slow parts that clients do not notice, because each is still a loss of redundancy. Thread-safe.</summary>
 /// <remarks>Every member reports its own disk and CPU. Only the leader's survey shows the links.</remarks>
 internal sealed class FitnessHealth(Cluster cluster, RaftView view, Vitals vitals, MemberOptions options, TimeProvider clock)
 {
@@ -40,6 +40,7 @@ internal sealed class FitnessHealth(Cluster cluster, RaftView view, Vitals vital
         yield return new HealthProblem(HealthLevel.Warning, "has a slow disk")
         {
             Cause = $"a write waits {Milliseconds(delay)} for it",
+            Delay = delay,
             Fix = "find what else uses the disk of its data directory, or move the directory to a faster one",
         };
     }
@@ -51,6 +52,7 @@ internal sealed class FitnessHealth(Cluster cluster, RaftView view, Vitals vital
         yield return new HealthProblem(HealthLevel.Warning, "is short of CPU")
         {
             Cause = $"its process stands still for {Milliseconds(pause)} about once a second or more often",
+            Delay = pause,
             Fix = "raise its CPU limit, or move other work off its machine",
         };
     }
@@ -67,6 +69,7 @@ internal sealed class FitnessHealth(Cluster cluster, RaftView view, Vitals vital
     private HealthProblem DescribeDistance(Standing voter) => new(HealthLevel.Warning, $"sees slow links to {NameOf(voter.Id)}")
     {
         Cause = $"a round trip from there to a quorum takes {Milliseconds(voter.Link)}",
+        Delay = voter.Link,
         Fix = "check the network of that member; if it is meant to be so far away, start it with --leader-priority=-1",
     };
 

@@ -30,6 +30,12 @@ public sealed class ReportedProblemTests
             (finding.What, finding.Fix, finding.Cure));
     }
 
+    [Theory]
+    [InlineData(3, "member m2 is broken")]
+    [InlineData(20, "the disk of member m2 has not responded for 20 s")]
+    public void StalledDisk_IsOneFinding(int seconds, string what) => Assert.Equal(
+        what, Clusters.WithMetrics($"{Problem("disk-delay", "service", "warning")}etcd_disk_stall_seconds {seconds}\n").OnlyFinding().What);
+
     [Fact]
     public void Healthy_SaysWhatItHasNotSeen()
     {

@@ -16,7 +16,15 @@ internal static class DiskCheck
     public static IEnumerable<Finding> Of(ClusterFacts facts, Cures cures)
     {
         _ = cures;
-        foreach (MemberFacts member in facts.Answering)
+        return Judge(facts.Answering);
+    }
+
+    /// <summary>Whether this check reports the member's disk, so that the member's own report would only repeat it.</summary>
+    public static bool HasFinding(MemberFacts member) => Judge([member]).Any(static finding => finding.Check == Name);
+
+    private static IEnumerable<Finding> Judge(IEnumerable<MemberFacts> members)
+    {
+        foreach (MemberFacts member in members)
         {
             if (member.Metrics.Sum("etcd_disk_backend_out_of_space") > 0)
             {

@@ -94,6 +94,31 @@ public sealed class GoldenDirectoryTests : IDisposable
         Assert.Equal(name, Assert.Single((await client.Cluster.ListAsync(isSerializable: false, CancellationToken.None)).Members).Name);
     }
 
+    [Fact]
+    public async Task Directory_OfALoneMemberKilledAfterAWrite_ForcedByGosEtcd_HoldsThatWrite()
+    {
+        string data = Path.Combine(_folder.Path, "lone");
+        using (var first = new EtcdProcess(EtcdProgram.Debian(), data))
+        {
+            first.Start();
+            first.Ctl.Run("put", "key", "old");
+            first.Stop();
+        }
+        using (var ours = new EtcdProcess(EtcdProgram.Ours, data))
+        {
+            ours.Start();
+            using var http = new HttpClient();
+            using var put = new StringContent("""{"key":"a2V5","value":"bmV3"}""");
+            using HttpResponseMessage response =
+                await http.PostAsync(new Uri($"http://{ours.Endpoint}/v3/kv/put"), put, TestContext.Current.CancellationToken);
+            ours.Kill();
+            response.EnsureSuccessStatusCode();
+        }
+        using var forced = new EtcdProcess(EtcdProgram.Debian(), data, "default", "--force-new-cluster");
+        forced.Start();
+        Assert.Equal("key\nnew\n", forced.Ctl.Run("get", "key"));
+    }
+
     public void Dispose() => _folder.Dispose();
 
     private static string MemberName(JsonNode expected) => (string)expected["members"]![0]!["name"]!;

@@ -61,6 +61,7 @@ internal sealed class MemberLoop
     private readonly TermFence _fence;
     private readonly LeaderEnd _leaderEnd;
     private readonly OrderedTransfers _transfers;
+    private readonly SoleVoterCommit _soleCommit;
     private readonly Vitals _vitals;
     private readonly LogBacklog _backlog;
     private readonly ProposalWindow _window;
@@ -111,6 +112,7 @@ internal sealed class MemberLoop
         _confChanges = new WaitingConfChanges(raft, clients, _fence);
         _leaderEnd = new LeaderEnd(raft, _memberId);
         (_transfers, _vitals) = (new OrderedTransfers(view), vitals);
+        _soleCommit = new SoleVoterCommit(raft, view);
         _backlog = new LogBacklog(() => limits.UnappliedBytes);
         _appends = new ReceivedAppends(raft, inbox, _backlog);
         _window = new ProposalWindow(raft, _backlog, clients, limits, options.ElectionTicks);
@@ -424,7 +426,10 @@ internal sealed class MemberLoop
     private void Send(Message message)
     {
         if (message.To == RaftIds.AppendThread)
+        {
             _logInbox.NoteMessage();
+            message = _soleCommit.Raise(message);
+        }
         if (message.To == RaftIds.AppendThread && _backlog.IsDurable(message))
         {
             if (message.Term != 0)

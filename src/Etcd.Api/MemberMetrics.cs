@@ -125,6 +125,9 @@ public sealed class MemberMetrics : IMemberObserver
         registry.AddSampledGauge("etcd_server_has_leader", "Whether this member knows a leader: 1 or 0.", () => member.LeaderId == 0 ? 0 : 1);
         registry.AddSampledGauge("etcd_server_is_leader", "Whether this member leads: 1 or 0.", () => member.LeaderId == member.MemberId ? 1 : 0);
         registry.AddSampledGauge("etcd_server_is_learner", "Whether this member is a learner: 1 or 0.", () => member.Cluster.Current.Find(member.MemberId)?.IsLearner == true ? 1 : 0);
+        registry.AddSampledGauge(
+            "etcd_server_is_standby", "Whether this member is a learner that --standby-learners names: 1 or 0.",
+            () => member.IsStandby(member.MemberId) ? 1 : 0);
         registry.AddSampledGauge("etcd_server_proposals_committed_total", "Index of the last committed entry.", () => member.CommittedIndex);
         registry.AddSampledGauge("etcd_server_proposals_applied_total", "Index of the last applied entry.", () => member.AppliedIndex);
         registry.AddSampledGauge("etcd_server_proposals_pending", "Requests of this member's clients that wait for their answer.", () => member.PendingProposals);

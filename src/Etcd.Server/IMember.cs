@@ -56,6 +56,9 @@ public interface IMember
     /// <summary>The last committed entry that is on this member's disk. Later ones may be applied already.</summary>
     ulong SavedIndex => AppliedIndex;
 
+    /// <summary>Whether that member is a learner that <c>--standby-learners</c> names.</summary>
+    bool IsStandby(ulong memberId) => false;
+
     /// <summary>For health checks: returns when neither the log's disk nor the state machine is stuck.</summary>
     /// <exception cref="EtcdException">One of them has been for longer than a client waits.</exception>
     ValueTask WaitForProgressAsync(CancellationToken cancellationToken) => ValueTask.CompletedTask;

@@ -358,6 +358,8 @@ public sealed class Member : IMember, IAsyncDisposable
 
     public bool DiffersFromPeers => _startCheck.FoundDifference;
 
+    public bool IsStandby(ulong memberId) => Cluster.Current.Find(memberId) is { } member && _options.Autopilot.IsStandby(member);
+
     public TimeSpan Stall => _stalls.Longest;
 
     public ValueTask WaitForProgressAsync(CancellationToken cancellationToken) => _stalls.WaitForProgressAsync(cancellationToken);

@@ -36,6 +36,18 @@ public sealed class ReportedProblemTests
     public void StalledDisk_IsOneFinding(int seconds, string what) => Assert.Equal(
         what, Clusters.WithMetrics($"{Problem("disk-delay", "service", "warning")}etcd_disk_stall_seconds {seconds}\n").OnlyFinding().What);
 
+    [Theory]
+    [InlineData(0, true)]
+    [InlineData(1, false)]
+    public void Learner_IsToBePromoted_UnlessItIsAStandby(int isStandby, bool isAdvised)
+    {
+        ClusterFacts facts = Clusters.With(member =>
+            member with { IsLearner = true, Metrics = MetricSamples.Parse($"etcd_server_is_standby {isStandby}\n") });
+
+        Assert.Equal(
+            isAdvised, Diagnosis.Of(facts, []).Findings.Any(static each => (each.Fix + each.Cure).Contains("promote", StringComparison.Ordinal)));
+    }
+
     [Fact]
     public void Healthy_SaysWhatItHasNotSeen()
     {

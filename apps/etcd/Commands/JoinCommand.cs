@@ -65,7 +65,11 @@ internal sealed class JoinCommand(MemberPlan plan, CommandRun run)
             Repeat();
         else
             WriteJoiner(welcome = await EnterAsync(token, invitation, record, run.Interrupted));
-        run.Terminal.Out.WriteLine($"Added {plan.Name} to the cluster as a learner. It becomes a voter when it has started and caught up.");
+        string[] standbys = Folder.Settings.Values.GetValueOrDefault("standby-learners", "").Split(',', StringSplitOptions.TrimEntries);
+        string future = standbys.Contains(plan.Name)
+            ? "It stays a learner, because --standby-learners names it."
+            : "It becomes a voter when it has started and caught up.";
+        run.Terminal.Out.WriteLine($"Added {plan.Name} to the cluster as a learner. {future}");
         await _setup.PrintNextStepsAsync(welcome is { WrappedKey.IsEmpty: false } ? FindWrongKey(welcome.WrappedKey) : null);
     }
 

@@ -89,7 +89,7 @@ internal static class MemberCheck
                 Machine = member.Machine,
             };
         }
-        return member.IsLearner && member.Id != 0 && member.AppliedIndex > 0
+        return member.IsLearner && !member.IsStandby && member.Id != 0 && member.AppliedIndex > 0
             ? new Finding(Name, Severity.Warning, $"member {member.Title} has caught up, but it is a learner without a vote")
             {
                 Member = member.Title,

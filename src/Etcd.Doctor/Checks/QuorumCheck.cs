@@ -21,7 +21,7 @@ internal static class QuorumCheck
             yield break;
         yield return new Finding("members", Severity.Warning, "the cluster has two voters, so it stops taking writes if either fails")
         {
-            Fix = facts.Members.Any(static member => member.IsLearner) ? "start its learner, and promote it"
+            Fix = facts.Members.Any(static member => member.IsLearner && !member.IsStandby) ? "start its learner, and promote it"
                 : $"add a third: `etcdctl member {(leader.RenewsCertificates ? "invite NAME" : "add NAME --learner --peer-urls URL")}`",
             Cure = cures.Anywhere("member", "list", "--write-out=table"),
         };

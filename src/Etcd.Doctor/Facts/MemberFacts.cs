@@ -15,6 +15,9 @@ public sealed record MemberFacts
 
     public bool IsLearner { get; init; }
 
+    /// <summary>It is a learner on purpose (<c>--standby-learners</c>).</summary>
+    public bool IsStandby => Metrics.Sum("etcd_server_is_standby") > 0;
+
     /// <summary>It is one of the user's endpoints, and the cluster's list does not have it.</summary>
     public bool IsUnlisted { get; init; }
 

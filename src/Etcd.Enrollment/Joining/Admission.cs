@@ -260,7 +260,7 @@ public sealed class Admission(IMember member, AdmissionOptions options, TimeProv
         if (replaced is not null)
             _vacancy.CheckIsDown(replaced, name, isRejoin ? Outcome.Wait : Outcome.Rejected);
         if (isRejoin)
-            Vacancy.CheckNoOtherRejoins(cluster, replaced?.Id ?? 0);
+            _vacancy.CheckNoOtherRejoins(cluster, replaced?.Id ?? 0);
         _vacancy.CheckRoom(cluster, replaced?.Id ?? 0, options.MaxLearners);
     }
 

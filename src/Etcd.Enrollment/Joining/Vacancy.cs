@@ -80,7 +80,7 @@ internal sealed class Vacancy(IMember member)
     }
 
     /// <exception cref="JoinException">Another member has lost its data and is not a voter again yet.</exception>
-    public static void CheckNoOtherRejoins(ClusterView cluster, ulong replacedId)
+    public void CheckNoOtherRejoins(ClusterView cluster, ulong replacedId)
     {
         StoredMember? other = cluster.Members.FirstOrDefault(other => other.IsLearner && other.Id != replacedId && IsRejoining(other));
         if (other is not null)
@@ -98,7 +98,9 @@ internal sealed class Vacancy(IMember member)
     public static string Names(IEnumerable<StoredMember> members) =>
         string.Join(", ", members.Select(static one => one.IsStarted ? one.Name : $"{one.Id:x}"));
 
-    private static bool IsRejoining(StoredMember learner) => Invitation.IsIdOfRejoin(learner.IsStarted ? learner.Name : null, learner.Id);
+    /// <summary>A standby never becomes a voter, so nobody waits for it.</summary>
+    private bool IsRejoining(StoredMember learner) =>
+        !member.IsStandby(learner.Id) && Invitation.IsIdOfRejoin(learner.IsStarted ? learner.Name : null, learner.Id);
 
     private static JoinException Settling(IEnumerable<StoredMember> recent) => new(
         $"{Names(recent)} connected less than 5 seconds ago",

@@ -18,7 +18,8 @@ internal static class ComparedSettings
         "tls-max-version", "audit-log-mode", "strict-reconfig-check", "hold-cluster-version", "auth-legacy-clients", "serve-before-ready",
     ];
 
-    private static readonly string[] s_byHash = ["cipher-suites", "cors", "client-cert-allowed-cn", "client-cert-allowed-hostname"];
+    private static readonly string[] s_byHash =
+        ["cipher-suites", "cors", "client-cert-allowed-cn", "client-cert-allowed-hostname", "standby-learners"];
 
     /// <param name="tokens">Which tokens the member accepts.</param>
     public static void Measure(MetricRegistry registry, ServerOptions options, string tokens)

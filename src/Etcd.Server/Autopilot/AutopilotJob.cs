@@ -81,7 +81,9 @@ internal sealed class AutopilotJob
         _lastRound = now;
         ulong term = status.Basic.HardState.Term;
         IReadOnlyList<AlarmMember> alarms = _rooms.Alarms.Get(AlarmType.Corrupt);
-        return new Observation(term, status.Basic.HardState.Commit, elapsed, [.. cluster.Members.Select(ObserveOne)]);
+        return new Observation(
+            term, status.Basic.HardState.Commit, elapsed,
+            [.. cluster.Members.Where(member => !_options.IsStandby(member)).Select(ObserveOne)]);
 
         ObservedMember ObserveOne(StoredMember member)
         {

@@ -2,7 +2,7 @@ namespace Etcd.Server.Autopilot;
 
 /// <summary>What the leader sees in one round.</summary>
 /// <param name="Elapsed">Since the round before, by the monotonic clock.</param>
-/// <param name="Members">Including the leader.</param>
+/// <param name="Members">Including the leader, and without standby learners.</param>
 internal sealed record Observation(ulong Term, ulong CommittedIndex, TimeSpan Elapsed, IReadOnlyList<ObservedMember> Members);
 
 /// <summary>One member of an <see cref="Observation"/>.</summary>

@@ -44,6 +44,20 @@ public sealed class AutopilotTests
     }
 
     [Fact]
+    public void Standby_IsNeitherPromotedNorRemoved()
+    {
+        Begin(3);
+        SimMember standby = AddLearner();
+        _machines.ForEach(machine => machine.Options.Autopilot.StandbyLearners = [standby.Name]);
+        standby.Boot(TimeSpan.Zero);
+        Run(DeadAfter);
+        Assert.Equal((3, 1), Counts);
+        standby.Kill();
+        Run(2 * DeadAfter);
+        Assert.Equal((3, 1), Counts);
+    }
+
+    [Fact]
     public void Learner_ItsDiskIsStalled_IsPromotedOnlyAfterwards()
     {
         Begin(3);

@@ -18,6 +18,9 @@ internal static class AutopilotFlags
         Duration("auto-remove-dead-members-after", Clustering, "0s",
             "As the leader, remove a member that has not responded for so long, but never below three voters (0 is off).",
             static (o, v) => o.Member.Autopilot.RemovesDeadAfter = v) with { Since = Setting.OnlyHere },
+        List("standby-learners", Clustering, "",
+            "Names of learners that are never promoted or removed automatically. Give all members the same value.",
+            static (o, v) => o.Member.Autopilot.StandbyLearners = v) with { Since = Setting.OnlyHere },
     ];
 
     /// <returns>Why the server must not start, or null.</returns>

@@ -60,6 +60,7 @@ internal sealed class MemberLoop
     private readonly Answers _answers;
     private readonly TermFence _fence;
     private readonly LeaderEnd _leaderEnd;
+    private readonly ElectionBackoff _backoff;
     private readonly OrderedTransfers _transfers;
     private readonly SoleVoterCommit _soleCommit;
     private readonly Vitals _vitals;
@@ -111,6 +112,7 @@ internal sealed class MemberLoop
         _fence = new TermFence(raft, clients, _answers);
         _confChanges = new WaitingConfChanges(raft, clients, _fence);
         _leaderEnd = new LeaderEnd(raft, _memberId);
+        _backoff = new ElectionBackoff(raft, options.PreVote);
         (_transfers, _vitals) = (new OrderedTransfers(view), vitals);
         _soleCommit = new SoleVoterCommit(raft, view);
         _backlog = new LogBacklog(() => limits.UnappliedBytes);
@@ -207,7 +209,7 @@ internal sealed class MemberLoop
         switch (occurred)
         {
             case LoopEvent.Tick:
-                _raft.Tick();
+                _backoff.Tick();
                 _trace.Tick();
                 _confChanges.Tick();
                 _window.Tick();

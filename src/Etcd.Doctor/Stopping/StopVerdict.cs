@@ -50,7 +50,7 @@ public sealed record StopVerdict(bool IsOk, string Reason)
         if (left.Length < needed)
             return new(false, $"{left.Length} of {voters.Length} voters would be left, and a quorum is {needed}");
 
-        // A slow voter is no spare for a quick one. If those that stop are slow too, or down, the cluster loses no speed.
+        // A slow voter cannot replace a quick one. If those that stop are slow too, or down, the cluster loses no speed.
         bool losesQuickVoter = voters.Except(left).Any(static voter => voter.Answers && SlownessOf(voter) is null);
         (MemberFacts Voter, string? Problem)[] judged =
             [.. left.Select(voter => (voter, ProblemOf(voter, facts, index) ?? (losesQuickVoter ? SlownessOf(voter) : null)))];

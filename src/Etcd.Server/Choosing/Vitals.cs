@@ -6,7 +6,7 @@ namespace Etcd.Server.Choosing;
 /// <remarks>Nothing is probed: the figures come from the writes and ticks that happen anyway.</remarks>
 internal sealed class Vitals(MemberOptions options, StallWatch stalls, TimeProvider clock)
 {
-    /// <summary>So many slow syncs in a row are no accident.</summary>
+    /// <summary>The number of slow syncs in a row that makes a disk count as slow.</summary>
     private const int SlowInARow = 3;
 
     /// <summary>Shorter than <see cref="LeaderChoice"/> waits, so that one bad moment never moves the leader.</summary>

@@ -85,7 +85,7 @@ internal sealed class LogWriter(
         catch (Exception failure)
         {
             failed(failure);
-            throw new IOException($"the database cannot commit, because the write-ahead log has failed: {failure.Message}");
+            throw new IOException($"the database cannot commit, because the write-ahead log has failed: {failure.Message}", failure);
         }
     }
 

@@ -90,8 +90,8 @@ public sealed partial class ChartTests(Packages packages) : IClassFixture<Packag
     public void Recovery_UnderAnyChart_KeepsTheVolumes()
     {
         Assert.Contains("whenScaled: Retain", Render("recover=etcd-0").Succeeded().Output, StringComparison.Ordinal);
-        string guide = File.ReadAllText(Path.Combine(Packages.Sources, "..", "docs", "kubernetes.md"));
-        Assert.DoesNotMatch("(--replicas|replicaCount)[ =]0", guide);
+        Assert.All(["kubernetes.md", "bitnami.md"], static guide =>
+            Assert.DoesNotMatch("(--replicas|replicaCount)[ =]0", File.ReadAllText(Path.Combine(Packages.Sources, "..", "docs", guide))));
     }
 
     [Fact]

@@ -12,12 +12,14 @@ public sealed class AuditGapTests : IAsyncDisposable
 {
     private readonly TempDirectory _logs = new();
     private readonly TestCluster _cluster;
+    private bool _servesAhead = true;
 
     public AuditGapTests() => _cluster = new TestCluster
     {
         Settings = options => options with
         {
             Audit = new AuditOptions { Path = _logs.Combine(options.Name) },
+            ServesAheadOfDisk = _servesAhead,
             SnapshotCount = 20,
             SnapshotCatchUpEntries = 5,
         },
@@ -56,11 +58,14 @@ public sealed class AuditGapTests : IAsyncDisposable
     }
 
     /// <param name="crashes">The audit log is then as if the member had written none of its lines.</param>
+    /// <param name="servesAhead">The member may then also have acknowledged the two writes that its log lacks.</param>
     [Theory]
-    [InlineData(false, 0)]
-    [InlineData(true, 2)]
-    public async Task Repair_IsAGap_AndLosesOnlyOwnWritesBeforeACrash(bool crashes, long expected)
+    [InlineData(false, true, 0)]
+    [InlineData(true, false, 2)]
+    [InlineData(true, true, 4)]
+    public async Task Repair_IsAGap_AndLosesOnlyOwnWritesBeforeACrash(bool crashes, bool servesAhead, long expected)
     {
+        _servesAhead = servesAhead;
         await _cluster.StartAsync("a", "b", "c");
         await TestCluster.WaitUntilAsync(() => _cluster["c"].Audit!.LastCheckpoint is not null, "no start line");
         byte[] start = [.. _cluster["c"].Audit!.LastCheckpoint!.Bytes.Span, (byte)'\n'];
@@ -77,7 +82,9 @@ public sealed class AuditGapTests : IAsyncDisposable
         using (FileStream database = File.OpenWrite(Path.Combine(_cluster.DataDirectory("c"), "member/snap/db")))
             database.Write([.. Enumerable.Repeat((byte)0xa5, (int)Math.Min(database.Length, 1 << 20))]);
         (AuditLine gap, long lost) = await RestartAsync();
-        Assert.Equal(("repair", expected), (gap.Text("cause"), lost));
+        Assert.Equal("repair", gap.Text("cause"));
+        // How many entries follow its commit index depends on when it stopped, and on whether it led.
+        Assert.InRange(lost, expected, crashes && servesAhead ? gap.Number("lastIndex") - gap.Number("firstIndex") : expected);
     }
 
     private async Task<(AuditLine Gap, long Lost)> RestartAsync()

@@ -45,7 +45,8 @@ public sealed class ReportedProblemTests
             member with { IsLearner = true, Metrics = MetricSamples.Parse($"etcd_server_is_standby {isStandby}\n") });
 
         Assert.Equal(
-            isAdvised, Diagnosis.Of(facts, []).Findings.Any(static each => (each.Fix + each.Cure).Contains("promote", StringComparison.Ordinal)));
+            isAdvised,
+            Diagnosis.Of(facts, []).Findings.Any(static each => (each.Fix + each.Cure).Contains("promote", StringComparison.Ordinal)));
     }
 
     [Fact]

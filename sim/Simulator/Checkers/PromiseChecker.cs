@@ -19,7 +19,8 @@ internal sealed class PromiseChecker(string name, Findings findings)
     }
 
     /// <summary>A serializable read would see this revision now.</summary>
-    /// <param name="mayLackUnsaved">The member has not caught up since its start, and need not have what it served ahead of its disk.</param>
+    /// <param name="mayLackUnsaved">The member has not caught up since its start, and need not have what it served ahead of
+    /// its disk.</param>
     public void Shown(long revision, bool mayLackUnsaved = false)
     {
         if (revision < HighestShown && mayLackUnsaved)

@@ -20,7 +20,8 @@ internal static class FaultPlan
         .. plan.HasSickMembers ? DrawSickness(plan.Seed, plan.Members, plan.Load) : [],
     ];
 
-    /// <summary>Often a member loses its power while it is ahead of its disk, and at times after a new leader has replaced its entries.</summary>
+    /// <summary>Often a member loses its power while it is ahead of its disk, and at times after a new leader has replaced
+    /// its entries.</summary>
     private static IEnumerable<PlannedFault> DrawSickness(ulong seed, int members, TimeSpan load)
     {
         var chance = SimRandom.For(seed, "sickness");
@@ -37,7 +38,8 @@ internal static class FaultPlan
             }
             yield return new PlannedFault(number++, at, kind, member, false, lasts, chance.Next());
             if (kind <= FaultKind.SlowDisk && chance.Chance(6000))
-                yield return new PlannedFault(number++, at + chance.Between(lasts / 8, lasts), FaultKind.PowerCut, member, false, lasts / 4, Seed: 0);
+                yield return new PlannedFault(
+                    number++, at + chance.Between(lasts / 8, lasts), FaultKind.PowerCut, member, false, lasts / 4, Seed: 0);
         }
     }
 

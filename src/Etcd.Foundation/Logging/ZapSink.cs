@@ -22,7 +22,8 @@ public sealed class ZapSink : ILogSink
     private readonly long[] _unreportedLosses;
     private volatile LogLoss _loss = LogLoss.None;
 
-    /// <param name="isQueued">An output that hangs does not stop the callers. It costs a thread, which lives as long as the process.</param>
+    /// <param name="isQueued">An output that hangs does not stop the callers. It costs a thread, which lives as long as the
+    /// process.</param>
     public ZapSink(IReadOnlyList<Stream> outputs, bool console, bool isQueued = false)
     {
         (_outputs, _isConsole, _unreportedLosses) = (outputs, console, new long[outputs.Count]);

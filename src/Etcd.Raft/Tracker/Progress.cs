@@ -103,7 +103,8 @@ internal sealed class Progress(int maxInflightMessages, ulong maxInflightBytes)
         return true;
     }
 
-    /// <summary>The follower holds everything up to <paramref name="index"/>, saved or not. That opens the window and ends a probe.</summary>
+    /// <summary>The follower holds everything up to <paramref name="index"/>, saved or not. That opens the window and ends
+    /// a probe.</summary>
     /// <returns>False if nothing has changed.</returns>
     public bool TryReceive(ulong index)
     {

@@ -15,7 +15,8 @@ internal sealed record OwnChanges(ulong StartIndex, IReadOnlyList<ulong> Indexes
     public static OwnChanges Find(ulong memberId, ulong startIndex, IEnumerable<Entry> entries, ulong unknownAfter) => new(
         startIndex, [.. entries.Where(entry => IsChangeOf(memberId, entry)).Select(static entry => entry.Index)], unknownAfter);
 
-    /// <summary>Finds <see cref="UnknownAfter"/>. Entries after the commit index count too, because a leader may have replaced them.</summary>
+    /// <summary>Finds <see cref="UnknownAfter"/>. Entries after the commit index count too, because a leader may have
+    /// replaced them.</summary>
     public static ulong FindUnknown(MemberOptions options, HardState saved) => options.ServesAheadOfDisk ? saved.Commit : ulong.MaxValue;
 
     public long CountBetween(ulong after, ulong last) => Indexes.Count(index => index > after && index <= Math.Min(last, UnknownAfter))

@@ -66,7 +66,8 @@ internal sealed class LeaderChoice(
 
     private Symptoms FindSymptoms()
     {
-        double delay = Math.Max(Math.Max(vitals.Disk.Ticks, vitals.Cpu.Ticks), vitals.Commit.Ticks) / (double)LeaderRule.Tolerance(options).Ticks;
+        double delay =
+            Math.Max(Math.Max(vitals.Disk.Ticks, vitals.Cpu.Ticks), vitals.Commit.Ticks) / (double)LeaderRule.Tolerance(options).Ticks;
         return new Symptoms(view.Term, survey.CountSilent(), delay < 1 ? 0 : 1 + (int)Math.Log2(delay));
     }
 
@@ -74,7 +75,8 @@ internal sealed class LeaderChoice(
     private bool HasSavedMore(RaftStatus status, ulong id) =>
         MatchOf(status, id) >= _lastIndexAtSurvey && MatchOf(status, memberId) < _lastIndexAtSurvey;
 
-    /// <param name="commitIndex">Of the moment before the survey. Writes wait during a transfer, so a successor must have that much.</param>
+    /// <param name="commitIndex">Of the moment before the survey. Writes wait during a transfer, so a successor must have
+    /// that much.</param>
     private void Consider(LeaderRule rule, ulong commitIndex, RaftStatus status)
     {
         ulong term = status.Basic.HardState.Term;
@@ -103,7 +105,8 @@ internal sealed class LeaderChoice(
         bool isUrgent = advantage == Advantage.Reach || own.Delay >= options.ElectionTimeout;
         TimeSpan left = _tenure.FindTimeLeft(advantage, isUrgent);
         // A preferred member that keeps restarting must not take the leadership each time.
-        bool hasJustReturned = advantage == Advantage.Priority && !connections.IsConnected(best.Id, _tenure.FindTenure(advantage, isUrgent));
+        bool hasJustReturned =
+            advantage == Advantage.Priority && !connections.IsConnected(best.Id, _tenure.FindTenure(advantage, isUrgent));
         return hasJustReturned && left < s_problemInterval ? s_problemInterval : left;
     }
 

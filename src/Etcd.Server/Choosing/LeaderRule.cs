@@ -46,7 +46,8 @@ internal sealed class LeaderRule
             .Select(static voter => voter.Delay).FirstOrDefault();
         Ranking =
         [
-            .. voters.Select(voter => voter with { IsHealthy = voter.Delay <= SickFactor * best || voter.Delay <= best + Tolerance(options) })
+            .. voters.Select(voter =>
+                voter with { IsHealthy = voter.Delay <= SickFactor * best || voter.Delay <= best + Tolerance(options) })
                 .OrderByDescending(static voter => (voter.Reach, voter.IsHealthy, voter.Fitness.Priority, -voter.Delay)),
         ];
     }

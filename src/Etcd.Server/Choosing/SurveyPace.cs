@@ -22,7 +22,8 @@ internal sealed class SurveyPace(TimeProvider clock)
         if (!isNew && clock.GetElapsedTime(_surveyedAt) < _pause)
             return false;
         (_known, _surveyedAt) = (symptoms, clock.GetTimestamp());
-        _pause = isNew ? TimeSpan.Zero : TimeSpan.FromTicks(Math.Clamp(2 * _pause.Ticks, LeaderChoice.Interval.Ticks, s_longestPause.Ticks));
+        _pause =
+            isNew ? TimeSpan.Zero : TimeSpan.FromTicks(Math.Clamp(2 * _pause.Ticks, LeaderChoice.Interval.Ticks, s_longestPause.Ticks));
         return true;
     }
 

@@ -21,7 +21,8 @@ internal sealed class Vitals(MemberOptions options, StallWatch stalls, TimeProvi
     private long? _lastTick;
     private (ulong Index, long Began) _timedEntry;
 
-    /// <summary>How long an entry waits for the disk. A state machine that is stuck counts too, for that is how the database's disk shows.</summary>
+    /// <summary>How long an entry waits for the disk. A state machine that is stuck counts too, for that is how the
+    /// database's disk shows.</summary>
     public TimeSpan Disk
     {
         get
@@ -41,7 +42,8 @@ internal sealed class Vitals(MemberOptions options, StallWatch stalls, TimeProvi
         }
     }
 
-    /// <summary>How long a message waits for this process to run. On average that is half of a pause, and a single pause is ignored.</summary>
+    /// <summary>How long a message waits for this process to run. On average that is half of a pause, and a single pause is
+    /// ignored.</summary>
     public TimeSpan Cpu => FindLateness(s_cpuWindow, times: 2) / 2;
 
     /// <summary>The pause that this process has suffered about once a second of late, for health checks.</summary>

@@ -5,7 +5,8 @@ using Etcd.Server.Applying;
 
 namespace Etcd.Server.Feed;
 
-/// <summary>The entries that this member has applied and saved, in order, for whoever subscribes (docs/adr/0041-applied-feed-and-leader-jobs.md).
+/// <summary>The entries that this member has applied and saved, in order, for whoever subscribes
+/// (docs/adr/0041-applied-feed-and-leader-jobs.md).
 /// Thread-safe.</summary>
 /// <remarks>The feed has no queue: a subscription is a position in raft's log in memory, which keeps unread entries within a bound in
 /// bytes. The apply loop does not know of it, so no subscriber can slow it.</remarks>

@@ -23,7 +23,8 @@ internal static class ForwardedProposal
         new() { Type = MessageType.HeartbeatResp, From = from, To = leader, Term = term, Index = key, Entries = entries };
 
     /// <summary>Turns a <see cref="Repeat"/> into a Prop message, and returns any other message as it is.</summary>
-    public static Message UnwrapRepeat(this Message received) => received is { Type: MessageType.HeartbeatResp, Entries.Count: > 0, Term: > 0 }
+    public static Message UnwrapRepeat(this Message received) =>
+        received is { Type: MessageType.HeartbeatResp, Entries.Count: > 0, Term: > 0 }
         ? received with { Type = MessageType.Prop, Term = 0, LogTerm = received.Term, Reject = true }
         : received;
 

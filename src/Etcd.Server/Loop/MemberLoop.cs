@@ -185,7 +185,8 @@ internal sealed class MemberLoop
     /// <returns>The last index that is both applied and saved. The log in memory is valid up to there.</returns>
     private ulong NoteSaved()
     {
-        ulong saved = Math.Max(_logInbox.SavedCommitIndex, _raft.SavedCommitIndex), done = Math.Min(saved, _raft.BasicStatus().AppliedIndex);
+        ulong saved = Math.Max(_logInbox.SavedCommitIndex, _raft.SavedCommitIndex);
+        ulong done = Math.Min(saved, _raft.BasicStatus().AppliedIndex);
         _logInbox.SavedCommitIndex = saved;
         _backlog.Release(done);
         return done;
@@ -449,7 +450,8 @@ internal sealed class MemberLoop
         {
             ulong last = message.Entries[^1].Index;
             Invariant.Holds(last <= _raft.BasicStatus().HardState.Commit, $"entry {last} is to be applied before it is committed");
-            Invariant.Holds(last <= Math.Max(_storage.LastIndex, _backlog.LastIndex), $"entry {last} is to be applied before it goes to the log");
+            Invariant.Holds(
+                last <= Math.Max(_storage.LastIndex, _backlog.LastIndex), $"entry {last} is to be applied before it goes to the log");
             _backlog.Applying();
             _applyInbox.Committed.Add(message);
         }

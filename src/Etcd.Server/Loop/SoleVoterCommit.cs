@@ -5,7 +5,8 @@ namespace Etcd.Server.Loop;
 
 /// <summary>Lets a sole voter save its commit index together with the entries, as etcd 3.4 and 3.5 do. Member loop.</summary>
 /// <remarks>Go's <c>--force-new-cluster</c> drops the entries after the saved commit index, and raft raises that index only after the
-/// sync. Raising it early is safe: voters are added one at a time, so the next leader needs this member's vote, and so its entries.</remarks>
+/// sync. Raising it early is safe: voters are added one at a time, so the next leader needs this member's vote, and so its
+/// entries.</remarks>
 internal sealed class SoleVoterCommit(RaftNode raft, RaftView view)
 {
     private ulong _commitIndex;

@@ -63,7 +63,8 @@ internal sealed class LogWriter(
         stalls.LogEnds();
     }
 
-    /// <summary>Returns when an applied entry is on disk, so that the database is never ahead of the log. Any thread that may block.</summary>
+    /// <summary>Returns when an applied entry is on disk, so that the database is never ahead of the log. Any thread that
+    /// may block.</summary>
     /// <remarks>Raft hands an entry to this writer before it hands it to the state machine, so it is enough to save what waits.</remarks>
     /// <exception cref="IOException">The log has failed, and the member stops.</exception>
     public void SaveUpTo(ulong appliedIndex)

@@ -51,7 +51,8 @@ public sealed class LeaderChoiceTests
     [InlineData(true, false)]
     public void Leader_WithASwitchOff_Stays(bool choosesLeader, bool olderSwitch)
     {
-        var cluster = new LoadedCluster((_, options) => options with { ChoosesLeader = choosesLeader, TransfersLeadershipOnSlowDisk = olderSwitch });
+        var cluster = new LoadedCluster(
+            (_, options) => options with { ChoosesLeader = choosesLeader, TransfersLeadershipOnSlowDisk = olderSwitch });
         SimMember leader = cluster.Leader;
         leader.StallDisk(s_forEver);
 

@@ -34,7 +34,8 @@ internal sealed class LoadedCluster
         Members =
         [
             .. Enumerable.Range(0, 3).Select(i =>
-                new SimMember(_scheduler, Network, i, settings?.Invoke(i, World.For(i, options)) ?? World.For(i, options), _findings, seed: 1)),
+                new SimMember(
+                    _scheduler, Network, i, settings?.Invoke(i, World.For(i, options)) ?? World.For(i, options), _findings, seed: 1)),
         ];
         foreach (SimMember machine in Members)
             machine.Boot(TimeSpan.Zero);

@@ -52,13 +52,9 @@ public sealed class FirstStartTests(ITestOutputHelper output)
         }
         catch
         {
-            string folder = Directory.CreateTempSubdirectory("etcd-first-start-").FullName;
             foreach (MemberProcess member in cluster.Members)
-            {
-                await File.WriteAllTextAsync(Path.Combine(folder, $"{member.Name}.log"), member.Log);
                 output.WriteLine(member.WaitForEnd(TimeSpan.Zero) ? $"{member.Name}: exit code {member.ExitCode}" : $"{member.Name} runs");
-            }
-            output.WriteLine($"The whole logs are in {folder}");
+            output.WriteLine($"The whole logs are in {cluster.KeepLogs()}");
             throw;
         }
     }

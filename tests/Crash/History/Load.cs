@@ -28,17 +28,17 @@ internal sealed class Load : IAsyncDisposable
     private readonly Task _working;
     private readonly Task _following;
 
-    private Load(TestCluster cluster, int clients, long revision)
+    private Load(TestCluster cluster, int clients, long revision, bool hasOperator)
     {
         _cluster = cluster;
         _followers = [.. cluster.Members.Select(member => new Follower(cluster, member, revision, _faults))];
         _workers = [.. Enumerable.Range(0, clients).Select(client => new KeyWorker(cluster, client, clients, $"{revision}/", _operations))];
-        _operator = new Operator(cluster, () => _followers.Min(static follower => follower.SeenUpTo));
+        _operator = new Operator(cluster, () => SeenUpTo);
         IEnumerable<HastyWriter> hasty = Enumerable.Range(0, HastyWriters).Select(writer => new HastyWriter(cluster, writer, $"{revision}/", _hastyWrites));
         _working = Task.WhenAll([
             .. _workers.Select(worker => Task.Run(() => worker.RunAsync(_stopping.Token))),
             .. hasty.Select(writer => Task.Run(() => writer.RunAsync(_stopping.Token))),
-            Task.Run(() => _operator.RunAsync(_stopping.Token)),
+            hasOperator ? Task.Run(() => _operator.RunAsync(_stopping.Token)) : Task.CompletedTask,
         ]);
         _following = Task.WhenAll(_followers.Select(follower => Task.Run(() => follower.RunAsync(_abandoned.Token))));
     }
@@ -55,11 +55,14 @@ internal sealed class Load : IAsyncDisposable
     /// <summary>By revision, as one member's watcher saw them.</summary>
     public IReadOnlyDictionary<long, Change> Changes => _followers[0].Seen;
 
+    /// <summary>The revision up to which every watcher has seen all changes.</summary>
+    public long SeenUpTo => _followers.Min(static follower => follower.SeenUpTo);
+
     /// <param name="cluster">Whole, for the moment.</param>
-    public static async Task<Load> StartAsync(TestCluster cluster, int clients)
+    public static async Task<Load> StartAsync(TestCluster cluster, int clients, bool hasOperator = true)
     {
         using EtcdClient client = cluster.Connect(cluster.Members[0], TimeSpan.FromSeconds(10));
-        return new Load(cluster, clients, (await client.Kv.RangeAsync("health", CancellationToken.None)).Header.Revision);
+        return new Load(cluster, clients, (await client.Kv.RangeAsync("health", CancellationToken.None)).Header.Revision, hasOperator);
     }
 
     /// <summary>Waits until so many more requests were answered.</summary>

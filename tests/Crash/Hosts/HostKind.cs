@@ -8,4 +8,7 @@ internal enum HostKind
 
     /// <summary>A small disk and a clock of their own as well: both can be made to fail.</summary>
     OwnDiskAndClock,
+
+    /// <summary>A network address of their own, and a disk that can be slow, hang and lose power.</summary>
+    VolatileDisk,
 }

@@ -25,6 +25,9 @@ internal sealed partial class MemberProcess(int host, TestNetwork network, strin
     /// <summary>The file system that its data is on, if it has one of its own.</summary>
     public SmallDisk? Disk => disk;
 
+    /// <summary>Its disk, on a host of the kind <see cref="HostKind.VolatileDisk"/>.</summary>
+    public VolatileDisk? VolatileDisk { get; init; }
+
     /// <summary>Its clock, if it has one of its own.</summary>
     public HostClock? Clock => clock;
 
@@ -75,7 +78,7 @@ internal sealed partial class MemberProcess(int host, TestNetwork network, strin
         foreach ((string name, string value) in environment.Concat(clock?.Environment ?? new Dictionary<string, string>()))
             start.Environment[name] = value;
         ExitCode = null;
-        _process = Process.Start(start)!;
+        _process = VolatileDisk?.Syncs.Start(start) ?? Process.Start(start)!;
         _process.OutputDataReceived += (_, line) => Append(line.Data);
         _process.ErrorDataReceived += (_, line) => Append(line.Data);
         _process.BeginOutputReadLine();
@@ -90,10 +93,13 @@ internal sealed partial class MemberProcess(int host, TestNetwork network, strin
         WaitForEnd(s_stopLimit);
     }
 
+    /// <summary>SIGTERM, without waiting.</summary>
+    public void BeginStop() => Signal(Terminate);
+
     /// <summary>SIGTERM, and waits.</summary>
     public void StopInOrder()
     {
-        Signal(Terminate);
+        BeginStop();
         if (!WaitForEnd(s_stopLimit))
             throw new InvalidOperationException($"{Name} does not stop\n{Log}");
     }
@@ -124,6 +130,7 @@ internal sealed partial class MemberProcess(int host, TestNetwork network, strin
             Thaw();
         Kill();
         disk?.Dispose();
+        VolatileDisk?.Dispose();
     }
 
     private void Signal(int signal)

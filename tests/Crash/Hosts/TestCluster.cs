@@ -92,9 +92,12 @@ internal sealed class TestCluster : IDisposable
     public void Replace(MemberProcess member, string program)
     {
         member.StopInOrder();
-        _replacements[member] = program;
+        UseProgram(member, program);
         Start(member);
     }
+
+    /// <summary>For all later starts of the member.</summary>
+    public void UseProgram(MemberProcess member, string program) => _replacements[member] = program;
 
     public void Start(MemberProcess member) => Start(member, _replacements.GetValueOrDefault(member, _program), _environment);
 
@@ -113,6 +116,8 @@ internal sealed class TestCluster : IDisposable
         string folder = _folder.Combine($"m{host}");
         if (hosts == HostKind.Plain)
             return new MemberProcess(host, _network, folder, disk: null, clock: null);
+        if (hosts == HostKind.VolatileDisk)
+            return new MemberProcess(host, _network, Path.Combine(folder, "data"), disk: null, clock: null) { VolatileDisk = new(folder) };
         var disk = new SmallDisk(folder);
         var clock = new HostClock($"{folder}.clock");
         clock.Set(TimeSpan.Zero);
@@ -168,18 +173,22 @@ internal sealed class TestCluster : IDisposable
     public async Task WaitUntilHealthyAsync(bool startsAgain = false)
     {
         foreach (MemberProcess member in Members)
-        {
-            using EtcdClient client = Connect(member, TimeSpan.FromSeconds(2));
-            await WaitForAsync(
-                async () =>
-                {
-                    foreach (MemberProcess ended in Members.Where(other => startsAgain && !other.IsRunning))
-                        Start(ended);
-                    await client.Kv.GetAsync("health", CancellationToken.None);
-                    return true;
-                },
-                $"{member.Name} does not answer");
-        }
+            await WaitUntilServingAsync(member, startsAgain);
+    }
+
+    /// <summary><see cref="WaitUntilHealthyAsync"/> for one member.</summary>
+    public async Task WaitUntilServingAsync(MemberProcess member, bool startsAgain = false)
+    {
+        using EtcdClient client = Connect(member, TimeSpan.FromSeconds(2));
+        await WaitForAsync(
+            async () =>
+            {
+                foreach (MemberProcess ended in Members.Where(other => startsAgain && !other.IsRunning))
+                    Start(ended);
+                await client.Kv.GetAsync("health", CancellationToken.None);
+                return true;
+            },
+            $"{member.Name} does not answer");
     }
 
     /// <summary>Asks all members for their hash at one revision.</summary>
@@ -228,6 +237,15 @@ internal sealed class TestCluster : IDisposable
             }
         }
         return null;
+    }
+
+    /// <summary>Writes the members' whole logs to a new folder that outlives the test, and returns its path.</summary>
+    public string KeepLogs()
+    {
+        string folder = Directory.CreateTempSubdirectory("etcd-crash-logs-").FullName;
+        foreach (MemberProcess member in Members)
+            File.WriteAllText(Path.Combine(folder, $"{member.Name}.log"), member.Log);
+        return folder;
     }
 
     public void Dispose()

@@ -6,7 +6,9 @@ namespace Etcd.Server.Choosing;
 
 /// <summary>Reports the slow parts that clients do not notice, because each is still a loss of redundancy. Thread-safe.</summary>
 /// <remarks>Every member reports its own disk and CPU. Only the leader's survey shows the links.</remarks>
-internal sealed class FitnessHealth(Cluster cluster, RaftView view, Vitals vitals, MemberOptions options, TimeProvider clock)
+/// <param name="commitTime">For how long the database's present commit has run.</param>
+internal sealed class FitnessHealth(
+    Cluster cluster, RaftView view, Vitals vitals, Func<TimeSpan> commitTime, MemberOptions options, TimeProvider clock)
 {
     /// <summary>A link is reported when every survey of this time has found it so.</summary>
     private static readonly TimeSpan s_linkEvidence = TimeSpan.FromSeconds(4);
@@ -35,13 +37,15 @@ internal sealed class FitnessHealth(Cluster cluster, RaftView view, Vitals vital
 
     private IEnumerable<HealthProblem> FindSlowDisk()
     {
-        if (vitals.LastingDisk is var delay && delay <= 2 * LeaderRule.Tolerance(options))
+        // With --wal-dir, only a commit shows that the database's disk hangs. A large one may take seconds on a good disk.
+        TimeSpan delay = commitTime() is var commit && commit > options.RequestTimeout ? commit : vitals.LastingDisk;
+        if (delay <= 2 * LeaderRule.Tolerance(options))
             yield break;
         yield return new HealthProblem(HealthLevel.Warning, "has a slow disk")
         {
             Cause = $"a write waits {Milliseconds(delay)} for it",
             Delay = delay,
-            Fix = "find what else uses the disk of its data directory, or move the directory to a faster one",
+            Fix = "find what else uses the disk of its data directory or its --wal-dir, or move that directory to a faster one",
         };
     }
 

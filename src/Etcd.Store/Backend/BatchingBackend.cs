@@ -30,6 +30,7 @@ public sealed class BatchingBackend : IBackend, IDisposable
     private readonly Lock _committing = new();
     private CommitLoop? _commits;
     private bool _isClosed;
+    private long _writingSince;
     private volatile bool _isEmptyCommitWanted;
 
     private BatchingBackend(IFileSystem files, string path, BackendOptions options, TimeProvider time)
@@ -70,6 +71,9 @@ public sealed class BatchingBackend : IBackend, IDisposable
 
     /// <summary>Called before each commit, with the index of its last entry. It returns when raft's log has that entry on disk.</summary>
     public Action<ulong> SaveLogUpTo { get; set; } = static _ => { };
+
+    /// <summary>For how long the present commit has been writing; zero if there is none. Any thread.</summary>
+    public TimeSpan CommitTime => Volatile.Read(ref _writingSince) is var since and not 0 ? _time.GetElapsedTime(since) : TimeSpan.Zero;
 
     /// <summary>Size of the database as etcd reports it: allocated pages × page size.</summary>
     public long SizeBytes => File.Database.SizeBytes;
@@ -401,6 +405,7 @@ public sealed class BatchingBackend : IBackend, IDisposable
             return true;
         SaveLogUpTo(writes.Position.Index);
         bool isWritten = false;
+        Volatile.Write(ref _writingSince, _time.GetTimestamp());
         try
         {
             CommitReport report = WriteTransaction(writes, also);
@@ -427,6 +432,10 @@ public sealed class BatchingBackend : IBackend, IDisposable
         {
             Fail(failure);
             throw;
+        }
+        finally
+        {
+            Volatile.Write(ref _writingSince, 0);
         }
     }
 

@@ -1,5 +1,4 @@
 using Etcd.Client;
-using Etcd.Protocol.Rpc;
 
 namespace Etcd.Testing;
 
@@ -50,8 +49,6 @@ public sealed class EtcdTestServer : IAsyncDisposable
     public static async Task<EtcdTestServer> StartAsync(EtcdTestServerOptions options, CancellationToken cancellationToken = default)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(options.Members, 1, nameof(options));
-        // The last step of a start needs these descriptors. The first time they take long to build, so another core begins at once.
-        _ = Task.Run(static () => RpcReflection.Descriptor, CancellationToken.None);
         const int Attempts = 5;
         for (int attempt = 1; ; attempt++)
         {

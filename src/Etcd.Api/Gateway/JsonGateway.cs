@@ -32,7 +32,7 @@ public sealed class JsonGateway
     private readonly MemberGate _gate;
     private readonly int _maxJsonBytes;
     private readonly CallRecorder _recorder;
-    private readonly FrozenDictionary<string, GatewayRoute> _routes;
+    private readonly Lazy<FrozenDictionary<string, GatewayRoute>> _routes;
     private readonly GatewaySockets _sockets;
     private readonly ConcurrentDictionary<GatewayCall, bool> _streams = new();
     private readonly TaskCompletionSource _stopping = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -41,7 +41,8 @@ public sealed class JsonGateway
     {
         (_member, _gate, _recorder, _isManaged) = (member, gate, recorder, options.IsManaged);
         _maxJsonBytes = (int)Math.Min(options.WatchFragmentBytes * 4 / 3, int.MaxValue); // Base64 makes four bytes of three.
-        _routes = GatewayRoutes.Bind(methods);
+        // Protobuf's descriptors take megabytes to build, and most members never get a call of the gateway.
+        _routes = new(() => GatewayRoutes.Bind(methods), LazyThreadSafetyMode.PublicationOnly);
         _sockets = new GatewaySockets(HandleAsync, options.CorsOrigins.Contains("*") ? [] : options.CorsOrigins);
     }
 
@@ -90,7 +91,7 @@ public sealed class JsonGateway
             await PlainReply.ErrorAsync(context, StatusCodes.Status400BadRequest, NameIsIgnored);
         else if (namesUser && !acceptsCertificate)
             await RefuseAsync(context, s_notByHolder);
-        else if (!_routes.TryGetValue(NameIn(context.Request.Path)!, out GatewayRoute? route))
+        else if (!_routes.Value.TryGetValue(NameIn(context.Request.Path)!, out GatewayRoute? route))
             await RefuseAsync(context, new GrpcStatus(StatusCode.NotFound, "Not Found"));
         else if (!HttpMethods.IsPost(context.Request.Method))
             await RefuseAsync(context, new GrpcStatus(StatusCode.Unimplemented, "Method Not Allowed"));

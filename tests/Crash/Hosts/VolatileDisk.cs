@@ -35,8 +35,12 @@ internal sealed partial class VolatileDisk : IDisposable
     /// <summary>Drops what was not synced, and mounts what is left. The member must have been killed.</summary>
     public void LosePower()
     {
-        ShutDown(_drive);
-        ShutDown(_path);
+        // Both are opened first, because nothing can be opened on a drive without power.
+        using (SafeFileHandle onDrive = OpenFileIn(_drive), onImage = OpenFileIn(_path))
+        {
+            ShutDown(onDrive);
+            ShutDown(onImage);
+        }
         Unmount(_path);
         Unmount(_drive);
         MountDrive().Succeeded();
@@ -68,11 +72,12 @@ internal sealed partial class VolatileDisk : IDisposable
         Directory.Delete(path);
     }
 
-    /// <summary>Makes a file system stop writing at once, as xfstests does for a power cut.</summary>
-    private static void ShutDown(string path)
+    private static SafeFileHandle OpenFileIn(string path) => File.OpenHandle($"{path}/power", FileMode.OpenOrCreate, FileAccess.Write);
+
+    /// <summary>Makes the file's file system stop writing at once, as xfstests does for a power cut.</summary>
+    private static void ShutDown(SafeFileHandle file)
     {
         const uint Ext4Shutdown = 0x8004587d, WithoutFlushingTheJournal = 2;
-        using SafeFileHandle file = File.OpenHandle(Path.Combine(path, "power"), FileMode.OpenOrCreate, FileAccess.Write);
         if (Control(file, Ext4Shutdown, WithoutFlushingTheJournal) != 0)
             throw new Win32Exception();
     }

@@ -20,6 +20,8 @@ internal static class ClientTls
 
     public static EtcdClient NewClient(params string[] endpoints) => new(new EtcdClientOptions { Endpoints = endpoints, Tls = NewOptions() });
 
+    public static HttpClient NewHttpClient() => new(new SocketsHttpHandler { UseProxy = false, SslOptions = NewOptions() ?? new() });
+
     /// <returns>The transport itself if the variables are not set.</returns>
     public static Stream Secure(Stream transport, string host)
     {

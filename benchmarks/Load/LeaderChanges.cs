@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Runtime.InteropServices;
 using Etcd.Client;
 
 namespace Etcd.Benchmarks.Load;
@@ -7,12 +6,13 @@ namespace Etcd.Benchmarks.Load;
 /// <summary>Ends one leadership after the other, while clients use the other members.</summary>
 /// <remarks>A line of input, <c>move|stop|kill|freeze PID…</c> with a process for each endpoint, starts a round. Its line of output has the
 /// former leader's place, the requests, the failed ones, the wrong counts, and the longest wait in milliseconds.</remarks>
-internal static partial class LeaderChanges
+internal static class LeaderChanges
 {
     private const int Clients = 16;
 
     private static readonly TimeSpan s_calm = TimeSpan.FromMilliseconds(200);
-    private static readonly Dictionary<string, int> s_signals = new() { ["kill"] = 9, ["stop"] = 15, ["freeze"] = 19 };
+    private static readonly Dictionary<string, int> s_signals =
+        new() { ["kill"] = Signals.Kill, ["stop"] = Signals.Terminate, ["freeze"] = Signals.Stop };
 
     public static async Task RunAsync(string[] endpoints)
     {
@@ -29,8 +29,8 @@ internal static partial class LeaderChanges
 
             if (change == "move")
                 await MoveAsync(endpoints[leader], others[0]);
-            else if (Kill(int.Parse(processes[leader], CultureInfo.InvariantCulture), s_signals[change]) != 0)
-                throw new InvalidOperationException($"process {processes[leader]} is gone");
+            else
+                Signals.Send(int.Parse(processes[leader], CultureInfo.InvariantCulture), s_signals[change]);
 
             await Task.Delay(s_calm);
             await ClusterLoads.LeaderAsync(others);
@@ -49,7 +49,4 @@ internal static partial class LeaderChanges
         ulong id = (await client.Maintenance.StatusAsync(successor, CancellationToken.None)).Header.MemberId;
         await client.Maintenance.MoveLeaderAsync(id, CancellationToken.None);
     }
-
-    [LibraryImport("libc", EntryPoint = "kill")]
-    private static partial int Kill(int process, int signal);
 }

@@ -3,6 +3,7 @@ using System.Globalization;
 using Etcd.Benchmarks.Load.Everyday;
 using Etcd.Benchmarks.Load.Flooding;
 using Etcd.Benchmarks.Load.Kubernetes;
+using Etcd.Benchmarks.Load.Sickness;
 using Etcd.Client;
 using Etcd.Protocol.Rpc;
 using Google.Protobuf;
@@ -35,6 +36,7 @@ internal static class Program
                             everyday ENDPOINT,… paced|bursts|watched|put|get|txn|idle|trickle|connect SECONDS PID,…
                             kubernetes ENDPOINT,… PODS pods|random CACHE-FILE create|list|update SECONDS|replace WRITES
                             kubernetes ENDPOINT,… PODS pods|random CACHE-FILE serve FILE RATE [COMPACTION-SECONDS]
+                            sick FAULT|control-plane SECONDS LOG-FOLDER SERVER FLAG…
                             floods --help
                 """);
             return 2;
@@ -61,6 +63,7 @@ internal static class Program
             case "connect": await Crowds.ConnectAsync(endpoint, first, second); break;
             case "expire": await Crowds.GrantAsync(endpoint, first, TimeSpan.FromSeconds(second)); break;
             case "mixed": await MixedLoad.PrintAsync(endpoint, first, TimeSpan.FromSeconds(second)); break;
+            case "sick": await SickCommand.RunAsync(arguments[1], TimeSpan.FromSeconds(first), arguments[3], arguments[4..]); break;
             case "everyday": return EverydayCommand.Run(endpoint.Split(','), arguments[2], second, arguments[4].Split(','));
             case "kubernetes":
                 return await KubernetesCommand.RunAsync(endpoint.Split(','), first, arguments[3] == "random", arguments[4], arguments[5..]);

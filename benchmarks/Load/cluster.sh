@@ -1,10 +1,11 @@
-# Sourced by `cluster`, `everyday`, `kubernetes`, `large` and `quiet`, after members.sh.
+# Sourced by `cluster`, `everyday`, `kubernetes`, `large`, `quiet` and `sick`, after members.sh.
 # Starts and stops the members of one cluster, in the folder $work.
 # shellcheck shell=bash
 
 work=$(mktemp -d)
 pids=() clients=() peers=() groups=()
-trap '[ $? = 0 ] || tail -n 5 "$work"/log* >&2 || true; stop TERM; rm -rf "$work"; [ ${#groups[@]} = 0 ] || rmdir "${groups[@]}"' EXIT
+trap '[ $? = 0 ] || tail -n 5 "$work"/log* >&2 2>/dev/null || true
+  stop TERM; rm -rf "$work"; [ ${#groups[@]} = 0 ] || rmdir "${groups[@]}"' EXIT
 
 use_clear_text() {
   scheme=http tls_flags=()

@@ -1,4 +1,5 @@
-# Sourced by `everyday` and `quiet`, which set $cases first. It checks their arguments and programs, and runs the loads of `Load everyday`.
+# Sourced by `everyday`, `quiet` and `sick`, which set $cases first.
+# It checks their arguments and programs, and runs the loads of `Load everyday`.
 # shellcheck shell=bash
 source benchmarks/Load/members.sh
 

@@ -1,4 +1,4 @@
-# Sourced by `everyday`, `quiet`, `run`, `cluster`, `secure` and `soak`: what they need to start servers, watch them and print a table.
+# Sourced by `everyday`, `quiet`, `run`, `cluster`, `secure`, `sick` and `soak`: starts servers, watches them and prints a table.
 
 free_port() { /usr/bin/python3 -c 'import socket; s = socket.socket(); s.bind(("127.0.0.1", 0)); print(s.getsockname()[1])'; }
 

@@ -61,6 +61,28 @@ public sealed class DamageTests
         Assert.Contains($"intact records follow at offset {good.Frames[5]}", e.Reason, StringComparison.Ordinal);
     }
 
+    /// <summary>The sizes move the lost sector's start through every part of a frame, also into the head that gives its length.</summary>
+    [Fact]
+    public void Open_OneSectorOfTheLastBatchWasNotWritten_IsRepairedWhereverItBegins()
+    {
+        for (int size = 0; size < 256; size += 8)
+        {
+            CrashDisk disk = SmallLog.EmptyDisk();
+            using (WriteAheadLog log = SmallLog.Create(disk))
+            {
+                log.Save(new HardState(1, 0, 1), [SmallLog.Entry(1, 1, size)]);
+                log.Save(default, [.. Enumerable.Range(2, 12).Select(static index => SmallLog.Entry((ulong)index, 1, 150))]);
+            }
+            byte[] bytes = disk.ReadAllBytes(SmallLog.FirstSegment);
+            bytes.AsSpan(512, 512).Clear();
+
+            WalRecovery recovery = SmallLog.Open(SmallLog.DiskWith(bytes));
+
+            recovery.Log.Dispose();
+            Assert.InRange(recovery.Entries.Count, 1, 3);
+        }
+    }
+
     [Fact]
     public void Open_FirstSegmentOfTwoTorn_RefusedBecauseMoreFollow()
     {

@@ -72,6 +72,9 @@ internal static class DamageExam
         int firstPiece = (int)Math.Min(Math.Min(body.Length, recordBytes), SectorBytes - bodyOffset % SectorBytes);
         if (!body[..firstPiece].ContainsAnyExcept((byte)0))
             return true; // The sector with the record's head never reached the disk.
+        ReadOnlySpan<byte> nextSector = body[firstPiece..Math.Min(body.Length, firstPiece + SectorBytes)];
+        if (firstPiece < Math.Min(RecordHead.MaxSize, recordBytes) && !nextSector.ContainsAnyExcept((byte)0))
+            return true; // The head lies in two sectors, and the second never reached the disk.
         if (RecordHead.TryParse(body, out RecordHead head))
             return head.RecordBytes == recordBytes;
         return body.Length < RecordHead.MaxSize; // The file ends before the record says its length.

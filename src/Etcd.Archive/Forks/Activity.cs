@@ -7,12 +7,12 @@ public sealed class Activity(TimeProvider clock)
     /// <summary>Three of an idle cluster's segments.</summary>
     private static readonly TimeSpan s_silence = TimeSpan.FromSeconds(30);
 
-    private long _changedAt;
+    private long _changedAt, _advancedAt;
 
     /// <summary>The counter at the last look; null before the first.</summary>
     public long? Count { get; private set; }
 
-    /// <summary>The counter was seen to advance, and has not been silent since.</summary>
+    /// <summary>The counter was seen to advance within the last 30 s.</summary>
     public bool IsAlive { get; private set; }
 
     /// <summary>The counter was seen to stand still for 30 s.</summary>
@@ -21,9 +21,13 @@ public sealed class Activity(TimeProvider clock)
     /// <param name="isContinuous">The look before was recent. Otherwise a change may be old, and proves nothing.</param>
     public void Observe(long count, bool isContinuous)
     {
+        long now = clock.GetTimestamp();
+        // A counter that falls was deleted, which is not a sign of life.
+        if (Count is null || count > Count)
+            (IsAlive, _advancedAt) = (IsAlive || isContinuous, now);
         if (count != Count)
-            (IsAlive, IsSilent, Count, _changedAt) = (IsAlive || (isContinuous && !(count < Count)), false, count, clock.GetTimestamp());
-        else if (clock.GetElapsedTime(_changedAt) >= s_silence)
-            (IsAlive, IsSilent) = (false, true);
+            (Count, _changedAt) = (count, now);
+        IsAlive &= clock.GetElapsedTime(_advancedAt, now) < s_silence;
+        IsSilent = clock.GetElapsedTime(_changedAt, now) >= s_silence;
     }
 }

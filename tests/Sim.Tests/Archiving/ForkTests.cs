@@ -27,6 +27,16 @@ public sealed class ForkTests
             Skew = TimeSpan.FromDays(400),
         });
 
+    /// <summary>One member deletes the silent beacon just before the others would have called it silent.</summary>
+    [Fact]
+    public void Beacon_IsDeleted_DoesNotProlongTheReport() => AssertHolds(new ForkPlan(Seed: 270, ForkKind.Restored, AwaySeconds: 8)
+    {
+        FirstStays = true,
+        Encrypts = true,
+        IsIdle = true,
+        Skew = TimeSpan.FromDays(-400),
+    });
+
     [Fact(Explicit = true)]
     public void ManySeeds_KeepThePromises() => Assert.All(Enumerable.Range(1, 100), static seed => AssertHolds(ForkPlan.Draw((ulong)seed)));
 

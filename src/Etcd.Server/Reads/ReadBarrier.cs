@@ -21,7 +21,12 @@ internal sealed class ReadBarrier(Func<ulong> nextId, LoopInbox raft, IExecutor 
     /// readers that came too late for the first.</summary>
     private const int MaxQuestions = 2;
 
+    /// <summary>The same on a slow or broken link, where further questions follow at <see cref="s_slowLinkPause"/>.</summary>
+    private const int MaxQuestionsOnSlowLink = 8;
+
     private const int PoolSize = 4096;
+
+    private static readonly TimeSpan s_slowLinkPause = TimeSpan.FromMilliseconds(10);
 
     private readonly Lock _lock = new();
     private readonly ConcurrentQueue<WaitingReader> _pool = new();
@@ -29,7 +34,11 @@ internal sealed class ReadBarrier(Func<ulong> nextId, LoopInbox raft, IExecutor 
     private readonly List<ReaderBatch> _waitingForApply = [];
     private ReaderBatch? _gathering;
     private ulong _appliedIndex;
+    private long _lastAskedAt;
     private EtcdError? _ended;
+
+    private bool MayAsk =>
+        _asked.Count < MaxQuestions || (_asked.Count < MaxQuestionsOnSlowLink && clock.GetElapsedTime(_lastAskedAt) >= s_slowLinkPause);
 
     public ValueTask WaitAsync(CancellationToken cancellationToken)
     {
@@ -69,9 +78,9 @@ internal sealed class ReadBarrier(Func<ulong> nextId, LoopInbox raft, IExecutor 
     {
         lock (_lock)
         {
-            if (_gathering is not { } batch || _asked.Count >= MaxQuestions)
+            if (_gathering is not { } batch || !MayAsk)
                 return null;
-            _gathering = null;
+            (_gathering, _lastAskedAt) = (null, clock.GetTimestamp());
             _asked.Add(batch);
             return Context(batch.Id);
         }
@@ -93,7 +102,7 @@ internal sealed class ReadBarrier(Func<ulong> nextId, LoopInbox raft, IExecutor 
         get
         {
             lock (_lock)
-                return _gathering is not null && _asked.Count < MaxQuestions;
+                return _gathering is not null && MayAsk;
         }
     }
 

@@ -18,6 +18,27 @@ public sealed class ReadBarrierTests
     }
 
     [Fact]
+    public void Readers_WhileResponsesAreSlow_GetFurtherQuestionsUpToALimit()
+    {
+        var clock = new ManualClock();
+        ulong lastId = 0;
+        var barrier = new ReadBarrier(() => ++lastId, _raft, ThreadExecutor.Instance, clock);
+
+        Assert.Equal(2, CountQuestions(TimeSpan.Zero));
+        Assert.Equal(8, CountQuestions(TimeSpan.FromMilliseconds(10)));
+
+        int CountQuestions(TimeSpan pause)
+        {
+            for (int reader = 0; reader < 20; reader++, clock.Advance(pause))
+            {
+                _ = barrier.WaitAsync(CancellationToken.None).AsTask();
+                barrier.TakeBatch();
+            }
+            return barrier.Asked;
+        }
+    }
+
+    [Fact]
     public async Task Wait_SeveralReaders_ShareOneQuestion()
     {
         Task first = Wait(), second = Wait();

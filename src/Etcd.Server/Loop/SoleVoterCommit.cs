@@ -1,3 +1,4 @@
+using Etcd.Foundation.FailPoints;
 using Etcd.Protocol.Raft;
 using Etcd.Raft;
 
@@ -14,7 +15,9 @@ internal sealed class SoleVoterCommit(RaftNode raft, RaftView view)
     /// <summary>Raises the commit index of a StorageAppend message where that is safe, and never lets it fall again.</summary>
     public Message Raise(Message append)
     {
-        if (view.IsSoleVoter && append.Entries.Count > 0 && raft.BasicStatus() is { SoftState.Role: RaftRole.Leader } status)
+        bool isSoleVoter = view.IsSoleVoter;
+        Planted.Bug("StaleReadAfterStart", ref isSoleVoter, wrong: false); // It shows on a log whose commit index lags, as that of 3.6.
+        if (isSoleVoter && append.Entries.Count > 0 && raft.BasicStatus() is { SoftState.Role: RaftRole.Leader } status)
         {
             _commitIndex = append.Entries[^1].Index;
             return append with { Term = status.HardState.Term, Vote = status.HardState.Vote, Commit = _commitIndex };

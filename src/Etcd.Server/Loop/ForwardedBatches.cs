@@ -7,21 +7,23 @@ namespace Etcd.Server.Loop;
 /// <summary>The batches of writes that this follower has forwarded, and whose clients wait. It repeats them when the connection to the
 /// leader breaks. Member loop.</summary>
 /// <remarks>The leader's <see cref="TakenBatches"/> lets only one copy into the log.</remarks>
-/// <param name="ticksToKeep">After which a batch is no longer repeated.</param>
-internal sealed class ForwardedBatches(RaftNode raft, ProposalTable clients, int ticksToKeep)
+internal sealed class ForwardedBatches(RaftNode raft, ProposalTable clients, bool isOn)
 {
-    /// <summary>A network that drops messages because it is overloaded must not get ever more of them.</summary>
-    private const int MostRepeats = 3;
+    /// <summary>The pause between repeats doubles from one tick on, because the network may be overloaded.</summary>
+    private const int MostRepeats = 7;
 
     private readonly Queue<Batch> _unsent = new(), _sent = new();
     private long _tick;
-    private bool _isRepeatDue;
+
+    // The member that the last batch went to, and how often a message to such a member may have been lost.
+    private ulong _leaderId;
+    private long _losses;
 
     /// <summary>Raft has taken these proposals, to append or to forward them.</summary>
     public void Took(List<Proposal> proposals)
     {
-        if (raft.BasicStatus() is { SoftState.Role: RaftRole.Follower } status)
-            _unsent.Enqueue(new Batch([.. proposals], status.HardState.Term, _tick));
+        if (isOn && raft.BasicStatus() is { SoftState.Role: RaftRole.Follower } status)
+            _unsent.Enqueue(new Batch([.. proposals], status.HardState.Term) { LossesAtSending = _losses });
     }
 
     /// <summary>Gives a Prop message the key of its batch. Raft hands them out in the order in which it took them.</summary>
@@ -29,27 +31,35 @@ internal sealed class ForwardedBatches(RaftNode raft, ProposalTable clients, int
     {
         if (!_unsent.TryPeek(out Batch? batch) || !batch.Proposals[0].Data.Equals(proposal.Entries[0].Data))
             return proposal;
-        DropFinished();
+        while (_sent.TryPeek(out Batch? oldest) && !IsAnyWaiting(oldest))
+            _sent.Dequeue();
+        _leaderId = proposal.To;
         _sent.Enqueue(_unsent.Dequeue());
         return proposal.WithBatchKey(batch.Key);
     }
 
     /// <summary>A message to that member may have been lost.</summary>
-    public void Unreachable(ulong memberId) => _isRepeatDue |= memberId == raft.BasicStatus().SoftState.LeaderId;
+    public void Unreachable(ulong memberId)
+    {
+        if (memberId == _leaderId)
+            _losses++;
+    }
 
     /// <returns>The messages to send again. Waiting for a tick lets the responses to most batches arrive first.</returns>
     public IReadOnlyList<Message> Tick()
     {
         _tick++;
-        DropFinished();
         BasicStatus status = raft.BasicStatus();
-        if (!_isRepeatDue || status.SoftState.LeaderId == RaftIds.None)
-            return [];
-        _isRepeatDue = false;
         List<Message> repeats = [];
-        foreach (Batch batch in _sent.Where(batch => batch.Term == status.HardState.Term && batch.Repeats < MostRepeats))
+        for (int left = _sent.Count; left > 0; left--)
         {
-            batch.Repeats++;
+            Batch batch = _sent.Dequeue();
+            if (batch.Term != status.HardState.Term || batch.Repeats == MostRepeats || !IsAnyWaiting(batch))
+                continue;
+            _sent.Enqueue(batch);
+            if (batch.LossesAtSending == _losses || _tick < batch.NextTick || status.SoftState.LeaderId == RaftIds.None)
+                continue;
+            (batch.LossesAtSending, batch.NextTick) = (_losses, _tick + (1 << batch.Repeats++));
             // A write whose client has got an error must not happen later for having been repeated.
             Entry[] entries = [.. batch.Proposals.Where(IsWaiting).Select(static write => new Entry(0, 0, EntryType.Normal, write.Data))];
             if (entries.Length > 0)
@@ -59,12 +69,6 @@ internal sealed class ForwardedBatches(RaftNode raft, ProposalTable clients, int
     }
 
     private bool IsWaiting(Proposal write) => clients.IsWaiting(write.RequestId);
-
-    private void DropFinished()
-    {
-        while (_sent.TryPeek(out Batch? oldest) && (_tick - oldest.Tick > ticksToKeep || !IsAnyWaiting(oldest)))
-            _sent.Dequeue();
-    }
 
     private bool IsAnyWaiting(Batch batch)
     {
@@ -76,10 +80,14 @@ internal sealed class ForwardedBatches(RaftNode raft, ProposalTable clients, int
         return false;
     }
 
-    private sealed record Batch(Proposal[] Proposals, ulong Term, long Tick)
+    private sealed record Batch(Proposal[] Proposals, ulong Term)
     {
         public ulong Key => Proposals[0].RequestId;
 
         public int Repeats { get; set; }
+
+        public long LossesAtSending { get; set; }
+
+        public long NextTick { get; set; }
     }
 }

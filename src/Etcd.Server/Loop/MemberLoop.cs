@@ -118,7 +118,7 @@ internal sealed class MemberLoop
         _backlog = new LogBacklog(() => limits.UnappliedBytes);
         _appends = new ReceivedAppends(raft, inbox, _backlog);
         _window = new ProposalWindow(raft, _backlog, clients, limits, options.ElectionTicks);
-        _forwarded = new ForwardedBatches(raft, clients, ticksToKeep: options.WaitsForNextLeader ? options.ElectionTicks : 0);
+        _forwarded = new ForwardedBatches(raft, clients, isOn: options.WaitsForNextLeader);
         _received = new ReceivedProposals(raft, inbox, _window, _confChanges, ticksToHold: 2 * options.ElectionTicks);
         (_feed, _retention) = (feed, new LogRetention(storage, feed, limits, options.SnapshotCatchUpEntries));
         _readRounds = (int)(options.RequestTimeout / options.HeartbeatInterval) / ReadIndexRetryTicks;

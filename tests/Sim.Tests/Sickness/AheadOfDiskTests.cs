@@ -139,6 +139,18 @@ public sealed class AheadOfDiskTests
         cluster.AssertEachPutAppliedOnce();
     }
 
+    [Fact]
+    public void Writes_WhileAllMessagesAreLostForAMoment_AreAppliedOnceAndNoneFails()
+    {
+        var cluster = new LoadedCluster();
+        cluster.Load(1);
+        cluster.Network.Loss = 10_000;
+
+        cluster.Load(0.7);
+
+        cluster.AssertEachPutAppliedOnce();
+    }
+
     private static void CutPowerAheadOfReplacedEntries()
     {
         var cluster = new LoadedCluster();

@@ -38,6 +38,7 @@ public sealed class PlantedBugTests
     [InlineData(nameof(PlantedBug.MembersAreNotCompared), 3, "restore: different data served")]
     [InlineData(nameof(PlantedBug.DatabaseAheadOfLog), 3, "boot")]
     [InlineData(nameof(PlantedBug.AcknowledgesBeforeSync), 3, "member stopped")]
+    [InlineData(nameof(PlantedBug.CampaignsBeforeSync), 3, "vote forgotten", Explicit = true)]
     [InlineData(nameof(PlantedBug.LeaderTakesEveryRepeat), 3, "logged twice")]
     [InlineData(nameof(PlantedBug.TransferWithoutEvidence), 3, "leadership does not settle")]
     [InlineData(nameof(PlantedBug.ArchiveIgnoresLostRace), 3, "archive: proof failed", Explicit = true)]

@@ -16,6 +16,8 @@ internal sealed class PromiseChecker(string name, Findings findings)
     {
         if (message is { Type: MessageType.VoteResp, Reject: false })
             _vote = (message.Term, message.To);
+        else if (message.Type == MessageType.Vote)
+            _vote = (message.Term, message.From);
     }
 
     /// <summary>A serializable read would see this revision now.</summary>

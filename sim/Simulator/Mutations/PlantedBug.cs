@@ -95,6 +95,9 @@ internal enum PlantedBug
     /// <summary>A follower acknowledges entries that it has only in memory.</summary>
     AcknowledgesBeforeSync,
 
+    /// <summary>A candidate asks for votes before its term and its own vote are saved.</summary>
+    CampaignsBeforeSync,
+
     /// <summary>A leader with a slow disk transfers leadership to whoever is there, and so does its successor.</summary>
     TransferWithoutEvidence,
 

@@ -58,7 +58,8 @@ internal sealed record RunPlan(ulong Seed, int Members, int Clients, TimeSpan Lo
     /// <summary>In two seeds of five, one member after the other has a slow disk, slow links or too little CPU.</summary>
     public bool HasSickMembers => Members >= 3 && (Bug == PlantedBug.None
         ? Seed % 5 is 2 or 3
-        : Bug is PlantedBug.DatabaseAheadOfLog or PlantedBug.DatabaseTrustsIndexOfLog or PlantedBug.AcknowledgesBeforeSync);
+        : Bug is PlantedBug.DatabaseAheadOfLog or PlantedBug.DatabaseTrustsIndexOfLog
+            or PlantedBug.AcknowledgesBeforeSync or PlantedBug.CampaignsBeforeSync);
 
     /// <summary>Off in a quarter of the other seeds. Only then must a member that has crashed still have all that it has shown.</summary>
     public bool ServesAheadOfDisk => HasSickMembers || (Bug == PlantedBug.None

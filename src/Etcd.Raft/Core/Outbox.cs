@@ -5,8 +5,7 @@ using Etcd.Protocol.Raft;
 namespace Etcd.Raft;
 
 /// <summary>Messages for the next Ready.</summary>
-/// <param name="rejectsAtOnce">The rejection of an append does not wait for the disk.</param>
-internal sealed class Outbox(ulong selfId, bool rejectsAtOnce)
+internal sealed class Outbox(RaftConfig config)
 {
     private List<Message> _now = [];
     private List<Message> _afterAppend = [];
@@ -28,15 +27,12 @@ internal sealed class Outbox(ulong selfId, bool rejectsAtOnce)
             Invariant.Holds(message.Term == 0, $"term should not be set when sending {RaftNames.Of(message.Type)} (was {message.Term})");
         else
             Invariant.Holds(message.Term == currentTerm, $"{RaftNames.Of(message.Type)} is of term {message.Term} instead of {currentTerm}");
-        // A rejected append promises nothing, and its leader has to hear of it to go on sending.
-        bool isEarly = rejectsAtOnce && message is { Type: MessageType.AppResp, Reject: true };
-        Planted.Bug("AcknowledgesBeforeSync", ref isEarly, message.Type == MessageType.AppResp && message.To != selfId);
-        if (MessageRules.WaitsForDisk(message.Type) && !isEarly)
+        if (WaitsForDisk(message))
         {
             _afterAppend.Add(message);
             return;
         }
-        Invariant.Holds(message.To != selfId, $"message should not be self-addressed when sending {RaftNames.Of(message.Type)}");
+        Invariant.Holds(message.To != config.Id, $"message should not be self-addressed when sending {RaftNames.Of(message.Type)}");
         _now.Add(message);
     }
 
@@ -47,5 +43,21 @@ internal sealed class Outbox(ulong selfId, bool rejectsAtOnce)
             _now = [];
         if (_afterAppend.Count > 0)
             _afterAppend = [];
+    }
+
+    private bool WaitsForDisk(Message message)
+    {
+        bool waits = message switch
+        {
+            // Otherwise the others' votes could elect a candidate whose term is not saved, and after a crash it could win that term
+            // again. A pre-vote waits too, so that a member whose disk hangs does not disturb an election.
+            { Type: MessageType.Vote or MessageType.PreVote } => config.AsyncStorageWrites,
+            // A rejected append promises nothing, and its leader has to hear of it to go on sending.
+            { Type: MessageType.AppResp, Reject: true } => !config.AppliesUnsavedEntries,
+            _ => MessageRules.WaitsForDisk(message.Type),
+        };
+        Planted.Bug("AcknowledgesBeforeSync", ref waits, waits && (message.Type != MessageType.AppResp || message.To == config.Id));
+        Planted.Bug("CampaignsBeforeSync", ref waits, waits && message.Type is not (MessageType.Vote or MessageType.PreVote));
+        return waits;
     }
 }

@@ -29,7 +29,7 @@ internal sealed class RaftCore
         Config = config;
         Lines = new RaftLines(config.Logger);
         Log = new RaftLog(config.Storage, Lines, config.MaxCommittedSizePerReady) { AppliesUnsaved = config.AppliesUnsavedEntries };
-        Outbox = new Outbox(config.Id, rejectsAtOnce: config.AppliesUnsavedEntries);
+        Outbox = new Outbox(config);
         _jitter = new ElectionJitter(config.Seed, config.Id);
         Election = new Election(this);
         Replicator = new Replicator(this);

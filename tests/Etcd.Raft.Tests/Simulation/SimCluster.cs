@@ -26,12 +26,16 @@ internal sealed class SimCluster
     {
         _random = new SimRandom(seed);
         _mutation = mutation;
-        int initial = 1 + 2 * _random.Next(3);
+        // That stale read needs a replaced leader that stays for long, and still has a follower.
+        bool needsStaleLeader = mutation == Mutation.ReadsNeedNoQuorum;
+        int initial = needsStaleLeader ? 5 : 1 + 2 * _random.Next(3);
         _checker = new SafetyChecker((ulong)initial);
         Peer[] peers = [.. Enumerable.Range(1, initial).Select(id => new Peer((ulong)id, default))];
         _isStormy = _random.OneIn(2);
         bool preVote = _random.OneIn(2);
         bool checkQuorum = _random.OneIn(2);
+        if (needsStaleLeader)
+            (_isStormy, checkQuorum, preVote) = (false, false, true);
         bool stepDown = _random.OneIn(2);
         for (ulong id = 1; id <= MemberCount; id++)
         {

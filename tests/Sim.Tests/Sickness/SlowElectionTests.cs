@@ -2,9 +2,24 @@ using Etcd.Simulation.Cluster;
 
 namespace Etcd.Simulation.Tests.Sickness;
 
-/// <summary>An election that needs the vote of a member whose syncs take longer than the election timeout.</summary>
+/// <summary>Elections with a member whose syncs take longer than the election timeout.</summary>
 public sealed class SlowElectionTests
 {
+    /// <summary>After a crash it would win the same term again, and write other entries at the same indexes.</summary>
+    [Fact]
+    public void Candidate_WhoseTermIsNotSaved_IsNotElected()
+    {
+        var cluster = new LoadedCluster(static (_, options) => options with { ChoosesLeader = false });
+        (SimMember leader, SimMember hung) = (cluster.Leader, cluster.Followers[0]);
+        hung.StallDisk(TimeSpan.FromHours(1));
+
+        leader.Process!.Soon("move", () => _ = leader.Running!.MoveLeaderAsync(hung.MemberId, default).AsTask());
+        cluster.Idle(3);
+
+        Assert.Same(leader, cluster.Leader);
+        cluster.AssertQuickAt(leader);
+    }
+
     [Theory]
     [InlineData(0, 3000)]
     [InlineData(3000, 0)]
@@ -18,7 +33,7 @@ public sealed class SlowElectionTests
         survivors[1].SlowDisk(TimeSpan.FromMilliseconds(second));
 
         lost.Kill();
-        cluster.Idle(45);
+        cluster.Idle(90);
 
         Assert.Contains(cluster.Leader, survivors);
         ulong term = cluster.Term;

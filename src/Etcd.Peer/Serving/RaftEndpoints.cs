@@ -69,7 +69,10 @@ internal sealed class RaftEndpoints(PeerNetwork network, Gatekeeper gate, TimePr
         else if (http.Request.Headers[PeerHeaders.To] != context.LocalId)
             await RefuseStreamAsync(http, context, StatusCodes.Status412PreconditionFailed, "to field mismatch", from);
         else
+        {
+            DeliveryTimeout.Set(http, context.Options.WriteTimeout);
             await ServeAsync(http, peer, kind, version, stopping);
+        }
     }
 
     private static async Task ServeAsync(HttpContext http, PeerLink peer, StreamKind kind, ClusterVersion version, CancellationToken stopping)

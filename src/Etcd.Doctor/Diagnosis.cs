@@ -94,5 +94,14 @@ public sealed record Diagnosis(string Praise, IReadOnlyList<Finding> Findings)
 
     private static IEnumerable<Finding> RefusalOf(ClusterFacts facts, Cures cures) =>
         facts.Refusal is not { } refusal || facts.Answering.All(static member => member.HasNoData) ? []
+        : facts.Answering.All(static member => member.IsLearner) ? [OnlyLearners(cures)]
         : [new Finding("access", Severity.Warning, $"members, alarms and leases could not be read: {refusal}") { Cure = cures.Anywhere("--user=root", "doctor") }];
+
+    /// <summary>A learner cannot list the members, and keeps naming its last leader when all voters are gone.</summary>
+    private static Finding OnlyLearners(Cures cures) =>
+        new("access", Severity.Warning, "only a learner responds, and it cannot tell whether the cluster has a quorum")
+        {
+            Fix = "add the voters to --endpoints. If they are lost for good, see docs/recover.md",
+            Cure = cures.Anywhere("endpoint", "status"),
+        };
 }

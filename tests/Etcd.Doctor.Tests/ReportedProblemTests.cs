@@ -50,6 +50,30 @@ public sealed class ReportedProblemTests
     }
 
     [Fact]
+    public void OnlyALearnerResponds_SaysThatTheQuorumIsUnknown()
+    {
+        ClusterFacts facts = Clusters.Healthy with { Members = [Clusters.Healthy.Members[1] with { IsLearner = true }], Refusal = "no" };
+        Assert.Contains(Diagnosis.Of(facts, []).Findings, static each => each.What.StartsWith("only a learner", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void SlowPart_ForAReaderThatIsNotRoot_StillHasItsFigure() => Assert.Equal(
+        "member m2 is broken: a delay of 250 ms",
+        Clusters.WithMetrics(Problem("link", "service", "warning") + "etcd_health_problem_delay_seconds{summary=\"is broken\"} 0.25\n")
+            .OnlyFinding().What);
+
+    [Fact]
+    public void SlowDisk_OnABusyMachine_IsNotBlamedOnTheCpu()
+    {
+        const string Syncs = "etcd_disk_wal_fsync_duration_seconds";
+        string metrics = $"etcd_server_cpu_pressure_ratio 0.9\n{Syncs}_count 500\n{Syncs}_bucket{{le=\"0.256\"}} 0\n"
+            + $"{Syncs}_bucket{{le=\"0.512\"}} 500\n{Syncs}_bucket{{le=\"+Inf\"}} 500\n";
+
+        Assert.Equal("cpu", Clusters.WithMetrics(metrics).OnlyFinding().Check);
+        Assert.Equal("disk", Clusters.WithMetrics(metrics + Problem("disk-delay", "service", "warning")).OnlyFinding().Check);
+    }
+
+    [Fact]
     public void Healthy_SaysWhatItHasNotSeen()
     {
         Assert.Contains("each of the members m1, m3 runs Go's etcd", NotChecked(Clusters.WithMetrics(Passed)), StringComparison.Ordinal);

@@ -67,6 +67,18 @@ public sealed class StopVerdictTests
     }
 
     [Fact]
+    public void Voter_ThatFollowsALeaderWhichCannotReachIt_DoesNotCountAndIsReported()
+    {
+        var peers = MetricSamples.Parse("etcd_network_active_peers{Local=\"1\",Remote=\"2\"} 0\n");
+        ClusterFacts facts =
+            Clusters.Healthy with { Members = [Clusters.Member(1) with { Metrics = peers }, Clusters.Member(2), Clusters.Member(3)] };
+
+        AssertVerdict(false, "m2 cannot be reached by the leader", facts, 3);
+        AssertVerdict(true, "2 of 3", facts, 2);
+        Assert.Equal("m2", facts.OnlyFinding().Member);
+    }
+
+    [Fact]
     public void CorruptVoter_DoesNotCount() => AssertVerdict(
         false, "m2 has a CORRUPT alarm",
         Clusters.Healthy with { Alarms = [new AlarmMember { MemberID = 2, Alarm = AlarmType.Corrupt }] }, 3);

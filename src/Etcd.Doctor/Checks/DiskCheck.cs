@@ -19,8 +19,8 @@ internal static class DiskCheck
         return Judge(facts.Answering);
     }
 
-    /// <summary>Whether this check reports the member's disk, so that the member's own report would only repeat it.</summary>
-    public static bool HasFinding(MemberFacts member) => Judge([member]).Any(static finding => finding.Check == Name);
+    /// <summary>Whether this check reports the same slow part as that health check of the member.</summary>
+    public static bool Repeats(MemberFacts member, string check) => Judge([member]).Any(finding => check == $"{finding.Check}-delay");
 
     private static IEnumerable<Finding> Judge(IEnumerable<MemberFacts> members)
     {
@@ -56,7 +56,10 @@ internal static class DiskCheck
     private static Finding SlowSyncs(MemberFacts member, double seconds)
     {
         string symptom = $"one sync of the log in a hundred takes {seconds * 1000:0} ms or more";
-        (string check, string what, string cure) = member.IsShortOfCpu
+        // A busy machine does not explain it if the member itself finds only its disk slow.
+        bool Reports(string check) => member.Problems.Any(reported => reported.Check == check);
+        bool isCpu = member.IsShortOfCpu && (Reports("cpu-delay") || !Reports("disk-delay"));
+        (string check, string what, string cure) = isCpu
             ? ("cpu", $"member {member.Title} is short of CPU: tasks on its machine wait for one {member.CpuPressure * 100:0} % of the time, and {symptom}",
                 "systemctl set-property etcd CPUWeight=1000; top -b -n 1 | head -n 15")
             : (Name, $"the disk of member {member.Title} is slow: {symptom}", "ionice --class=best-effort --classdata=0 --pid $(pidof etcd)");
@@ -66,7 +69,7 @@ internal static class DiskCheck
             Member = member.Title,
             Cure = cure,
             Machine = member.Machine,
-            IsForNode = !member.IsShortOfCpu,
+            IsForNode = !isCpu,
         };
     }
 }

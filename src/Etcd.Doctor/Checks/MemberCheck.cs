@@ -78,6 +78,17 @@ internal static class MemberCheck
                 Machine = member.Machine,
             };
         }
+        if (facts.Leader?.HasLost(member.Id) == true)
+        {
+            return new Finding(Name, Severity.Warning, $"member {member.Title} runs, but the leader cannot reach it at its peer URL")
+            {
+                Member = member.Title,
+                Fix = "check the firewall of its peer port; the leader's log has the error",
+                MayPass = true,
+                Cure = Cures.ReadLog,
+                Machine = facts.Leader.Machine,
+            };
+        }
         if (facts.EntriesBehind(member) is > MostEntriesBehind and var behind)
         {
             string why = member.IsShortOfCpu ? "it waits for a CPU" : "its disk or its network is too slow";

@@ -14,7 +14,7 @@ internal static class ReportedCheck
 
     public static IEnumerable<Finding> Of(ClusterFacts facts, Cures cures) => facts.Answering
         .SelectMany(static member => member.Problems.Select(reported => (Member: member, reported.Check, reported.Problem)))
-        .Where(static row => !s_judgedHere.Contains(row.Check) && !(row.Check == "disk-delay" && DiskCheck.HasFinding(row.Member)))
+        .Where(static row => !s_judgedHere.Contains(row.Check) && !DiskCheck.Repeats(row.Member, row.Check))
         .GroupBy(static row => (row.Check, row.Problem.Level, row.Problem.Summary, row.Problem.Cause))
         .Select(same => Describe(same.Key.Check, same.First().Problem, [.. same.Select(static row => row.Member).Distinct()], cures));
 

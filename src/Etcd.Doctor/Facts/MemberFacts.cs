@@ -15,6 +15,10 @@ public sealed record MemberFacts
 
     public bool IsLearner { get; init; }
 
+    /// <summary>Whether it says that its connection to that member has failed.</summary>
+    public bool HasLost(ulong peerId) => Metrics.All("etcd_network_active_peers")
+        .Any(peer => peer.Value <= 0 && peer.Label("Remote") == $"{peerId:x}");
+
     /// <summary>It is a learner on purpose (<c>--standby-learners</c>).</summary>
     public bool IsStandby => Metrics.Sum("etcd_server_is_standby") > 0;
 

@@ -3,7 +3,7 @@ using Etcd.Foundation.Health;
 namespace Etcd.Doctor.Facts;
 
 /// <summary>What one of a member's own health checks has found (docs/development/health.md).</summary>
-/// <param name="Problem">Its cause and fix are empty unless the member took the reader for root.</param>
+/// <param name="Problem">Unless the member took the reader for root, it has no fix, and at most a delay as its cause.</param>
 public sealed record ReportedProblem(string Check, HealthRisk Risk, HealthProblem Problem)
 {
     internal static IEnumerable<ReportedProblem> In(MetricSamples metrics) => metrics.All("etcd_health_problem_info").Select(sample =>
@@ -18,11 +18,14 @@ public sealed record ReportedProblem(string Check, HealthRisk Risk, HealthProble
         HealthRisk risk = Enum.TryParse(sample.Label("risk"), ignoreCase: true, out HealthRisk named) ? named : HealthRisk.Security;
         return new ReportedProblem(check, risk, new HealthProblem(level, summary)
         {
-            Cause = Join(details, "cause"),
+            Cause = details.Length > 0 ? Join(details, "cause") : DescribeDelay(metrics, summary),
             Fix = Join(details, "fix"),
             Etcdctl = sample.Label("etcdctl").Split('\n', StringSplitOptions.RemoveEmptyEntries),
         });
     });
+
+    private static string DescribeDelay(MetricSamples metrics, string summary) => metrics.All("etcd_health_problem_delay_seconds")
+        .Where(row => row.Label("summary") == summary).Select(static row => $"a delay of {row.Value * 1000:0} ms").FirstOrDefault("");
 
     private static string Join(MetricSample[] details, string label) =>
         string.Join("; ", details.Select(row => row.Label(label)).Where(static text => text.Length > 0).Distinct(StringComparer.Ordinal));

@@ -85,6 +85,8 @@ public sealed record StopVerdict(bool IsOk, string Reason)
         _ when voter.AppliedIndex < index => $"is behind: it has applied entry {voter.AppliedIndex} of {index}",
         _ when voter.Metrics.All("etcd_disk_saved_index") is [var saved] && saved.Value < index =>
             $"is behind: its disk has entry {saved.Value:0} of {index}",
+        // It may get every entry, while its acknowledgements are lost.
+        _ when facts.Leader!.HasLost(voter.Id) => "cannot be reached by the leader at its peer URL",
         // An alarm holds for the whole cluster, whichever members run.
         _ => voter.Problems.FirstOrDefault(static reported =>
             reported is { Risk: HealthRisk.Service, Problem.Level: HealthLevel.Error, Check: not "alarms" })?.Problem.Summary,

@@ -285,7 +285,7 @@ public sealed class AuditLog : IDisposable
         long progress = Interlocked.Read(ref _steps) + _writer.WrittenLines;
         (_stuckTicks, _progressAtTick) = (_isWriting && progress == _progressAtTick ? _stuckTicks + 1 : 0, progress);
         if (_stuckTicks * s_tick >= s_patience)
-            Report($"a write has not returned for {s_patience.TotalSeconds} seconds");
+            Report($"a write to it, or to its checkpoint in the data directory, has not returned for {s_patience.TotalSeconds} seconds");
         (_ticksWithoutLoss, _lossAtTick) = (_queue.LostLines == _lossAtTick ? _ticksWithoutLoss + 1 : 0, _queue.LostLines);
         if (_ticksWithoutLoss == RecentLossTicks)
             Volatile.Write(ref _oldLoss, _lossAtTick);

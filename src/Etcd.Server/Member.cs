@@ -178,7 +178,8 @@ public sealed class Member : IMember, IAsyncDisposable
         _startCheck = new StartCheck(
             booted, hashes, comparison, ReadBarrierAsync, corruption.RaiseUndecidedAsync, new DamageMarks(files, options), options, _end,
             clock, log.For("server/corruption"));
-        _entry = new ClusterEntry(booted, _applied, guard, publisher, _startCheck, options, _fence, clock, log.For("server/membership"));
+        _entry = new ClusterEntry(
+            booted, _applied, guard, publisher, _startCheck, options, _view, logInbox, _fence, clock, log.For("server/membership"));
 
         // Who leads.
         _stalls = new StallWatch(options, clock, log.For("server/stalls"));

@@ -4,7 +4,9 @@ using Etcd.Server.Applying;
 using Etcd.Server.Archiving;
 using Etcd.Server.Boot;
 using Etcd.Server.Corruption;
+using Etcd.Server.Loop;
 using Etcd.Server.Publishing;
+using Etcd.Server.Storage;
 using Etcd.Server.Workers;
 using Etcd.Store.Membership;
 
@@ -16,7 +18,7 @@ namespace Etcd.Server.Joining;
 /// </code></remarks>
 internal sealed class ClusterEntry(
     BootedMember booted, AppliedPosition applied, EmptyLogGuard guard, Publisher publisher, StartCheck check, MemberOptions options,
-    FenceGate fence, TimeProvider clock, Logger log)
+    RaftView view, LogInbox wal, FenceGate fence, TimeProvider clock, Logger log)
 {
     private readonly ulong _committedAtStart = booted.Storage.InitialState().HardState.Commit;
 
@@ -33,6 +35,10 @@ internal sealed class ClusterEntry(
     public async Task RunAsync(CancellationToken stopping)
     {
         for (long started = clock.GetTimestamp(); guard.IsActive;)
+            await clock.PauseAsync(started, stopping);
+        // A member that has published counts as wiped if its log has no leader's entry, so that entry must survive a crash.
+        ulong mustBeSaved = booted.HadNoLeader ? view.CommittedIndex : 0;
+        for (long started = clock.GetTimestamp(); wal.SavedCommitIndex < mustBeSaved;)
             await clock.PauseAsync(started, stopping);
         Task publishing = publisher.PublishAsync(stopping);
         // Publishing waits for the cluster's version, which an empty member among restored ones never learns: it is in their snapshot.

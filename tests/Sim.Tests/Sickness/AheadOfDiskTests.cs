@@ -80,6 +80,25 @@ public sealed class AheadOfDiskTests
         cluster.AssertEachPutAppliedOnce();
     }
 
+    [Fact]
+    public void Founder_LosesPowerBeforeItHasSavedALeadersEntry_IsNotTakenForWiped()
+    {
+        var cluster = new LoadedCluster(beforeBoot: static machine => machine.IsWanted = machine.Number == 0);
+        SimMember hung = cluster.Members[0];
+        hung.StallDisk(s_forEver);
+        foreach (SimMember other in cluster.Members.Skip(1))
+        {
+            other.IsWanted = true;
+            other.Boot(TimeSpan.Zero);
+        }
+        cluster.Idle(10);
+
+        hung.CutPower();
+
+        cluster.AssertEachPutAppliedOnce();
+        Assert.True(hung.Running!.IsReady);
+    }
+
     /// <summary>The disk has other entries at the applied indexes, so their number alone must not let the database commit.</summary>
     [Fact]
     public void FormerLeader_AheadOfEntriesThatWereReplaced_CommitsOnlyWithTheNewOnes() => CutPowerAheadOfReplacedEntries();

@@ -21,7 +21,8 @@ internal sealed class LoadedCluster
     private readonly List<(SimMember Machine, TimeSpan Began, TimeSpan Took)> _calls = [];
     private int _puts;
 
-    public LoadedCluster(Func<int, MemberOptions, MemberOptions>? settings = null)
+    /// <param name="beforeBoot">Called for each machine.</param>
+    public LoadedCluster(Func<int, MemberOptions, MemberOptions>? settings = null, Action<SimMember>? beforeBoot = null)
     {
         Network = new VirtualNetwork(_scheduler, SimRandom.For(1, "network")) { Loss = 0 };
         MemberOptions options = new()
@@ -38,7 +39,10 @@ internal sealed class LoadedCluster
                     _scheduler, Network, i, settings?.Invoke(i, World.For(i, options)) ?? World.For(i, options), _findings, seed: 1)),
         ];
         foreach (SimMember machine in Members)
+        {
+            beforeBoot?.Invoke(machine);
             machine.Boot(TimeSpan.Zero);
+        }
         Idle(4);
     }
 

@@ -183,10 +183,10 @@ public sealed class Member : IMember, IAsyncDisposable
 
         // Who leads.
         _stalls = new StallWatch(options, clock, log.For("server/stalls"));
-        var vitals = new Vitals(options, _stalls, clock);
+        var vitals = new Vitals(options, _stalls, () => _rooms.Backend.CommitTime, clock);
         var fitness = new OwnFitness(MemberId, cluster, vitals, () => MayLead, questions, options, clock, stopping);
         var survey = new FitnessSurvey(MemberId, cluster, _view, fitness, questions, options, clock);
-        var slowParts = new FitnessHealth(cluster, _view, vitals, () => _rooms.Backend.CommitTime, options, clock);
+        var slowParts = new FitnessHealth(cluster, _view, vitals, options, clock);
         var choice = new LeaderChoice(
             MemberId, _view, _inbox, vitals, survey, slowParts, connections, RaftStatusAsync, options, clock, log.For("server/leadership"));
         _leadership = new LeadershipCalls(

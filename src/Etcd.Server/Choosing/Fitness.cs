@@ -8,6 +8,10 @@ namespace Etcd.Server.Choosing;
 /// <param name="RoundTrips">To each other member that it reaches.</param>
 public sealed record Fitness(int Priority, bool MayLead, TimeSpan Disk, TimeSpan Cpu, IReadOnlyDictionary<ulong, TimeSpan> RoundTrips)
 {
+    /// <summary>False if the leader has assumed these figures. Such a member, as the leader, would not serve one that is ahead of
+    /// its disk.</summary>
+    internal bool IsReported { get; init; } = true;
+
     /// <summary>What the member itself adds to a write or a vote.</summary>
     internal TimeSpan OwnDelay => Disk > Cpu ? Disk : Cpu;
 }

@@ -6,9 +6,7 @@ namespace Etcd.Server.Choosing;
 
 /// <summary>Reports the slow parts that clients do not notice, because each is still a loss of redundancy. Thread-safe.</summary>
 /// <remarks>Every member reports its own disk and CPU. Only the leader's survey shows the links.</remarks>
-/// <param name="commitTime">For how long the database's present commit has run.</param>
-internal sealed class FitnessHealth(
-    Cluster cluster, RaftView view, Vitals vitals, Func<TimeSpan> commitTime, MemberOptions options, TimeProvider clock)
+internal sealed class FitnessHealth(Cluster cluster, RaftView view, Vitals vitals, MemberOptions options, TimeProvider clock)
 {
     /// <summary>A link is reported when every survey of this time has found it so.</summary>
     private static readonly TimeSpan s_linkEvidence = TimeSpan.FromSeconds(4);
@@ -37,9 +35,7 @@ internal sealed class FitnessHealth(
 
     private IEnumerable<HealthProblem> FindSlowDisk()
     {
-        // With --wal-dir, only a commit shows that the database's disk hangs. A large one may take seconds on a good disk.
-        TimeSpan delay = commitTime() is var commit && commit > options.RequestTimeout ? commit : vitals.LastingDisk;
-        if (delay <= 2 * LeaderRule.Tolerance(options))
+        if (vitals.LastingDisk is var delay && delay <= 2 * LeaderRule.Tolerance(options))
             yield break;
         yield return new HealthProblem(HealthLevel.Warning, "has a slow disk")
         {

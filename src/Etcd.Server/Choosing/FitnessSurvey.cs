@@ -64,6 +64,7 @@ internal sealed class FitnessSurvey
     /// <summary>A member that makes no report is taken to be like the leader, except where the leader has seen better.</summary>
     private static Fitness Assume(ulong id, Fitness leader, bool hasFasterDisk) => leader with
     {
+        IsReported = false,
         Priority = 0,
         MayLead = true,
         Disk = hasFasterDisk ? TimeSpan.Zero : leader.Disk,

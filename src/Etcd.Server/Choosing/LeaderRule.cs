@@ -48,7 +48,8 @@ internal sealed class LeaderRule
         [
             .. voters.Select(voter =>
                 voter with { IsHealthy = voter.Delay <= SickFactor * best || voter.Delay <= best + Tolerance(options) })
-                .OrderByDescending(static voter => (voter.Reach, voter.IsHealthy, voter.Fitness.Priority, -voter.Delay)),
+                .OrderByDescending(static voter =>
+                    (voter.Reach, voter.IsHealthy, voter.Fitness.Priority, voter.Fitness.IsReported, -voter.Delay)),
         ];
     }
 
@@ -74,7 +75,8 @@ internal sealed class LeaderRule
         Fitness own = _reports[id];
         int reach = _cluster.Members.Count(other => other.Id != id && FindRoundTrip(id, other.Id) is not null);
         TimeSpan link = FindQuorumTime(id, static _ => TimeSpan.Zero);
-        TimeSpan quorum = FindQuorumTime(id, other => _reports.GetValueOrDefault(other)?.OwnDelay ?? s_never);
+        // A member that is cut off from the leader makes no report, and may be just what another voter needs for its quorum.
+        TimeSpan quorum = FindQuorumTime(id, other => _reports.GetValueOrDefault(other)?.OwnDelay ?? TimeSpan.Zero);
         return new Standing(id, own, reach, link, quorum > own.OwnDelay ? quorum : own.OwnDelay, IsHealthy: true);
     }
 

@@ -4,7 +4,8 @@ namespace Etcd.Server.Choosing;
 
 /// <summary>How quick this member's disk and CPU are, as raft's loop finds them. That loop writes, and any thread reads.</summary>
 /// <remarks>Nothing is probed: the figures come from the writes and ticks that happen anyway.</remarks>
-internal sealed class Vitals(MemberOptions options, StallWatch stalls, TimeProvider clock)
+/// <param name="databaseCommit">For how long the database's present commit has run.</param>
+internal sealed class Vitals(MemberOptions options, StallWatch stalls, Func<TimeSpan> databaseCommit, TimeProvider clock)
 {
     /// <summary>The number of slow syncs in a row that makes a disk count as slow.</summary>
     private const int SlowInARow = 3;
@@ -61,7 +62,10 @@ internal sealed class Vitals(MemberOptions options, StallWatch stalls, TimeProvi
 
     private TimeSpan OldestAppend => _openAppends.TryPeek(out long began) ? clock.GetElapsedTime(began) : TimeSpan.Zero;
 
-    private TimeSpan LongStall => stalls.Longest is var stall && stall > 2 * options.ElectionTimeout ? stall : TimeSpan.Zero;
+    /// <summary>A commit is given longer, because a large one takes seconds on a good disk.</summary>
+    private TimeSpan LongStall => Longer(
+        stalls.Longest is var stall && stall > 2 * options.ElectionTimeout ? stall : TimeSpan.Zero,
+        databaseCommit() is var commit && commit > options.RequestTimeout ? commit : TimeSpan.Zero);
 
     public void Saving()
     {

@@ -63,7 +63,7 @@ public sealed class MemberLoopTests : IDisposable
         var limits = new LogLimits(options, cluster);
         // A lone member reads no old entries.
         var catchUp = new CatchUp(index: null!, reader: null!, storage, costs: null!, limits, TimeProvider.System, Logger.None);
-        var vitals = new Vitals(options, stalls: null!, TimeProvider.System); // Nobody reads them here.
+        var vitals = new Vitals(options, stalls: null!, databaseCommit: null!, TimeProvider.System); // Nobody reads them here.
         _loop = new MemberLoop(
             raft, storage, _inbox, _log, _apply, peers, _view, barrier, _clients, static _ => true, _feed, catchUp,
             new SegmentHold(index: null!, costs: null!, isOn: true), limits, vitals, options, new Unobserved(), Logger.None);

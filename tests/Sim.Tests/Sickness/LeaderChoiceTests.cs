@@ -29,6 +29,20 @@ public sealed class LeaderChoiceTests
             Assert.Single(cluster.ListProblems(), problem => problem.Contains(report) && problem.Contains(sick.Name));
     }
 
+    [Fact]
+    public void Leader_WithAHungDiskAndACutLink_HandsOverToTheMemberInTheMiddle()
+    {
+        var cluster = new LoadedCluster();
+        (SimMember sick, SimMember middle) = (cluster.Leader, cluster.Followers[1]);
+        Sicken(cluster, sick, "hung disk");
+        Sicken(cluster, sick, "cut");
+
+        cluster.Load(6);
+
+        Assert.Same(middle, cluster.Leader);
+        cluster.AssertQuickAt(cluster.Members);
+    }
+
     [Theory]
     [InlineData(200, 200, 200)]
     [InlineData(800, 400, 400)]

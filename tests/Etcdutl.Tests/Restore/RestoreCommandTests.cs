@@ -229,9 +229,10 @@ public sealed partial class RestoreCommandTests(RecordedArchive archive) : IDisp
 
     private async Task AssertRejectedAsync(string error, params string[] arguments)
     {
-        // A running member prepares log segments under such names.
+        // A running member prepares log segments under such names, and a timed job marks its v2 keys.
         string[] List() => [.. Directory.GetFileSystemEntries(_folder.Path, "*", SearchOption.AllDirectories)
-            .Where(static path => !path.EndsWith(".tmp", StringComparison.Ordinal)).Order(StringComparer.Ordinal)];
+            .Where(static path => !path.EndsWith(".tmp", StringComparison.Ordinal) && Path.GetFileName(path) != "has-v2-keys")
+            .Order(StringComparer.Ordinal)];
         string[] before = List();
 
         ToolResult result = await Tool.RunAsync(["restore", .. arguments]);

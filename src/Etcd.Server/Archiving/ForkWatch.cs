@@ -79,13 +79,16 @@ internal sealed class ForkWatch(IObjectStore store, ArchiveSource source, Timeli
         }
     }
 
-    /// <summary>Takes one request if the timeline has not grown.</summary>
+    /// <summary>Takes two requests if the timeline has not grown.</summary>
+    /// <remarks>A cluster that returns after its retention has passed may write the next segment and delete it between two looks. It has
+    /// then deleted the known head too.</remarks>
     private async Task<ChainEnd?> FindEndAsync(int number, ChainEnd? known, bool lists, CancellationToken cancellationToken)
     {
         var reader = new TimelineReader(store, number);
         try
         {
             return lists || await reader.FindHeaderAsync(known?.NextSequence ?? 1, id: null, cancellationToken) is not null
+                || (known is not null && await reader.FindHeaderAsync(known.Head.Header.Sequence, id: null, cancellationToken) is null)
                 ? await reader.FindEndAsync(id: null, long.MaxValue, cancellationToken)
                 : known;
         }

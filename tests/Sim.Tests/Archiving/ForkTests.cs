@@ -37,6 +37,15 @@ public sealed class ForkTests
         Skew = TimeSpan.FromDays(-400),
     });
 
+    [Fact]
+    public void FirstSiteReturns_AndDeletesItsNextSegmentAtOnce_IsStillNoticed() =>
+        AssertHolds(new ForkPlan(Seed: 720, ForkKind.Recovered, AwaySeconds: 43)
+        {
+            KeepsRunning = true,
+            FirstStays = true,
+            Skew = TimeSpan.FromDays(-400),
+        });
+
     [Fact(Explicit = true)]
     public void ManySeeds_KeepThePromises() => Assert.All(Enumerable.Range(1, 100), static seed => AssertHolds(ForkPlan.Draw((ulong)seed)));
 

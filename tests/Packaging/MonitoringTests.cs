@@ -76,11 +76,11 @@ public sealed partial class MonitoringTests : IDisposable
         string metrics = await _servers.Http.GetStringAsync($"http://127.0.0.1:{client}/metrics", Cancelled);
         string used = File.ReadAllText(s_rules) + File.ReadAllText(Path.Combine(Packages.Sources, "monitoring", "grafana.json"));
         IEnumerable<string> missing = Metric().Matches(used).Select(static match => match.Value).Distinct(StringComparer.Ordinal).Where(name => !metrics.Contains($"\n{name}", StringComparison.Ordinal));
-        // Only a member with an alarm, with --ca-dir or with TLS has these.
+        // Only a member with an alarm, with a slow part, with --ca-dir or with TLS has these.
         Assert.Equal(
             [
-                "etcd_debugging_server_alarms", "etcd_pki_ca_expiring", "etcd_pki_overdue_clients", "etcd_pki_renewal_failing",
-                "etcd_tls_certificate_not_after_seconds",
+                "etcd_debugging_server_alarms", "etcd_health_problem_delay_seconds", "etcd_pki_ca_expiring", "etcd_pki_overdue_clients",
+                "etcd_pki_renewal_failing", "etcd_tls_certificate_not_after_seconds",
             ],
             missing.Order(StringComparer.Ordinal));
     }

@@ -89,13 +89,16 @@ public sealed partial class V2SideBySideTests
     private static async Task CompareAsync(string[] script)
     {
         await using RealEtcd first = await RealEtcd.StartAsync("--enable-v2");
-        List<(string, ToolResult)> real = await CommandScript.PlayAsync(script, ["-C", "http://" + first.Endpoint], RealEtcdctl.RunV2Async);
+        List<(string, ToolResult)> real = await CommandScript.PlayAsync(script, FlagsFor(first), RealEtcdctl.RunV2Async);
         await first.StopAsync();
         await using RealEtcd second = await RealEtcd.StartLikeAsync(first);
 
-        List<(string, ToolResult)> ours = await CommandScript.PlayAsync(script, ["-C", "http://" + second.Endpoint], OldForm.RunAsync);
+        List<(string, ToolResult)> ours = await CommandScript.PlayAsync(script, FlagsFor(second), OldForm.RunAsync);
 
         CommandScript.AssertSame(real, ours, Normalized);
+
+        // On a busy machine, Go's server can take longer than the default timeout to check a password.
+        static string[] FlagsFor(RealEtcd server) => ["--timeout", "4s", "-C", "http://" + server.Endpoint];
     }
 
     private static (int Code, string Output, string Error) Normalized(ToolResult result) =>

@@ -73,6 +73,7 @@ public sealed class MemberStateTests
         Programs programs = isGo ? Programs.Go : Programs.Ours;
         using WireMember voter = new(programs, "a"), learner = new(programs, "b");
         await WireMember.StartAsync(voter);
+        await voter.WaitForClusterVersionAsync();
         await voter.PostAsync("cluster/member/add", $$"""{"peerURLs":["{{learner.Plan.PeerUrl}}"],"isLearner":true}""");
         Pair(voter, learner);
         learner.Plan.Set(("initial-cluster-state", "existing"));

@@ -18,8 +18,22 @@ internal sealed class WireMember : IDisposable
 
     public Plan Plan { get; }
 
-    public static async Task StartAsync(params WireMember[] members) =>
-        Assert.Equal("yes", await Server.WaitForAsync([.. members.Select(static member => member.Launch())]));
+    public static async Task StartAsync(params WireMember[] members)
+    {
+        Server[] servers = [.. members.Select(static member => member.Launch())];
+        string starts = await Server.WaitForAsync(servers);
+        Assert.True(starts == "yes", $"starts: {starts}\n{string.Join('\n', servers.Select(static server => server.Log))}");
+    }
+
+    /// <summary>Waits until the cluster has a version. Go's etcd exits if it joins before that.</summary>
+    public async Task WaitForClusterVersionAsync()
+    {
+        using var http = new HttpClient();
+        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+        var url = new Uri($"http://127.0.0.1:{Plan.ClientPort}/version");
+        while ((await http.GetStringAsync(url, limit.Token)).Contains("not_decided", StringComparison.Ordinal))
+            await Task.Delay(20, limit.Token);
+    }
 
     public Server Launch() => _server = new Server(_program, Plan);
 

@@ -169,7 +169,7 @@ public sealed class WritingTests : IDisposable
         };
         _bench.Step();
         Assert.False(await waiting);
-        Assert.Equal("a write to it, or to its checkpoint in the data directory, has not returned for 5 seconds", problem);
+        Assert.Equal("a write has not returned for 5 seconds", problem);
     }
 
     [Fact]

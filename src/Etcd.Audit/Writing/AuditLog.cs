@@ -45,7 +45,7 @@ public sealed class AuditLog : IDisposable
         _queue = new EventQueue(member.QueueBytes, StartIndex);
         if (member.IsRestored)
             _queue.Skip(new Gap(GapCause.Restore));
-        _writer = new ChainWriter(_queue, start.Lines, target, state, start.First, clock, log);
+        _writer = new ChainWriter(_queue, start.Lines, target, new CheckpointSaver(state, executor, log), start.First, clock);
         _owned = [target, key];
         _thread = executor.NewLoop("etcd-audit", Fail);
         _batchTimer = clock.CreateTimer(_ => _thread.Wake(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
@@ -285,7 +285,7 @@ public sealed class AuditLog : IDisposable
         long progress = Interlocked.Read(ref _steps) + _writer.WrittenLines;
         (_stuckTicks, _progressAtTick) = (_isWriting && progress == _progressAtTick ? _stuckTicks + 1 : 0, progress);
         if (_stuckTicks * s_tick >= s_patience)
-            Report($"a write to it, or to its checkpoint in the data directory, has not returned for {s_patience.TotalSeconds} seconds");
+            Report($"a write has not returned for {s_patience.TotalSeconds} seconds");
         (_ticksWithoutLoss, _lossAtTick) = (_queue.LostLines == _lossAtTick ? _ticksWithoutLoss + 1 : 0, _queue.LostLines);
         if (_ticksWithoutLoss == RecentLossTicks)
             Volatile.Write(ref _oldLoss, _lossAtTick);

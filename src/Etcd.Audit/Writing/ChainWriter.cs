@@ -1,5 +1,4 @@
 using Etcd.Audit.Format;
-using Etcd.Foundation.Logging;
 
 namespace Etcd.Audit.Writing;
 
@@ -8,7 +7,7 @@ namespace Etcd.Audit.Writing;
 /// nothing until the queue is full too.</remarks>
 /// <param name="first">The line that starts this run.</param>
 internal sealed class ChainWriter(
-    EventQueue queue, LineWriter lines, ILogTarget target, StateDirectory state, Checkpoint first, TimeProvider clock, Logger log)
+    EventQueue queue, LineWriter lines, ILogTarget target, CheckpointSaver saver, Checkpoint first, TimeProvider clock)
 {
     /// <summary>A checkpoint follows after so many bytes at the latest.</summary>
     public const long CheckpointBytes = 4 << 20;
@@ -22,13 +21,12 @@ internal sealed class ChainWriter(
     private long _savedAt = clock.GetTimestamp(), _savedSequence, _unsignedBytes, _writtenLines;
     private bool _fileHasSyncedLines = first.IsAppended;
     private volatile AuditLine? _saved;
-    private volatile string? _saveProblem;
 
     /// <summary>The last checkpoint that is on the disk. Any thread.</summary>
     public AuditLine? Saved => _saved;
 
     /// <summary>Why the last checkpoint is not in the data directory; null if it is. Any thread.</summary>
-    public string? SaveProblem => _saveProblem;
+    public string? SaveProblem => saver.Problem;
 
     /// <summary>Any thread.</summary>
     public long WrittenLines => Volatile.Read(ref _writtenLines);
@@ -49,8 +47,11 @@ internal sealed class ChainWriter(
 
     /// <summary>After the last step.</summary>
     /// <param name="isComplete">False if the next run has to look for missing lines, as after a crash.</param>
-    public void Finish(bool isComplete) =>
+    public void Finish(bool isComplete)
+    {
         Guard(() => Save(Sign(new Checkpoint(isComplete ? Checkpoint.Stop : Checkpoint.Periodic) { IsStopping = !isComplete })));
+        saver.Flush();
+    }
 
     /// <summary>Any thread.</summary>
     public void FailWaiting()
@@ -139,17 +140,10 @@ internal sealed class ChainWriter(
     private void Save(byte[] checkpoint)
     {
         (_saved, _savedAt, _savedSequence) = (AuditLine.Parse(checkpoint.AsSpan(..^1)), clock.GetTimestamp(), lines.Position.Sequence);
-        try
-        {
-            state.SaveCheckpoint(checkpoint);
-            _saveProblem = null;
-        }
-        catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
-        {
-            // The log itself may be on another disk, and the next start finds its later checkpoints there.
-            log.Warn("failed to save the audit checkpoint in the data directory", ("error", problem.Message));
-            _saveProblem = problem.Message;
-        }
+        saver.Save(checkpoint);
+        // The next start finds later checkpoints in a log file, but it cannot read standard output back.
+        if (target is not FileTarget)
+            saver.Flush();
     }
 
     private void Sync()

@@ -21,7 +21,8 @@ internal sealed class GoAdmission(ServerOptions options, BitnamiVariables variab
     public async Task BecomeVoterAsync(Server.IMember member, CancellationToken stopping)
     {
         string? logged = null;
-        while (_own.Autopilot.PromotesLearners && member.Cluster.Current.Find(member.MemberId) is { IsLearner: true })
+        while (_own.Autopilot.PromotesLearners && member.Cluster.Current.Find(member.MemberId) is { IsLearner: true }
+            && !_own.Autopilot.StandbyLearners.Contains(_own.Name))
         {
             try
             {

@@ -8,6 +8,7 @@ namespace Etcd.Foundation.Metrics;
 public sealed class MetricRegistry
 {
     private readonly ConcurrentDictionary<string, IMetricFamily> _families = new(StringComparer.Ordinal);
+    private long _scrapes;
 
     /// <summary>The <c>Content-Type</c> of <see cref="WriteText"/>.</summary>
     public const string TextContentType = "text/plain; version=0.0.4; charset=utf-8";
@@ -70,9 +71,24 @@ public sealed class MetricRegistry
     public void AddSampledInfo(string name, string help, string[] labelNames, Func<IEnumerable<string[]>> sample) =>
         Register(new SampledInfo(new MetricDescription(name, "gauge", help, labelNames), sample));
 
+    /// <summary>Wraps a sample that several metrics show, so that a scrape takes it once and the metrics agree.</summary>
+    public Func<T> OncePerScrape<T>(Func<T> sample)
+    {
+        Sampled<T>? last = null;
+        return () =>
+        {
+            long scrape = Interlocked.Read(ref _scrapes);
+            Sampled<T>? taken = last;
+            if (taken?.Scrape != scrape)
+                last = taken = new(scrape, sample());
+            return taken.Value;
+        };
+    }
+
     /// <summary>Writes everything in the Prometheus text format 0.0.4, families in the order of their names.</summary>
     public void WriteText(IBufferWriter<byte> output)
     {
+        Interlocked.Increment(ref _scrapes);
         var writer = new ExpositionWriter(output);
         foreach (IMetricFamily family in _families.Values.OrderBy(family => family.Description.Name, StringComparer.Ordinal))
             family.Write(writer);
@@ -82,4 +98,6 @@ public sealed class MetricRegistry
         where TFamily : IMetricFamily => _families.TryAdd(family.Description.Name, family)
             ? family
             : throw new ArgumentException($"metric {family.Description.Name} is registered twice");
+
+    private sealed record Sampled<T>(long Scrape, T Value);
 }

@@ -179,7 +179,7 @@ public sealed class Member : IMember, IAsyncDisposable
             booted, hashes, comparison, ReadBarrierAsync, corruption.RaiseUndecidedAsync, new DamageMarks(files, options), options, _end,
             clock, log.For("server/corruption"));
         _entry = new ClusterEntry(
-            booted, _applied, guard, publisher, _startCheck, options, _view, logInbox, _fence, clock, log.For("server/membership"));
+            booted, _applied, guard, publisher, _startCheck, options, logInbox, _fence, clock, log.For("server/membership"));
 
         // Who leads.
         _stalls = new StallWatch(options, clock, log.For("server/stalls"));
@@ -544,7 +544,7 @@ public sealed class Member : IMember, IAsyncDisposable
     private void Start(TimeProvider clock)
     {
         _applied.Publish(_booted.Start.Index);
-        _applied.Term = _booted.Start.Term;
+        _applied.NoteTerm(_booted.Start.Term, _booted.Start.Index);
         _network.Start(_front);
         _roster.Expect(_booted.Remotes);
         _effects.StateReplaced(_booted.Start.Index);

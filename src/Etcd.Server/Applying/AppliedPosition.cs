@@ -7,15 +7,24 @@ internal sealed class AppliedPosition
 {
     private ulong _index;
     private ulong _term;
+    private ulong _firstOfTerm;
 
     /// <summary>Everything up to here is applied and visible to readers.</summary>
     public ulong Index => Volatile.Read(ref _index);
 
     /// <summary>Term of the last applied entry. It may be ahead of <see cref="Index"/>.</summary>
-    public ulong Term
+    public ulong Term => Volatile.Read(ref _term);
+
+    /// <summary>The first index that this run has applied in <see cref="Term"/>. It changes before the term does.</summary>
+    public ulong FirstOfTerm => Volatile.Read(ref _firstOfTerm);
+
+    /// <summary>Notes the term of the entry or snapshot that was just applied.</summary>
+    public void NoteTerm(ulong term, ulong index)
     {
-        get => Volatile.Read(ref _term);
-        set => Volatile.Write(ref _term, value);
+        if (term == _term)
+            return;
+        Volatile.Write(ref _firstOfTerm, index);
+        Volatile.Write(ref _term, term);
     }
 
     public void Publish(ulong index)

@@ -87,7 +87,7 @@ internal sealed class ApplyLoop(
         times.BatchBegins();
         effects.StateReplaced(snapshot.Metadata.Index);
         Audit?.StateReplaced(snapshot.Metadata.Index);
-        applied.Term = snapshot.Metadata.Term;
+        applied.NoteTerm(snapshot.Metadata.Term, snapshot.Metadata.Index);
         return snapshot.Metadata.Index;
     }
 
@@ -104,7 +104,7 @@ internal sealed class ApplyLoop(
             Invariant.Holds(entry.Index == last + 1, $"entry {entry.Index} does not follow the applied entry {last}");
             ApplyOne(entry, now, unixNanoseconds);
             last = entry.Index;
-            applied.Term = entry.Term;
+            applied.NoteTerm(entry.Term, entry.Index);
         }
         times.Requests.End();
         return last;

@@ -4,7 +4,6 @@ using Etcd.Server.Applying;
 using Etcd.Server.Archiving;
 using Etcd.Server.Boot;
 using Etcd.Server.Corruption;
-using Etcd.Server.Loop;
 using Etcd.Server.Publishing;
 using Etcd.Server.Storage;
 using Etcd.Server.Workers;
@@ -18,7 +17,7 @@ namespace Etcd.Server.Joining;
 /// </code></remarks>
 internal sealed class ClusterEntry(
     BootedMember booted, AppliedPosition applied, EmptyLogGuard guard, Publisher publisher, StartCheck check, MemberOptions options,
-    RaftView view, LogInbox wal, FenceGate fence, TimeProvider clock, Logger log)
+    LogInbox wal, FenceGate fence, TimeProvider clock, Logger log)
 {
     private readonly ulong _committedAtStart = booted.Storage.InitialState().HardState.Commit;
 
@@ -37,9 +36,8 @@ internal sealed class ClusterEntry(
         for (long started = clock.GetTimestamp(); guard.IsActive;)
             await clock.PauseAsync(started, stopping);
         // A member that has published counts as wiped if its log has no leader's entry, so that entry must survive a crash.
-        ulong mustBeSaved = booted.HadNoLeader ? view.CommittedIndex : 0;
-        for (long started = clock.GetTimestamp(); wal.SavedCommitIndex < mustBeSaved;)
-            await clock.PauseAsync(started, stopping);
+        if (booted.HadNoLeader)
+            await wal.WaitUntilSavedAsync(applied.FirstOfTerm, TimeSpan.MaxValue, clock, stopping);
         Task publishing = publisher.PublishAsync(stopping);
         // Publishing waits for the cluster's version, which an empty member among restored ones never learns: it is in their snapshot.
         // Without the token: a cancelled delay would end the wait on a thread of the pool, outside the simulator.

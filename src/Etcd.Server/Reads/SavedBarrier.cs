@@ -1,7 +1,6 @@
 using Etcd.Protocol.Errors;
 using Etcd.Server.Applying;
 using Etcd.Server.Storage;
-using Etcd.Server.Workers;
 
 namespace Etcd.Server.Reads;
 
@@ -16,12 +15,7 @@ internal sealed class SavedBarrier(
     {
         long began = clock.GetTimestamp();
         await readBarrier(cancellationToken);
-        ulong index = applied.Index;
-        while (log.SavedCommitIndex < index)
-        {
-            if (clock.GetElapsedTime(began) > timeout)
-                throw new EtcdException(EtcdError.Timeout);
-            await clock.PauseAsync(began, cancellationToken);
-        }
+        if (!await log.WaitUntilSavedAsync(applied.Index, timeout - clock.GetElapsedTime(began), clock, cancellationToken))
+            throw new EtcdException(EtcdError.Timeout);
     }
 }

@@ -1,5 +1,6 @@
 using Etcd.Foundation.Threading;
 using Etcd.Protocol.Raft;
+using Etcd.Server.Workers;
 
 namespace Etcd.Server.Storage;
 
@@ -24,6 +25,18 @@ internal sealed class LogInbox(IOwnerLoop loop)
 
     /// <summary>The committed entries up to this index are on disk. Raft's loop sets it, so it may lag.</summary>
     public ulong SavedCommitIndex { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
+    /// <summary>Waits until <see cref="SavedCommitIndex"/> has reached that index.</summary>
+    /// <returns>False if the time ran out first.</returns>
+    public async ValueTask<bool> WaitUntilSavedAsync(ulong index, TimeSpan timeout, TimeProvider clock, CancellationToken cancellationToken)
+    {
+        for (long began = clock.GetTimestamp(); SavedCommitIndex < index; await clock.PauseAsync(began, cancellationToken))
+        {
+            if (clock.GetElapsedTime(began) > timeout)
+                return false;
+        }
+        return true;
+    }
 
     /// <summary>Notes that raft has sent a StorageAppend message. Raft's loop only.</summary>
     public void NoteMessage() => _ticksSinceMessage = 0;

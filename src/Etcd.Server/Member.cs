@@ -86,7 +86,7 @@ public sealed class Member : IMember, IAsyncDisposable
     private readonly Proposer _proposer;
     private readonly ReadBarrier _barrier;
 
-    private readonly LeadershipCalls _leadership;
+    private readonly ChoiceParts _choice;
     private readonly MembershipCalls _membership;
     private readonly DowngradeCalls _downgrades;
     private readonly LeaseCalls _leaseCalls;
@@ -100,7 +100,6 @@ public sealed class Member : IMember, IAsyncDisposable
     private readonly Upkeep _upkeep;
     private readonly Retirement _retirement;
     private readonly PeerRoster _roster;
-    private readonly StallWatch _stalls;
     private readonly StartCheck _startCheck;
     private readonly ClusterEntry _entry;
     private readonly FenceGate _fence;
@@ -180,18 +179,8 @@ public sealed class Member : IMember, IAsyncDisposable
             clock, log.For("server/corruption"));
         _entry = new ClusterEntry(
             booted, _applied, guard, publisher, _startCheck, options, logInbox, _fence, clock, log.For("server/membership"));
-
-        // Who leads.
-        _stalls = new StallWatch(options, clock, log.For("server/stalls"));
-        var vitals = new Vitals(options, _stalls, () => _rooms.Backend.CommitTime, clock);
-        var fitness = new OwnFitness(MemberId, cluster, vitals, () => MayLead, questions, options, clock, stopping);
-        var survey = new FitnessSurvey(MemberId, cluster, _view, fitness, questions, options, clock);
-        var slowParts = new FitnessHealth(cluster, _view, vitals, options, clock);
-        var choice = new LeaderChoice(
-            MemberId, _view, _inbox, vitals, survey, slowParts, connections, RaftStatusAsync, options, clock, log.For("server/leadership"));
-        _leadership = new LeadershipCalls(
-            MemberId, cluster, _view, _inbox, connections, survey.RankVotersAsync, RaftStatusAsync, options, clock,
-            log.For("server/leadership"));
+        _choice = new ChoiceParts(
+            MemberId, _rooms, _view, _inbox, connections, questions, () => MayLead, RaftStatusAsync, options, clock, log, stopping);
 
         // The way of a write: raft, log, state machine.
         var raftLog = new RaftLogger(MemberId, log.For("raft"));
@@ -206,8 +195,8 @@ public sealed class Member : IMember, IAsyncDisposable
             _view.LeaderReplaced += () => _barrier.FailUnanswered(EtcdError.LeaderChanged);
         var termCheck = new UrgentCapability(Feature.ProposalTerm, capabilities, options.Executor, _jobs, _raftThread.Wake, stopping);
         _memberLoop = new MemberLoop(raft, booted.Storage, _inbox, logInbox, applyInbox, peerSender, _view, _barrier, _clients,
-            termCheck.IsSupportedBy, Feed, catchUp, hold, limits, vitals, options, observer, log.For("server/raft"));
-        _logWriter = new LogWriter(booted.Log, booted.Snapshots, logInbox, _inbox, _stalls, _end.Fail, log.For("wal"));
+            termCheck.IsSupportedBy, Feed, catchUp, hold, limits, _choice.Vitals, options, observer, log.For("server/raft"));
+        _logWriter = new LogWriter(booted.Log, booted.Snapshots, logInbox, _inbox, _choice.Stalls, _end.Fail, log.For("wal"));
         _snapshots = new SnapshotKeeper(_rooms, booted.Storage, booted.Snapshots, logInbox, _inbox, limits, options, _end, log.For("server/snapshots"));
         var quota = new Quota(_rooms.Backend);
         Quota = quota;
@@ -219,10 +208,11 @@ public sealed class Member : IMember, IAsyncDisposable
         var takeover = new LeaderTakeover(_view, _inbox, _rooms.Leases, cluster, uptime, options);
         _effects = new EntryEffects(cluster, _roster, _snapshots, _noSpace, dialect, takeover, _retirement, new ChangesInLog(log.For("server/applying")));
         var applyTimes = new ApplyTimes(options, observer, meter, clock, log.For("server/applying"));
-        _applyLoop = new ApplyLoop(machine, _rooms, applyInbox, _inbox, _applied, _clients, _barrier, installer, _effects, applyTimes, _stalls, uptime, clock, options.Executor);
+        _applyLoop = new ApplyLoop(machine, _rooms, applyInbox, _inbox, _applied, _clients, _barrier, installer, _effects, applyTimes,
+            _choice.Stalls, uptime, clock, options.Executor);
 
         // What clients and other members ask for beside reads and writes.
-        _membership = new MembershipCalls(MemberId, cluster, _view, _inbox, _proposer, _barrier, connections, peers.Calls, _leadership,
+        _membership = new MembershipCalls(MemberId, cluster, _view, _inbox, _proposer, _barrier, connections, peers.Calls, _choice.Calls,
             _retirement, options, observer, clock);
         _downgrades = new DowngradeCalls(cluster, _proposer, ReadBarrierAsync);
         _leaseCalls = new LeaseCalls(MemberId, _rooms.Leases, cluster, new KnownLeader(_view, options.Executor), peers.Calls, _proposer,
@@ -252,10 +242,9 @@ public sealed class Member : IMember, IAsyncDisposable
         Health.Add("disk-room", HealthRisk.Service, reserve.FindProblems);
         Health.Add("snapshot-room", HealthRisk.Service, receiver.FindProblems);
         Health.Add("snapshot-transfer", HealthRisk.Service, snapshotSender.FindProblems);
-        slowParts.Declare(Health);
-        _upkeep.Timers.Every(LeaderChoice.Interval, "choice of leader", () => choice.StepAsync(stopping));
+        _choice.Attach(Health, _upkeep);
         var quorum = new QuorumWatch(MemberId, cluster, _view, connections, options, clock, log.For("server/quorum"));
-        _upkeep.ScheduleCluster(_stalls, quorum, capabilities);
+        _upkeep.ScheduleCluster(_choice.Stalls, quorum, capabilities);
         _upkeep.ScheduleMemory(memory);
         _upkeep.ScheduleTimeouts(_proposer, _barrier, tokens);
         AutopilotJob? autopilot = options.Autopilot.IsOn
@@ -274,7 +263,7 @@ public sealed class Member : IMember, IAsyncDisposable
             Upkeep = _upkeep,
             View = _view,
             Raft = _memberLoop,
-            Leadership = _leadership,
+            Leadership = _choice.Calls,
             Connections = connections,
             Proposer = _proposer,
             Barrier = new SavedBarrier(ReadBarrierAsync, _applied, logInbox, options.RequestTimeout, clock),
@@ -288,7 +277,7 @@ public sealed class Member : IMember, IAsyncDisposable
         _rotation = EncryptionFeature.Attach(_parts, () => Encryption!);
         (_damage, RepairSource repairs) = RepairFeature.Attach(_parts, _rotation is null ? null : _rotation.CouldStartAsync);
         PeerAnswers = new PeerAnswers(ClusterId, _rooms, _view, _applied, _leaseCalls, _membership, Tokens, repairs, ReadBarrierAsync,
-            options.Keys, () => _archiver?.OwnClaim, fitness, clock);
+            options.Keys, () => _archiver?.OwnClaim, _choice.Fitness, clock);
 
         _end.Failing += RefuseRequests;
         _end.Failing += _rooms.Backend.Abandon;
@@ -361,9 +350,9 @@ public sealed class Member : IMember, IAsyncDisposable
 
     public bool IsStandby(ulong memberId) => Cluster.Current.Find(memberId) is { } member && _options.Autopilot.IsStandby(member);
 
-    public TimeSpan Stall => _stalls.Longest;
+    public TimeSpan Stall => _choice.Stalls.Longest;
 
-    public ValueTask WaitForProgressAsync(CancellationToken cancellationToken) => _stalls.WaitForProgressAsync(cancellationToken);
+    public ValueTask WaitForProgressAsync(CancellationToken cancellationToken) => _choice.Stalls.WaitForProgressAsync(cancellationToken);
 
     /// <summary>Completes when the member stopped by itself: null, or what broke.</summary>
     public Task<Exception?> Stopped => _end.Task;
@@ -488,13 +477,14 @@ public sealed class Member : IMember, IAsyncDisposable
             ? ValueTask.FromException<IReadOnlyList<StoredMember>>(new EtcdException(EtcdError.RecordDamaged)) // It could get no snapshot.
             : _membership.ChangeAsync(request, cancellationToken);
 
-    public ValueTask MoveLeaderAsync(ulong target, CancellationToken cancellationToken) => _leadership.MoveAsync(target, cancellationToken);
+    public ValueTask MoveLeaderAsync(ulong target, CancellationToken cancellationToken) =>
+        _choice.Calls.MoveAsync(target, cancellationToken);
 
     /// <summary>Before a stop, while clients are still served: gives leadership to another voter, if there is one.</summary>
     public ValueTask ResignAsync()
     {
         _hasResigned = true;
-        return _end.Task.IsCompleted ? default : _leadership.ResignAsync(); // One that broke cannot say how far it is.
+        return _end.Task.IsCompleted ? default : _choice.Calls.ResignAsync(); // One that broke cannot say how far it is.
     }
 
     public ValueTask<string> DowngradeAsync(DowngradeRequest.Types.DowngradeAction action, string version, CancellationToken cancellationToken) =>

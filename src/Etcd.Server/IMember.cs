@@ -56,6 +56,9 @@ public interface IMember
     /// <summary>The last committed entry that is on this member's disk. Later ones may be applied already.</summary>
     ulong SavedIndex => AppliedIndex;
 
+    /// <summary>How long the last entry has waited for this member's disk; zero after a minute without one.</summary>
+    TimeSpan LastSaveTime => TimeSpan.Zero;
+
     /// <summary>Whether that member is a learner that <c>--standby-learners</c> names.</summary>
     bool IsStandby(ulong memberId) => false;
 

@@ -384,6 +384,8 @@ public sealed class Member : IMember, IAsyncDisposable
 
     public ulong SavedIndex => _memberLoop.SavedIndex;
 
+    public TimeSpan LastSaveTime => _choice.Vitals.LastSave;
+
     public int PendingProposals => _clients.Waiting;
 
     public long FailedProposals => _clients.Refused;

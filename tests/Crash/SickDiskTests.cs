@@ -20,6 +20,33 @@ public sealed class SickDiskTests(ITestOutputHelper output)
     }
 
     [Fact(Explicit = true)]
+    public async Task OkToStop_ADiskOfAnIdleClusterBecomesSlow_SaysNo()
+    {
+        using TestCluster cluster = await TestCluster.StartAsync(3, Programs.Ours, HostKind.VolatileDisk);
+        MemberProcess leader = (await cluster.LeaderAsync())!, sick = cluster.Members[(leader.Host + 1) % 3];
+        sick.VolatileDisk!.Syncs.Delay(TimeSpan.FromMilliseconds(200));
+
+        ToolResult result = RealTool.Run(OurProgram.Path("etcdctl"), ["--endpoints", leader.Endpoint, "member", "ok-to-stop", leader.Name]);
+
+        Assert.Contains($"{sick.Name} has a slow disk", result.Output, StringComparison.Ordinal);
+        Assert.Equal(1, result.ExitCode);
+    }
+
+    [Fact(Explicit = true)]
+    public async Task StrictAuditLog_ItsCheckpointHangsInTheDataDirectory_WritesGoOn()
+    {
+        using var folder = new TempDirectory();
+        using TestCluster cluster = await TestCluster.StartAsync(
+            1, Programs.Ours, HostKind.VolatileDisk, $"--audit-log-path={folder.Combine("log")}", "--audit-log-mode=blocking-strict");
+        using EtcdClient client = cluster.Connect(cluster.Members[0], TimeSpan.FromSeconds(5));
+        cluster.Members[0].VolatileDisk!.Syncs.Delay(SyncDelayer.Forever, "checkpoint");
+
+        // A checkpoint is due every ten seconds.
+        for (var time = Stopwatch.StartNew(); time.Elapsed < TimeSpan.FromSeconds(12); await Task.Delay(100))
+            Assert.InRange(await TimePutAsync(client, "key"), 0, 4000);
+    }
+
+    [Fact(Explicit = true)]
     public async Task PowerCuts_DuringEveryChore_GoTakesOverWithEveryWrite()
     {
         (var random, var time, Chore[] chores) = (new Random(RunLength.Seed), Stopwatch.StartNew(), Enum.GetValues<Chore>());
@@ -86,23 +113,14 @@ public sealed class SickDiskTests(ITestOutputHelper output)
         return Stopwatch.GetElapsedTime(sent).TotalMilliseconds;
     }
 
-    /// <summary>Go's members found the cluster and ours hold its version, because Go's etcd rejects the files of a newer one.</summary>
-    private static async Task WaitForGosVersionAsync(TestCluster cluster)
-    {
-        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
-        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(1));
-        var url = new Uri($"http://{cluster.Endpoints[0]}/version");
-        while (!(await http.GetStringAsync(url, limit.Token)).Contains("\"etcdcluster\":\"3.5", StringComparison.Ordinal))
-            await Task.Delay(20, limit.Token);
-    }
-
     /// <returns>The number of cuts at which the sick member was ahead of its disk.</returns>
     private async Task<int> CutPowerAsync(IEnumerable<PowerCut> plans)
     {
         Assert.SkipWhen(RunLength.Encrypts, "Go's etcd cannot read encrypted files");
         string go = RealTool.RequireEtcd35("etcd");
         using TestCluster cluster = await TestCluster.StartAsync(3, go, HostKind.VolatileDisk, "--snapshot-count=100", "--log-level=info");
-        await WaitForGosVersionAsync(cluster);
+        // Go's members found the cluster and ours hold its version, because Go's etcd rejects the files of a newer one.
+        await AgreedVersion.WaitAsync(cluster.Endpoints[0]);
         (int cuts, int cutsAhead, long answered) = (0, 0, 0);
         foreach (PowerCut plan in plans)
         {

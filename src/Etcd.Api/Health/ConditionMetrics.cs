@@ -33,6 +33,9 @@ internal static class ConditionMetrics
         registry.AddSampledGauge(
             "etcd_disk_saved_index", "The last committed entry that is in this member's log on disk.", () => member.SavedIndex);
         registry.AddSampledGauge(
+            "etcd_disk_last_save_seconds", "How long the last entry has waited for the log's disk; 0 after a minute without one.",
+            () => member.LastSaveTime.TotalSeconds);
+        registry.AddSampledGauge(
             "etcd_server_cpu_pressure_ratio", "Share of the last minute in which tasks of this machine or container waited for a CPU; 0 if unknown.",
             ReadCpuPressure);
     }

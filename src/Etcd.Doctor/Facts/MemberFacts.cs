@@ -15,9 +15,15 @@ public sealed record MemberFacts
 
     public bool IsLearner { get; init; }
 
+    /// <summary>Whether it is connected to each peer, by the peer's id. It is empty if the member serves no metrics, and lacks a peer
+    /// that was never connected.</summary>
+    public ILookup<ulong, bool> Connections => Metrics.All("etcd_network_active_peers")
+        .ToLookup(static peer => RaftFacts.Hex(peer.Label("Remote")), static peer => peer.Value > 0);
+
+    public bool IsConnectedTo(ulong peerId) => Connections[peerId].Contains(true);
+
     /// <summary>Whether it says that its connection to that member has failed.</summary>
-    public bool HasLost(ulong peerId) => Metrics.All("etcd_network_active_peers")
-        .Any(peer => peer.Value <= 0 && peer.Label("Remote") == $"{peerId:x}");
+    public bool HasLost(ulong peerId) => Connections[peerId].Contains(false);
 
     /// <summary>It is a learner on purpose (<c>--standby-learners</c>).</summary>
     public bool IsStandby => Metrics.Sum("etcd_server_is_standby") > 0;

@@ -18,9 +18,7 @@ public static class LocalUrls
         bool isLocal = IsLocal(member.Endpoint) && !member.PeerUrls.All(IsLocal);
         if (!isShared && !isLocal)
             return member;
-        bool mayRun = answering.Any(other => other.LeaderId == member.Id || other.WhyUnseen is not null
-            || other.Metrics.All("etcd_network_active_peers")
-                .Any(peer => peer.Value > 0 && RaftFacts.Hex(peer.Label("Remote")) == member.Id));
+        bool mayRun = answering.Any(other => other.LeaderId == member.Id || other.WhyUnseen is not null || other.IsConnectedTo(member.Id));
         return mayRun ? member with { IsOutOfReach = true, Problem = $"cannot be reached from here: it advertises {member.Endpoint}" }
             : isShared ? member with { Problem = "that URL is another member's too, and its peers are not connected to it" }
             : member;

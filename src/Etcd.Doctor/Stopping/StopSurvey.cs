@@ -10,11 +10,24 @@ namespace Etcd.Doctor.Stopping;
 /// <param name="limit">For the call that needs a quorum.</param>
 public sealed class StopSurvey(EtcdClient client, Func<Task<ClusterFacts>> findMembers, TimeSpan limit, TimeProvider clock)
 {
+    /// <summary>A member judges its disk by so many writes.</summary>
+    private const int MostProbes = 10;
+
     private static readonly TimeSpan s_timeToCatchUp = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(100);
 
     /// <param name="select">Finds the ids of the members that would stop, among those that the cluster lists.</param>
     public async Task<StopVerdict> AskAsync(Func<ClusterFacts, IReadOnlyCollection<ulong>> select, CancellationToken cancellationToken)
+    {
+        StopVerdict verdict = await ProbeAsync(select, cancellationToken);
+        // In an idle cluster nobody else gives a disk that has become slow the writes that would show it.
+        for (int probes = 1; verdict.DoubtsDisk && probes < MostProbes; probes++)
+            verdict = await ProbeAsync(select, cancellationToken);
+        return verdict;
+    }
+
+    /// <summary>Writes one entry, and judges the members when they have had time to save it.</summary>
+    private async Task<StopVerdict> ProbeAsync(Func<ClusterFacts, IReadOnlyCollection<ulong>> select, CancellationToken cancellationToken)
     {
         // Listing alarms writes an entry to the log. So even in an idle cluster, a member with a stalled disk or a cut link falls behind.
         (AlarmResponse? alarms, string? failure) = await ListAlarmsAsync(cancellationToken);

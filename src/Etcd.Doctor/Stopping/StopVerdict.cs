@@ -9,6 +9,11 @@ namespace Etcd.Doctor.Stopping;
 /// <param name="Reason">One line, for either answer.</param>
 public sealed record StopVerdict(bool IsOk, string Reason)
 {
+    private const double SlowSaveSeconds = 0.1;
+
+    /// <summary>The last write of a remaining voter was slow, but that voter has not seen enough writes to report its disk.</summary>
+    internal bool DoubtsDisk { get; private init; }
+
     /// <summary>A member that is behind may catch up, and an election may end: a second look can give another answer.</summary>
     internal bool MayChange { get; private init; }
 
@@ -35,7 +40,11 @@ public sealed record StopVerdict(bool IsOk, string Reason)
             .. facts.Members.Where(member => stopping.Contains(member.Id) && !(member.Answers && member.ReportsHealth))
                 .Select(static member => $"whether {member.Title} could start again was not checked"),
         ];
-        return new(true, string.Join("; ", [quorum.Reason, .. remarks]));
+        return new(true, string.Join("; ", [quorum.Reason, .. remarks]))
+        {
+            DoubtsDisk = facts.Voters.Except(running)
+                .Any(static voter => voter.Metrics.Sum("etcd_disk_last_save_seconds") > SlowSaveSeconds && SlownessOf(voter) is null),
+        };
     }
 
     private static IEnumerable<string> RestartProblems(MemberFacts member, bool isFatal) => member.Problems
@@ -96,7 +105,5 @@ public sealed record StopVerdict(bool IsOk, string Reason)
         voter.Problems.FirstOrDefault(static reported => reported.Check is "disk-delay" or "cpu-delay")?.Problem.Summary;
 
     /// <summary>A member that does not serve its metrics at its client URL gets the benefit of the doubt.</summary>
-    private static bool Reaches(MemberFacts from, MemberFacts to) =>
-        from.Id == to.Id || from.Metrics.All("etcd_network_active_peers") is not { Count: > 0 } peers
-        || peers.Any(peer => peer.Value > 0 && RaftFacts.Hex(peer.Label("Remote")) == to.Id);
+    private static bool Reaches(MemberFacts from, MemberFacts to) => from.Id == to.Id || from.Connections.Count == 0 || from.IsConnectedTo(to.Id);
 }

@@ -43,6 +43,16 @@ internal sealed class Vitals(MemberOptions options, StallWatch stalls, Func<Time
         }
     }
 
+    /// <summary>How long the last entry has waited for the disk.</summary>
+    public TimeSpan LastSave
+    {
+        get
+        {
+            lock (_lock)
+                return _saves.FindReachedBy(times: 1, ofLast: 1);
+        }
+    }
+
     /// <summary>How long a message waits for this process to run. On average that is half of a pause, and a single pause is
     /// ignored.</summary>
     public TimeSpan Cpu => FindLateness(s_cpuWindow, times: 2) / 2;

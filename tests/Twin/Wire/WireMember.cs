@@ -26,14 +26,7 @@ internal sealed class WireMember : IDisposable
     }
 
     /// <summary>Waits until the cluster has a version. Go's etcd exits if it joins before that.</summary>
-    public async Task WaitForClusterVersionAsync()
-    {
-        using var http = new HttpClient();
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-        var url = new Uri($"http://127.0.0.1:{Plan.ClientPort}/version");
-        while ((await http.GetStringAsync(url, limit.Token)).Contains("not_decided", StringComparison.Ordinal))
-            await Task.Delay(20, limit.Token);
-    }
+    public Task WaitForClusterVersionAsync() => Etcd.TestKit.AgreedVersion.WaitAsync($"127.0.0.1:{Plan.ClientPort}");
 
     public Server Launch() => _server = new Server(_program, Plan);
 

@@ -28,14 +28,16 @@ public sealed class WebConsole : IAsyncDisposable
     private readonly Right _user, _root;
     private readonly SecurityLook _security;
     private readonly TrafficLook _traffic;
+    private readonly ClientLook _clients;
 
-    public WebConsole(IMember member, EtcdApi api, ClusterAsker asker, TimeProvider clock)
+    public WebConsole(IMember member, EtcdApi api, ClusterAsker asker, ConsoleOptions options, TimeProvider clock)
     {
         (_member, _user, _root, _asker) = (member, api.Rights.User, api.Rights.Root, asker);
         _options = api.Options;
         _security = new SecurityLook(member, api.Security.Read, asker);
         _traffic = new TrafficLook(member, api.Traffic, asker);
-        var look = new ClusterLook(asker);
+        _clients = new ClientLook(member, api.Http.AdminMetrics, asker);
+        var look = new ClusterLook(asker, options.ClusterName);
         _cluster = new Pulse(look.LookAsync, look.Forget, TimeSpan.FromSeconds(1), clock);
         var raft = new RaftLook(member, asker);
         _raft = new Pulse(raft.LookAsync, static () => { }, TimeSpan.FromMilliseconds(250), clock);
@@ -51,6 +53,7 @@ public sealed class WebConsole : IAsyncDisposable
         Data("/data/limits", Costs.Small, LimitsAsync),
         Data("/data/user", Costs.Small, UserAsync),
         Data("/data/security", s_page, _security.HandleAsync, _root),
+        Data("/data/clients", s_page, _clients.HandleAsync, _root),
         Data("/data/top", TrafficCounter.Cost, _traffic.HandleAsync, _root),
         Data("/data/scenes", s_page, static call => LearnEndpoint.ScenesAsync(call.Context)),
         Data("/data/frames", s_page, static call => LearnEndpoint.FramesAsync(call.Context)),

@@ -47,6 +47,10 @@ internal sealed class ManagedMember
 
     public IReadOnlyList<OverdueClient> OverdueClients => _visits.Overdue(Gate.IsRemoved);
 
+    /// <summary>The certificates of present clients that this member has seen since its start.</summary>
+    public IEnumerable<SeenCertificate> ClientCertificates =>
+        _visits.LastCertificates().Where(seen => !Gate.IsRemoved(seen.Holder)).Select(static seen => seen.Certificate);
+
     /// <summary>Registers a connection to the client port, after its handshake.</summary>
     /// <param name="drain">Makes the connection take no new requests.</param>
     /// <param name="close">Ends it.</param>

@@ -213,9 +213,9 @@ internal sealed class ServerPorts(
         return new EtcdApi(member, setup, registry, TimeProvider.System);
     }
 
-    private static WebConsole NewConsole(Member member, EtcdApi api, MetricRegistry registry, TlsPolicy tls) => new(
+    private WebConsole NewConsole(Member member, EtcdApi api, MetricRegistry registry, TlsPolicy tls) => new(
         member, api, new ClusterAsker(member, registry, tls.Settings.HasCertificate ? tls.ClientOptions : () => null, TimeProvider.System),
-        TimeProvider.System);
+        options.Console, TimeProvider.System);
 
     private static GrpcHost NewHost(
         EtcdApi api, Member member, ServerOptions options, ListenSockets sockets, TlsPolicy tls, CallTraces? traces,

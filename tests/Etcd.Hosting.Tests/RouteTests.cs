@@ -38,6 +38,7 @@ public sealed partial class RouteTests : IDisposable
         new("POST", "/v3beta/cluster/member/list", Right.User, Body: "{}"),
 
         new("GET", "/console/data/security", Right.RootByToken),
+        new("GET", "/console/data/clients", Right.RootByToken),
         new("GET", "/console/data/top?ms=1", Right.RootByToken),
         new("GET", "/debug/pprof/cmdline", Right.Root),
         new("GET", "/v2/keys/", Right.Root),

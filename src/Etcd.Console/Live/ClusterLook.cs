@@ -4,7 +4,7 @@ using Etcd.Doctor.Facts;
 namespace Etcd.Console.Live;
 
 /// <summary>The cluster as the overview shows it: members, findings, and the last minute.</summary>
-internal sealed class ClusterLook(ClusterAsker asker)
+internal sealed class ClusterLook(ClusterAsker asker, string clusterName)
 {
     private const int MostPoints = 60;
     private static readonly TimeSpan s_moment = TimeSpan.FromSeconds(5);
@@ -21,7 +21,7 @@ internal sealed class ClusterLook(ClusterAsker asker)
             _history.Dequeue();
         Diagnosis diagnosis = _findings.Date(Diagnosis.Of(facts, ["etcdctl"]), facts.AskedAt);
         diagnosis = diagnosis with { Findings = [.. diagnosis.Findings.Where(finding => !finding.MayPass || facts.AskedAt - finding.Since > s_moment)] };
-        return Snapshot.Write(asker, facts, diagnosis, _rates, _history);
+        return Snapshot.Write(asker, clusterName, facts, diagnosis, _rates, _history);
     }
 
     public void Forget()

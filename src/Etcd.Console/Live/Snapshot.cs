@@ -9,7 +9,8 @@ namespace Etcd.Console.Live;
 /// <summary>What the page gets once a second: <c>web/console/src/cluster.ts</c> reads it.</summary>
 internal static class Snapshot
 {
-    public static byte[] Write(ClusterAsker asker, ClusterFacts facts, Diagnosis diagnosis, ClusterRates rates, IEnumerable<HistoryPoint> history)
+    public static byte[] Write(
+        ClusterAsker asker, string name, ClusterFacts facts, Diagnosis diagnosis, ClusterRates rates, IEnumerable<HistoryPoint> history)
     {
         var output = new ArrayBufferWriter<byte>(8192);
         output.Write("data: "u8);
@@ -18,6 +19,7 @@ internal static class Snapshot
             json.WriteStartObject();
             json.WriteNumber("at", facts.AskedAt.ToUnixTimeMilliseconds());
             json.WriteString("cluster", Hex(asker.ClusterId));
+            json.WriteString("name", name);
             json.WriteString("asked", Hex(asker.MemberId));
             json.WritePropertyName("diagnosis");
             diagnosis.WriteTo(json);

@@ -78,6 +78,19 @@ public sealed class VisitLog(TimeProvider clock)
         }
     }
 
+    /// <summary>The certificate that each key of a client has last shown or been issued, with its holder and address.</summary>
+    internal IReadOnlyList<(Holder Holder, SeenCertificate Certificate)> LastCertificates()
+    {
+        lock (_lock)
+        {
+            return [.. _visits.Where(static row => row.Key.Holder.Generation.Length > 0)
+                .OrderBy(static row => row.Value.IsOnlyIssued).ThenByDescending(static row => row.Value.Began)
+                .DistinctBy(static row => (row.Key.Holder, row.Key.Key))
+                .Select(static row => (row.Key.Holder, new SeenCertificate(
+                    row.Key.Holder.Name, row.Key.Key, row.Value.IsOnlyIssued ? "" : row.Key.Address, row.Value.NotAfter)))];
+        }
+    }
+
     /// <param name="newCa">Subject of the new CA of the clients.</param>
     /// <param name="isRemoved">Such a holder cannot come back.</param>
     internal List<CallerVisit> Report(string newCa, Func<Holder, bool> isRemoved)

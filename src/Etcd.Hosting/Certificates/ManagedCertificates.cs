@@ -52,6 +52,10 @@ internal sealed class ManagedCertificates(ManagedMember managed) : ICallerRegist
         adminMetrics.AddSampledInfo(
             "etcd_pki_overdue_client_info", "Clients that use a certificate after 85 % of its life.", ["address", "name", "not_after"],
             () => OverdueClients.Select(static client => new[] { client.Address, client.Name, $"{client.NotAfter:u}" }));
+        adminMetrics.AddSampledInfo(
+            "etcd_pki_client_certificate_info", "The last certificate of each client's key that this member has seen since its start.",
+            ["address", "key", "name", "not_after"],
+            () => managed.ClientCertificates.Select(static seen => new[] { seen.Address, seen.Key, seen.Name, $"{seen.NotAfter:u}" }));
     }
 
     public string? WhyRejected(X509Certificate2 certificate) => _gate.WhyRejectedInHandshake(certificate);

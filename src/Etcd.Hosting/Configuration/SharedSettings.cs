@@ -13,6 +13,8 @@ internal static class SharedSettings
 {
     public const string ArchiveUrl = "archive-url", Key = "encryption-key", RecoveryKey = "encryption-recovery-key";
 
+    public const string ClusterName = "cluster-name";
+
     /// <summary>Precedes one of <see cref="ManualFlags"/> in a cluster's settings. Earlier releases skip such a name.</summary>
     public const string ManualPrefix = "manual:";
 
@@ -29,7 +31,7 @@ internal static class SharedSettings
         "enable-grpc-gateway", "enable-console", "cors", "client-cert-allowed-cn", "client-cert-allowed-hostname", "v2-deprecation",
         "max-concurrent-streams", "grpc-keepalive-min-time", "grpc-keepalive-interval", "grpc-keepalive-timeout", "metrics",
         "pre-vote", "strict-reconfig-check", "transfer-leadership-on-slow-disk", "catch-up-from-disk", "wait-for-slow-followers",
-        "serve-ahead-of-disk", "choose-leader", "standby-learners",
+        "serve-ahead-of-disk", "choose-leader", "standby-learners", ClusterName,
         "elect-on-leader-exit", "wait-for-next-leader", "auto-defrag", "auto-disarm-nospace", "auto-repair",
         "corrupt-check-time", "compact-hash-check", "compact-hash-check-time", "auth-legacy-clients", "serve-before-ready",
         ArchiveUrl, "archive-retention", "archive-base-interval", "archive-proof-interval", Key, RecoveryKey,

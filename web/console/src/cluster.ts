@@ -56,6 +56,8 @@ export interface Safeguard {
 export interface Cluster {
   at: number;
   cluster: string;
+  /** From --cluster-name. It may be empty, and earlier releases lack it. */
+  name?: string;
   /** The member that serves this page. */
   asked: string;
   diagnosis: { healthy: boolean; headline: string; findings: Finding[]; notChecked: string[] };

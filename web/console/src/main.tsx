@@ -4,6 +4,7 @@ import { session } from './api';
 import { type Live, useCluster } from './cluster';
 import { conditionOf } from './condition';
 import { ChangesSwitch } from './parts/Changes';
+import { ClusterName, nameOf } from './parts/ClusterName';
 import { LogIn } from './parts/LogIn';
 import { NeedsTicket } from './parts/NeedsTicket';
 import { Trouble } from './parts/Trouble';
@@ -52,9 +53,10 @@ function App() {
   const page = pages.find((one) => one.name === address.page);
   const problem = live.data && !live.data.diagnosis.healthy;
   const hasVerdict = page?.name === '' && live.state !== 'login' && live.state !== 'starting';
+  const name = live.data ? ` · ${nameOf(live.data)}` : '';
   useEffect(() => {
-    document.title = `${problem ? '● ' : ''}${page?.title ?? 'Not found'} · etcd`;
-  }, [page, problem]);
+    document.title = `${problem ? '● ' : ''}${page?.title ?? 'Not found'}${name} · etcd`;
+  }, [page, problem, name]);
   // The member may not have been ready when the page was loaded.
   useEffect(() => {
     if (live.state === 'live') session.identify();
@@ -76,6 +78,7 @@ function App() {
           </svg>
           etcd
         </Link>
+        {live.data && <ClusterName cluster={live.data} />}
         <nav aria-label="Pages">
           {pages.map((one) => (
             <Link key={one.name} to={href(one.name)} aria-current={one === page ? 'page' : undefined}>

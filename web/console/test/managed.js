@@ -35,6 +35,9 @@ await part('etcdctl console: the page is root', {}, async (page) => {
   await page.locator('pre', { hasText: 'secret' }).waitFor();
   await page.getByRole('link', { name: 'Security' }).click();
   await page.getByRole('heading', { name: /\d+ passed/ }).waitFor();
+  await page.locator('[aria-labelledby=clients] tr', { hasText: /app.*in 89 days.*[0-9a-f]{32}/ }).waitFor();
+  await page.locator('.cluster-name', { hasText: /^a[0-9a-f]+$/ }).waitFor();
+  await checkAccess(page);
   await page.getByRole('link', { name: 'Backup' }).click();
   expect(statSync(await download(page, 'Download a snapshot')).size % 512, 32, 'bytes of the checksum');
 });

@@ -49,6 +49,8 @@ internal static class MemberFlags
             "Let any client read and save this member's own data before it has reached its cluster. Clients then do not avoid it.",
             static (o, v) => o.Api.ServesBeforeReady = v) with { Since = Setting.OnlyHere },
         Bool("enable-console", Member, true, "Serve a page about the cluster under /console/.", static (o, v) => o.Console.IsEnabled = v) with { Since = Setting.OnlyHere },
+        Text("cluster-name", Member, "", "Name that the console shows beside the cluster's ID, such as production.",
+            static (o, v) => o.Console.ClusterName = v) with { Since = Setting.OnlyHere },
         Duration("grpc-keepalive-min-time", Member, "5s", "Minimum duration interval that a client should wait before pinging server.", static (o, v) => o.Grpc.KeepAliveMinTime = v),
         Duration("grpc-keepalive-interval", Member, "2h", "Frequency duration of server-to-client ping to check if a connection is alive (0 to disable).", static (o, v) => o.Grpc.KeepAliveInterval = v),
         Duration("grpc-keepalive-timeout", Member, "20s", "Additional duration of wait before closing a non-responsive connection (0 to disable).", static (o, v) => o.Grpc.KeepAliveTimeout = v),

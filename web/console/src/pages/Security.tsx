@@ -1,6 +1,8 @@
 import type { Cluster } from '../cluster';
+import { Expiry } from '../parts/Expiry';
 import { NeedsLeader } from '../parts/NeedsLeader';
 import { Table } from '../parts/Table';
+import { ClientCertificates } from './ClientCertificates';
 import { SecurityCheck } from './SecurityCheck';
 import { UsersAndRoles } from './UsersAndRoles';
 
@@ -13,6 +15,7 @@ export function Security({ cluster, query }: { cluster: Cluster | null; query: U
       <SecurityCheck />
       <NeedsLeader cluster={cluster} what="Users and roles">
         <UsersAndRoles query={query} />
+        {cluster && <ClientCertificates now={cluster.at} />}
       </NeedsLeader>
       {cluster && <Certificates cluster={cluster} />}
     </>
@@ -49,19 +52,14 @@ function Certificates({ cluster }: { cluster: Cluster }) {
         <p class="faint">No member reports a certificate. The cluster runs without TLS, or on a version that does not list its certificates.</p>
       ) : (
         <Table columns={['Ends', 'Name', 'Kind', 'Reported by']}>
-          {rows.map(({ members, use, subject, until }) => {
-            const days = Math.floor((until - cluster.at) / 86_400_000);
-            return (
-              <tr key={use + subject + until}>
-                <td class={days < 0 ? 'over' : days < 30 ? 'soon' : ''}>
-                  {new Date(until).toISOString().slice(0, 10)} ({days < 0 ? 'expired' : `in ${days} days`})
-                </td>
-                <td>{subject}</td>
-                <td>{uses[use] ?? use}</td>
-                <td>{members.join(', ')}</td>
-              </tr>
-            );
-          })}
+          {rows.map(({ members, use, subject, until }) => (
+            <tr key={use + subject + until}>
+              <Expiry until={until} now={cluster.at} />
+              <td>{subject}</td>
+              <td>{uses[use] ?? use}</td>
+              <td>{members.join(', ')}</td>
+            </tr>
+          ))}
         </Table>
       )}
     </section>

@@ -55,7 +55,7 @@ if [ ${#files[@]} -eq 0 ]; then exit; fi
 found=$(components "${@:2}")
 for file in "${files[@]}"; do
   # The projects name the runtime of the architecture that was built last.
-  case $file in *amd64.*) machines=x64 ;; *arm64.*) machines=arm64 ;; *) machines='x64 arm64' ;; esac
+  case $file in *amd64.* | *x86_64.*) machines=x64 ;; *arm64.* | *aarch64.*) machines=arm64 ;; *) machines='x64 arm64' ;; esac
   jq --slurp --arg machines "$machines" --arg name "${file##*/}" --arg version "$1" --arg hash "$(sha256sum <"$file" | cut -d' ' -f1)" '{
     bomFormat: "CycloneDX", specVersion: "1.6", version: 1,
     metadata: {component: {type: "application", $name, $version, hashes: [{alg: "SHA-256", content: $hash}]}},

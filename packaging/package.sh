@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# package.sh PROGRAMS[:PROGRAMS] INTO [KIND …]: makes packages from a folder with the programs (out/bin) in the folder INTO: a deb, a tarball, an
+# package.sh PROGRAMS[:PROGRAMS] INTO [KIND …]: makes packages from a folder with the programs (out/bin) in the folder INTO: a deb, an rpm, a tarball, an
 # image and the chart, or those kinds that are named. The kind "folder" is the tarball unpacked, for `./dev install`. With a folder for each of several
 # architectures, each gets its packages, and one more image has them all.
 #
@@ -105,6 +105,21 @@ make_deb() {
     "SIZE=$(du -sk --exclude=DEBIAN "$tree" | cut -f 1)" >"$tree/DEBIAN/control"
   (cd "$tree" && find usr lib -type f -print0 | sort -z | xargs -0 md5sum >DEBIAN/md5sums)
   dpkg-deb --root-owner-group -Zxz -z3 --build "$tree" "$file" >/dev/null
+}
+
+make_rpm() {
+  local tree=$work/rpm/tree
+  if ! command -v rpmbuild >/dev/null; then say "no rpmbuild here: the .rpm is left out"; return; fi
+  mkdir -p "$tree/var/lib/etcd"
+  cp -a "$stage" "$tree/usr"
+  mv "$tree"/usr/share/zsh/{vendor-completions,site-functions}
+  install -D -m 0644 -t "$tree/etc/etcd" "$packaging/rpm/etcd.conf"
+  # Fedora's unit leaves the name and the data directory to etcd.conf, or else to the server's defaults.
+  sed -i "/^# Name, data directory/d; s/^\(Environment=DAEMON_ARGS=\) .*/\1/" "$tree/usr/lib/systemd/system/etcd.service"
+  fill "$packaging/rpm/etcd.spec" "VERSION=$release" "GLIBC=$glibc" >"$work/rpm/etcd.spec"
+  rpmbuild --quiet -bb --target "$(machine_of "$arch")-linux" --buildroot "$tree" --define "_topdir $work/rpm" \
+    --define "_dbpath $work/rpm/db" "$work/rpm/etcd.spec" >/dev/null
+  mv "$work"/rpm/RPMS/*/*.rpm "$into/"
 }
 
 make_folder() {
@@ -281,6 +296,7 @@ describe_packages() {
   local arch spec projects=("${programs[@]/#/apps/}")
   projects=("${projects[@]/%//obj/project.assets.json}")
   add_bills 'etcd_*.deb' "${projects[@]}"
+  add_bills 'etcd-*.rpm' "${projects[@]}"
   add_bills 'etcd-*.tar.gz' "${projects[@]}"
   add_bills 'etcd-*.tgz'
   for arch in "${architectures[@]}"; do add_bills "*-$arch.oci.tar" "$work/$arch/image/tree" "${projects[@]}"; done
@@ -310,6 +326,7 @@ make_packages() {
   for kind in "${@:2}"; do
     case $kind in
       deb) make_deb ;;
+      rpm) make_rpm ;;
       tarball) make_tarball ;;
       image) make_image ;;
       chart) make_chart ;;
@@ -320,10 +337,10 @@ make_packages() {
 }
 
 main() {
-  [ $# -ge 2 ] || fail "usage: package.sh PROGRAMS[:PROGRAMS] INTO [deb|tarball|image|chart|folder …]"
+  [ $# -ge 2 ] || fail "usage: package.sh PROGRAMS[:PROGRAMS] INTO [deb|rpm|tarball|image|chart|folder …]"
   local kinds=("${@:3}") folders folder variant architectures=()
   local -A manifests=()
-  if [ ${#kinds[@]} -eq 0 ]; then kinds=(deb tarball image chart); fi
+  if [ ${#kinds[@]} -eq 0 ]; then kinds=(deb rpm tarball image chart); fi
   local work into release date image maintainer
   { read -r release; read -r _; read -r date; } < <("$packaging/version.sh")
   image=localhost/etcd:$("$packaging/version.sh" image-tag)

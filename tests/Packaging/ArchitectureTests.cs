@@ -35,6 +35,8 @@ public sealed class ArchitectureTests
         string deb = Directory.GetFiles(into, $"*_{s_other}.deb").Single();
         Assert.Matches(
             $@"Architecture: {s_other}\nDepends: .*libc6 \(>= 2.28\)", Run("/usr/bin/dpkg-deb", "-f", deb, "Architecture", "Depends"));
+        string rpm = Directory.GetFiles(into, $"*.{s_otherMachine}.rpm").Single();
+        Assert.Contains("(GLIBC_2.28)", Run(RealTool.Require("rpm", "rpm"), "-qp", "--requires", rpm), StringComparison.Ordinal);
         string tarball = Directory.GetFiles(into, $"*-{s_other}.tar.gz").Single();
         Assert.Contains(
             $"are for {s_otherMachine},", Run("/bin/tar", "-xzOf", tarball, "--wildcards", "*/install.sh"), StringComparison.Ordinal);

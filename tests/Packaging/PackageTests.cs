@@ -20,6 +20,16 @@ public sealed partial class PackageTests(Packages packages) : IClassFixture<Pack
     }
 
     [Fact]
+    public void Rpm_HasFedorasLayout_AndKeepsEditedFiles()
+    {
+        string format = @"[%{FILENAMES} %{FILEUSERNAME} %{FILEFLAGS:fflags}\n]", rpm = Directory.GetFiles(packages.Output, "*.rpm").Single();
+        string[] files = RealTool.Run(RealTool.Require("rpm", "rpm"), ["-qp", "--queryformat", format, rpm]).Succeeded().Output.Split('\n');
+        Assert.All(
+            ["/usr/bin/etcd root ", "/etc/etcd/etcd.conf root cn", "/usr/lib/systemd/system/etcd.service root cn", "/var/lib/etcd etcd "],
+            line => Assert.Contains(line, files));
+    }
+
+    [Fact]
     public void Manual_InTheDeb_IsWholeAndItsLinksWork()
     {
         using var folder = new TempDirectory();

@@ -10,6 +10,7 @@ public sealed class Packages : IDisposable
     public Packages()
     {
         RealTool.Require("jq", "jq");
+        RealTool.Require("rpmbuild", "rpm");
         string programs = ProgramFolder;
         Directory.CreateDirectory(programs);
         foreach (string name in Programs)

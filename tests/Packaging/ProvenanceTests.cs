@@ -11,7 +11,7 @@ public sealed class ProvenanceTests(Packages packages) : IClassFixture<Packages>
     public void EveryPackage_HasABillWithItsHash()
     {
         string[] files = [.. Directory.GetFiles(packages.Output, "*etcd*").Where(static file => Path.GetExtension(file) != ".json")];
-        Assert.Equal(6, files.Length);
+        Assert.Equal(7, files.Length);
         Assert.All(files, static file => Assert.Equal(
             Convert.ToHexStringLower(SHA256.HashData(File.ReadAllBytes(file))),
             (string?)BillOf(file)["metadata"]!["component"]!["hashes"]![0]!["content"]));

@@ -1,0 +1,83 @@
+# Packs a finished tree; package.sh fills in the @NAMES@. The name, user and paths are those of Fedora's etcd, so this is its upgrade.
+Name: etcd
+# Without an epoch, `dnf upgrade` would replace this server as soon as a repository has a later version of Go's etcd.
+Epoch: 1
+Version: @VERSION@
+Release: 1
+Summary: Distributed key-value store: server and tools, on .NET
+License: LicenseRef-not-chosen
+AutoReqProv: no
+Requires: libc.so.6(GLIBC_@GLIBC@)(64bit)
+Requires(pre): /usr/sbin/useradd
+Requires(posttrans): /usr/bin/awk /usr/bin/find
+Recommends: openssl-libs
+Suggests: sqlite-libs
+
+# The programs are stripped, and may be for another architecture.
+%global __os_install_post %{nil}
+%global _build_id_links none
+%global _binary_payload w3.xzdio
+%global _buildhost localhost
+%global use_source_date_epoch_as_buildtime 1
+%global clamp_mtime_to_source_date_epoch 1
+%global first_installation /run/etcd-first-installation
+
+%description
+etcd keeps the settings and the state that the machines of a cluster share, and
+agrees on every change by Raft. This is etcd in C#, with the command lines, APIs
+and data of the etcd in Go. It takes over that package's user, data and
+/etc/etcd/etcd.conf.
+
+Also here: etcdctl, etcdutl, cfssl, cfssljson and cfssl-certinfo.
+
+%pre
+getent group etcd >/dev/null || groupadd --system etcd || exit
+getent passwd etcd >/dev/null || useradd --system --gid etcd --home-dir /var/lib/etcd --shell /sbin/nologin etcd || exit
+# To rpm, replacing Go's etcd is an upgrade like any other.
+if [ ! -e /usr/lib/etcd/check-data ]; then mkdir -p %{first_installation}; fi
+
+%posttrans
+may_start=1
+if rmdir %{first_installation} 2>/dev/null && ! /usr/lib/etcd/check-data --fix >&2; then
+  may_start=
+  systemctl --no-reload disable etcd.service 2>/dev/null
+fi
+if [ ! -d /run/systemd/system ]; then exit 0; fi
+systemctl daemon-reload
+if [ -z "$may_start" ]; then
+  if systemctl --quiet is-active etcd.service; then echo "The old program keeps running until: systemctl restart etcd" >&2; fi
+# A member is ready when most of its cluster is up. That may take hours, in which systemd waits and dnf must not.
+elif ! timeout 30 systemctl try-restart etcd.service 2>/dev/null; then
+  echo "etcd is installed, but does not serve yet; see: systemctl status etcd" >&2
+fi
+exit 0
+
+%preun
+if [ "$1" = 0 ]; then systemctl disable --now etcd.service 2>/dev/null; fi
+exit 0
+
+%postun
+if [ -d /run/systemd/system ]; then systemctl daemon-reload; fi
+if [ "$1" != 0 ]; then exit 0; fi
+# rpm has renamed edited settings. A later installation would serve the same data without them, and so without TLS.
+if [ -e /etc/etcd/etcd.conf.rpmsave ] && [ ! -e /etc/etcd/etcd.conf ]; then
+  mv /etc/etcd/etcd.conf.rpmsave /etc/etcd/etcd.conf && echo "The settings of etcd stay in /etc/etcd/etcd.conf." >&2
+fi
+if [ -n "$(ls /var/lib/etcd 2>/dev/null)" ]; then echo "The data of etcd stays in /var/lib/etcd." >&2; fi
+exit 0
+
+%files
+%defattr(-, root, root)
+%dir /etc/etcd
+%config(noreplace) /etc/etcd/etcd.conf
+# Many guides put a member's flags into the packaged unit, so an edited one stays.
+%config(noreplace) /usr/lib/systemd/system/etcd.service
+%dir %attr(0700, etcd, etcd) /var/lib/etcd
+/usr/bin/*
+/usr/lib/etcd
+/usr/share/bash-completion/completions/*
+/usr/share/doc/etcd
+/usr/share/etcd
+/usr/share/fish/vendor_completions.d/*
+/usr/share/man/man1/*
+/usr/share/zsh/site-functions/*

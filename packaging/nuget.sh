@@ -14,6 +14,7 @@ trap 'rm -rf "$work"' EXIT
 projects=$(for room in "${rooms[@]}"; do printf '"src/%s/%s.csproj",' "$room" "$room"; done)
 printf '{"solution": {"path": "%s", "projects": [%s]}}' "$PWD/Etcd.slnx" "${projects%,}" >"$work/packages.slnf"
 
+export PackageVersion=${PackageVersion:-$(packaging/version.sh nuget)}
 export UseSharedCompilation=true
 # The times in a package are the commit's, so that it gives the same bytes.
 date=$(packaging/version.sh date)

@@ -11,7 +11,8 @@ public sealed class VersionTests : IDisposable
     {
         Directory.CreateDirectory(_repository.Combine("packaging"));
         File.Copy(Path.Combine(Packages.Sources, "version.sh"), _repository.Combine("packaging/version.sh"));
-        File.WriteAllText(_repository.Combine("Directory.Build.props"), "<Project>\n  <Version>3.7.1</Version>\n</Project>\n");
+        File.WriteAllText(
+            _repository.Combine("CHANGELOG.md"), "# Changelog\n\n## Unreleased\n\n## 3.7.1+sharp.9 (2026-01-01)\n\n## 3.7.1+sharp.8\n");
         Git("init", "--quiet");
         Git("add", ".");
         Git("-c", "user.name=test", "-c", "user.email=test@localhost", "commit", "--quiet", "--message", "first");
@@ -21,37 +22,50 @@ public sealed class VersionTests : IDisposable
     public void Commit_WithoutTag_IsLaterThanTheRelease()
     {
         string commit = Git("rev-parse", "--short=9", "HEAD").Trim();
-        Assert.Equal($"3.7.1+git20260102.0304.{commit}\n{commit}\n2026-01-02T03:04:05Z\n", Version());
+        Assert.Equal($"3.7.1+sharp.9.git20260102.0304.{commit}\n{commit}\n2026-01-02T03:04:05Z\n", Version());
     }
 
     [Fact]
     public void ImageTag_OfACommitBeforeTenOClock_IsASemanticVersion()
     {
-        Assert.Matches(@"^3\.7\.1-git20260102-0304-[0-9a-f]{9}\n$", Version("image-tag"));
-        Git("tag", "v3.7.2");
-        Assert.Equal("3.7.2\n", Version("image-tag"));
+        Assert.Matches(@"^3\.7\.1-sharp\.9\.git20260102-0304-[0-9a-f]{9}\n$", Version("image-tag"));
+        Git("tag", "v3.7.1+sharp.10");
+        Assert.Equal("3.7.1-sharp.10\n", Version("image-tag"));
     }
 
     [Fact]
     public void Commit_WithTag_IsThatRelease()
     {
-        Git("tag", "v3.7.2");
-        Assert.StartsWith("3.7.2\n", Version(), StringComparison.Ordinal);
+        Git("tag", "v3.7.1+sharp.10");
+        Assert.StartsWith("3.7.1+sharp.10\n", Version(), StringComparison.Ordinal);
+        Assert.Equal("3.7.1.10\n", Version("nuget"));
     }
 
     [Fact]
     public void Files_Changed_AreNotTheTaggedRelease()
     {
-        Git("tag", "v3.7.2");
-        File.AppendAllText(_repository.Combine("Directory.Build.props"), "<!-- changed -->\n");
-        Assert.Matches(@"^3\.7\.1\+git20260102\.0304\.[0-9a-f]{9}\.dirty\n[0-9a-f]{9}-dirty\n", Version());
+        Git("tag", "v3.7.1+sharp.10");
+        File.AppendAllText(_repository.Combine("CHANGELOG.md"), "<!-- changed -->\n");
+        Assert.Matches(@"^3\.7\.1\+sharp\.9\.git20260102\.0304\.[0-9a-f]{9}\.dirty\n[0-9a-f]{9}-dirty\n", Version());
     }
 
     [Fact]
-    public void Folder_WithoutHistory_IsTheRelease()
+    public void Folder_WithoutHistory_DoesNotPassForTheLastRelease()
     {
         Directory.Delete(_repository.Combine(".git"), recursive: true);
-        Assert.Equal("3.7.1\n\n\n", Version());
+        Assert.Equal("3.7.1+sharp.9.dev\n\n\n", Version());
+    }
+
+    [Fact]
+    public void Packages_OfEarlierBuildsAndOfReleases_UpgradeInOrder()
+    {
+        string[] versions = ["3.7.1+git20261230.2359.2926f7d00", "3.7.1+sharp.9", Version("release").Trim(), "3.7.1+sharp.10"];
+        foreach ((string older, string newer) in versions.Zip(versions.Skip(1)))
+        {
+            RealTool.Run(RealTool.Require("dpkg", "dpkg"), ["--compare-versions", older, "lt", newer]).Succeeded();
+            string compare = $"%{{lua:print(rpm.vercmp('{older}', '{newer}'))}}";
+            Assert.Equal("-1\n", RealTool.Run(RealTool.Require("rpm", "rpm"), ["--eval", compare]).Succeeded().Output);
+        }
     }
 
     public void Dispose() => _repository.Dispose();

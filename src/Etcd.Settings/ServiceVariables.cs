@@ -7,24 +7,15 @@ public static class ServiceVariables
     public const string Section = "environment";
 
     /// <summary>The same on all machines, and no secret.</summary>
-    public static IReadOnlyList<string> Addresses { get; } =
-    [
-        "AWS_ENDPOINT_URL", "AWS_ENDPOINT_URL_S3", "AWS_REGION", "AWS_DEFAULT_REGION", "AWS_EC2_METADATA_DISABLED",
-        "VAULT_ADDR", "VAULT_NAMESPACE", "VAULT_CLIENT_TIMEOUT",
-    ];
+    public static IEnumerable<string> Addresses => OutsideService.All.SelectMany(static service => service.Addresses);
 
-    public static IReadOnlyList<string> Paths { get; } =
-    [
-        "AWS_CA_BUNDLE", "AWS_CONFIG_FILE", "AWS_SHARED_CREDENTIALS_FILE", "AWS_WEB_IDENTITY_TOKEN_FILE",
-        "VAULT_CACERT", "VAULT_CLIENT_CERT", "VAULT_CLIENT_KEY",
-    ];
+    public static IEnumerable<string> Paths => OutsideService.All.SelectMany(static service => service.Paths);
 
-    /// <summary>They count as a whole: one source's key id is useless with another's secret.</summary>
-    public static IReadOnlyList<string> AwsLogin { get; } =
-        ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN", "AWS_PROFILE", "AWS_DEFAULT_PROFILE", "AWS_ROLE_ARN"];
+    public static bool Has(string name) => OutsideService.Of(name) is not null;
 
-    public static bool Has(string name) =>
-        name.StartsWith("AWS_", StringComparison.Ordinal) || name.StartsWith("VAULT_", StringComparison.Ordinal);
+    /// <summary>Whether a variable is part of a login of which another part is already set.</summary>
+    public static bool WouldMixLogins(string name, Func<string, bool> isSet) =>
+        OutsideService.Of(name)?.Login is { } login && login.Contains(name) && login.Any(other => other != name && isSet(other));
 
     /// <summary>Those in a config file.</summary>
     public static Dictionary<string, string> In(YamlMap? root) =>
@@ -34,9 +25,9 @@ public static class ServiceVariables
 
     /// <summary>Those that complete a set of variables without changing it.</summary>
     public static KeyValuePair<string, string>[] Missing(IEnumerable<KeyValuePair<string, string>> offered, Func<string, bool> isSet) =>
-        [.. offered.Where(each => Has(each.Key) && !isSet(each.Key) && !(AwsLogin.Contains(each.Key) && AwsLogin.Any(isSet)))];
+        [.. offered.Where(each => Has(each.Key) && !isSet(each.Key) && !WouldMixLogins(each.Key, isSet))];
 
-    /// <summary>Completes the variables of this process, because AWS's library reads no others.</summary>
+    /// <summary>Completes the variables of this process, because the archive's stores read no others.</summary>
     public static void Export(IEnumerable<KeyValuePair<string, string>> offered)
     {
         foreach ((string name, string value) in Missing(offered, static name => Environment.GetEnvironmentVariable(name) is not null))

@@ -24,6 +24,20 @@ public sealed class SettingsTests
     }
 
     [Fact]
+    public async Task Init_WithABucket_CopiesOnlyThatCloudsVariablesAndMixesNoLogins()
+    {
+        const string Init = "AWS_REGION=unused AZURE_STORAGE_SERVICE_ENDPOINT=http://$NET.7:1 AZURE_STORAGE_KEY=c2VjcmV0 "
+            + "STORAGE_EMULATOR_HOST=$NET.7:2 GOOGLE_APPLICATION_CREDENTIALS=key etcd init --name a --address $NET.1";
+        using var site = new Machines();
+
+        await site.RunAsync(
+            $"{Init} --dir g --archive-url gs://backups && cat g/etcd.yaml",
+            "gets STORAGE_EMULATOR_HOST, GOOGLE_APPLICATION_CREDENTIALS from", $"CREDENTIALS: '{site.PathOf("key")}'");
+        await site.RunAsync("mkdir a && printf 'environment:\\n  AZURE_STORAGE_SAS_TOKEN: sig=a\\n' >a/etcd.yaml");
+        await site.RunAsync($"{Init} --dir a --archive-url azblob://backups", "gets AZURE_STORAGE_SERVICE_ENDPOINT from");
+    }
+
+    [Fact]
     public async Task Join_OnAFormerMember_KeepsTheOperatorsLines()
     {
         using var site = new Machines();

@@ -59,12 +59,18 @@ internal sealed class SettingsMerge(SettingsFile file, MemberFolder folder, Comm
     private void AddVariablesOfShell()
     {
         IReadOnlyDictionary<string, string> shell = run.Terminal.Environment;
-        bool isTemporary = shell.ContainsKey(SessionToken), hasLogin = ServiceVariables.AwsLogin.Any(file.Values.ContainsKey);
+        IReadOnlyList<string> awsLogin = OutsideService.Of(SessionToken)!.Login;
+        bool isTemporary = shell.ContainsKey(SessionToken), hasLogin = awsLogin.Any(file.Values.ContainsKey);
         if (isTemporary && !hasLogin && IsNeeded(SessionToken))
             run.Note($"warning: the AWS credentials of this shell expire, so they are not copied to {file.Path}; the member needs its own");
         List<string> copied = [];
-        string[] names = [.. ServiceVariables.Addresses, .. ServiceVariables.Paths, .. ServiceVariables.AwsLogin, VaultToken];
-        foreach (string name in names.Where(IsNeeded).Except(isTemporary || hasLogin ? ServiceVariables.AwsLogin : []))
+        string[] names =
+        [
+            .. ServiceVariables.Addresses.Concat(ServiceVariables.Paths).Concat(OutsideService.All.SelectMany(static one => one.Login))
+                .Except(isTemporary ? awsLogin : [])
+                .Where(name => IsNeeded(name) && !ServiceVariables.WouldMixLogins(name, file.Values.ContainsKey)),
+        ];
+        foreach (string name in names)
         {
             if (shell.GetValueOrDefault(name) is { Length: > 0 } value
                 && Offer(name, ServiceVariables.Paths.Contains(name) ? Path.GetFullPath(value) : value, "this shell's"))
@@ -79,10 +85,12 @@ internal sealed class SettingsMerge(SettingsFile file, MemberFolder folder, Comm
     private bool IsNeeded(string variable)
     {
         string key = file.Values.GetValueOrDefault(SharedSettings.Key, "");
-        return variable.StartsWith("AWS_", StringComparison.Ordinal)
-            ? file.Values.GetValueOrDefault(SharedSettings.ArchiveUrl, "").StartsWith("s3:", StringComparison.OrdinalIgnoreCase)
-            : ServiceVariables.Has(variable) && key.Contains("vault:", StringComparison.Ordinal)
-                && !(variable == VaultToken && key.Contains("token-file=", StringComparison.Ordinal));
+        if (OutsideService.Of(variable) is not { } service)
+            return false;
+        return service == OutsideService.Vault
+            ? key.Contains(service.Scheme, StringComparison.Ordinal)
+                && !(variable == VaultToken && key.Contains("token-file=", StringComparison.Ordinal))
+            : file.Values.GetValueOrDefault(SharedSettings.ArchiveUrl, "").StartsWith(service.Scheme, StringComparison.OrdinalIgnoreCase);
     }
 
     /// <returns>False if the file has a value.</returns>

@@ -18,10 +18,12 @@ public static class ObjectStores
     /// <inheritdoc cref="Check"/>
     public static IObjectStore Open(string url) => Open(url, s_timeLimit);
 
-    internal static IObjectStore Open(string url, TimeSpan timeLimit)
+    internal static IObjectStore Open(string url, TimeSpan timeLimit, TimeProvider? clock = null)
     {
         url = url.Trim(); // An environment file keeps a blank at the end of a line.
-        (string? bucket, string path) = ArchiveUrl.Parse(url);
-        return bucket is null ? new FolderStore(url, path, timeLimit) : new BucketStore(url, bucket, path, timeLimit);
+        (Cloud? cloud, string bucket, string path) = ArchiveUrl.Parse(url);
+        return cloud is null
+            ? new FolderStore(url, path, timeLimit)
+            : cloud.Open(new BucketPlace(url, bucket, path, timeLimit, clock ?? TimeProvider.System));
     }
 }

@@ -9,7 +9,7 @@ public interface IObjectStore : IDisposable
     /// <summary>As the operator gave it, for messages. It holds no secret.</summary>
     string Url { get; }
 
-    /// <summary>Null unless a response has shown that a delete only hides an object here.</summary>
+    /// <summary>Null unless a delete may only hide an object here. Most stores show that in their responses.</summary>
     IObjectVersions? Versions => null;
 
     /// <summary>Of several callers with the same name, on any machines, at most one gets true. The object is durable then.</summary>

@@ -6,7 +6,7 @@ public interface IObjectVersions
     /// <summary>How to make the bucket remove them, in one line.</summary>
     string Fix { get; }
 
-    /// <returns>Whether a rule of the bucket removes those of the archive.</returns>
+    /// <returns>False if the bucket is known to keep the archive's deleted objects without a limit.</returns>
     Task<bool> DoExpireAsync(CancellationToken cancellationToken);
 
     /// <summary>Looks at any depth, in the order of names, up to the first object that is not deleted.</summary>

@@ -1,4 +1,4 @@
-using Etcd.Archive.Stores.Buckets;
+using Etcd.Archive.Stores.S3;
 using Etcd.TestKit;
 using static Etcd.Archive.Stores.Tests.ScriptedServer;
 
@@ -62,7 +62,7 @@ public sealed class ProfileTests : IDisposable
         await File.WriteAllTextAsync(_folder.Combine("config"), $"[default]\ns3 =\n  addressing_style = {style}\n", Token);
         using var server = new ScriptedServer(static _ => Response(500));
         AwsEnvironment.Use(server.Endpoint, ("AWS_CONFIG_FILE", _folder.Combine("config")));
-        using var connection = new BucketConnection();
+        using var connection = new S3Connection(TimeProvider.System);
         Assert.Equal(usesPaths, ((Amazon.S3.AmazonS3Config)(await connection.ClientAsync()).Config).ForcePathStyle);
     }
 }

@@ -3,11 +3,12 @@ using Etcd.TestKit;
 namespace Etcd.Archive.Stores.Tests;
 
 /// <summary>One server for a class, started by its first test, so that a missing program skips tests.</summary>
-public sealed class SharedServer : IAsyncDisposable
+public sealed class SharedServer<T> : IAsyncDisposable
+    where T : IAsyncDisposable
 {
-    private Task<RealS3>? _server;
+    private Task<T>? _server;
 
-    public Task<RealS3> GetAsync(Func<Task<RealS3>> start) => _server ??= start();
+    public Task<T> GetAsync(Func<Task<T>> start) => _server ??= start();
 
     public async ValueTask DisposeAsync()
     {
@@ -16,7 +17,8 @@ public sealed class SharedServer : IAsyncDisposable
     }
 }
 
-public abstract class RealBucketTests(SharedServer shared, Func<Task<RealS3>> start) : StoreContract, IClassFixture<SharedServer>
+public abstract class RealBucketTests(SharedServer<RealS3> shared, Func<Task<RealS3>> start)
+    : BucketContract, IClassFixture<SharedServer<RealS3>>
 {
     [Theory]
     [InlineData("AWS_ACCESS_KEY_ID", "InvalidAccessKeyId")]
@@ -42,11 +44,10 @@ public abstract class RealBucketTests(SharedServer shared, Func<Task<RealS3>> st
     }
 
     [Fact]
-    public async Task Create_PrefixWithSpecialCharactersAndNoRegion_Works()
+    public async Task Create_NoRegion_Works()
     {
-        using IObjectStore store = ObjectStores.Open(await NewArchiveAsync(("AWS_REGION", null)) + "/zürich 1+1=2&/");
+        using IObjectStore store = ObjectStores.Open(await NewArchiveAsync(("AWS_REGION", null)));
         Assert.True(await store.CreateAsync("a/b", new byte[1], Token));
-        Assert.Equal(["b"], await store.ListAsync("a", Token));
     }
 
     protected override Task<string> NewArchiveAsync() => NewArchiveAsync([]);
@@ -58,7 +59,7 @@ public abstract class RealBucketTests(SharedServer shared, Func<Task<RealS3>> st
     }
 }
 
-public sealed class MinioTests(SharedServer shared) : RealBucketTests(shared, static () => RealS3.StartMinioAsync())
+public sealed class MinioTests(SharedServer<RealS3> shared) : RealBucketTests(shared, static () => RealS3.StartMinioAsync())
 {
     [Fact]
     public async Task List_WrongRegion_NamesTheRightOne()
@@ -68,7 +69,7 @@ public sealed class MinioTests(SharedServer shared) : RealBucketTests(shared, st
     }
 }
 
-public sealed class SeaweedTests(SharedServer shared) : RealBucketTests(shared, RealS3.StartSeaweedAsync)
+public sealed class SeaweedTests(SharedServer<RealS3> shared) : RealBucketTests(shared, RealS3.StartSeaweedAsync)
 {
     /// <summary>It makes each loser wait for about a second.</summary>
     protected override int Races => 1;

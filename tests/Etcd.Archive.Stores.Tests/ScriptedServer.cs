@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Collections.Specialized;
 using System.Globalization;
 using System.Net;
 using System.Net.Security;
@@ -6,13 +7,24 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using System.Web;
 
 namespace Etcd.Archive.Stores.Tests;
 
 /// <param name="Line">Method and target.</param>
 internal sealed record Request(string Line, IReadOnlyDictionary<string, string> Headers, string Body)
 {
-    public bool IsProbe => Line.EndsWith(Buckets.BucketStore.ProbeName, StringComparison.Ordinal);
+    public bool IsProbe => (Line + Body).Contains("/.conditional-create", StringComparison.Ordinal);
+
+    public string Method => Line.Split(' ')[0];
+
+    public string Path => Line.Split(' ', '?')[1];
+
+    public NameValueCollection Query => HttpUtility.ParseQueryString(Line.Split('?').ElementAtOrDefault(1) ?? "");
+
+    public NameValueCollection Form => HttpUtility.ParseQueryString(Body);
+
+    public string? Authorization => Headers.GetValueOrDefault("Authorization");
 }
 
 /// <summary>An HTTP server on loopback that sends what a test's function returns, as it is, and closes the connection.</summary>
@@ -20,9 +32,6 @@ internal sealed class ScriptedServer : IDisposable
 {
     /// <summary>At the end of a response: the connection stays open and silent.</summary>
     public const string Hang = "<hang>";
-
-    /// <summary>Of a larger body the server reads only this much, and then cuts the connection.</summary>
-    public const int MostBodyBytes = 100_000;
 
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
     private readonly CancellationTokenSource _end = new();
@@ -41,6 +50,12 @@ internal sealed class ScriptedServer : IDisposable
     }
 
     public string Endpoint => $"{(_certificate is null ? "http" : "https")}://{_listener.LocalEndpoint}";
+
+    /// <summary>Of a larger body the server reads only this much, and then cuts the connection.</summary>
+    public int MostBodyBytes { get; set; } = 100_000;
+
+    /// <summary>If it returns a response, the server sends that and closes the connection without reading the body.</summary>
+    public Func<Request, string?>? RespondToHeaders { get; set; }
 
     public ConcurrentQueue<Request> Requests { get; } = new();
 
@@ -82,6 +97,12 @@ internal sealed class ScriptedServer : IDisposable
         var headers = new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase);
         while ((await reader.ReadLineAsync(_end.Token))?.Split(": ", 2) is [string name, string value])
             headers[name] = value;
+        var request = new Request(line[..line.LastIndexOf(' ')], headers, "");
+        if (RespondToHeaders?.Invoke(request) is { } early)
+        {
+            await stream.WriteAsync(Encoding.Latin1.GetBytes(early), _end.Token);
+            return;
+        }
         if (headers.ContainsKey("Expect"))
             await stream.WriteAsync("HTTP/1.1 100 Continue\r\n\r\n"u8.ToArray(), _end.Token);
         int length = int.Parse(headers.GetValueOrDefault("Content-Length", "0"), CultureInfo.InvariantCulture);
@@ -90,7 +111,7 @@ internal sealed class ScriptedServer : IDisposable
             await reader.ReadBlockAsync(body, _end.Token);
         if (length > MostBodyBytes)
             return;
-        var request = new Request(line[..line.LastIndexOf(' ')], headers, new string(body));
+        request = request with { Body = new string(body) };
         Requests.Enqueue(request);
         string response = _respond(request);
         await stream.WriteAsync(Encoding.Latin1.GetBytes(response.Replace(Hang, "", StringComparison.Ordinal)), _end.Token);

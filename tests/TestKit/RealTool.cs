@@ -34,6 +34,10 @@ public static class RealTool
     public static string RequireFromConda(string name, string package, string installer = "./dev setup") =>
         FindPeer($"{package}/bin/{name}") ?? throw Missing($"{package} is not installed in .peers ({installer}, which needs micromamba)");
 
+    /// <summary>The path of a program that <c>./dev setup</c> installs from npm beside the tree.</summary>
+    public static string RequireFromNpm(string name, string package) =>
+        FindPeer($"{package}/node_modules/.bin/{name}") ?? throw Missing($"{package} is not installed in .peers (./dev setup)");
+
     /// <summary>The path of a file of Debian 13's Patroni, etcd3gw or vip-manager, which <c>./dev setup</c> unpacks.</summary>
     public static string RequireFromDebian13(string file) =>
         FindPeer($"trixie-consumers/{file}") ?? throw Missing($"{file} of Debian 13 is not unpacked in .peers (./dev setup)");

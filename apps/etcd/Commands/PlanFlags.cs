@@ -28,7 +28,7 @@ internal static class PlanFlags
 
     private static readonly OptionFlag<MemberPlan>[] s_initOnly =
     [
-        Text(SharedSettings.ArchiveUrl, "", "back up every write to s3://BUCKET/PREFIX or file:///SHARED/FOLDER",
+        Text(SharedSettings.ArchiveUrl, "", "back up every write to a bucket (s3://, azblob://, gs://) or file:///SHARED/FOLDER",
             static (o, v) => o.Settings[SharedSettings.ArchiveUrl] = v),
         KeyFlag(SharedSettings.RecoveryKey, "file:PATH of an RSA public key whose private key can decrypt everything"),
     ];

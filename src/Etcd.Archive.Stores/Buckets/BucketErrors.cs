@@ -1,24 +1,24 @@
-using System.Net;
-using System.Text.RegularExpressions;
-using System.Xml;
-using Amazon.Runtime;
-using Amazon.Runtime.Internal;
+using System.Diagnostics.CodeAnalysis;
 using Etcd.Foundation;
 using Etcd.Foundation.Logging;
 using Etcd.Networking.Dialling;
 
 namespace Etcd.Archive.Stores.Buckets;
 
-/// <summary>What an operator is told when a request to the bucket fails.</summary>
-/// <remarks>Of a server's error only status and code are repeated: its text may quote the request with its session token.</remarks>
-/// <param name="endpoint">Null for AWS's own.</param>
-internal sealed partial class BucketErrors(string url, string bucket, Uri? endpoint, string region)
+/// <summary>What an operator is told when a request to a bucket fails. A subclass adds the responses and variables of its cloud.</summary>
+/// <remarks>Of a server's error only status and code are repeated: its text may quote the request with its token.</remarks>
+internal abstract class BucketErrors
 {
-    private string Server => endpoint?.AbsoluteUri.TrimEnd('/') ?? $"S3 in {region}";
+    protected abstract string Server { get; }
 
-    private string CheckServer => endpoint is null
-        ? "check the network, HTTPS_PROXY and AWS_REGION; a server other than AWS's is set by AWS_ENDPOINT_URL"
-        : $"check that the server runs, and AWS_ENDPOINT_URL: curl -i {Server}";
+    protected abstract string ServerFix { get; }
+
+    protected abstract string TlsFix { get; }
+
+    protected abstract string LoginFix { get; }
+
+    /// <summary>The header or parameter that makes a creation conditional.</summary>
+    protected virtual string Condition => "If-None-Match";
 
     /// <summary>The exception or its first cause of a type.</summary>
     public static T? Find<T>(Exception? error)
@@ -26,85 +26,40 @@ internal sealed partial class BucketErrors(string url, string bucket, Uri? endpo
 
     public static string OneLine(string text) => Secrets.HideLogins(text.ReplaceLineEndings(" ").Trim().TrimEnd('.'));
 
-    public static string StatusOf(AmazonServiceException error) =>
-        $"{(int)error.StatusCode} {(Word().IsMatch(error.ErrorCode ?? "") ? error.ErrorCode : error.StatusCode)}";
+    /// <summary>Whether a server's text is a short code, which is safe to print.</summary>
+    public static bool IsWord([NotNullWhen(true)] string? text) =>
+        text is { Length: > 0 and <= 64 } && text.All(static letter => char.IsAsciiLetterOrDigit(letter) || letter is '.' or '-' or '_');
 
-    public ArchiveException Explain(Exception error) => error switch
+    public static ArchiveException Unavailable(string message, string fix, Exception? cause = null) =>
+        new(ArchiveError.Unavailable, message, fix, cause);
+
+    public ArchiveException Explain(Exception error) => ExplainResponse(error) ?? error switch
     {
-        AmazonServiceException { StatusCode: >= HttpStatusCode.OK } response => ExplainResponse(response),
-        _ when OutgoingHttp.TlsProblemIn(error) is { } tls => Unavailable(
-            $"TLS with {Server} fails: {OneLine(tls)}",
-            "set AWS_CA_BUNDLE to the PEM file of the server's CA; for a server without TLS, write http:// in AWS_ENDPOINT_URL"),
-        HttpRequestException { HttpRequestError: HttpRequestError.InvalidResponse } => IsNotS3(),
-        _ when Find<IOException>(error) is not null => Unavailable($"the connection to {Server} was cut during a request", CheckServer),
-        AmazonUnmarshallingException or XmlException => IsNotS3(),
-        _ => Unavailable($"cannot reach {Server}: {OneLine(error.Message)}", CheckServer),
+        _ when OutgoingHttp.TlsProblemIn(error) is { } tls => Unavailable($"TLS with {Server} fails: {OneLine(tls)}", TlsFix),
+        HttpRequestException { HttpRequestError: HttpRequestError.InvalidResponse } => IsOtherService(),
+        _ when Find<IOException>(error) is not null => Unavailable($"the connection to {Server} was cut during a request", ServerFix),
+        _ => Unavailable($"cannot reach {Server}: {OneLine(error.Message)}", ServerFix),
     };
 
     public ArchiveException TimedOut(TimeSpan limit) =>
-        Unavailable($"{Server} did not complete a request within {GoDuration.Format(limit)}", CheckServer);
+        Unavailable($"{Server} did not complete a request within {GoDuration.Format(limit)}", ServerFix);
 
-    public ArchiveException IsNotS3() => Unavailable(
-        $"{Server} does not respond as S3 does", "set AWS_ENDPOINT_URL to the port of the server's S3 API, not that of its web page");
+    public ArchiveException LoginTimedOut(TimeSpan limit) =>
+        Unavailable($"found no credentials for the archive's bucket within {GoDuration.Format(limit)}", LoginFix);
 
     public ArchiveException LacksConditions() => Unavailable(
-        $"{Server} does not support conditional creation (If-None-Match), so members could overwrite each other's objects",
-        "upgrade the server, or use another store or a file:// archive");
+        $"{Server} does not support conditional creation ({Condition}), so members could overwrite each other's objects",
+        "upgrade the server, or use another store or a file:// archive; if it worked before, undo the last change to the bucket or proxy");
 
-    [GeneratedRegex(@"^[A-Za-z0-9.-]{1,64}\z", RegexOptions.None, Timeout.Infinite)]
-    private static partial Regex Word();
+    /// <summary>The error for a response that this kind of store never sends.</summary>
+    public abstract ArchiveException IsOtherService();
 
-    [GeneratedRegex(@"expecting '(?<region>[a-z0-9-]{1,64})'", RegexOptions.ExplicitCapture, Timeout.Infinite)]
-    private static partial Regex ExpectedRegion();
+    /// <returns>Null if the failure was not caused by a complete response.</returns>
+    protected abstract ArchiveException? ExplainResponse(Exception error);
 
-    private static string? RegionIn(AmazonServiceException error) =>
-        ExpectedRegion().Match(error.Message) is { Success: true } match ? match.Groups["region"].Value
-        : Find<HttpErrorResponseException>(error)?.Response.GetHeaderValue("x-amz-bucket-region") is { } named
-            && Word().IsMatch(named) ? named : null;
+    protected ArchiveException ServerFails(string status) =>
+        Unavailable($"{Server} fails: {status}", "if it lasts, look at the server's log or its provider's status page");
 
-    private ArchiveException ExplainResponse(AmazonServiceException error)
-    {
-        string status = StatusOf(error);
-        string? expected = RegionIn(error);
-        return (error.ErrorCode, error.StatusCode) switch
-        {
-            ("NoSuchBucket", _) => Unavailable(
-                $"{Server} has no bucket {bucket}",
-                $"correct the name, or create it: aws s3 mb s3://{bucket} "
-                + (endpoint is null ? $"--region {region}" : $"--endpoint-url {Server}")),
-            ("PathStyleDomainForbidden" or "SecondLevelDomainForbidden", _) => Unavailable(
-                $"{Server} takes the bucket only as part of the host name: {status}",
-                "aws configure set s3.addressing_style virtual; for a member, name that config file in AWS_CONFIG_FILE"),
-            ("RequestTimeTooSkewed" or "RequestExpired", _) => Unavailable(
-                $"this machine's clock differs too much from that of {Server}", "synchronize both clocks: sudo timedatectl set-ntp true"),
-            ("PermanentRedirect" or "InvalidRegion" or "IllegalLocationConstraintException", _) => WrongRegion(expected),
-            (_, HttpStatusCode.MovedPermanently or HttpStatusCode.BadRequest) when expected is not null && expected != region =>
-                WrongRegion(expected),
-            ("InvalidAccessKeyId" or "SignatureDoesNotMatch" or "AuthorizationHeaderMalformed", _) or (_, HttpStatusCode.Unauthorized) =>
-                Unavailable(
-                    $"{Server} rejects the credentials: {status}",
-                    "correct AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or the profile; a server other than AWS's"
-                    + " is set by AWS_ENDPOINT_URL"),
-            ("ExpiredToken" or "InvalidToken" or "InvalidTokenId" or "TokenRefreshRequired", _) => Unavailable(
-                $"{Server} rejects the session token: {status}", "renew AWS_SESSION_TOKEN, or use a role, whose tokens are renewed"),
-            ("QuotaExceeded" or "XMinioAdminBucketQuotaExceeded", _) or (_, HttpStatusCode.InsufficientStorage) => Unavailable(
-                $"the bucket {bucket} is full: {status}", "add space or raise its quota, or lower --archive-retention"),
-            (_, HttpStatusCode.Forbidden) => Unavailable(
-                $"{Server} denies access to {url}: {status}",
-                "allow s3:ListBucket on the bucket and s3:GetObject on the prefix; members also need s3:PutObject and s3:DeleteObject"),
-            ("BadDigest" or "XAmzContentSHA256Mismatch" or "IncompleteBody" or "RequestTimeout", _) => Unavailable(
-                $"an upload did not reach {Server} whole: {status}", "check the network, and any proxy in between"),
-            (_, HttpStatusCode.NotImplemented) => LacksConditions(),
-            (_, >= HttpStatusCode.InternalServerError or HttpStatusCode.TooManyRequests or HttpStatusCode.Conflict) => Unavailable(
-                $"{Server} fails: {status}", "if it lasts, look at the server's log or its provider's status page"),
-            (_, < HttpStatusCode.BadRequest or HttpStatusCode.NotFound or HttpStatusCode.MethodNotAllowed) => IsNotS3(),
-            _ => Unavailable($"{Server} rejects a request for {url}: {status}", "check AWS_ENDPOINT_URL, AWS_REGION and the server's log"),
-        };
-    }
-
-    private ArchiveException WrongRegion(string? expected) => Unavailable(
-        $"the bucket {bucket} is not in the region {region}",
-        expected is null ? "set AWS_REGION to the bucket's region" : $"set AWS_REGION={expected}");
-
-    private static ArchiveException Unavailable(string message, string fix) => new(ArchiveError.Unavailable, message, fix);
+    protected ArchiveException UploadDamaged(string status) =>
+        Unavailable($"an upload did not reach {Server} whole: {status}", "check the network, and any proxy in between");
 }

@@ -1,64 +1,52 @@
-using System.Net;
-using System.Runtime.InteropServices;
-using System.Security.Cryptography;
-using Amazon.S3;
-using Amazon.S3.Model;
+using System.Runtime.CompilerServices;
 
 namespace Etcd.Archive.Stores.Buckets;
 
-/// <summary>An archive in S3. It writes and reads with five requests, in the forms that compatible stores accept too.</summary>
-/// <param name="prefix">Empty, or with a slash at its end.</param>
-internal sealed class BucketStore(string url, string bucket, string prefix, TimeSpan timeLimit) : IObjectStore
+/// <summary>An archive in a bucket of any cloud. This class has the retries, the time limit, the paging and the safe creation; a subclass
+/// sends the five requests of its cloud.</summary>
+/// <typeparam name="TLogin">What a request needs to authenticate.</typeparam>
+internal abstract class BucketStore<TLogin>(BucketPlace place) : IObjectStore
+    where TLogin : class
 {
-    /// <summary>It stays in the bucket, so a later probe is one request, and probes of several members cannot disturb each other.</summary>
-    internal const string ProbeName = ".conditional-create";
-
-    private const string CreatorHeader = "x-amz-meta-creator";
     private const int MostAttempts = 3, DeletedAtOnce = 8;
 
-    private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(50);
+    private readonly ConditionProbe _probe = new(place.Clock);
 
-    private readonly BucketConnection _connection = new();
-    private volatile bool _honoursConditions, _hasVersions;
+    public string Url => place.Url;
 
-    public string Url => url;
+    public abstract IObjectVersions? Versions { get; }
 
-    public IObjectVersions? Versions => _hasVersions ? new BucketVersions(this, bucket, prefix) : null;
+    public BucketPlace Place => place;
 
-    private BucketErrors Errors => new(url, bucket, _connection.Endpoint, _connection.Region);
+    protected abstract BucketErrors Errors { get; }
 
     public async Task<bool> CreateAsync(string name, ReadOnlyMemory<byte> content, CancellationToken cancellationToken)
     {
-        string key = KeyOf(name);
-        if (!_honoursConditions)
-            await ProbeAsync(cancellationToken).ConfigureAwait(false);
-        string creator = Guid.NewGuid().ToString("N");
-        // A request whose response is lost is sent again, also by the SDK and by HttpClient, and then finds the name taken by itself.
-        return await PutAsync(key, content, creator, cancellationToken).ConfigureAwait(false)
-            || await CallAsync((client, limit) => CreatorOfAsync(client, key, limit), cancellationToken).ConfigureAwait(false) == creator;
+        string key = KeyOf(name), creator = Guid.NewGuid().ToString("N");
+        Task<bool> PutAsync(string target, ReadOnlyMemory<byte> bytes) =>
+            CallAsync((login, limit) => TryPutAsync(login, target, bytes, creator, limit), cancellationToken);
+
+        if (!await _probe.PassesAsync(bytes => PutAsync(place.Prefix + ConditionProbe.Name, bytes)).ConfigureAwait(false))
+            throw Errors.LacksConditions();
+        // A request whose response is lost is sent again, also by HttpClient, and then finds that its first attempt has taken the name.
+        return await PutAsync(key, content).ConfigureAwait(false)
+            || await CallAsync((login, limit) => CreatorOfAsync(login, key, limit), cancellationToken).ConfigureAwait(false) == creator;
     }
 
     public Task<byte[]?> ReadAsync(string name, int mostBytes, CancellationToken cancellationToken) =>
-        CallAsync((client, limit) => GetAsync(client, KeyOf(name), mostBytes, limit), cancellationToken);
+        CallAsync((login, limit) => GetAsync(login, KeyOf(name), mostBytes, limit), cancellationToken);
 
     public async Task<IReadOnlyList<string>> ListAsync(string folder, CancellationToken cancellationToken)
     {
-        string start = folder.Length == 0 ? prefix : KeyOf(folder) + "/";
+        string start = folder.Length == 0 ? place.Prefix : KeyOf(folder) + "/";
         // Stores differ in their order.
         var names = new SortedSet<string>(StringComparer.Ordinal);
-        string? next = null;
-        do
+        await foreach (string key in
+            ReadPagesAsync((login, marker, limit) => ListPageAsync(login, start, marker, limit), cancellationToken).ConfigureAwait(false))
         {
-            var request = new ListObjectsV2Request { BucketName = bucket, Prefix = start, Delimiter = "/", ContinuationToken = next };
-            ListObjectsV2Response page = await CallAsync((client, limit) => ListPageAsync(client, request, limit), cancellationToken)
-                .ConfigureAwait(false);
-            names.UnionWith((page.S3Objects ?? []).Select(static one => one.Key).Concat(page.CommonPrefixes ?? [])
-                .Where(key => key.StartsWith(start, StringComparison.Ordinal))
-                .Select(key => key[start.Length..].TrimEnd('/'))
-                .Where(static name => name.Length > 0 && name[0] != '.'));
-            next = page.IsTruncated == true ? page.NextContinuationToken : null;
+            if (key.StartsWith(start, StringComparison.Ordinal) && key[start.Length..].TrimEnd('/') is [not '.', ..] name)
+                names.Add(name);
         }
-        while (next is not null);
         return [.. names];
     }
 
@@ -66,51 +54,30 @@ internal sealed class BucketStore(string url, string bucket, string prefix, Time
     public Task DeleteAsync(IReadOnlyList<string> names, CancellationToken cancellationToken) => Parallel.ForEachAsync(
         names,
         new ParallelOptions { MaxDegreeOfParallelism = DeletedAtOnce, CancellationToken = cancellationToken },
-        (name, token) => new ValueTask(CallAsync((client, limit) => DeleteOneAsync(client, KeyOf(name), limit), token)));
+        (name, token) => new ValueTask(CallAsync((login, limit) => DeleteOneAsync(login, KeyOf(name), limit), token)));
 
-    public void Dispose() => _connection.Dispose();
+    public abstract void Dispose();
 
-    private static bool IsTransient(Exception error) => error is HttpRequestException or IOException or AmazonS3Exception
-    {
-        StatusCode: HttpStatusCode.Conflict or HttpStatusCode.TooManyRequests
-            or (>= HttpStatusCode.InternalServerError and <= HttpStatusCode.GatewayTimeout and not HttpStatusCode.NotImplemented),
-    };
-
-    /// <summary>A store that ignores the condition would let two writers overwrite each other's segments.</summary>
-    private async Task ProbeAsync(CancellationToken cancellationToken)
-    {
-        byte[] content = "etcd checks with this object that it cannot be created twice.\n"u8.ToArray();
-        for (int attempt = 0; attempt < 2 && !_honoursConditions; attempt++)
-        {
-            if (!await PutAsync(prefix + ProbeName, content, "probe", cancellationToken).ConfigureAwait(false))
-                _honoursConditions = true;
-        }
-        if (!_honoursConditions)
-            throw Errors.LacksConditions();
-    }
-
-    private Task<bool> PutAsync(string key, ReadOnlyMemory<byte> content, string creator, CancellationToken cancellationToken) =>
-        CallAsync((client, limit) => TryPutAsync(client, key, content, creator, limit), cancellationToken);
-
-    /// <summary>Runs a request on the thread pool: signing hashes the whole content, and the SDK does not heed every token.</summary>
-    internal async Task<T> CallAsync<T>(Func<AmazonS3Client, CancellationToken, Task<T>> request, CancellationToken cancellationToken)
+    /// <summary>Runs a request on the thread pool: signing hashes the whole content, and AWS's SDK does not heed every token.</summary>
+    internal async Task<T> CallAsync<T>(Func<TLogin, CancellationToken, Task<T>> request, CancellationToken cancellationToken)
     {
         using var source = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        source.CancelAfter(timeLimit);
+        source.CancelAfter(place.TimeLimit);
         CancellationToken limit = source.Token;
-        AmazonS3Client? client = null;
+        TLogin? login = null;
         try
         {
-            client = await _connection.ClientAsync().WaitAsync(limit).ConfigureAwait(false);
             for (int attempt = 1; ; attempt++)
             {
                 try
                 {
-                    return await Task.Run(() => request(client, limit), limit).WaitAsync(limit).ConfigureAwait(false);
+                    // Each attempt asks again, because a token may have expired during the last one.
+                    login = await LogInAsync().WaitAsync(limit).ConfigureAwait(false);
+                    return await Task.Run(() => request(login, limit), limit).WaitAsync(limit).ConfigureAwait(false);
                 }
                 catch (Exception error) when (attempt < MostAttempts && IsTransient(error))
                 {
-                    await Task.Delay(s_pause * attempt * attempt, limit).ConfigureAwait(false);
+                    await Task.Delay(PauseAfter(error) * attempt * attempt, limit).ConfigureAwait(false);
                 }
             }
         }
@@ -118,119 +85,50 @@ internal sealed class BucketStore(string url, string bucket, string prefix, Time
         {
             cancellationToken.ThrowIfCancellationRequested();
             throw !limit.IsCancellationRequested ? Errors.Explain(error)
-                : client is null ? CredentialErrors.TimedOut(timeLimit)
-                : Errors.TimedOut(timeLimit);
+                : login is null ? Errors.LoginTimedOut(place.TimeLimit)
+                : Errors.TimedOut(place.TimeLimit);
         }
     }
 
-    private async Task<bool> TryPutAsync(
-        AmazonS3Client client, string key, ReadOnlyMemory<byte> content, string creator, CancellationToken limit)
+    /// <summary>Reads a listing. Only a missing marker ends it: a page in the middle may be short or empty.</summary>
+    protected async IAsyncEnumerable<T> ReadPagesAsync<T>(
+        Func<TLogin, string?, CancellationToken, Task<Page<T>>> readPage, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        ArraySegment<byte> bytes = MemoryMarshal.TryGetArray(content, out ArraySegment<byte> array) ? array : content.ToArray();
-        var request = new PutObjectRequest
+        for (string? marker = null; ;)
         {
-            BucketName = bucket,
-            Key = key,
-            IfNoneMatch = "*",
-            ContentType = "application/octet-stream",
-            InputStream = new MemoryStream(bytes.Array ?? [], bytes.Offset, bytes.Count, writable: false),
-            UseChunkEncoding = false,
-            DisableDefaultChecksumValidation = true,
-            // Buckets with object lock demand it.
-            MD5Digest = Convert.ToBase64String(MD5.HashData(content.Span)),
-        };
-        request.Metadata[CreatorHeader] = creator;
-        // The signer would read the stream through a small buffer.
-        request.Headers["X-Amz-Content-SHA256"] = Convert.ToHexStringLower(SHA256.HashData(content.Span));
-        try
-        {
-            NoteVersion((await client.PutObjectAsync(request, limit).ConfigureAwait(false)).VersionId);
-            return true;
-        }
-        catch (AmazonS3Exception error) when (error.StatusCode == HttpStatusCode.PreconditionFailed)
-        {
-            return false;
+            Page<T> page = await CallAsync((login, limit) => readPage(login, marker, limit), cancellationToken).ConfigureAwait(false);
+            foreach (T item in page.Items)
+                yield return item;
+            if (string.IsNullOrEmpty(page.NextMarker))
+                yield break;
+            marker = page.NextMarker == marker ? throw Errors.IsOtherService() : page.NextMarker;
         }
     }
 
-    private async Task<string?> CreatorOfAsync(AmazonS3Client client, string key, CancellationToken limit)
-    {
-        try
-        {
-            return (await client.GetObjectMetadataAsync(bucket, key, limit).ConfigureAwait(false)).Metadata[CreatorHeader];
-        }
-        catch (AmazonS3Exception error) when (error.StatusCode == HttpStatusCode.NotFound)
-        {
-            return null;
-        }
-    }
+    protected string KeyOf(string name) => place.Prefix + ObjectName.Checked(name);
 
-    private async Task<byte[]?> GetAsync(AmazonS3Client client, string key, int mostBytes, CancellationToken limit)
-    {
-        // With a range the SDK does not compare the body's MD5 with the ETag, which not every store computes that way.
-        var request = new GetObjectRequest { BucketName = bucket, Key = key, ByteRange = new ByteRange(0, Math.Max(mostBytes - 1, 0)) };
-        try
-        {
-            using GetObjectResponse response = await client.GetObjectAsync(request, limit).ConfigureAwait(false);
-            NoteVersion(response.VersionId);
-            return await ReadBodyAsync(response, mostBytes, limit).ConfigureAwait(false);
-        }
-        catch (AmazonS3Exception error) when (error.ErrorCode == "NoSuchKey")
-        {
-            return null;
-        }
-        catch (AmazonS3Exception error) when (error.StatusCode == HttpStatusCode.RequestedRangeNotSatisfiable)
-        {
-            return [];
-        }
-    }
+    /// <summary>Returns at once while the last credentials are valid.</summary>
+    protected abstract Task<TLogin> LogInAsync();
 
-    private static async Task<byte[]> ReadBodyAsync(GetObjectResponse response, int mostBytes, CancellationToken limit)
-    {
-        const int FirstGuess = 64 * 1024;
-        // A proxy in between may drop the length.
-        bool hasLength = response.ContentLength > 0;
-        byte[] body = GC.AllocateUninitializedArray<byte>((int)Math.Min(hasLength ? response.ContentLength : FirstGuess, mostBytes));
-        int read = 0;
-        while (true)
-        {
-            Memory<byte> rest = body.AsMemory(read);
-            read += await response.ResponseStream.ReadAtLeastAsync(rest, rest.Length, hasLength, limit).ConfigureAwait(false);
-            if (read < body.Length)
-                return body[..read];
-            if (hasLength || read == mostBytes)
-                return body;
-            Array.Resize(ref body, (int)Math.Min(2L * read, mostBytes));
-        }
-    }
+    protected abstract bool IsTransient(Exception error);
 
-    private async Task<ListObjectsV2Response> ListPageAsync(AmazonS3Client client, ListObjectsV2Request request, CancellationToken limit)
-    {
-        ListObjectsV2Response page = await client.ListObjectsV2Async(request, limit).ConfigureAwait(false);
-        // The SDK takes any web page for an empty listing, and that would look like an archive without history.
-        bool isWhole = page.IsTruncated == false
-            || (page.IsTruncated == true && page.NextContinuationToken is { Length: > 0 } next && next != request.ContinuationToken);
-        return isWhole ? page : throw Errors.IsNotS3();
-    }
+    /// <summary>The pause before the second attempt.</summary>
+    protected virtual TimeSpan PauseAfter(Exception error) => TimeSpan.FromMilliseconds(50);
 
-    private async Task<bool> DeleteOneAsync(AmazonS3Client client, string key, CancellationToken limit)
-    {
-        try
-        {
-            await client.DeleteObjectAsync(bucket, key, limit).ConfigureAwait(false);
-            return true;
-        }
-        catch (AmazonS3Exception error) when (error.ErrorCode == "NoSuchKey")
-        {
-            return false; // Google's store says so; S3 does not.
-        }
-    }
+    /// <param name="creator">It is stored in the object's metadata.</param>
+    /// <returns>False if the key is taken.</returns>
+    protected abstract Task<bool> TryPutAsync(
+        TLogin login, string key, ReadOnlyMemory<byte> content, string creator, CancellationToken limit);
 
-    private void NoteVersion(string? id)
-    {
-        if (!string.IsNullOrEmpty(id))
-            _hasVersions = true;
-    }
+    /// <returns>Null if there is no such object.</returns>
+    protected abstract Task<string?> CreatorOfAsync(TLogin login, string key, CancellationToken limit);
 
-    private string KeyOf(string name) => prefix + ObjectName.Checked(name);
+    /// <returns>Null if there is no such object.</returns>
+    protected abstract Task<byte[]?> GetAsync(TLogin login, string key, int mostBytes, CancellationToken limit);
+
+    /// <returns>The keys of the objects and folders directly below <paramref name="start"/>.</returns>
+    protected abstract Task<Page<string>> ListPageAsync(TLogin login, string start, string? marker, CancellationToken limit);
+
+    /// <returns>False if the store says that there is no such object.</returns>
+    protected abstract Task<bool> DeleteOneAsync(TLogin login, string key, CancellationToken limit);
 }

@@ -158,7 +158,7 @@ public sealed class ServerOptions
     /// <summary><c>--limits-file</c>; empty for none.</summary>
     public string LimitsFile { get; set; } = "";
 
-    /// <summary><c>file:///folder</c> or <c>s3://bucket/prefix</c> of the continuous backup; empty for none.</summary>
+    /// <summary>The URL of the folder or bucket of the continuous backup; empty for none.</summary>
     public string ArchiveUrl { get; set; } = "";
 
     /// <summary>The folder with the cluster's CAs; empty if the operator supplies the certificates.</summary>

@@ -110,9 +110,7 @@ internal sealed class ArchiveSurvey(IObjectStore store, ulong memberId, MemberOp
         }
         catch (ArchiveException failure) when (failure.Error == ArchiveError.Unavailable)
         {
-            return new(
-                $"{Cause}, and it could not be checked whether noncurrent versions are removed: {failure.Message}",
-                $"allow s3:GetLifecycleConfiguration and s3:ListBucketVersions on the bucket; {versions.Fix}");
+            return new($"it could not be checked whether the bucket keeps deleted objects: {failure.Message}", failure.Fix);
         }
     }
 }

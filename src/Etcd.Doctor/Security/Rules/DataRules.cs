@@ -8,7 +8,7 @@ namespace Etcd.Doctor.Security.Rules;
 /// <summary>What protects the data when it is not on the wire.</summary>
 internal static class DataRules
 {
-    private const string ArchiveUrls = "s3://BUCKET/PREFIX or file:///SHARED/FOLDER";
+    private const string ArchiveUrls = "s3://BUCKET/PREFIX, azblob://CONTAINER/PREFIX, gs://BUCKET/PREFIX or file:///SHARED/FOLDER";
     private const string KeyFile = "/etc/etcd/encryption.key", RecoveryFile = "/etc/etcd/recovery-public.pem";
 
     public static IEnumerable<Rule> All =>

@@ -13,7 +13,8 @@ internal static class ArchiveFlags
     public static IReadOnlyList<Setting> All { get; } =
     [
         Text("archive-url", Archive, "",
-            "Back up every write to file:///folder or s3://bucket/prefix. Give all members the same URL.",
+            "Back up every write to file:///folder, s3://bucket/prefix, azblob://container/prefix or gs://bucket/prefix. "
+            + "Give all members the same URL.",
             static (o, v) => o.ArchiveUrl = v) with { Since = Setting.OnlyHere },
         Duration("archive-retention", Archive, "168h",
             "How far back the archive can be restored (0 keeps everything).",

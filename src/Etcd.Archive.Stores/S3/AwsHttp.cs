@@ -1,10 +1,10 @@
-using System.Security.Authentication;
 using Amazon;
 using Amazon.Runtime;
+using Etcd.Archive.Stores.Buckets;
 using Etcd.Cryptography.Certificates;
 using Etcd.Networking.Dialling;
 
-namespace Etcd.Archive.Stores.Buckets;
+namespace Etcd.Archive.Stores.S3;
 
 /// <summary>Gives AWS's SDK HTTP clients that treat CAs and proxies like all of our outgoing connections.</summary>
 /// <param name="trusted">Null for the CAs of this machine.</param>
@@ -26,12 +26,7 @@ internal sealed class AwsHttp(CertificatePool? trusted) : HttpClientFactory
         return http;
     }
 
-    public SocketsHttpHandler NewHandler()
-    {
-        SocketsHttpHandler handler = OutgoingHttp.NewHandler(ServerCertificateCheck.By(trusted, acceptsCommonName: true));
-        handler.PooledConnectionLifetime = TimeSpan.FromMinutes(5); // The addresses behind a bucket's name change.
-        return handler;
-    }
+    public SocketsHttpHandler NewHandler() => BucketHttp.NewHandler(trusted);
 
     public override HttpClient CreateHttpClient(IClientConfig clientConfig) => new(new WebTokenTrimmer(NewHandler()));
 
@@ -40,18 +35,7 @@ internal sealed class AwsHttp(CertificatePool? trusted) : HttpClientFactory
     public override bool DisposeHttpClientsAfterUse(IClientConfig clientConfig) => true;
 
     /// <summary>AWS's other tools read this setting; its SDK for .NET does not.</summary>
-    private static CertificatePool? ReadBundle(AwsProfile profile)
-    {
-        string? variable = AwsProfile.Variable("AWS_CA_BUNDLE"), path = variable ?? profile.CaBundle;
-        try
-        {
-            return path is null ? null : OutgoingHttp.ReadCas(path);
-        }
-        catch (AuthenticationException error)
-        {
-            throw new ArchiveException(
-                ArchiveError.Unavailable, $"cannot use {(variable is null ? "ca_bundle" : "AWS_CA_BUNDLE")}={path}: {error.Message}",
-                "name a PEM file with the certificate of the server's CA");
-        }
-    }
+    private static CertificatePool? ReadBundle(AwsProfile profile) => AwsProfile.Variable("AWS_CA_BUNDLE") is { } path
+        ? BucketHttp.ReadCas("AWS_CA_BUNDLE", path)
+        : BucketHttp.ReadCas("ca_bundle", profile.CaBundle);
 }

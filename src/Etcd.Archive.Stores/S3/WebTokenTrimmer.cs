@@ -1,4 +1,4 @@
-namespace Etcd.Archive.Stores.Buckets;
+namespace Etcd.Archive.Stores.S3;
 
 /// <summary>Removes the white space around the token in a request for a web identity's role. The SDK sends the token file as it is, and
 /// does not sign that request.</summary>

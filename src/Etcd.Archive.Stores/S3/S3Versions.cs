@@ -1,11 +1,11 @@
 using Amazon.S3;
 using Amazon.S3.Model;
 
-namespace Etcd.Archive.Stores.Buckets;
+namespace Etcd.Archive.Stores.S3;
 
 /// <summary>The noncurrent versions of an archive's objects, and the lifecycle rule that removes them.</summary>
 /// <param name="prefix">Empty, or with a slash at its end.</param>
-internal sealed class BucketVersions(BucketStore store, string bucket, string prefix) : IObjectVersions
+internal sealed class S3Versions(S3Store store, string bucket, string prefix) : IObjectVersions
 {
     /// <summary>Without a rule for them, delete markers stay for ever, and come first in a listing.</summary>
     private const int MostPages = 50;
@@ -16,7 +16,7 @@ internal sealed class BucketVersions(BucketStore store, string bucket, string pr
 
     public async Task<bool> DoExpireAsync(CancellationToken cancellationToken) =>
         await IsOffAsync(cancellationToken).ConfigureAwait(false)
-        || (await store.CallAsync(ReadRulesAsync, cancellationToken).ConfigureAwait(false)).Exists(RemovesVersions);
+        || (await CallAsync(ReadRulesAsync, cancellationToken).ConfigureAwait(false)).Exists(RemovesVersions);
 
     public async Task<string?> FindFirstDeletedAsync(string folder, CancellationToken cancellationToken)
     {
@@ -25,8 +25,8 @@ internal sealed class BucketVersions(BucketStore store, string bucket, string pr
         var request = new ListVersionsRequest { BucketName = bucket, Prefix = $"{prefix}{ObjectName.Checked(folder)}/" };
         for (int pages = 0; pages < MostPages; pages++)
         {
-            ListVersionsResponse page = await store
-                .CallAsync((client, limit) => client.ListVersionsAsync(request, limit), cancellationToken).ConfigureAwait(false);
+            ListVersionsResponse page =
+                await CallAsync((client, limit) => client.ListVersionsAsync(request, limit), cancellationToken).ConfigureAwait(false);
             if ((page.Versions ?? []).Where(static each => each.IsDeleteMarker != true)
                 .MinBy(static each => each.Key, StringComparer.Ordinal) is { } first)
             {
@@ -39,13 +39,26 @@ internal sealed class BucketVersions(BucketStore store, string bucket, string pr
         throw new ArchiveException(ArchiveError.Unavailable, $"{store.Url} has too many delete markers to list", Fix);
     }
 
+    private async Task<T> CallAsync<T>(Func<AmazonS3Client, CancellationToken, Task<T>> request, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await store.CallAsync(request, cancellationToken).ConfigureAwait(false);
+        }
+        catch (ArchiveException failure)
+        {
+            throw new ArchiveException(
+                failure.Error, failure.Message, $"allow s3:GetLifecycleConfiguration and s3:ListBucketVersions on the bucket; {Fix}");
+        }
+    }
+
     /// <summary>Some stores give each object a version, and keep none.</summary>
     private async Task<bool> IsOffAsync(CancellationToken cancellationToken)
     {
         try
         {
-            GetBucketVersioningResponse response = await store
-                .CallAsync((client, limit) => client.GetBucketVersioningAsync(bucket, limit), cancellationToken).ConfigureAwait(false);
+            GetBucketVersioningResponse response =
+                await CallAsync((client, limit) => client.GetBucketVersioningAsync(bucket, limit), cancellationToken).ConfigureAwait(false);
             return response.VersioningConfig?.Status is not { } status || status == VersionStatus.Off;
         }
         catch (ArchiveException)

@@ -1,4 +1,4 @@
-namespace Etcd.Archive.Stores.Buckets;
+namespace Etcd.Archive.Stores.S3;
 
 /// <summary>The settings of AWS's config file that its other tools follow and its SDK for .NET does not.</summary>
 /// <param name="CaBundle"><c>ca_bundle</c>.</param>

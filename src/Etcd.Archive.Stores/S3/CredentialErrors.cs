@@ -2,16 +2,16 @@ using Amazon.Runtime;
 using Amazon.Runtime.CredentialManagement;
 using Amazon.RuntimeDependencies;
 using Amazon.SecurityToken;
-using Etcd.Foundation;
 using Etcd.Networking.Dialling;
+using static Etcd.Archive.Stores.Buckets.BucketErrors;
 
-namespace Etcd.Archive.Stores.Buckets;
+namespace Etcd.Archive.Stores.S3;
 
 /// <summary>What an operator is told when AWS's credential chain yields nothing.</summary>
 /// <remarks>The SDK's exceptions are neither quoted nor kept as causes: they may hold a token, or a credential process's output.</remarks>
 internal static class CredentialErrors
 {
-    private const string SetKeys = "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFILE, or give the machine or pod a role";
+    public const string SetKeys = "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFILE, or give the machine or pod a role";
 
     public static ArchiveException Explain(Exception error)
     {
@@ -19,14 +19,14 @@ internal static class CredentialErrors
         string profile = Environment.GetEnvironmentVariable("AWS_PROFILE") ?? "default";
         return error switch
         {
-            _ when BucketErrors.Find<AmazonSecurityTokenServiceException>(error) is { } rejection => Unavailable(
-                $"the token service does not grant the role for the archive: {BucketErrors.StatusOf(rejection)}",
+            _ when Find<AmazonSecurityTokenServiceException>(error) is { } rejection => Unavailable(
+                $"the token service does not grant the role for the archive: {S3Errors.StatusOf(rejection)}",
                 "check AWS_ROLE_ARN, and that the role's trust policy admits this identity"),
             _ when OutgoingHttp.TlsProblemIn(error) is { } tls => Unavailable(
-                $"TLS with the service that issues credentials for the archive fails: {BucketErrors.OneLine(tls)}",
+                $"TLS with the service that issues credentials for the archive fails: {OneLine(tls)}",
                 "set AWS_CA_BUNDLE to a PEM file with the CAs of that service and of the bucket"),
-            _ when BucketErrors.Find<HttpRequestException>(error) is { } failure => Unavailable(
-                $"cannot reach the service that issues credentials for the archive: {BucketErrors.OneLine(failure.Message)}",
+            _ when Find<HttpRequestException>(error) is { } failure => Unavailable(
+                $"cannot reach the service that issues credentials for the archive: {OneLine(failure.Message)}",
                 "check the network, AWS_REGION and AWS_ENDPOINT_URL_STS"),
             { InnerException: IOException or UnauthorizedAccessException } when !string.IsNullOrEmpty(tokenFile) => Unavailable(
                 $"cannot read AWS_WEB_IDENTITY_TOKEN_FILE={tokenFile}", "mount the token there, readable for this user"),
@@ -45,9 +45,6 @@ internal static class CredentialErrors
         };
     }
 
-    public static ArchiveException TimedOut(TimeSpan limit) =>
-        Unavailable($"found no credentials for the archive's bucket within {GoDuration.Format(limit)}", SetKeys);
-
     private static bool NeedsSignIn(string name)
     {
         try
@@ -60,6 +57,4 @@ internal static class CredentialErrors
             return false;
         }
     }
-
-    private static ArchiveException Unavailable(string message, string fix) => new(ArchiveError.Unavailable, message, fix);
 }

@@ -4,60 +4,39 @@ using Amazon.Runtime;
 using Amazon.Runtime.Credentials;
 using Amazon.S3;
 using Amazon.SecurityToken;
-using Etcd.Cryptography;
-using static Etcd.Archive.Stores.Buckets.AwsProfile;
+using Etcd.Archive.Stores.Buckets;
+using static Etcd.Archive.Stores.Buckets.BucketErrors;
+using static Etcd.Archive.Stores.S3.AwsProfile;
 
-namespace Etcd.Archive.Stores.Buckets;
+namespace Etcd.Archive.Stores.S3;
 
 /// <summary>The SDK's client, set up from AWS's variables and files, and its credentials.</summary>
 /// <remarks>The SDK blocks while it reads files, runs a credential process or asks a metadata service. That happens on one thread of its
 /// own, at the first call and then once a minute, and requests are signed with the result.</remarks>
-internal sealed class BucketConnection : IDisposable
+internal sealed class S3Connection : IDisposable
 {
     /// <summary>Stores without regions expect this one.</summary>
     private const string DefaultRegion = "us-east-1";
 
     /// <summary>The SDK renews credentials at least five minutes before they expire.</summary>
-    private const long RefreshMilliseconds = 60_000;
+    private static readonly TimeSpan s_refreshInterval = TimeSpan.FromMinutes(1);
 
-    private readonly Lock _lock = new();
+    private readonly CredentialCache<AmazonS3Client> _cache;
     private readonly ResolvedCredentials _credentials = new();
-    private Task<AmazonS3Client>? _refresh;
-    private long _nextRefresh;
-    private bool _isDisposed;
     private DefaultAWSCredentialsIdentityResolver? _chain;
     private HttpClient? _http;
     private AmazonS3Client? _client;
+
+    public S3Connection(TimeProvider clock) => _cache = new(RefreshAsync, clock);
 
     /// <summary>Null for AWS's own.</summary>
     public Uri? Endpoint { get; private set; }
 
     public string Region { get; private set; } = DefaultRegion;
 
-    public Task<AmazonS3Client> ClientAsync()
-    {
-        lock (_lock)
-        {
-            ObjectDisposedException.ThrowIf(_isDisposed, this);
-            if (_refresh is null || _refresh.IsFaulted || (_refresh.IsCompleted && Environment.TickCount64 >= _nextRefresh))
-            {
-                _nextRefresh = Environment.TickCount64 + RefreshMilliseconds;
-                _refresh = Task.Factory.StartNew(Refresh, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
-            }
-            return _refresh;
-        }
-    }
+    public Task<AmazonS3Client> ClientAsync() => _cache.GetAsync();
 
-    public void Dispose()
-    {
-        lock (_lock)
-        {
-            _isDisposed = true;
-            _ = _refresh?.ContinueWith(_ => Release(), CancellationToken.None, TaskContinuationOptions.None, TaskScheduler.Default);
-        }
-    }
-
-    private static ArchiveException Unavailable(string message, string fix) => new(ArchiveError.Unavailable, message, fix);
+    public void Dispose() => _cache.Close(Release);
 
     private static Uri? FindEndpoint()
     {
@@ -65,15 +44,12 @@ internal sealed class BucketConnection : IDisposable
         bool isEmpty = Environment.GetEnvironmentVariable("AWS_ENDPOINT_URL") is not null;
         string? text = Variable("AWS_ENDPOINT_URL_S3") ?? Variable("AWS_ENDPOINT_URL")
             ?? (isEmpty ? null : new AmazonS3Config().ServiceURL);
-        if (string.IsNullOrEmpty(text))
-            return null;
-        return Uri.TryCreate(text, UriKind.Absolute, out Uri? url) && url is { Scheme: "http" or "https", Query: "" }
-            && !text.Contains('@', StringComparison.Ordinal)
-            ? url
-            : throw Unavailable(
-                "AWS_ENDPOINT_URL is not an http:// or https:// URL without user name and password",
-                "write it like AWS_ENDPOINT_URL=https://s3.example.com:9000");
+        return string.IsNullOrEmpty(text) ? null : BucketHttp.ParseEndpoint("AWS_ENDPOINT_URL", text, "https://s3.example.com:9000");
     }
+
+    private async Task<CredentialCache<AmazonS3Client>.Grant> RefreshAsync() => new(
+        await Task.Factory.StartNew(Refresh, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default),
+        RenewAfter: s_refreshInterval, ValidFor: s_refreshInterval);
 
     // For roles and web identities the SDK makes these by reflection. A factory registered with it would not get a role's source
     // credentials.
@@ -81,8 +57,6 @@ internal sealed class BucketConnection : IDisposable
     [DynamicDependency(DynamicallyAccessedMemberTypes.PublicConstructors, typeof(AmazonSecurityTokenServiceConfig))]
     private AmazonS3Client Refresh()
     {
-        if (!OpenSslLibrary.IsPresent)
-            throw Unavailable(OpenSslLibrary.Problem, OpenSslLibrary.Cure);
         TrimVariables();
         _client ??= Connect();
         try
@@ -110,7 +84,7 @@ internal sealed class BucketConnection : IDisposable
         catch (Exception error) when (error is not ArchiveException)
         {
             throw Unavailable(
-                $"AWS's settings are not valid: {BucketErrors.OneLine(error.Message)}", "correct the AWS_ variables, or ~/.aws/config");
+                $"AWS's settings are not valid: {OneLine(error.Message)}", "correct the AWS_ variables, or ~/.aws/config");
         }
     }
 

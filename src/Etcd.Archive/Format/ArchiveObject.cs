@@ -28,7 +28,7 @@ public sealed record WholeObject<T>(T Header, string Hash, ReadOnlyMemory<byte> 
     {
         ReadOnlyMemory<byte> compressed = Context is null ? Stored : Decrypt(keys, path, Context);
         if (PayloadBytes > Math.Min(MostRatio * compressed.Length, Array.MaxLength))
-            throw new InvalidDataException("the payload is shorter than it says");
+            throw new InvalidDataException("the payload is shorter than its stated length");
         if (buffer.Length < PayloadBytes)
             buffer = GC.AllocateUninitializedArray<byte>(PayloadBytes);
         using var decompressor = new Decompressor();
@@ -41,7 +41,7 @@ public sealed record WholeObject<T>(T Header, string Hash, ReadOnlyMemory<byte> 
         {
             throw new InvalidDataException(failure.Message, failure);
         }
-        throw new InvalidDataException("the payload is shorter than it says");
+        throw new InvalidDataException("the payload is shorter than its stated length");
     }
 
     private byte[] Decrypt(Keyring keys, string path, byte[] context)

@@ -67,7 +67,7 @@ public sealed class ArchiveCheck(Timeline timeline, IProgress<ArchiveProgress>? 
         long last = timeline.Head.Sequence, first = timeline.Bases.Count > 0 ? timeline.Bases[0].Anchor.Sequence : last;
         long oldest = await FindSegmentAsync(1, cancellationToken);
         if (oldest < first)
-            _doubts.Add($"segments {oldest} to {first - 1} were not read: no base leads to them");
+            _doubts.Add($"segments {oldest} to {first - 1} were not read: the archive has no earlier base to replay them from");
         // Damage ends one pass, and the next begins after it.
         for (long next = first; next <= last;)
         {
@@ -151,7 +151,7 @@ public sealed class ArchiveCheck(Timeline timeline, IProgress<ArchiveProgress>? 
             Guard.Admit(name, header, part);
             // No hash covers the version, and without a key nothing else would show that it was changed.
             if (part.Context is not null && part.Stored.Span.StartsWith(ZstdMagic))
-                throw ArchiveException.Damaged(_reader.Store, name, "was altered: its version contradicts its payload");
+                throw ArchiveException.Damaged(_reader.Store, name, "was altered: its format version does not match its payload");
             Unpack(name, part);
             progress?.Report(new ArchiveProgress(ArchiveStep.Base, Bytes, total));
         }

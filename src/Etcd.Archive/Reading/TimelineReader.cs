@@ -115,7 +115,7 @@ public sealed class TimelineReader(IObjectStore store, int number)
             CheckPlace(segment.Header, first++, id);
             // No hash covers the version.
             if ((segment.Context is null) != (segment.Header.EncryptedSince is null))
-                throw ArchiveException.Damaged(store, Names.Segment(first - 1), "was altered: its version contradicts its header");
+                throw ArchiveException.Damaged(store, Names.Segment(first - 1), "was altered: its format version and header disagree");
             if (previous is not null)
                 CheckLink(previous, segment.Header);
             previous = new Hashed<SegmentHeader>(segment.Header, segment.Hash);
@@ -225,7 +225,7 @@ public sealed class TimelineReader(IObjectStore store, int number)
     }
 
     internal ArchiveException Foreign(string name) =>
-        ArchiveException.Damaged(store, name, "belongs to another archive, or to another place in this one");
+        ArchiveException.Damaged(store, name, "belongs to another archive, or was renamed");
 
     internal async Task<IEnumerable<long>> ListNumbersAsync(string folder, CancellationToken cancellationToken) =>
         ObjectNames.NumbersIn(await store.ListAsync(folder, cancellationToken));

@@ -191,7 +191,7 @@ public sealed class RecoveryPlanner(IObjectStore store, IReadOnlyList<Timeline> 
             && (next.Time - mark.Time > s_longestStep || (next.Index != mark.Index && time - next.Since > s_precision)))
         {
             throw Rejected(
-                $"the archive has no mark between {Print(mark)} and {Print(next)}: members or store were down, or a clock jumped",
+                $"nothing was archived between {Print(mark)} and {Print(next)}: members or store were down, or a clock jumped",
                 next.Revision == mark.Revision
                     ? $"use --rev {mark.Revision}"
                     : $"use --rev with a revision from {mark.Revision} to {next.Revision}");

@@ -138,7 +138,7 @@ public sealed class Replay(RecoveryPlan plan, IFileSystem files, string database
                 return;
             state.Settle(cancellationToken);
         }
-        string end = $"ends at index {state.Index} and revision {state.Kv.AppliedRevision}, not at the moment that its header promises";
+        string end = $"ends at index {state.Index} and revision {state.Kv.AppliedRevision}, which differs from what its header says";
         throw ArchiveException.Damaged(_reader.Store, _reader.Names.Segment(plan.LastSequence), end);
     }
 

@@ -18,7 +18,7 @@ internal static class ArchiveActivity
         {
             age = age > TimeSpan.Zero ? age : TimeSpan.Zero; // The writer's clock is ahead.
             context.Warn($"timeline {timeline.Name.Number} was written {age.TotalSeconds:0} s ago. If a member of the old cluster "
-                + "still runs, stop it and repeat this: its later writes are not restored, and keep the restored cluster from archiving");
+                + "still runs, stop it and repeat this: its later writes would be missing, and the restored cluster could not archive");
         }
     }
 

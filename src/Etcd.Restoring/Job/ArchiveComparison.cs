@@ -113,7 +113,7 @@ internal sealed record ArchiveComparison(Timeline? Own, RecoveryPlan? Plan, long
             throw Stop(
                 $"this cluster is fenced in timeline {fence.Timeline.Number}: `etcd init --from --fence` has replaced it, "
                 + "and a recovered cluster would take writes again",
-                "if the restored cluster runs, add this machine to it. To rescue this data beside it, add --copy"
+                "if the restored cluster runs, add this machine to it. To recover this data as a separate cluster, add --copy"
                 + (own is null ? "" : $". If the fence is a mistake, stop the restored cluster and add --timeline {own.Name.Number}"));
         }
     }

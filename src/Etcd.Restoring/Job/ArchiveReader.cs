@@ -87,7 +87,7 @@ internal sealed class ArchiveReader(ArchiveMoment source, RestoreContext context
         if (setup?.Stored.Header.Timeline is { } found && found != _timelines[^1].Name)
         {
             context.Warn($"the CAs and clients are those at the end of timeline {found.Number}. "
-                + "Repeat each removal of a client and each rotation, also for stolen keys, that a later timeline has seen");
+                + "If you removed clients or rotated the CAs in a later timeline, do that again, above all for stolen keys");
         }
         return setup;
     }

@@ -33,7 +33,7 @@ internal sealed class ArchiveReplay(
         };
         ReplayedState state = await replay.RunAsync(cancellationToken);
         if (!keys.IsEmpty && replay.PlainObjects > 0)
-            warn($"this moment comes from {Plural.Of(replay.PlainObjects, "plain object")}, for which no key can vouch");
+            warn($"this moment comes from {Plural.Of(replay.PlainObjects, "plain object")}, so the key cannot prove it genuine");
         return state;
     }
 }

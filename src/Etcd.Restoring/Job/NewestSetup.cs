@@ -20,7 +20,7 @@ internal sealed record NewestSetup(StoredSetup Stored, ArchivedSetup Content)
         {
             ArchivedSetup setup = ArchivedSetup.Parser.ParseFrom(stored.Payload.Span);
             return setup.Version == ReadableVersion ? new NewestSetup(stored, setup) : throw new OfflineException(
-                $"the archive's set-up has version {setup.Version}, and this program reads {ReadableVersion}", Fix);
+                $"the archived CAs and settings have version {setup.Version}, and this program reads {ReadableVersion}", Fix);
         }
         catch (InvalidProtocolBufferException malformed)
         {
@@ -41,7 +41,7 @@ internal sealed record NewestSetup(StoredSetup Stored, ArchivedSetup Content)
         }
         catch (ArchiveException damage) when (damage.Error == ArchiveError.Damaged)
         {
-            context.Warn($"{damage.Message}; the archive counts as one without CAs and settings");
+            context.Warn($"{damage.Message}; the CAs and settings in the archive are ignored");
             return null;
         }
 

@@ -101,7 +101,7 @@ public sealed partial class ArchiveCommandTests(RecordedArchive archive) : IDisp
     [InlineData("log", "missing", "is missing")]
     [InlineData("log", "altered", "was altered or cut off")]
     [InlineData("log", "cut", "was altered or cut off")]
-    [InlineData("log", "foreign", "belongs to another archive, or to another place in this one")]
+    [InlineData("log", "foreign", "belongs to another archive, or was renamed")]
     [InlineData("parts", "missing", "is missing")]
     [InlineData("parts", "altered", "was altered or cut off")]
     public async Task DamagedObject_FailsVerifyAndExport(string kind, string damage, string error)

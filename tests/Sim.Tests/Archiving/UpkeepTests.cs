@@ -37,7 +37,7 @@ public sealed class UpkeepTests
         cluster.Write(30);
         cluster.AssertWholeAndCurrent();
         ArchiveException never = Assert.Throws<ArchiveException>(() => cluster.Restore(new RecoveryTarget { Time = skipped }));
-        Assert.Contains("has no mark between", never.Message, StringComparison.Ordinal);
+        Assert.Contains("nothing was archived between", never.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -51,7 +51,7 @@ public sealed class UpkeepTests
         cluster.Write(5);
         first.CutPower();
         cluster.Write(10);
-        Assert.Matches("has no mark between", Assert.Throws<ArchiveException>(() => cluster.Restore(new() { Time = skipped })).Message);
+        Assert.Matches("nothing was archived", Assert.Throws<ArchiveException>(() => cluster.Restore(new() { Time = skipped })).Message);
     }
 
     [Fact]

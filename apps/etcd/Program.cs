@@ -76,7 +76,7 @@ internal static class Program
             return 0;
         }
         return await RunServerAsync(BitnamiServer.Parse(arguments, variables), async (options, log, stopping) =>
-            await EtcdServer.StartAsAsync(new BitnamiDeployment(options, variables, log), options, log, stopping));
+            await EtcdServer.StartAsAsync(BitnamiDeployment.Choose(options, variables, log), options, log, stopping));
     }
 
     /// <summary>The name of a link to this program, which the runtime's own list of arguments may have resolved.</summary>

@@ -19,12 +19,16 @@ internal sealed class BitnamiDeployment : IDeployment
     private readonly PodDeployment _pod;
     private readonly Logger _log;
 
-    public BitnamiDeployment(ServerOptions options, BitnamiVariables variables, Logger log)
+    private BitnamiDeployment(ServerOptions options, BitnamiVariables variables, Logger log)
     {
         _log = log.For("statefulset");
         _admission = new GoAdmission(options, variables, _log);
         _pod = Deployments.OfPod(options, kubernetes: null, _admission, new Backups(options, variables), log);
     }
+
+    public static IDeployment Choose(ServerOptions options, BitnamiVariables variables, Logger log) => options.Pod.IsOn
+        ? new BitnamiDeployment(options, variables, log)
+        : new ContainerDeployment(options.Member, options.Pod.RootPassword);
 
     public Task<MemberOptions> PrepareAsync(MemberRun run, RunOutcome? rejoin) => _pod.PrepareAsync(run, rejoin);
 

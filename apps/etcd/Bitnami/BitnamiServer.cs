@@ -5,7 +5,8 @@ using Etcd.Server.Boot;
 
 namespace Etcd.App.Bitnami;
 
-/// <summary>Turns what Bitnami's charts give a pod into the settings of a member with <c>--statefulset</c>.</summary>
+/// <summary>Turns what Bitnami's charts give a pod into the settings of a member with <c>--statefulset</c>. A container
+/// outside those charts gets the settings of an ordinary member.</summary>
 internal static class BitnamiServer
 {
     /// <summary>The charts' value <c>configuration</c> writes etcd.conf.yml beside it, which their images of etcd 3.5 ignore.</summary>
@@ -18,15 +19,25 @@ internal static class BitnamiServer
         string configFile = variables.Or("ETCD_CONF_FILE", DefaultConfigFile);
         if (File.Exists(configFile))
             environment.TryAdd("ETCD_CONFIG_FILE", configFile);
+        bool isPod = IsPod(variables);
+        if (!isPod)
+            AddImageDefaults(environment);
         ParsedCommandLine parsed = CommandLine.Parse(flags, environment);
         if (parsed is not { Failure: null, ShowHelp: false, ShowVersion: false, Options: var options })
             return parsed;
-        (options.Pod.IsOn, options.Pod.RootPassword, options.Pod.RestoreFrom) = (true, variables.RootPassword, FindSnapshot(variables));
+        (options.Pod.IsOn, options.Pod.RootPassword, options.Pod.RestoreFrom) = (isPod, variables.RootPassword, FindSnapshot(variables));
         if (options.Pod.RootPassword.Length == 0 && !variables.IsOn("ALLOW_NONE_AUTHENTICATION"))
         {
             throw new BootException(
                 "there is no password for root, and ALLOW_NONE_AUTHENTICATION is not yes",
-                "set auth.rbac.create or auth.rbac.allowNoneAuthentication in the chart's values");
+                isPod ? "set auth.rbac.create or auth.rbac.allowNoneAuthentication in the chart's values"
+                    : "set ETCD_ROOT_PASSWORD, or ALLOW_NONE_AUTHENTICATION=yes");
+        }
+        if (!isPod)
+        {
+            return options.Pod.RestoreFrom.Length == 0 ? parsed : throw new BootException(
+                "ETCD_START_FROM_SNAPSHOT and ETCD_DISASTER_RECOVERY work only under Bitnami's charts",
+                "remove them; to start from a snapshot, restore it into the volume first (docs/backup.md)");
         }
         // For one replica the charts list no pods, and the default is right.
         options.Pod.ListsPods = true;
@@ -42,6 +53,19 @@ internal static class BitnamiServer
             : $". {options.ConfigFile} replaces all of the chart's variables: move its settings to extraEnvVars, or for one replica, "
                 + $"give it \"name: {variables["ETCD_NAME"]}\", data-dir and the URLs";
         return parsed with { Failure = problem + fix, ExitCode = 1 };
+    }
+
+    /// <summary>Whether a chart runs the container, or its cluster is named like the pods of a StatefulSet, from NAME-0 on.</summary>
+    private static bool IsPod(BitnamiVariables variables) => variables.IsOn("ETCD_ON_K8S")
+        || (StatefulSet.Split(variables["ETCD_NAME"]) is var (set, ordinal)
+            && (ordinal == 0 || variables["ETCD_INITIAL_CLUSTER"].Contains($"{set}-0=", StringComparison.Ordinal)));
+
+    /// <summary>Compose files rely on these defaults of Bitnami's image. The charts set all three.</summary>
+    private static void AddImageDefaults(Dictionary<string, string> environment)
+    {
+        environment.TryAdd("ETCD_DATA_DIR", "/bitnami/etcd/data");
+        environment.TryAdd("ETCD_LISTEN_CLIENT_URLS", "http://0.0.0.0:2379");
+        environment.TryAdd("ETCD_ADVERTISE_CLIENT_URLS", "http://127.0.0.1:2379");
     }
 
     /// <summary>After a loss, the cluster's own snapshots are newer than the one that it began with.</summary>

@@ -8,6 +8,7 @@ using Etcd.Hosting.Configuration;
 using Etcd.Hosting.Listening;
 using Etcd.Hosting.Pods;
 using Etcd.Kubernetes;
+using Etcd.Kubernetes.Api;
 using Etcd.Kubernetes.Starting;
 using Etcd.Server.Boot;
 using Etcd.Server.Lifecycle;
@@ -23,7 +24,8 @@ internal static class Deployments
     {
         if (options.Pod.IsOn)
         {
-            IKubernetes? kubernetes = options.Pod.Kubernetes ?? (options.Pod.ListsPods ? null : server.Own(KubernetesApi.OfThisPod()));
+            IKubernetes? kubernetes = options.Pod.Kubernetes
+                ?? (options.Pod.ListsPods ? null : new KubernetesApi(server.Own(ApiConnection.OfThisPod())));
             return OfPod(options, kubernetes, new PodCalls(options, log), new BackupSources(options), log);
         }
         if (KeeperSetup.PkiOf(options, log) is not { } pki)
@@ -41,7 +43,7 @@ internal static class Deployments
             ChecksClientCertificates = options.ClientTls.ClientCertAuth,
             RootPassword = options.Pod.RootPassword,
             Backups = backups,
-            Namespace = KubernetesApi.FindOwnNamespace(options.Name),
+            Namespace = ApiConnection.FindOwnNamespace(options.Name),
             SeparatesCopy = options.Pod.SeparatesCopy,
         };
     }

@@ -155,7 +155,10 @@ internal sealed class ServerPorts(
         CallerHealth.Declare(both, member.Health, member.Advice.ReadRecentLog);
         WebConsole? console = options.Console.IsEnabled ? NewConsole(member, api, _registry, policies.Client) : null;
         api.Http.Add(console?.Routes ?? []);
-        GrpcHost host = NewHost(api, member, options, _reserved.Sockets, policies.Client, _reserved.Traces, _registry, log);
+        PasswordListeners? passwords = options.Pod.PasswordUrls.Count > 0 ? new(member, api) : null;
+        ICallGate gate = passwords ?? api.Gate;
+        GrpcHost host = NewHost(api, gate, member, options, _reserved.Sockets, policies.Client, _reserved.Traces, _registry, log);
+        passwords?.AddTo(host, options, run.Lifetime, log);
         return new ClientPort(host, api, console, member, run.Options.RequestTimeout);
     }
 
@@ -218,7 +221,7 @@ internal sealed class ServerPorts(
         TimeProvider.System);
 
     private static GrpcHost NewHost(
-        EtcdApi api, Member member, ServerOptions options, ListenSockets sockets, TlsPolicy tls, CallTraces? traces,
+        EtcdApi api, ICallGate gate, Member member, ServerOptions options, ListenSockets sockets, TlsPolicy tls, CallTraces? traces,
         MetricRegistry registry, Logger log)
     {
         GrpcServerOptions grpc = options.Grpc with
@@ -232,7 +235,7 @@ internal sealed class ServerPorts(
             api.Recorder.Add(traces);
         var metrics = new GrpcServerMetrics(registry, api.Methods, options.Metrics == "extensive");
         api.CountGatewayCallsIn(metrics);
-        var host = new GrpcHost(api.Methods, api.Gate, metrics, grpc, log.For("grpc/server"));
+        var host = new GrpcHost(api.Methods, gate, metrics, grpc, log.For("grpc/server"));
         ClientListeners.AddTo(host, api, options, tls);
         return host;
     }

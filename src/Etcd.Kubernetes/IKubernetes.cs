@@ -2,11 +2,19 @@ using Etcd.Server.Boot;
 
 namespace Etcd.Kubernetes;
 
-/// <summary>What a pod asks of the Kubernetes API, in its own namespace. Thread-safe.</summary>
+/// <summary>What a pod asks of the Kubernetes API, in one namespace. Thread-safe.</summary>
 /// <exception cref="KubernetesException">From each method: the API does not respond, denies it, or lacks the object.</exception>
 internal interface IKubernetes
 {
     string Namespace { get; }
+
+    /// <summary>The same API for jobs that poll. Its reads cost no request while the object is unchanged, and may lag a little.</summary>
+    IKubernetes Cached { get; }
+
+    /// <param name="name">Null for the pod's own.</param>
+    IKubernetes InNamespace(string? name);
+
+    Task<int> ReadFirstOrdinalAsync(string statefulSet, CancellationToken cancellationToken);
 
     Task<int> ReadReplicasAsync(string statefulSet, CancellationToken cancellationToken);
 
@@ -41,4 +49,7 @@ internal sealed class KubernetesException(string message, string fix) : BootExce
 {
     /// <summary>There is no such object.</summary>
     public bool IsMissing { get; init; }
+
+    /// <summary>The pod lacks the right, which is also the response for a namespace that does not exist.</summary>
+    public bool IsForbidden { get; init; }
 }

@@ -89,13 +89,13 @@ internal sealed class PodDeployment(
         bool knowsCallers = set.Kubernetes is not null && ChecksClientCertificates;
         if (managed is not null && !knowsCallers)
             run.Member.Health.Add("statefulset-callers", HealthRisk.Security, static () => [s_unknownCallers]);
-        ClientSecrets? secrets = managed is null ? null : new(managed, set, clock, log);
+        ClientSecrets? secrets = managed is null ? null : new(managed, set.Cached, clock, log);
         PodMember pod = run.Add(new PodMember(run, run.Member, set, calls, () => managed?.Keeper.Authority, clock, log)
         {
             CreatesRoot = knowsCallers || RootPassword.Length > 0,
             MayBeRestored = Backups.RestoreFrom.Length > 0,
             RootPassword = RootPassword,
-            Clients = knowsCallers ? new DeclaredClients(run.Member, set, secrets, log) : null,
+            Clients = knowsCallers ? new DeclaredClients(run.Member, set.Cached, secrets, log) : null,
         });
         run.Add(pod.Admission);
     }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Etcd.Server;
+using Etcd.Server.Boot;
 using Etcd.Settings;
 using Etcd.Store.Membership;
 
@@ -25,6 +26,9 @@ internal sealed class StatefulSet(MemberOptions options, IKubernetes? kubernetes
     public int OwnOrdinal { get; } = Split(options.Name)!.Value.Ordinal;
 
     public IKubernetes? Kubernetes => kubernetes;
+
+    /// <inheritdoc cref="IKubernetes.Cached"/>
+    public StatefulSet Cached => field ??= new(options, kubernetes?.Cached);
 
     public RecordSecret Secret => new(kubernetes?.Namespace ?? "", $"{Name}-cluster");
 
@@ -55,6 +59,16 @@ internal sealed class StatefulSet(MemberOptions options, IKubernetes? kubernetes
     /// <exception cref="KubernetesException">It is not known.</exception>
     public Task<int> ReadReplicasAsync(CancellationToken cancellationToken) =>
         kubernetes?.ReadReplicasAsync(Name, cancellationToken) ?? Task.FromResult(_listed.Count);
+
+    /// <exception cref="BootException">The pods are not numbered from 0, or that cannot be read.</exception>
+    public async Task CheckOrdinalsAsync(CancellationToken cancellationToken)
+    {
+        if (kubernetes is null || await kubernetes.ReadFirstOrdinalAsync(Name, cancellationToken) is not (> 0 and var first))
+            return;
+        throw new BootException(
+            $"the StatefulSet {Name} has ordinals.start={first}, and its pods must be numbered from 0",
+            $"run: kubectl --namespace {kubernetes.Namespace} patch statefulset {Name} --patch " + """'{"spec":{"ordinals":null}}'""");
+    }
 
     /// <returns>The claims that pods beyond the replicas have left. Nobody can say whether those volumes are empty.</returns>
     /// <exception cref="KubernetesException">That is not known.</exception>

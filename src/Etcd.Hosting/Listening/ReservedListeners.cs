@@ -27,7 +27,7 @@ internal static class ReservedListeners
     private static (string, IReadOnlyList<Uri>)[] OfClients(ServerOptions options) =>
     [
         ("--listen-client-urls", options.ListenClientUrls), ("--listen-client-http-urls", options.ListenClientHttpUrls),
-        ("--listen-metrics-urls", options.ListenMetricsUrls),
+        ("--listen-metrics-urls", options.ListenMetricsUrls), ("--statefulset-password-urls", options.Pod.PasswordUrls),
     ];
 
     private static ListenSockets Add(ListenSockets sockets, IEnumerable<(string Flag, IReadOnlyList<Uri> Urls)> listeners)

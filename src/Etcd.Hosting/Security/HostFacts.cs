@@ -16,7 +16,9 @@ internal sealed class HostFacts(ServerOptions options, TransportPolicies policie
     {
         facts.Process = DescribeProcess();
         facts.Client = Describe(policies.Client, options.ClientTls, options.ListenClientUrls.Concat(options.ListenClientHttpUrls));
-        facts.HasHttpListeners = options.ListenClientHttpUrls.Count > 0;
+        facts.Client.ListenUrls.AddRange(options.Pod.PasswordUrls.Select(EndpointUrls.Print));
+        facts.Client.RequiresCertificate &= options.Pod.PasswordUrls.Count == 0;
+        facts.HasHttpListeners = options.ListenClientHttpUrls.Count + options.Pod.PasswordUrls.Count > 0;
         facts.Peer = Describe(policies.Peer, options.PeerTls, options.ListenPeerUrls);
         facts.WeakCipherSuites.AddRange(policies.Client.WeakCipherSuites);
         facts.Files.AddRange(MemberFiles.Describe(options, [policies.Client.Settings, policies.Peer.Settings]));

@@ -44,13 +44,14 @@ internal sealed class ClientSecrets(ManagedMember managed, StatefulSet set, Time
         _deleted.Clear();
     }
 
+    /// <param name="home">The namespace that has the client's Secret.</param>
     /// <exception cref="KubernetesException">The Secret cannot be read or written.</exception>
     /// <exception cref="PkiException">No certificate is issued at present.</exception>
-    public async Task UpdateAsync(ClientRole client, CancellationToken cancellationToken)
+    public async Task UpdateAsync(IKubernetes home, ClientRole client, CancellationToken cancellationToken)
     {
         if (managed.Keeper.Authority is not { } authority)
             return; // The keeper reports why.
-        KubernetesData secret = await ReadAsync(client, cancellationToken);
+        KubernetesData secret = await ReadAsync(home, client, cancellationToken);
         bool isEmpty = secret[KeyKey].Length == 0;
         KubernetesData last = _filled.GetValueOrDefault(client, secret);
         if (isEmpty && last.Uid != secret.Uid && _deleted.Add(client))
@@ -59,12 +60,12 @@ internal sealed class ClientSecrets(ManagedMember managed, StatefulSet set, Time
         using X509Certificate2? present = ReadAccepted(source, client, authority);
         if (present is null)
         {
-            secret = await IssueAsync(client, secret, endsOtherKeys: !isEmpty || _deleted.Contains(client), cancellationToken);
+            secret = await IssueAsync(home, client, secret, endsOtherKeys: !isEmpty || _deleted.Contains(client), cancellationToken);
         }
         else if (isEmpty || IsDue(present, authority) || secret[TrustKey] != authority.ClientBundle)
         {
             CertificateResponse renewed = await managed.Services.Clients.RenewAsync(present, cancellationToken);
-            secret = await WriteAsync(client, secret, source[KeyKey], renewed, cancellationToken);
+            secret = await WriteAsync(home, client, secret, source[KeyKey], renewed, cancellationToken);
             log.Info("renewed the certificate of a client", ("secret", NameOf(client)));
         }
         else
@@ -78,11 +79,11 @@ internal sealed class ClientSecrets(ManagedMember managed, StatefulSet set, Time
 
     private string NameOf(ClientRole client) => $"{set.Name}-client-{client.Client}";
 
-    private async Task<KubernetesData> ReadAsync(ClientRole client, CancellationToken cancellationToken)
+    private async Task<KubernetesData> ReadAsync(IKubernetes home, ClientRole client, CancellationToken cancellationToken)
     {
         try
         {
-            return await set.Kubernetes!.ReadSecretAsync(NameOf(client), cancellationToken);
+            return await home.ReadSecretAsync(NameOf(client), cancellationToken);
         }
         catch (KubernetesException missing) when (missing.IsMissing)
         {
@@ -92,7 +93,7 @@ internal sealed class ClientSecrets(ManagedMember managed, StatefulSet set, Time
     }
 
     private async Task<KubernetesData> IssueAsync(
-        ClientRole client, KubernetesData secret, bool endsOtherKeys, CancellationToken cancellationToken)
+        IKubernetes home, ClientRole client, KubernetesData secret, bool endsOtherKeys, CancellationToken cancellationToken)
     {
         string key = _unsavedKeys.GetValueOrDefault(client) ?? NewKey(client);
         CertificateResponse issued = await managed.Services.Clients.IssueAsync(RequestFor(client, key), from: null, cancellationToken);
@@ -101,17 +102,18 @@ internal sealed class ClientSecrets(ManagedMember managed, StatefulSet set, Time
             using X509Certificate2 certificate = CertificateReader.ReadOne(issued.Certificate);
             await managed.Services.Clients.EndOtherKeysAsync(certificate, cancellationToken);
         }
-        KubernetesData filled = await WriteAsync(client, secret, key, issued, cancellationToken);
+        KubernetesData filled = await WriteAsync(home, client, secret, key, issued, cancellationToken);
         log.Info("issued the certificate of a client", ("secret", NameOf(client)), ("earlier-keys", endsOtherKeys ? "revoked" : "kept"));
         return filled;
     }
 
     private async Task<KubernetesData> WriteAsync(
-        ClientRole client, KubernetesData secret, string key, CertificateResponse issued, CancellationToken cancellationToken)
+        IKubernetes home, ClientRole client, KubernetesData secret, string key, CertificateResponse issued,
+        CancellationToken cancellationToken)
     {
         var files = new Dictionary<string, string> { [CertificateKey] = issued.Certificate, [KeyKey] = key, [TrustKey] = issued.Trusted };
         KubernetesData filled = secret with { Values = files };
-        await set.Kubernetes!.UpdateSecretAsync(NameOf(client), filled, cancellationToken);
+        await home.UpdateSecretAsync(NameOf(client), filled, cancellationToken);
         return filled;
     }
 

@@ -9,7 +9,15 @@ namespace Etcd.Kubernetes.Clients;
 /// <param name="Roles">Existing roles that it also has.</param>
 internal sealed record DeclaredClient(string Name, IReadOnlyList<Permission> Permissions, IReadOnlyList<string> Roles)
 {
-    private static readonly string[] s_keys = ["prefixes", "readOnly", "roles"];
+    private static readonly string[] s_keys = ["prefixes", "readOnly", "roles", "namespace", "passwordSecret", "passwordKey"];
+
+    /// <summary>Where its Secrets are; null for the pod's own namespace.</summary>
+    public string? Namespace { get; private init; }
+
+    /// <summary>The Secret with its password; null if it has none.</summary>
+    public string? PasswordSecret { get; private init; }
+
+    public required string PasswordKey { get; init; }
 
     /// <exception cref="KubernetesException">It is malformed.</exception>
     public static DeclaredClient Parse(string name, string json)
@@ -22,11 +30,20 @@ internal sealed record DeclaredClient(string Name, IReadOnlyList<Permission> Per
             JsonElement client = document.RootElement;
             // A mistyped readOnly would grant writes.
             if (client.EnumerateObject().Select(static each => each.Name).Except(s_keys).FirstOrDefault() is { } unknown)
-                throw Malformed(name, $"\"{unknown}\" is not one of prefixes, readOnly and roles");
+                throw Malformed(name, $"\"{unknown}\" is not one of {string.Join(", ", s_keys)}");
             bool isReadOnly = client.TryGetProperty("readOnly", out JsonElement flag) && flag.GetBoolean();
             if (isReadOnly && ListOf("roles").Length > 0)
                 throw Malformed(name, "readOnly limits only its prefixes, and it has roles");
-            return new(name, [.. ListOf("prefixes").Select(prefix => PermissionFor(prefix, isReadOnly))], ListOf("roles"));
+            return new(name, [.. ListOf("prefixes").Select(prefix => PermissionFor(prefix, isReadOnly))], ListOf("roles"))
+            {
+                Namespace = NameAt("namespace"),
+                PasswordSecret = NameAt("passwordSecret"),
+                PasswordKey = NameAt("passwordKey") ?? "password",
+            };
+
+            string? NameAt(string key) => !client.TryGetProperty(key, out JsonElement value) ? null
+                : value.GetString() is { } text && IsName(text) ? text
+                : throw Malformed(name, $"its {key} is not a name that Kubernetes accepts");
 
             string[] ListOf(string key) => !client.TryGetProperty(key, out JsonElement list) ? [] :
             [
@@ -39,6 +56,10 @@ internal sealed record DeclaredClient(string Name, IReadOnlyList<Permission> Per
             throw Malformed(name, failure.Message);
         }
     }
+
+    /// <summary>A name becomes part of a URL, whose meaning it must not change.</summary>
+    private static bool IsName(string text) =>
+        text.Any(char.IsAsciiLetterOrDigit) && text.All(static letter => char.IsAsciiLetterOrDigit(letter) || letter is '-' or '_' or '.');
 
     private static Permission PermissionFor(string prefix, bool isReadOnly)
     {

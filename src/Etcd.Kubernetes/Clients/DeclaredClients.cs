@@ -17,6 +17,8 @@ namespace Etcd.Kubernetes.Clients;
 /// <param name="secrets">Null if somebody else issues the certificates.</param>
 internal sealed class DeclaredClients(IMember member, StatefulSet set, ClientSecrets? secrets, Logger log)
 {
+    private readonly ClientUsers _users = new(member, log);
+
     /// <exception cref="KubernetesException">With every failure. A client that fails does not hold the others up.</exception>
     public async Task UpdateAsync(CancellationToken cancellationToken)
     {
@@ -50,11 +52,24 @@ internal sealed class DeclaredClients(IMember member, StatefulSet set, ClientSec
         }
     }
 
-    /// <summary>A role that is missing must not cost the client its other rights, or the renewal of its certificate.</summary>
+    /// <summary>A missing role or password must not hold up the client's other rights, or the renewal of its certificate.</summary>
     private async Task UpdateClientAsync(DeclaredClient client, CancellationToken cancellationToken)
     {
-        ClientRole role = await UpdateAccountAsync(client, cancellationToken);
-        await (secrets?.UpdateAsync(role, cancellationToken) ?? Task.CompletedTask);
+        IKubernetes home = set.Kubernetes!.InNamespace(client.Namespace);
+        try
+        {
+            KubernetesException? withoutPassword = await TryUpdateUserAsync(home, client, cancellationToken);
+            ClientRole role = await UpdateRolesAsync(client, cancellationToken);
+            await (secrets?.UpdateAsync(home, role, cancellationToken) ?? Task.CompletedTask);
+            if (withoutPassword is not null)
+                throw withoutPassword;
+        }
+        catch (KubernetesException denied) when (denied.IsForbidden && client.Namespace is { } other)
+        {
+            throw new KubernetesException(
+                $"client {client.Name}: the namespace {other} is missing, or lacks the chart's Role for these pods",
+                $"correct clients.{client.Name}.namespace, or run `kubectl create namespace {other}`; then apply the chart again");
+        }
         if (client.Roles.FirstOrDefault(name => !CanBeGranted(name)) is { } missing)
         {
             throw new KubernetesException(
@@ -63,27 +78,31 @@ internal sealed class DeclaredClients(IMember member, StatefulSet set, ClientSec
         }
     }
 
+    /// <returns>Why an existing client keeps the password that it has; null if its user is current.</returns>
+    private async Task<KubernetesException?> TryUpdateUserAsync(
+        IKubernetes home, DeclaredClient client, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await _users.UpdateAsync(home, client, cancellationToken);
+            return null;
+        }
+        catch (KubernetesException failure) when (DeclaredMark.IsOn(member, client.Name))
+        {
+            return failure;
+        }
+    }
+
     private bool CanBeGranted(string role) => role == "root" || member.Auth.Current.Roles.ContainsKey(role);
 
     private IReadOnlyList<string> RolesOf(string user) => member.Auth.Current.Users.GetValueOrDefault(user)?.Roles ?? [];
 
-    private async Task<ClientRole> UpdateAccountAsync(DeclaredClient client, CancellationToken cancellationToken)
+    private async Task<ClientRole> UpdateRolesAsync(DeclaredClient client, CancellationToken cancellationToken)
     {
         string name = client.Name;
         if (!member.Auth.Current.Roles.ContainsKey(DeclaredMark.Role))
             await ProposeAsync(RequestKind.AuthRoleAdd, new AuthRoleAddRequest { Name = DeclaredMark.Role }, cancellationToken);
         await UpdatePermissionsAsync(DeclaredMark.Role, wanted: [], cancellationToken);
-        if (member.Auth.Current.PasswordHashOf(name) is { IsEmpty: false })
-        {
-            throw new KubernetesException(
-                $"the user {name} has a password, which would get the client's rights",
-                $"rename the client, or: etcdctl user delete {name}");
-        }
-        if (!member.Auth.Current.Users.ContainsKey(name))
-        {
-            var user = new AuthUserAddRequest { Name = name, Options = new() { NoPassword = true } };
-            await ProposeAsync(RequestKind.AuthUserAdd, user, cancellationToken);
-        }
         if (ClientRole.Of(name, RolesOf(name)) is not { } role)
         {
             // A role that was left behind may be that of a removed client, whose certificates it would revive.

@@ -69,10 +69,11 @@ internal sealed class PodMember(
     public void StartJobs()
     {
         (Lifetime owner, Jobs jobs) = (run.Lifetime, run.Jobs);
-        member.Health.Add("statefulset-password", HealthRisk.Security, CheckPassword);
+        UnusedRootPassword.Declare(member, RootPassword);
         if (set.Kubernetes is null)
         {
             jobs.Start(owner, "search for another cluster", _rivals.WatchAsync);
+            jobs.Every(owner, s_interval, "voters without pods", new UnlistedVoters(member, set, clock, log).ReportAsync);
             return;
         }
         var events = new PodEvents(set, clock, log);
@@ -125,18 +126,6 @@ internal sealed class PodMember(
         }
     }
 
-    /// <summary>Only a new cluster turns authentication on by itself: in another, that would lock its clients out.</summary>
-    private IEnumerable<HealthProblem> CheckPassword()
-    {
-        if (RootPassword.Length == 0 || !member.IsReady || member.Auth.Current.Enabled)
-            yield break;
-        string addRoot = member.Auth.Current.Users.ContainsKey("root") ? "" : "etcdctl user add root && ";
-        yield return new(HealthLevel.Warning, "is given a password for root, but authentication is off")
-        {
-            Fix = $"when the clients have their passwords, run: {addRoot}etcdctl auth enable",
-        };
-    }
-
     /// <summary>Only what every reader of the namespace may see.</summary>
     private string? DescribeHealth()
     {
@@ -154,7 +143,7 @@ internal sealed class PodMember(
     {
         if (member.HasLeader && !Leads)
             return;
-        ClusterRecord record = await set.ReadRecordAsync(cancellationToken);
+        ClusterRecord record = await (Leads ? set.Cached : set).ReadRecordAsync(cancellationToken);
         if (Leads)
             await WriteRecordAsync(record, cancellationToken);
         else if (!member.IsReady && record.FindMismatch(member.ClusterId, set) is { } mismatch)

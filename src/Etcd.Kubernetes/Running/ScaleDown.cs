@@ -23,7 +23,7 @@ internal sealed class ScaleDown(Member member, StatefulSet set, Func<Task> drain
     public async Task StepAsync(CancellationToken cancellationToken)
     {
         bool leads = member.LeaderId == member.MemberId;
-        int replicas = leads || set.OwnOrdinal > 0 ? await set.ReadReplicasAsync(cancellationToken) : 0;
+        int replicas = leads || set.OwnOrdinal > 0 ? await set.Cached.ReadReplicasAsync(cancellationToken) : 0;
         if (replicas != _size.Replicas)
             _size = (replicas, clock.GetTimestamp());
         if (replicas == 0)
@@ -49,7 +49,11 @@ internal sealed class ScaleDown(Member member, StatefulSet set, Func<Task> drain
         // Those that are down come first, and the leader last.
         IEnumerable<StoredMember> surplus = member.Cluster.Current.Members.Where(other => set.OrdinalOf(other) >= replicas)
             .OrderBy(other => (other.Id == member.MemberId, member.ConditionOf(other.Id).ConnectedFor is not null));
-        foreach (StoredMember gone in surplus.ToArray())
+        StoredMember[] departing = [.. surplus];
+        // A cached size is not enough to remove a member.
+        if (departing.Length == 0 || await set.ReadReplicasAsync(cancellationToken) != replicas)
+            return;
+        foreach (StoredMember gone in departing)
         {
             await member.ChangeMembershipAsync(new(MembershipAction.Remove, gone.Id, []), cancellationToken);
             log.Info("removed the member of a pod that is scaled away", ("name", gone.Name), LogField.Hex("removed-peer-id", gone.Id));

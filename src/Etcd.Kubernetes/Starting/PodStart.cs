@@ -73,6 +73,8 @@ internal sealed class PodStart(StatefulSet set, IPodCalls calls, IFileSystem fil
     private async Task<MemberOptions> RunRoundAsync(BootException? loss, CancellationToken cancellationToken)
     {
         int replicas = await set.ReadReplicasAsync(cancellationToken);
+        if (set.OwnOrdinal >= replicas)
+            await set.CheckOrdinalsAsync(cancellationToken);
         ClusterRecord record = await set.ReadRecordAsync(cancellationToken);
         int[] others = [.. Enumerable.Range(0, replicas).Where(ordinal => ordinal != set.OwnOrdinal)];
         var facts = new PodFacts
@@ -248,7 +250,8 @@ internal sealed class PodStart(StatefulSet set, IPodCalls calls, IFileSystem fil
         {
             Certificates.Use(recorded ?? throw new BootException(
                 $"the volume has a member's data and no CAs, and none could be read from the Secret {set.Secret.Name}",
-                "if the cluster was made with certificates of your own, go on using them: set tls.mode to secrets (no --managed-dir)"));
+                "if the volume is from Bitnami's chart, install that chart again, and follow \"Move to our chart\" in docs/bitnami.md. "
+                    + "If the cluster was made with certificates of your own, set tls.mode to secrets (no --managed-dir)"));
             return null;
         }
         return recorded is not null && recorded.Current.Generation > own.Current.Generation && !PodCertificates.Overlap(own, recorded)

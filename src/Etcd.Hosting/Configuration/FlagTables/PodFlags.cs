@@ -1,3 +1,4 @@
+using Etcd.Hosting.Listening;
 using Etcd.Kubernetes;
 using static Etcd.Hosting.Configuration.FlagTables.FlagValues;
 
@@ -22,6 +23,9 @@ internal static class PodFlags
         Bool("statefulset-separate-copy", Clustering, false,
             "With --statefulset: pods on copies of another StatefulSet's volumes become a cluster of their own. Otherwise they wait.",
             static (o, v) => o.Pod.SeparatesCopy = v) with { Since = Setting.OnlyHere },
+        Urls("statefulset-password-urls", Clustering, "",
+            "With --statefulset: URLs to listen on for applications that have a password and no certificate. They serve no administration.",
+            static (o, v) => o.Pod.PasswordUrls = v) with { Since = Setting.OnlyHere },
     ];
 
     /// <returns>Why the server must not start, or null.</returns>
@@ -29,6 +33,8 @@ internal static class PodFlags
     {
         if (options.Pod is { RestoreFrom.Length: 0, RestoreMoment.Count: > 0 })
             return $"--statefulset-restore-{options.Pod.RestoreMoment.Keys.First()} needs --statefulset-restore-from";
+        if (CheckPasswordUrls(options) is { } problem)
+            return $"--statefulset-password-urls {problem}";
         if (!options.Pod.IsOn)
             return options.Pod.RestoreFrom.Length > 0 ? "--statefulset-restore-from needs --statefulset" : null;
         options.Pod.ListsPods |= options.Explicit.Contains("initial-cluster");
@@ -50,6 +56,15 @@ internal static class PodFlags
                 options.Pod.RestoreMoment.Remove(flag);
         }
     }
+
+    private static string? CheckPasswordUrls(ServerOptions options) =>
+        options.Pod.PasswordUrls.Count == 0 ? null
+        : options is not { Pod.IsOn: true, ClientTls: { ClientCertAuth: true, CertFile.Length: > 0 } }
+            ? "needs --statefulset, --client-cert-auth and a certificate; without them, use --listen-client-urls"
+        : options.Pod.PasswordUrls.Any(static url => url.Scheme is not ("http" or "https") || ListenAddress.AddressOf(url) is null)
+            ? "needs http or https URLs with an IP address, such as https://0.0.0.0:2382"
+        : options.Pod.PasswordUrls.CountBy(ListenAddress.Of).Any(static address => address.Value > 1) ? "needs a port for each URL"
+        : null;
 
     private static string? CheckNames(ServerOptions options)
     {

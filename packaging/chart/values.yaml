@@ -1,20 +1,40 @@
-# docs/kubernetes.md explains these.
+# docs/kubernetes.md and docs/kubernetes-clients.md explain these.
 
 # An odd number. 0 stops the cluster and keeps its members.
 replicas: 3
 
+# Objects are named RELEASE-etcd. These replace "etcd", or the whole name. Never change them later: the volumes go with the name.
+nameOverride: ""
+fullnameOverride: ""
+
 image:
+  # Replaces the registry in the repository. global.imageRegistry does so only if the repository has none, or localhost.
+  registry: ""
   repository: localhost/etcd
   # By default the chart's own version.
   tag: ""
+  digest: ""
   pullPolicy: IfNotPresent
+  # imagePullSecrets and global.imagePullSecrets are added to these.
   pullSecrets: []
 
 # By name. Each gets a user, and the Secret RELEASE-client-NAME with tls.crt, tls.key and ca.crt:
 #   shop: {prefixes: [/shop/]}
 #   report: {prefixes: [/shop/], readOnly: true}
 #   admin: {roles: [root]}
+#   gateway: {prefixes: [/apisix], namespace: apisix, passwordSecret: etcd-login, passwordKey: password}
 clients: {}
+
+# Lets clients with a password connect without TLS, at the Service RELEASE-http. Passwords and data then cross the network unencrypted.
+plainHttp: false
+
+# The Service for clients. It also takes nodePort, clusterIP, externalTrafficPolicy and loadBalancer{Class,IP,SourceRanges}.
+service:
+  # By default ClusterIP.
+  type: ""
+  port: 2379
+  labels: {}
+  annotations: {}
 
 tls:
   # managed: the members have their own CAs. certManager: tls.issuerRef signs. secrets: you create the Secrets.
@@ -92,9 +112,12 @@ flags:
   auto-compaction-retention: 1h
 
 clusterDomain: cluster.local
+commonLabels: {}
+commonAnnotations: {}
 serviceAccountAnnotations: {}
 podAnnotations: {}
 podLabels: {}
+# "" removes a field.
 podSecurityContext:
   runAsNonRoot: true
   runAsUser: 65532
@@ -103,6 +126,12 @@ podSecurityContext:
   # Otherwise each start of a pod would open the keys in its volume to the group.
   fsGroupChangePolicy: OnRootMismatch
   seccompProfile: {type: RuntimeDefault}
+# Overrides single fields of a context that has no privileges and a read-only root.
+containerSecurityContext: {}
+# Its podAntiAffinity replaces the chart's preference for separate nodes.
+affinity: {}
+# These replace the chart's preference for separate zones.
+topologySpreadConstraints: []
 priorityClassName: ""
 nodeSelector: {}
 tolerations: []

@@ -7,8 +7,8 @@ metadata:
   namespace: "etcd"
   labels:
     app: etcd
+    app.kubernetes.io/instance: etcd
     app.kubernetes.io/name: etcd
-    app.kubernetes.io/instance: "etcd"
 spec:
   podSelector:
     matchLabels: {app: etcd}
@@ -26,8 +26,8 @@ metadata:
   namespace: "etcd"
   labels:
     app: etcd
+    app.kubernetes.io/instance: etcd
     app.kubernetes.io/name: etcd
-    app.kubernetes.io/instance: "etcd"
 spec:
   maxUnavailable: 1
   selector:
@@ -40,8 +40,8 @@ metadata:
   namespace: "etcd"
   labels:
     app: etcd
+    app.kubernetes.io/instance: etcd
     app.kubernetes.io/name: etcd
-    app.kubernetes.io/instance: "etcd"
 ---
 # The leader puts the cluster's id and its CAs in here. Like the volumes, it outlives the release.
 apiVersion: v1
@@ -51,8 +51,8 @@ metadata:
   namespace: "etcd"
   labels:
     app: etcd
+    app.kubernetes.io/instance: etcd
     app.kubernetes.io/name: etcd
-    app.kubernetes.io/instance: "etcd"
   annotations:
     helm.sh/resource-policy: keep
 ---
@@ -64,8 +64,8 @@ metadata:
   namespace: "etcd"
   labels:
     app: etcd
+    app.kubernetes.io/instance: etcd
     app.kubernetes.io/name: etcd
-    app.kubernetes.io/instance: "etcd"
 ---
 apiVersion: v1
 kind: ConfigMap
@@ -74,8 +74,8 @@ metadata:
   namespace: "etcd"
   labels:
     app: etcd
+    app.kubernetes.io/instance: etcd
     app.kubernetes.io/name: etcd
-    app.kubernetes.io/instance: "etcd"
 data:
   "helm-test": "{\"prefixes\":[\"/helm-test/\"]}"
 ---
@@ -86,12 +86,14 @@ metadata:
   namespace: "etcd"
   labels:
     app: etcd
+    app.kubernetes.io/instance: etcd
     app.kubernetes.io/name: etcd
-    app.kubernetes.io/instance: "etcd"
 rules:
   - {apiGroups: [apps], resources: [statefulsets/scale], resourceNames: [etcd], verbs: [get]}
-  - {apiGroups: [""], resources: [configmaps], resourceNames: [etcd-clients], verbs: [get]}
-  - {apiGroups: [""], resources: [secrets], resourceNames: ["etcd-cluster","etcd-client-helm-test"], verbs: [get, patch]}
+  - {apiGroups: [apps], resources: [statefulsets], resourceNames: [etcd], verbs: [get, watch]}
+  - {apiGroups: [""], resources: [configmaps], resourceNames: [etcd-clients], verbs: [get, watch]}
+  - {apiGroups: [""], resources: [secrets], resourceNames: [etcd-cluster], verbs: [get, watch, patch]}
+  - {apiGroups: [""], resources: [secrets], resourceNames: [etcd-client-helm-test], verbs: [get, watch, patch]}
   # No cluster begins while a pod beyond the replicas has left a volume.
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
@@ -106,8 +108,8 @@ metadata:
   namespace: "etcd"
   labels:
     app: etcd
+    app.kubernetes.io/instance: etcd
     app.kubernetes.io/name: etcd
-    app.kubernetes.io/instance: "etcd"
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: etcd}
 subjects: [{kind: ServiceAccount, name: etcd, namespace: "etcd"}]
 ---
@@ -118,11 +120,12 @@ metadata:
   namespace: "etcd"
   labels:
     app: etcd
+    app.kubernetes.io/instance: etcd
     app.kubernetes.io/name: etcd
-    app.kubernetes.io/instance: "etcd"
 spec:
   selector: {app: etcd}
-  ports: [{name: client, port: 2379}]
+  ports:
+    - {name: client, port: 2379, targetPort: 2379}
 ---
 # Names for the members. They need each other before they are ready.
 apiVersion: v1
@@ -132,8 +135,8 @@ metadata:
   namespace: "etcd"
   labels:
     app: etcd
+    app.kubernetes.io/instance: etcd
     app.kubernetes.io/name: etcd
-    app.kubernetes.io/instance: "etcd"
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -147,8 +150,8 @@ metadata:
   namespace: "etcd"
   labels:
     app: etcd
+    app.kubernetes.io/instance: etcd
     app.kubernetes.io/name: etcd
-    app.kubernetes.io/instance: "etcd"
 spec:
   serviceName: etcd-peers
   replicas: 3
@@ -193,7 +196,7 @@ spec:
         - name: etcd
           image: localhost/etcd:VERSION
           imagePullPolicy: IfNotPresent
-          securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
+          securityContext: {"allowPrivilegeEscalation":false,"capabilities":{"drop":["ALL"]},"readOnlyRootFilesystem":true}
           # The pod's status then says why it has exited.
           terminationMessagePolicy: FallbackToLogsOnError
           resources:

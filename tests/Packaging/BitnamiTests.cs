@@ -206,6 +206,22 @@ public sealed class BitnamiTests : IDisposable
     public void Server_WithoutRootsPassword_DoesNotStart(string variable, string problem) =>
         Assert.Contains(problem, Run("run.sh", 0, variable).Error, StringComparison.Ordinal);
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public async Task Containers_UnderCompose_ServeWithRootsPassword(int count)
+    {
+        string members = string.Join(',', _peers.Take(count).Select(static (port, i) => $"etcd-{i + 1}=http://127.0.0.1:{port}"));
+        for (int i = 0; i < count; i++)
+            Start(Script("run.sh"), i, count, more: ["ETCD_ON_K8S=", $"ETCD_NAME=etcd-{i + 1}", $"ETCD_INITIAL_CLUSTER={members}"]);
+
+        for (int i = 0; i < count; i++)
+        {
+            await UntilAsync(i, Root, "put", "a", "b");
+            Assert.Contains("user name is empty", Etcdctl(i, "get", "a").Error, StringComparison.Ordinal);
+        }
+    }
+
     [Fact]
     public void Server_ScaledByKubectl_NamesHelm() =>
         Assert.Contains("change replicaCount with helm", Run("run.sh", 1).Error, StringComparison.Ordinal);

@@ -9,7 +9,8 @@ public sealed partial class ChartTests(Packages packages) : IClassFixture<Packag
     private const string Everything = "archive.url=s3://backups/etcd,archive.secret=bucket,encryption.secret=key,audit.enabled=true,"
         + "restore.from=s3://backups/etcd,restore.at=2026-01-01T00:00:00Z,monitoring.rules=true,monitoring.serviceMonitor=true,"
         + "clients.shop.prefixes={/shop/},tls.otherNames={etcd.example.com,10.0.0.1,fd00::1},flags.quota-backend-bytes=8589934592,"
-        + "spread.requireSeparateNodes=true,storage.className=fast,networkPolicy.clientsFrom[0].ipBlock.cidr=10.0.0.0/8";
+        + "spread.requireSeparateNodes=true,storage.className=fast,networkPolicy.clientsFrom[0].ipBlock.cidr=10.0.0.0/8,"
+        + "clients.shop.passwordSecret=login,plainHttp=true";
 
     private static string Helm => RealTool.RequireFromConda("helm", "kubernetes-helm");
 
@@ -65,6 +66,12 @@ public sealed partial class ChartTests(Packages packages) : IClassFixture<Packag
     [InlineData("flags.cert-file=", "set tls.mode")]
     [InlineData(Everything + ",flags.archive-url=", "would undo archive.url")]
     [InlineData("extraEnv[0].name=ETCD_CONFIG_FILE,extraEnv[0].value=/a", "remove ETCD_CONFIG_FILE from extraEnv")]
+    [InlineData("fullnameOverride=Store", "cannot name a StatefulSet")]
+    [InlineData("service.nodePort=30379", "needs service.type")]
+    [InlineData("clients.a.prefixes={/a},clients.a.passwordKey=key", "needs passwordSecret")]
+    [InlineData("clients.a.prefixes={/a},clients.a.passwordSecret=etcd-client-a", "choose another name")]
+    [InlineData(Everything + ",affinity.podAntiAffinity.a=b", "would undo spread")]
+    [InlineData(Everything + ",clients.shop.namespace=shop,tls.mode=certManager,tls.issuerRef.name=ca", "kind=ClusterIssuer")]
     public void Values_ThatCannotWork_AreRejected(string values, string problem)
     {
         ToolResult rendering = Render(values);
@@ -116,18 +123,6 @@ public sealed partial class ChartTests(Packages packages) : IClassFixture<Packag
     public void PlainManifests_AreWhatTheChartRenders() => Assert.Equal(
         RealTool.Run(Path.Combine(Packages.Sources, "kubernetes", "render.sh"), [Helm]).Succeeded().Output,
         File.ReadAllText(Path.Combine(Packages.Sources, "kubernetes", "cluster.yaml")));
-
-    [Fact(Explicit = true)]
-    public void Chart_OnARealNode_PassesEveryTrial()
-    {
-        RealTool.RequireFromConda("kubelet", "kubernetes-server", "./dev test --long");
-        Assert.SkipUnless(Environment.IsPrivilegedProcess, "a kubelet needs root");
-        using var folder = new TempDirectory();
-        string programs = Path.Combine(Packages.Sources, "..", "out", "bin");
-        Packages.Build([programs, folder.Path, "image", "chart"]);
-
-        RealTool.Run(Path.Combine(Packages.Sources, "try-kubernetes.sh"), [folder.Path], limit: TimeSpan.FromMinutes(45)).Succeeded();
-    }
 
     private ToolResult Render(string values, params string[] more) =>
         RealTool.Run(Helm, ["template", "etcd", Chart, "--set", values, .. more]);

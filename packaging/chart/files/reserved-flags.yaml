@@ -24,7 +24,9 @@
   because: each pod would become a cluster of its own. After a lost quorum, set recover
 - flags: listen-client-urls
   allowed: (.+,)?https://[^,]+:2379(,.+)?
-  because: clients are known by their certificates, at port 2379. To get one, set clients.NAME.prefixes
+  because: clients are known by their certificates, at port 2379. For a password, set clients.NAME.passwordSecret or plainHttp
+- flags: statefulset-password-urls
+  because: the Services would lack those ports. Set clients.NAME.passwordSecret or plainHttp
 - flags: listen-peer-urls
   allowed: (.+,)?https://[^,]+:2380(,.+)?
   because: the pods dial each other at port 2380, with TLS

@@ -1,3 +1,9 @@
+{{/* list NAME VALUE. YAML's numbers arrive as floats, which would be printed as 8e+09. */}}
+{{- define "etcd.flag" -}}
+{{- $value := last . }}
+{{- printf "--%s=%v" (first .) (kindIs "float64" $value | ternary (int64 $value) $value) | quote }}
+{{- end }}
+
 {{/* Fails for a flag or a variable that would undo what the chart sets up. */}}
 {{- define "etcd.checkFlags" -}}
 {{- $given := list }}

@@ -1,21 +1,14 @@
 {{- $name := include "etcd.name" . }}
-{{- $secrets := list (printf "%s-cluster" $name) }}
-{{- $record := lookup "v1" "Secret" .Release.Namespace (first $secrets) }}
-{{- if eq .Values.tls.mode "managed" }}
-{{- range include "etcd.clients" . | fromJson | keys | sortAlpha }}
-{{- $secrets = append $secrets (printf "%s-client-%s" $name .) }}
-{{- end }}
-{{- else if dig "data" "cas" "" $record }}
+{{- $clients := include "etcd.clients" . | fromJson }}
+{{- $record := lookup "v1" "Secret" .Release.Namespace (printf "%s-cluster" $name) }}
+{{- if and (ne .Values.tls.mode "managed") (dig "data" "cas" "" $record) }}
 {{- /* Helm would delete the clients' Secrets, and a pod with other CAs could not reach the members. */}}
-{{- fail (printf "the Secret %s has the CAs of a managed cluster: keep tls.mode=managed, or restore a backup into another release" (first $secrets)) }}
+{{- fail (printf "the Secret %s-cluster has the CAs of a managed cluster: keep tls.mode=managed, or restore a backup into another release" $name) }}
 {{- end -}}
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  {{- include "etcd.metadata" (list . "") | nindent 2 }}
-  {{- with .Values.serviceAccountAnnotations }}
-  annotations: {{ toJson . }}
-  {{- end }}
+  {{- include "etcd.metadata" (list . "" (dict "annotations" .Values.serviceAccountAnnotations)) | nindent 2 }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
@@ -23,8 +16,12 @@ metadata:
   {{- include "etcd.metadata" (list . "") | nindent 2 }}
 rules:
   - {apiGroups: [apps], resources: [statefulsets/scale], resourceNames: [{{ $name }}], verbs: [get]}
-  - {apiGroups: [""], resources: [configmaps], resourceNames: [{{ $name }}-clients], verbs: [get]}
-  - {apiGroups: [""], resources: [secrets], resourceNames: {{ toJson $secrets }}, verbs: [get, patch]}
+  - {apiGroups: [apps], resources: [statefulsets], resourceNames: [{{ $name }}], verbs: [get, watch]}
+  - {apiGroups: [""], resources: [configmaps], resourceNames: [{{ $name }}-clients], verbs: [get, watch]}
+  - {apiGroups: [""], resources: [secrets], resourceNames: [{{ $name }}-cluster], verbs: [get, watch, patch]}
+  {{- range $clientName, $client := $clients }}
+  {{- if not $client.namespace }}{{ include "etcd.clientRules" (list $ $clientName $client) | trim | nindent 2 }}{{ end }}
+  {{- end }}
   # No cluster begins while a pod beyond the replicas has left a volume.
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
@@ -43,10 +40,29 @@ subjects: [{kind: ServiceAccount, name: {{ $name }}, namespace: {{ quote .Releas
 apiVersion: v1
 kind: Secret
 metadata:
-  {{- include "etcd.metadata" (list . "-cluster") | nindent 2 }}
-  annotations:
-    helm.sh/resource-policy: keep
-    {{- /* A forced upgrade empties the Secret. Pods without data must still know that there was a cluster. */}}
-    {{- if dig "data" "cluster-id" (dig "metadata" "annotations" "etcd/has-begun" "" $record) $record }}
-    etcd/has-begun: "true"
-    {{- end }}
+  {{- $annotations := dict "helm.sh/resource-policy" "keep" }}
+  {{- /* A forced upgrade empties the Secret. Pods without data must still know that there was a cluster. */}}
+  {{- if dig "data" "cluster-id" (dig "metadata" "annotations" "etcd/has-begun" "" $record) $record }}
+  {{- $_ := set $annotations "etcd/has-begun" "true" }}
+  {{- end }}
+  {{- include "etcd.metadata" (list . "-cluster" (dict "annotations" $annotations)) | nindent 2 }}
+{{- range $clientName, $client := $clients }}
+{{- $rules := include "etcd.clientRules" (list $ $clientName $client) | trim }}
+{{- if and $client.namespace $rules }}
+{{- $metadata := include "etcd.metadata" (list $ (printf "-client-%s" $clientName) (pick $client "namespace")) }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  {{- $metadata | nindent 2 }}
+rules:
+  {{- $rules | nindent 2 }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  {{- $metadata | nindent 2 }}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $name }}-client-{{ $clientName }}}
+subjects: [{kind: ServiceAccount, name: {{ $name }}, namespace: {{ quote $.Release.Namespace }}}]
+{{- end }}
+{{- end }}

@@ -1,6 +1,6 @@
 {{- if eq .Values.tls.mode "certManager" }}
 {{- if not .Values.tls.issuerRef.name }}{{ fail "tls.mode=certManager needs tls.issuerRef.name" }}{{ end }}
-{{- $pods := printf "*.%s" (include "etcd.peersDomain" .) }}
+{{- $pods := printf "*.%s" (include "etcd.peersDomain" (list . .Release.Namespace)) }}
 {{- $hosts := list $pods }}
 {{- $addresses := list }}
 {{- range include "etcd.otherNames" (list . .Release.Namespace) | splitList "," }}
@@ -12,20 +12,23 @@
 {{- $specs := dict "server" (dict "dnsNames" $hosts "ipAddresses" $addresses "usages" $both) }}
 {{- $_ := set $specs "peer" (dict "dnsNames" (list $pods) "usages" $both) }}
 {{- $_ := set $specs "root" (dict "commonName" "root" "usages" $caller) }}
-{{- range include "etcd.clients" . | fromJson | keys }}
-{{- $_ := set $specs (printf "client-%s" .) (dict "commonName" . "usages" $caller) }}
+{{- range $name, $client := include "etcd.clients" . | fromJson }}
+{{- if and $client.namespace (not (contains "Cluster" ($.Values.tls.issuerRef.kind | default ""))) }}
+{{- fail (printf "clients.%s.namespace needs an issuer for all namespaces: set tls.issuerRef.kind=ClusterIssuer" $name) }}
+{{- end }}
+{{- $_ := set $specs (printf "client-%s" $name) (dict "commonName" $name "usages" $caller "namespace" $client.namespace) }}
 {{- end }}
 {{- range $suffix, $spec := $specs }}
 ---
 apiVersion: cert-manager.io/v1
 kind: Certificate
 metadata:
-  {{- include "etcd.metadata" (list $ (printf "-%s" $suffix)) | nindent 2 }}
+  {{- include "etcd.metadata" (list $ (printf "-%s" $suffix) (pick $spec "namespace")) | nindent 2 }}
 spec:
   secretName: {{ include "etcd.name" $ }}-{{ $suffix }}
   issuerRef: {{ toJson $.Values.tls.issuerRef }}
   duration: {{ $.Values.tls.lifetime }}
   privateKey: {algorithm: ECDSA, encoding: PKCS8}
-  {{- toYaml $spec | nindent 2 }}
+  {{- omit $spec "namespace" | toYaml | nindent 2 }}
 {{- end }}
 {{- end }}

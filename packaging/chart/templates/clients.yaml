@@ -7,15 +7,19 @@ data:
   {{- range $client, $rights := $clients }}
   {{- if not (or $rights.prefixes $rights.roles) }}{{ fail (printf "clients.%s needs prefixes or roles" $client) }}{{ end }}
   {{- if and $rights.readOnly $rights.roles }}{{ fail (printf "clients.%s: readOnly does not limit roles; use one of the two" $client) }}{{ end }}
+  {{- if and $rights.passwordKey (not $rights.passwordSecret) }}{{ fail (printf "clients.%s needs passwordSecret" $client) }}{{ end }}
+  {{- if eq ($rights.passwordSecret | default "") (printf "%s-client-%s" (include "etcd.name" $) $client) }}
+  {{- fail (printf "clients.%s.passwordSecret names the Secret of its certificate: choose another name" $client) }}
+  {{- end }}
   {{ quote $client }}: {{ toJson $rights | quote }}
   {{- end }}
 {{- if eq .Values.tls.mode "managed" }}
-{{- range $client, $_ := $clients }}
+{{- range $client, $rights := $clients }}
 ---
 # The leader fills it, and renews the certificate.
 apiVersion: v1
 kind: Secret
 metadata:
-  {{- include "etcd.metadata" (list $ (printf "-client-%s" $client)) | nindent 2 }}
+  {{- include "etcd.metadata" (list $ (printf "-client-%s" $client) (pick $rights "namespace")) | nindent 2 }}
 {{- end }}
 {{- end }}

@@ -1,11 +1,37 @@
-{{- $name := include "etcd.name" . -}}
+{{- $name := include "etcd.name" . }}
+{{- $service := .Values.service | default dict }}
+{{- $passwordPorts := include "etcd.passwordPorts" . | fromYaml }}
+{{- if and $service.nodePort (eq ($service.type | default "ClusterIP") "ClusterIP") }}
+{{- fail "service.nodePort needs service.type=NodePort or LoadBalancer" }}
+{{- end -}}
 apiVersion: v1
 kind: Service
 metadata:
-  {{- include "etcd.metadata" (list . "") | nindent 2 }}
+  {{- include "etcd.metadata" (list . "" (pick $service "labels" "annotations")) | nindent 2 }}
+spec:
+  {{- range $key, $value := omit $service "labels" "annotations" "port" "nodePort" }}
+  {{- if $value }}
+  {{ $key }}: {{ toJson $value }}
+  {{- end }}
+  {{- end }}
+  selector: {app: {{ $name }}}
+  ports:
+    - {name: client, port: {{ include "etcd.port" . }}, targetPort: 2379{{ with $service.nodePort }}, nodePort: {{ . }}{{ end }}}
+    {{- with $passwordPorts.https }}
+    # A named target leaves out the pods that do not have the port yet.
+    - {name: password, port: {{ . }}, targetPort: password-https}
+    {{- end }}
+{{- if $passwordPorts.http }}
+---
+# Plain HTTP has its own Service, so that service.type never takes it outside the Kubernetes cluster.
+apiVersion: v1
+kind: Service
+metadata:
+  {{- include "etcd.metadata" (list . "-http") | nindent 2 }}
 spec:
   selector: {app: {{ $name }}}
-  ports: [{name: client, port: 2379}]
+  ports: [{name: password, port: 2379, targetPort: password-http}]
+{{- end }}
 ---
 # Names for the members. They need each other before they are ready.
 apiVersion: v1
@@ -32,7 +58,7 @@ spec:
   ingress:
     - ports: [{port: 2380}]
       from: [{{ toJson $members }}]
-    - ports: [{port: 2379}]
+    - ports: [{port: 2379}{{ range $passwordPorts }}, {port: {{ . }}}{{ end }}]
       {{- with .Values.networkPolicy.clientsFrom }}
       from: {{ concat . (list $members $test) | toJson }}
       {{- end }}

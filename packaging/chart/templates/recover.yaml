@@ -1,5 +1,6 @@
 {{- if .Values.recover }}
 {{- $name := include "etcd.name" . }}
+{{- $peers := include "etcd.peersDomain" (list . .Release.Namespace) }}
 {{- if not (regexMatch (printf "^%s-[0-9]$" $name) .Values.recover) }}
 {{- fail (printf "recover must name a pod, such as %s-2" $name) }}
 {{- end -}}
@@ -12,15 +13,17 @@ metadata:
 spec:
   backoffLimit: 0
   template:
-    {{- with .Values.podAnnotations }}
-    metadata: {annotations: {{ toJson . }}}
-    {{- end }}
+    metadata:
+      # Without "app", the Services do not take it for a member.
+      labels: {{ omit (include "etcd.labels" (list . .Values.podLabels) | fromYaml) "app" | toJson }}
+      annotations: {{ toJson .Values.podAnnotations }}
     spec:
       restartPolicy: Never
       # The bucket or the key may be granted to this account.
       serviceAccountName: {{ $name }}
       automountServiceAccountToken: false
       {{- include "etcd.pod" . | nindent 6 }}
+      {{- include "etcd.nodeAffinity" . | nindent 6 }}
       containers:
         - name: recover
           {{- include "etcd.container" . | nindent 10 }}
@@ -29,7 +32,7 @@ spec:
           args:
             - --data-dir=/var/lib/etcd/data
             - --name={{ .Values.recover }}
-            - --initial-advertise-peer-urls=https://{{ .Values.recover }}.{{ include "etcd.peersDomain" . }}:2380
+            - --initial-advertise-peer-urls=https://{{ .Values.recover }}.{{ $peers }}:2380
             {{- $shared := pick .Values.flags "archive-url" "encryption-key" "wal-dir" }}
             {{- range $flag, $value := merge $shared (dict "archive-url" .Values.archive.url) }}
             {{- if $value }}

@@ -1,7 +1,14 @@
 {{- $name := include "etcd.name" . }}
+{{- $peers := include "etcd.peersDomain" (list . "$(OWN_NAMESPACE)") }}
 {{- $replicas := int .Values.replicas }}
 {{- $isManaged := eq .Values.tls.mode "managed" }}
+{{- $passwordPorts := include "etcd.passwordPorts" . | fromYaml }}
+{{- $affinity := .Values.affinity | default dict }}
 {{- include "etcd.checkFlags" . }}
+{{- include "etcd.checkNameIsFree" . }}
+{{- if and $affinity.podAntiAffinity .Values.spread.requireSeparateNodes }}
+{{- fail "affinity.podAntiAffinity would undo spread.requireSeparateNodes: remove one of the two" }}
+{{- end }}
 {{- if and (gt $replicas 0) (eq (mod $replicas 2) 0) }}
 {{- fail (printf "%d replicas survive no more failures than %d: set replicas to an odd number" $replicas (sub $replicas 1)) }}
 {{- end }}
@@ -28,7 +35,7 @@ spec:
   template:
     metadata:
       labels:
-        {{- include "etcd.labels" . | fromYaml | mergeOverwrite (deepCopy .Values.podLabels) | toYaml | nindent 8 }}
+        {{- include "etcd.labels" (list . .Values.podLabels) | nindent 8 }}
       annotations:
         {{- merge (deepCopy .Values.podAnnotations) (dict "prometheus.io/scrape" "true" "prometheus.io/port" "2381") | toYaml | nindent 8 }}
     spec:
@@ -36,11 +43,21 @@ spec:
       terminationGracePeriodSeconds: {{ add .Values.drainSeconds 30 }}
       {{- include "etcd.pod" . | nindent 6 }}
       topologySpreadConstraints:
+        {{- range .Values.topologySpreadConstraints }}
+        - {{ toJson . }}
+        {{- else }}
         - topologyKey: topology.kubernetes.io/zone
           maxSkew: 1
           whenUnsatisfiable: ScheduleAnyway
           labelSelector: {matchLabels: {app: {{ $name }}}}
+        {{- end }}
       affinity:
+        {{- range $kind, $rules := $affinity }}
+        {{- if $rules }}
+        {{ $kind }}: {{ toJson $rules }}
+        {{- end }}
+        {{- end }}
+        {{- if not $affinity.podAntiAffinity }}
         podAntiAffinity:
           {{- if .Values.spread.requireSeparateNodes }}
           requiredDuringSchedulingIgnoredDuringExecution:
@@ -50,6 +67,7 @@ spec:
             - weight: 100
               podAffinityTerm: {topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: {app: {{ $name }}}}}
           {{- end }}
+        {{- end }}
       containers:
         - name: etcd
           {{- include "etcd.container" . | nindent 10 }}
@@ -59,9 +77,9 @@ spec:
             - --name=$(POD)
             - --data-dir=/var/lib/etcd/data
             - --listen-client-urls=https://0.0.0.0:2379
-            - --advertise-client-urls=https://$(POD).{{ $name }}-peers.$(OWN_NAMESPACE).svc:2379
+            - --advertise-client-urls=https://$(POD).{{ $peers }}:2379
             - --listen-peer-urls=https://0.0.0.0:2380
-            - --initial-advertise-peer-urls=https://$(POD).{{ $name }}-peers.$(OWN_NAMESPACE).svc:2380
+            - --initial-advertise-peer-urls=https://$(POD).{{ $peers }}:2380
             - --listen-metrics-urls=http://0.0.0.0:2381
             - --max-learners=4
             - --client-cert-auth
@@ -80,11 +98,14 @@ spec:
             - --peer-key-file=/etc/etcd/peer/tls.key
             - --peer-trusted-ca-file=/etc/etcd/peer/ca.crt
             # The same CA may sign for clients, who must not get in at the peer port.
-            - --peer-cert-allowed-hostname={{ $name }}-0.{{ $name }}-peers.$(OWN_NAMESPACE).svc
+            - --peer-cert-allowed-hostname={{ $name }}-0.{{ $peers }}
             {{- end }}
             {{- $optional := dict "archive-url" .Values.archive.url "audit-log-path" (ternary "-" "" .Values.audit.enabled) }}
             {{- range $key, $value := .Values.restore }}{{ $_ := set $optional (printf "statefulset-restore-%s" $key) $value }}{{ end }}
             {{- $_ := set $optional "statefulset-separate-copy" .Values.separateCopy }}
+            {{- $urls := list }}
+            {{- range $scheme, $port := $passwordPorts }}{{ $urls = append $urls (printf "%s://0.0.0.0:%v" $scheme $port) }}{{ end }}
+            {{- $_ := set $optional "statefulset-password-urls" (join "," $urls) }}
             {{- range $flag, $value := $optional }}
             {{- if $value }}
             - {{ include "etcd.flag" (list $flag $value) }}
@@ -104,7 +125,7 @@ spec:
             # A copy of this StatefulSet in another namespace must not have the addresses of the original.
             - {name: OWN_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
             # So that `kubectl exec POD -- etcdctl` acts as root.
-            - {name: ETCDCTL_ENDPOINTS, value: "https://$(POD).{{ $name }}-peers.$(OWN_NAMESPACE).svc:2379"}
+            - {name: ETCDCTL_ENDPOINTS, value: "https://$(POD).{{ $peers }}:2379"}
             {{- $root := ternary "/var/lib/etcd/pki/client" "/etc/etcd/root" $isManaged }}
             - {name: ETCDCTL_CACERT, value: {{ $root }}/{{ ternary "ca.pem" "ca.crt" $isManaged }}}
             - {name: ETCDCTL_CERT, value: {{ $root }}/{{ ternary "client.pem" "tls.crt" $isManaged }}}
@@ -113,6 +134,9 @@ spec:
             - {name: client, containerPort: 2379}
             - {name: peer, containerPort: 2380}
             - {name: metrics, containerPort: 2381}
+            {{- range $scheme, $port := $passwordPorts }}
+            - {name: password-{{ $scheme }}, containerPort: {{ $port }}}
+            {{- end }}
           # A pod may wait for the others, or load a large database, for as long as it takes. A restart would begin that again.
           startupProbe: {httpGet: {path: /livez, port: metrics}, periodSeconds: 1, failureThreshold: 2147483647}
           livenessProbe: {httpGet: {path: /livez, port: metrics}, periodSeconds: 10, timeoutSeconds: 15, failureThreshold: 30}

@@ -3,20 +3,20 @@
 apiVersion: v1
 kind: Pod
 metadata:
-  name: {{ $name }}-test
-  namespace: {{ quote .Release.Namespace }}
-  labels: {app: {{ $name }}-test}
-  annotations: {helm.sh/hook: test, helm.sh/hook-delete-policy: "before-hook-creation,hook-succeeded"}
+  {{- /* The pod stays after the test, because `helm test --logs` reads it then. */}}
+  {{- $hook := dict "helm.sh/hook" "test" "helm.sh/hook-delete-policy" "before-hook-creation" }}
+  {{- include "etcd.metadata" (list . "-test" (dict "labels" (dict "app" (printf "%s-test" $name)) "annotations" $hook)) | nindent 2 }}
 spec:
   restartPolicy: Never
   automountServiceAccountToken: false
   {{- include "etcd.pod" . | nindent 2 }}
+  {{- include "etcd.nodeAffinity" . | nindent 2 }}
   containers:
     - name: put
       {{- include "etcd.container" . | nindent 6 }}
       command: [/usr/local/bin/etcdctl]
       args:
-        - --endpoints=https://{{ include "etcd.service" . }}:2379
+        - --endpoints=https://{{ include "etcd.service" . }}:{{ include "etcd.port" . }}
         - --cacert=/tls/ca.crt
         - --cert=/tls/tls.crt
         - --key=/tls/tls.key

@@ -1,15 +1,8 @@
 # shellcheck shell=bash
-# The trial of try-kubernetes.sh for the image that Bitnami's charts run. Their charts and images are not at hand, so the pods are written
+# Trials of the moves from Bitnami's image and from their chart. Their charts and images are not at hand, so the pods are written
 # from what those charts ask of an image, and Debian's etcd 3.5 stands in for theirs.
 
-pods=old-headless.etcd.svc.cluster.local scripts=/opt/bitnami/scripts/etcd
-
-import_go_image() {
-  local file
-  install -D "${peers:?}/etcd-3.5/usr/bin/etcd" go/etcd
-  for file in $(ldd go/etcd | grep -oE '/[^ ]+'); do install -D "$file" "go$file"; done
-  import_folder go /etcd
-}
+pods=old-headless.etcd.svc.cluster.local scripts=/opt/bitnami/scripts/etcd retention=Delete
 
 # pod_list REPLICAS PORT
 pod_list() { seq 0 $(($1 - 1)) | sed "s|.*|old-&=http://old-&.$pods:$2|" | paste -sd,; }
@@ -31,7 +24,7 @@ spec:
   serviceName: old-headless
   replicas: $2
   podManagementPolicy: Parallel
-  persistentVolumeClaimRetentionPolicy: {whenScaled: Delete, whenDeleted: Delete}
+  persistentVolumeClaimRetentionPolicy: {whenScaled: $retention, whenDeleted: $retention}
   selector: {matchLabels: {app: old}}
   template:
     metadata: {labels: {app: old}}
@@ -41,6 +34,7 @@ spec:
       containers:
         - name: etcd
           image: $1
+          imagePullPolicy: Never
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
           resources: {limits: {memory: 384Mi}}
           readinessProbe: {$probe, periodSeconds: 2, timeoutSeconds: 5}
@@ -100,14 +94,21 @@ recover_old() {
   kubectl create --filename statefulset.yaml
 } >/dev/null
 
-try_bitnami() {
-  local ours
-  ours=$(ctr --namespace k8s.io images list --quiet | grep '^localhost/bitnami-etcd:')
-  import_go_image
+# image_named NAME: our image with the chart's tag.
+image_named() { echo "localhost/$1:$(helm show chart "${chart:?}" | sed -n 's/^version: //p')"; }
+
+begin_go_cluster() {
+  import_programs go "${peers:?}/etcd-3.5/usr/bin/etcd"
   apply_set localhost/go:1 3
   await old put written by-go
   { old user add root:secret; old user grant-role root root; old auth enable; } >/dev/null 2>&1
   await old_serves 3
+}
+
+try_bitnami() {
+  local ours
+  ours=$(image_named bitnami-etcd)
+  begin_go_cluster
 
   # What Bitnami's image does under chart 8 when the first pod stops.
   await old_root member remove "$(old_root member list | sed -n 's/, started, old-2,.*//p')"
@@ -129,4 +130,57 @@ try_bitnami() {
     "{name: ETCD_INITIAL_CLUSTER, value: '$(pod_list 1 2379)'}"
   apply_set "$ours" 1
   await old_serves 1
+}
+
+# old_logs POD TEXT
+old_logs() { kubectl logs "$1" | grep -F "$2"; }
+
+# The old image cannot be pulled any more, and later a rollback lowers the replicas without chart 12's hook.
+try_bitnami_mishaps() {
+  local ours retention=Retain
+  ours=$(image_named bitnami-etcd)
+  begin_go_cluster
+  ctr --namespace k8s.io images remove localhost/go:1 >/dev/null
+  kubectl delete pod old-{0,1,2} >/dev/null
+  await pod_says old-0 ErrImage
+  apply_set "$ours" 3
+  kubectl delete pods --selector app=old --field-selector status.phase=Pending >/dev/null
+  await old_serves 3
+
+  apply_set "$ours" 1
+  await old_logs old-0 'go back to 3 replicas'
+  apply_set "$ours" 3
+  await old_serves 3
+}
+
+# moved USER:PASSWORD ARGUMENT…
+moved() { /usr/bin/etcdctl --endpoints http://etcd-http.etcd.svc.cluster.local:2379 --user "$@"; }
+
+try_from_bitnami_chart() {
+  local retention=Retain values=(--set 'plainHttp=true,clients.app.prefixes={written},clients.app.passwordSecret=login')
+  begin_go_cluster
+  {
+    old_root user add app:earlier
+    # The mistake: our chart under their name finds their volumes. It must say so, and leave the way back open.
+    kubectl delete statefulset old --cascade=foreground
+    helm install mistake "$chart" --set fullnameOverride=old
+    await pod_says old-0 "from Bitnami's chart"
+    helm uninstall mistake --cascade foreground --wait
+    apply_set localhost/go:1 3
+    await old_serves 3
+
+    kubectl create service clusterip old --tcp 2379
+    kubectl create secret generic old --from-literal etcd-root-password=secret
+    kubectl create secret generic login --from-literal password=later
+    await /usr/bin/etcdctl --endpoints old.etcd.svc.cluster.local:2379 --user root:secret get written
+    sed "s|SOURCE|old|; s|IMAGE|$(image_named etcd)|" "$manifests/bitnami-snapshot.yaml" | kubectl create --filename -
+    await kubectl wait job/etcd-move --for condition=Complete --timeout 1s
+    helm install etcd "$chart" "${values[@]}" --values "$manifests/bitnami-restore-values.yaml" --wait
+    helm upgrade etcd "$chart" "${values[@]}" --wait
+    kubectl delete job/etcd-move persistentvolumeclaim/etcd-move --timeout 3m
+  } >/dev/null
+  await has_voters 3
+  [ "$(moved root:secret get written --print-value-only)" = by-go ] || fail "root cannot read the old key"
+  await moved app:later put written by-app
+  await is_healthy
 }

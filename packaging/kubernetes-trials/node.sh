@@ -70,6 +70,16 @@ import_folder() {
   tar -c -C "$1-image" manifest.json config.json layer.tar | ctr --namespace k8s.io images import - >/dev/null
 }
 
+# import_programs NAME PROGRAM…: makes the image localhost/NAME:1 with those programs in /bin. It runs the first.
+import_programs() {
+  local program library
+  for program in "${@:2}"; do
+    install -D --target-directory "$1/bin" "$program"
+    for library in $(ldd "$program" | grep -oE '/[^ ]+'); do install -D "$library" "$1$library"; done
+  done
+  import_folder "$1" "/bin/${2##*/}"
+}
+
 import_pause_image() {
   mkdir pause
   printf '#include <signal.h>\n#include <unistd.h>\nint main(void) { signal(SIGTERM, _exit); for (;;) pause(); }\n' |
@@ -149,11 +159,21 @@ make_volumes() {
   } | kubectl create --filename - >/dev/null
 }
 
+keep_logs() {
+  local pod
+  ctr --namespace k8s.io containers list --quiet >container-ids 2>/dev/null || true
+  kubectl describe pods --all-namespaces >pods.log 2>&1 || true
+  for pod in /var/log/pods/*; do cp -r "$pod" "pod-${pod##*/}" 2>/dev/null || true; done
+}
+
+# start_node IMAGE-FILE…
 start_node() {
+  local image
   export PATH=${peers:?}/kubernetes-server/bin:$peers/kubernetes-client/bin:$peers/kubernetes-helm/bin:$PATH HOME=$PWD
   isolate
   start_control_plane
   start_kubelet
+  for image in "$@"; do ctr --namespace k8s.io images import "$image" >/dev/null; done
   start_dns
   make_volumes
 }

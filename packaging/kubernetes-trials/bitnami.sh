@@ -74,7 +74,7 @@ END
   await kubectl wait "pod/$1" --for 'jsonpath={.status.phase}=Succeeded' --timeout 1s
 }
 
-old() { /usr/bin/etcdctl --endpoints "old-0.$pods:2379" "$@"; }
+old() { go_etcdctl --endpoints "old-0.$pods:2379" "$@"; }
 old_root() { old --user root:secret "$@"; }
 
 # old_serves REPLICAS
@@ -154,7 +154,7 @@ try_bitnami_mishaps() {
 }
 
 # moved USER:PASSWORD ARGUMENT…
-moved() { /usr/bin/etcdctl --endpoints http://etcd-http.etcd.svc.cluster.local:2379 --user "$@"; }
+moved() { go_etcdctl --endpoints http://etcd-http.etcd.svc.cluster.local:2379 --user "$@"; }
 
 try_from_bitnami_chart() {
   local retention=Retain values=(--set 'plainHttp=true,clients.app.prefixes={written},clients.app.passwordSecret=login')
@@ -165,14 +165,15 @@ try_from_bitnami_chart() {
     kubectl delete statefulset old --cascade=foreground
     helm install mistake "$chart" --set fullnameOverride=old
     await pod_says old-0 "from Bitnami's chart"
-    helm uninstall mistake --cascade foreground --wait
+    helm uninstall mistake --cascade foreground
+    await kubectl wait statefulset/old --for delete --timeout 1s
     apply_set localhost/go:1 3
     await old_serves 3
 
     kubectl create service clusterip old --tcp 2379
     kubectl create secret generic old --from-literal etcd-root-password=secret
     kubectl create secret generic login --from-literal password=later
-    await /usr/bin/etcdctl --endpoints old.etcd.svc.cluster.local:2379 --user root:secret get written
+    await go_etcdctl --endpoints old.etcd.svc.cluster.local:2379 --user root:secret get written
     sed "s|SOURCE|old|; s|IMAGE|$(image_named etcd)|" "$manifests/bitnami-snapshot.yaml" | kubectl create --filename -
     await kubectl wait job/etcd-move --for condition=Complete --timeout 1s
     helm install etcd "$chart" "${values[@]}" --values "$manifests/bitnami-restore-values.yaml" --wait

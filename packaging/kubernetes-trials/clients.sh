@@ -36,9 +36,9 @@ check_writer() {
   if sed -n 's/^wrote //p' writer.log | grep -vxFf stored-keys; then fail "acknowledged writes are lost"; fi
 }
 
-doctor_says() { { as_root doctor || true; } | grep -F "$1"; }
+doctor_says() { { as_root doctor 2>/dev/null || true; } | grep -F "$1"; }
 members_may() { in_shop auth can-i --as system:serviceaccount:etcd:etcd --quiet "$@"; }
-log_in() { /usr/bin/etcdctl --endpoints "http://$members-http.etcd.svc.cluster.local:2379" --user "shop:$1" put /shop/login x; }
+log_in() { go_etcdctl --endpoints "http://$members-http.etcd.svc.cluster.local:2379" --user "shop:$1" put /shop/login x; }
 
 # The pod starts before its Secret is filled, and goes on writing after its first certificate has expired.
 try_other_namespace() {
@@ -63,12 +63,12 @@ try_missing_secrets() {
   kubectl create namespace shop >/dev/null
   upgrade_to "${client[@]}"
   await doctor_says 'create secret generic login'
-  sed -n '1s/.*run: //p' await.log | sh >/dev/null
+  sed -n 's/.*run: //p' await.log | sh >/dev/null
   await log_in "$(in_shop get secret login --output 'jsonpath={.data.password}' | base64 -d)"
 
   in_shop patch secret login --patch 'stringData: {password: ""}' >/dev/null
   await doctor_says 'patch secret login'
-  sed -n '1s/.*run: //p' await.log | sh >/dev/null
+  sed -n 's/.*run: //p' await.log | sh >/dev/null
   in_shop get secret login --output 'jsonpath={.data.password}' | base64 -d >password
   await log_in "$(<password)"
   await is_healthy

@@ -14,10 +14,10 @@ limit_cpu() {
   runc --root /run/containerd/runc/k8s.io update --cpu-period 100000 --cpu-quota $(($2 * 100)) "${container#*://}"
 }
 
-keep_load() { while true; do shop check perf --load m --prefix "/shop/perf/$SECONDS/" || true; done; }
+keep_load() { while true; do shop check perf --prefix "/shop/perf/$SECONDS/" || true; done; }
 
 # names_cpu POD SLOW-POD
-names_cpu() { { kubectl exec "$1" -- etcdctl doctor || true; } | grep "$2.*short of CPU"; }
+names_cpu() { { kubectl exec "$1" -- etcdctl doctor || true; } | tee -a doctor.log | grep "$2.*short of CPU"; }
 
 try_cpu_limit() {
   local pod leader follower before began
@@ -30,7 +30,7 @@ try_cpu_limit() {
   say "  the limited leader has handed over after $((SECONDS - began)) s"
   kubectl logs "$leader" | grep 'transferring leadership' >&2
   patience=60 await names_cpu "$follower" "$leader"
-  cat await.log >&2
+  grep "short of CPU" await.log >&2
 
   for pod in etcd-{0,1,2}; do limit_cpu "$pod" 50; done
   before=$(count_leaders)

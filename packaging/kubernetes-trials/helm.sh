@@ -61,7 +61,7 @@ enlarge_volumes() {
   await has_voters 3
   lose 1
   await has_voters 3
-  kubectl get persistentvolumeclaim data-etcd-1 --output 'jsonpath={.spec.resources}' | grep -q 20Gi || fail "the new claim has the old size"
+  kubectl get persistentvolumeclaim data-etcd-1 --output 'jsonpath={.spec.resources}' | grep -q 20Gi || fail "the claim has the old size"
 }
 
 try_enlarge() { begin_release; under_writes enlarge_volumes; }

@@ -34,15 +34,14 @@ install_release() {
 fetch_client_files() {
   local file
   for file in ca.crt tls.crt tls.key; do
-    kubectl get secret etcd-client-shop --output "jsonpath={.data.${file/./\\.}}" | base64 -d >"shop-$file" && [ -s "shop-$file" ] || return 1
+    kubectl get secret etcd-client-shop --output "jsonpath={.data.${file/./\\.}}" | base64 -d >"shop-$file"
+    [ -s "shop-$file" ] || return 1
   done
 }
 
-# Go's etcdctl, through the Service.
-shop() {
-  /usr/bin/etcdctl --endpoints https://etcd.etcd.svc.cluster.local:2379 --cacert shop-ca.crt --cert shop-tls.crt --key shop-tls.key \
-    --dial-timeout 10s --command-timeout 10s "$@"
-}
+# Its default timeouts are too short for a login on a busy node.
+go_etcdctl() { /usr/bin/etcdctl --dial-timeout 10s --command-timeout 10s "$@"; }
+shop() { go_etcdctl --endpoints https://etcd.etcd.svc.cluster.local:2379 --cacert shop-ca.crt --cert shop-tls.crt --key shop-tls.key "$@"; }
 
 write() {
   local key

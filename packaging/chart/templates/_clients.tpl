@@ -20,7 +20,8 @@
 {{- define "etcd.clientRules" -}}
 {{- $root := first . }}
 {{- if eq $root.Values.tls.mode "managed" }}
-- {apiGroups: [""], resources: [secrets], resourceNames: [{{ include "etcd.name" $root }}-client-{{ index . 1 }}], verbs: [get, watch, patch]}
+{{- $secret := printf "%s-client-%s" (include "etcd.name" $root) (index . 1) }}
+- {apiGroups: [""], resources: [secrets], resourceNames: [{{ $secret }}], verbs: [get, watch, patch]}
 {{- end }}
 {{- with (last .).passwordSecret }}
 - {apiGroups: [""], resources: [secrets], resourceNames: [{{ quote . }}], verbs: [get, watch]}

@@ -4,9 +4,10 @@ It ignores a subchart's alias, because an installed release would lose its volum
 */}}
 {{- define "etcd.name" -}}
 {{- $base := .Values.nameOverride | default "etcd" }}
-{{- $name := .Values.fullnameOverride | default (contains $base .Release.Name | ternary .Release.Name (printf "%s-%s" .Release.Name $base)) }}
+{{- $usual := contains $base .Release.Name | ternary .Release.Name (printf "%s-%s" .Release.Name $base) }}
+{{- $name := .Values.fullnameOverride | default $usual }}
 {{- if not (regexMatch "^[a-z]([a-z0-9-]{0,50}[a-z0-9])?$" $name) }}
-{{- fail (printf "%s cannot name a StatefulSet: set fullnameOverride to at most 52 small letters, digits and dashes, a letter first" $name) }}
+{{- fail (printf "%s cannot name a StatefulSet: set fullnameOverride to at most 52 of a-z, 0-9 and -, beginning with a letter" $name) }}
 {{- end }}
 {{- $name }}
 {{- end }}
@@ -16,7 +17,7 @@ It ignores a subchart's alias, because an installed release would lose its volum
 {{- $name := include "etcd.name" . }}
 {{- $note := printf "etcd/%s" $name }}
 {{- with get .Release $note }}
-{{- fail (printf "the subcharts %s and %s are both named %s: set nameOverride for the one that is not installed yet" . $.Chart.Name $name) }}
+{{- fail (printf "the subcharts %s and %s are both named %s: set nameOverride for the one that you are adding" . $.Chart.Name $name) }}
 {{- end }}
 {{- $_ := set .Release $note .Chart.Name }}
 {{- end }}

@@ -3,7 +3,8 @@
 {{- $record := lookup "v1" "Secret" .Release.Namespace (printf "%s-cluster" $name) }}
 {{- if and (ne .Values.tls.mode "managed") (dig "data" "cas" "" $record) }}
 {{- /* Helm would delete the clients' Secrets, and a pod with other CAs could not reach the members. */}}
-{{- fail (printf "the Secret %s-cluster has the CAs of a managed cluster: keep tls.mode=managed, or restore a backup into another release" $name) }}
+{{- $fix := "keep tls.mode=managed, or restore a backup into another release" }}
+{{- fail (printf "the Secret %s-cluster has the CAs of a managed cluster: %s" $name $fix) }}
 {{- end -}}
 apiVersion: v1
 kind: ServiceAccount

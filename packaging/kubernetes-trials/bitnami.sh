@@ -144,7 +144,7 @@ try_bitnami_mishaps() {
   kubectl delete pod old-{0,1,2} >/dev/null
   await pod_says old-0 ErrImage
   apply_set "$ours" 3
-  kubectl delete pods --selector app=old --field-selector status.phase=Pending >/dev/null
+  kubectl delete pods --selector app=old --field-selector status.phase=Pending --wait=false >/dev/null
   await old_serves 3
 
   apply_set "$ours" 1

@@ -46,8 +46,9 @@ start_control_plane() {
  "clusters": [{"name": "c", "cluster": {"server": "https://$node:6443", "certificate-authority": "$PWD/ca.crt"}}],
  "contexts": [{"name": "c", "context": {"cluster": "c", "user": "u", "namespace": "etcd"}}]}
 END
-  serve store /usr/bin/etcd --data-dir /run/store --listen-client-urls http://127.0.0.1:12379 --advertise-client-urls http://127.0.0.1:12379 \
-    --listen-peer-urls http://127.0.0.1:12380
+  # With etcd 3.4, the API server cannot start a watch at the newest revision.
+  serve store "${peers:?}/etcd-3.5/usr/bin/etcd" --data-dir /run/store --listen-client-urls http://127.0.0.1:12379 \
+    --advertise-client-urls http://127.0.0.1:12379 --listen-peer-urls http://127.0.0.1:12380
   serve apiserver kube-apiserver --etcd-servers http://127.0.0.1:12379 --bind-address $node --advertise-address $node \
     --tls-cert-file api.crt --tls-private-key-file api.key --token-auth-file tokens.csv --authorization-mode RBAC \
     --service-cluster-ip-range 10.96.0.0/24 --service-account-key-file ca.key --service-account-signing-key-file ca.key \

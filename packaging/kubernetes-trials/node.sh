@@ -46,8 +46,9 @@ start_control_plane() {
  "clusters": [{"name": "c", "cluster": {"server": "https://$node:6443", "certificate-authority": "$PWD/ca.crt"}}],
  "contexts": [{"name": "c", "context": {"cluster": "c", "user": "u", "namespace": "etcd"}}]}
 END
-  serve store /usr/bin/etcd --data-dir /run/store --listen-client-urls http://127.0.0.1:12379 --advertise-client-urls http://127.0.0.1:12379 \
-    --listen-peer-urls http://127.0.0.1:12380
+  # With etcd 3.4, the API server cannot start a watch at the newest revision.
+  serve store "${peers:?}/etcd-3.5/usr/bin/etcd" --data-dir /run/store --listen-client-urls http://127.0.0.1:12379 \
+    --advertise-client-urls http://127.0.0.1:12379 --listen-peer-urls http://127.0.0.1:12380
   serve apiserver kube-apiserver --etcd-servers http://127.0.0.1:12379 --bind-address $node --advertise-address $node \
     --tls-cert-file api.crt --tls-private-key-file api.key --token-auth-file tokens.csv --authorization-mode RBAC \
     --service-cluster-ip-range 10.96.0.0/24 --service-account-key-file ca.key --service-account-signing-key-file ca.key \
@@ -68,6 +69,16 @@ import_folder() {
     "$architecture" "$2" "$(sha256sum <"$1-image/layer.tar" | cut -d' ' -f1)" >"$1-image/config.json"
   printf '[{"Config":"config.json","RepoTags":["localhost/%s:1"],"Layers":["layer.tar"]}]' "$1" >"$1-image/manifest.json"
   tar -c -C "$1-image" manifest.json config.json layer.tar | ctr --namespace k8s.io images import - >/dev/null
+}
+
+# import_programs NAME PROGRAM…: makes the image localhost/NAME:1 with those programs in /bin. It runs the first.
+import_programs() {
+  local program library
+  for program in "${@:2}"; do
+    install -D --target-directory "$1/bin" "$program"
+    for library in $(ldd "$program" | grep -oE '/[^ ]+'); do install -D "$library" "$1$library"; done
+  done
+  import_folder "$1" "/bin/${2##*/}"
 }
 
 import_pause_image() {
@@ -149,11 +160,21 @@ make_volumes() {
   } | kubectl create --filename - >/dev/null
 }
 
+keep_logs() {
+  local pod
+  ctr --namespace k8s.io containers list --quiet >container-ids 2>/dev/null || true
+  kubectl describe pods --all-namespaces >pods.log 2>&1 || true
+  for pod in /var/log/pods/*; do cp -r "$pod" "pod-${pod##*/}" 2>/dev/null || true; done
+}
+
+# start_node IMAGE-FILE…
 start_node() {
+  local image
   export PATH=${peers:?}/kubernetes-server/bin:$peers/kubernetes-client/bin:$peers/kubernetes-helm/bin:$PATH HOME=$PWD
   isolate
   start_control_plane
   start_kubelet
+  for image in "$@"; do ctr --namespace k8s.io images import "$image" >/dev/null; done
   start_dns
   make_volumes
 }
